@@ -8,9 +8,8 @@ import (
 // Alg is the case-sensitive JOSE name of a signature algorithm.
 type Alg string
 
-// The signature algorithms (RFC 7518, section 3.1; RFC 8037, section 3.1; RFC
-// 9864, section 2.2). EdDSA and Ed25519 are two names for the same signatures,
-// and a key is bound to one of them.
+// The signature algorithms (RFC 7518, section 3.1; RFC 8037, section 3.1; RFC 9864, section 2.2).
+// EdDSA and Ed25519 name the same algorithm, but each key accepts only one of the two names.
 const (
 	ES256   Alg = "ES256"
 	ES384   Alg = "ES384"
@@ -109,9 +108,8 @@ func (a Alg) MinKeySize() int {
 	return a.Hash().Size()
 }
 
-// Check returns ErrAlg if the header names an algorithm other than the receiver. The receiver must
-// be the algorithm of the key that the token's kid selects. Call Check before using that key (RFC
-// 8725, section 3.1).
+// Check returns ErrAlg if the token header h names a different algorithm. Call it on the
+// verification key's algorithm before using that key (RFC 8725, section 3.1).
 func (a Alg) Check(h *Header) error {
 	if !a.Known() || h.Alg != a {
 		return ErrAlg
@@ -127,7 +125,7 @@ func (a Alg) checkKeyType(kty, crv string) error {
 	return nil
 }
 
-// knownAlg looks up an algorithm without retaining name.
+// knownAlg returns the algorithm with the given name. The result does not alias name.
 func knownAlg(name []byte) (Alg, bool) {
 	for _, a := range [...]Alg{ES256, ES384, ES512, RS256, RS384, RS512, PS256, PS384, PS512, EdDSA, Ed25519, HS256, HS384, HS512} {
 		if string(name) == string(a) {

@@ -191,8 +191,8 @@ func fullWidth(s string) string {
 	}, s)
 }
 
-// CVE-2024-29892: tries to override reserved, forced and forbidden claims in every spelling and
-// JSON type, both alone and next to the normal spelling.
+// attackOverride sends claims that a caller may not set, as in CVE-2024-29892. It tries every
+// spelling of each name and every JSON type, both alone and next to the normal spelling.
 func attackOverride(t *testing.T) {
 	profiles := map[string]*Rules{
 		"any claim":   rules(t, parsedProfile(t, `{"claims":{"forced":{"tenant":"t","role_ok":true},"forbidden":["admin"]}}`)),

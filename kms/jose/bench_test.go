@@ -19,7 +19,8 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// Measures the fast path: the verifier wrote the token's header itself and need not parse it.
+// BenchmarkParseKnown measures parsing a token whose header is already known and need not be
+// decoded.
 func BenchmarkParseKnown(b *testing.B) {
 	p, token := benchToken()
 	headers := map[string]*Header{p.Segment(): p.Header()}

@@ -10,48 +10,48 @@ import (
 // Request is the caller-supplied input for a token.
 type Request struct {
 	Subject    string
-	HasSubject bool     // distinguishes an empty Subject, which is rejected, from an absent one
-	Audience   []string // nil if absent
-	Scope      string   // space-separated; may be empty
+	HasSubject bool     // whether the request has a subject; if so, Subject must not be empty
+	Audience   []string // requested audiences; nil if the request has none
+	Scope      string   // requested scopes, space-separated; may be empty
 	TTL        int64    // lifetime in seconds; 0 selects the profile's default
 	NotBefore  int64    // seconds from now until the token becomes valid
-	Claims     []byte   // one JSON object as it was sent, or nil
+	Claims     []byte   // the caller's custom claims as a raw JSON object, or nil
 }
 
 // Facts is the server-supplied input for a token. None of it comes from the request.
 type Facts struct {
-	Issuer             string // iss
-	Now                int64  // seconds since 1970
+	Issuer             string // value of the iss claim
+	Now                int64  // current time in Unix seconds
 	Backdate           int64  // seconds to backdate nbf, so that verifiers with slow clocks accept a fresh token
-	JTI                string // at least 128 random bits, as text
+	JTI                string // unique token ID, with at least 128 random bits
 	ClientID           string
 	Application, Owner string            // the caller's application and its owner; empty if there is none
 	Metadata           map[string]string // the application's metadata
 	TokenMetadata      map[string]string // metadata of the caller's token
-	Overhead           int               // compact token length without the payload: Protected.CompactLen(0, signature size)
+	Overhead           int               // length of the encoded token without its payload, in bytes
 }
 
 // Issued is a claims set that is ready to be signed.
 type Issued struct {
 	Payload []byte // the JSON to sign, byte for byte
-	Expires int64  // exp, seconds since 1970
+	Expires int64  // value of the exp claim, in Unix seconds
 	Audit   []AuditClaim
 }
 
-// AuditClaim is one claim for the audit log. Value aliases the payload.
+// AuditClaim is one claim for the audit log. Its Value shares memory with Issued.Payload.
 type AuditClaim struct {
 	Name     string
-	Value    []byte // JSON
-	Readable bool   // record Value in plaintext rather than as a keyed hash
+	Value    []byte // the claim's value as raw JSON
+	Readable bool   // whether to log Value in plaintext instead of as a keyed hash
 }
 
 // errFacts indicates a bug in the server rather than a bad request.
 var errFacts = errors.New("issuer, jti and client id of a token must be text in UTF-8, and the time between 1970 and 2^53 seconds later")
 
-// Build creates the claims set for the request q, if the profile allows it. It writes the reserved
-// claims, then the profile's forced claims, then the caller's claims. The caller's claims keep
-// their order, and their values are copied byte for byte. The result shares no mutable memory with
-// q or f.
+// Build creates the claims set for the request q, if the profile allows it. It first writes the
+// standard claims such as iss and exp, then the claims that the profile sets, then the caller's
+// claims. The caller's claims keep their order, and their values are copied byte for byte. The
+// result shares no mutable memory with q or f.
 //
 // A profile violation is a *ClaimError; any other error is a server bug.
 func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
@@ -102,7 +102,8 @@ func (r *Rules) lifetime(q *Request) (int64, error) {
 	return ttl, nil
 }
 
-// writeCustomClaims writes the forced claims, followed by the caller's.
+// writeCustomClaims writes the claims that the profile sets, followed by those that the caller
+// sent.
 func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 	var err error
 	for i := range r.forced {
@@ -138,8 +139,8 @@ func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 	}
 }
 
-// checkClaimName checks that the caller may send a claim with this name. The parameter before lists
-// the caller's claims that have already been written.
+// checkClaimName checks that the caller may send a claim with this name. The "before" argument
+// lists the caller's claims that have already been written.
 func (r *Rules) checkClaimName(name string, before []mark) error {
 	key := foldName(name)
 	if why, closed := r.closed[key]; closed {

@@ -186,7 +186,7 @@ func TestBuildRefuses(t *testing.T) {
 	}
 }
 
-// Application templates fail for a caller without an application.
+// A claim template such as {{application.name}} fails if the caller belongs to no application.
 func TestTemplatesOfNobody(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"application.name", "application.owner", "application.metadata.tenant", "token.metadata.env"} {
@@ -200,7 +200,8 @@ func TestTemplatesOfNobody(t *testing.T) {
 	}
 }
 
-// Invalid Facts are a server error, not a ClaimError.
+// If the server passes invalid Facts to Build, the error is not a ClaimError, which would blame the
+// client.
 func TestBuildNeedsItsFacts(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*Facts){
@@ -219,7 +220,7 @@ func TestBuildNeedsItsFacts(t *testing.T) {
 
 func b64Text(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
 
-// The limit applies exactly to the length of the whole compact token.
+// MaxTokenBytes limits the length of the whole encoded token, exactly to the byte.
 func TestMaxTokenBytesIsExact(t *testing.T) {
 	t.Parallel()
 	f := facts()
@@ -280,7 +281,8 @@ func TestRefusalsShowNoValue(t *testing.T) {
 	}
 }
 
-// Unless the request sets nbf, a fresh token is valid on any clock within the leeway.
+// A new token is valid at once, even for a verifier whose clock is slightly behind. This does not
+// apply if the request sets nbf.
 func TestAFreshTokenIsGoodForAClockThatIsBehind(t *testing.T) {
 	t.Parallel()
 	rules, err := (&Profile{Typ: "JWT", MaxNBF: 60}).Compile()

@@ -7,20 +7,20 @@ const MaxLeeway = 60
 
 // Requirements holds a verifier's requirements for a token's claims.
 type Requirements struct {
-	Issuer   string // must equal iss exactly; empty matches no token
-	Audience string // must appear in aud exactly; empty skips the check
+	Issuer   string // required value of iss; if empty, every token fails
+	Audience string // value that aud must contain; empty skips the check
 	Scope    string // required scopes, space-separated; may be empty
 	MaxAge   int64  // maximum seconds since iat; 0 skips the check, and a negative value always fails
 	Leeway   int64  // tolerated clock skew in seconds, clamped to [0, MaxLeeway]
-	Now      int64  // seconds since 1970
+	Now      int64  // current time in Unix seconds
 }
 
 // Check returns the reason why the claims do not satisfy d, or ReasonNone if they do. If several
-// reasons apply, it returns the one that Reasons lists first.
+// reasons apply, it returns the one that [Reasons] lists first.
 //
-// It does not check the signature, token type or revocation. Revocation must be reported ahead of a
-// missing scope. A caller that checks revocation should therefore do so between CheckValidity and
-// HasScope, and not call Check.
+// It does not check the signature, token type or revocation. To include revocation, call
+// CheckValidity, check revocation, and then call HasScope. In that order, a revoked token is
+// reported as revoked even if it also lacks a scope.
 func (c *Claims) Check(d *Requirements) Reason {
 	if r := c.CheckValidity(d); r != ReasonNone {
 		return r

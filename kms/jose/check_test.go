@@ -79,7 +79,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Fixes one problem at a time and checks which reason is reported next.
+// The test starts with a token that fails several checks. It fixes one problem at a time and checks
+// which reason is reported next.
 func TestCheckTellsTheFirstReason(t *testing.T) {
 	t.Parallel()
 	d := &Requirements{Issuer: "x", Audience: "x", Scope: "x", Now: 1000}
@@ -106,7 +107,7 @@ func TestCheckTellsTheFirstReason(t *testing.T) {
 	}
 }
 
-// CheckValidity and HasScope together equal Check, so callers can check revocation between them.
+// Calling CheckValidity and then HasScope gives the same result as Check.
 func TestStandingAndScopeAreCheck(t *testing.T) {
 	t.Parallel()
 	c := parsed(t, `{"iss":"x","aud":"x","exp":1001,"scope":"r"}`)

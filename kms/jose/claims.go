@@ -19,9 +19,9 @@ type Claims struct {
 	Subject  string
 	JTI      string
 	ClientID string
-	Scope    string // space-separated, even if the token uses an array
+	Scope    string // the token's scopes, space-separated even if the token uses an array
 	Audience []string
-	Expires  Date // always Set
+	Expires  Date // the exp claim, which is always present
 	NotBefore,
 	IssuedAt Date
 }

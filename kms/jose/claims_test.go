@@ -22,7 +22,7 @@ func TestParseClaims(t *testing.T) {
 	if c := parsed(t, `{"exp":1}`); c.Audience != nil || c.IssuedAt.Set() || c.NotBefore.Set() {
 		t.Errorf("absent claims: %+v", c)
 	}
-	// Only exact, top-level names are recognised.
+	// A standard claim is recognised only at the top level and under its exact name.
 	if c := parsed(t, `{"exp":1,"ISS":1,"Sub":[],"aud ":{},"o":{"iss":5,"exp":"x"},"e\u0078q":null}`); c.Issuer != "" {
 		t.Errorf("%+v", c)
 	}

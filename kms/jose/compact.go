@@ -11,16 +11,16 @@ const MaxToken = 64 << 10
 // Token is a parsed but unverified compact JWS (RFC 7515, section 3.1). It owns its byte slices.
 type Token struct {
 	Header    Header
-	Payload   []byte // may be empty
-	Signature []byte // never empty
-	// SigningInput holds the signed bytes as received (section 5.2, step 8), since re-encoding
-	// could change them.
+	Payload   []byte // decoded payload; may be empty
+	Signature []byte // decoded signature; never empty
+	// SigningInput is the "header.payload" text that the signature covers, exactly as received (RFC
+	// 7515, section 5.2, step 8).
 	SigningInput []byte
 }
 
-// b64 is strict base64url and is never reassigned. It rejects padding and non-zero trailing bits
-// (RFC 4648, section 3.5), so that a token has only one encoding. It still ignores line breaks, so
-// the split function rejects them before decoding.
+// b64 is the strict base64url encoding. It rejects padding and non-zero trailing bits (RFC 4648,
+// section 3.5), so that a token has only one encoding. Even in strict mode, Go's decoder ignores
+// line breaks, so [split] rejects those separately.
 var b64 = base64.RawURLEncoding.Strict()
 
 // Parse parses a compact JWS. It requires three unpadded base64url segments, a valid [Header] and a
@@ -30,12 +30,11 @@ func Parse(token string) (*Token, error) {
 	return ParseKnown(token, nil)
 }
 
-// ParseKnown returns the same result as Parse, but skips parsing headers that the caller itself
-// wrote.
+// ParseKnown is like Parse, but can look up the token's header instead of parsing it.
 //
-// The optional callback, known, receives the token's first segment. If that equals the Segment of
-// one of the caller's Protected values, the callback returns that value's Header. If the callback
-// returns nil, the header is parsed as usual.
+// The optional callback, known, receives the encoded header. If that text equals p.Segment() for
+// some [Protected] p, the callback should return p.Header(). If it returns nil, the header is
+// parsed as usual.
 func ParseKnown(token string, known func(segment string) *Header) (*Token, error) {
 	var parts [3][]byte
 	text, err := split(token, parts[:])

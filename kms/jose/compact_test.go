@@ -36,7 +36,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// The parts share one buffer, so appending to one must not overwrite another.
+// A parsed token's header, payload and signature share one buffer. Appending to one must not
+// overwrite another.
 func TestPartsDoNotRunIntoEachOther(t *testing.T) {
 	t.Parallel()
 	token, err := Parse(jws(`{"alg":"ES256"}`, "payload", "signature"))
@@ -74,7 +75,8 @@ func TestEveryOtherByteIsRefusedEverywhere(t *testing.T) {
 	}
 }
 
-// Trailing bits must be zero, so that each segment has only one encoding.
+// The unused bits of a segment's last base64 character must be zero, so that each segment has only
+// one encoding.
 func TestTrailingBitsAreZero(t *testing.T) {
 	t.Parallel()
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"

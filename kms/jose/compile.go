@@ -10,19 +10,19 @@ import (
 // Rules is a compiled profile. It is immutable and safe for concurrent use.
 type Rules struct {
 	typ               string
-	access            bool // enforce the requirements of RFC 9068 access tokens
+	access            bool // whether tokens must meet the rules for access tokens in RFC 9068
 	ttl, maxTTL       int64
 	maxNBF            int64
 	maxToken          int64
 	audience, scopes  []string
-	subject           *pattern // nil allows any subject
-	forced            []forced // sorted by name
+	subject           *pattern // pattern that sub must match; nil allows any subject
+	forced            []forced // claims that the profile sets in every token, sorted by name
 	required, audited []string
 	allowed           []string
-	anyClaim          bool              // there is no allow-list
+	anyClaim          bool              // true if the profile has no allow-list of claim names
 	closed            map[string]string // case-folded claim name → why callers may not send that claim
-	schema            *schema           // nil if there is none
-	encrypt           *Encrypt          // nil if tokens are only signed
+	schema            *schema           // JSON Schema for the claims; nil if there is none
+	encrypt           *Encrypt          // encryption settings; nil if tokens are only signed
 }
 
 type forced struct {
@@ -30,7 +30,7 @@ type forced struct {
 	pieces []piece
 }
 
-// Typ returns the header's typ. Compare it as described in RFC 7515, section 4.1.9.
+// Typ returns the "typ" header value of the profile's tokens. Use [TypeEqual] to compare it.
 func (r *Rules) Typ() string { return r.typ }
 
 // TTL returns the default and maximum token lifetimes, in seconds.
@@ -167,8 +167,8 @@ func validTokenText(s string) bool {
 	return plainText(s) || utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
-// checkList validates a list in a profile and rejects duplicates. It calls why(element) for each
-// element, which must describe the problem or return "" if there is none.
+// checkList validates a list in a profile and rejects duplicates. The "why" callback checks one
+// element: it returns a description of the problem, or "" if the element is valid.
 func checkList(field string, list []string, why func(string) string) error {
 	if len(list) > maxProfileList {
 		return profileError(field, "must not have more than %d members", maxProfileList)

@@ -11,8 +11,9 @@ const (
 	whyForbidden = "is forbidden by the profile"
 )
 
-// compileClaims compiles the forced values and the table of names that callers may not send. Two
-// rules for the same name, ignoring case, are rejected as contradictory.
+// compileClaims compiles the claims that the profile sets in every token. It also builds the table
+// of claim names that callers may not send. It rejects a profile with two rules for the same name,
+// ignoring case.
 func (r *Rules) compileClaims(p *Profile) error {
 	c := &p.Claims
 	r.closed = map[string]string{}
@@ -103,7 +104,8 @@ func (r *Rules) compileLists(p *Profile) error {
 	return nil
 }
 
-// whyUnsatisfiable explains why no token could have a required claim, or returns "" if one can.
+// whyUnsatisfiable checks a claim that the profile requires. If the profile's other rules make that
+// claim impossible, it returns the reason. Otherwise it returns "".
 func (r *Rules) whyUnsatisfiable(name string) string {
 	if err := checkProfileName(name); err != nil {
 		return err.Error()

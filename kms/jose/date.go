@@ -2,8 +2,8 @@ package jose
 
 import "strconv"
 
-// MaxDate is the largest Date, in seconds. Up to 2^53, even JSON parsers that use float64 agree on
-// the value.
+// MaxDate is the largest Date, in Unix seconds. Larger integers lose precision in JSON parsers that
+// use float64.
 const MaxDate = 1 << 53
 
 // maxDateText is the maximum length of a date's JSON number.
@@ -12,15 +12,15 @@ const maxDateText = 64
 // Date is a NumericDate (RFC 7519, section 2): Unix seconds with an optional fraction. The zero
 // Date represents an absent claim.
 type Date struct {
-	seconds  int64 // rounded down
-	fraction bool  // the fractional part is non-zero
+	seconds  int64 // Unix time, rounded down to whole seconds
+	fraction bool  // whether the date has a non-zero fraction of a second
 	set      bool
 }
 
 // DateOf returns the Date for a Unix time.
 func DateOf(unix int64) Date { return Date{seconds: unix, set: true} }
 
-// Set reports whether the token has the claim.
+// Set reports whether the date was present in the token.
 func (d Date) Set() bool { return d.set }
 
 // Unix returns the date truncated to whole seconds, or 0 if it is absent.

@@ -10,7 +10,7 @@ import (
 // Encrypt configures how a profile's tokens are encrypted after signing (RFC 7519, section 11.2):
 // to a recipient's public key, or with a transit key.
 type Encrypt struct {
-	Recipient  jsontext.Value `json:"recipient,omitzero"` // a public JWK, read by ParseJWK
+	Recipient  jsontext.Value `json:"recipient,omitzero"` // the recipient's public key, as a JWK
 	TransitKey string         `json:"transit_key,omitempty"`
 	Alg        string         `json:"alg"`
 	Enc        string         `json:"enc"`

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Token errors. Show their details only to callers with rights on the issuer; tell others only that
-// the token is invalid.
+// Errors about tokens. Show their details only to callers who have permissions on the token's
+// issuer. Tell other callers only that the token is invalid.
 var (
 	// ErrMalformed means the input is not an acceptable compact JWS or JWE. Errors that wrap it
 	// give the reason without quoting the token.

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Fits reports whether the claims could have been issued under this profile. The profile must allow
-// the audiences, scopes and subject. Every forced claim must be present and, unless it uses a
-// template, have the forced value.
+// Fits reports whether a token with these claims could have been issued under this profile. The
+// profile must allow the token's audiences, scopes and subject. Every claim that the profile sets
+// must be present with the profile's value; values that use templates are not compared.
 //
 // Fits cannot tell apart profiles with the same rules. If a profile is made stricter, tokens that
 // it issued earlier may no longer fit.
@@ -43,7 +43,7 @@ func (f *forced) fits(payload []byte) bool {
 			continue
 		}
 		if slices.ContainsFunc(f.pieces, func(p piece) bool { return p.source != sourceNone }) {
-			return true // the value depends on who requested the token, so it cannot be compared
+			return true // a template's value depends on who requested the token, so accept any value
 		}
 		want, _ := appendForced(nil, f.name, f.pieces, nil)
 		return bytes.Equal(value, want)

@@ -6,7 +6,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Profiles with the same typ are distinguished by their forced and allowed values.
+// Fits tells apart two profiles with the same typ by the claim values that each one sets or allows.
 func TestATokenFitsItsOwnProfile(t *testing.T) {
 	t.Parallel()
 	compile := func(p Profile) *Rules {

@@ -29,7 +29,7 @@ func FuzzParse(f *testing.F) {
 		if again != text || string(token.SigningInput)+"."+b64.EncodeToString(token.Signature) != text || len(token.Signature) == 0 {
 			t.Fatalf("%q parses, and encodes to %q", text, again)
 		}
-		// The standard library must see the same values under the same names.
+		// encoding/json must read the same header fields as Parse did.
 		var members map[string]json.RawMessage
 		if err := json.Unmarshal(token.Header.Raw, &members); err != nil {
 			t.Fatalf("%q: %v", token.Header.Raw, err)
@@ -87,14 +87,14 @@ func FuzzParseJWK(f *testing.F) {
 				t.Fatalf("%q has %s", raw, name)
 			}
 		}
-		// Publishing a parsed key must yield the same key.
+		// Encoding the key as a JWK and parsing it again must yield the same key.
 		spki, err := k.SPKI()
 		if err != nil {
 			t.Fatal(err)
 		}
 		alg := map[string]Alg{"P-256": ES256, "P-384": ES384, "P-521": ES512, "Ed25519": EdDSA, "": RS256}[k.Crv]
 		if k.KTY == KtyRSA {
-			alg = RS256 // crv is ignored for RSA
+			alg = RS256 // an RSA key may have a stray "crv" member, which is ignored
 		}
 		written, err := PublicJWK(spki, alg, "k")
 		if err != nil {

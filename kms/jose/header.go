@@ -9,9 +9,9 @@ import (
 
 // Header limits.
 const (
-	MaxHeader      = 16 << 10 // bytes of JSON; enough for a certificate chain, which is ignored
-	maxHeaderDepth = 8        // nesting depth of objects and arrays
-	MaxKID         = 256      // bytes of kid, typ and cty
+	MaxHeader      = 16 << 10 // maximum size of the JSON in bytes; leaves room for an x5c certificate chain
+	maxHeaderDepth = 8        // maximum nesting depth of objects and arrays
+	MaxKID         = 256      // maximum length in bytes of each of kid, typ and cty
 )
 
 // Header is the protected header of a JWS. It must be one UTF-8 JSON object. Names are
@@ -28,7 +28,7 @@ type Header struct {
 	KID string // KID, Typ and Cty are empty if absent
 	Typ string
 	Cty string
-	Raw []byte // the JSON as received
+	Raw []byte // the header's JSON as received
 }
 
 func (h *Header) parse(raw []byte) error {
@@ -76,8 +76,8 @@ func commonMember(name []byte, value jsontext.Value, kid, typ, cty *string) erro
 	case "cty":
 		*cty, err = nameMember("cty", value)
 	case "crit":
-		// No value of crit is acceptable. It lists required extensions, and none are supported. An
-		// empty list is invalid too (RFC 7515, section 4.1.11).
+		// "crit" lists extensions that the verifier must understand, and this package supports
+		// none. An empty list is invalid too (RFC 7515, section 4.1.11).
 		err = malformed("its header has crit, but no extensions are supported")
 	case "zip":
 		err = malformed("it is compressed, which is not supported")
@@ -85,7 +85,8 @@ func commonMember(name []byte, value jsontext.Value, kid, typ, cty *string) erro
 	return err
 }
 
-// nameMember parses a string that must be safe to use in lookups, responses and audit records.
+// nameMember parses a string-valued header member such as kid. It limits the length and rejects
+// control characters, because the value is used in lookups, responses and audit records.
 func nameMember(field string, value jsontext.Value) (string, error) {
 	text, ok := stringValue(value)
 	switch {

@@ -3,7 +3,7 @@ package jose
 // KeyAlg is the case-sensitive name of a JWE key management algorithm.
 type KeyAlg string
 
-// The algorithms in ServerAllowed (RFC 7518, section 4.1).
+// Key management algorithms that the server accepts and produces (RFC 7518, section 4.1).
 const (
 	ECDHES       KeyAlg = "ECDH-ES"
 	ECDHESA256KW KeyAlg = "ECDH-ES+A256KW"
@@ -11,8 +11,8 @@ const (
 	Dir          KeyAlg = "dir"
 )
 
-// Algorithms that are accepted only if the caller explicitly allows them. RSA1_5 and PBES2 are
-// never supported.
+// Key management algorithms that are accepted only if passed to ParseEncryptedAllowing. RSA1_5 and
+// PBES2 are never supported.
 const (
 	RSAOAEP      KeyAlg = "RSA-OAEP"
 	ECDHESA128KW KeyAlg = "ECDH-ES+A128KW"
@@ -69,16 +69,16 @@ func (a KeyAlg) gcmWrap() bool { return a == A128GCMKW || a == A192GCMKW || a ==
 func (a KeyAlg) keyLen(cek int) int {
 	switch {
 	case a == Dir || a == ECDHES:
-		return 0 // the key must be empty (RFC 7516, section 5.2, step 10)
+		return 0 // these algorithms send no encrypted key (RFC 7516, section 5.2, step 10)
 	case a.gcmWrap():
 		return cek
 	case a == RSAOAEP || a == RSAOAEP256:
 		return -1
 	}
-	return cek + 8 // RFC 3394, section 2.2.1
+	return cek + 8 // AES key wrap adds 8 bytes (RFC 3394, section 2.2.1)
 }
 
-// Known reports whether e is one of the constants.
+// Known reports whether e is a supported content encryption algorithm.
 func (e Enc) Known() bool { return e.KeySize() != 0 }
 
 // KeySize returns the content key length in bytes, or 0 if e is unknown.
@@ -101,7 +101,7 @@ func (e Enc) KeySize() int {
 // GCM reports whether e is AES-GCM.
 func (e Enc) GCM() bool { return e == A128GCM || e == A192GCM || e == A256GCM }
 
-// ivSize is 96 bits for GCM (RFC 7518, section 5.3) and a block for CBC.
+// ivSize returns the IV length in bytes: 12 for GCM (RFC 7518, section 5.3) and 16 for CBC.
 func (e Enc) ivSize() int {
 	if e.GCM() {
 		return 12
@@ -109,7 +109,8 @@ func (e Enc) ivSize() int {
 	return 16
 }
 
-// tagSize is 128 bits for GCM and half the key for CBC (section 5.2.2.1).
+// tagSize returns the authentication tag's length in bytes: 16 for GCM, and half the key size for
+// CBC (RFC 7518, section 5.2.2.1).
 func (e Enc) tagSize() int {
 	if e.GCM() {
 		return 16

@@ -26,7 +26,7 @@ type EncHeader struct {
 	KID string // KID, Typ and Cty are empty if absent
 	Typ string
 	Cty string
-	EPK *JWK // the sender's validated ephemeral key; ECDH-ES only
+	EPK *JWK // the sender's ephemeral public key, validated; set only for ECDH-ES
 	Raw []byte
 }
 
@@ -36,10 +36,12 @@ func ParseEncrypted(token string) (*Encrypted, error) {
 }
 
 // ParseEncryptedAllowing parses a compact JWE that uses the allowed algorithms, or returns
-// ErrMalformed. The token must have five unpadded base64url segments and a valid header without
-// zip, crit, p2s or p2c. The encrypted key (empty for dir and ECDH-ES), IV and tag must have the
-// exact lengths that alg and enc require. epk must be a valid public EC key with ECDH-ES, and
-// absent otherwise.
+// ErrMalformed.
+//
+// The token must have five unpadded base64url segments. Its encrypted key, IV and tag must have
+// exactly the lengths that its algorithms require. The header must not contain "zip", "crit", "p2s"
+// or "p2c". For ECDH-ES, the header's "epk" must be a valid public EC key; for other algorithms it
+// must be absent.
 func ParseEncryptedAllowing(token string, allow Allowed) (*Encrypted, error) {
 	var parts [5][]byte
 	text, err := split(token, parts[:])
@@ -132,7 +134,8 @@ func nameOf[T KeyAlg | Enc](field string, value jsontext.Value) (T, error) {
 	return T(text), nil
 }
 
-// isBase64URL reports whether text is the base64url encoding of size bytes; -1 allows any size.
+// isBase64URL reports whether text is valid base64url that decodes to exactly size bytes. A size of
+// -1 allows any length.
 func isBase64URL(text []byte, size int) bool {
 	if bytes.ContainsAny(text, "\r\n") {
 		return false

@@ -9,9 +9,9 @@ import (
 
 // Limits on untrusted keys.
 const (
-	MaxJWK      = 16 << 10  // bytes per key
-	MaxJWKS     = 256 << 10 // bytes per set
-	maxJWKs     = 100       // keys per set
+	MaxJWK      = 16 << 10  // maximum size of one JWK, in bytes
+	MaxJWKS     = 256 << 10 // maximum size of a JWK set, in bytes
+	maxJWKs     = 100       // maximum number of keys in a JWK set
 	maxJWKDepth = 8
 )
 
@@ -19,8 +19,8 @@ const (
 // are empty.
 type Params struct {
 	KTY, Crv string
-	Alg      string // case-sensitive signature, key management or (for dir keys) content encryption algorithm
-	Use      string // "sig", "enc" or a custom value
+	Alg      string // the key's algorithm: the case-sensitive name of an Alg, KeyAlg or Enc
+	Use      string // the key's purpose: "sig", "enc" or a custom value
 	KeyOps   []string
 	KID      string
 }
@@ -35,11 +35,14 @@ type JWK struct {
 // it.
 func (k *JWK) Key() any { return k.key }
 
-// ParseJWK parses an untrusted public key: EC on P-256, P-384 or P-521, RSA of 2048 to 8192 bits,
-// or Ed25519. EC coordinates must be full length and on the curve. For RSA, n must have no leading
-// zero and no ROCA fingerprint (CVE-2017-15361), and e must be odd and above 2^16. use, key_ops and
-// alg must agree with each other and with the key. It returns ErrJWK, ErrUnsupportedKey or
-// ErrPrivateMember.
+// ParseJWK parses an untrusted public key. It returns ErrJWK, ErrUnsupportedKey or ErrPrivateMember
+// on failure.
+//
+// It accepts Ed25519, EC and RSA keys. An EC key must be a point on P-256, P-384 or P-521, with
+// full-length coordinates. An RSA modulus must have 2048 to 8192 bits, no leading zero and no ROCA
+// fingerprint (CVE-2017-15361). The RSA exponent must be odd and above 2^16.
+//
+// The members "use", "key_ops" and "alg" must agree with each other and with the key.
 func ParseJWK(raw []byte) (*JWK, error) {
 	m, err := readJWK(raw)
 	if err != nil {
@@ -65,7 +68,7 @@ func ReadJWK(raw []byte) (*Params, error) {
 type members struct {
 	Params
 	x, y, n, e []byte
-	private    bool // a private or symmetric member is present, with any value
+	private    bool // whether the JWK has a member for secret key material, such as "d" or "k"
 }
 
 func readJWK(raw []byte) (*members, error) {

@@ -42,8 +42,8 @@ func (m *members) key() (any, error) {
 	return m.okp()
 }
 
-// ec parses a point. It must have full-length coordinates (RFC 7518, section 6.2.1.2), lie on the
-// curve, and not be the point at infinity.
+// ec parses an elliptic curve public key. The point must have full-length coordinates (RFC 7518,
+// section 6.2.1.2), lie on the curve, and not be the point at infinity.
 func (m *members) ec() (any, error) {
 	curve := namedCurve(m.Crv)
 	if curve == nil {
@@ -101,7 +101,7 @@ func HasROCAFingerprint(n *big.Int) bool {
 		want, power := rest.Mod(n, big.NewInt(p)).Int64(), int64(1)
 		for power != want {
 			if power = power * 65537 % p; power == 1 {
-				return false // the powers of 65537 have cycled without reaching n mod p
+				return false // n is not a power of 65537 modulo p
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func TestParseJWKRefuses(t *testing.T) {
 	t.Parallel()
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, 31))
 	point := append(num(t, ecX).FillBytes(make([]byte, 32)), num(t, ecY).Bytes()...)
-	long := "AA" + ecX // the same number with a leading zero byte
+	long := "AA" + ecX // the encoded x coordinate with two extra characters in front
 	for name, c := range map[string]struct {
 		kty    string
 		change map[string]any
@@ -170,8 +170,8 @@ func num(t testing.TB, s string) *big.Int {
 
 func enc(n *big.Int) string { return base64.RawURLEncoding.EncodeToString(n.Bytes()) }
 
-// A modulus with the CVE-2017-15361 structure is detected. The same modulus plus 2 is not, and
-// neither is an ordinary one.
+// HasROCAFingerprint detects an RSA modulus affected by CVE-2017-15361. It does not flag that
+// modulus plus 2, or an ordinary modulus.
 func TestROCA(t *testing.T) {
 	t.Parallel()
 	m := big.NewInt(1)

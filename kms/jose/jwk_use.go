@@ -40,7 +40,7 @@ func (p *Params) checkKeyOps(signs, encrypts bool) error {
 }
 
 func encryptsWith(alg, kty string) bool {
-	if Enc(alg).Known() { // a dir key may name its content encryption algorithm
+	if Enc(alg).Known() { // alg is a content encryption algorithm, which only a symmetric key may name
 		return kty == KtyOct
 	}
 	return KeyAlg(alg).kty() == kty

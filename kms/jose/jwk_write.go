@@ -63,7 +63,7 @@ func (k *JWK) Thumbprint() (string, error) {
 // encodedKey holds a public key's JWK members.
 type encodedKey struct {
 	KTY, Crv   string
-	x, y, n, e string // base64url
+	x, y, n, e string // EC or Ed25519 coordinates, and RSA modulus and exponent, in base64url
 }
 
 func encodeKey(spki []byte) (*encodedKey, error) {
@@ -73,7 +73,7 @@ func encodeKey(spki []byte) (*encodedKey, error) {
 	}
 	switch k := parsed.(type) {
 	case *ecdsa.PublicKey:
-		point, err := k.Bytes() // 4 || x || y
+		point, err := k.Bytes() // uncompressed point: the byte 0x04, then x, then y
 		if err != nil || namedCurve(k.Params().Name) == nil {
 			break
 		}

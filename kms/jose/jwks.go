@@ -104,8 +104,8 @@ func ParseJWKS(raw []byte) (*JWKS, error) {
 	return set, nil
 }
 
-// Find returns the key with the given kid, or nil. It never returns a key without a kid, because
-// verifiers must not try keys in turn.
+// Find returns the key with the given kid, or nil. An empty kid matches nothing, because a token
+// must name its key.
 func (s *JWKS) Find(kid string) *JWK {
 	for _, k := range s.Keys {
 		if kid != "" && k.KID == kid {
@@ -115,7 +115,8 @@ func (s *JWKS) Find(kid string) *JWK {
 	return nil
 }
 
-// AppendJWKS appends a JWK set that holds the given PublicJWK results, in order.
+// AppendJWKS appends a JWK set with the given keys to dst, in order. Each key must be JSON from
+// PublicJWK.
 func AppendJWKS(dst []byte, keys ...[]byte) []byte {
 	dst = append(dst, `{"keys":[`...)
 	for i, k := range keys {

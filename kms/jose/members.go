@@ -9,10 +9,10 @@ import (
 
 // Limits on claims sets, caller-supplied claims and schemas.
 const (
-	MaxClaimsText  = 64 << 10 // bytes of JSON
-	MaxClaimsDepth = 32       // nesting depth of objects and arrays
-	MaxClaimName   = 256      // bytes per name at any depth, before unescaping
-	MaxOwnClaims   = 128      // claims a caller may send in one request
+	MaxClaimsText  = 64 << 10 // maximum size of the JSON, in bytes
+	MaxClaimsDepth = 32       // maximum nesting depth of objects and arrays
+	MaxClaimName   = 256      // maximum length of any member name in bytes, before unescaping
+	MaxOwnClaims   = 128      // maximum number of claims that a caller may send in one request
 )
 
 var (
@@ -47,7 +47,8 @@ func checkShape(text []byte, depth int) error {
 		switch text[i] {
 		case '"':
 			end := stringEnd(text, i)
-			// The limit applies only to member names. A string is a name if a colon follows it.
+			// MaxClaimName limits member names but not string values. A string is a name if a colon
+			// follows it.
 			if end-i > MaxClaimName+2 {
 				if next := skipSpace(text, end); next < len(text) && text[next] == ':' {
 					return errLongName
@@ -75,7 +76,7 @@ type memberWalk struct {
 
 func membersOf(object []byte) memberWalk { return memberWalk{object, bytes.IndexByte(object, '{') + 1} }
 
-// next returns the next member's quoted name and raw value. Both alias the object.
+// next returns the next member's quoted name and raw value. Both are slices of m.text.
 func (m *memberWalk) next() (name, value []byte, ok bool) {
 	i := skipSpace(m.text, m.at)
 	if i < len(m.text) && m.text[i] == ',' {
@@ -105,7 +106,7 @@ func valueEnd(text []byte, i int) int {
 			level++
 		case '}', ']':
 			if level == 0 {
-				return i // a number or literal ends at its container's closing bracket
+				return i // this bracket closes the enclosing object or array, so the value ends here
 			}
 			if level--; level == 0 {
 				return i + 1

@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// ReservedClaims returns the claims that only the server writes, either on its own or from
-// dedicated request fields (sub, aud, scope). Profiles cannot force or allow them, and callers
-// cannot send them as custom claims.
+// ReservedClaims returns the names of the claims that only the server writes. They cannot be used
+// as custom claims, either in a profile or in a request. Callers request sub, aud and scope through
+// dedicated fields instead.
 func ReservedClaims() []string {
 	return []string{"aud", "client_id", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"}
 }
@@ -19,8 +19,8 @@ func ReservedClaims() []string {
 // the name but never the value.
 type ClaimError struct {
 	Claim string // the claim name, or one of "ttl", "nbf", "claims" and "token"
-	Why   string // the violated rule, in lower case
-	Value string // the requested ttl, nbf, aud or scope; untrusted
+	Why   string // description of the violated rule, in lower case
+	Value string // the rejected value, set only for ttl, nbf, aud and scope; untrusted input
 }
 
 // Error returns "claim: why".
@@ -28,8 +28,8 @@ func (e *ClaimError) Error() string { return showName(e.Claim) + ": " + e.Why }
 
 func refuse(claim, why string) error { return &ClaimError{Claim: claim, Why: why} }
 
-// refuseValue is like refuse, but records the requested value. Do not use it for subjects, which
-// identify people and would end up in logs.
+// refuseValue returns a ClaimError that includes the rejected value. The value may be logged, so do
+// not pass a subject, which can identify a person.
 func refuseValue(claim, why, value string) error {
 	return &ClaimError{Claim: claim, Why: why, Value: value}
 }
@@ -50,7 +50,8 @@ func showName(name string) string {
 	return name
 }
 
-// plainName reports whether name is printable ASCII without spaces, and so has no look-alikes.
+// plainName reports whether name is printable ASCII without spaces. Such a name cannot imitate
+// another with Unicode look-alikes.
 func plainName(name string) bool {
 	for i := 0; i < len(name); i++ {
 		if name[i] <= ' ' || name[i] > '~' {

@@ -9,12 +9,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// CheckReplicated compares the claims copied into the unencrypted JWE header with those of the
-// inner token (RFC 7519, section 5.3). It returns ErrMalformed on a mismatch.
+// CheckReplicated checks claims that are repeated in the unencrypted JWE header (RFC 7519, section
+// 5.3). It returns ErrMalformed unless they match c, the claims of the decrypted token.
 //
-// Values may differ only in whitespace and string escapes. A reserved claim in the header must also
-// be in the inner token. Registered header parameters, such as kid and typ, are not claims and are
-// skipped.
+// Values may differ only in whitespace and string escapes. If the header has one of the
+// [ReservedClaims], c must have it too. Registered header parameters, such as kid and typ, are not
+// claims and are skipped.
 func (h *EncHeader) CheckReplicated(c *Claims) error {
 	return readHeader(h.Raw, func(name []byte, value jsontext.Value) error {
 		if isJWEParameter(string(name)) {

@@ -52,7 +52,7 @@ func FuzzReplicatedClaims(f *testing.F) {
 		if e.Header.CheckReplicated(claims) != nil {
 			return
 		}
-		// An accepted header agrees with the token on every claim that the server uses.
+		// The JWE header was accepted, so any sub or iss in it must match the inner token.
 		if again, err := ParseClaims([]byte(`{"exp":1` + strings.TrimSuffix(more, "}") + `}`)); err == nil {
 			if again.Subject != "" && again.Subject != claims.Subject || again.Issuer != "" && again.Issuer != claims.Issuer {
 				t.Errorf("%s beside %s", more, payload)

@@ -58,7 +58,8 @@ func readObject(raw []byte, depth int, member func(name []byte, value jsontext.V
 			return true, err
 		}
 	}
-	if _, err := dec.ReadToken(); err != nil { // the closing brace
+	// Consume the object's closing brace.
+	if _, err := dec.ReadToken(); err != nil {
 		return false, nil
 	}
 	_, err = dec.ReadToken()
@@ -72,7 +73,7 @@ func withinDepth(raw []byte, depth int) bool {
 	for i := 0; i < len(raw); i++ {
 		switch c := raw[i]; {
 		case quoted && c == '\\':
-			i++ // an escaped character cannot end the string
+			i++ // skip the escaped character, which may be a quote
 		case c == '"':
 			quoted = !quoted
 		case quoted:

@@ -10,14 +10,14 @@ import (
 
 // Profile defaults and limits. Times are in seconds.
 const (
-	DefaultType     = "at+jwt" // an RFC 9068 access token
+	DefaultType     = "at+jwt" // "typ" header of an RFC 9068 access token
 	DefaultTTL      = 15 * 60
 	DefaultMaxTTL   = 60 * 60
-	MaxTTL          = 10 * 366 * 24 * 60 * 60 // limited because a key stays published until its tokens expire
+	MaxTTL          = 10 * 366 * 24 * 60 * 60 // about ten years; a signing key stays published until its tokens expire
 	MaxNBF          = 366 * 24 * 60 * 60
-	DefaultMaxToken = 8 << 10 // the header size limit of common web servers
+	DefaultMaxToken = 8 << 10 // token size in bytes; matches common HTTP header limits
 	LargestMaxToken = 64 << 10
-	maxProfileList  = 1024 // elements per list
+	maxProfileList  = 1024 // maximum number of elements in each list of a profile
 )
 
 // Profile defines the allowed contents of one kind of token. The zero Profile issues 15-minute RFC
@@ -28,8 +28,8 @@ type Profile struct {
 	// Typ is the header's typ, a media type without "application/" or parameters. The default is
 	// DefaultType.
 	Typ string `json:"typ"`
-	// TTL is the default token lifetime, and MaxTTL the longest a request may ask for. 0 selects
-	// DefaultTTL and DefaultMaxTTL.
+	// TTL is the default token lifetime; 0 selects DefaultTTL. MaxTTL is the longest lifetime that
+	// a request may ask for; 0 selects DefaultMaxTTL.
 	TTL    int64 `json:"ttl"`
 	MaxTTL int64 `json:"max_ttl"`
 	// Audience lists the allowed audiences. An empty list allows any audience. In that case, a
@@ -47,7 +47,8 @@ type Profile struct {
 	MaxTokenBytes int64 `json:"max_token_bytes"`
 	// Encrypt, if set, wraps each signed token in a JWE.
 	Encrypt *Encrypt `json:"encrypt"`
-	// AuditClaims are audited in plaintext. All other claims are recorded as keyed hashes.
+	// AuditClaims names the claims that the audit log records in plaintext instead of as keyed
+	// hashes.
 	AuditClaims []string `json:"audit_claims"`
 }
 
@@ -58,8 +59,9 @@ type ClaimRules struct {
 	Forced Forced `json:"forced"`
 	// Required lists claims that every token must have. It may include reserved claims.
 	Required []string `json:"required"`
-	// Allowed lists the exact claim names a caller may send. Nil (absent or null) allows any
-	// printable ASCII name that is not reserved, forced or forbidden; an empty list allows none.
+	// Allowed lists the exact names of the claims that a caller may send. An empty list allows
+	// none. A nil list allows any printable ASCII name that is not in [ReservedClaims], Forced or
+	// Forbidden.
 	Allowed []string `json:"allowed,omitzero"`
 	// Forbidden lists claims that no token may have, ignoring case.
 	Forbidden []string `json:"forbidden"`
@@ -67,7 +69,8 @@ type ClaimRules struct {
 	Schema jsontext.Value `json:"schema"`
 }
 
-// Forced maps names of claims to JSON values with templates.
+// Forced holds the claims that a profile sets in every token, by name. The JSON values may contain
+// templates such as {{application.name}}.
 type Forced map[string]jsontext.Value
 
 // MarshalJSONTo writes the claims sorted by name.
@@ -77,8 +80,8 @@ func (f Forced) MarshalJSONTo(enc *jsontext.Encoder) error {
 
 // ProfileError reports an invalid profile.
 type ProfileError struct {
-	Field string // for example "claims.allowed"; empty if the whole document is invalid
-	Why   string // the problem, in lower case
+	Field string // the invalid field, such as "claims.allowed"; empty for the profile as a whole
+	Why   string // description of the problem, in lower case
 }
 
 // Error returns "profile: field: why".
@@ -99,7 +102,8 @@ func ParseProfile(text []byte) (*Profile, error) {
 	if len(text) > 4*MaxClaimsText {
 		return nil, profileError("", "must not be longer than 256 KiB")
 	}
-	if jsontext.Value(text).Kind() != '{' { // null would otherwise decode to the default profile
+	// Require an object, because JSON null would otherwise decode to the default profile.
+	if jsontext.Value(text).Kind() != '{' {
 		return nil, profileError("", "must be a JSON object")
 	}
 	p := &Profile{}

@@ -95,7 +95,7 @@ func TestTypIsNormalised(t *testing.T) {
 			t.Errorf("%s: %s", in, got)
 		}
 	}
-	// typ is case-insensitive, so the RFC 9068 requirements still apply.
+	// This typ is another spelling of at+jwt, so RFC 9068 still requires an audience.
 	if _, err := rules(t, &Profile{Typ: "Application/At+Jwt"}).Build(&Request{Subject: "x"}, facts()); err == nil {
 		t.Error("an access token without an audience")
 	}
@@ -238,7 +238,7 @@ func manyForced(n int) Forced {
 	return f
 }
 
-// plainOneLine checks that untrusted names in text cannot forge a log line.
+// plainOneLine checks that text is safe to log, even if it quotes untrusted names.
 func plainOneLine(text string) error {
 	for _, r := range text {
 		if r < ' ' || r > '~' && r != '…' {

@@ -26,7 +26,8 @@ func oddNumbers() []string {
 	return []string{"0", "-0", "1", "1.0", "-1", "9007199254740993", "-9007199254740993", "1e400", "1E+99999999999", "1e-400", "0.1", "123456789012345678901234567890", "1.7976931348623157e308", "5e-324"}
 }
 
-// oddValue draws JSON text: mostly valid, with spaces, escapes and duplicates.
+// oddValue generates random JSON text. The text is usually valid, and may contain extra spaces,
+// escapes and duplicate names.
 func oddValue(t *rapid.T, names []string, depth int) string {
 	space := rapid.SampledFrom([]string{"", "", "", " ", "\n\t"}).Draw(t, "space")
 	switch kind := rapid.IntRange(0, 9).Draw(t, "kind"); {
@@ -98,7 +99,7 @@ func oddProfile(t *rapid.T) *Profile {
 	return p
 }
 
-// oddRequest draws a request whose fields usually, but not always, satisfy the profile.
+// oddRequest generates a random request that usually, but not always, satisfies the profile.
 func oddRequest(t *rapid.T, p *Profile, names []string) *Request {
 	fits := func(label string) bool { return rapid.IntRange(0, 5).Draw(t, label+" fits") > 0 }
 	q := &Request{Subject: "user:1", HasSubject: true, Audience: p.Audience}
@@ -137,7 +138,8 @@ func oddRequest(t *rapid.T, p *Profile, names []string) *Request {
 	return q
 }
 
-// Builds tokens from random requests and profiles, and checks them against the reference.
+// Tokens built from random requests and profiles must pass the independent checks in
+// reference_test.go.
 func TestNoTokenOutsideItsProfile(t *testing.T) {
 	t.Parallel()
 	names := oddNames()

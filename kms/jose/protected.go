@@ -2,10 +2,10 @@ package jose
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// Protected is a protected header, encoded once per key version and typ. The zero value is not a
-// valid header.
+// Protected is a pre-encoded JWS protected header. It can be reused for all tokens with the same
+// key version and typ. The zero value is not a valid header.
 type Protected struct {
-	encoded []byte // base64url with a trailing dot; read-only
+	encoded []byte // the header in base64url, followed by a dot; read-only
 	header  *Header
 }
 
@@ -33,7 +33,8 @@ func (p Protected) AppendSigningInput(dst, payload []byte) []byte {
 	return b64.AppendEncode(append(dst, p.encoded...), payload)
 }
 
-// AppendSignature completes a token whose signing input is dst.
+// AppendSignature appends a dot and the encoded signature to dst, which must hold the token's
+// signing input.
 func AppendSignature(dst, sig []byte) []byte {
 	return b64.AppendEncode(append(dst, '.'), sig)
 }
@@ -53,7 +54,8 @@ func appendMember(dst []byte, name, value string) []byte {
 	}
 	dst = append(dst, '"')
 	dst = append(append(dst, name...), '"', ':')
-	dst, _ = jsontext.AppendQuote(dst, value) // fails only on invalid UTF-8, and then still appends valid JSON
+	// The error can be ignored. It only reports invalid UTF-8, and the output is valid JSON anyway.
+	dst, _ = jsontext.AppendQuote(dst, value)
 	return dst
 }
 

@@ -20,8 +20,11 @@ const (
 	ReasonReplayed          Reason = "replayed"
 )
 
-// Reasons returns all reasons in the order they are checked. The first that applies is reported.
-// One check comes later: claims that do not fit a profile give ReasonWrongType after the times.
+// Reasons returns all rejection reasons in the order in which they are checked. A token is rejected
+// with the first reason that applies.
+//
+// There is one exception. ReasonWrongType is also used for claims that do not fit a profile, and
+// that check runs after the checks of the token's timestamps.
 func Reasons() []Reason {
 	return []Reason{
 		ReasonMalformed, ReasonBadSignature, ReasonUnknownKey, ReasonWrongType, ReasonWrongIssuer, ReasonWrongAudience,

@@ -264,7 +264,7 @@ func refCheckCaller(p *Profile, q *Request, token, own []entry) error {
 
 var templates = regexp.MustCompile(`\{\{ *([^}]*?) *\}\}`)
 
-// expandTemplates substitutes the facts into the strings of a decoded value.
+// expandTemplates replaces the templates in a decoded JSON value with their values from f.
 func expandTemplates(v any, f *Facts) (any, bool) {
 	ok := true
 	switch v := v.(type) {

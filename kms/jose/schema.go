@@ -12,14 +12,15 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
-// schemaURL is a placeholder under a reserved domain (RFC 2606). It is never fetched.
+// schemaURL is the URL under which a profile's schema is registered with the jsonschema library. It
+// uses a reserved domain (RFC 2606) and is never fetched.
 const schemaURL = "https://schema.invalid/profile"
 
 // schema is a profile's compiled JSON Schema. It is safe for concurrent use.
 type schema struct{ compiled *jsonschema.Schema }
 
-// compileSchema compiles a draft 2020-12 JSON Schema. It first runs surveySchema, which limits the
-// validation cost and rejects anything the library would ignore or fetch.
+// compileSchema compiles a draft 2020-12 JSON Schema. It rejects schemas that are too expensive to
+// evaluate, refer to external documents, or use keywords that the jsonschema library would ignore.
 func compileSchema(text jsontext.Value) (*schema, error) {
 	if len(text) > MaxClaimsText {
 		return nil, errTooLong
@@ -71,7 +72,8 @@ func (noLoader) Load(string) (any, error) {
 	return nil, errors.New("a schema may not refer to another document")
 }
 
-// locateSchemaError converts a library error to one that gives the location in the schema.
+// locateSchemaError converts an error from the jsonschema library to one that says where in the
+// schema the problem is.
 func locateSchemaError(err error) error {
 	var invalid *jsonschema.ValidationError
 	if errors.As(err, &invalid) {
@@ -86,8 +88,8 @@ func locateSchemaError(err error) error {
 	return fmt.Errorf("does not compile: %s", showName(err.Error()))
 }
 
-// check validates a payload produced by Build against the schema. It returns a *ClaimError with no
-// Value.
+// check validates a token's payload against the schema. A violation is returned as a *ClaimError
+// that does not include the claim's value.
 func (s *schema) check(payload []byte) error {
 	for m := membersOf(payload); ; {
 		quoted, value, ok := m.next()
@@ -169,8 +171,8 @@ func showPointer(at []string) string {
 	return showName("/" + strings.Join(at, "/"))
 }
 
-// maxExponent and maxDigits limit numbers in schema validation. The library uses exact arithmetic,
-// so 1e999999999 would expand to a billion digits.
+// maxExponent and maxDigits limit the size of JSON numbers in schema validation. The jsonschema
+// library uses exact arithmetic, so 1e999999999 would expand to a billion digits.
 const (
 	maxExponent = 400
 	maxDigits   = 400
@@ -178,7 +180,8 @@ const (
 
 var errHugeNumber = fmt.Errorf("has a number with more than %d digits or an exponent beyond %d, which a schema cannot validate", maxDigits, maxExponent)
 
-// hugeNumber reports whether valid JSON text contains a number beyond these limits.
+// hugeNumber reports whether valid JSON text contains a number that exceeds maxExponent or
+// maxDigits.
 func hugeNumber(text []byte) bool {
 	for i := 0; i < len(text); {
 		switch c := text[i]; {

@@ -1,9 +1,9 @@
 package jose
 
-// maxSchemaCost limits validation time. A value is evaluated by its own schema, by subschemas that
-// apply to the same value ($ref, allOf, if …), and by parent-level keywords that descend into it
-// (properties, items …). A small schema can multiply these evaluations without limit, by referring
-// to itself or through a chain of definitions that each refer twice to the next.
+// maxSchemaCost limits the time that validating one JSON value may take. Many subschemas can apply
+// to the same value, either directly ($ref, allOf, if …) or through the value's parent (properties,
+// items …). Even a small schema can cause a huge number of evaluations, for example through a chain
+// of definitions that each refer twice to the next.
 //
 // The cost is therefore computed before a schema is accepted. A schema's weight is the cost of one
 // evaluation, in units of about a microsecond. For a value at depth k, the worst-case total is
@@ -11,8 +11,8 @@ package jose
 //	cost(schema, 0) = weight + Σ cost(inPlace, 0)
 //	cost(schema, k) = Σ cost(inPlace, k) + Σ cost(overlapping, k-1) + max cost(exclusive, k-1)
 //
-// where k is at most MaxClaimsDepth. If no depth exceeds maxSchemaCost, validation time is bounded
-// by the length of the claims set times that limit.
+// where k is at most MaxClaimsDepth, and inPlace, overlapping and exclusive are the subschema lists
+// of schemaNode. If no cost exceeds maxSchemaCost, validation time is linear in the claims' size.
 const maxSchemaCost = 512
 
 type visit int
@@ -23,9 +23,11 @@ const (
 	visitDone
 )
 
-// checkCost rejects a schema that is too expensive or recurses without descending into the value.
+// checkCost rejects a schema whose cost exceeds maxSchemaCost. It also rejects reference cycles
+// that would evaluate the same JSON value forever.
 func (s *survey) checkCost() error {
-	order := make([]*schemaNode, 0, len(s.order)) // topological: each node follows its inPlace subschemas
+	// Sort the nodes so that each comes after its inPlace subschemas, whose costs it depends on.
+	order := make([]*schemaNode, 0, len(s.order))
 	for _, n := range s.order {
 		var err error
 		if order, err = n.visit(order); err != nil {
@@ -49,7 +51,7 @@ func tooCostly(at string) error {
 }
 
 // visit is one step of a topological sort: it appends n's inPlace subschemas to order, and then n.
-// It recurses at most once per subschema, and MaxClaimsText limits their number.
+// The recursion is bounded, because each subschema is visited once and a schema's size is limited.
 func (n *schemaNode) visit(order []*schemaNode) ([]*schemaNode, error) {
 	switch n.state {
 	case visitDone:

@@ -18,19 +18,21 @@ type keywordKind int
 
 const (
 	holdsUnknown  keywordKind = iota
-	holdsPlain                // no subschemas: a string, number or list of strings
-	holdsSchema               // one subschema
-	holdsList                 // an array of subschemas
-	holdsMap                  // an object of subschemas
-	holdsNumbers              // no subschemas, but uses exact arithmetic
-	holdsPatterns             // an object of subschemas keyed by regular expression
+	holdsPlain                // the keyword's value is a string, number or list of strings
+	holdsSchema               // the value is one subschema
+	holdsList                 // the value is an array of subschemas
+	holdsMap                  // the value maps names to subschemas
+	holdsNumbers              // the value has no subschemas, but checking it needs exact arithmetic
+	holdsPatterns             // the value maps regular expressions to subschemas
 )
 
-// keyword classifies a draft 2020-12 keyword. It returns holdsUnknown for unlisted names, which
-// causes the schema to be rejected. This catches typos, which the draft would ignore.
+// keyword classifies a JSON Schema (2020-12) keyword. It returns holdsUnknown for unlisted names,
+// which causes the schema to be rejected. This catches typos, which a standard validator would
+// ignore.
 //
-// Some keywords are left out on purpose. Local references do not need $id, $anchor or $dynamicRef.
-// The content keywords validate nothing, and $defs has replaced "definitions".
+// Some standard keywords are left out on purpose. $id, $anchor and $dynamicRef are not needed for
+// references within one schema. Keywords such as contentEncoding validate nothing, and $defs has
+// replaced "definitions".
 func keyword(name string) keywordKind {
 	switch name {
 	case "$schema", "$comment", "$ref", "title", "description", "default", "examples", "deprecated", "readOnly", "writeOnly",
@@ -51,8 +53,8 @@ func keyword(name string) keywordKind {
 	return holdsUnknown
 }
 
-// schemaFormats returns the supported formats. Others are rejected, because the library would
-// silently ignore them.
+// schemaFormats returns the supported values of the "format" keyword. Other values are rejected,
+// because the jsonschema library would silently ignore them.
 func schemaFormats() []string {
 	return []string{
 		"date", "date-time", "duration", "email", "hostname", "ipv4", "ipv6", "iri", "iri-reference", "json-pointer",
@@ -63,22 +65,22 @@ func schemaFormats() []string {
 // survey analyses a schema before it is compiled.
 type survey struct {
 	nodes map[string]*schemaNode // JSON pointer → subschema
-	order []*schemaNode          // in document order
+	order []*schemaNode          // all subschemas, in document order
 	refs  []schemaRef
 }
 
 type schemaRef struct {
 	from   *schemaNode
-	target string // JSON pointer
+	target string // JSON pointer to the subschema that the $ref names
 }
 
 // schemaNode is one subschema.
 type schemaNode struct {
-	at          string        // JSON pointer
+	at          string        // this subschema's location, as a JSON pointer
 	weight      int           // cost of one evaluation; see schema_cost.go
-	inPlace     []*schemaNode // subschemas applied to the same value
-	overlapping []*schemaNode // subschemas for child values; several may apply to one child
-	exclusive   []*schemaNode // subschemas for child values; at most one applies to each child
+	inPlace     []*schemaNode // subschemas that check the same JSON value as this one, as in allOf
+	overlapping []*schemaNode // subschemas for the value's members or elements; several may apply to each
+	exclusive   []*schemaNode // subschemas for the value's members or elements; at most one applies to each
 	cost        [2]int
 	state       visit
 }
@@ -108,7 +110,7 @@ func schemaError(at, format string, args ...any) error {
 	return fmt.Errorf("%s %s", place, fmt.Sprintf(format, args...))
 }
 
-// schema surveys one subschema, given its JSON pointer and its text.
+// schema analyses one subschema. at is its location as a JSON pointer, and text is its JSON.
 func (s *survey) schema(at string, text []byte) (*schemaNode, error) {
 	n := &schemaNode{at: at, weight: 1}
 	s.nodes[at], s.order = n, append(s.order, n)
@@ -138,7 +140,7 @@ func (s *survey) keyword(n *schemaNode, name string, value []byte) error {
 	case holdsPlain, holdsNumbers:
 		n.weight += len(value) / 64
 		switch {
-		case name == "multipleOf": // requires rational division
+		case name == "multipleOf": // this keyword is expensive, because it divides arbitrary-precision numbers
 			n.weight += 64
 		case held == holdsNumbers:
 			n.weight += 8
@@ -160,10 +162,11 @@ func (s *survey) keyword(n *schemaNode, name string, value []byte) error {
 	return nil
 }
 
-// addChild records a subschema according to the values it applies to.
+// addChild adds child to one of n's lists of subschemas. name is the keyword that contains child,
+// and determines the list.
 func (n *schemaNode) addChild(name string, child *schemaNode) {
 	switch name {
-	case "$defs": // evaluated only through $ref
+	case "$defs": // a definition costs nothing unless a $ref refers to it
 	case "allOf", "anyOf", "oneOf", "not", "if", "then", "else", "dependentSchemas":
 		n.inPlace = append(n.inPlace, child)
 	case "properties", "prefixItems":
@@ -225,8 +228,8 @@ func (n *schemaNode) pattern(expr string) error {
 	return nil
 }
 
-// checkLeaf validates a keyword without subschemas, rejecting values that the library would ignore,
-// fetch or misinterpret.
+// checkLeaf validates a keyword that has no subschemas. It rejects external references, and values
+// that the jsonschema library would ignore or misinterpret.
 func (s *survey) checkLeaf(n *schemaNode, name string, value []byte) error {
 	text, isText := textOf(value)
 	switch name {

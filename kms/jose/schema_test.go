@@ -51,7 +51,8 @@ func TestSchema(t *testing.T) {
 		{"not whole, close", `{"properties":{"n":{"type":"integer"}}}`, `{"n":1.00000000000000000000001}`, "n", `"type"`},
 		{"equal in two spellings", `{"properties":{"n":{"enum":[1e2]}}}`, `{"n":100.0}`, "", ""},
 
-		// The library expands exponents into big numbers, and fails on exponents above a million.
+		// Huge exponents are rejected before validation. The jsonschema library would expand them
+		// into big numbers, and fails on exponents above a million.
 		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "cannot validate"},
 		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "cannot validate"},
 		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "cannot validate"},
@@ -184,7 +185,8 @@ func TestSchemasThatPeopleWrite(t *testing.T) {
 	}
 }
 
-// Even without surveySchema, the library as configured loads no external documents.
+// The schema compiler never loads external documents, even if the earlier check in surveySchema is
+// bypassed.
 func TestSchemaFetchesNothing(t *testing.T) {
 	// Not parallel: another test's server could take over the closed port.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -222,7 +224,8 @@ func TestSchemaFetchesNothing(t *testing.T) {
 	}
 }
 
-// The computed cost matches the number of subschemas that evaluate the worst-case value.
+// At each nesting depth, a schema's computed cost is the largest number of subschemas that can
+// apply to one value.
 func TestCostBoundsTheLooks(t *testing.T) {
 	t.Parallel()
 	s := &survey{nodes: map[string]*schemaNode{}}

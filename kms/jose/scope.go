@@ -53,7 +53,7 @@ func scopesOf(value []byte) (string, bool) {
 // 6749, section 3.3). A valid list needs no escaping in a quoted string.
 func ValidScopes(list string) bool { return list == "" || checkScopes(list) == nil }
 
-// cutScope takes the first scope off a list.
+// cutScope splits a space-separated list into its first scope and the rest.
 func cutScope(list string) (one, rest string) {
 	one, rest, _ = strings.Cut(list, " ")
 	return one, rest

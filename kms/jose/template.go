@@ -23,18 +23,18 @@ import (
 type source int
 
 const (
-	sourceNone source = iota // literal JSON
+	sourceNone source = iota // the piece is literal JSON, not a template
 	sourceApplication
 	sourceOwner
 	sourceMetadata
 	sourceTokenMetadata
 )
 
-// piece is one part of a forced value: literal JSON or a template.
+// piece is one part of a claim value that a profile sets. It is either literal JSON or a template.
 type piece struct {
-	json   []byte // set for sourceNone
+	json   []byte // the literal JSON, if source is sourceNone
 	source source
-	key    string // metadata key
+	key    string // the KEY in a template such as {{token.metadata.KEY}}
 	name   string // the template as written, for error messages
 }
 
@@ -44,10 +44,11 @@ var (
 	errTemplateName    = errors.New("has a template in the name of a member: templates are allowed only in values")
 )
 
-// compileTemplate splits a forced value into pieces. value must be the output of checkValue.
+// compileTemplate splits a claim value from a profile into literal JSON and templates. value must
+// be the output of checkValue.
 func compileTemplate(value []byte) ([]piece, error) {
 	var list []piece
-	done := 0 // bytes of value already in list
+	done := 0 // value[:done] has already been added to list
 	for i := 0; i < len(value); {
 		if value[i] != '"' {
 			i++
@@ -127,7 +128,7 @@ func (p *piece) text(f *Facts) (string, bool) {
 	return text, text != "" && utf8.ValidString(text)
 }
 
-// appendForced appends the value of a forced claim.
+// appendForced appends the value of a claim that the profile sets, filling in its templates from f.
 func appendForced(dst []byte, claim string, pieces []piece, f *Facts) ([]byte, error) {
 	for i := range pieces {
 		p := &pieces[i]

@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// maxClearClaim is the size in bytes of the longest claim value that is audited in clear.
+// maxClearClaim is the maximum size in bytes of a claim value that the audit log records in
+// plaintext.
 const maxClearClaim = 1024
 
 // auditClaims returns a token's claims for its audit record. Claims listed in the profile's
@@ -56,10 +57,11 @@ func (s *Service) clearClaim(issuer string, c *jose.AuditClaim) string {
 	return text
 }
 
-// chunkBytes is the approximate size limit of a chunk, an audit record that lists items of a batch.
+// chunkBytes is the approximate maximum size of one audit record that lists a batch's items. Larger
+// batches are split over several such records, called chunks.
 const chunkBytes = audit.MaxRecord / 2
 
-// recordItems splits the audit entries of a batch into chunk records.
+// recordItems audits the items of a batch, in records of at most about chunkBytes each.
 func recordItems(c *node.Call, a *gate.Admission, items []audit.ItemHash) {
 	for from, chunk := 0, 1; from < len(items); chunk++ {
 		to, size := from, 0
@@ -96,12 +98,12 @@ func itemSize(it *audit.ItemHash) int {
 // Limits on the context field of a sign request.
 const (
 	maxContext      = 16
-	maxContextName  = 64  // bytes
-	maxContextValue = 256 // bytes
+	maxContextName  = 64  // maximum length of an entry's name, in bytes
+	maxContextValue = 256 // maximum length of an entry's value, in bytes
 )
 
-// noteContext validates and audits the details that the caller supplied about its end user's
-// request.
+// noteContext validates a sign request's "context" field and adds it to the audit record. Callers
+// use that field to describe their end user's request.
 func noteContext(a *gate.Admission, context map[string]string) error {
 	if len(context) > maxContext {
 		return errs.Errorf(errs.BadRequest, "context has %d members; at most %d are recorded", len(context), maxContext)

@@ -120,7 +120,7 @@ func TestABatchOfTokens(t *testing.T) {
 		case 2:
 			half := time.Millisecond
 			req.TTL = &half
-		case 3: // each control character takes six bytes in the audit record
+		case 3: // this item inflates the audit record, where each control character takes six bytes
 			req.Claims = []byte(`{"odd":"` + strings.Repeat(`\u0001`, 1000) + `"}`)
 		}
 		reqs = append(reqs, req)

@@ -12,10 +12,10 @@ import (
 
 // AuthorizeRequest is a gateway's request to check an end user's credentials.
 type AuthorizeRequest struct {
-	Options   VerifyOptions // SingleUse is ignored: a gateway may check one request twice
-	Err       error         // error from parsing the options, reported only after the policy check
-	Presented bool          // the end user presented credentials
-	Token     string        // "" unless the credentials are exactly one bearer token
+	Options   VerifyOptions // checks to apply; SingleUse is ignored, as a gateway may ask twice per request
+	Err       error         // error from parsing Options; returned only if the gateway passes the policy check
+	Presented bool          // whether the end user sent any credentials
+	Token     string        // the end user's bearer token; "" unless exactly one was sent
 }
 
 // Access is the outcome of [Service.Authorize]. The zero value denies access.
@@ -31,14 +31,14 @@ const (
 // Decision is the response to a gateway. The claims are set only if Access is [Granted].
 type Decision struct {
 	Access                        Access
-	Subject, ClientID, Scope, JTI string // arbitrary text; "" if the token lacks the claim
-	Expires                       int64  // Unix seconds, rounded down
+	Subject, ClientID, Scope, JTI string // the token's claim values, not sanitized; "" if absent
+	Expires                       int64  // the token's expiry in Unix seconds, rounded down
 	Claims                        []byte // the token's payload, verbatim
 }
 
 // Authorize decides whether a gateway should let a request through, using the same checks as
-// [Service.Verify]. It needs update on jwt/authorize/:issuer, regardless of the HTTP method. The
-// reason for a denial appears only in the audit record.
+// [Service.Verify]. The gateway needs the "update" capability on jwt/authorize/:issuer, regardless
+// of the HTTP method. The reason for a denial appears only in the audit record.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err.
 func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (Decision, error) {

@@ -8,7 +8,7 @@ import (
 // Bytes returns n random bytes.
 func Bytes(n int) []byte {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // never fails; crypto/rand crashes the process instead
+	_, _ = rand.Read(b) // rand.Read never returns an error; it crashes the process instead
 	return b
 }
 
@@ -19,7 +19,8 @@ func UUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// ProposalID returns 16 random bytes that link a command to its intent and outcome records.
+// ProposalID returns a random 16-byte ID for a raft command. The command's audit records carry the
+// same ID.
 func ProposalID() []byte { return Bytes(16) }
 
 // Text returns n random alphanumeric characters, for public identifiers such as accessors.
@@ -28,7 +29,7 @@ func Text(n int) string {
 	out := make([]byte, 0, n)
 	for len(out) < n {
 		for _, b := range Bytes(n) {
-			// 248 is the largest multiple of 62 in a byte; rejecting the rest avoids modulo bias.
+			// Skip bytes of 248 (4 × 62) and above, so that all 62 characters are equally likely.
 			if b < 248 && len(out) < n {
 				out = append(out, alphabet[b%62])
 			}

@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 )
 
-// A frozen leader keeps its connections open but never responds. The others elect a successor
-// within a second or two, so a request should move on instead of waiting until its deadline.
+// A frozen leader keeps its connections open but never responds. The other nodes elect a new leader
+// within a second or two. AskLeader then abandons its request instead of waiting for the deadline.
 
 const (
 	// leaderPollInterval is how often AskLeader checks for a new leader.

@@ -8,13 +8,15 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// maxClockOffset is the maximum distance of the leader's clock from the median of the voters'
-// clocks. Tokens expire by the leader's clock throughout the cluster.
+// maxClockOffset is how far the leader's clock may differ from the median of the voters' clocks.
+// The limit matters because the leader's clock decides when tokens expire on all nodes.
 const maxClockOffset = raftstore.MaxClockOffset
 
-// CheckClock returns an error if this node is the leader and its clock is too far off to timestamp
-// commands. A cluster of two voters cannot tell which clock is wrong. Neither voter can lead while
-// their clocks differ by more than twice maxClockOffset.
+// CheckClock returns an error if this node is the leader and its clock differs too much from the
+// other voters' clocks to timestamp commands.
+//
+// With only two voters, there is no way to tell which clock is wrong. Neither voter can then lead
+// while their clocks differ by more than twice maxClockOffset.
 func (r *Replica) CheckClock() error {
 	off := r.clockOffset()
 	switch {
@@ -26,8 +28,9 @@ func (r *Replica) CheckClock() error {
 	return nil
 }
 
-// CheckedNow returns the time in Unix nanoseconds and detects clock jumps. A jump discards the
-// measured offsets of other nodes, which were relative to the old clock.
+// CheckedNow returns the current time in Unix nanoseconds and checks whether the local clock has
+// jumped. After a jump it discards the clock offsets measured for other nodes, since they are no
+// longer valid.
 func (r *Replica) CheckedNow() int64 {
 	now := clock.Now()
 	if jump := r.clockMonitor.observe(now); jump != 0 {
@@ -38,9 +41,10 @@ func (r *Replica) CheckedNow() int64 {
 	return now.UnixNano()
 }
 
-// checkClockAfterJump blocks commands after a clock jump until the leader has compared clocks
-// again, usually within one lease renewal. A single command dated far ahead would permanently
-// expire tokens throughout the cluster.
+// checkClockAfterJump returns an error if the leader's clock has jumped and has not yet been
+// checked against the other nodes' clocks. That check usually happens at the next lease renewal.
+// Until then writes are unsafe: one command timestamped far in the future would permanently expire
+// tokens on all nodes.
 func (r *Replica) checkClockAfterJump() error {
 	if !r.clockJumped.Load() {
 		return nil
@@ -52,5 +56,6 @@ func (r *Replica) checkClockAfterJump() error {
 	return r.CheckClock()
 }
 
-// ClockSteady reports whether the clock has run without a jump long enough for irreversible work.
+// ClockSteady reports whether the local clock has had no recent jump. Irreversible work, such as
+// destroying keys, requires a steady clock.
 func (r *Replica) ClockSteady() bool { return r.clockMonitor.steady() }

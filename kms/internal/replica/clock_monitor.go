@@ -6,22 +6,23 @@ import (
 )
 
 const (
-	// clockJump is the largest drift between the wall and monotonic clocks, from one observation to
-	// the next, that does not count as a jump.
+	// clockJump is the threshold for detecting a jump of the wall clock. Between two readings, the
+	// elapsed wall time may differ from the elapsed monotonic time by at most this much.
 	clockJump = 5 * time.Second
-	// clockHoldoff is how long irreversible work is suspended after a jump, so that an operator can
-	// correct the clock.
+	// clockHoldoff is how long irreversible work, such as destroying keys, is suspended after a
+	// clock jump. It gives an operator time to correct the clock.
 	clockHoldoff = 10 * time.Minute
 )
 
-// clockMonitor detects clock jumps, so that nothing is destroyed on the basis of a wrong time.
+// clockMonitor detects jumps of the wall clock, so that a wrong clock cannot destroy keys early.
 type clockMonitor struct {
 	mu    sync.Mutex
-	last  time.Time // last observation, with its monotonic reading
-	until time.Time // end of the holdoff; zero if there is none
+	last  time.Time // previous clock reading, including its monotonic part
+	until time.Time // when irreversible work may resume; zero if it is not suspended
 }
 
-// observe returns the signed size of a jump since the last observation, or 0.
+// observe returns how far the wall clock has jumped since the previous reading, or 0 if it has not.
+// A backward jump is negative.
 func (k *clockMonitor) observe(now time.Time) (jumped time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -32,7 +33,8 @@ func (k *clockMonitor) observe(now time.Time) (jumped time.Duration) {
 	return jumped
 }
 
-// advance implements observe, given the time elapsed on both clocks. The caller holds mu.
+// advance compares the elapsed wall time with the elapsed monotonic time. If the wall clock jumped,
+// it suspends irreversible work and returns the size of the jump. The caller holds mu.
 func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) time.Duration {
 	jump := wall - monotonic
 	if jump.Abs() <= clockJump {
@@ -42,14 +44,14 @@ func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) tim
 	return jump
 }
 
-// begin starts monitoring at unseal. It suspends irreversible work in two cases.
+// begin starts monitoring the clock at unseal. known is the latest command timestamp in the
+// replicated state, and leapt is when those timestamps last jumped forward.
 //
-// The first is a clock far ahead of the replicated time (the argument known). The node cannot tell
-// a long downtime from a wrong clock.
+// It suspends irreversible work if now is far ahead of known, because the node cannot tell a long
+// downtime from a wrong clock.
 //
-// The second is a recent forward jump of the replicated time (at the time leapt). A node that has
-// written with a wrong clock agrees with the replicated time, so without this check a restart would
-// end its holdoff.
+// It also suspends that work if leapt is recent. In that case a wrong clock may have produced known
+// itself, so comparing now with known proves nothing.
 func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -70,5 +72,5 @@ func (k *clockMonitor) begin(now, known, leapt time.Time) {
 func (k *clockMonitor) steady() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.until.IsZero() || time.Now().After(k.until) // both have monotonic readings
+	return k.until.IsZero() || time.Now().After(k.until) // this comparison uses the monotonic clock
 }

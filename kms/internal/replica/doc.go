@@ -1,13 +1,14 @@
-// Package replica connects a node to the cluster. Replica is the read side: it publishes each state
-// as an immutable View and checks the lease to serve from it. Proposer is the write side: it
-// numbers and commits commands on the leader, and forwards them on a follower.
+// Package replica connects a node to the cluster. Replica is the read side: it publishes each
+// version of the replicated state as an immutable View. A node may serve from a view only while it
+// holds a serving lease, which the leader grants. Proposer is the write side: the leader gives each
+// command a sequence number and commits it, and a follower forwards commands to the leader.
 //
-// It never authenticates callers, checks policy or writes audit records; package node does. Higher
-// packages attach through the hooks in hooks.go and through HandlePeer.
+// This package never authenticates callers, checks policy or writes audit records; package node
+// does. Higher packages attach through the hooks in hooks.go and through HandlePeer.
 //
-// Invariants: commands enter the log in sequence order; a retried proposal takes effect once; and a
-// barrier-class command, such as a revocation, succeeds only when no node serves from an older
-// state.
+// It keeps three invariants. Commands enter the raft log in sequence order. A retried proposal
+// takes effect once. A revocation or similar command reports success only when no node serves from
+// an older state; this wait is called the revocation barrier.
 //
 // Start reading at View and Replica.LeasedView for reads, and at Proposer.Propose for writes.
 package replica

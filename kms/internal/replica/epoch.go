@@ -12,14 +12,15 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// clockOffsetsTimeout is how long a new leader waits for clock offsets. They arrive with the lease
-// requests that followers send on seeing a new leader. Sealed voters send none, so a timeout is not
-// an error.
+// clockOffsetsTimeout is how long a new leader waits to learn how the followers' clocks differ from
+// its own. It learns this from their lease requests. Sealed voters request no lease, so a timeout
+// is not an error.
 const clockOffsetsTimeout = 600 * time.Millisecond
 
 // OpenEpoch lets a new leader start accepting writes. An epoch is a period in which one leader
-// numbers the commands. OpenEpoch waits until all committed entries are applied locally, commits a
-// command that starts the next epoch, and begins granting serving leases.
+// assigns sequence numbers to commands. OpenEpoch waits until all committed entries are applied
+// locally, and commits a command that starts the next epoch. It then begins granting the leases
+// that nodes need to serve requests.
 func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
@@ -41,7 +42,9 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	}
 	epoch, at := v.Epoch+1, clock.Now().UnixNano()
 	if p.replica.HasPeers() {
-		at = v.Time // the local clock is unverified until collectClockOffsets
+		// Reuse the state's latest timestamp, because the local clock has not yet been checked
+		// against the peers' clocks.
+		at = v.Time
 	}
 	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &state.Epoch{}})
 	if err != nil {
@@ -58,7 +61,8 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 	return p.startLeading(ctx, term, epoch, done.State.Index)
 }
 
-// EndEpoch stops numbering commands and granting leases.
+// EndEpoch makes this node stop acting as the leader: it commits no more commands and grants no
+// more leases.
 func (p *Proposer) EndEpoch() {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -66,9 +70,9 @@ func (p *Proposer) EndEpoch() {
 	p.store.Leases().StopGranting()
 }
 
-// startLeading begins granting serving leases and numbering commands. If the node has peers, it
-// collects their clock offsets between these two steps. index is the log index of the command that
-// opened the epoch. term is the raft term read before that command was proposed.
+// startLeading begins granting serving leases, compares clocks with any peers, and then starts
+// accepting commands. index is the log index of the command that opened the epoch. term is the raft
+// term from just before that command was proposed.
 func (p *Proposer) startLeading(ctx context.Context, term, epoch, index uint64) error {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -113,16 +117,17 @@ func (p *Proposer) collectClockOffsets(ctx context.Context) error {
 	return nil
 }
 
-// Leading reports whether this node is the leader and has an open epoch.
+// Leading reports whether this node is the raft leader and is ready for writes, having completed
+// OpenEpoch.
 func (p *Proposer) Leading() bool {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
 	return p.leadingLocked()
 }
 
-// leadingLocked is Leading with the numbering lock held. It compares raft terms because this node
-// may have lost and regained leadership without noticing. Its epoch is then obsolete, since the
-// leader in between will have opened a higher epoch.
+// leadingLocked is like Leading, but the caller holds p.numbering. The raft term must still be the
+// one in which the epoch was opened. Otherwise another node may have led in between and opened a
+// newer epoch.
 func (p *Proposer) leadingLocked() bool {
 	return p.numbering.epoch != 0 && p.leadsIn(p.numbering.term)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// localOutcome is the outcome of a forwarded command on this node's machine.
+// localOutcome is the result of applying a forwarded command to this node's state machine.
 type localOutcome struct {
 	done    machine.Applied
 	refusal error
@@ -32,24 +32,25 @@ func (h localOutcome) result(b machine.BarrierWait) (machine.Applied, error) {
 	return h.done.FirstResult(), nil
 }
 
-// errBecameLeader accompanies errs.NoLeader if this node became the leader while forwarding.
-// Nothing was appended, so it can commit the command itself.
+// errBecameLeader means that this node became the leader while it was forwarding a command. The
+// command is not in the raft log, so the node can safely commit it itself. This error is always
+// joined with errs.NoLeader.
 var errBecameLeader = errors.New("this node leads now")
 
-// forwardedName is the name that the encryption barrier binds to forwarded commands. It differs
-// from machine.CommandName, so that a command without a sequence number cannot be decrypted as a
-// log entry.
+// forwardedName is the associated data for encrypting forwarded commands. Raft log entries use
+// machine.CommandName instead. A forwarded command, which has no sequence number yet, therefore
+// cannot pass for a log entry.
 var forwardedName = barrier.Name{Kind: "forwarded"}
 
 // forwardResponse is the leader's response to a forwarded proposal.
 type forwardResponse struct {
-	Index   uint64              `json:"index"`             // applying the log up to here yields the outcome
-	Barrier machine.BarrierWait `json:"barrier,omitempty"` // set if the command waited for the revocation barrier
+	Index   uint64              `json:"index"`             // log index that the follower must apply to learn the result
+	Barrier machine.BarrierWait `json:"barrier,omitempty"` // the leader's wait for a revocation to reach all nodes, if any
 }
 
-// forward asks the leader to commit a command, then waits for the local state machine to apply it
-// and produce the result. The leader therefore does not have to send results, and the response is
-// built from a state that includes the write.
+// forward asks the leader to commit a command, and waits until this node has applied it. The result
+// comes from the local state machine, so the leader does not have to send it. The local state then
+// also includes the write.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
 	outcome := make(chan localOutcome, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
@@ -63,7 +64,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 		return machine.Applied{}, err
 	}
 	p.replica.metrics.forwarded.Inc()
-	// Wait for the local outcome. There is none if a snapshot made this node skip the entry.
+	// Wait for the local state machine to apply the command. That never happens if this node skips
+	// the log entry by installing a snapshot.
 	for {
 		next := p.replica.viewChanged.next()
 		select {
@@ -76,7 +78,9 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed during the write; the other nodes have applied or refused it")
 		}
 		if v.Index >= resp.Index {
-			p.machine.AwaitCallbacks() // outcomes are delivered after their view is published
+			// The view is updated before the callback sends the outcome, so let the callback
+			// finish.
+			p.machine.AwaitCallbacks()
 			select {
 			case local := <-outcome:
 				return local.result(resp.Barrier)
@@ -134,7 +138,8 @@ func (p *Proposer) sendProposal(ctx context.Context, leader string, message []by
 	return errs.Errorf(errs.OutcomeUnknown, "the leader: %s", refusal.Text)
 }
 
-// sealForwarded encodes the encrypted command and its clear record, if any, as a message.
+// sealForwarded encrypts a command and encodes it as a message for the leader. Some commands carry
+// a record that must stay unencrypted; that record is sent alongside.
 func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	plain := *n
 	var clearParts []logentry.Part
@@ -150,8 +155,8 @@ func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	return logentry.EncodeEntry(append(clearParts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }
 
-// SealMessage encrypts a message for another member. This proves that the sender holds the barrier
-// key and not just a node's TLS key. Error: errs.Sealed.
+// SealMessage encrypts a message for another cluster member with the barrier key. This proves that
+// the sender is unsealed, which a TLS key alone does not. It returns errs.Sealed on a sealed node.
 func (p *Proposer) SealMessage(name barrier.Name, clear []byte) ([]byte, error) {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()
@@ -170,7 +175,7 @@ func (p *Proposer) OpenMessage(name barrier.Name, sealed []byte) ([]byte, error)
 	return bar.Open(name, sealed)
 }
 
-// openForwarded is the inverse of sealForwarded, at the leader.
+// openForwarded decodes and decrypts a message from sealForwarded. It runs on the leader.
 func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 	parts, err := logentry.DecodeEntry(message)
 	if err != nil {
@@ -191,16 +196,17 @@ func (p *Proposer) openForwarded(message []byte) (*state.Numbered, error) {
 	return n, machine.AttachClear(n, parts[:i])
 }
 
-// handlePropose commits a forwarded command. The follower has authenticated the caller, checked
-// policy and recorded the intent. It holds the barrier key, so it is as trusted as the leader.
+// handlePropose commits a command that a follower forwarded. The follower has already
+// authenticated, authorized and audited the request. The leader trusts those checks, because only
+// an unsealed node can encrypt the message.
 func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) ([]byte, error) {
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
 	n, err := p.openForwarded(message)
 	if corruption := (*stateerr.Corruption)(nil); errors.As(err, &corruption) {
-		// The leader cannot decode the command. It knows every command of the cluster's feature
-		// level, so the command must need a higher level.
+		// The command could not be decoded. The leader can decode every command that the cluster's
+		// feature level allows, so this one must come from a newer release.
 		return nil, PeerError(errs.Errorf(errs.ClusterLevel, "the leader does not know this change: %s", corruption.Err))
 	}
 	if err != nil {
@@ -213,7 +219,8 @@ func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) 
 	case err == nil && state.BarrierClass(n.Command.Kind()):
 		done.Barrier, err = p.runRevocationBarrier(ctx, done.State.Index)
 	case translate.Refusal(err) != "" && translate.Refusal(err) != stateerr.ErrOvertaken, errs.Code(err) != "internal" && !p.isCommitFailure(err):
-		// The state machine refused the command. The follower gets the reason from its own machine.
+		// The state machine refused the command. The follower learns the reason when it applies the
+		// same log entry.
 		return json.Marshal(forwardResponse{Index: p.replica.StateIndex()})
 	}
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// After ErrOvertaken, a follower resends its command to the new leader with the same proposal id.
-// The waiter must get the outcome of the second entry.
+// The state machine refuses a deposed leader's command with ErrOvertaken. The follower then resends
+// the command to the new leader under the same proposal ID. The waiting request must get the result
+// of that second attempt.
 func TestACommandThatWasOvertakenHasNoOutcomeYet(t *testing.T) {
 	t.Parallel()
 	var r Replica

@@ -4,20 +4,21 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Hooks are registered before the first unseal. They run in log order under the machine's lock,
-// so they must not block.
+// Hooks must be registered before the first unseal. They run in raft log order while the state
+// machine's lock is held, so they must not block.
 
 // OnView registers a hook that fills in a cache of each new view, before requests see that view.
 // prev is the previous view, or nil at unseal.
 func (r *Replica) OnView(hook func(prev, next *View)) { r.onView = append(r.onView, hook) }
 
-// OnState registers a hook for each state that requests have begun to see.
+// OnState registers a hook that runs each time a new state has become visible to requests.
 func (r *Replica) OnState(hook func(*state.State)) { r.onState = append(r.onState, hook) }
 
-// OnCommand registers a hook for each command that took effect on the unsealed node.
+// OnCommand registers a hook that runs after each successfully applied command, while the node is
+// unsealed.
 func (r *Replica) OnCommand(hook func(cmd *state.Numbered, result any)) {
 	r.onCommand = append(r.onCommand, hook)
 }
 
-// OnSeal registers a hook that runs when the state is dropped.
+// OnSeal registers a hook that runs when the node seals and discards its decrypted state.
 func (r *Replica) OnSeal(hook func()) { r.onSeal = append(r.onSeal, hook) }

@@ -43,8 +43,10 @@ func (r *Replica) refusedByPeers() bool {
 }
 
 // removed reports whether this node knows that it was removed from the cluster. A node that was
-// disconnected at the time may not know. Absence from the raft configuration counts only if there
-// is no leader, because a joining node is absent too.
+// disconnected at the time may not know.
+//
+// Removed and joining nodes are both missing from the raft configuration. A missing node that knows
+// a leader is assumed to be joining.
 func (r *Replica) removed() bool {
 	id := r.store.Identity().NodeID
 	if m := r.store.MemberList().Member(id); m != nil && m.Removed {
@@ -71,6 +73,6 @@ func (r *Replica) joining() error {
 	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster")
 }
 
-// Initialized reports whether the cluster is initialized. A node that cannot tell yet reports true:
-// it has data, and an operator must not be prompted to initialize it again.
+// Initialized reports whether the cluster is initialized. It also reports true while the node has
+// yet to replay its raft log, so that nobody is prompted to initialize an existing cluster.
 func (r *Replica) Initialized() bool { return !errors.Is(r.CheckInitialized(), errs.NotInitialized) }

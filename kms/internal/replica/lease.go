@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// mayServe checks that the node's serving lease allows a request to begin on v.
+// mayServe returns nil if a request may use v. The node must hold a valid lease from the leader,
+// and v must be as recent as that lease requires.
 func (r *Replica) mayServe(v *View) error {
 	if v == nil {
 		return errs.Sealed
@@ -45,11 +46,11 @@ func (r *Replica) LeasedView(v *View) (*View, error) {
 func (r *Replica) awaitOwnLease() {
 	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
-	_, _ = r.store.Leases().Fence(ctx) // the caller checks the lease
+	_, _ = r.store.Leases().Fence(ctx) // the error is ignored because the caller checks the lease again
 }
 
-// catchUpWithLease waits for the state to reach the lease's minimum index, and reports whether it
-// did.
+// catchUpWithLease waits briefly for the local state to reach the log index that the serving lease
+// requires. It reports whether that index was reached.
 func (r *Replica) catchUpWithLease() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
 	defer cancel()
@@ -71,8 +72,8 @@ func (r *Replica) WhyNotServing() error {
 	return errs.NoLease
 }
 
-// longElection is the time without a leader after which quorum is presumed lost. Raft attempts
-// several elections a second.
+// longElection is how long the cluster may be without a leader before quorum is presumed lost. Raft
+// attempts many elections in that time.
 const longElection = 15 * time.Second
 
 // noLeader returns errs.NoLeader, with advice for the operator if the cause looks permanent.

@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
-// The state can roll back, for example to another node's snapshot during quorum recovery. The node
-// must then drop its lease, which was granted for the newer state.
+// A node's state can roll back, for example if it receives an older snapshot during quorum
+// recovery. The node must then drop its serving lease, which was granted for the newer state.
 func TestAStateThatWentBackEndsTheLease(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

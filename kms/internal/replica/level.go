@@ -12,8 +12,9 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// LowestLevel asks all members for their feature level and returns the lowest, or 0 if one does not
-// respond. It also describes each member that is unreachable or below this build's level.
+// LowestLevel asks each member which feature level its build supports. It returns the lowest level,
+// or 0 if any member does not respond. The strings describe the members that are unreachable or
+// support a lower level than this build.
 func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberList) (uint64, []string) {
 	var ids []string
 	for _, m := range membership.Members {
@@ -35,8 +36,8 @@ func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberL
 	return level, old
 }
 
-// levelAllows returns errs.ClusterLevel if cmd needs a higher feature level than the cluster's. A
-// stale view can only make it stricter.
+// levelAllows returns errs.ClusterLevel if cmd needs a higher feature level than the cluster's. The
+// level never falls, so a stale view cannot wrongly allow a command.
 func (r *Replica) levelAllows(cmd state.Command) error {
 	v := r.View()
 	if need := state.LevelOf(cmd); v != nil && v.Membership.Level < need {
@@ -45,12 +46,14 @@ func (r *Replica) levelAllows(cmd state.Command) error {
 	return nil
 }
 
-// levelRaiseTimeout is how long a write waits for the leader to raise the feature level, once all
-// members support the required level. A leader does this as soon as it is elected.
+// levelRaiseTimeout is how long a write waits for the leader to raise the cluster's feature level.
+// The write waits only if all members already support the level that it needs. A new leader raises
+// the level as soon as it is elected.
 const levelRaiseTimeout = 3 * time.Second
 
 // AwaitLevel checks that the cluster's feature level allows cmd, waiting briefly if the level is
-// about to be raised. Its errs.ClusterLevel names the nodes that are too old.
+// about to be raised. If some nodes are too old, it returns an errs.ClusterLevel error that names
+// them.
 func (r *Replica) AwaitLevel(ctx context.Context, cmd state.Command) error {
 	refused := r.levelAllows(cmd)
 	if refused == nil {

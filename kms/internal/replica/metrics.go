@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// clusterMetrics measures forwarding and revocation barriers.
+// clusterMetrics counts forwarded writes and measures the wait for revocations to reach all nodes.
 type clusterMetrics struct {
 	barrier   prometheus.Histogram
 	waiting   prometheus.Gauge

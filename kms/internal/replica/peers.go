@@ -22,14 +22,14 @@ var ErrNotTheLeader = &raftstore.PeerError{Code: CodeNotProposed, Text: "this no
 
 // Peer requests handled by this package.
 const (
-	opPropose = "propose" // commit a follower's command
-	opBarrier = "barrier" // wait for a revocation barrier
-	opStatus  = "status"  // return a MemberStatus
+	opPropose = "propose" // asks the leader to commit a follower's command
+	opBarrier = "barrier" // asks the leader to wait until no node serves state older than an index
+	opStatus  = "status"  // asks a member for its MemberStatus
 )
 
 // Peer error codes, in addition to those of package errs.
 const (
-	CodeNotProposed = "not_proposed" // nothing was appended, so a retry is safe
+	CodeNotProposed = "not_proposed" // the command did not enter the raft log, so a retry is safe
 	codeUnknown     = "outcome_unknown"
 )
 
@@ -53,10 +53,11 @@ func (r *Replica) AnswerPeer(ctx context.Context, from, op string, body []byte) 
 	return nil, &raftstore.PeerError{Code: "unsupported", Text: "this node does not know " + stateerr.Quote(op) + "; it may be of another version"}
 }
 
-// HandlePeer registers the handler of an operation between members. Call it before ServePeers.
+// HandlePeer registers the handler for peer requests of type op. Call it before ServePeers.
 func (r *Replica) HandlePeer(op string, handler PeerHandler) { r.handlers[op] = handler }
 
-// ServePeers starts to answer other members. The node's status includes the health of log.
+// ServePeers starts answering requests from other members. It needs the audit log to report this
+// node's health.
 func (r *Replica) ServePeers(log *audit.Log) {
 	r.audit = log
 	r.store.HandlePeers(r.AnswerPeer)

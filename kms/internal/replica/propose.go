@@ -15,30 +15,31 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// WriteTimeout bounds a write that has no deadline of its own. A client disconnect does not cancel
-// a proposed write, because the audit log would not learn its outcome.
+// WriteTimeout is the timeout for a write that has no deadline of its own. A proposed write
+// continues even if the client disconnects, so that its outcome can be audited.
 const WriteTimeout = 10 * time.Second
 
 // electionTimeout is how long a write waits for an election.
 const electionTimeout = 4 * time.Second
 
-// resubmitFor limits how long a proposal is retried. The state remembers proposal ids twice as
-// long, so a retry is always recognized as a duplicate.
+// resubmitFor limits how long a proposal is retried. The state machine remembers proposal IDs for
+// twice this time, so it always recognizes a retry as a duplicate.
 const resubmitFor = 5 * time.Minute
 
-// Propose commits a command under a proposal id and returns the state machine's result. If
-// leadership changes it retries until ctx ends; the state remembers the id, so the command takes
-// effect once.
+// Propose commits a command and returns the state machine's result. If leadership changes, it
+// retries until ctx ends. The state machine recognizes retries by id, so the command takes effect
+// only once.
 //
-// Errors: errs.Sealed, errs.NoLeader or errs.Busy if the command was certainly not applied,
-// errs.OutcomeUnknown if it may have been, and the state machine's refusals.
+// errs.Sealed, errs.NoLeader and errs.Busy mean that the command was not applied.
+// errs.OutcomeUnknown means that it may have been. If the state machine refuses the command, its
+// error is returned.
 func (p *Proposer) Propose(ctx context.Context, id []byte, cmd state.Command) (machine.Applied, error) {
 	return p.ProposeFor(ctx, &state.Numbered{Proposal: id, Command: cmd})
 }
 
-// ProposeFor is like Propose, but acts on behalf of a caller. Set n.Proposal, n.Command and
-// optionally n.Once. n.Caller is the hash of the authorizing token. If that token is gone when the
-// command is applied, the error is errs.InvalidToken.
+// ProposeFor is like Propose, but acts on behalf of an API client. n.Proposal and n.Command are
+// required, and n.Once is an optional idempotency key. n.Caller is the hash of the client's token.
+// If that token no longer exists when the command is applied, the error is errs.InvalidToken.
 func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	return resubmit(ctx, p.awaitLeader, func(again bool) (machine.Applied, error) {
 		attempt := *n
@@ -50,9 +51,9 @@ func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.A
 // resubmit calls try until the outcome is known or ctx ends. Between attempts it calls await, which
 // blocks until a retry makes sense or returns false to give up.
 //
-// Retries also stop after resubmitFor. Once the state has forgotten the proposal id, a retry could
-// apply the command twice. A deadline on ctx is not enough, because its timer stops while the host
-// is suspended.
+// Retries also stop after resubmitFor. The state machine eventually forgets a proposal ID, and a
+// later retry could apply the command twice. A deadline on ctx would not prevent that, because Go's
+// timers stop while the host is suspended.
 func resubmit(ctx context.Context, await func(context.Context) bool, try func(again bool) (machine.Applied, error)) (machine.Applied, error) {
 	began := raftstore.BootTime()
 	done, err := try(false)
@@ -89,7 +90,7 @@ func (p *Proposer) awaitElection(ctx context.Context) bool {
 // stopping.
 func (p *Proposer) awaitLeader(ctx context.Context) bool {
 	for ctx.Err() == nil && !p.replica.Closing.Load() && !p.replica.Sealing.Load() && p.replica.View() != nil {
-		clock.Sleep(ctx, 10*time.Millisecond) // sleep first, so that immediate failures do not spin
+		clock.Sleep(ctx, 10*time.Millisecond) // sleep before checking, so that the caller's retry loop cannot spin
 		if p.Leading() || p.replica.RemoteLeader() != "" {
 			return ctx.Err() == nil
 		}
@@ -97,8 +98,9 @@ func (p *Proposer) awaitLeader(ctx context.Context) bool {
 	return false
 }
 
-// submit commits a command, locally or through the leader, and waits for its revocation barrier if
-// it needs one. If there is no leader it waits for an election.
+// submit commits a command, locally or through the leader. If there is no leader, it waits for an
+// election. For a revocation or similar command, it also waits until no node serves from an older
+// state.
 func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	if p.replica.RemoteLeader() == "" && !p.Leading() && p.replica.HasPeers() && !p.awaitElection(ctx) {
 		return machine.Applied{}, p.replica.WhyNotServing()
@@ -116,8 +118,8 @@ func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Appli
 	return done, err
 }
 
-// commit numbers, timestamps and encrypts a command, enqueues it in raft and waits for the result.
-// Any number or time already in n is ignored.
+// commit gives a command its sequence number and timestamp, encrypts it, submits it to raft and
+// waits for the result. Any sequence number or timestamp already in n is ignored.
 func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	if err := errs.First(p.replica.CheckClock(), p.replica.levelAllows(n.Command)); err != nil {
 		return machine.Applied{}, err
@@ -145,15 +147,15 @@ func (p *Proposer) commit(ctx context.Context, n *state.Numbered) (machine.Appli
 		return machine.Applied{}, err
 	}
 	numbered.Command = p.datedUntilNow(n.Command, now)
-	p.numbering.seq++ // an error below leaves a gap, which is allowed
+	p.numbering.seq++ // an error below skips this sequence number, which is harmless
 	numbered.Epoch, numbered.Seq, numbered.At = p.numbering.epoch, p.numbering.seq, now
 	entry, err := p.sealCommandLocked(&numbered)
 	if err != nil {
 		p.numbering.Unlock()
 		return machine.Applied{}, err
 	}
-	// Enqueue under the lock to keep the log in sequence order. An out-of-order number would stop
-	// every node.
+	// Enqueue while holding the lock, so that commands enter the raft log in sequence order. Every
+	// node would halt on applying an out-of-order command.
 	proposal := p.store.Enqueue(entry)
 	p.numbering.Unlock()
 	result, err := proposal.Wait(ctx)
@@ -184,7 +186,7 @@ func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Never replicate an undecodable command: it would stop every node.
+	// Check that the command decodes. Every node would halt on a log entry that it cannot decode.
 	if _, err := state.Decode(clear); err != nil {
 		return nil, err
 	}
@@ -195,7 +197,8 @@ func (p *Proposer) sealCommandLocked(n *state.Numbered) ([]byte, error) {
 	return logentry.EncodeEntry(append(clearParts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }
 
-// Detach keeps a request's deadline and drops its cancellation.
+// Detach returns a context that has the deadline of ctx but is not canceled with it. If ctx has no
+// deadline, WriteTimeout applies.
 func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -204,9 +207,9 @@ func Detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithDeadline(context.WithoutCancel(ctx), deadline)
 }
 
-// datedUntilNow adjusts a command that revokes all tokens issued so far. A node whose clock is
-// ahead may have issued tokens dated later than the leader's time, so the command is extended to
-// cover them. Other commands are returned unchanged.
+// datedUntilNow corrects for clock skew in a command that revokes all tokens issued up to now. A
+// node with a fast clock may already have issued tokens with later timestamps. The returned command
+// revokes those tokens too. Other kinds of command are returned unchanged.
 func (p *Proposer) datedUntilNow(cmd state.Command, now int64) state.Command {
 	d, ok := cmd.(state.Dating)
 	if !ok || p.replica.levelAllows(d.DatedUntil(1)) != nil {

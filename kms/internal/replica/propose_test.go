@@ -43,8 +43,9 @@ func TestAProposalSentAgainHasOneEffect(t *testing.T) {
 	}
 }
 
-// A command resent after a leadership change is not reported as an idempotent replay. It succeeds
-// even if its key has since been destroyed.
+// A node may resend a command after a leadership change. This is not reported as the replay of a
+// client's idempotent request. The resent command succeeds even if its transit key has since been
+// destroyed.
 func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -72,7 +73,8 @@ func TestTheSameProposalIsNoRepeatedRequest(t *testing.T) {
 }
 
 func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
-	// Not parallel: the wait must begin before the proposal commits.
+	// This test is not parallel, because Submit must start waiting before raft commits the
+	// proposal.
 	n := kmstest.NewNode(t)
 	_, err := replica.Submit(n.Core.Proposer, impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &state.Tick{}})
 	if !errors.Is(err, errs.OutcomeUnknown) || translate.Outcome(err) != audit.OutcomeUnknown {

@@ -9,25 +9,26 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Proposer commits commands: it numbers them on the leader and forwards them on a follower. It
-// is safe for concurrent use.
+// Proposer commits commands through raft. On the leader it assigns their sequence numbers; on a
+// follower it forwards them to the leader. It is safe for concurrent use.
 type Proposer struct {
-	JustUnsealed chan struct{} // signals an unseal to the leadership loop
+	JustUnsealed chan struct{} // wakes the goroutine that manages leadership after each unseal
 
 	replica *Replica
 	store   *raftstore.Store
 	machine *machine.Machine
 
-	// The lock makes commands enter raft's queue in the order of their numbers.
+	// numbering assigns sequence numbers to commands. Its lock is held until a command is in raft's
+	// queue, so that commands are queued in order.
 	numbering struct {
 		sync.Mutex
-		bar     *barrier.Barrier // nil while sealed
-		epoch   uint64           // 0 unless this node numbers commands
-		seq     uint64           // number of the last command
+		bar     *barrier.Barrier // encrypts commands; nil while the node is sealed
+		epoch   uint64           // epoch started by OpenEpoch; 0 unless this node acts as the leader
+		seq     uint64           // sequence number of the last command in this epoch
 		term    uint64           // raft term in which epoch was opened
-		periods uint64           // number of unseals
+		periods uint64           // how many times this process has been unsealed
 	}
-	epochErr atomic.Pointer[error] // last failure to open an epoch
+	epochErr atomic.Pointer[error] // the last error from OpenEpoch
 }
 
 // NewProposer returns the proposer of a replica.

@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// MayBeStale reports whether the cluster has other members, whose state may be newer.
+// MayBeStale reports whether this node's state can lag behind the cluster's. That is possible
+// whenever the cluster has other members.
 func (r *Replica) MayBeStale() bool {
 	membership := r.store.MemberList()
 	return membership != nil && len(membership.Members) > 1
@@ -19,8 +20,9 @@ func (r *Replica) MayBeStale() bool {
 // freshTimeout bounds the wait in AwaitFresh.
 const freshTimeout = time.Second
 
-// AwaitFresh waits until the view has reached index and, if latest is set, the leader's index.
-// Errors: errs.Sealed, errs.NoLease, errs.IndexUnknown.
+// AwaitFresh waits until the local state has reached the given log index. If latest is true, it
+// also waits until this node has caught up with the leader. Errors: errs.Sealed, errs.NoLease,
+// errs.IndexUnknown.
 func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) error {
 	ctx, cancel := context.WithTimeout(ctx, freshTimeout)
 	defer cancel()
@@ -31,7 +33,8 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 		}
 		index = max(index, leaderIndex)
 	} else {
-		soon, cancel := context.WithTimeout(ctx, lagTimeout) // usually enough, and saves asking the leader
+		// A short local wait is usually enough, and saves a round trip to the leader.
+		soon, cancel := context.WithTimeout(ctx, lagTimeout)
 		defer cancel()
 		if r.AwaitIndex(soon, index) == nil {
 			return nil
@@ -49,14 +52,15 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 	return nil
 }
 
-// indexMayExist reports whether the cluster may have reached index. It returns false only if a
-// freshly confirmed leader's log ends before index. That is proof, because the leader's log
-// contains every acknowledged write, even those it has not applied yet.
+// indexMayExist reports whether the cluster may have reached the given log index. It returns false
+// only if the leader has just confirmed its leadership and its log ends before index. The leader's
+// log is checked as well as its state, because acknowledged writes may not have been applied there
+// yet.
 func (r *Replica) indexMayExist(ctx context.Context, index uint64) bool {
 	for {
 		leaderIndex, err := r.LeaderIndex(ctx)
 		if err != nil || leaderIndex >= index {
-			return true // reached, or there is no evidence against it
+			return true // the leader has reached index, or could not be asked
 		}
 		if last, ok := r.leaderLastIndex(ctx); ok && last < index {
 			return false
@@ -78,14 +82,15 @@ func (r *Replica) leaderLastIndex(ctx context.Context) (last uint64, ok bool) {
 	return status.LastIndex, true
 }
 
-// LeaderIndex returns the leader's state index, retrying until ctx ends or the node is sealed.
+// LeaderIndex returns the last log index that the leader has applied to its state. It retries until
+// ctx ends or this node is sealed.
 func (r *Replica) LeaderIndex(ctx context.Context) (uint64, error) {
 	for {
 		index, err := r.store.Leases().Fence(ctx)
 		if err == nil || ctx.Err() != nil || r.View() == nil {
 			return index, err
 		}
-		clock.Sleep(ctx, 20*time.Millisecond) // there may be another leader soon
+		clock.Sleep(ctx, 20*time.Millisecond) // wait before retrying, since a new leader may be elected soon
 	}
 }
 

@@ -17,13 +17,13 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Replica is this node's copy of the replicated state, and its right to serve from it. It is
-// safe for concurrent use.
+// Replica holds this node's copy of the replicated state, and decides whether the node may serve
+// requests from it. It is safe for concurrent use.
 type Replica struct {
-	Replayed      atomic.Bool   // the log was replayed at startup; see CheckInitialized
-	ServingPeriod atomic.Uint64 // counts unseals; 0 while sealed
-	Sealing       atomic.Bool   // the node is about to seal, and proposes nothing more
-	Closing       atomic.Bool   // the node is about to stop, and waits for no election
+	Replayed      atomic.Bool   // whether the raft log has been replayed since startup
+	ServingPeriod atomic.Uint64 // n after this process's n-th unseal; 0 while the node is sealed
+	Sealing       atomic.Bool   // set when the node is about to seal; blocks new proposals
+	Closing       atomic.Bool   // set when the node is about to stop; writes then do not wait for a leader
 
 	cfg     config.Config
 	log     hclog.Logger
@@ -31,25 +31,25 @@ type Replica struct {
 	store   *raftstore.Store
 	machine *machine.Machine
 
-	view        atomic.Pointer[View] // nil while sealed
+	view        atomic.Pointer[View] // the view that new requests use; nil while the node is sealed
 	viewChanged broadcast
-	waiters     sync.Map               // proposal id → chan localOutcome, for forwarded proposals
+	waiters     sync.Map               // proposal ID of a forwarded write → chan localOutcome for its result
 	joinError   atomic.Pointer[string] // why the last attempt to join failed
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
-	clockJumped  atomic.Bool          // the clock jumped and has not yet been compared with the voters' clocks
-	clockOffset  func() time.Duration // on the leader, how far its clock is behind the voters' clocks
+	clockJumped  atomic.Bool          // set from a local clock jump until the next comparison with the voters' clocks
+	clockOffset  func() time.Duration // returns how far this node's clock is behind the voters' clocks, if it leads
 
 	onView    []func(prev, next *View)
 	onState   []func(*state.State)
 	onCommand []func(*state.Numbered, any)
 	onSeal    []func()
-	handlers  map[string]PeerHandler // operation → handler
+	handlers  map[string]PeerHandler // peer request type → handler
 }
 
-// Open opens the store, which may be empty, and replays its log into a sealed machine. The
-// caller closes the store. Errors are those of raftstore.Open.
+// Open opens the raft store, which may be empty, and replays its log into a state machine that is
+// still sealed. The caller must close [Replica.Store]. Errors are those of raftstore.Open.
 func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: log, metrics: newClusterMetrics(), handlers: map[string]PeerHandler{}}
 	cfg.Store.Level = state.Level
@@ -62,7 +62,8 @@ func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	r.store, r.clockOffset = store, store.Leases().ClockOffset
 	early.connect(r.applyMembership)
 	r.catchUp(context.Background())
-	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) { // this build is too old; fail before the node looks ready
+	// If this build is too old for the stored data, fail now, before the node appears ready.
+	if err := store.Err(); errors.Is(err, raftstore.ErrLevel) {
 		return nil, errors.Join(err, store.Close())
 	}
 	return r, nil
@@ -74,7 +75,7 @@ func (r *Replica) Store() *raftstore.Store { return r.store }
 // Machine returns the state machine.
 func (r *Replica) Machine() *machine.Machine { return r.machine }
 
-// onApplied is the machine's callback for each applied command.
+// onApplied is called by the state machine for each command that it applies or refuses.
 func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
 	if state.BarrierClass(n.Command.Kind()) {
 		r.store.Leases().Raise(index)
@@ -85,17 +86,17 @@ func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applie
 		}
 	}
 	if refusal == stateerr.ErrOvertaken {
-		return // no outcome yet: the same proposal is sent to the next leader
+		return // the command came from a deposed leader and will be resent, so this result is not final
 	}
 	if w, waits := r.waiters.Load(string(n.Proposal)); waits {
 		select {
 		case w.(chan localOutcome) <- localOutcome{done, refusal}:
-		default: // a duplicate of a command whose outcome was already delivered
+		default: // this command is a duplicate, and the first result was already delivered
 		}
 	}
 }
 
-// applyMembership passes a newly active membership to the store.
+// applyMembership tells the raft store that the cluster's member list has changed.
 func (r *Replica) applyMembership(membership *raftstore.MemberList) {
 	if err := r.store.SetMemberList(membership); err != nil {
 		r.log.Error("could not save the membership; this node may not find its peers after a restart", "error", err)
@@ -103,7 +104,8 @@ func (r *Replica) applyMembership(membership *raftstore.MemberList) {
 	r.store.Leases().MembersChanged()
 }
 
-// membershipRelay holds back the latest membership reported while the store is still opening.
+// membershipRelay passes member lists from the state machine to the raft store. While the store is
+// still opening, it keeps the latest list for later delivery.
 type membershipRelay struct {
 	mu   sync.Mutex
 	last *raftstore.MemberList
@@ -132,8 +134,8 @@ func (e *membershipRelay) connect(to func(*raftstore.MemberList)) {
 // A node with peers does not wait, because there may be no leader until the other nodes start.
 const catchUpTime = 5 * time.Second
 
-// catchUp waits for the log to be replayed at startup. Until then an existing cluster must not look
-// uninitialized; see CheckInitialized.
+// catchUp waits at startup for a single node to replay its raft log, and then sets r.Replayed. That
+// flag lets CheckInitialized tell an uninitialized node from one that has not loaded its data yet.
 func (r *Replica) catchUp(ctx context.Context) {
 	if !r.store.Bootstrapped() {
 		r.Replayed.Store(true)

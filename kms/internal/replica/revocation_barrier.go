@@ -47,7 +47,8 @@ func (p *Proposer) AwaitRevocationBarrier(ctx context.Context, index uint64) err
 	return err
 }
 
-// handleBarrier serves a follower's AwaitRevocationBarrier.
+// handleBarrier runs on the leader and answers the request that AwaitRevocationBarrier sends from a
+// follower.
 func (p *Proposer) handleBarrier(ctx context.Context, _ string, body []byte) ([]byte, error) {
 	var index uint64
 	if json.Unmarshal(body, &index) != nil {
@@ -56,7 +57,8 @@ func (p *Proposer) handleBarrier(ctx context.Context, _ string, body []byte) ([]
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
-	if err := p.replica.AwaitIndex(ctx, index); err != nil { // the leader cannot vouch for an index it has not applied
+	// The leader must apply index itself before it can confirm that all nodes have.
+	if err := p.replica.AwaitIndex(ctx, index); err != nil {
 		return nil, PeerError(errors.Join(errs.OutcomeUnknown, err))
 	}
 	if _, err := p.runRevocationBarrier(ctx, index); err != nil {

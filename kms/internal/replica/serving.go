@@ -13,7 +13,7 @@ import (
 // timeout it returns errs.NoLeader, and the node stays unsealed.
 func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error {
 	p.replica.clockMonitor.begin(clock.Now(), time.Unix(0, p.replica.View().Time), time.Unix(0, p.replica.View().Leapt))
-	p.epochErr.Store(nil) // left over from an earlier unseal
+	p.epochErr.Store(nil) // clear any error left over from an earlier unseal
 	p.numbering.Lock()
 	p.numbering.bar = bar
 	p.numbering.periods++
@@ -22,7 +22,7 @@ func (p *Proposer) StartServing(ctx context.Context, bar *barrier.Barrier) error
 	p.store.Leases().Serve(p.replica.StateIndex, p.replica.AwaitIndex)
 	select {
 	case p.JustUnsealed <- struct{}{}:
-	default: // already signaled
+	default: // a signal is already pending
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), WriteTimeout)
 	defer cancel()

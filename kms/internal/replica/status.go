@@ -14,22 +14,23 @@ import (
 // MemberStatus is a member's report about itself.
 type MemberStatus struct {
 	Version   string `json:"version"`
-	Level     uint64 `json:"level"` // highest feature level of its build
+	Level     uint64 `json:"level"` // highest feature level that the member's build supports
 	Sealed    bool   `json:"sealed"`
 	Serving   bool   `json:"serving"`
-	LastIndex uint64 `json:"last_index"` // last index of its raft log
+	LastIndex uint64 `json:"last_index"` // last index of the member's raft log
 	Term      uint64 `json:"term"`
 	Applied   uint64 `json:"applied"`
-	State     uint64 `json:"state"` // index of the state that requests see; 0 while sealed
+	State     uint64 `json:"state"` // log index of the state that the member serves; 0 while sealed
 	Healthy   bool   `json:"healthy"`
-	Slow      bool   `json:"slow,omitzero"` // its log's disk has been slow for a while
-	// LastContact is the time since it heard from a leader, in milliseconds. It is 0 on the leader
-	// and -1 if there has been no contact.
+	Slow      bool   `json:"slow,omitzero"` // whether the raft log's disk has been slow for a while
+	// LastContact is the time since the member last heard from a leader, in milliseconds. It is 0
+	// on the leader and -1 if there has been no contact.
 	LastContact int64  `json:"last_contact_ms"`
-	Digest      string `json:"digest,omitempty"` // hex SHA-256 of the state at index State, if requested
+	Digest      string `json:"digest,omitempty"` // hex SHA-256 of the state that the member serves; set only on request
 }
 
-// askDigest is the opStatus body that requests a state digest, which is as expensive as a snapshot.
+// askDigest is the body of a status request that also asks for a hash of the member's state.
+// Computing that hash is as expensive as taking a snapshot.
 const askDigest = "digest"
 
 // mayLead reports whether this node is fit to lead: its audit log is writable and its disk is not
@@ -70,7 +71,8 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 		return m
 	}
 	m.State = v.Index
-	if digest { // use v, so that digest and index match
+	// Hash the same view that supplied m.State, so that the digest matches that index.
+	if digest {
 		if sum, err := v.Digest(); err == nil {
 			m.Digest = hex.EncodeToString(sum[:])
 		}

@@ -8,12 +8,12 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// View is one immutable state with the caches derived from it.
+// View is an immutable version of the replicated state, together with caches derived from it.
 type View struct {
 	*state.State
 
-	// Each cache belongs to the package that sets it in an OnView hook. Views share a cache
-	// while the records behind it are unchanged.
+	// Other packages own these caches and fill them in through OnView hooks. Successive views share
+	// a cache for as long as its source records are unchanged.
 	ACLCache, IssuerCache, QuotaCache any
 }
 
@@ -55,7 +55,8 @@ func (r *Replica) AwaitIndex(ctx context.Context, index uint64) error {
 	}
 }
 
-// publish makes st the current view. The machine calls it in log order, and with nil at seal.
+// publish makes st the state that new requests see. The state machine calls it in raft log order.
+// st is nil when the node seals.
 func (r *Replica) publish(st *state.State) {
 	defer r.viewChanged.notify()
 	if st == nil {
@@ -70,9 +71,8 @@ func (r *Replica) publish(st *state.State) {
 	for _, hook := range r.onView {
 		hook(old, next)
 	}
-	// The state can move backwards after a quorum recovery, if this node receives an older snapshot
-	// from another survivor. Restart the serving lease, so that the higher index reported to the
-	// leader earlier no longer counts.
+	// After a quorum recovery, this node may receive a snapshot that is older than its state. Its
+	// serving lease was granted for the newer state, so drop that lease and request a new one.
 	regressed := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
 	if regressed {
 		r.store.Leases().StopServing()
@@ -90,7 +90,7 @@ func (r *Replica) publish(st *state.State) {
 // of no waiters.
 type broadcast struct {
 	mu sync.Mutex
-	ch chan struct{} // nil without waiters
+	ch chan struct{} // closed to wake the waiters; nil if there are none
 }
 
 func (m *broadcast) notify() {

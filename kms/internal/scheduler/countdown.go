@@ -9,25 +9,25 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// countdowns records when this process first saw each scheduled step, and how much time remained
-// then. It uses the monotonic clock, so setting the wall clock ahead cannot activate or unpublish a
-// version early. Only the Run goroutine uses it.
+// countdowns holds a timer for each scheduled step of a key rotation, such as activating a key
+// version. The timers use the monotonic clock, so setting the wall clock ahead cannot make them
+// expire early. Only the goroutine of Scheduler.Run uses this type.
 type countdowns map[stepID]countdown
 
 type stepID struct {
 	step   state.Step
-	key    string // stored.Key.ID
+	key    string // ID of the key that the step applies to
 	number uint32
 	at     int64
 }
 
 type countdown struct {
 	start    time.Time     // when this process first saw the step
-	duration time.Duration // time that remained at start
+	duration time.Duration // how long after start the step is due
 }
 
-// maxCommitDelay is the longest assumed delay between a command's timestamp and its commit. It
-// applies when this process did not see the commit happen.
+// maxCommitDelay is the longest that a command is assumed to take from being timestamped to being
+// committed. It is used to estimate the time of a commit that this process did not observe.
 const maxCommitDelay = time.Minute
 
 // expired reports whether the countdown for d has ended. See remaining.
@@ -35,12 +35,13 @@ func (cs countdowns) expired(d *state.Due, now time.Time, stateTime int64) bool 
 	return cs.remaining(d, now, stateTime) <= 0
 }
 
-// ready reports whether d should run now. To activate or unpublish a version, both the wall clock
-// and the monotonic clock must have reached the due time, with no recent clock jump.
+// ready reports whether the step d should run now. steady is true if the wall clock has not jumped
+// recently.
 //
-// A rotation only publishes a new version, so it may also run by the wall clock alone if that has
-// not jumped recently. This keeps rotations on time after the host was suspended, which stops the
-// monotonic clock.
+// Activating or unpublishing a key version requires an expired countdown and a steady clock. A
+// rotation only publishes a new version, so it needs less: either an expired countdown, or a steady
+// wall clock that has reached the due time. This keeps rotations on time after a host suspend,
+// which pauses the countdown.
 func (cs countdowns) ready(d *state.Due, now time.Time, stateTime int64, steady bool) bool {
 	if d.Step == state.StepRotate {
 		return cs.expired(d, now, stateTime) || steady && now.UnixNano() >= d.At
@@ -48,17 +49,16 @@ func (cs countdowns) ready(d *state.Due, now time.Time, stateTime int64, steady 
 	return cs.expired(d, now, stateTime) && steady
 }
 
-// remaining returns the time until d is due by both the wall clock and the monotonic clock. The
-// first call for a step starts its countdown.
+// remaining returns the time until the step d is due on both the wall clock and the monotonic
+// clock. The first call for a step starts its countdown.
 //
-// A step may also have to wait for partitioned nodes (see propagationDelay). That wait starts when
-// this process first saw the command, because the command's timestamp can be long before its commit
-// on a slow disk. If the process saw the command late, as after a restart, the wait starts at the
-// timestamp plus maxCommitDelay.
+// Some steps must also wait for propagationDelay after the commit of the command that scheduled
+// them. The commit time is not recorded, so the earlier of two upper bounds is used: when this
+// process first saw the step, and the command's timestamp plus maxCommitDelay.
 //
-// stateTime is the replicated time of the state that d came from. If the local clock is behind it,
-// the countdown is measured from stateTime. Otherwise the clock's error would still delay the step
-// after the clock was corrected.
+// stateTime is the latest timestamp in the replicated state. If the local clock is behind
+// stateTime, the countdown's length is computed from stateTime. A slow clock would otherwise make
+// the countdown too long, even after the clock was corrected.
 func (cs countdowns) remaining(d *state.Due, now time.Time, stateTime int64) time.Duration {
 	id := stepID{d.Step, d.Key.ID(), d.Number, d.At}
 	c, ok := cs[id]
@@ -74,9 +74,9 @@ func (cs countdowns) remaining(d *state.Due, now time.Time, stateTime int64) tim
 	return max(left, min(propagationDelay(d)-passed, time.Duration(d.Since-now.UnixNano())+maxCommitDelay+propagationDelay(d)))
 }
 
-// propagationDelay returns how long clients may still rely on the old state after d was scheduled,
-// counted from the commit. A partitioned node serves the old state until its lease ends, and its
-// responses then remain valid for d.Lasts.
+// propagationDelay returns how long clients may keep using outdated data after the commit that
+// scheduled d. A partitioned node serves the old state until its lease expires, and its responses
+// then remain valid for d.Lasts.
 func propagationDelay(d *state.Due) time.Duration {
 	return raftstore.LongestLease + time.Duration(d.Lasts)
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A step is due only when both clocks agree. Setting the wall clock ahead does not make it early,
-// and setting it back delays it.
+// A scheduled step is due only when both the wall clock and the monotonic clock have reached its
+// time. Setting the wall clock ahead does not make the step early, but setting it back delays the
+// step.
 func TestNothingIsEarlyByAClockThatIsSetAhead(t *testing.T) {
 	t.Parallel()
 	at := time.Now().Add(time.Minute)
@@ -33,8 +34,8 @@ func TestNothingIsEarlyByAClockThatIsSetAhead(t *testing.T) {
 	}
 }
 
-// After a machine resumes from suspend, the wall clock is past the due time but the monotonic clock
-// is not.
+// After a host resumes from suspend, the wall clock is past the due time but the monotonic clock is
+// not. A rotation may run then, but no other scheduled step may.
 func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -52,8 +53,9 @@ func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
 	}
 }
 
-// A step waits for partitioned nodes. The wait starts when this process saw the command, or a
-// minute after the command's timestamp if that is earlier.
+// A scheduled step waits until partitioned nodes can no longer serve the old state. The wait starts
+// when this process sees the scheduling command, but at most a minute after that command's
+// timestamp.
 func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()
@@ -83,8 +85,8 @@ func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
 	}
 }
 
-// A node first sees a step while its clock is a day behind. Once the clock is corrected, the step
-// must not be a day late.
+// A node first sees a scheduled step while its clock is a day behind. Once the clock is corrected,
+// the step must not run a day late.
 func TestAClockThatIsPutRightHoldsNothingUp(t *testing.T) {
 	t.Parallel()
 	right := time.Now()
@@ -101,7 +103,7 @@ func TestAClockThatIsPutRightHoldsNothingUp(t *testing.T) {
 		for id = range cs {
 		}
 		c := cs[id]
-		c.start = right // the same instant on the corrected clock
+		c.start = right // simulate correcting the wall clock while no monotonic time passes
 		cs[id] = c
 		if cs.expired(d, right.Add(time.Minute), made) {
 			t.Errorf("%s: expired before enough monotonic time had passed", name)

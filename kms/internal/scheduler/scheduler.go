@@ -55,7 +55,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 		s.runDueSteps(ctx, timers)
 		s.RemoveExpired(ctx, now)
 		s.transit.AutoRotate(ctx, v, now)
-		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // reread the clock: key generation is slow
+		s.transit.DestroyDue(ctx, s.replica.CheckedNow()) // read the clock again, because AutoRotate can be slow
 		next = s.runDueSteps(ctx, timers)                 // more steps may be due by now
 	}
 }
@@ -64,8 +64,8 @@ func (s *Scheduler) Run(ctx context.Context) {
 // a bounded number of records.
 const maxExpiryCommands = 128
 
-// RemoveExpired removes expired tokens and the records kept for expired JWTs. Every command removes
-// some as a side effect, so this matters only when there are no other writes.
+// RemoveExpired removes expired tokens and the records kept for expired JWTs. It is needed only on
+// an idle cluster, because every write also removes some expired records.
 func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 	for range maxExpiryCommands {
 		v := s.replica.View()
@@ -87,13 +87,14 @@ func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 // tickInterval is the longest that the scheduler sleeps.
 const tickInterval = 30 * time.Second
 
-// sleepUntilDue sleeps until the next step or key destruction is due or the scheduler is woken, and
-// for at most tickInterval. next is the next step's time in Unix nanoseconds, or 0 for none.
+// sleepUntilDue sleeps until a key rotation step or a key destruction is due, but no longer than
+// tickInterval. It returns early if the scheduler is woken. next is the due time of the next
+// rotation step in Unix nanoseconds, or 0 if there is none.
 func (s *Scheduler) sleepUntilDue(ctx context.Context, next int64) {
 	wait := tickInterval
 	if left := time.Duration(next - clock.Now().UnixNano()); next != 0 {
 		if left <= 0 {
-			left = time.Second // overdue: the step failed, or is paused after a clock jump
+			left = time.Second // the step failed or is paused after a clock jump, so retry in a second
 		}
 		wait = min(wait, left)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// runDueSteps proposes an audited command for each key version step that is due. Steps cannot be
-// undone, so none runs early. It returns the next due time in Unix nanoseconds, or 0 for none. A
-// follower only tracks the steps.
+// runDueSteps runs the scheduled steps that are due: rotating a key, and activating or unpublishing
+// a key version. Steps cannot be undone, so none runs early. A follower only keeps track of the due
+// times. The result is the next due time in Unix nanoseconds, or 0 if there is none.
 func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64) {
 	v := s.replica.View()
 	if v == nil {
@@ -43,7 +43,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 
 func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *state.Due) {
 	now := clock.Now()
-	s.replica.CheckedNow() // detects clock jumps; must run after the clock is read above
+	s.replica.CheckedNow() // check for a clock jump after reading now, so that ClockSteady covers that reading
 	if !cs.ready(d, now, v.Time, s.replica.ClockSteady()) {
 		return
 	}
@@ -72,8 +72,8 @@ func (s *Scheduler) activate(ctx context.Context, v *replica.View, d *state.Due)
 	return s.writeAsNode(ctx, "auto-activate", transit.MountPath(v, d.Key)+"/keys/"+d.Key.Name, "transit/keys/activate", d, &state.ActivateVersion{Mount: d.Key.Mount, Name: d.Key.Name, Number: d.Number})
 }
 
-// writeAsNode commits cmd on the node's own authority. name identifies the caller in the audit
-// records.
+// writeAsNode commits cmd on behalf of the node itself, without a client token. The audit records
+// show name as the caller.
 func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation string, d *state.Due, cmd state.Command) error {
 	c, err := s.node.BeginAsNode(name, "POST", path)
 	if err != nil {
@@ -89,8 +89,8 @@ func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation strin
 	return err
 }
 
-// onCommand wakes the scheduler after a command that may schedule a step. It runs on every node,
-// because any future leader needs to have started the step's countdown.
+// onCommand wakes the scheduler after a command that may have scheduled new work. It runs on
+// followers too, so that their countdowns are already running if they become the leader.
 func (s *Scheduler) onCommand(cmd *state.Numbered, _ any) {
 	switch cmd.Command.Kind() {
 	case state.KindRotateIssuer, state.KindActivateIssuer, state.KindConfigIssuer, state.KindCompromiseVersion:

@@ -36,7 +36,9 @@ func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	v := n.StartRotation("acme")
-	n.AdvanceTime(time.Hour) // replicated time now allows activation, but the next unseal distrusts the clock
+	// Make the cluster's time jump past the activation time. Because of that jump, the node
+	// distrusts its clock after the restart.
+	n.AdvanceTime(time.Hour)
 	n.Restart()
 	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	scheduler.RunIfDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Countdowns{}, due)

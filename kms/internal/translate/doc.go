@@ -1,4 +1,4 @@
 // Package translate maps the errors of lower packages, such as state, keyring and raftstore, to the
-// sentinels of package errs and to audit outcomes. A new error that clients should see needs a row
-// in translations.
+// sentinel errors of package errs and to audit outcomes. To make a new error visible to clients,
+// add it to the translations table.
 package translate

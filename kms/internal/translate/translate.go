@@ -14,11 +14,12 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// ErrOutcomeLost is returned if the outcome of a completed action can never be audited.
+// ErrOutcomeLost means that an action completed, but the audit log failed permanently before the
+// result was recorded.
 var ErrOutcomeLost = errs.Errorf(errs.OutcomeUnknown, "the disk under the audit log failed before the outcome was recorded; this node stops: check the result on another node before trying again")
 
 // Outcome classifies err for the audit record: ok, refused (the caller's fault), failed (the
-// server's fault), withheld or unknown.
+// server's fault), withheld (the client disconnected) or unknown (the write may still be applied).
 func Outcome(err error) string {
 	if err == nil {
 		return audit.OutcomeOK
@@ -38,14 +39,15 @@ func Outcome(err error) string {
 type translated struct {
 	base *errs.Error
 	text string
-	from error // hidden from errors.Is
+	from error // the original error, which errors.Is does not see
 }
 
 func (t *translated) Error() string { return t.text }
 
 func (t *translated) Unwrap() error { return t.base }
 
-// Refusal returns the refusal of the state machine that err stands for, or "".
+// Refusal returns the reason why the state machine rejected a command, or "" if err is not such a
+// rejection.
 func Refusal(err error) stateerr.Refusal {
 	refusal, r := stateerr.Refusal(""), (*translated)(nil)
 	if errors.As(err, &r) {
@@ -55,14 +57,15 @@ func Refusal(err error) stateerr.Refusal {
 	return refusal
 }
 
-// conflicts lists the refusals caused by a concurrent write through another node. The refused write
-// is retried on the latest state. Writes through the same node are serialized by a lock instead.
+// conflicts lists the state machine's errors for a write that lost a race with a write from another
+// node. The losing write is retried on the latest state. Writes on the same node do not race,
+// because a lock serializes them.
 var conflicts = []stateerr.Refusal{
 	stateerr.ErrStale, stateerr.ErrVersionConflict, stateerr.ErrKeyExists, stateerr.ErrKeyDeleted, stateerr.ErrIssuerExists, stateerr.ErrIssuerDeleted,
 	stateerr.ErrProfileMissing, stateerr.ErrApplicationMissing, stateerr.ErrRoleChanged, stateerr.ErrBadTerm, stateerr.ErrBadSeal,
 }
 
-// IsConflict reports whether a write was refused with one of the conflicts.
+// IsConflict reports whether err means that a write lost a race with a write from another node.
 func IsConflict(err error) bool { return slices.Contains(conflicts, Refusal(err)) }
 
 // translations maps errors of lower packages to sentinels. The first match wins.
@@ -142,7 +145,7 @@ var translations = []struct {
 	{raftstore.ErrLevel, errs.ClusterLevel},
 	{stateerr.ErrJoinToken, errs.InvalidCredentials},
 	{stateerr.ErrTooManyJoinToken, errs.BadRequest},
-	// These must precede ErrNotProposed, which they also match.
+	// The next errors also match ErrNotProposed, so they must come before it in this table.
 	{raftstore.ErrStorageFull, errs.StorageFull},
 	{raftstore.ErrTooLarge, errs.BadRequest},
 	{raftstore.ErrNotLeader, errs.NoLeader},
@@ -182,8 +185,9 @@ func Error(err error) error {
 	return err
 }
 
-// Repeated converts the state machine's refusal to replay a one-time secret into an
-// *errs.SpentError. Other errors are returned unchanged.
+// Repeated handles the retry of an idempotent request whose first response contained a secret. The
+// state machine refuses such a retry, and Repeated converts that refusal to an *errs.SpentError.
+// Other errors are returned unchanged.
 func Repeated(err error) error {
 	if e := (*stateerr.Spent)(nil); errors.As(err, &e) {
 		return &errs.SpentError{Accessor: e.Accessor}
