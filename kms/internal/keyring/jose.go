@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CheckAlg checks that alg is valid for key type t. Each curve has one algorithm (RFC 7518, section
-// 3.4), RSA has six, HMAC has three, and Ed25519 has one with two names. It returns ErrKeyType or
-// ErrAlg.
+// CheckAlg checks that alg is valid for key type t. Each ECDSA curve allows one algorithm (RFC
+// 7518, section 3.4). RSA keys allow any RS or PS algorithm, and HMAC keys any HS algorithm.
+// Ed25519 keys allow "EdDSA" and "Ed25519". Errors: ErrKeyType, ErrAlg.
 func CheckAlg(t stored.KeyType, alg jose.Alg) error {
 	if !t.Known() {
 		return unknownType(t)
@@ -97,7 +97,7 @@ func (u *Use) VerifyJOSE(v *stored.KeyVersion, alg jose.Alg, input, sig []byte) 
 	return e.public.verify(o, digest, sig), nil
 }
 
-// joseMAC returns the untruncated HMAC of input, ErrShortKey or ErrDamaged.
+// joseMAC returns the untruncated HMAC of input. Errors: ErrShortKey, ErrDamaged.
 func (x *secret) joseMAC(alg jose.Alg, o Options, input []byte) ([]byte, error) {
 	switch {
 	case x.mac == nil:

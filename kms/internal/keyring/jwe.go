@@ -16,9 +16,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CheckJWE checks that alg and enc are valid for key type t. RSA keys use RSA-OAEP-256 with any
-// supported enc. AES keys use dir with AES-GCM of the same key length. It returns ErrKeyType or
-// ErrAlg.
+// CheckJWE checks that key type t supports the JWE algorithms alg and enc. RSA keys use
+// RSA-OAEP-256 with any supported content encryption. AES keys use "dir" (direct encryption) with
+// AES-GCM of the same key length. Errors: ErrKeyType, ErrAlg.
 func CheckJWE(t stored.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	switch {
 	case !t.Known():
@@ -33,7 +33,7 @@ func CheckJWE(t stored.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	return ErrAlg
 }
 
-// FitsJWE reports whether key type t supports alg with at least one enc.
+// FitsJWE reports whether keys of type t support the JWE key management algorithm alg.
 func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
 
 // DecryptJWE decrypts e with v. alg must come from the key's configuration, not from the token.
@@ -63,7 +63,7 @@ func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypte
 	return x.decryptDir(e)
 }
 
-// defaultEnc returns an enc that key type t supports.
+// defaultEnc returns a JWE content encryption algorithm that key type t supports.
 func defaultEnc(t stored.KeyType) jose.Enc {
 	if t == stored.AES128GCM {
 		return jose.A128GCM
@@ -71,9 +71,9 @@ func defaultEnc(t stored.KeyType) jose.Enc {
 	return jose.A256GCM
 }
 
-// decryptDir decrypts a JWE with alg "dir" (RFC 7518, section 5.3). Concatenating the IV,
-// ciphertext and tag gives the format of Encrypt, so the existing AEAD can decrypt it and the raw
-// key is not needed. The JWE header is the associated data.
+// decryptDir decrypts a JWE with alg "dir" (RFC 7518, section 5.3). It joins the IV, ciphertext and
+// tag into the format that Use.Encrypt produces. The key's AEAD can then decrypt the result, with
+// the JWE header as associated data.
 func (x *secret) decryptDir(e *jose.Encrypted) ([]byte, error) {
 	sealed := make([]byte, 0, len(e.IV)+len(e.Ciphertext)+len(e.Tag))
 	sealed = append(append(append(sealed, e.IV...), e.Ciphertext...), e.Tag...)
@@ -88,7 +88,9 @@ func (x *secret) decryptDir(e *jose.Encrypted) ([]byte, error) {
 // *ecdsa.PrivateKey, the bytes of a key-wrapping key, or an *oaep. The only error is ErrJWE.
 func decryptJWE(key any, e *jose.Encrypted) ([]byte, error) {
 	if ec, ok := key.(*ecdsa.PrivateKey); ok && (e.Header.EPK == nil || e.Header.EPK.Crv != ec.Params().Name) {
-		return nil, ErrJWE // a point on another curve could leak the key (RFC 8725, section 2.5)
+		// Using an ephemeral key from another curve could leak the private key (RFC 8725, section
+		// 2.5).
+		return nil, ErrJWE
 	}
 	parsed, err := gojose.ParseEncryptedCompact(e.Compact,
 		[]gojose.KeyAlgorithm{gojose.KeyAlgorithm(e.Header.Alg)}, []gojose.ContentEncryption{gojose.ContentEncryption(e.Header.Enc)})

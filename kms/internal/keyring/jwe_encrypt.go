@@ -43,8 +43,9 @@ func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, p
 	return token, nil
 }
 
-// EncryptJWE encrypts plaintext with the AES key v, using alg dir, and returns the compact JWE. The
-// nonce is random, so the caller must count this against the same limit as Encrypt.
+// EncryptJWE encrypts plaintext directly with the AES key v (alg "dir") and returns the compact
+// JWE. Random nonces limit how often a key can safely encrypt. The caller must count this call
+// toward that limit, as it does for Encrypt.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
 func (u *Use) EncryptJWE(v *stored.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	s, err := u.admit(pass.Encrypt, v)

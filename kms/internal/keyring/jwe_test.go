@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// encrypted returns a dir JWE encrypted with the AES key v.
+// encrypted returns a JWE that is encrypted directly (alg "dir") with the AES key v.
 func (w *vectorKeyring) encrypted(t testing.TB, v *stored.KeyVersion, plaintext string) string {
 	t.Helper()
 	enc := jose.A256GCM
@@ -83,7 +83,7 @@ func TestDirEncryption(t *testing.T) {
 	}
 }
 
-// dir JWEs interoperate with go-jose in both directions.
+// With alg "dir", go-jose can decrypt our JWEs and we can decrypt those of go-jose.
 func TestDirIsThatOfGoJose(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
@@ -225,7 +225,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A correctly encrypted content key with the wrong length for enc.
+	// Encrypt a content key correctly, but make it too short for the token's content cipher.
 	short, err := rsa.EncryptOAEP(sha256.New(), rand.Reader, to.Key().(*rsa.PublicKey), make([]byte, 16), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -250,7 +250,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	for name, c := range tokens {
 		got, err := w.decrypt(t, c.v, c.alg, c.token)
 		if errors.Is(err, jose.ErrMalformed) && strings.HasSuffix(name, "segment 0") {
-			continue // the header is no longer JSON, which is public information
+			continue // an unparsable header may have its own error, because the header is not secret
 		}
 		if err != ErrJWE || got != nil {
 			t.Errorf("%s: %v", name, err)
@@ -258,7 +258,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	}
 }
 
-// changed flips a bit of a segment in the middle of its bytes.
+// changed returns the token with one bit flipped in the middle of the given segment.
 func changed(t testing.TB, token string, segment int) string {
 	t.Helper()
 	parts := strings.Split(token, ".")

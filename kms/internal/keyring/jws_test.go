@@ -23,7 +23,7 @@ func joseTypes() map[stored.KeyType][]jose.Alg {
 	}
 }
 
-// versionFor is a version of typ, with a key that is long enough for every HMAC.
+// versionFor generates a key version of type typ. HMAC keys are made long enough for HS512.
 func (w *vectorKeyring) versionFor(t testing.TB, typ stored.KeyType) *stored.KeyVersion {
 	t.Helper()
 	if typ != stored.HMAC {
@@ -64,7 +64,7 @@ func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *stored.KeyVersion, alg jos
 	return ok
 }
 
-// token signs a payload as an issuer does.
+// token returns a compact JWS of the payload, signed with v.
 func (w *vectorKeyring) token(t testing.TB, v *stored.KeyVersion, alg jose.Alg, payload string) string {
 	t.Helper()
 	input := jose.NewProtected(alg, v.KID, "at+jwt", "").AppendSigningInput(nil, []byte(payload))
@@ -78,7 +78,7 @@ func TestJOSESignatures(t *testing.T) {
 	for typ, algs := range joseTypes() {
 		w := &vectorKeyring{Keyring: shared(t).Keyring}
 		v := shared(t).versions[typ]
-		if typ == stored.HMAC { // the shared key is too short for HS384 and HS512
+		if typ == stored.HMAC { // the shared fixture's HMAC key is too short for HS384 and HS512
 			w = newVectorKeyring(t)
 			v = w.versionFor(t, typ)
 		}
@@ -161,7 +161,7 @@ func TestJOSERefuses(t *testing.T) {
 			t.Errorf("verify with %q: %v", alg, err)
 		}
 	}
-	// The companion HMAC key cannot be used for tokens.
+	// Keys of other types also hold an HMAC key, but it must not be usable for JWS.
 	if _, err := w.use(t, pass.Verify, v).VerifyJOSE(v, jose.HS256, nil, nil); !errors.Is(err, ErrAlg) {
 		t.Errorf("%v", err)
 	}
@@ -183,8 +183,8 @@ func TestJOSERefuses(t *testing.T) {
 	}
 }
 
-// Like other operations, JOSE operations fail with a wrong pass, a damaged key, or after Close or
-// Seal.
+// JOSE operations fail if the pass.Pass does not match, the key is damaged, the Use is closed or
+// the keyring is sealed.
 func TestJOSEUsesAreUses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
@@ -246,8 +246,8 @@ func TestJOSEUsesAreUses(t *testing.T) {
 	}
 }
 
-// A salt whose length differs from the hash's is rejected, although crypto/rsa and go-jose accept
-// it.
+// A PSS signature is rejected unless its salt is as long as the hash. This is stricter than
+// crypto/rsa and go-jose.
 func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

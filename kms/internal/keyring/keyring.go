@@ -38,9 +38,9 @@ func (k *Keyring) Seal() { k.session.Store(nil) }
 // The cost grows with the heap. See DESIGN.md for the copies that may remain.
 func Collect() { debug.FreeOSMemory() }
 
-// Keep evicts each cached version for which alive returns false. Forget alone is not enough: a
-// running request may cache a version again, and a key may be destroyed without any request on this
-// node calling Forget.
+// Keep evicts each cached key version for which alive returns false. It removes deleted keys that
+// Forget missed: those deleted without a request to this node, and those cached again by a request
+// that was still running.
 func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	s := k.session.Load()
 	if s == nil {
@@ -55,8 +55,8 @@ func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	}
 }
 
-// Forget evicts all cached versions of a deleted or destroyed key. A request that still holds the
-// old record may cache it again, until the next Keep.
+// Forget evicts all cached versions of a deleted or destroyed key. A request that is still running
+// may cache the key again; the next call to Keep then evicts it.
 func (k *Keyring) Forget(mount, name string) {
 	s := k.session.Load()
 	if s == nil {
@@ -91,16 +91,15 @@ type versionKey struct {
 type entry struct {
 	redact.Secret
 	typ    stored.KeyType
-	spki   []byte     // public key from the record; read-only
-	public *publicKey // nil for symmetric keys
+	spki   []byte     // DER public key, shared with the stored.KeyVersion; read-only
+	public *publicKey // parsed public key; nil for symmetric keys
 
 	opening sync.Mutex // ensures that the private key is decrypted only once
 	private atomic.Pointer[secret]
 }
 
-// describes reports whether e was built from v. e may be nil. The check is needed because a
-// restored snapshot can hold a different key under the same name and version number. It is usually
-// fast, since both sides share the same slice.
+// describes reports whether the cache entry, which may be nil, has v's key type and public key.
+// After a snapshot is restored, the same name and version number can refer to a different key.
 func (e *entry) describes(v *stored.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }
@@ -123,7 +122,7 @@ func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.entries[id]; e.describes(v) {
-		return e, nil // another request added it first
+		return e, nil // a concurrent request has already cached this version
 	}
 	s.entries[id] = made
 	return made, nil

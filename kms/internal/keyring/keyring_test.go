@@ -176,7 +176,9 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 	k := New()
 	k.Unseal(b)
 	v := generated(t, k, "web", 1, stored.ECDSAP256)
-	began := k.session.Load() // stands in for a Generate call that has passed its checks
+	// Take the session as Generate would, so that the Seal below cannot stop generation from
+	// starting.
+	began := k.session.Load()
 	done := make(chan error, 1)
 	go func() {
 		_, err := generate(began.b, &stored.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: stored.RSA4096}, 0)
@@ -186,7 +188,7 @@ func TestGenerateHoldsUpNobody(t *testing.T) {
 	for ; len(done) == 0 && n < 8; n++ {
 		signed(t, k, v, Options{}, []byte("x"))
 		if n == 3 {
-			k.Seal() // must return while generation is still running
+			k.Seal() // Seal must not wait for the key generation
 			k.Unseal(b)
 		}
 	}
@@ -222,14 +224,14 @@ func TestVerifyDoesNotOpenThePrivateHalf(t *testing.T) {
 	}
 }
 
-// A cache entry is valid only for the record it was built from.
+// A cached key is no longer used once the stored key version changes.
 func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
 	v := generated(t, k, "web", 1, stored.ECDSAP256)
-	signed(t, k, v, Options{}, []byte("x")) // cached by now
+	signed(t, k, v, Options{}, []byte("x")) // signing puts the key in the cache
 
 	erased := *v
 	erased.Sealed = nil
@@ -237,7 +239,7 @@ func TestTheCacheDoesNotOutliveTheRecord(t *testing.T) {
 		t.Errorf("a version whose private key was erased signs: %v", err)
 	}
 
-	// A restored snapshot can hold a different key under the same identity.
+	// A restored snapshot can hold a different key under the same name and version number.
 	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519} {
 		replaced := generated(t, k, "web", 1, typ)
 		sig := signed(t, k, replaced, Options{}, []byte("x"))

@@ -16,9 +16,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// sealKeyset encrypts h as version v and checks that the result decrypts to the same bytes. It
-// returns only the barrier's ciphertext, omitting Tink's unauthenticated keyset metadata. On
-// failure it returns ErrDamaged or a barrier error.
+// sealKeyset encrypts the keyset h for storage in key version v, and checks that the result
+// decrypts correctly. It returns only the barrier's ciphertext, without Tink's unauthenticated
+// metadata. On failure it returns ErrDamaged or a barrier error.
 func sealKeyset(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) ([]byte, error) {
 	a, w := newVersionAEAD(b, v), &keysetIO{}
 	if err := h.WriteWithAssociatedData(w, a, a.label); err != nil {
@@ -27,9 +27,9 @@ func sealKeyset(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) ([]b
 	return w.sealed, nil
 }
 
-// openKeyset decrypts v's keyset and returns its main key and companion HMAC key. side is nil for
-// type hmac and for versions that predate companion keys. The caller must validate both keys. On
-// failure it returns ErrDamaged or a barrier error.
+// openKeyset decrypts v's keyset. It returns the main key and, as side, the extra key used for
+// HMACs. Keys of type hmac and keys from older releases have no extra key, so side is nil. The
+// caller must validate both keys. On failure it returns ErrDamaged or a barrier error.
 func openKeyset(b *barrier.Barrier, v *stored.KeyVersion) (main, side key.Key, err error) {
 	a := newVersionAEAD(b, v)
 	defer a.wipe()
@@ -62,15 +62,15 @@ type versionAEAD struct {
 	redact.Secret
 	b      *barrier.Barrier
 	name   barrier.Name
-	label  []byte  // name as text; the only associated data accepted
-	err    error   // the barrier's error, which Tink would flatten to a string
+	label  []byte  // text form of the name field; Tink must pass it as associated data
+	err    error   // last error from the barrier, saved because Tink keeps only its text
 	opened *[]byte // plaintext keyset returned to Tink
 }
 
 func newVersionAEAD(b *barrier.Barrier, v *stored.KeyVersion) *versionAEAD {
 	const kind = "key-version"
 	id := v.ID()
-	label := make([]byte, 0, len(kind)+1+len(id)+1+10) // a uint32 has ten digits
+	label := make([]byte, 0, len(kind)+1+len(id)+1+10) // the version number has at most 10 digits
 	label = append(append(append(append(label, kind...), ' '), id...), ' ')
 	return &versionAEAD{
 		b:     b,
@@ -117,7 +117,7 @@ func (a *versionAEAD) Decrypt(ciphertext, associatedData []byte) ([]byte, error)
 	return opened, err
 }
 
-// wipe overwrites the clear keyset. Tink has copied the parts it keeps.
+// wipe overwrites the plaintext keyset that Decrypt returned. Tink has its own copy of the keys.
 func (a *versionAEAD) wipe() {
 	if a.opened != nil {
 		clear(*a.opened)

@@ -60,8 +60,8 @@ type macKey struct {
 	bytes []byte
 }
 
-// fromTinkMAC extracts an HMAC key. It returns ErrDamaged unless the key has newKeyset's parameters
-// and a length between shortest and longest.
+// fromTinkMAC converts a Tink HMAC key to a macKey. It returns ErrDamaged if the key's parameters
+// differ from macParameters, or if its length in bytes is outside [shortest, longest].
 func fromTinkMAC(k key.Key, shortest, longest int) (*macKey, error) {
 	mac, ok := k.(*tinkhmac.Key)
 	if !ok {

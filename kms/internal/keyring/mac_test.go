@@ -193,7 +193,7 @@ func TestHMACKeysAreIndependent(t *testing.T) {
 	}
 }
 
-// encryptedUnder is a ciphertext of typ under another key.
+// encryptedUnder returns a ciphertext made by using raw as a key of type typ.
 func encryptedUnder(t testing.TB, typ stored.KeyType, raw []byte) []byte {
 	t.Helper()
 	if typ == stored.AES128GCM {
@@ -220,7 +220,8 @@ func TestHMACKeysHaveTheSizeAskedFor(t *testing.T) {
 	}
 }
 
-// A version that predates HMAC keys still works, and HMAC operations on it fail with a clear error.
+// Earlier builds stored key versions without an extra HMAC key. Such versions still work, except
+// that HMAC operations return a specific error.
 func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
@@ -271,7 +272,7 @@ func TestOtherCompanionsAreRefused(t *testing.T) {
 	mac := func(n int) key.Key { return tinkMAC(t, make([]byte, n)) }
 	for desc, c := range map[string]struct {
 		typ     stored.KeyType
-		keys    []key.Key // the first is the primary
+		keys    []key.Key // keys of the keyset, primary key first
 		refused bool
 	}{
 		"aes and hmac":               {stored.AES256GCM, []key.Key{aes, mac(32)}, false},

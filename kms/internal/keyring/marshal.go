@@ -7,7 +7,7 @@ import (
 	"golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// scalarSize is the width of r and of s in bytes: 32, 48 or 66.
+// scalarSize returns the size in bytes of each half (r or s) of an ECDSA signature on curve c.
 func scalarSize(c elliptic.Curve) int { return (c.Params().N.BitLen() + 7) / 8 }
 
 // rawFromDER converts an Ecdsa-Sig-Value (RFC 3279, section 2.2.3) to R || S with size bytes each
@@ -49,7 +49,7 @@ func addInteger(b *cryptobyte.Builder, n []byte) {
 	}
 	b.AddASN1(asn1.INTEGER, func(b *cryptobyte.Builder) {
 		if n[0]&0x80 != 0 {
-			b.AddUint8(0) // keep the value positive
+			b.AddUint8(0) // without a leading zero, DER would read the high bit as a minus sign
 		}
 		b.AddBytes(n)
 	})

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// OpenSSL has no Ed25519ph before 3.2; TestEd25519phAgreesWithTwoImplementations
-// covers it.
+// OpenSSL verifies our signatures for every key type and option. The exception is Ed25519ph, which
+// OpenSSL lacks before 3.2; see TestEd25519phAgreesWithTwoImplementations.
 func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -61,8 +61,8 @@ func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 	}
 }
 
-// opensslVerify returns the openssl arguments to verify a signature. dgst hashes the input itself;
-// pkeyutl takes a digest or, for Ed25519, the message.
+// opensslVerify returns the openssl arguments to verify a signature. It uses "openssl pkeyutl" for
+// prehashed input and for Ed25519, and "openssl dgst" otherwise.
 func opensslVerify(typ stored.KeyType, o Options, k any, public, sig, input string) []string {
 	digest := strings.Replace(string(o.Hash), "sha2-", "sha", 1)
 	opt, args := "-sigopt", []string{"dgst", "-" + digest, "-verify", public, "-signature", sig}

@@ -41,10 +41,10 @@ func ParseSalt(s string) (Salt, error) {
 // Hash.
 type Options struct {
 	Hash      Hash
-	Prehashed bool // the input is the digest
-	PKCS1v15  bool // RSASSA-PKCS1-v1_5 in place of PSS
+	Prehashed bool // the input is already hashed
+	PKCS1v15  bool // use RSASSA-PKCS1-v1_5 padding instead of PSS
 	Salt      Salt
-	JWS       bool // R || S of fixed width (RFC 7518, section 3.4) in place of ASN.1
+	JWS       bool // encode ECDSA signatures as R || S (RFC 7518, section 3.4) instead of ASN.1
 }
 
 // Check validates the options for verification with key type t.
@@ -105,8 +105,8 @@ func (o Options) digest(t stored.KeyType, input []byte) ([]byte, error) {
 		}
 		return input, nil
 	case t.RSA():
-		// The overhead is two header bytes, at least eight padding bytes and a zero (RFC 8017,
-		// section 9.2). Signing an empty input would be meaningless.
+		// PKCS #1 v1.5 padding takes at least 11 bytes of the modulus (RFC 8017, section 9.2). The
+		// input must fit in the rest and must not be empty.
 		if longest := rsaBits(t)/8 - 11; len(input) < 1 || len(input) > longest {
 			return nil, fmt.Errorf("%w: %d bytes, %s signs 1 to %d unhashed", ErrDigestLength, len(input), t, longest)
 		}
@@ -127,7 +127,7 @@ func unsupported(t stored.KeyType, operation string) error {
 	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, operation)
 }
 
-// rsaBits is the length of the modulus; 0 for other types.
+// rsaBits returns the modulus size of an RSA key type in bits, or 0 if t is not RSA.
 func rsaBits(t stored.KeyType) int {
 	switch t {
 	case stored.RSA2048:

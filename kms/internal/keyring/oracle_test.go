@@ -14,7 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 )
 
-// oracleKey is a test vector's key and algorithm, in the forms that all three implementations need.
+// oracleKey holds a test vector's key and algorithm in the forms that this package, go-jose and jwx
+// need.
 type oracleKey struct {
 	raw    json.RawMessage
 	alg    jose.Alg
@@ -42,7 +43,8 @@ func newOracleKey(raw json.RawMessage) (*oracleKey, bool) {
 	return k, known
 }
 
-// payloads returns the payloads that go-jose and jwx verify in token.
+// payloads verifies the token with go-jose and with jwx. It returns one payload for each library
+// that accepts the token.
 func (k *oracleKey) payloads(token string) (out []string) {
 	if parsed, err := gojose.ParseSignedCompact(token, []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(k.alg)}); err == nil {
 		if payload, err := parsed.Verify(k.gojose); err == nil {

@@ -34,7 +34,8 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 			t.Errorf("%s: %v", typ, err)
 		}
 		for other, o := range w.versions {
-			if other != typ && (other.Asymmetric() || typ.Asymmetric()) { // symmetric types have no public key
+			// Skip pairs of symmetric types, because neither has a public key.
+			if other != typ && (other.Asymmetric() || typ.Asymmetric()) {
 				if _, err := parsePublic(typ, o.Public); !errors.Is(err, ErrDamaged) {
 					t.Errorf("%s is taken for %s: %v", other, typ, err)
 				}
@@ -53,7 +54,7 @@ func TestPublicHalfMustBeOfTheTypeAndInOneForm(t *testing.T) {
 	p256 := w.version(stored.ECDSAP256).Public
 	point := p256[len(p256)-65:]
 	copy(point, new(big.Int).Lsh(new(big.Int).SetBytes(point), 1).FillBytes(make([]byte, 65)))
-	p256[len(p256)-66] = 1 // one bit unused
+	p256[len(p256)-66] = 1 // set the BIT STRING's count of unused bits to 1
 	if _, err := x509.ParsePKIXPublicKey(p256); err != nil {
 		t.Fatal("x509 no longer accepts this encoding: find another", err)
 	}
@@ -105,9 +106,10 @@ func smallPoints(t testing.TB) [][]byte {
 
 func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 	t.Parallel()
-	// Show that the forgery is real: with the identity point as key, R = [S]B verifies any message.
+	// Show why such keys are dangerous: with the identity point as public key, crypto/ed25519
+	// accepts one fixed signature for any message.
 	forged := make([]byte, 64)
-	forged[0] = 1 // R neutral, S zero
+	forged[0] = 1 // the signature's R is the identity point, and its S is zero
 	neutral := ed25519.PublicKey(smallPoints(t)[0])
 	if !ed25519.Verify(neutral, []byte("anything"), forged) {
 		t.Error("the standard library refuses small keys by now: jose.SmallOrder may go")

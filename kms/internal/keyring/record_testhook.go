@@ -73,7 +73,7 @@ func clearForms(h *keyset.Handle, x *secret) ([]clearForm, error) {
 	forms := []clearForm{{"keyset", serialized.Bytes()}, {"hmac", bytes.Clone(x.mac.bytes)}}
 	var private any
 	switch {
-	case x.aead == nil && x.ec == nil && x.ed == nil && x.rsa == nil: // an hmac key
+	case x.aead == nil && x.ec == nil && x.ed == nil && x.rsa == nil: // a key of type hmac has no further encodings
 		return forms, nil
 	case x.ec != nil:
 		private = x.ec

@@ -22,7 +22,7 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 	w := shared(t)
 	k, b := w.Keyring, w.session.Load().b
 	values := map[string]any{"Keyring": k, "session": k.session.Load()}
-	var traces []string // each private key as fmt and encodings would show it
+	var traces []string // fragments of private keys that must not appear in any output
 	for _, typ := range stored.KeyTypes() {
 		v := w.version(typ)
 		s := k.session.Load()
@@ -59,7 +59,8 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 			both   []*entry
 		}{x, x, []*entry{e}}
 		traces = append(traces, privateTraces(t, x)...)
-		// Tink's key types print their key material, so our types must not hold them.
+		// Our types avoid holding Tink keys because those print their key material. Check that they
+		// still do.
 		if typ == stored.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
 			t.Error("Tink's key does not print itself any more: revisit this test")
 		}

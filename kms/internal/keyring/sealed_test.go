@@ -101,7 +101,7 @@ func TestOtherKeysetsAreRefused(t *testing.T) {
 	if double.Sealed, err = sealKeyset(b, v, h); err != nil {
 		t.Fatal(err)
 	}
-	// Use the primary key's public key.
+	// Give the version the public key that matches the keyset's primary key.
 	primary, err := h.Primary()
 	if err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestTheAdapterTakesItsOwnLabelAlone(t *testing.T) {
 	}
 }
 
-// The buffers between Tink and the barrier hold the serialized private key.
+// The buffers passed between Tink and the barrier hold the private key, so they must be wiped.
 func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
@@ -253,8 +253,8 @@ func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 	}
 }
 
-// Generate does not reparse symmetric keysets, so this test does, for every type and HMAC key size.
-// It repeats to cover random key IDs of different encoded lengths.
+// Every new symmetric keyset can be parsed again; Generate does not check this itself. Each case
+// runs many times, because Tink's random key IDs vary in encoded length.
 func TestEveryNewKeysetParses(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
@@ -264,7 +264,7 @@ func TestEveryNewKeysetParses(t *testing.T) {
 		case typ == stored.HMAC:
 			sizes = []int{MinKeySize, MinKeySize + 1, 127, 128, 255, 256, MaxKeySize - 1, MaxKeySize}
 		case typ.Asymmetric():
-			continue // Generate already parses these
+			continue // Generate itself parses new asymmetric keysets
 		}
 		for _, size := range sizes {
 			for range 200 {

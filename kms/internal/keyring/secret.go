@@ -15,18 +15,19 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// secret is a decrypted private key, ready for use. One of ec, rsa, ed and aead is set, or none for
-// type hmac. Each is behind a pointer; see redact.Secret.
+// secret is a decrypted private key, ready for use. Exactly one of the fields ec, rsa, ed and aead
+// is set, except that keys of type hmac set only mac. Key material is held through pointers to keep
+// it out of fmt output; see redact.Secret.
 type secret struct {
 	redact.Secret
-	sealed []byte // ciphertext it was decrypted from; read-only
+	sealed []byte // encrypted keyset that this secret came from; read-only
 
 	ec   *ecdsa.PrivateKey
 	rsa  *rsa.PrivateKey
 	ed   *[ed25519.PrivateKeySize]byte
-	aead tink.AEAD // nonce || ciphertext || tag, no prefix
+	aead tink.AEAD // cipher of a symmetric key; its output is nonce || ciphertext || tag
 
-	// mac is the HMAC key, or nil if the version predates HMAC keys.
+	// mac is the HMAC key. It is nil for key versions that earlier builds created without one.
 	mac *macKey
 }
 

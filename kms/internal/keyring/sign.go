@@ -50,8 +50,9 @@ func (x *secret) sign(o Options, digest []byte) ([]byte, error) {
 	case x.ed != nil:
 		return ed25519.PrivateKey(x.ed[:]).Sign(nil, digest, o.ed25519())
 	case x.rsa != nil && o.PKCS1v15:
-		// With either padding, crypto/rsa verifies its result before returning it. A fault in one
-		// half of the CRT therefore yields an error instead of leaking the factors.
+		// For both PKCS #1 v1.5 and PSS, crypto/rsa verifies the signature before returning it. A
+		// hardware fault therefore causes an error, not a faulty signature that could reveal the
+		// private key.
 		return rsa.SignPKCS1v15(rand.Reader, x.rsa, o.Hash.std(), digest)
 	case x.rsa != nil:
 		return rsa.SignPSS(rand.Reader, x.rsa, o.Hash.std(), digest, o.pss())

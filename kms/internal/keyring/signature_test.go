@@ -29,8 +29,8 @@ func hashed(h Hash, message []byte) []byte {
 	return w.Sum(nil)
 }
 
-// inputFor gives the input that o expects for message, and the digest that the
-// signature is made over (message itself for ed25519 without prehash).
+// inputFor returns the input to pass to Sign for a message, and the digest that ends up being
+// signed. For Ed25519 without prehashing, both are the message itself.
 func inputFor(typ stored.KeyType, o Options, message []byte) (input, digest []byte) {
 	switch {
 	case typ == stored.Ed25519 && !o.Prehashed:
@@ -45,7 +45,7 @@ func inputFor(typ stored.KeyType, o Options, message []byte) (input, digest []by
 	return message, hashed(o.Hash, message)
 }
 
-// derOf is the ASN.1 form of an ECDSA signature, made by encoding/asn1.
+// derOf returns an ECDSA signature in DER, converting it with encoding/asn1 if necessary.
 func derOf(t testing.TB, o Options, sig []byte) []byte {
 	t.Helper()
 	if !o.JWS {
@@ -70,7 +70,7 @@ func saltOf(o Options, k *rsa.PublicKey) int {
 	return int(o.Salt)
 }
 
-// standard verifies with the standard library alone.
+// standard reports whether the standard library accepts the signature.
 func standard(t testing.TB, public any, o Options, digest, sig []byte) bool {
 	t.Helper()
 	switch k := public.(type) {
@@ -99,7 +99,7 @@ func TestEveryCombinationVerifiesElsewhereAndOnlyUntampered(t *testing.T) {
 		v, public := w.version(typ), w.public(t, typ)
 		for i, o := range combinations(typ) {
 			if testing.Short() && i%5 != 0 && typ != stored.Ed25519 {
-				continue // check only a sample
+				continue // in short mode, check only every fifth combination
 			}
 			t.Run(fmt.Sprintf("%s/%+v", typ, o), func(t *testing.T) {
 				t.Parallel()
@@ -127,7 +127,8 @@ func TestEveryCombinationVerifiesElsewhereAndOnlyUntampered(t *testing.T) {
 	}
 }
 
-// OpenSSL 3.0 and go-jose have no Ed25519ph, so circl stands in for them.
+// Ed25519ph signatures are checked against the circl library, because OpenSSL 3.0 and go-jose do
+// not support them.
 func TestEd25519phAgreesWithTwoImplementations(t *testing.T) {
 	t.Parallel()
 	w := shared(t)

@@ -21,8 +21,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// parameters returns Tink's parameters for t, always without an output prefix. Their hash and
-// padding are unused, because each request chooses its own and the standard library signs.
+// parameters returns Tink's parameters for key type t, always without an output prefix. The hash
+// and padding in them have no effect: signing uses the standard library, with the options of each
+// request.
 func parameters(t stored.KeyType) (key.Parameters, error) {
 	switch t {
 	case stored.ECDSAP256:
@@ -39,7 +40,7 @@ func parameters(t stored.KeyType) (key.Parameters, error) {
 			ModulusSizeBits: rsaBits(t),
 			SigHashType:     rsassapss.SHA256,
 			MGF1HashType:    rsassapss.SHA256,
-			PublicExponent:  65537, // FIPS 186-5, section A.1.1: above 2^16
+			PublicExponent:  65537, // FIPS 186-5, section A.1.1, requires an exponent above 2^16
 			SaltLengthBytes: 32,
 		}, rsassapss.VariantNoPrefix)
 	case stored.AES128GCM, stored.AES256GCM:
@@ -60,7 +61,7 @@ func parameters(t stored.KeyType) (key.Parameters, error) {
 // newKeyset generates a keyset with a primary key of type t and a companion HMAC key. For type hmac
 // it generates a single key of size bytes. An RSA-4096 key takes seconds.
 func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
-	m := keyset.NewManager() // not safe for concurrent use, so never shared
+	m := keyset.NewManager() // a Manager is not safe for concurrent use, so each call makes its own
 	id, err := addFresh(m, t, size)
 	if err != nil {
 		return nil, err
@@ -74,8 +75,8 @@ func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
 	return withSideKey(m)
 }
 
-// addFresh adds a new key of type t. Symmetric keys are built directly from random bytes, because
-// Tink would marshal and reparse the parameters, which costs as much as sealing the key.
+// addFresh adds a new key of type t to the keyset. It builds symmetric keys directly from random
+// bytes. Tink's own key generation is slower, because it marshals and reparses the parameters.
 func addFresh(m *keyset.Manager, t stored.KeyType, size int) (id uint32, err error) {
 	if t == stored.HMAC {
 		return addFreshMAC(m, size)
@@ -119,8 +120,8 @@ func withSideKey(m *keyset.Manager) (*keyset.Handle, error) {
 	return m.Handle()
 }
 
-// fromTink converts a keyset's main key to a usable secret. It returns ErrDamaged unless the key
-// has the parameters of t, which must not be hmac.
+// fromTink converts a keyset's main key to a secret. It returns ErrDamaged if the key's parameters
+// do not match key type t. For type hmac, use fromTinkMAC instead.
 func fromTink(t stored.KeyType, k key.Key) (*secret, error) {
 	want, err := parameters(t)
 	if err != nil || !want.Equal(k.Parameters()) {
@@ -179,7 +180,7 @@ func toBigInt(b secretdata.Bytes) *big.Int {
 // clearBytes copies secret bytes out of Tink.
 func clearBytes(b secretdata.Bytes) []byte { return b.Data(insecuresecretdataaccess.Token{}) }
 
-// curve is the curve of t; nil for other types.
+// curve returns the curve of an ECDSA key type, or nil if t is not ECDSA.
 func curve(t stored.KeyType) elliptic.Curve {
 	switch t {
 	case stored.ECDSAP256:

@@ -27,7 +27,8 @@ type oldSample struct {
 	Output         []byte         `json:"output"`
 }
 
-// oldOptions sign as the old library does, which binds the hash to the curve.
+// oldOptions returns the signing options that match the old Tink library, which uses a fixed hash
+// for each curve.
 func oldOptions(t stored.KeyType) Options {
 	switch t {
 	case stored.ECDSAP384:
@@ -38,13 +39,13 @@ func oldOptions(t stored.KeyType) Options {
 	return Options{}
 }
 
-// opens reports whether the keyring accepts the old library's keysets of type t. RSA keys must be
-// PSS keysets, which the old library lacks.
+// opens reports whether the keyring can use keysets of type t from the old Tink library. RSA is the
+// exception: the keyring needs RSA-PSS keysets, which that library cannot create.
 func opens(t stored.KeyType) bool {
 	return !t.RSA()
 }
 
-// Keysets of github.com/google/tink/go work as if they had been made here. The
+// The keyring can use keysets created by the old Tink library, github.com/google/tink/go. The
 // fixture is the output of `go run . make` in scripts/tinkold.
 func TestKeysetsOfTheOldTinkWork(t *testing.T) {
 	t.Parallel()
@@ -133,7 +134,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 	return fresh
 }
 
-// adopt seals a sample's keyset as a version, using the keyring's own adapter.
+// adopt encrypts a sample's keyset with the barrier and returns it as a stored key version.
 func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *stored.KeyVersion {
 	t.Helper()
 	v := &stored.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: stored.Active}
@@ -152,7 +153,7 @@ func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *stored.KeyVersion {
 	return v
 }
 
-// accepted checks the output of s with v.
+// accepted reports whether key version v verifies or decrypts the sample's output.
 func (s oldSample) accepted(t *testing.T, k *Keyring, v *stored.KeyVersion) bool {
 	t.Helper()
 	if v.Type.Signs() {

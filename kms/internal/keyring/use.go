@@ -20,8 +20,9 @@ type Use struct {
 	closed atomic.Bool
 }
 
-// Open redeems p for action on the key identified by id (see stored.KeyVersion.ID). Errors:
-// pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
+// Open consumes the single-use permission p and returns a Use for one action on one key. The id is
+// that of stored.KeyVersion.ID.
+// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {
 		return nil, err
@@ -57,16 +58,16 @@ func matchesID(id string, v *stored.KeyVersion) bool {
 	return len(id) == m+1+len(v.Name) && id[:m] == v.Mount && id[m] == '/' && id[m+1:] == v.Name
 }
 
-// secret returns v's private key, ErrSealed or ErrDamaged.
+// secret returns v's private key. Errors: ErrSealed, ErrDamaged.
 func (u *Use) secret(s *session, v *stored.KeyVersion) (*secret, error) {
 	x, err := s.secret(v)
 	if err != nil && (errors.Is(err, barrier.ErrWiped) || u.k.session.Load() == nil) {
-		return nil, ErrSealed // the node was sealed since admit
+		return nil, ErrSealed // the node was sealed during this operation
 	}
 	return x, err
 }
 
-// Sign redeems p and signs one input; see Use.Sign.
+// Sign is a one-shot form of Use.Sign. It consumes the permission p.
 func (k *Keyring) Sign(p *pass.Pass, v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Sign, v.ID())
 	if err != nil {
@@ -76,7 +77,7 @@ func (k *Keyring) Sign(p *pass.Pass, v *stored.KeyVersion, o Options, input []by
 	return u.Sign(v, o, input)
 }
 
-// Verify redeems p and verifies one signature; see Use.Verify.
+// Verify is a one-shot form of Use.Verify. It consumes the permission p.
 func (k *Keyring) Verify(p *pass.Pass, v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	u, err := k.Open(p, pass.Verify, v.ID())
 	if err != nil {
@@ -86,7 +87,7 @@ func (k *Keyring) Verify(p *pass.Pass, v *stored.KeyVersion, o Options, input, s
 	return u.Verify(v, o, input, sig)
 }
 
-// Encrypt redeems p and encrypts one plaintext; see Use.Encrypt.
+// Encrypt is a one-shot form of Use.Encrypt. It consumes the permission p.
 func (k *Keyring) Encrypt(p *pass.Pass, v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Encrypt, v.ID())
 	if err != nil {
@@ -96,7 +97,7 @@ func (k *Keyring) Encrypt(p *pass.Pass, v *stored.KeyVersion, plaintext, aad []b
 	return u.Encrypt(v, plaintext, aad)
 }
 
-// Decrypt redeems p and decrypts one ciphertext; see Use.Decrypt.
+// Decrypt is a one-shot form of Use.Decrypt. It consumes the permission p.
 func (k *Keyring) Decrypt(p *pass.Pass, v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Decrypt, v.ID())
 	if err != nil {

@@ -26,8 +26,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// vectorKeyring is an unsealed keyring that turns test vector keys into versions, as SPKI or as
-// sealed keysets.
+// vectorKeyring is an unsealed keyring with helpers that convert the keys of test vectors to stored
+// key versions.
 type vectorKeyring struct {
 	*Keyring
 	b *barrier.Barrier
@@ -204,8 +204,8 @@ func publicHalf(t testing.TB, raw []byte) []byte {
 	return out
 }
 
-// verifyVector checks a token as an issuer does: the key comes from the kid, the
-// algorithm from the key. raw is a JWK or a set of them, private or public.
+// verifyVector verifies a token against raw, which is a JWK or JWK set with public or private keys.
+// As in production, the token's kid selects the key, and the key determines the algorithm.
 func (w *vectorKeyring) verifyVector(t testing.TB, raw []byte, token string) (*jose.Token, error) {
 	parsed, err := jose.Parse(token)
 	if err != nil {
@@ -280,8 +280,8 @@ func choose(raw []byte, kid string) (*jose.Entry, error) {
 	return nil, errNoKey
 }
 
-// decryptVector decrypts a token with a private JWK under every algorithm that this
-// code knows.
+// decryptVector decrypts a token with the private JWK in raw. The token may use any implemented
+// algorithm.
 func (w *vectorKeyring) decryptVector(t testing.TB, raw []byte, token string) ([]byte, error) {
 	e, err := jose.ParseEncryptedAllowing(token, wide())
 	if err != nil {

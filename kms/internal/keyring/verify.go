@@ -35,8 +35,8 @@ func (u *Use) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bool, 
 	return e.public.verify(o, digest, sig), nil
 }
 
-// verify treats every error as an invalid signature, because the key and options are already
-// validated.
+// verify reports whether sig is a valid signature of digest. The key and options are already
+// validated, so any error means that the signature is invalid.
 func (k *publicKey) verify(o Options, digest, sig []byte) bool {
 	switch {
 	case k.ec != nil:
@@ -47,8 +47,8 @@ func (k *publicKey) verify(o Options, digest, sig []byte) bool {
 		}
 		return ecdsa.VerifyASN1(k.ec, digest, sig)
 	case k.ed != nil:
-		// This requires S below the group order and compares R bytewise, so signatures are not
-		// malleable.
+		// Ed25519 signatures are not malleable: crypto/ed25519 accepts only the canonical encoding
+		// of their two halves, R and S.
 		return ed25519.VerifyWithOptions(k.ed, digest, sig, o.ed25519()) == nil
 	case k.rsa != nil && o.PKCS1v15:
 		return rsa.VerifyPKCS1v15(k.rsa, o.Hash.std(), digest, sig) == nil

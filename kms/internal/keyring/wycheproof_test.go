@@ -18,13 +18,13 @@ import (
 func stricter() map[string][]int {
 	return map[string][]int{
 		"json_web_signature_test.json": {
-			346, 350, // the JWK is bound to PS256 and the token says PS384: one key, one alg
+			346, 350, // the token uses PS384, but its JWK allows only PS256
 			347, 351, // the JWK's alg is "ES521", which is not registered
 			372, 373, // the base64url contains "?", which RFC 7515, section 2, does not allow
 		},
 		"json_web_encryption_test.json": {
 			100, 101, 102, 103, 104, 105, 112, 128, // RSA1_5 is not implemented
-			135, // zip: nothing is decompressed
+			135, // compressed tokens (the "zip" header) are not supported
 		},
 	}
 }
@@ -49,7 +49,7 @@ type vectorCase struct {
 	PT              *string
 }
 
-// vectorToken is a token, or the text of a JSON serialization.
+// vectorToken is a test case's token, in either the compact or the JSON serialization.
 type vectorToken string
 
 func (v *vectorToken) UnmarshalJSON(raw []byte) error {
@@ -114,8 +114,8 @@ func TestWycheproofJOSE(t *testing.T) {
 	}
 }
 
-// twin checks that c duplicates the valid case, and that it is rejected with the padding its
-// comment describes.
+// twin checks a mislabeled test case c (see func contradicted). Its token must equal that of the
+// valid case, and must be rejected once "=" padding is added.
 func (w *vectorKeyring) twin(t *testing.T, key json.RawMessage, c, valid vectorCase) {
 	t.Helper()
 	if c.JWS != valid.JWS || valid.JWS == "" {

@@ -44,7 +44,8 @@ func (n *Node) LoginCall(remote string) *node.Call {
 }
 
 // BasicCall starts a request authenticated by a role id and secret id, as with HTTP Basic. It first
-// writes a role and an application, both named "shop", whose policy "p" allows update on jwt/*.
+// creates a role and an application, both named "shop". The application gets the policy "p", which
+// allows update on jwt/*.
 func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	n.T.Helper()
 	n.Grant(`path "jwt/*" { capabilities = ["update"] }`)
@@ -57,7 +58,8 @@ func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	return c
 }
 
-// GrantRoot lets a call pass every policy check until the state changes.
+// GrantRoot gives the call root rights. They last until the next write to the node, which makes the
+// call look up its real rights again.
 func (n *Node) GrantRoot(c *node.Call) {
 	c.View, c.Caller.Root = n.Core.Replica.View(), true
 	c.SetLogin(c.Login, c.Token, c.Caller)
@@ -73,8 +75,8 @@ func (n *Node) WantConfirm(c *node.Call, after string, want error) {
 	}
 }
 
-// Hook is a client context that runs Before whenever the node checks for a disconnect, such as
-// before each item of a batch.
+// Hook is a context for use as node.Call.Client. It calls the Before function each time the node
+// checks whether the client has disconnected. In a batch, that happens once per item.
 type Hook struct {
 	context.Context
 	Before func()

@@ -44,7 +44,8 @@ func (n *Node) Profile(issuer, name, definition string) {
 	}
 }
 
-// StartRotation starts a rotation of an issuer and returns the pending version.
+// StartRotation starts rotating an issuer's key and returns the new key version, which is not
+// active yet.
 func (n *Node) StartRotation(issuer string) *stored.KeyVersion {
 	n.T.Helper()
 	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
@@ -78,7 +79,8 @@ func (n *Node) MustIssue(issuer, sub string) string {
 	return string(got.Token)
 }
 
-// Nested issues a JWT for the subject "user:1" with the given profile, usually one that encrypts.
+// Nested issues a JWT for the subject "user:1". It is meant for profiles that produce nested
+// (signed, then encrypted) JWTs.
 func (n *Node) Nested(issuer, profile string) (jwt.SignResult, error) {
 	out, err := n.JWT.Sign(n.RootCall("jwt/sign/"+issuer+"/"+profile), issuer, profile, []jwt.SignRequest{Subject("user:1")}, nil, false)
 	if err != nil {
@@ -97,7 +99,7 @@ func (n *Node) MustNest(issuer, profile string) string {
 	return string(out.Token)
 }
 
-// Introspect introspects a token at the issuer "acme" as the caller of c, and returns the JSON
+// Introspect uses the call c to introspect a token of the issuer "acme". It returns the JSON
 // response.
 func (n *Node) Introspect(c *node.Call, token, audience string) string {
 	n.T.Helper()

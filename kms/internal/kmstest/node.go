@@ -80,10 +80,11 @@ func (n *Node) Restart() {
 	n.Unseal()
 }
 
-// AdvanceTime moves replicated time to d ahead of the node's clock.
+// AdvanceTime sets the time recorded in the replicated state to the current time plus d.
 func (n *Node) AdvanceTime(d time.Duration) {
 	n.T.Helper()
-	// Use a new epoch, so that the command does not collide with the node's sequence numbers.
+	// Commands are numbered within an epoch. Start a new epoch, so that this command does not take
+	// a number that the node is about to use.
 	plain, err := state.Encode(&state.Numbered{Epoch: n.Core.Replica.View().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: random.ProposalID(), Command: &state.Epoch{}})
 	if err != nil {
 		n.T.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Quota is shorthand for a name and a wire.QuotaRequest.
+// Quota describes a rate limit for WriteQuota, in plain Go types.
 type Quota struct {
 	Name, Path, Per string
 	Rate            float64

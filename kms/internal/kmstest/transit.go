@@ -52,5 +52,5 @@ func (n *Node) Sign(ref transit.KeyRef) (string, error) {
 	return r[0].Text, nil
 }
 
-// Field returns s as a field of a transit item.
+// Field wraps s in a transit.Field, for use in a transit.Item.
 func Field(s string) transit.Field { return transit.Field{Bytes: []byte(s), Set: true} }

@@ -17,13 +17,14 @@ import (
 type Applied struct {
 	Result   any
 	State    *state.State
-	Replayed bool // an earlier request made the change; see node.Call.Idempotent
+	Replayed bool // Result comes from an earlier request with the same idempotency key
 
 	Barrier BarrierWait
 }
 
-// FirstResult unwraps a state.Replay. If the command had already been applied, the returned value
-// holds the result of that earlier application. Otherwise it is d.
+// FirstResult returns d with the result of the command's first execution. This matters for a
+// duplicate command, whose original result is wrapped in a state.Replay. For other commands, d is
+// returned unchanged.
 func (d Applied) FirstResult() Applied {
 	if again, ok := d.Result.(state.Replay); ok {
 		d.Result, d.Replayed = again.Result, again.Asked
@@ -34,11 +35,12 @@ func (d Applied) FirstResult() Applied {
 // BarrierWait describes a write's revocation barrier, which is the wait until the write is
 // effective on every node. It is zero for writes that do not wait.
 type BarrierWait struct {
-	Everywhere bool          `json:"everywhere,omitempty"` // no node serves from a state older than the write
+	Everywhere bool          `json:"everywhere,omitempty"` // true if the write is known to be effective on every serving node
 	Took       time.Duration `json:"took,omitempty"`       // time waited after the commit
 }
 
-// deferredEntry is the result of an entry on a sealed node. Its outcome is unknown until unseal.
+// deferredEntry is the placeholder result for a log entry that a sealed node has buffered. The real
+// outcome is unknown until the node unseals.
 type deferredEntry struct{}
 
 var _ raftstore.BatchMachine = (*Machine)(nil)
@@ -71,10 +73,10 @@ func (m *Machine) ApplyBatch(entries []raftstore.Entry) []any {
 // revocation barrier to wait for that state, because its index is at least the entry's index.
 type entryGroup struct {
 	m       *Machine
-	results []any // of all finished entries, in log order
+	results []any // results of all finished entries, in log order
 
 	at      position
-	keys    map[string]bool // keys touched by the open group; nil if no group is open
+	keys    map[string]bool // IDs of the keys that the current group touches; nil between groups
 	waiting []pendingOutcome
 }
 
@@ -86,14 +88,16 @@ type pendingOutcome struct {
 	refusal error
 }
 
-// apply applies one entry, alone or as part of the open group. Any error is fatal.
+// apply applies one log entry, adding it to the current group if possible. Any error is fatal.
 func (r *entryGroup) apply(e raftstore.Entry) error {
 	parts, err := logentry.DecodeEntry(e.Data)
 	if err != nil {
 		return err
 	}
 	if len(parts) != 1 || parts[0].Kind != logentry.PartCommand {
-		r.flush() // finish earlier entries, because readClearPart changes the machine immediately
+		// The entry may hold a seal or membership record, which can change the machine immediately.
+		// Publish the earlier entries first.
+		r.flush()
 	}
 	for _, p := range parts {
 		if err := r.m.readClearPart(p); err != nil {
@@ -142,7 +146,8 @@ func (r *entryGroup) apply(e raftstore.Entry) error {
 	return nil
 }
 
-// flush publishes the state of the open group, then reports the outcomes of its entries.
+// flush ends the current group. It publishes the resulting state, then reports each entry's
+// outcome.
 func (r *entryGroup) flush() {
 	if r.keys == nil {
 		return

@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Followers may apply an entry before a stalled leader does. The leader must treat an index in its
-// log as pending, and not as unknown.
+// A follower may apply an entry before a stalled leader does, so a client may ask the leader for an
+// index that it has logged but not applied. The leader must not reject that index as unknown.
 func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// encodeEntry returns a log entry with the given commands. To mark them as resent, pass their
-// proposal id in the parameter named again.
+// encodeEntry returns a log entry with the given commands. If the argument "again" is not nil, the
+// commands are marked as retries of the proposal with that id.
 func (b *fixture) encodeEntry(at int64, again []byte, commands ...state.Command) []byte {
 	b.t.Helper()
 	var parts []logentry.Part
@@ -64,7 +64,8 @@ func (b *fixture) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entr
 		case 0:
 			data = b.encodeEntry(at, nil, &state.Tick{})
 		case 1:
-			data = b.encodeEntry(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)}) // refused
+			// This rotation is refused, because its version number is out of sequence.
+			data = b.encodeEntry(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)})
 		case 2:
 			data = b.encodeEntry(at, nil, rotate(), rotate())
 		case 3:

@@ -21,7 +21,7 @@ func TestSealedAndUnsealedMachinesAgreeOnRotations(t *testing.T) {
 	b.entry(&state.Tick{})
 	b.rotate()
 	b.rotate()
-	b.entry(&state.Tick{}) // encrypted with the new barrier key
+	b.entry(&state.Tick{}) // this entry is encrypted with the newest barrier key
 	b.checkAgreement()
 	if b.live.state.Term != 4 {
 		t.Errorf("barrier key version %d", b.live.state.Term)
@@ -54,7 +54,7 @@ func TestRefusedRotationHasNoEffectAtAll(t *testing.T) {
 		b.entry(&state.Tick{})
 		b.checkAgreement()
 		b.late.publish(nil)
-		b.rotate() // builds on the current seal record
+		b.rotate() // a valid rotation must still work after the refused one
 		if b.live.state.Term != b.live.opened.Barrier().KeyVersion() {
 			t.Errorf("%s: state and barrier disagree after the next rotation", name)
 		}
@@ -78,7 +78,8 @@ func TestRecordWithoutRotationHasNoEffect(t *testing.T) {
 	b.checkAgreement()
 }
 
-// A rotation resent after a leadership change carries its seal record a second time.
+// After a leadership change, a barrier key rotation may be proposed twice. It must take effect only
+// once.
 func TestRepeatedRotationHasOneEffect(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)

@@ -8,8 +8,8 @@ import (
 // maxBufferBlock is the maximum size of a block in a blockBuffer, in bytes.
 const maxBufferBlock = 1 << 20
 
-// blockBuffer holds a long byte string in blocks. Unlike a bytes.Buffer it never copies to grow,
-// which would take up to four times the size of a sealed state in memory.
+// blockBuffer holds a large byte string, such as the encrypted state, in separate blocks. A
+// bytes.Buffer copies its contents to grow, and could need four times as much memory.
 type blockBuffer struct {
 	blocks [][]byte
 	size   int

@@ -21,7 +21,7 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	m, bar := n.Core.Machine, n.Core.Proposer.Barrier()
 	n.Sealing.Close()
-	// Raft stops slightly later, and may still try to take a snapshot.
+	// At shutdown, raft stops after the machine closes. A snapshot attempted in between must fail.
 	if err := n.Core.Store.Snapshot(t.Context()); err == nil {
 		t.Error("a snapshot was taken of a discarded state")
 	}
@@ -45,7 +45,9 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 func TestAStopEndsASnapshotUnderWay(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil { // seal now, or WriteTo would fail on wiped barrier keys instead
+	// Seal first, so that the snapshot needs no barrier keys. Otherwise WriteTo would fail for the
+	// wrong reason, because closing wipes those keys.
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
 	snapshot, err := n.Core.Machine.Snapshot()
@@ -62,7 +64,8 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Key("web", "ed25519")
-	mount := weak.Make(n.Core.Replica.View().Mount("transit/")) // shared by every state so far
+	// Every version of the state references this mount, so it is collected only once they all are.
+	mount := weak.Make(n.Core.Replica.View().Mount("transit/"))
 	c := n.RootCall("sys/seal")
 	defer runtime.KeepAlive(c) // a real request holds its call until it responds
 	if err := n.Sealing.Seal(c); err != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// CommandName is the name that the encryption barrier binds to each command in the raft log.
+// CommandName is the associated data with which the barrier encrypts each command in the raft log.
 var CommandName = barrier.Name{Kind: "command"}
 
-// Purposes of the MACs on clear records.
+// Purpose strings for Barrier.MAC, one for each kind of ClearRecord.
 const (
 	MACSeal       = "seal record"
 	MACMembership = "roster"
@@ -56,7 +56,8 @@ type WithMembership struct {
 	Record ClearRecord
 }
 
-// SplitClear separates the command, which will be encrypted, from any attached clear record.
+// SplitClear separates a command from its attached seal or membership record, if any. The command
+// is later encrypted, but the record is not.
 func SplitClear(cmd state.Command) (state.Command, []logentry.Part) {
 	switch w := cmd.(type) {
 	case *WithSealRecord:
@@ -87,8 +88,8 @@ func AttachClear(n *state.Numbered, clearParts []logentry.Part) error {
 	return nil
 }
 
-// NextSeal returns the command and seal record that replace the wrappings of the root key. Error:
-// errs.Sealed.
+// NextSeal prepares a seal migration. It returns a command with a new seal record, in which the
+// given wrappings (encrypted copies of the root key) replace the current ones. Error: errs.Sealed.
 func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,8 +103,8 @@ func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	return m.attachSealRecord(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
 }
 
-// NextBarrierKey returns the command and seal record that add a barrier key version, and the number
-// of that version. Error: errs.Sealed.
+// NextBarrierKey prepares a rotation of the barrier key. It returns a command with the new seal
+// record attached, and the new key version. Error: errs.Sealed.
 func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, keyVersion uint64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

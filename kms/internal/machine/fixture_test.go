@@ -21,7 +21,7 @@ type fixture struct {
 	late   *Machine
 	index  uint64
 	seq    uint64
-	again  bool // mark the following commands as resent
+	again  bool // if set, new commands are marked as retried proposals
 }
 
 func newFixture(t *testing.T) *fixture {

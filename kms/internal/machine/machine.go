@@ -20,7 +20,7 @@ import (
 // command. While sealed it buffers the entries until unseal, so a sealed node still votes and
 // replicates.
 type Machine struct {
-	publish func(*state.State) // receives each new state in order, and nil at seal
+	publish func(*state.State) // called with each new state in order, and with nil when the machine seals
 
 	// onMembership, if set, receives each membership that takes effect, in order and possibly more
 	// than once. While sealed, changes are reported only after ConfirmMembership.
@@ -36,24 +36,26 @@ type Machine struct {
 	// effect, and uses it only to find the wrapped root key for auto-unseal.
 	newest atomic.Pointer[seal.Record]
 
-	// UnconfirmedIndex is the log index of the last unconfirmed membership, or 0.
+	// UnconfirmedIndex is the log index of the last membership change that awaits
+	// ConfirmMembership, or 0 if there is none.
 	UnconfirmedIndex atomic.Uint64
 
 	// closed is set under mu once the state is discarded. See Close.
 	closed atomic.Bool
 
-	mu          sync.Mutex              // held for one batch of entries, Restore, unseal or seal
-	record      ClearRecord             // active seal record; ignores the entries in tail
-	membership  ClearRecord             // active membership; ignores the entries in tail
-	base        sealedState             // the state at the last seal or restore
-	tail        []tailEntry             // committed after base, not yet applied
-	unconfirmed []unconfirmedMembership // memberships found in tail; see noteUnconfirmed
+	mu          sync.Mutex              // guards the fields below
+	record      ClearRecord             // active seal record, not counting changes buffered in tail
+	membership  ClearRecord             // active membership record, not counting changes buffered in tail
+	base        sealedState             // while sealed: the encrypted state as of the last seal or restore
+	tail        []tailEntry             // while sealed: the log entries committed since base, to apply at unseal
+	unconfirmed []unconfirmedMembership // membership changes in tail that await ConfirmMembership
 	confirmed   [sha256.Size]byte       // hash of the last membership adopted by ConfirmMembership
-	opened      *seal.Opened            // nil while sealed
-	state       *state.State            // nil while sealed
+	opened      *seal.Opened            // root key and barrier; nil while sealed
+	state       *state.State            // decrypted state; nil while sealed
 }
 
-// New returns a sealed, empty machine. The fields of Machine describe the callbacks.
+// New returns a sealed, empty machine. For the three callbacks, see the fields publish,
+// onMembership and onApplied of Machine.
 func New(publish func(*state.State), members func(*raftstore.MemberList), noticed func(uint64, *state.Numbered, Applied, error)) *Machine {
 	return &Machine{publish: publish, onMembership: members, onApplied: noticed}
 }
@@ -71,7 +73,7 @@ type tailEntry struct {
 // authenticated by the encryption.
 type sealedState struct {
 	epoch, seq, index uint64
-	stream            *blockBuffer // nil for the empty state before genesis
+	stream            *blockBuffer // ciphertext of the state; nil stands for the initial, empty state
 }
 
 func (b *sealedState) name() barrier.Name {
@@ -167,7 +169,8 @@ func (m *Machine) Unseal(opened *seal.Opened) error {
 	if at.parsed.Revision != s.SealRevision {
 		return &raftstore.Fatal{Err: fmt.Errorf("the seal record holds wrappings of revision %d, the state has revision %d", at.parsed.Revision, s.SealRevision)}
 	}
-	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil { // always report the membership at unseal
+	// Report the membership to onMembership at every unseal, even if it has not changed.
+	if at.unreported, err = raftstore.ParseMemberList(at.membership.Body); err != nil {
 		return &raftstore.Fatal{Err: err}
 	}
 	m.opened, m.base, m.tail = opened, sealedState{}, nil
@@ -228,8 +231,9 @@ func (m *Machine) Close() *seal.Opened {
 	return opened
 }
 
-// sealState encrypts s. keyVersion must be the barrier key version that was active in s. A later
-// version would be missing from the seal record stored with s, so s could not be decrypted.
+// sealState encrypts the state s. keyVersion must be the barrier key version that was active when s
+// was captured. The seal record stored with s has no later versions, so a state encrypted with one
+// would be unreadable.
 func sealState(bar *barrier.Barrier, keyVersion uint64, s *state.State) (sealedState, error) {
 	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index, stream: &blockBuffer{}}
 	w, err := bar.SealStreamUnder(keyVersion, base.stream, base.name())

@@ -21,8 +21,9 @@ type unconfirmedMembership struct {
 	body  []byte
 }
 
-// initMembership adopts c if it is the first membership record. Later records take effect only if
-// their command does; see position.apply and, while sealed, noteUnconfirmed.
+// initMembership adopts c if the machine has no membership record yet. Later records are not
+// adopted here, because they count only if the command in the same log entry succeeds; see
+// position.apply.
 func (m *Machine) initMembership(c ClearRecord) error {
 	if m.membership.Body != nil {
 		if m.opened != nil {
@@ -47,7 +48,7 @@ func (m *Machine) initMembership(c ClearRecord) error {
 // a different membership can reuse the same version number.
 func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 	if !slices.ContainsFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartCommand }) {
-		return nil // without a command the record never takes effect
+		return nil // a membership record takes effect only with a command, and this entry has none
 	}
 	for _, p := range parts {
 		if p.Kind != logentry.PartMembership {
@@ -58,7 +59,7 @@ func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 			return err
 		}
 		if bytes.Equal(c.Body, m.membership.Body) {
-			continue // the initial membership, already adopted
+			continue // this is the initial membership, which is already active
 		}
 		m.unconfirmed = append(m.unconfirmed, unconfirmedMembership{index, sha256.Sum256(c.Body), c.Body})
 		m.UnconfirmedIndex.Store(index)
@@ -66,7 +67,8 @@ func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 	return nil
 }
 
-// errMembershipAhead means that the reported membership is beyond this node's log, or forged.
+// errMembershipAhead means that a peer reported a membership that is not in this node's log. Either
+// this node is behind or the report is forged.
 var errMembershipAhead = errors.New("the active membership is not in this node's log yet")
 
 // ConfirmMembership tells a sealed machine which membership is active at index upTo. sum is the

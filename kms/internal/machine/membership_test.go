@@ -42,7 +42,8 @@ func watchMembership(m *Machine) *[]string {
 	return &list
 }
 
-// confirmMembership tells a sealed machine which membership is current on an unsealed one.
+// confirmMembership reads the active membership from the unsealed machine "by" and passes it to
+// sealed.ConfirmMembership.
 func (b *fixture) confirmMembership(sealed, by *Machine) {
 	b.t.Helper()
 	sum, index, err := by.MembershipHash()
@@ -71,8 +72,8 @@ func (b *fixture) admit(version uint64, member string) {
 	}
 }
 
-// A sealed machine never adopts the membership of a refused command: not before confirmation, after
-// it, or after a restart. It does adopt later, accepted changes.
+// A sealed machine never adopts a membership change that was refused, even after ConfirmMembership
+// or a restart. It does adopt later changes that were accepted.
 func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
@@ -96,7 +97,7 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 		t.Errorf("adopted %v", *list)
 	}
 
-	// After a restart.
+	// Simulate a restart by restoring a new machine from the snapshot.
 	again := NewDetached()
 	list = watchMembership(again)
 	if err := again.Restore(bytes.NewReader(b.bytes(taken))); err != nil {
@@ -110,7 +111,7 @@ func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
 		t.Errorf("after a restart: adopted %v", *list)
 	}
 
-	// Unsealing arrives at the same membership without confirmation.
+	// Once unsealed, a machine finds the right membership without ConfirmMembership.
 	b.checkAgreement()
 	list = watchMembership(again)
 	b.unseal(again)
@@ -148,7 +149,8 @@ func TestASealedMachineObeysItsOwnLog(t *testing.T) {
 	if b.late.UnconfirmedIndex.Load() != 0 {
 		t.Error("a membership record without a command awaits confirmation")
 	}
-	// Unsealing reports even an unchanged membership, because the copy on disk may differ.
+	// Unsealing calls onMembership even if nothing changed, because the node's membership on disk
+	// may differ.
 	b.unseal(b.late)
 	if len(*list) != 2 || (*list)[1] != "another" {
 		t.Errorf("at unseal: adopted %v", *list)

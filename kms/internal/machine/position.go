@@ -22,7 +22,7 @@ type position struct {
 	parsed     *seal.Record // parsed form of the record field
 	membership ClearRecord
 
-	unreported *raftstore.MemberList // a newly active membership still to be reported, or nil
+	unreported *raftstore.MemberList // new membership that has not yet been passed to Machine.onMembership, or nil
 }
 
 func (m *Machine) moveTo(at position) {
@@ -34,9 +34,10 @@ func (m *Machine) moveTo(at position) {
 	}
 }
 
-// apply applies the commands of one entry. If they change the barrier key version, the seal's
-// wrappings or the membership, the entry's clear record takes effect atomically with them. The
-// record of a refused or replayed command is ignored.
+// apply applies the commands of one log entry. The entry may also carry a seal or membership
+// record. That record takes effect atomically with the command that rotates the barrier key,
+// migrates the seal or changes the membership. It is ignored if the command is refused or is a
+// duplicate.
 //
 // A stateerr.Refusal is an ordinary result. After any other error the node must stop.
 func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Part, commands []*state.Numbered) (any, error) {
@@ -73,8 +74,8 @@ func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Pa
 	return result, err
 }
 
-// adoptMembership verifies and activates an entry's membership record, which must have the version
-// that the state now expects.
+// adoptMembership verifies and activates the membership record in a log entry. The record must have
+// the given version.
 func (at *position) adoptMembership(bar *barrier.Barrier, version uint64, parts []logentry.Part) error {
 	i := slices.IndexFunc(parts, func(p logentry.Part) bool { return p.Kind == logentry.PartMembership })
 	if i < 0 || slices.IndexFunc(parts[i+1:], func(p logentry.Part) bool { return p.Kind == logentry.PartMembership }) >= 0 {

@@ -35,8 +35,8 @@ func (mirror) Unwrap(_ context.Context, w seal.Wrapping, _ []byte) ([]byte, erro
 	return out, nil
 }
 
-// nextSeal returns the command and seal record of a migration to the named providers, without
-// applying them. With no names, the migration removes all wrappings.
+// nextSeal prepares a seal migration to the named auto-unseal providers, and returns its command
+// and seal record. With no names, the migration disables auto-unseal.
 func (b *fixture) nextSeal(names ...string) (state.Command, logentry.Part) {
 	b.t.Helper()
 	var wrappers []seal.Wrapper
@@ -98,7 +98,7 @@ func TestSealedAndUnsealedMachinesAgreeOnMigrations(t *testing.T) {
 	}
 }
 
-// A sealed machine can auto-unseal with a wrapping from an entry that it has not yet decrypted.
+// A machine that was sealed during a seal migration can auto-unseal with the new provider.
 func TestAWrappingUnsealsAMachineWithATail(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
@@ -144,8 +144,8 @@ func TestRefusedMigrationHasNoEffectAtAll(t *testing.T) {
 		if got, ok := c.try(b).(error); !ok || !errors.Is(got, c.refused) {
 			t.Errorf("%s: %v", name, got)
 		}
-		// A sealed machine cannot tell that the migration was refused. That is harmless, because
-		// the wrapping holds the same root key.
+		// A sealed machine cannot tell that the migration was refused, so it may auto-unseal with
+		// the refused provider. That is harmless, because every provider returns the same root key.
 		if newest := b.late.NewestRecord(); newest.AutoUnseal() && !b.unwraps(b.late, newest.Wrappings[0].Name) {
 			t.Errorf("%s: the newest wrapping does not unwrap", name)
 		}
@@ -202,7 +202,8 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 		var fatal *raftstore.Fatal
 		err, _ := got.(error)
 		if name == "both at once" {
-			// The rotation was prepared for the seal revision that the migration replaced.
+			// The rotation was prepared before the migration changed the seal record, so it must
+			// fail.
 			if !errors.Is(err, stateerr.ErrBadSeal) && !errors.As(err, &fatal) {
 				t.Errorf("%s: %v", name, got)
 			}
@@ -221,12 +222,12 @@ func TestCorruptMigrationsStopTheNode(t *testing.T) {
 	}
 }
 
-// A sealed node's snapshot holds the entries that it could not decrypt. A node restored from it
-// must find the wrapping in those entries.
+// A sealed node's snapshot includes its buffered log entries. If they contain a seal migration, a
+// node restored from the snapshot can auto-unseal with the new provider.
 func TestASnapshotsTailHoldsTheWrapping(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
-	first, err := b.live.Snapshot() // before the migration
+	first, err := b.live.Snapshot() // this snapshot predates the seal migration
 	if err != nil {
 		t.Fatal(err)
 	}

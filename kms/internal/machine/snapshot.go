@@ -24,27 +24,27 @@ const (
 
 	fieldSeal       = 1
 	fieldMembership = 2
-	fieldNumber     = 3 // epoch, seq, index as unsigned varints
+	fieldNumber     = 3 // the state's epoch, sequence number and log index, as unsigned varints
 	fieldState      = 4
-	fieldEntry      = 5 // index as an unsigned varint, then the entry
+	fieldEntry      = 5 // a buffered log entry, preceded by its index as an unsigned varint
 	fieldEnd        = 6
 )
 
-// maxSnapshotField only rejects absurd lengths. It is this large because every state that can be
-// written must also be readable. A false length cannot exhaust memory, since buffers grow only with
-// the bytes actually read.
+// maxSnapshotField is the maximum length of a snapshot field in bytes. It is huge so that no real
+// state is too large to restore. A corrupt length cannot exhaust memory, because buffers grow only
+// as data is read.
 const maxSnapshotField = 1 << 40
 
-// Snapshot is the machine at one index. Its values are shared with the
-// machine and never changed.
+// Snapshot holds the machine's contents at one log index. It shares memory with the machine, so it
+// must not be modified.
 type Snapshot struct {
 	Record, Membership ClearRecord
-	base               sealedState // when sealed
-	tail               []tailEntry // when sealed
+	base               sealedState // encrypted state; set only if the machine was sealed
+	tail               []tailEntry // buffered log entries; set only if the machine was sealed
 	State              *state.State
 	Barrier            *barrier.Barrier
 	KeyVersion         uint64       // the barrier key version that is active in Record
-	closed             *atomic.Bool // Machine.closed; nil if not taken from a machine
+	closed             *atomic.Bool // points to Machine.closed; nil unless Machine.Snapshot made this snapshot
 }
 
 // Snapshot implements raftstore.Machine. It copies pointers only; the state is
@@ -71,9 +71,9 @@ func (m *Machine) Snapshot() (raftstore.Snapshot, error) {
 // Release implements raftstore.Snapshot; there is nothing to release.
 func (s *Snapshot) Release() {}
 
-// WriteTo implements raftstore.Snapshot. If the node seals meanwhile, the barrier
-// is wiped and WriteTo fails: raft keeps its log and tries again later. It also
-// fails once the machine is closed, so that a stop does not wait for it.
+// WriteTo implements raftstore.Snapshot. It fails if the node seals while the state is being
+// encrypted; raft then keeps its log and retries later. It also fails once the machine is closed,
+// so that a long write does not delay shutdown.
 func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	base := s.base
 	if s.State != nil {
@@ -219,7 +219,8 @@ func (m *Machine) readSnapshot(r *bufio.Reader) error {
 	}
 }
 
-// scanEntry notes the clear records of a buffered entry read from a snapshot.
+// scanEntry registers the seal and membership records in a buffered log entry that was read from a
+// snapshot.
 func (m *Machine) scanEntry(index uint64, entry []byte) error {
 	parts, err := logentry.DecodeEntry(entry)
 	if err != nil {
@@ -227,7 +228,7 @@ func (m *Machine) scanEntry(index uint64, entry []byte) error {
 	}
 	for _, p := range parts {
 		if p.Kind != logentry.PartSeal || m.record.Body == nil {
-			continue // skip other parts; Unseal reads a log that still starts at genesis
+			continue // this loop handles only seal records that follow an existing one
 		}
 		if err := m.readClearPart(p); err != nil {
 			return err
@@ -245,7 +246,7 @@ func readField(r *bufio.Reader) (byte, *blockBuffer, error) {
 	if err != nil || n > maxSnapshotField {
 		return 0, nil, errors.New("field length is damaged")
 	}
-	var buf blockBuffer // grows with the bytes read, since the length is untrusted
+	var buf blockBuffer // do not preallocate n bytes, because n may be corrupt
 	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
 		return 0, nil, errors.New("cut short")
 	}

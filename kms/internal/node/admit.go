@@ -8,16 +8,17 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// Operation describes a request to policy and to the audit log.
+// Operation holds the details of a request that the policy check and the audit record need.
 type Operation struct {
-	Name       string            // for the audit record, such as "transit/sign"
-	Need       policy.Capability // required on the path of the call
+	Name       string            // operation name in the audit record, such as "transit/sign"
+	Need       policy.Capability // capabilities that the caller needs on the request path
 	Action     pass.Action       // the action to perform with Key; "" if no key is used
-	Key        string            // "<mount uuid>/<name>"
+	Key        string            // ID of the key to use, as "<mount uuid>/<name>"
 	DeferAudit bool              // proceed even if the audit log is unwritable, and record later
 
-	// These optional lookups run after Admit has moved the call to the latest view.
-	FindKey func() string       // overrides Key; returns "" if no key is used
+	// Optional callbacks for values that depend on the state. Admit calls them after it has updated
+	// Call.View.
+	FindKey func() string       // returns the key ID to use instead of Key, or "" if no key is used
 	Further func() []gate.Right // returns actions on other keys that the operation also needs
 }
 
@@ -32,8 +33,8 @@ func (n *Node) CheckPath(c *Call, operation string) error {
 	return err
 }
 
-// Admit reauthenticates the caller and checks policy. Refusals are recorded. After a success, end
-// the admission with Finish or Record.
+// Admit reauthenticates the caller and checks policy. It audits a refusal itself. On success, pass
+// the returned Admission to Finish or Record, which write the audit record.
 func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 	if err := n.Reauthenticate(c); err != nil {
 		n.Reject(c.Origin, c, err)

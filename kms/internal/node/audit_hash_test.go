@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Audit hashes differ by operation and key. Otherwise a reader of the log could test a guess by
-// sending it to another operation and comparing the hashes.
+// The same value has a different audit hash for each operation and key. Otherwise someone who can
+// read the log could guess a secret, send the guess to another operation, and compare the hashes.
 func TestNoOtherRequestHashesAGuess(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

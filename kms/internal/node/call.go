@@ -20,52 +20,52 @@ import (
 type Origin struct {
 	RequestID string
 	Method    string // HTTP method
-	Path      string // the policy path: without /v1/, cleaned
+	Path      string // cleaned request path without /v1/, as matched by policies
 	Remote    string // the peer's IP address
 }
 
-// Call is one request in progress: its origin, its caller, and the view of the state on which it is
-// decided. It is not safe for concurrent use.
+// Call is one request in progress. It holds the request's origin, its caller, and its view: the
+// immutable version of the state that the request reads. It is not safe for concurrent use.
 type Call struct {
 	Origin
 
-	// Set by the transport.
+	// Fields set by the HTTP layer.
 	Client  context.Context // canceled when the client disconnects; may be nil
-	Streams bool            // the request may take up to maxStream
-	Once    *stored.Once    // set through Idempotent; nil without an idempotency key
+	Streams bool            // true for a streaming request, which may run for up to maxStream
+	Once    *stored.Once    // hashes of the idempotency key and request; nil if no such key was sent
 
-	// The state on which the request is decided.
+	// The state that the request reads.
 	View          *replica.View
-	Fenced        bool   // View includes every write acknowledged before the call; see Fence
-	missed        bool   // the response reports a missing record; see NeedsLatest
-	servingPeriod uint64 // Replica.ServingPeriod at Begin; detects a seal during the call
+	Fenced        bool   // true if View includes every write acknowledged before the call began
+	missed        bool   // true if the response says that some record does not exist; see NeedsLatest
+	servingPeriod uint64 // Replica.ServingPeriod when the call began; sealing changes that counter
 	deferAudit    bool   // proceed even if the audit log is unwritable
 
 	// Authentication.
 	Caller      policy.Caller
-	Token       *stored.Token // nil if unauthenticated, and for the node's own calls
+	Token       *stored.Token // caller's token; nil if unauthenticated, and for the node's own calls
 	Login       Login         // credentials sent in place of a token, or nil
 	UseConsumed bool          // the request consumed one use of a limited token or secret id
 	RateChecked bool          // the request was counted against the caller's quotas
-	authView    *replica.View // the view in which the caller was last checked; nil until this attempt checks it
-	useErr      error         // error from consuming a token or secret id use; see Reauthenticate
+	authView    *replica.View // view in which the caller was last authenticated, or nil
+	useErr      error         // error from decrementing the remaining uses of the token or secret id
 
 	// Details of a failed authentication, for the audit record.
-	RefusalFields map[string]string // describes refused credentials
-	refusedToken  *stored.Token     // a known token that was refused, for example for its address
+	RefusalFields map[string]string // audit fields that describe the refused credentials
+	refusedToken  *stored.Token     // token that exists but was refused, as when sent from a disallowed address
 
 	// Preconditions of the response, which Confirm checks again.
 	Profile    *stored.Profile      // the profile used to issue JWTs, or nil
-	Accepted   []*stored.KeyVersion // see AcceptsWith
-	produced   []*stored.KeyVersion // see ProducesWith
+	Accepted   []*stored.KeyVersion // key versions that decrypted or verified the request's input
+	produced   []*stored.KeyVersion // key versions that signed or encrypted part of the response
 	needs      policy.Capability    // capabilities required on Path
-	conditions []condition          // see Require
+	conditions []condition          // extra checks registered with Require
 
 	// Output for the response.
 	Warnings      []string
 	MinorWarnings []string            // warnings that are sent only if the response has a body anyway
 	Replayed      bool                // the result is that of an earlier request with the same idempotency key
-	barrier       machine.BarrierWait // see Everywhere
+	barrier       machine.BarrierWait // outcome of waiting for the call's write to take effect on every node
 }
 
 // Begin starts an unauthenticated call on the current view of the state. The node must hold a
@@ -111,25 +111,29 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 	c, err := n.Begin(Origin{RequestID: random.UUID(), Method: method, Path: path})
 	if err == nil {
 		c.Caller = policy.Caller{Root: true, DisplayName: name}
-		c.Fenced = true // a leader applies all earlier entries before it accepts writes
+		// Background writes run on the leader, which applies all earlier entries before it accepts
+		// writes. The call therefore has no need to catch up.
+		c.Fenced = true
 	}
 	return c, err
 }
 
-// Now returns the time, in Unix nanoseconds, for checking and setting token expiry. It is never
-// before replicated time, so setting the clock back does not revive expired tokens.
+// Now returns the current time in Unix nanoseconds, for checking and setting token expiry. It is
+// never earlier than the time recorded in the replicated state, so setting the clock back does not
+// make expired tokens valid again.
 func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
 
-// ReleaseState drops the call's reference to the decrypted state, keeping only its index. The seal
-// operation calls it so that the garbage collection after sealing can free the state. Scanning a
-// state that is still referenced would also take as long as encrypting it.
+// ReleaseState drops the call's reference to the decrypted state and keeps only the state's index.
+// A request that seals the node calls it, so that the garbage collection after sealing frees the
+// state instead of spending time scanning it.
 func (c *Call) ReleaseState() {
 	empty := &replica.View{State: state.New()}
 	empty.Index = c.View.Index
 	c.View, c.authView = empty, empty
 }
 
-// Source returns the address or network by which per-client limits count the request.
+// Source returns the client's identity for per-client limits: its IPv4 address or its IPv6 /64
+// network.
 func (o *Origin) Source() string { return sourceOf(o.Remote) }
 
 // sourceOf returns an IPv4 address unchanged and reduces an IPv6 address to its /64, because one

@@ -10,8 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// exhaustedLevel is the first feature level at which a token stays in the state for a while after
-// its last use. At lower levels an exhausted token looks the same as a revoked one.
+// exhaustedLevel is the cluster feature level from which a limited-use token is kept for a while
+// after its last use. At lower levels it is deleted at once, so it looks the same as a revoked
+// token.
 const exhaustedLevel = 2
 
 // Login holds credentials that a request sent in place of a token.
@@ -32,13 +33,13 @@ type Login interface {
 // revoked, exhausted or sent from a disallowed address, and errs.ApplicationBlocked for a valid
 // token of a blocked application.
 func (n *Node) Identify(c *Call, token string) error {
-	if c.Token != nil { // carried over from an earlier attempt; see BeginAt
+	if c.Token != nil { // this is a retry, and BeginAt copied the token from the previous attempt
 		return nil
 	}
 	t := access.LookupToken(c.View, token, c.Now())
 	if t == nil {
-		// This node may be behind, so retry on the latest state. Skip the retry if the MAC is
-		// invalid, because such a token cannot exist in any state.
+		// The token may be so new that this node has not applied it yet, so ask for a retry on the
+		// latest state. A token with an invalid MAC was never issued and gets no retry.
 		if credential.ValidToken(c.View.Cluster.TokenKey, token) && n.NeedsLatest(c, errs.InvalidToken) {
 			return errs.Stale(errs.InvalidToken)
 		}
@@ -70,7 +71,7 @@ func (n *Node) Authenticate(c *Call, token string) error {
 // If the token or secret id has a use limit, Reauthenticate consumes one use per request. Consuming
 // a use is a replicated write, so the errors of a write and *errs.Limited are also possible.
 func (n *Node) Reauthenticate(c *Call) error {
-	if c.Token == nil { // the node itself, or unauthenticated
+	if c.Token == nil { // the call is unauthenticated, or is the node's own background work
 		return c.useErr
 	}
 	if c.authView == nil || n.Replica.View() != c.authView || c.expired() {
@@ -105,8 +106,8 @@ func (n *Node) servingView(c *Call) (*replica.View, error) {
 	return n.Replica.LeasedView(v)
 }
 
-// expired reports whether the caller's token has expired. Expiry writes nothing, so it can happen
-// while the view stays the same.
+// expired reports whether the caller's token has expired. This depends on the clock, so the result
+// can change even if the state does not.
 func (c *Call) expired() bool {
 	return !access.TokenAlive(c.authView, c.Token, max(clock.Now().UnixNano(), c.authView.Time))
 }
@@ -121,7 +122,10 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller,
 	at.View = v
 	t := v.Token(c.Token.Hash)
 	if c.UseConsumed && (t != nil || v.Membership.Level < exhaustedLevel) {
-		t = c.Token // the token as it was after this request consumed its use
+		// This request has already consumed a use, so check the call's own copy of the token. The
+		// stored token may since have been exhausted or, below exhaustedLevel, deleted by its last
+		// use.
+		t = c.Token
 	}
 	if t == nil || !access.TokenAlive(v, t, at.Now()) {
 		return nil, policy.Caller{}, errs.InvalidToken
@@ -159,7 +163,8 @@ func (c *Call) Authority() []byte {
 	return c.Token.Hash
 }
 
-// Rights returns the revision of the policies that authorized the call. See state.Numbered.
+// Rights returns the revision of the policies that authorized the call. A write carries it in
+// state.Numbered, so that the state machine can detect a policy change in the meantime.
 func (c *Call) Rights() uint64 {
 	if c.Token == nil || c.authView.Membership.Level < exhaustedLevel {
 		return 0
@@ -172,7 +177,8 @@ func (c *Call) SetLogin(l Login, t *stored.Token, caller policy.Caller) {
 	c.Login, c.Token, c.authView, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
 }
 
-// spendLogin consumes one use of the call's login. After an error the call is unauthenticated.
+// spendLogin consumes one use of the credentials in c.Login. On error, the call becomes
+// unauthenticated.
 func (c *Call) spendLogin() error {
 	if err := c.Login.SpendUse(c); err != nil {
 		c.Token, c.Login, c.Caller = nil, nil, policy.Caller{}

@@ -150,7 +150,7 @@ func TestAWriteThatAPolicyOvertook(t *testing.T) {
 	}
 }
 
-// A revocation also stops the request that consumed the token's last use.
+// Revoking a token stops a request in progress, even one that has consumed the token's last use.
 func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -179,8 +179,8 @@ func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
 	}
 }
 
-// A write that refreshes its view after its token was revoked still fails, even if it consumed the
-// last use of an orphan token.
+// A write fails if its token is revoked while it runs. This holds even if the write then refreshes
+// its view, and even if it consumed the last use of an orphan token.
 func TestASlowWriteOfARevokedToken(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -236,7 +236,9 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 		{name: "a token", identify: func(c *node.Call) error { return n.Core.Identify(c, token) }, want: errs.InvalidToken},
 		{name: "a secret id", identify: func(c *node.Call) error { return n.Auth.IdentifyApplication(c, role, secret) }, want: errs.InvalidCredentials},
 	}
-	for i := range cases { // the first case consumes a use; the state does not change after that
+	// Only the first case changes the state, by consuming a token use. All calls therefore end up
+	// with the current view.
+	for i := range cases {
 		w := &cases[i]
 		w.late, w.slow = begin(w.identify), begin(w.identify)
 		if err := n.Core.Reauthenticate(w.late); err != nil {
@@ -257,7 +259,8 @@ func TestACallerThatExpiresMeanwhile(t *testing.T) {
 	}
 }
 
-// A retried request that has already consumed a token use fails if the node was sealed in between.
+// A request that consumed a token use and is then retried must fail if the node was sealed between
+// the attempts.
 func TestDecidedAgainOnASealedNode(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -303,7 +306,8 @@ func TestTokensAreBoundToAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Grant(`path "auth/token/create-orphan" { capabilities = ["update"] }`)
-	// A child inherits the CIDRs. Otherwise brief access from inside would yield an unbound token.
+	// A new token inherits its creator's CIDRs. Otherwise brief access from an allowed address
+	// would be enough to get a token that works anywhere.
 	if _, child, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"default"}, Orphan: true, OrphanPath: true}); err != nil || len(child.BoundCIDRs) != 3 {
 		t.Errorf("a child without its parent's bounds: %+v, %v", child, err)
 	}

@@ -21,7 +21,9 @@ func TestTheAuthorityOfACall(t *testing.T) {
 	if of(older, nil, false) != "" || of(older, child, false) != "child" || of(older, child, true) != "parent" {
 		t.Error("wrong Authority below feature level 2")
 	}
-	if of(now, child, false) != "child" || of(now, child, true) != "child" { // even though the state lacks the token
+	// From feature level 2, Authority returns the token itself, even if it is no longer in the
+	// state.
+	if of(now, child, false) != "child" || of(now, child, true) != "child" {
 		t.Error("wrong Authority at feature level 2")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
-// condition is a precondition of a response, in addition to path policy and key state. It receives
-// a copy of the call on a newer view, and returns an error if the response is no longer allowed.
+// condition is an extra check that Confirm runs before a response is sent. It receives a copy of
+// the call with the latest view, and returns an error if the response is no longer allowed.
 type condition func(now *Call) error
 
 // Require registers a condition for Confirm to check again before the response is sent. The caller
@@ -58,8 +58,8 @@ func (n *Node) stillAllowed(v *replica.View, c *Call) error {
 	return nil
 }
 
-// confirmCredentials calls Confirm before a write that is authenticated by role id and secret id.
-// Its command names no token, so the state machine cannot check the caller.
+// confirmCredentials rechecks a caller that sent a role id and secret id instead of a token. It
+// runs just before a write is proposed, because the state machine can recheck only tokens.
 func (n *Node) confirmCredentials(c *Call) error {
 	if c.Login == nil {
 		return nil
@@ -67,10 +67,9 @@ func (n *Node) confirmCredentials(c *Call) error {
 	return n.Confirm(c)
 }
 
-// ConfirmSecret is the last check before sending a secret that a committed write created. If an
-// election is in progress it waits, because the client cannot request the secret again. Every
-// failure is reported as errs.OutcomeUnknown. The errors of Confirm would wrongly suggest that
-// nothing was written.
+// ConfirmSecret is like Confirm, for a response that contains a newly created secret. It waits out
+// a leader election, because the client cannot fetch the secret later. It reports every failure as
+// errs.OutcomeUnknown, because Confirm's errors would wrongly suggest that nothing was written.
 func (n *Node) ConfirmSecret(c *Call, kind string) error {
 	err := n.ConfirmWaiting(c)
 	if err == nil {

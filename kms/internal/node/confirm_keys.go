@@ -11,9 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// retirementGrace lets requests finish during an issuer's key rotation. A token may still be sent
-// this long after the version that signed it was retired. state.State.Lifetime includes a larger
-// margin.
+// retirementGrace is how long after a key version is retired a JWT that it signed may still be
+// sent. It lets requests finish during an issuer's key rotation. The version stays published long
+// enough to verify such JWTs; see state.State.Lifetime.
 const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the
@@ -53,8 +53,8 @@ func (c *Call) stillUsable(v *replica.View) error {
 	return nil
 }
 
-// stillIssues checks that the profile and application, which determine a token's claims, are
-// unchanged in v. A retry gets a token based on the new definitions.
+// stillIssues checks that the JWT profile and the caller's application are unchanged in v. They
+// determine the claims, so after a change the issued token is outdated and the client must retry.
 func (c *Call) stillIssues(v *replica.View) error {
 	if c.Profile == nil {
 		return nil
@@ -69,16 +69,17 @@ func (c *Call) stillIssues(v *replica.View) error {
 	return nil
 }
 
-// mayProduce checks that a signature or ciphertext made with version u may still be sent. The
-// argument named now is that version's record in v, or nil if it is gone.
+// mayProduce checks that a signature or ciphertext may still be sent. Both u and now describe the
+// key version that produced it: u at the time of use, and now in the latest view v (nil if
+// deleted).
 func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
 	case now.State == stored.Retired && now.RemoveAt != 0:
-		// Rotation must not fail requests in progress. The version stays published long enough to
-		// cover their tokens, unless the request was very slow.
+		// A rotation retired the key version during the request. Its public key stays published for
+		// a while, so the token may still be sent within retirementGrace.
 		if clock.Now().UnixNano()-now.Retired > int64(retirementGrace) {
 			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated during the request; no result was returned, try again", u.Name)
 		}

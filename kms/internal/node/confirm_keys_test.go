@@ -53,7 +53,7 @@ func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	if _, err := n.JWT.CompromiseVersion(t.Context(), n.RootCall("jwt/compromise/acme"), "acme", wire.CompromiseRequest{KID: wire.StringOf(n.Core.Replica.View().Version(n.MountUUID(), "acme", 1).KID)}); err != nil {
 		t.Fatal(err)
 	}
-	if err := mint(minting); err != nil { // signed by the replacement version
+	if err := mint(minting); err != nil { // the request succeeds by using the issuer's new key version
 		t.Errorf("jwt: %v", err)
 	}
 	// Suspend a version while the response is computed.
@@ -118,7 +118,7 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 			c := n.RootCall("transit/" + op + "/" + ref.Name)
 			items := []transit.Item{{Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}, {Input: kmstest.Field("x"), Version: 1, Ciphertext: sealed[0].Text}}
 			checks := 0
-			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each item
+			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // runs before each batch item
 				if checks++; checks == 2 {
 					if err := tc.change(ref); err != nil {
 						t.Error(err)
@@ -130,7 +130,8 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 				do = n.Transit.Encrypt
 			}
 			want := tc.want
-			if want == errs.VersionTooOld && op == "encrypt" { // raising the minimum does not withhold a ciphertext
+			// Raising min_decryption_version does not affect an encryption in progress.
+			if want == errs.VersionTooOld && op == "encrypt" {
 				want = nil
 			}
 			if _, err := do(c, ref, items, true); !errors.Is(err, want) {
@@ -143,8 +144,9 @@ func TestNothingLeavesUnderAVersionThatIsOver(t *testing.T) {
 	}
 }
 
-// An "active" verdict is withheld if the signing version is suspended or compromised during the
-// request. Rotation withholds nothing, and "inactive" verdicts are always sent.
+// A JWT must not be reported as active if its key version is suspended or compromised during
+// verification. A key rotation does not block the response, and an "inactive" result is always
+// sent.
 func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -173,7 +175,7 @@ func TestNoVerdictLeavesUnderAVersionThatIsOver(t *testing.T) {
 				d.Audience, want = "another", nil
 			}
 			c, checks := n.RootCall("jwt/verify/"+issuer), 0
-			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // before each token
+			c.Client = &kmstest.Hook{Context: ctx, Before: func() { // runs before each token is verified
 				if checks++; checks == 2 {
 					if err := tc.change(issuer, i.KID); err != nil {
 						t.Error(err)
@@ -199,7 +201,8 @@ func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }
 
-// RetirementLag is part of the replicated state's rules, so it cannot be derived from these values.
+// stored.RetirementLag must exceed both the longest serving lease and RetirementGrace. It is not
+// computed from them, because it affects replicated state and must not change when they do.
 func TestRetirementLagCoversLeaseAndGrace(t *testing.T) {
 	t.Parallel()
 	const rounding = time.Second

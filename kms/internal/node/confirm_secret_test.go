@@ -43,7 +43,8 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 	} {
 		token, _ := n.Token(auth.TokenRequest{Policies: []string{"root"}})
 		c := n.Call(token, "POST", path)
-		// After the commit the node is briefly without a lease, and the token revokes itself.
+		// Simulate a brief loss of the serving lease after the commit, during which the caller's
+		// token is revoked.
 		c.Require(func(*node.Call) error {
 			n.Succeeds(n.Auth.RevokeToken(t.Context(), n.Call(token, "POST", "auth/token/revoke"), auth.TokenRef{Token: credential.TokenFrom(token)}, false))
 			return errs.NoLease
@@ -55,7 +56,9 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 		if r := n.RecordsOf(c); len(r) != 3 || r[1].Outcome != audit.OutcomeOK || r[2].Outcome != audit.OutcomeWithheld || r[2].Code != errs.Code(errs.OutcomeUnknown) {
 			t.Errorf("%s: %d records, want intent, ok and withheld", path, len(r))
 		}
-		if path != orphan { // a limited-use token cannot create tokens
+		// Repeat the request with a token on its last use. Skip token creation, which limited-use
+		// tokens may not do.
+		if path != orphan {
 			n.Succeeds(create(n.Call(last, "POST", path)))
 		}
 	}

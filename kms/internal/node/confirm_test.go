@@ -105,7 +105,8 @@ func TestAWithdrawnPublicKeyIsNotExported(t *testing.T) {
 	}
 }
 
-// Errors are withheld too, because they can reveal an accessor or which keys and versions exist.
+// A caller whose token is revoked during a request does not get the operation's own error. That
+// error could reveal an accessor, or which keys and versions exist.
 func TestARefusalIsWithheldFromARevokedCaller(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

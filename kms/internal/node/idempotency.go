@@ -42,9 +42,9 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 	return nil
 }
 
-// Repeated reports whether the request was already executed and, if so, returns its result.
-// Concurrent duplicates are caught by the state machine. Errors: errs.IdempotencyMismatch,
-// errs.IdempotencySpent.
+// Repeated reports whether a request with the same idempotency key was already executed and, if so,
+// returns its result. It misses duplicates that are still running; the state machine catches those.
+// Errors: errs.IdempotencyMismatch, errs.IdempotencySpent.
 func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 	first := c.EarlierResult()
 	if first == nil {

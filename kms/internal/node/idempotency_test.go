@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// keyed returns a root call with an idempotency key.
+// keyed starts a request with the root token and the given idempotency key.
 func keyed(n *kmstest.Node, path, key, body string) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
@@ -40,7 +40,9 @@ func TestARepeatedRequestHasOneEffect(t *testing.T) {
 		return info
 	}
 	first := rotate()
-	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil { // an unrelated request
+	// Rotate once more without the idempotency key. This must not affect the repeated request
+	// below.
+	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil {
 		t.Fatal(err)
 	}
 	n.Restart()
@@ -146,7 +148,7 @@ func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
 	revoke := func() error {
 		return n.Auth.RevokeToken(t.Context(), keyed(n, "auth/token/revoke-accessor", "r", "body"), ref, false)
 	}
-	for range 2 { // the repeat succeeds although the accessor no longer exists
+	for range 2 { // the second request gets the stored result, although the token is already gone
 		if err := revoke(); err != nil {
 			t.Fatal(err)
 		}

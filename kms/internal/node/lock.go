@@ -9,17 +9,17 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// keyLocks serializes writes per key or record, so that two concurrent rotations create two
-// versions instead of one version and a refusal. A lock may be held throughout RSA key generation,
-// but does not delay writes to other records.
+// keyLocks serializes the writes to each key or other record. Without it, two concurrent rotations
+// would pick the same version number, and one would fail. Each record has its own lock, so slow RSA
+// key generation does not delay writes to other records.
 type keyLocks struct {
 	mu   sync.Mutex
 	held map[string]*keyLock // record id → lock, while it has a holder or waiters
 }
 
 type keyLock struct {
-	users int           // holders and waiters
-	turn  chan struct{} // created by the first waiter; holds one element while the lock is free
+	users int           // number of goroutines that hold or wait for the lock
+	turn  chan struct{} // passes the lock to the next waiter; nil until there is a waiter
 }
 
 // LockToWrite locks the record named id and moves the call to the latest view. Hold the lock from
@@ -50,7 +50,7 @@ func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, n
 func (l *keyLocks) lock(ctx context.Context, id string) (unlock func(), err error) {
 	l.mu.Lock()
 	k := l.held[id]
-	if k == nil { // uncontended
+	if k == nil { // nobody holds the lock, so take it
 		if l.held == nil {
 			l.held = make(map[string]*keyLock)
 		}
@@ -83,6 +83,6 @@ func (l *keyLocks) leave(id string, k *keyLock, held bool) {
 	case k.users == 0:
 		delete(l.held, id)
 	case held:
-		k.turn <- struct{}{} // never blocks: only the holder sends
+		k.turn <- struct{}{} // wake one waiter; this never blocks, because only the lock's holder sends
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Below feature level 2, only the record lock prevents a write from undoing a concurrent write or
-// deletion on the same node.
+// Every write to a record waits for that record's lock. Below cluster feature level 2, nothing else
+// stops concurrent writes on one node from undoing each other.
 func TestWhoeverChangesARecordWaitsForTheOthers(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

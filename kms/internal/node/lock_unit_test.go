@@ -16,7 +16,9 @@ func TestAKeyLockIsHeldByOne(t *testing.T) {
 	t.Parallel()
 	var l keyLocks
 	var all sync.WaitGroup
-	var got, gaveUp [2]int // indexed by key; the key's lock guards got, mu guards gaveUp
+	// Counts of successful and canceled lock attempts for each key. The lock under test guards got,
+	// and mu guards gaveUp.
+	var got, gaveUp [2]int
 	var mu sync.Mutex
 	for g := range 8 {
 		all.Go(func() {
@@ -29,7 +31,7 @@ func TestAKeyLockIsHeldByOne(t *testing.T) {
 				unlock, err := l.lock(ctx, string(rune('a'+key)))
 				switch {
 				case err == nil:
-					got[key]++ // the race detector reports concurrent holders
+					got[key]++ // this is a data race if two goroutines hold the lock at once
 					if rand.IntN(4) == 0 {
 						time.Sleep(20 * time.Microsecond)
 					}

@@ -31,10 +31,10 @@ type Node struct {
 	Replica  *replica.Replica
 	Proposer *replica.Proposer
 
-	RateLimit func(*Call, policy.Caller) error // counts a request; package quota sets it
+	RateLimit func(*Call, policy.Caller) error // counts a request against the rate limits; set by package quota
 	Lifecycle sync.Mutex                       // serializes init, join, unseal and seal
-	Running   context.Context                  // ends with Stop
-	Due       chan struct{}                    // signaled by WakeScheduler
+	Running   context.Context                  // context for background work; Stop cancels it
+	Due       chan struct{}                    // wakes the scheduler; see WakeScheduler
 
 	keyLocks keyLocks
 	fatal    chan error
@@ -69,12 +69,12 @@ func Open(cfg config.Config) (*Node, error) {
 func (n *Node) WakeScheduler() {
 	select {
 	case n.Due <- struct{}{}:
-	default: // already signaled
+	default: // a wake-up is already pending
 	}
 }
 
-// Fatal returns a channel for an error that leaves the state or a log untrustworthy. The process
-// must then exit; a restart recovers.
+// Fatal returns a channel that receives an error if the state, the raft log or the audit log can no
+// longer be trusted. The process must then exit; it recovers on restart.
 func (n *Node) Fatal() <-chan error {
 	out := make(chan error, 1)
 	go func() {
@@ -104,6 +104,6 @@ func (n *Node) Stop() {
 func (n *Node) Fail(err error) {
 	select {
 	case n.fatal <- err:
-	default: // keep the first error
+	default: // an earlier error is already pending
 	}
 }

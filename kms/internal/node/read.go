@@ -21,10 +21,10 @@ func (n *Node) Read(c *Call, op Operation, do func(a *gate.Admission) error) err
 	return n.Finish(c, a, err)
 }
 
-// Finish ends an operation that changed nothing. It writes the audit record and then calls Confirm,
-// because the node may have been sealed or lost its serving lease meanwhile. If Confirm fails, its
-// error replaces the result. It also replaces a refusal, whose text could reveal something about
-// the state.
+// Finish ends an operation that changed nothing; err is its outcome. It writes the audit record and
+// then calls Confirm, because the node may have been sealed or lost its serving lease meanwhile. If
+// Confirm fails, Finish returns that error. It does so even if the operation was refused, because
+// the reason for a refusal can reveal stored data.
 func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
 		return errs.First(closeErr, err)

@@ -9,9 +9,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Record writes the admission's audit record with the outcome err. Only the error's code is
-// recorded, since its text may quote caller input. Errors: errs.AuditUnavailable, or
-// errs.OutcomeUnknown if the outcome of a write can never be recorded.
+// Record writes the audit record of an admitted operation that ended with err, which may be nil.
+// Only the error's code is recorded, because its text may quote the caller's input.
+// Errors: errs.AuditUnavailable, or errs.OutcomeUnknown if the outcome of a write can never be
+// recorded.
 func (n *Node) Record(a *gate.Admission, err error) error {
 	closeErr := a.Close(translate.Outcome(err), errs.Code(err))
 	if errors.Is(closeErr, audit.ErrLost) {
@@ -28,14 +29,14 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		Type: audit.TypeRequest, RequestID: o.RequestID, Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
 		Outcome: translate.Outcome(err), Code: errs.Code(err),
 	}
-	if rec.Code == "internal" { // a transport error without a code
+	if rec.Code == "internal" { // an HTTP-layer error has no code of its own, but is still a refusal
 		rec.Outcome = audit.OutcomeRefused
 	}
 	if c == nil || c.Token == nil {
 		if c != nil {
 			rec.Fields = c.RefusalFields
 		}
-		if c != nil && c.refusedToken != nil { // possibly a stolen token, so record its owner
+		if c != nil && c.refusedToken != nil { // the refused token may be stolen, so record its owner
 			rec.Accessor, rec.DisplayName, rec.Application = c.refusedToken.Accessor, c.refusedToken.DisplayName, c.refusedToken.Application
 		}
 		n.Audit.Refuse(rec, sourceOf(o.Remote))
@@ -43,8 +44,8 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 	}
 	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
 	if errors.Is(err, errs.RateLimited) || errors.Is(err, errs.ApplicationBlocked) {
-		// Rate-limited and blocked callers are likely to flood. Throttle their records per token,
-		// as unauthenticated ones are throttled per address.
+		// Rate-limited and blocked callers could flood the audit log, so throttle their records per
+		// token.
 		n.Audit.Refuse(rec, c.Caller.Accessor)
 		return
 	}
@@ -53,7 +54,8 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 	}
 }
 
-// Withhold records that an already audited response was not sent.
+// Withhold adds an audit record saying that the response was not sent. It is for requests whose
+// outcome is already in the audit log.
 func (n *Node) Withhold(c *Call, err error) {
 	n.Audit.AppendLate(&audit.Record{
 		Type: audit.TypeOutcome, RequestID: c.RequestID, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
@@ -61,10 +63,11 @@ func (n *Node) Withhold(c *Call, err error) {
 	})
 }
 
-// Count counts a public or health request for the audit log's summary.
+// Count adds a request to the audit log's summary counts. It is for public and health endpoints,
+// whose requests get no individual records.
 func (n *Node) Count(kind string) { n.Audit.Count(kind) }
 
-// NewRecord returns an audit record for an operation on the node itself that needs no token.
+// NewRecord returns an audit record for a node operation that needs no token, such as unsealing.
 func (n *Node) NewRecord(o Origin, operation string) *audit.Record {
 	return &audit.Record{Type: audit.TypeNode, RequestID: o.RequestID, Operation: operation, Method: o.Method, Path: o.Path, Remote: o.Remote}
 }

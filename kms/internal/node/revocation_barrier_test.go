@@ -37,8 +37,9 @@ func barriersPassed(t *testing.T, s *kms.Service) uint64 {
 	return 0
 }
 
-// Suspending or compromising a version twice returns an error, which scripts treat as success. The
-// second request must therefore also wait for the revocation barrier.
+// Suspending or compromising a key version a second time returns an error. Scripts take that error
+// to mean that the version is out of use, so it must not be returned until that is true on every
+// node.
 func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -69,8 +70,8 @@ func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	}
 }
 
-// A secret id is destroyed even if it has expired by this node's clock, because another node may
-// still accept it.
+// Destroying a secret id works even if it has expired by this node's clock. A node whose clock is
+// behind might still accept it.
 func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

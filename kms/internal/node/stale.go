@@ -22,18 +22,18 @@ import (
 
 // BeginOptions are the options of BeginAt.
 type BeginOptions struct {
-	Index      uint64 // minimum state index; 0 for no minimum beyond that of the serving lease
-	Latest     bool   // require every write acknowledged by any node before this call
-	DeferAudit bool   // begin as BeginUnaudited does
+	Index      uint64 // log index that the state must have reached; 0 if the client requires none
+	Latest     bool   // the state must include every write that any node has acknowledged so far
+	DeferAudit bool   // proceed even if the audit log is unwritable; see BeginUnaudited
 	Previous   *Call  // the previous attempt at the same request, or nil
 }
 
-// fenceTimeout bounds the wait in Fence.
+// fenceTimeout is how long Fence waits for a follower to catch up with the leader.
 const fenceTimeout = 4 * time.Second
 
-// missingErrors lists the errors that mean a record is missing here but may exist in a newer state.
-// Some records are created only by commands that wait for the revocation barrier. Their errors need
-// not be listed, because every serving node has such a record once the write is acknowledged.
+// missingErrors lists the "not found" errors that a node may get only because it is behind. Some
+// kinds of records need no entry here, because their creation is acknowledged only after every
+// serving node has applied it.
 var missingErrors = []*errs.Error{
 	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
 	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey,
@@ -43,8 +43,8 @@ func isMissing(err error) bool {
 	return err != nil && slices.ContainsFunc(missingErrors, func(e *errs.Error) bool { return errors.Is(err, e) })
 }
 
-// NoteMissing notes that a successful response reports a missing record, for example in a batch
-// item or a verdict.
+// NoteMissing marks a call that succeeds but did not find some record, for example for one batch
+// item. If this node may be behind, the call is then retried on the latest state.
 func (c *Call) NoteMissing() { c.missed = true }
 
 // NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
@@ -77,7 +77,7 @@ func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call,
 	c.Fenced = opts.Latest
 	if opts.Previous != nil {
 		c.RateChecked = opts.Previous.RateChecked
-		if opts.Previous.UseConsumed { // a retry does not consume a second use
+		if opts.Previous.UseConsumed { // the previous attempt consumed a token use; do not consume another
 			c.Token, c.Login, c.UseConsumed, c.Caller = opts.Previous.Token, opts.Previous.Login, true, opts.Previous.Caller
 		}
 	}

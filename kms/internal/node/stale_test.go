@@ -31,7 +31,7 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// The second member is down: its port closes every connection.
+	// Simulate a second member that is down, with a listener that closes every connection.
 	peer, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +98,8 @@ func TestAReplacedLeaderSaysNothingOfWhatItLacks(t *testing.T) {
 	}
 }
 
-// An index that no node has reached comes from lost history and yields errs.IndexUnknown.
+// A request for an index beyond the leader's log fails with errs.IndexUnknown. A client can hold
+// such an index if the cluster has lost part of its history.
 func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for a timeout in real time")
@@ -114,7 +115,7 @@ func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 			t.Errorf("latest %v: %v", latest, err)
 		}
 	}
-	n.Core.Store.Leases().StopServing() // simulate losing the leader, which alone knows the last index
+	n.Core.Store.Leases().StopServing() // simulate losing the leader; only it can tell that an index is unknown
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
 		t.Errorf("without a leader: %v", err)
 	}

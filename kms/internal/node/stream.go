@@ -6,8 +6,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Stream calls write to send a long response to w, and aborts once Confirm fails. The request must
-// already be audited; Stream records only an incomplete response. c is nil for the node's own work.
+// Stream calls write to send a long response to w. It runs Confirm before each chunk, and aborts if
+// that fails. The request must already be audited; Stream adds a record only if the response is cut
+// short. For the node's own work, c is nil and nothing is checked.
 func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 	if c == nil {
 		return write(w)
@@ -23,7 +24,8 @@ func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 	return err
 }
 
-// confirmedWriter confirms the call before each write.
+// confirmedWriter calls Node.Confirm before each write, and fails if the response may no longer be
+// sent.
 type confirmedWriter struct {
 	n *Node
 	c *Call

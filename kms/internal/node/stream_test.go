@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// hookWriter is a buffer that calls do after the first write.
+// hookWriter is a buffer that runs a callback after the first write.
 type hookWriter struct {
 	bytes.Buffer
 	do func()
@@ -45,7 +45,7 @@ func TestAStreamEndsWithItsPermission(t *testing.T) {
 		},
 	}
 	n.Issuer("acme", "ES256", `{}`)
-	for batch := range 3 { // enough tombstones to need several writes
+	for batch := range 3 { // revoke enough JWTs that the download takes several writes
 		items := make([]jwt.RevokeRequest, 1000)
 		for i := range items {
 			items[i] = jwt.RevokeRequest{JTI: fmt.Sprint(batch, "-", i)}

@@ -24,8 +24,8 @@ func (c *Call) LastUse() bool { return c.UseConsumed && c.Token.Uses == 0 }
 // maxStream is the maximum duration of a streaming request.
 const maxStream = 2 * time.Hour
 
-// countUse completes the authentication of a token with limited uses. A rate-limited request
-// consumes no use, since the client is expected to retry.
+// countUse consumes one use of the call's limited-use token. It checks rate limits first, so that a
+// client that is told to retry does not lose a use.
 func (n *Node) countUse(c *Call) error {
 	if err := n.LimitToken(c); err != nil {
 		return err
@@ -70,7 +70,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.
 	done, err := n.Proposer.Propose(ctx, id, state.At(use, c.View.Membership.Level))
 	n.MoveTo(c, done)
 	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, stateerr.ErrTokenMissing) {
-		err = errs.InvalidToken // exhausted, expired or revoked since the view was taken
+		err = errs.InvalidToken // the token was exhausted, expired or revoked after it was looked up
 	}
 	after, ok := done.Result.(*stored.Token)
 	if err == nil && !ok {

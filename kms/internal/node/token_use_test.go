@@ -70,8 +70,8 @@ func TestAsManyRequestsAsUses(t *testing.T) {
 	}
 }
 
-// Each token use has an intent and an outcome record, and is consumed even if policy denies the
-// request.
+// Each use of a limited-use token writes two audit records, intent and outcome. The use is consumed
+// even if policy denies the request.
 func TestAUseIsRecordedAndSpentOnWhateverIsAsked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -81,7 +81,7 @@ func TestAUseIsRecordedAndSpentOnWhateverIsAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = n.Call(text, "POST", "auth/token/create")
-	n.GrantRoot(c) // so that only the use limit can reject it
+	n.GrantRoot(c) // bypass policy, so that only the token's use limit can cause the refusal
 	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"default"}}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "restricted use token") {
 		t.Errorf("CreateToken with a limited-use token: %v", err)
 	}
@@ -168,7 +168,9 @@ func TestAUseWhoseOutcomeIsUnknownServesNothing(t *testing.T) {
 	if err := n.Core.Identify(c, text); err != nil {
 		t.Fatal(err)
 	}
-	opened, err := n.Core.Machine.Seal() // seal only the machine, as if the use were already in flight
+	// Seal only the state machine. The token use is then committed to the log, but its result is
+	// unknown.
+	opened, err := n.Core.Machine.Seal()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,8 +215,8 @@ func TestNoUseWithoutItsRecord(t *testing.T) {
 	}
 }
 
-// A rate-limited request will be retried, so it consumes no token use. Each request counts once
-// against the quota, although the quota is checked both before and after the use.
+// A rate-limited request consumes no token use, because the client will retry it. Also, each
+// request counts only once against the quota, although the quota is checked twice.
 func TestARateLimitSpendsNoUse(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

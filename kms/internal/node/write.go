@@ -50,8 +50,9 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 		err = n.Replica.AwaitLevel(ctx, cmd)
 	}
 	if cmd == nil && err == nil {
-		// There seems to be nothing to change, but a deposed leader may have missed the creation of
-		// the record to revoke or delete. Decide again on the latest state.
+		// This node sees nothing to change, but its state may be stale. For example, a deposed
+		// leader may never have seen the token that it is asked to revoke. Ask for a retry on the
+		// latest state.
 		c.NoteMissing()
 	}
 	if err = translate.Error(err); n.NeedsLatest(c, err) {
@@ -63,7 +64,9 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err != nil {
 		return nil, n.Finish(c, a, err)
 	}
-	unchanged := cmd == nil // must still wait: an earlier identical write may not have reached every node
+	// Even a write that changes nothing waits in AwaitBarrier. An earlier request may have made the
+	// same change, and that change may not have reached every node yet.
+	unchanged := cmd == nil
 	if unchanged && c.Once == nil {
 		return nil, n.Finish(c, a, n.AwaitBarrier(ctx, c))
 	}
@@ -83,7 +86,7 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	defer cancel()
 	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(), Command: cmd})
 	if c.Replayed = done.Replayed; c.Replayed || errors.Is(err, errs.IdempotencyMismatch) || errors.Is(err, errs.IdempotencySpent) {
-		a.Note("idempotent", "repeated") // a concurrent request used the key first
+		a.Note("idempotent", "repeated") // a concurrent request used the idempotency key first
 	}
 	if unchanged && err == nil {
 		err = n.AwaitBarrier(ctx, c)
@@ -100,13 +103,14 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	return done.Result, err
 }
 
-// Committed moves the call to the state after its write, from which the response is built.
+// Committed sets the call's view to the state that its write produced, so that the response
+// reflects the write.
 func (c *Call) Committed(done machine.Applied) {
 	c.barrier, c.Replayed, c.View = done.Barrier, done.Replayed, c.View.WithState(done.State)
 }
 
-// Everywhere reports whether the call's write passed a revocation barrier, so that every new
-// request on any node sees it. took is the time waited after the commit.
+// Everywhere reports whether the call waited until its write was effective on every node (the
+// revocation barrier). It also returns how long that wait took.
 func (c *Call) Everywhere() (took time.Duration, everywhere bool) {
 	return c.barrier.Took, c.barrier.Everywhere
 }
@@ -119,23 +123,25 @@ func (c *Call) Everywhere() (took time.Duration, everywhere bool) {
 // which command did the work, so every such request waits.
 func (n *Node) AwaitBarrier(ctx context.Context, c *Call) error {
 	if err := n.Confirm(c); err != nil {
-		return err // the response would be withheld anyway
+		return err // the response may not be sent, so there is no point in waiting
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
 	return n.Proposer.AwaitRevocationBarrier(ctx, c.View.Index)
 }
 
-// AfterBarrier returns err after AwaitBarrier. Use it when the target of a revocation or deletion
-// is missing, because scripts treat "not found" as "done".
+// AfterBarrier waits as AwaitBarrier does and then returns err. Use it when the target of a
+// revocation or deletion is not found, because scripts take that error to mean that the target is
+// gone on every node.
 func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
-	if n.NeedsLatest(c, err) { // the request will be retried
+	if n.NeedsLatest(c, err) { // the request will be retried on the latest state, so do not wait now
 		return err
 	}
 	return errs.First(n.AwaitBarrier(ctx, c), err)
 }
 
-// abandonAfter is the age from which a write is dropped if its client has disconnected.
+// abandonAfter is the delay after which a write that has not been proposed yet is dropped if its
+// client has disconnected.
 const abandonAfter = time.Second
 
 // checkAbandoned returns errs.Busy if a write is older than abandonAfter and its client has

@@ -16,12 +16,13 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// An entry committed while the node seals has an unknown outcome, and is applied at unseal.
+// If the node seals while a write is in flight, the write returns errs.OutcomeUnknown and is
+// applied at unseal. The test simulates this by sealing only the state machine.
 func TestAWriteThatMeetsASealIsUnknown(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	opened, err := n.Core.Machine.Seal()
-	if err != nil { // seal only the machine, as if the proposal were already in flight
+	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "late", Text: "x"}})
