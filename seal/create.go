@@ -9,10 +9,10 @@ import (
 
 // Params configures Create.
 type Params struct {
-	ClusterID string // random and never reused; up to 128 letters, digits, dots, hyphens or underscores
+	ClusterID string // unique, random cluster ID: up to 128 letters, digits, dots, hyphens or underscores
 	Shares    int    // number of shares, 1 to 255
 	Threshold int    // shares needed to unseal: 2 to Shares, or 1 if there is only one share
-	Now       int64  // unix nanoseconds
+	Now       int64  // current time in Unix nanoseconds
 }
 
 // CheckShares checks that n shares with threshold k are valid. Errors wrap ErrParams.
@@ -23,9 +23,10 @@ func CheckShares(n, k int) error {
 	return nil
 }
 
-// Create creates a cluster's first seal: a random root key, a key store wrapped with it, and the
-// shares. As a self-test it unseals the record from the encoded shares, and returns the resulting
-// Opened. The caller must hand out each share once, and wipe the shares and the Opened.
+// Create generates a new cluster's root key and barrier key store. It returns the seal record, the
+// unseal shares and the unsealed keys. As a self-test, it obtains those keys by unsealing the
+// record with the shares. The caller must hand out each share once, and wipe the shares and the
+// keys.
 // Errors: ErrParams, ErrReadBack.
 func Create(p Params) (*Record, []Share, *Opened, error) {
 	if err := shamir.Check(p.Shares, p.Threshold); err != nil {
@@ -84,9 +85,9 @@ func buildRecord(p Params, ts *barrier.KeyStore) (*Record, []Share, error) {
 	return r, shares, nil
 }
 
-// readBack rehearses an unseal using only the serialized record and shares. It checks every share
-// in hex and base64. It then unseals twice, with the first r.Threshold shares and with the last.
-// Both attempts must yield the active key of ts.
+// readBack tests that the record and shares still work after serialization. It verifies every share
+// in hex and base64. It then unseals twice: with the first r.Threshold shares, and with the last
+// r.Threshold shares. Both attempts must yield the active key of ts.
 func readBack(r *Record, shares []Share, ts *barrier.KeyStore) (*Opened, error) {
 	stored, err := r.Marshal()
 	if err != nil {

@@ -71,7 +71,7 @@ func TestCreateIsFresh(t *testing.T) {
 	if same(t, b1, b2) || s1[0].Hex() == s2[0].Hex() || s1[0].Hex() == s1[1].Hex() || string(r1.Wrapped) == string(r2.Wrapped) {
 		t.Error("two seals have something secret in common")
 	}
-	// A share from an abandoned init with the same cluster ID differs only in its value.
+	// A share from an earlier init is rejected, even though it has the same cluster ID.
 	if _, err := r2.Check(s1[0].Hex()); !errors.Is(err, ErrShareWrong) {
 		t.Errorf("share of an abandoned init: %v", err)
 	}
@@ -114,8 +114,8 @@ func TestReadBackFindsWhatIsBroken(t *testing.T) {
 	}
 }
 
-// corruptLastShare replaces the last share with one that matches its commitment but cannot unseal,
-// and rewraps the key store for the changed record.
+// corruptLastShare replaces the last share with a wrong one. It updates the record to match, so
+// that the share passes verification but fails to unseal.
 func corruptLastShare(t *testing.T, r *Record, shares []Share, ts *barrier.KeyStore) {
 	t.Helper()
 	secret, err := shamir.Recover(r.Threshold, []int{1, 2}, [][]byte{shares[0].raw()[offValue:offSum], shares[1].raw()[offValue:offSum]})
@@ -150,7 +150,7 @@ func TestEmptyRootIsRefused(t *testing.T) {
 			t.Errorf("a secret of %d bytes gives a root key", len(secret))
 		}
 	}
-	// Build a record with valid commitments whose shares recover the zero secret.
+	// Build shares that pass verification but combine to an all-zero secret.
 	r, _, _ := create(t, 2, 2)
 	u := NewUnsealing(r)
 	for i := range 2 {

@@ -16,7 +16,8 @@ var (
 	ErrShareVersion = errors.New("seal: the share was made by a newer release: upgrade this node")
 	// ErrShareForeign means that the share belongs to another cluster.
 	ErrShareForeign = errors.New("seal: the share belongs to another cluster")
-	// ErrShareGeneration means that the share is from before or after a rekey of this cluster.
+	// ErrShareGeneration means that the share belongs to this cluster, but to an older or newer set
+	// of shares. Each rekey creates a new set.
 	ErrShareGeneration = errors.New("seal: the share is of another generation: use the shares of the rekey that this node knows")
 	// ErrShareIndex means that the share's index is out of range.
 	ErrShareIndex = errors.New("seal: the share has a number that this cluster did not hand out")
@@ -37,8 +38,8 @@ var (
 	// ErrRecord means that a seal record is invalid or not canonical. It is returned with the
 	// reason appended.
 	ErrRecord = errors.New("seal: not a usable seal record")
-	// ErrNotSuccessor means that a record is not a later state of the current seal. It is returned
-	// with the difference appended.
+	// ErrNotSuccessor means that a seal record is not a valid update of the current one. The
+	// message says how they differ.
 	ErrNotSuccessor = errors.New("seal: the seal record does not continue the current one")
 	// ErrRecordDamaged means that the record did not open although enough valid shares were
 	// submitted. Unseal progress is reset.
@@ -56,8 +57,10 @@ var (
 	ErrUnwrapDamaged = errors.New("seal: the unwrapped data is not a Signet root key: the wrapping provider returned different or modified data")
 	// ErrUnwrapForeign means that the root key belongs to another cluster.
 	ErrUnwrapForeign = errors.New("seal: the unwrapped root key belongs to another cluster")
-	// ErrUnwrapGeneration means that the root key is from before or after a rekey of this cluster.
+	// ErrUnwrapGeneration means that the root key belongs to this cluster, but a rekey has made it
+	// older or newer than the seal record.
 	ErrUnwrapGeneration = errors.New("seal: the unwrapped root key is of another generation: it was wrapped before or after a rekey")
-	// ErrUnwrapWrong means that the root key has this cluster's tag but does not open its record.
+	// ErrUnwrapWrong means that the root key is labeled as this cluster's, but does not decrypt the
+	// seal record's key store.
 	ErrUnwrapWrong = errors.New("seal: the unwrapped root key does not open this cluster's seal record")
 )

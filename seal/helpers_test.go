@@ -15,7 +15,7 @@ var shareErrors = []error{
 	ErrShareGeneration, ErrShareIndex, ErrShareWrong, ErrShareRepeated,
 }
 
-// named reports whether err matches exactly one ErrShare error.
+// named reports whether err matches exactly one of the errors in shareErrors.
 func named(err error) bool {
 	n := 0
 	for _, s := range shareErrors {

@@ -20,11 +20,11 @@ type Opened struct {
 }
 
 type opened struct {
-	bar *barrier.Barrier // never changes; Wipe wipes it
+	bar *barrier.Barrier // encryption barrier; the pointer never changes, so it needs no lock
 
 	mu     sync.Mutex // guards the fields below; held while a key store is unwrapped
-	root   []byte     // nil once wiped
-	record *Record    // current record; replaced, never modified
+	root   []byte     // root key; nil once wiped
+	record *Record    // current seal record; updates replace the pointer and never modify the record
 }
 
 func (o *Opened) opened() *opened {
@@ -34,8 +34,8 @@ func (o *Opened) opened() *opened {
 	return o.hidden()
 }
 
-// openRecord opens r with root. On success the result takes ownership of root. Errors come from
-// Record.unwrap and barrier.New.
+// openRecord decrypts r's key store with the root key. On success the result takes ownership of the
+// root slice. Errors come from Record.unwrap and barrier.New.
 func openRecord(r *Record, root []byte) (*Opened, error) {
 	ts, err := r.unwrap(root)
 	if err != nil {
@@ -49,7 +49,7 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 	return &Opened{hidden: hide(&opened{bar: b, root: root, record: r.clone()})}, nil
 }
 
-// Barrier returns the barrier. The pointer never changes, because rotations extend it in place.
+// Barrier returns the encryption barrier. The pointer stays valid across key rotations.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
 // NextKeyVersion prepares a rotation of the barrier key. It returns a copy of the current record
@@ -94,8 +94,9 @@ func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 	return next, nil
 }
 
-// Adopt makes r the current record and extends the Barrier. r must add exactly one key version. On
-// error, o is unchanged.
+// Adopt completes a barrier key rotation. It makes r the current record and adds r's new key to the
+// Barrier. r must have exactly one more key version than the current record. On error, o is
+// unchanged.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) Adopt(r *Record) error {
 	s := o.opened()
@@ -113,8 +114,8 @@ func (o *Opened) Adopt(r *Record) error {
 	return nil
 }
 
-// check verifies that r adds exactly one key version and returns its key store. The caller must
-// hold mu and wipe the result.
+// check verifies that r is the current record plus one key version. It returns r's decrypted key
+// store. The caller must hold mu and wipe the result.
 func (s *opened) check(r *Record) (*barrier.KeyStore, error) {
 	if s.root == nil {
 		return nil, barrier.ErrWiped
@@ -141,8 +142,8 @@ func (s *opened) check(r *Record) (*barrier.KeyStore, error) {
 	return next, nil
 }
 
-// OpenSeparately opens r with o's root key and leaves o unchanged. The result is independent of o
-// and has its own Barrier. Both records must have the same shares.
+// OpenSeparately unseals r with o's root key. It returns an independent Opened with its own
+// Barrier, and leaves o unchanged. r must use the same unseal shares as o's record.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	s := o.opened()
@@ -162,9 +163,9 @@ func (o *Opened) OpenSeparately(r *Record) (*Opened, error) {
 	return out, err
 }
 
-// AdvanceTo makes r the current record. Unlike with Adopt, r may be ahead by any number of key
-// rotations and seal migrations, or by none. This suits a record taken from a snapshot. On error, o
-// is unchanged.
+// AdvanceTo makes r the current record, for example after a snapshot is restored. r may equal the
+// current record, or be any number of key rotations and seal migrations ahead of it. On error, o is
+// unchanged.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdvanceTo(r *Record) error {
 	s := o.opened()

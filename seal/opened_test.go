@@ -102,7 +102,7 @@ func TestAdoptRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _, sameName := createOpened(t, 3, 2) // same cluster ID, different root key
+	_, _, sameName := createOpened(t, 3, 2) // this seal has the same cluster ID but a different root key
 	good := nextTerm(t, opened)
 	change := func(f func(r *Record)) *Record {
 		r := good.clone()

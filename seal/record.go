@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// TypeShamir is the type of a seal that has no wrappings and opens only with shares.
+	// TypeShamir is the Record.Type of a seal without auto-unseal, which opens only with shares.
 	TypeShamir = "shamir"
 
 	recordFormat    = 1
 	recordFormat2   = 2 // format of a record that sets Revision or Wrappings
 	firstGeneration = 1
 	maxClusterID    = 128
-	maxRecord       = 5 << 20 // bytes; fits a full key store of 65,536 versions
+	maxRecord       = 5 << 20 // maximum record size in bytes; enough for 65,536 key versions
 	purposeRecord   = "seal record"
 	domainRecord    = "signet seal record v1\x00"
 )
@@ -27,16 +27,16 @@ const (
 // verifying shares, and the encrypted key store (Wrapped). The key store is encrypted with every
 // other field as associated data, so an altered record does not open.
 type Record struct {
-	Format      int        `json:"format"`              // 1, or 2 with a revision or wrappings
-	Type        string     `json:"type"`                // TypeShamir, or the type of the first wrapping
-	ClusterID   string     `json:"cluster_id"`          // letters, digits, dot, hyphen, underscore; up to 128
-	Generation  uint32     `json:"generation"`          // starts at 1; incremented by a rekey
+	Format      int        `json:"format"`              // format version: 2 if Revision or Wrappings is set, otherwise 1
+	Type        string     `json:"type"`                // seal type: TypeShamir, or Wrappings[0].Type with auto-unseal
+	ClusterID   string     `json:"cluster_id"`          // up to 128 letters, digits, dots, hyphens or underscores
+	Generation  uint32     `json:"generation"`          // version of the set of shares: 1 at init, incremented by a rekey
 	Revision    uint64     `json:"revision,omitempty"`  // number of changes to Wrappings since init
 	Shares      int        `json:"shares"`              // number of shares issued
 	Threshold   int        `json:"threshold"`           // number of shares needed to unseal
-	Created     int64      `json:"created"`             // unix nanoseconds
+	Created     int64      `json:"created"`             // creation time in Unix nanoseconds
 	Commitments [][]byte   `json:"commitments"`         // Commitments[i] is the SHA-256 commitment to share i+1
-	Wrappings   []Wrapping `json:"wrappings,omitempty"` // root key wrapped by each provider; nil for TypeShamir
+	Wrappings   []Wrapping `json:"wrappings,omitempty"` // the root key, encrypted by each auto-unseal provider
 	Wrapped     []byte     `json:"wrapped,omitempty"`   // key store, encrypted with the root key
 }
 
@@ -78,8 +78,8 @@ func (r *Record) MAC(b *barrier.Barrier) ([]byte, error) {
 	return b.MAC(purposeRecord, msg)
 }
 
-// VerifyMAC checks the record against a result of MAC after unsealing. It returns ErrRecord or a
-// barrier error.
+// VerifyMAC checks a MAC that Record.MAC produced. It returns ErrRecord or an error from package
+// barrier.
 func (r *Record) VerifyMAC(b *barrier.Barrier, mac []byte) error {
 	msg, err := r.Marshal()
 	if err != nil {
@@ -88,7 +88,8 @@ func (r *Record) VerifyMAC(b *barrier.Barrier, mac []byte) error {
 	return b.VerifyMAC(purposeRecord, msg, mac)
 }
 
-// binding returns the associated data for Wrapped, which covers every other field.
+// binding returns the associated data for encrypting the key store. It encodes every field of r
+// except Wrapped.
 func (r *Record) binding() ([]byte, error) {
 	head := *r
 	head.Wrapped = nil
@@ -126,8 +127,8 @@ func (r *Record) validate() error {
 	return r.validateWrappings()
 }
 
-// SameSeal checks that r and o differ at most in the wrapped key store. Comparing key stores
-// requires the root key; see Opened.Adopt.
+// SameSeal checks that r and o are equal apart from their encrypted key stores, which cannot be
+// compared without the root key.
 // Errors: ErrNotSuccessor, ErrRecord.
 func (r *Record) SameSeal(o *Record) error {
 	if err := r.SameShares(o); err != nil {
@@ -164,8 +165,9 @@ func (r *Record) SameShares(o *Record) error {
 	})
 }
 
-// continues checks that r is o or a successor: it must have the same shares, and either the same
-// wrappings or a higher revision. Errors are the same as for SameSeal.
+// continues checks that r may replace the record o. Both must use the same shares. Unless r has a
+// higher revision, they must also have the same revision and wrappings. Errors: ErrNotSuccessor,
+// ErrRecord.
 func (r *Record) continues(o *Record) error {
 	if err := r.SameShares(o); err != nil {
 		return err
@@ -204,7 +206,7 @@ func validClusterID(s string) bool {
 	return s != "" && len(s) <= maxClusterID
 }
 
-// clone returns a deep copy, which later changes by the caller cannot affect.
+// clone returns a deep copy of r.
 func (r *Record) clone() *Record {
 	out := *r
 	out.Wrapped = bytes.Clone(r.Wrapped)

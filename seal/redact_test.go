@@ -20,7 +20,8 @@ func TestSharesAreNotPrinted(t *testing.T) {
 	u := NewUnsealing(r)
 	submit(t, u, shares[0])
 	secret := shares[0].raw()[offValue:offSum]
-	type nested struct { // fmt skips methods on unexported fields
+	// Test unexported fields too, because fmt prints them without calling their redacting methods.
+	type nested struct {
 		s  Share
 		p  *Share
 		u  *Unsealing

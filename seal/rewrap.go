@@ -59,8 +59,8 @@ func wrapOne(ctx context.Context, w Wrapper, secret, binding []byte) (Wrapping, 
 	return out, nil
 }
 
-// inClear reports whether blob contains the secret or the raw root key. This catches a wrap command
-// that does not encrypt.
+// inClear reports whether a wrapper's output, blob, contains the unencrypted root key, either raw
+// or in its encoded form, secret. This catches a wrap command that does not encrypt.
 func inClear(blob, secret []byte) bool {
 	raw := make([]byte, base64.StdEncoding.DecodedLen(len(secret)))
 	defer clear(raw)

@@ -11,11 +11,12 @@ import (
 
 const (
 	infoRoot = "signet root v1"
-	rootSize = 32 // bytes
+	rootSize = 32 // length of the root key in bytes
 )
 
-// rootKey derives the root key from the shared secret with HKDF-SHA256 (RFC 5869), salted with the
-// cluster ID. It rejects a short or all-zero secret. The caller must wipe the result.
+// rootKey derives the root key from the secret that the unseal shares reconstruct. It uses
+// HKDF-SHA256 (RFC 5869), salted with the cluster ID, and rejects a short or all-zero secret. The
+// caller must wipe the result.
 func rootKey(secret []byte, clusterID string) ([]byte, error) {
 	if len(secret) != shamir.Size || [shamir.Size]byte(secret) == [shamir.Size]byte{} {
 		return nil, shamir.ErrZero
@@ -23,8 +24,8 @@ func rootKey(secret []byte, clusterID string) ([]byte, error) {
 	return hkdf.Key(sha256.New, secret, []byte(clusterID), infoRoot, rootSize)
 }
 
-// open unseals r with a threshold of shares, keyed by share index. The shares have already matched
-// their commitments, so any failure is blamed on the record (ErrRecordDamaged).
+// open unseals r with the given shares, keyed by share index. The caller has verified each share
+// and collected enough of them, so a failure means that the record is damaged (ErrRecordDamaged).
 func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 	indexes := make([]int, 0, len(values))
 	scalars := make([][]byte, 0, len(values))

@@ -33,7 +33,7 @@ const (
 	base64Length   = shareSize / 3 * 4
 	tagSize        = offGeneration - offTag
 	commitmentSize = sha256.Size
-	maxText        = 4096 // bytes; longer input is rejected without looking for a bad character
+	maxText        = 4096 // input longer than this many bytes is rejected without being parsed
 )
 
 const (
@@ -48,7 +48,7 @@ type shareBytes = [shareSize]byte
 // it when it is issued.
 type Share struct {
 	redact.Secret
-	hidden func() *shareBytes // nil in the zero Share
+	hidden func() *shareBytes // returns the share's bytes, which the closure hides from fmt; nil in the zero Share
 }
 
 func makeShare(clusterID string, generation uint32, index int, value []byte) Share {
@@ -108,13 +108,13 @@ func decodeShare(text string) (*shareBytes, error) {
 		_, err = base64.StdEncoding.Strict().Decode(raw[:], []byte(text))
 	}
 	if err != nil {
-		return nil, ErrShareEncoding // omit err, which quotes the input
+		return nil, ErrShareEncoding // do not wrap err, because it may quote part of the share
 	}
 	return raw, nil
 }
 
-// firstStray returns the 1-based position of the first character outside the alphabet, or 0 if
-// there is none.
+// firstStray returns the 1-based position of the first character that the predicate rejects, or 0
+// if there is none.
 func firstStray(text string, in func(rune) bool) int {
 	for i, r := range []rune(text) {
 		if !in(r) {
@@ -144,14 +144,15 @@ func isBase64(r rune) bool {
 	return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || r == '+' || r == '/'
 }
 
-// clusterTag returns a short hash of the cluster ID, which distinguishes a foreign share from a
-// damaged one.
+// clusterTag returns a short hash of the cluster ID. Every share contains it, so that another
+// cluster's share can be told apart from a damaged one.
 func clusterTag(clusterID string) []byte {
 	sum := sha256.Sum256([]byte(domainTag + clusterID))
 	return sum[:tagSize]
 }
 
-// checksum detects typing mistakes. It is unkeyed, so it does not detect forgeries.
+// checksum returns a share's checksum, which detects typing mistakes. It is unkeyed, so it does not
+// detect forgeries.
 func checksum(raw *shareBytes) []byte {
 	h := sha256.New()
 	h.Write([]byte(domainChecksum))

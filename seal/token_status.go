@@ -5,11 +5,11 @@ import "time"
 // TokenStatus describes the token with which a Wrapper authenticates to its external KMS,
 // as of the last attempt to renew it. It holds no secret.
 type TokenStatus struct {
-	Known    bool      // the KMS has reported the token's lifetime
-	Expires  time.Time // zero if the token does not expire, or if that is not known
+	Known    bool      // true once the external KMS has reported the token's lifetime
+	Expires  time.Time // when the token expires; zero if never or unknown
 	Warning  string    // why auto-unseal may stop working, or ""; safe to show publicly
-	Detail   string    // the error of a failed renewal, with addresses and paths: for the log only
-	Failures uint64    // failed renewals since the start
+	Detail   string    // full error of a failed renewal; only for the log, as it has addresses and paths
+	Failures uint64    // number of failed renewals since the process started
 }
 
 // TTL returns the remaining lifetime, 0 once the token has expired. ok is false if no

@@ -11,7 +11,7 @@ import (
 
 // Progress is the state of an unseal attempt.
 type Progress struct {
-	Submitted int    // distinct valid shares so far
+	Submitted int    // number of distinct valid shares submitted so far
 	Threshold int    // number of shares needed to unseal
 	Shares    int    // number of shares issued
 	Nonce     string // attempt ID, 32 hex characters; empty until the first valid share
@@ -25,10 +25,10 @@ type Unsealing struct {
 }
 
 type ceremony struct {
-	record *Record // a copy; never changes
+	record *Record // private copy of the seal record; immutable
 
 	mu     sync.Mutex          // guards the fields below; held while the record is opened
-	values map[int]*shareBytes // index → share, each verified
+	values map[int]*shareBytes // verified shares submitted so far, by share index
 	nonce  string
 }
 
@@ -37,9 +37,9 @@ func NewUnsealing(r *Record) *Unsealing {
 	return &Unsealing{hidden: hide(&ceremony{record: r.clone(), values: make(map[int]*shareBytes)})}
 }
 
-// Submit adds a hex or base64 share. At the threshold it wipes the collected shares, resets the
-// attempt and returns the Opened. The ErrShare errors and ErrRecord leave progress unchanged, while
-// ErrRecordDamaged resets it.
+// Submit adds an unseal share, in hex or base64. Once the threshold is reached, it returns the
+// unsealed keys, wipes the collected shares and resets the progress. A rejected share or ErrRecord
+// leaves the progress unchanged. ErrRecordDamaged resets it.
 func (u *Unsealing) Submit(text string) (Progress, *Opened, error) {
 	c := u.hidden()
 	raw, err := c.record.verify(text)

@@ -24,7 +24,7 @@ func TestCeremony(t *testing.T) {
 		t.Fatalf("fresh: %+v", p)
 	}
 	var nonces []string
-	for round := range 2 { // the second round simulates unsealing after a seal
+	for round := range 2 { // the second round reuses u, as if the node had been sealed again
 		p1, none1 := submit(t, u, shares[4])
 		p2, none2 := submit(t, u, shares[0])
 		if p1.Submitted != 1 || p2.Submitted != 2 || none1 != nil || none2 != nil {
@@ -267,7 +267,8 @@ func TestAnyKSharesUnseal(t *testing.T) {
 	})
 }
 
-// k-1 shares cannot unseal, even if the record's threshold is lowered.
+// One share fewer than the threshold cannot unseal, even if the record is edited to lower the
+// threshold.
 func TestKMinusOneGiveNothing(t *testing.T) {
 	t.Parallel()
 	r, shares, _ := create(t, 5, 3)

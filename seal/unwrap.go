@@ -42,14 +42,14 @@ func (r *Record) wrappable(root []byte) []byte {
 	return base64.StdEncoding.AppendEncode(make([]byte, 0, base64Length), raw[:])
 }
 
-// wrapBinding returns the associated data for providers that support it. It contains only the
-// cluster ID and generation, so it stays the same until a rekey.
+// wrapBinding returns the associated data with which a Wrapper encrypts the root key. It contains
+// only the cluster ID and generation, so it stays the same until a rekey.
 func (r *Record) wrapBinding() []byte {
 	return fmt.Appendf(nil, "%s%s generation %d", domainBinding, r.ClusterID, r.Generation)
 }
 
-// wrappedSum is a checksum against corruption and mix-ups. Only opening the record proves that the
-// key is right.
+// wrappedSum returns the checksum of an encoded root key. It detects accidental damage, but does
+// not prove that the key is the right one.
 func wrappedSum(raw *shareBytes) []byte {
 	h := sha256.New()
 	h.Write([]byte(domainWrapped))
@@ -57,8 +57,8 @@ func wrappedSum(raw *shareBytes) []byte {
 	return h.Sum(nil)[:shareSize-offSum]
 }
 
-// root decodes a wrapper's output into the root key, which the caller must wipe. Like verify, it
-// orders its checks to return the most specific error.
+// root decodes the output of Wrapper.Unwrap into the root key, which the caller must wipe. The
+// checks are ordered to return the most specific error.
 // Errors: ErrUnwrapDamaged, ErrUnwrapForeign, ErrUnwrapGeneration.
 func (r *Record) root(unwrapped []byte) ([]byte, error) {
 	raw := new(shareBytes)
@@ -68,7 +68,7 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 		return nil, ErrUnwrapDamaged
 	}
 	if n, err := base64.StdEncoding.Strict().Decode(raw[:], text); err != nil || n != shareSize {
-		return nil, ErrUnwrapDamaged // omit err, which quotes the input
+		return nil, ErrUnwrapDamaged // do not wrap err, so that nothing about the key material is reported
 	}
 	if raw[0] != wrappedVersion || raw[offIndex] != 0 || subtle.ConstantTimeCompare(wrappedSum(raw), raw[offSum:]) != 1 {
 		return nil, ErrUnwrapDamaged
@@ -112,7 +112,7 @@ func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened
 	if err != nil {
 		clear(root)
 		if errors.Is(err, ErrRecordDamaged) {
-			return nil, ErrUnwrapWrong // omit err, whose message is about shares
+			return nil, ErrUnwrapWrong // ErrRecordDamaged's message mentions shares, which auto-unseal does not use
 		}
 		return nil, err
 	}

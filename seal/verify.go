@@ -9,8 +9,8 @@ import (
 
 // ShareInfo identifies a share without revealing its value.
 type ShareInfo struct {
-	Index      int    // from 1
-	Generation uint32 // from 1
+	Index      int    // the share's number, starting at 1
+	Generation uint32 // version of the set of shares: 1 at init, incremented by a rekey
 }
 
 // Check verifies that text is one of the record's shares, without counting it toward an unseal. It

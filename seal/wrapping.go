@@ -8,7 +8,7 @@ import (
 
 const (
 	maxWrappings = 3
-	maxBlob      = 16 << 10 // bytes
+	maxBlob      = 16 << 10 // maximum size of Wrapping.Blob in bytes
 	maxName      = 128
 	maxType      = 32
 )
@@ -17,10 +17,10 @@ const (
 // it is useless without access to the provider.
 type Wrapping struct {
 	Type    string `json:"type"`              // provider type: "transit" or "exec"
-	Name    string `json:"name"`              // identifies the provider's key; see CheckName
+	Name    string `json:"name"`              // name of the Wrapper that encrypted the root key
 	Version uint32 `json:"version,omitempty"` // provider's key version, informational; 0 if unknown
-	Bound   bool   `json:"bound,omitempty"`   // the provider authenticates the cluster ID and generation
-	Blob    []byte `json:"blob"`              // provider-specific format; 1 byte to 16 KiB
+	Bound   bool   `json:"bound,omitempty"`   // true if the cluster ID and generation were used as associated data
+	Blob    []byte `json:"blob"`              // encrypted root key in the provider's format; 1 byte to 16 KiB
 }
 
 // Wrapper is a wrapping provider, which encrypts the root key with a transit engine or a command.
@@ -39,7 +39,7 @@ type Wrapper interface {
 	Name() string
 	// Wrap encrypts secret. It sets Version, Bound and Blob in the result.
 	Wrap(ctx context.Context, secret, binding []byte) (Wrapping, error)
-	// Unwrap returns the secret. The caller overwrites it.
+	// Unwrap decrypts w and returns the secret, which the caller wipes after use.
 	Unwrap(ctx context.Context, w Wrapping, binding []byte) ([]byte, error)
 }
 
@@ -74,8 +74,8 @@ func (r *Record) WrappedBy(w Wrapper) (Wrapping, bool) {
 	return Wrapping{}, false
 }
 
-// validateWrappings validates the fields added in format 2. A record that uses none of them must
-// have format 1.
+// validateWrappings validates r.Wrappings, and checks that r.Format and r.Type are consistent with
+// the wrappings and revision.
 func (r *Record) validateWrappings() error {
 	bad := func(format string, args ...any) error {
 		return fmt.Errorf("%w: %s", ErrRecord, fmt.Sprintf(format, args...))

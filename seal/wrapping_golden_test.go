@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A format 2 record must always open, both with shares and through its wrapping. Never rewrite the
-// golden files.
+// A stored record with auto-unseal (format 2) must open in every future release, both with shares
+// and through its provider. Never rewrite the golden files.
 func TestGoldenWrapped(t *testing.T) {
 	t.Parallel()
 	stored, err := os.ReadFile("testdata/record-v2.json")

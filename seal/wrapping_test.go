@@ -106,8 +106,8 @@ func TestMigrations(t *testing.T) {
 	if opened.Barrier().KeyVersion() != 2 {
 		t.Errorf("term %d", opened.Barrier().KeyVersion())
 	}
-	// The root key never changes, so the shares and every wrapping open all records, earlier and
-	// later.
+	// The root key never changes. Every record in the chain therefore opens with the original
+	// shares, and with the wrapped root key from any other record.
 	for i, r := range chain {
 		stored, err := r.Marshal()
 		if err != nil {
@@ -177,14 +177,15 @@ func TestUnwrapRefuses(t *testing.T) {
 	first, _, opened := createOpened(t, 3, 2)
 	side := newFakeKMS("a")
 	mine := wrapped(t, opened, side)
-	_, _, sameName := createOpened(t, 3, 2) // same cluster ID, different root key
+	_, _, sameName := createOpened(t, 3, 2) // this seal has the same cluster ID but a different root key
 	_, _, foreign, err := Create(Params{ClusterID: "another-cluster", Shares: 3, Threshold: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	unbound := newFakeKMS("a")
 	unbound.unbound = true
-	with := func(of *Opened) *Record { // this cluster's record with another cluster's wrapping
+	// This helper returns a copy of our record that holds another cluster's wrapped root key.
+	with := func(of *Opened) *Record {
 		r := mine.clone()
 		r.Wrappings = wrapped(t, of, unbound).Wrappings
 		return r
@@ -281,7 +282,7 @@ func TestWrapRefuses(t *testing.T) {
 	}
 }
 
-// funcWrapper is a Wrapper whose blob is a function of the secret.
+// funcWrapper is a fake Wrapper that "encrypts" by calling the given function on the secret.
 type funcWrapper struct{ of func([]byte) []byte }
 
 func (funcWrapper) Type() string { return "exec" }

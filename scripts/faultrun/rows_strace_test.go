@@ -31,7 +31,7 @@ func (r *run) strace(n *apitest.Node, options ...string) (detach func()) {
 		r.t.Skipf("strace does not run here: %v", err)
 	}
 	attached := make(chan bool, 1)
-	go func() { // until the node ends
+	go func() { // this goroutine reads strace's stderr until strace exits
 		for lines := bufio.NewScanner(stderr); lines.Scan(); {
 			if strings.Contains(lines.Text(), "attached") {
 				select {
@@ -86,7 +86,7 @@ func logFile(r *run, n *apitest.Node) string {
 // file is the raft log, the node must exit. If it is the audit log, the node may instead give up
 // its serving lease.
 func syncFails(r *run, n *apitest.Node, file string) {
-	n.Expect("audit record is lost") // for requests in flight
+	n.Expect("audit record is lost") // requests in flight may make the node log this error
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", "inject=fdatasync,fsync:error=EIO:when=1")
 	r.eventually("the node ends after a sync that failed, or gives up its lease", func() bool {
@@ -94,7 +94,7 @@ func syncFails(r *run, n *apitest.Node, file string) {
 	})
 	detach()
 	r.measureRecovery(at, r.others(n))
-	if !n.Exited() { // the node stays unavailable until it is restarted or repaired
+	if !n.Exited() { // the node gave up its lease instead of exiting, and needs a restart to serve again
 		n.Kill()
 		r.res.notes = "the node gave up its lease"
 		r.restart(n)

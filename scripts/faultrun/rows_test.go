@@ -9,7 +9,7 @@ import (
 // row is a fault scenario, and one row of the result table.
 type row struct {
 	name    string
-	network bool // needs network namespaces
+	network bool // true if the scenario needs network namespaces
 	prepare []func(*run) []apitest.Option
 	inject  func(*run)
 }
@@ -189,7 +189,7 @@ func churn(r *run) {
 		r.eventually(path+" of "+id, func() bool {
 			c := client{r: r}
 			asked := r.leader()
-			if asked.ID() == id { // a node cannot remove itself
+			if asked.ID() == id { // the leader is the target; ask another node, since none can remove itself
 				asked = r.others(asked)[0]
 			}
 			reply, err := c.send(asked, "POST", "sys/storage/raft/"+path, r.root, object{"server_id": id})

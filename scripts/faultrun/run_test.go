@@ -18,16 +18,16 @@ type run struct {
 	t    testing.TB
 	name string
 	seed uint64
-	rand *rand.Rand // for the scenario's goroutine only
+	rand *rand.Rand // random source; only the scenario's goroutine may use it
 	c    *apitest.Cluster
-	net  *apitest.Network // nil if the nodes run on loopback
+	net  *apitest.Network // network in which faults are injected; nil if the nodes run on loopback
 	root string
 	h    *history
 
-	disks string // parent directory of the file systems that mounts creates
+	disks string // directory under which the nodes' test file systems are mounted
 
 	newCluster func(*run, []apitest.Option) *apitest.Cluster // creates the cluster; default: three new nodes
-	recovered  *backup                                       // see recoverCluster
+	recovered  *backup                                       // backup that recoverCluster restored the cluster from, or nil
 
 	issuer, signer string
 
@@ -37,17 +37,17 @@ type run struct {
 	wg                 sync.WaitGroup
 
 	mu       sync.Mutex
-	order    []string         // keys that were acknowledged
+	order    []string         // names of the keys seen in responses, oldest first
 	versions map[string]int64 // key → newest version seen in a response
 	since    map[string]int64 // key → when its creation was acknowledged
 	revoked  []revoked
-	gone     map[*apitest.Node]bool // removed from the cluster
+	gone     map[*apitest.Node]bool // nodes that were removed from the cluster
 	skewed   map[*apitest.Node]bool // nodes with a skewed clock
 
 	res result
 }
 
-// result is a line of the table.
+// result holds one scenario's measurements, which form a row of the result table.
 type result struct {
 	fault               string
 	seed                uint64
@@ -74,7 +74,7 @@ func (r *run) keysNow() []string {
 	return r.order[:len(r.order):len(r.order)]
 }
 
-// seen records a key version from a response.
+// seen records that a response reported the given version of a key.
 func (r *run) seen(key string, version int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,7 +134,7 @@ func begin(t testing.TB, name string, seed uint64, net *apitest.Network, prepare
 	r.h = &history{began: time.Now()}
 	if r.newCluster != nil {
 		r.c = r.newCluster(r, opts)
-		r.h = &history{began: time.Now()} // discard the history of the setup
+		r.h = &history{began: time.Now()} // forget the operations recorded while the cluster was set up
 	} else {
 		r.c = apitest.NewCluster(t, 3, opts...)
 	}
@@ -169,7 +169,8 @@ func (r *run) work() {
 	time.Sleep(time.Second)
 }
 
-// leader waits for a leader and returns it. Unresponsive nodes time out quickly.
+// leader waits until the cluster has a leader and returns it. It polls with a short timeout, so
+// that an unresponsive node does not stall it.
 func (r *run) leader() *apitest.Node {
 	r.t.Helper()
 	var leader *apitest.Node
@@ -228,8 +229,8 @@ func (r *run) restart(n *apitest.Node) {
 	r.c.Unseal(n)
 }
 
-// measureRecovery waits for the first successful write after a fault at the given time. It records that
-// delay and the survivors' longest signing outage.
+// measureRecovery waits for the first successful write after a fault that began at the given time.
+// It records how long that took, and the longest signing outage on the surviving nodes.
 func (r *run) measureRecovery(at time.Time, survivors []*apitest.Node) {
 	r.t.Helper()
 	r.eventually("a write succeeds", func() bool { _, ok := r.writes.firstAfter(at); return ok })

@@ -32,7 +32,7 @@ var (
 	errRefused = errors.New("refused")
 )
 
-// maxInput bounds the token and the JWKS, in bytes each.
+// maxInput is the maximum size in bytes of a token or a JWKS.
 const maxInput = 1 << 20
 
 func run(args []string, stdin io.Reader, stdout io.Writer) error {
@@ -87,7 +87,7 @@ func verify(token string, keys *jose.JSONWebKeySet, issuer, audience string, now
 	if err != nil {
 		return nil, "", err
 	}
-	header := parsed.Headers[0] // a compact token has exactly one
+	header := parsed.Headers[0] // a compact token has exactly one header
 	found := keys.Key(header.KeyID)
 	if header.KeyID == "" || len(found) != 1 {
 		return nil, "", fmt.Errorf("%d keys of the JWKS have the kid %q", len(found), header.KeyID)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// tokenTTL is ten years, so that issued JWTs outlast the fixture.
+// tokenTTL is ten years, so that the JWTs in the generated test data do not expire while it is in
+// use.
 const tokenTTL = "87600h"
 
 // issuance creates issuers, JWTs, applications and credentials, and revokes some of them. It does
@@ -59,7 +60,7 @@ func (d *server) applications() error {
 		d.m.Logins = append(d.m.Logins, login{name, id, secret, code})
 		d.readLater("identity/applications/"+name, role)
 	}
-	// A destroyed secret ID must stay invalid.
+	// Create and destroy a secret ID, so that tests can check that later releases still reject it.
 	secret, err := d.text(http.MethodPost, "auth/approle/role/shop/secret-id", nil, "secret_id")
 	if err != nil {
 		return err
@@ -69,7 +70,7 @@ func (d *server) applications() error {
 	return err
 }
 
-// issuers creates the remaining issuers and gives each issuer a profile.
+// issuers creates the issuers "quiet" and "lost". It then adds a profile to them and to "acme".
 func (d *server) issuers() error {
 	for name, alg := range map[string]string{"quiet": "EdDSA", "lost": "ES384"} {
 		if _, err := d.must(http.MethodPost, "jwt/issuers/"+name, map[string]any{"issuer": "https://" + name + ".example", "alg": alg}); err != nil {
@@ -148,8 +149,8 @@ func (d *server) rotateIssuer() error {
 	return errors.New("the issuer's next version was never active")
 }
 
-// revokeTokens revokes a single token and one subject's tokens, and marks a key version
-// compromised.
+// revokeTokens revokes JWTs in three ways: individually, by subject, and by marking their key
+// version as compromised.
 func (d *server) revokeTokens() error {
 	one, err := d.issue("quiet", "carol")
 	if err != nil {
@@ -175,7 +176,7 @@ func (d *server) revokeTokens() error {
 	}
 	_, err = d.must(http.MethodPost, "jwt/compromise/lost", map[string]string{"kid": kid})
 	if err == nil {
-		_, err = d.issue("lost", "dave") // signed by the replacement version
+		_, err = d.issue("lost", "dave") // this token is signed by the key version that replaced the compromised one
 	}
 	return err
 }

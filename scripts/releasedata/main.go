@@ -25,8 +25,8 @@ func main() {
 	}
 }
 
-// variant describes one data directory to generate: whether it has a raft snapshot, and whether its
-// last process is killed.
+// variant describes one data directory to generate: whether it has a raft snapshot, and whether the
+// server is finally killed instead of stopped cleanly.
 type variant struct {
 	name     string
 	snapshot bool

@@ -15,22 +15,22 @@ type manifest struct {
 	Made      time.Time   `json:"made"`
 	Snapshot  bool        `json:"snapshot"` // the directory has a raft snapshot
 	Processes []string    `json:"processes"`
-	Shares    []string    `json:"shares"` // hex; all of them are needed
+	Shares    []string    `json:"shares"` // unseal shares in hex, exactly as many as the threshold
 	RootToken string      `json:"root_token"`
 	Tokens    []token     `json:"tokens"`
 	Revoked   []string    `json:"revoked"` // tokens that were revoked
-	Records   int         `json:"records"` // lines of the audit log
+	Records   int         `json:"records"` // number of records in the audit log
 	Keys      []key       `json:"keys"`
 	Destroyed []destroyed `json:"destroyed"`
 	Answers   []answer    `json:"answers"`
 
 	// Only for releases that support issuers:
-	Issuers []string `json:"issuers,omitempty"` // each has a profile named "access"
+	Issuers []string `json:"issuers,omitempty"` // issuer names; each issuer has a profile named "access"
 	Issued  []issued `json:"issued,omitempty"`
 	Logins  []login  `json:"logins,omitempty"`
 }
 
-// issued is a JWT.
+// issued describes a JWT that the release issued.
 type issued struct {
 	Issuer   string    `json:"issuer"`
 	Subject  string    `json:"subject"`
@@ -39,7 +39,7 @@ type issued struct {
 	JTI      string    `json:"jti"`
 	KID      string    `json:"kid"`
 	Expires  time.Time `json:"expires"`
-	Reason   string    `json:"reason,omitempty"` // expected rejection reason, regardless of expiry
+	Reason   string    `json:"reason,omitempty"` // why verification must reject the JWT even before it expires, or ""
 }
 
 // login holds an application's AppRole credentials.
@@ -47,10 +47,10 @@ type login struct {
 	Application string `json:"application"`
 	RoleID      string `json:"role_id"`
 	SecretID    string `json:"secret_id"`
-	Code        string `json:"code,omitempty"` // expected error code, if any
+	Code        string `json:"code,omitempty"` // error code that the login must return; "" if it must succeed
 }
 
-// How a process ended.
+// Values of manifest.Processes, which records how each run of the server ended.
 const (
 	killed  = "killed"
 	stopped = "stopped"
@@ -70,20 +70,20 @@ type key struct {
 	Latest int    `json:"latest"`
 }
 
-// destroyed is a deleted key. If its name is reused, versions continue after Last.
+// destroyed describes a deleted key. A new key with the same name must start at version Last+1.
 type destroyed struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 	Last int    `json:"last"`
 }
 
-// answer is a request sent as root and the release's response. Later releases must respond
-// identically, except that they may add fields to Data.
+// answer records a request made with the root token, and the response that the release gave. Later
+// releases must respond identically, except that they may add fields to Data.
 type answer struct {
 	Method string          `json:"method"`
-	Path   string          `json:"path"` // relative to /v1/
+	Path   string          `json:"path"` // request path, relative to /v1/
 	Body   map[string]any  `json:"body,omitempty"`
 	Status int             `json:"status"`
-	Code   string          `json:"code,omitempty"` // on error
-	Data   json.RawMessage `json:"data,omitempty"` // on success
+	Code   string          `json:"code,omitempty"` // error code, if the request failed
+	Data   json.RawMessage `json:"data,omitempty"` // "data" field of the response, if the request succeeded
 }

@@ -76,7 +76,7 @@ func zeroFreePages(path string) error {
 	}
 	size := int64(db.Info().PageSize)
 	err = db.View(func(tx *bbolt.Tx) error {
-		for id := 2; int64(id)*size < tx.Size(); { // the first two are the meta pages
+		for id := 2; int64(id)*size < tx.Size(); { // skip pages 0 and 1, which hold bbolt's metadata
 			p, err := tx.Page(id)
 			if err != nil {
 				return err

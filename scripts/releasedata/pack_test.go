@@ -17,7 +17,8 @@ func TestZeroFreePagesTouchesNothingElse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), boltFile)
 	bucket := []byte("b")
 	name := func(i int) []byte { return fmt.Appendf(nil, "%04d", i) }
-	content := func(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "<%04d>", i), 40+i*9) } // some take several pages
+	// The values grow with i, so that some span several bbolt pages.
+	content := func(i int) []byte { return bytes.Repeat(fmt.Appendf(nil, "<%04d>", i), 40+i*9) }
 	change := func(f func(b *bbolt.Bucket) error) {
 		t.Helper()
 		db, err := bbolt.Open(path, 0o600, nil)

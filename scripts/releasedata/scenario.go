@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// dueEntries exceeds the snapshot threshold, which is 2048 entries in every release.
+// dueEntries is enough raft entries to trigger a snapshot. The threshold is 2048 in every release.
 const dueEntries = 2100
 
 // runScenario populates one data directory.
@@ -42,7 +42,7 @@ func (d *server) runScenario(v variant) error {
 	return nil
 }
 
-// restartStep is a step that restarts the server.
+// restartStep returns a scenario step that restarts the server.
 func (d *server) restartStep(how string) func() error {
 	return func() error { return d.restart(how) }
 }
@@ -109,7 +109,7 @@ func types() map[string]int {
 	}
 }
 
-// keys creates one key of each type, and two whose minimum version is raised later.
+// keys creates one transit key of each type, plus two keys for testing min_decryption_version.
 func (d *server) keys() error {
 	for _, typ := range slices.Sorted(maps.Keys(types())) {
 		r, err := d.send(http.MethodPost, "transit/keys/"+typ, map[string]string{"type": typ})
@@ -141,7 +141,8 @@ func (d *server) makeKey(name, typ string) error {
 	return d.samples(&d.m.Keys[len(d.m.Keys)-1])
 }
 
-// rotations rotates every key, samples each version, and raises min_decryption_version on two keys.
+// rotations rotates every key and records a signature or ciphertext from each version. It also
+// raises min_decryption_version on two keys.
 func (d *server) rotations() error {
 	for i := range d.m.Keys {
 		k := &d.m.Keys[i]
@@ -175,7 +176,7 @@ func (d *server) rotate(k *key) error {
 func (d *server) destroy() error {
 	for _, k := range []struct {
 		name, typ string
-		lives     []int // number of versions in each incarnation
+		lives     []int // the key is created and destroyed once per element, with that many versions
 	}{{"gone", "ecdsa-p256", []int{3}}, {"gone-twice", "aes256-gcm96", []int{2, 1}}} {
 		last := 0
 		for _, versions := range k.lives {
@@ -201,7 +202,7 @@ func (d *server) createAndDestroy(path, typ string, versions int) error {
 	if _, err := d.must(http.MethodPost, path+"/config", map[string]bool{"deletion_allowed": true}); err != nil {
 		return err
 	}
-	_, err := d.must(http.MethodDelete, path+"?grace=0", nil) // 0.1.0 knew no grace period and ignores the query
+	_, err := d.must(http.MethodDelete, path+"?grace=0", nil) // release 0.1.0 has no grace period and ignores the parameter
 	return err
 }
 
@@ -228,8 +229,8 @@ func (d *server) fill() error {
 	return errors.Join(errs...)
 }
 
-// moveAudit removes the audit log, as an operator might. The many records from fill would bloat the
-// archive.
+// moveAudit deletes the audit log, as an operator might. Otherwise the thousands of requests made
+// to trigger a snapshot would bloat the archive.
 func (d *server) moveAudit() error {
 	if err := d.end(stopped); err != nil {
 		return err

@@ -19,7 +19,7 @@ type server struct {
 	reads       []string // paths to read at the end of the scenario
 	process     *daemon.Process
 	api         *daemon.Client
-	log         daemon.Log // output of all processes
+	log         daemon.Log // combined output of every run of the server
 }
 
 func (d *server) start() error {
@@ -35,7 +35,7 @@ func (d *server) start() error {
 	return nil
 }
 
-// end stops or kills the process and records which in the manifest.
+// end stops or kills the server process, and records in the manifest how it ended.
 func (d *server) end(how string) error {
 	d.api.CloseIdle()
 	d.m.Processes = append(d.m.Processes, how)
@@ -46,7 +46,7 @@ func (d *server) end(how string) error {
 	return d.process.Stop(daemon.StopTimeout)
 }
 
-// restart ends the process, starts the next one and unseals it.
+// restart stops or kills the server, starts it again and unseals it.
 func (d *server) restart(how string) error {
 	if err := d.end(how); err != nil {
 		return err

@@ -9,7 +9,8 @@ import (
 	tinkpb "github.com/google/tink/go/proto/tink_go_proto"
 )
 
-// newKeyset makes a keyset with one fresh key of t, without output prefix.
+// newKeyset returns a keyset with one new key of type t. The key's output has no Tink key ID
+// prefix.
 func newKeyset(t keyType) (*keyset.Handle, error) {
 	template := t.template()
 	template.OutputPrefixType = tinkpb.OutputPrefixType_RAW

@@ -53,9 +53,9 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 // sample is a keyset and an output produced with it. Byte fields are base64 in JSON.
 type sample struct {
 	Type           string `json:"type"`            // Signet's name for the key type
-	Keyset         []byte `json:"keyset"`          // serialized protobuf, unencrypted
+	Keyset         []byte `json:"keyset"`          // unencrypted Tink keyset, as a serialized protobuf
 	Input          []byte `json:"input"`           // message or plaintext
-	AssociatedData []byte `json:"associated_data"` // ciphers only
+	AssociatedData []byte `json:"associated_data"` // AEAD associated data; unused for signatures and MACs
 	Output         []byte `json:"output"`          // signature, ciphertext or MAC
 }
 
@@ -75,7 +75,7 @@ func makeSample(t keyType) (*sample, error) {
 	return s, err
 }
 
-// check returns an error unless the old library accepts the output.
+// check returns an error unless the old Tink library can verify or decrypt s.Output.
 func (s *sample) check() error {
 	for _, t := range types() {
 		if t.name != s.Type {

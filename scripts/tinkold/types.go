@@ -20,8 +20,8 @@ const (
 	authenticator
 )
 
-// keyType is a key type that both libraries support. Its template matches Signet's parameters
-// except for the output prefix.
+// keyType is a key type that both the old and the current Tink library support. Its template has
+// the parameters that Signet uses, except for the output prefix, which newKeyset overrides.
 type keyType struct {
 	name     string
 	kind     kind
@@ -67,7 +67,7 @@ func (t keyType) use(h *keyset.Handle, s *sample) ([]byte, error) {
 	return p.ComputeMAC(s.Input)
 }
 
-// accept checks the output of a sample.
+// accept verifies or decrypts the sample's output with the keyset h.
 func (t keyType) accept(h *keyset.Handle, s *sample) error {
 	switch t.kind {
 	case signer:

@@ -94,7 +94,7 @@ func TestClusterOfADirectory(t *testing.T) {
 		daemon.SignalOnParentExit(cmd, syscall.SIGTERM)
 		return cmd
 	}
-	// run starts the cluster and waits for the end of its instructions.
+	// run starts the cluster script and waits until it has printed its usage instructions.
 	run := func() (printed string, cmd *exec.Cmd) {
 		cmd = script("--dir", kept)
 		out, err := cmd.StdoutPipe()
@@ -127,7 +127,7 @@ func TestClusterOfADirectory(t *testing.T) {
 		if out, err := script("stop").CombinedOutput(); err != nil {
 			t.Fatalf("stop: %v\n%s", err, out)
 		}
-		_ = cmd.Wait() // ended by a signal
+		_ = cmd.Wait() // an error is expected, because a signal ended the script
 		if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {
 			t.Errorf("left behind: %v, %v", left, err)
 		}

@@ -14,7 +14,8 @@ var (
 	errManyRecords = errors.New("more than one record has this request id")
 )
 
-// maxRecord limits a line, in bytes. It is twice the maximum size of an audit record.
+// maxRecord is the longest audit log line that can be read, in bytes. It is twice the maximum size
+// of an audit record.
 const maxRecord = 64 << 10
 
 // find returns the request's audit record verbatim. There must be exactly one.
@@ -46,7 +47,7 @@ func find(log io.Reader, requestID string) (json.RawMessage, error) {
 	return found, nil
 }
 
-// shown returns the fields to print, in order.
+// shown returns the names of the audit record fields to print, in order.
 func shown() []string {
 	return []string{
 		"seq", "time", "request_id", "operation", "key", "key_version", "alg", "issuer", "profile", "jti",

@@ -18,9 +18,9 @@ const maxResponse = 64 << 10
 
 // signature is the result of a sign request.
 type signature struct {
-	requestID string // identifies the audit record
-	text      string // as the server wrote it: vault:v<version>:<base64>
-	der       []byte // ASN.1 DER, as openssl reads it
+	requestID string // ID under which the request appears in the audit log
+	text      string // signature as the server returned it: vault:v<version>:<base64>
+	der       []byte // signature in ASN.1 DER, for openssl
 }
 
 // sign sends one request, POST /v1/transit/sign/KEY. An empty input is legal.

@@ -22,8 +22,8 @@ func put(addr, token, path, body string) error {
 
 // issued is the result of a token request.
 type issued struct {
-	requestID string // identifies the audit record
-	token     string // compact, three segments
+	requestID string // ID under which the request appears in the audit log
+	token     string // the JWT in compact serialization
 }
 
 // issue sends one request, POST /v1/jwt/sign/ISSUER/PROFILE.

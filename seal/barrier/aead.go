@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	keySize   = chacha20poly1305.KeySize    // bytes
-	nonceSize = chacha20poly1305.NonceSizeX // bytes; random 192-bit nonces need no usage limit
-	tagSize   = chacha20poly1305.Overhead   // bytes
+	keySize   = chacha20poly1305.KeySize
+	nonceSize = chacha20poly1305.NonceSizeX // 192 bits, long enough that random nonces do not collide
+	tagSize   = chacha20poly1305.Overhead
 	overhead  = nonceSize + tagSize
 )
 
@@ -52,7 +52,7 @@ func messageCipher(k *key, nonce []byte) (cipher.AEAD, [chacha20poly1305.NonceSi
 	copy(short[4:], nonce[16:nonceSize])
 	sub, err := chacha20.HChaCha20(k[:], nonce[:16])
 	if err != nil {
-		panic("barrier: " + err.Error()) // both lengths are constants
+		panic("barrier: " + err.Error()) // unreachable: HChaCha20 fails only for a wrong key or nonce length
 	}
 	defer clear(sub)
 	aead, err := chacha20poly1305.New(sub)

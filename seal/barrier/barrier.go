@@ -37,7 +37,7 @@ func (b *Barrier) state() *state {
 }
 
 type state struct {
-	clusterID string // never changes
+	clusterID string // ID of the cluster that every ciphertext is bound to; immutable
 
 	// mu guards the fields below. It is read-locked while a key is in use, so no operation holds a
 	// key once Wipe returns.
@@ -49,11 +49,11 @@ type state struct {
 // versionKeys holds the keys of one key version. Derivation and encryption have separate keys, so
 // that no key is used with two algorithms.
 type versionKeys struct {
-	base    key // HKDF input for MAC and Derive
-	sealing key // XChaCha20-Poly1305
+	base    key // key from which MAC and Derive derive their subkeys
+	sealing key // encryption key for XChaCha20-Poly1305
 }
 
-// New makes a barrier with its own copy of the keys; the caller may wipe ts.
+// New returns a barrier with a copy of the keys in ts, so the caller may wipe ts afterwards.
 // Errors: ErrClusterID, ErrWiped.
 func New(clusterID string, ts *KeyStore) (*Barrier, error) {
 	if clusterID == "" {
@@ -85,8 +85,8 @@ func (s *state) keysOf(t *keyVersion) (*versionKeys, error) {
 	return k, nil
 }
 
-// Seal encrypts plaintext with the active key version and binds it to n. The layout is described at
-// the top of this file.
+// Seal encrypts plaintext with the active key version. The result can be decrypted only with the
+// same name n. Its layout is described at the top of this file.
 // Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 	if n.Kind == "" {
@@ -146,8 +146,8 @@ func (b *Barrier) Wipe() {
 	s.versions = nil
 }
 
-// acquireActive is like acquire for the active key version. It reads the number and keys under one
-// lock, so that they match.
+// acquireActive is like acquire, but returns the active key version's keys and number. It reads
+// both under one lock, so that a rotation cannot come in between.
 func (s *state) acquireActive() (k *versionKeys, number uint64, err error) {
 	s.mu.RLock()
 	number = s.active

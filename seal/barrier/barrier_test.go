@@ -49,7 +49,7 @@ func TestMovedBlobDoesNotOpen(t *testing.T) {
 	n := Name{"key-version", "payments", 7}
 	sealed := seal(t, b, n, []byte("secret"))
 	for _, m := range []Name{
-		{"key-versio", "npayments", 7}, // Kind+Name is the same string as in n
+		{"key-versio", "npayments", 7}, // Kind and Name differ from the original, but concatenate to the same string
 		{"key-versionp", "ayments", 7},
 		{"key-version", "payments", 8},
 		{"key-version", "Payments", 7},
@@ -66,14 +66,14 @@ func TestMovedBlobDoesNotOpen(t *testing.T) {
 			t.Errorf("opened in cluster %q: %v", cluster, err)
 		}
 	}
-	sealed[8] = 1 // an existing but wrong key version
+	sealed[8] = 1 // change the header to name another existing key version
 	if _, err := b.Open(n, sealed); !errors.Is(err, ErrOpen) {
 		t.Errorf("opened under another term: %v", err)
 	}
 }
 
-// Even with identical sealing keys, the associated data must separate names, clusters and key
-// versions.
+// The associated data differs for each name, cluster and key version. This keeps ciphertexts from
+// being swapped even if their encryption keys were equal.
 func TestMovedDespiteSameKey(t *testing.T) {
 	t.Parallel()
 	base := (&state{clusterID: "c"}).bindValue(1, Name{"k", "n", 1})
@@ -153,7 +153,7 @@ func TestEverythingIsNamed(t *testing.T) {
 	}
 }
 
-// The per-message key construction must match the library's XChaCha20-Poly1305.
+// Encrypting with messageCipher is equivalent to using chacha20poly1305.NewX.
 func TestMessageIsXChaCha20Poly1305(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -224,7 +224,7 @@ func TestWipe(t *testing.T) {
 	b := newBarrier(t, testCluster, ts)
 	ts.Wipe()
 	n := Name{Kind: "k"}
-	sealed := seal(t, b, n, []byte("x")) // the barrier has its own copy
+	sealed := seal(t, b, n, []byte("x")) // this works after ts.Wipe, because the barrier copied the keys
 	mac, err := b.MAC("p", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ func (b *Barrier) Extend(ts *KeyStore) error {
 	}
 	known := 0
 	next := s.active
-	var added []*versionKeys // versions after s.active, in order
+	var added []*versionKeys // keys of the versions that b does not have yet, oldest first
 	drop := func(err error) error {
 		for _, k := range added {
 			*k = versionKeys{}

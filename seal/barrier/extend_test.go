@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// extended returns a test key store with n additional versions.
+// extended returns fixedStore(2) with n more key versions.
 func extended(t testing.TB, n int) *KeyStore {
 	t.Helper()
 	ts := fixedStore(2)
@@ -162,7 +162,8 @@ func TestWipeTakesAddedTerms(t *testing.T) {
 	}
 }
 
-// Operations that race with Extend each use a single key version, and all their output decrypts.
+// Data that is encrypted while Extend runs uses one consistent key version, and can be decrypted
+// afterwards.
 func TestExtendAmongUsers(t *testing.T) {
 	t.Parallel()
 	ts := fixedStore(2)
@@ -170,7 +171,7 @@ func TestExtendAmongUsers(t *testing.T) {
 	n := Name{Kind: "k"}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	made := map[string]string{} // sealed → plain
+	made := map[string]string{} // ciphertext → plaintext
 	stop := make(chan struct{})
 	for w := range 4 {
 		wg.Go(func() {

@@ -39,7 +39,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// readGolden reads lines "name: hex"; "#" starts a comment.
+// readGolden parses a file whose lines have the form "name: hex". Comments start with "#".
 func readGolden(t *testing.T, path string) map[string][]byte {
 	t.Helper()
 	f, err := os.Open(path)

@@ -7,7 +7,8 @@ import (
 
 const testCluster = "7d9e7c1e-5a52-4c1b-9a3e-0c6f3f6f8a11"
 
-// fixedStore returns versions 1 to n with the fixed keys used by the golden file.
+// fixedStore returns a key store with versions 1 to n. Its keys are fixed and match the golden
+// file.
 func fixedStore(n int) *KeyStore {
 	s := &versions{active: uint64(n)}
 	for i := 1; i <= n; i++ {

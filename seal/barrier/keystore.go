@@ -10,10 +10,10 @@ import (
 
 const (
 	storeFormat = 1
-	storeHeader = 1 + 8 + 4                 // format, active version, count
-	versionSize = 8 + 8 + keySize           // number, created, key
-	maxVersions = 1 << 16                   // bounds the parser; far more than a cluster ever needs
-	storeLimit  = maxVersions * versionSize // bytes
+	storeHeader = 1 + 8 + 4                 // size of the header: format, active version, number of versions
+	versionSize = 8 + 8 + keySize           // size of one encoded version: number, creation time, key
+	maxVersions = 1 << 16                   // maximum number of key versions; far more than a cluster needs
+	storeLimit  = maxVersions * versionSize // maximum size of all encoded versions, in bytes
 )
 
 // KeyStore holds all versions of a cluster's encryption barrier key. The newest version is active.
@@ -23,7 +23,7 @@ const (
 // and wipes it.
 type KeyStore struct {
 	redact.Secret
-	hidden func() *versions // nil once wiped
+	hidden func() *versions // returns the keys, which the closure hides from fmt; nil once wiped
 }
 
 // versions returns the store's contents, or nil for a wiped or zero store.
@@ -36,16 +36,17 @@ func (ts *KeyStore) versions() *versions {
 
 type versions struct {
 	active uint64
-	list   []keyVersion // ascending by number, never empty in use
+	list   []keyVersion // key versions, oldest first; a usable store has at least one
 }
 
 type keyVersion struct {
-	number  uint64 // from 1
-	created int64  // unix nanoseconds
+	number  uint64 // version number, starting at 1
+	created int64  // creation time in Unix nanoseconds
 	key     key
 }
 
-// NewKeyStore returns a store with one random key, version 1. now is in Unix nanoseconds.
+// NewKeyStore returns a store with one random key as version 1. The argument is the current time in
+// Unix nanoseconds.
 func NewKeyStore(now int64) (*KeyStore, error) {
 	ts := &KeyStore{hidden: hide(&versions{})}
 	if err := ts.AddVersion(now); err != nil {
@@ -54,9 +55,10 @@ func NewKeyStore(now int64) (*KeyStore, error) {
 	return ts, nil
 }
 
-// AddVersion adds a random key as the next version and activates it. Older versions are kept for
-// decryption. Use Extend to update an existing Barrier. now is in Unix nanoseconds. It returns
-// ErrWiped, or ErrKeyStore if the store is full.
+// AddVersion adds a random key as the next version and activates it. The argument is the current
+// time in Unix nanoseconds. Older versions are kept for decryption. An existing Barrier gets the
+// new key only through Barrier.Extend.
+// Errors: ErrWiped, or ErrKeyStore if the store is full.
 func (ts *KeyStore) AddVersion(now int64) error {
 	s := ts.versions()
 	if s == nil {
@@ -83,8 +85,8 @@ func (ts *KeyStore) Active() uint64 {
 	return 0
 }
 
-// Follows checks that ts equals prev plus exactly one version with the next number. It compares
-// numbers, creation times and keys.
+// Follows checks that ts is the result of adding exactly one key version to prev. All earlier
+// versions must have the same numbers, creation times and keys.
 // Errors: ErrExtension, ErrWiped.
 func (ts *KeyStore) Follows(prev *KeyStore) error {
 	a, b := prev.versions(), ts.versions()
@@ -110,7 +112,8 @@ func (ts *KeyStore) Same(o *KeyStore) error {
 	return b.checkPrefix(a)
 }
 
-// checkPrefix checks that a's versions are a prefix of b's. b must have at least as many.
+// checkPrefix checks that b.list starts with a.list. The caller must ensure that b.list is long
+// enough.
 func (b *versions) checkPrefix(a *versions) error {
 	for i := range a.list {
 		if x, y := &a.list[i], &b.list[i]; x.number != y.number || x.created != y.created || !sameKey(&x.key, &y.key) {
@@ -193,7 +196,7 @@ func (s *versions) marshal() []byte {
 	return out
 }
 
-// parseVersions accepts only the canonical encoding, so its result marshals back to b.
+// parseVersions is the inverse of marshal. It rejects any encoding that is not canonical.
 func parseVersions(b []byte) (*versions, error) {
 	if len(b) < storeHeader || len(b) > storeHeader+storeLimit || b[0] != storeFormat {
 		return nil, ErrKeyStore
@@ -218,7 +221,7 @@ func parseVersions(b []byte) (*versions, error) {
 		}
 		last = t.number
 	}
-	if s.active != last { // the newest version must be the active one
+	if s.active != last { // the active version is not the newest, so the store is invalid
 		clear(s.list)
 		return nil, ErrKeyStore
 	}

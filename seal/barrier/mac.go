@@ -36,9 +36,9 @@ func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 	return nil
 }
 
-// Derive returns a 32-byte per-purpose subkey of the active key version. It is the same on every
-// node and changes with each rotation. Wipe cannot reach the result, so the caller must wipe it
-// when the node seals.
+// Derive derives a 32-byte subkey for the given purpose from the active key version. The subkey is
+// the same on every node and changes with each rotation. Barrier.Wipe does not erase it, so the
+// caller must do that when the node seals.
 // Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Derive(purpose string) ([]byte, error) {
 	return b.state().subkey(domainDerive, b.KeyVersion(), purpose)

@@ -6,7 +6,7 @@ import "encoding/binary"
 // and key version. It is not stored, so the caller of Open must supply it.
 type Name struct {
 	Kind    string // type of object, such as "command" or "key-version"; required
-	Name    string // object name; may be empty for singletons
+	Name    string // object name; may be empty if Kind alone identifies the object
 	Version uint64 // object version; 0 if unversioned
 }
 

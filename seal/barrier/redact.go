@@ -9,7 +9,8 @@ import "github.com/signet-kms/signet/client/redact"
 // the value pointed to. For a func, fmt prints only the address.
 func hide[T any](v *T) func() *T { return func() *T { return v } }
 
-// hiddenWriter and hiddenReader hide a stream's buffered plaintext in the same way.
+// hiddenWriter and hiddenReader keep a stream behind func values, so that fmt cannot print its
+// buffered plaintext.
 type hiddenWriter struct {
 	redact.Secret
 	write func([]byte) (int, error)

@@ -25,7 +25,7 @@ func TestKeysAreNotPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Write(raw); err != nil { // leaves plaintext in the stream's buffer
+	if _, err := w.Write(raw); err != nil { // this write leaves plaintext in the stream's buffer
 		t.Fatal(err)
 	}
 	r, err := b.OpenStream(bytes.NewReader(sealStream(t, b, streamName, append([]byte{0}, raw...))), streamName)
@@ -35,7 +35,8 @@ func TestKeysAreNotPrinted(t *testing.T) {
 	if _, err := r.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	type nested struct { // fmt skips methods on unexported fields
+	// Test unexported fields too, because fmt prints them without calling their redacting methods.
+	type nested struct {
 		ts KeyStore
 		b  Barrier
 		p  *KeyStore

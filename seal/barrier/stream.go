@@ -21,11 +21,12 @@ const (
 	layoutStream = 2
 	streamIDSize = 16
 	streamHeader = headerSize + streamIDSize
-	chunkSize    = 64 << 10 // bytes of plaintext
+	chunkSize    = 64 << 10 // bytes of plaintext in a full chunk
 	sealedChunk  = chunkSize + overhead
 )
 
-// stream is the state common to sealer and opener.
+// stream holds the fields shared by the encrypting writer (sealer) and the decrypting reader
+// (opener).
 type stream struct {
 	s          *state
 	keyVersion uint64 // key version, fixed for the whole stream
@@ -93,9 +94,9 @@ func (b *Barrier) newSealer(keyVersion uint64, w io.Writer, n Name) (*sealer, er
 type sealer struct {
 	stream
 	w      io.Writer
-	plain  []byte // not yet sealed, at most chunkSize
-	sealed []byte // scratch
-	err    error  // sticky; ErrStreamClosed after Close
+	plain  []byte // buffered plaintext of the next chunk, at most chunkSize bytes
+	sealed []byte // reusable buffer for one encrypted chunk
+	err    error  // error that all further writes return; ErrStreamClosed after Close
 	closed bool
 	result error // result of the first Close
 }
@@ -106,7 +107,7 @@ func (s *sealer) Write(p []byte) (int, error) {
 		if s.err != nil {
 			return done, s.err
 		}
-		if len(s.plain) == chunkSize { // more data follows, so this is not the final chunk
+		if len(s.plain) == chunkSize { // the buffer is full and more data follows, so write a non-final chunk
 			if s.err = s.flush(false); s.err != nil {
 				return done, s.err
 			}

@@ -51,10 +51,10 @@ func (b *Barrier) newOpener(r io.Reader, n Name) (*opener, error) {
 type opener struct {
 	stream
 	r      *bufio.Reader
-	sealed []byte // scratch, sealedChunk long
-	buffer []byte // backing array of plain
-	plain  []byte // authenticated, not yet returned
-	err    error  // sticky; io.EOF after the last chunk
+	sealed []byte // reusable buffer for one encrypted chunk
+	buffer []byte // reusable buffer for one decrypted chunk
+	plain  []byte // the part of buffer that Read has not returned yet
+	err    error  // error that Read returns once plain is empty; io.EOF after the last chunk
 }
 
 func (o *opener) Read(p []byte) (int, error) {
@@ -95,7 +95,7 @@ func (o *opener) fill() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(plain) == 0 && o.next > 0 { // non-canonical: only an empty stream has an empty chunk
+	if len(plain) == 0 && o.next > 0 { // an empty chunk follows other chunks, which SealStream never produces
 		return nil, ErrOpen
 	}
 	o.next++

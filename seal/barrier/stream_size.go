@@ -1,7 +1,7 @@
 package barrier
 
-// StreamSize returns the sealed length of an n-byte stream. It lets callers write a length prefix
-// without buffering the stream.
+// StreamSize returns the number of bytes that SealStream writes for n bytes of plaintext. It lets
+// callers write a length prefix without buffering the stream.
 func StreamSize(n int64) int64 {
 	chunks := max(1, (n+chunkSize-1)/chunkSize)
 	return streamHeader + n + chunks*overhead

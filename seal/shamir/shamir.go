@@ -9,17 +9,19 @@ import (
 )
 
 const (
-	// Size is the length in bytes of a secret and of a value: a scalar of
-	// Ristretto255, little endian and below the group order (RFC 9496, section 4.4).
+	// Size is the length in bytes of a secret or a share's value. Both are Ristretto255 scalars,
+	// little endian and below the group order (RFC 9496, section 4.4).
 	Size = 32
 	// MaxShares is the maximum number of shares and the highest index. Indexes start at 1.
 	MaxShares = 255
 )
 
 var (
-	// ErrParams means that n or k is invalid. The wrapping error gives the reason.
+	// ErrParams means that the number of shares or the threshold is invalid. It is returned with
+	// the reason appended.
 	ErrParams = errors.New("shamir: impossible number of shares or threshold")
-	// ErrTooFew means that there are fewer than k values, or not one index per value.
+	// ErrTooFew means that Recover got fewer values than the threshold, or different numbers of
+	// values and indexes.
 	ErrTooFew = errors.New("shamir: fewer shares than the threshold")
 	// ErrIndex means that an index is outside 1 to 255.
 	ErrIndex = errors.New("shamir: share index is not within 1 to 255")
@@ -94,7 +96,7 @@ func Recover(k int, indexes []int, values [][]byte) ([]byte, error) {
 		if index < 1 || index > MaxShares {
 			return nil, ErrIndex
 		}
-		if seen[index] { // the library panics on duplicates
+		if seen[index] { // a duplicate index would make package secretsharing panic
 			return nil, ErrRepeated
 		}
 		seen[index] = true

@@ -44,13 +44,13 @@ func interpolate(x int64, xs []int64, ys []*big.Int) *big.Int {
 	return sum
 }
 
-// params draws a valid n and k.
+// params picks a random number of shares n and a valid threshold k.
 func params(t *rapid.T) (n, k int) {
 	n = rapid.IntRange(2, 12).Draw(t, "n")
 	return n, rapid.IntRange(2, n).Draw(t, "k")
 }
 
-// subset draws m of the indexes 1..n, in any order.
+// subset picks m distinct indexes from 1 to n, in random order.
 func subset(t *rapid.T, n, m int) []int {
 	all := make([]int, n)
 	for i := range all {
@@ -93,8 +93,8 @@ func TestAnyKRecover(t *testing.T) {
 	})
 }
 
-// TestKMinusOneFitEverySecret tests secrecy: for any k-1 shares and any guessed secret, some k-th
-// share yields that secret.
+// TestKMinusOneFitEverySecret checks that k-1 shares reveal nothing. For any guessed secret, there
+// is a k-th share that would make the guess right.
 func TestKMinusOneFitEverySecret(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -126,7 +126,7 @@ func TestKMinusOneFitEverySecret(t *testing.T) {
 }
 
 // TestValuesLookRandom runs a chi-square test on a share's low byte, alone and combined with the
-// secret. The bound is 8 standard deviations above the mean.
+// secret. It fails if the statistic is more than 8 standard deviations above its expected value.
 func TestValuesLookRandom(t *testing.T) {
 	t.Parallel()
 	const rounds = 8192
@@ -238,7 +238,8 @@ func TestRecoverRefuses(t *testing.T) {
 	}
 }
 
-// TestSplitIsFresh detects a predictable random source.
+// TestSplitIsFresh checks that Split never repeats its output, as it would with a fixed random
+// source.
 func TestSplitIsFresh(t *testing.T) {
 	t.Parallel()
 	seen := make(map[string]bool)
@@ -259,7 +260,8 @@ func TestSplitIsFresh(t *testing.T) {
 	}
 }
 
-// TestEncodingIsLittleEndian pins the encoding of shares that are already issued.
+// TestEncodingIsLittleEndian checks that the library's byte order has not changed, because existing
+// shares depend on it.
 func TestEncodingIsLittleEndian(t *testing.T) {
 	t.Parallel()
 	b, err := group.Ristretto255.NewScalar().SetUint64(0x0102).MarshalBinary()

@@ -8,8 +8,8 @@ import (
 
 // FieldError reports an invalid configuration field.
 type FieldError struct {
-	Field string // name in the configuration file
-	Why   string // reason; never contains a token
+	Field string // name of the field in the configuration file
+	Why   string // why the value is invalid; never contains a token
 }
 
 func (e *FieldError) Error() string { return e.Field + ": " + e.Why }
@@ -22,7 +22,7 @@ func fieldError(field, format string, args ...any) error {
 type Failure struct {
 	text   string
 	detail string
-	cause  error // a context's error, or nil
+	cause  error // underlying error if the call timed out or was canceled, otherwise nil
 }
 
 func (f *Failure) Error() string { return f.text }
@@ -32,7 +32,8 @@ func (f *Failure) Detail() string { return f.detail }
 
 func (f *Failure) Unwrap() error { return f.cause }
 
-// interrupted returns the Failure for a call cancelled by ctx before the seal's own timeout.
+// interrupted returns the Failure for a provider call that was stopped because the caller's context
+// ended.
 func interrupted(ctx context.Context, call string, began time.Time) *Failure {
 	return &Failure{text: fmt.Sprintf("%s was stopped after %s because the request ended", call, time.Since(began).Round(time.Millisecond)), cause: ctx.Err()}
 }

@@ -14,21 +14,22 @@ import (
 )
 
 const (
-	maxOutput = 16 << 10 // bytes of stdout
+	maxOutput = 16 << 10 // maximum size of a command's stdout, in bytes
 	maxStderr = 8 << 10
 	// afterKill is how long the pipes of a killed command may stay open.
 	afterKill = time.Second
 )
 
-// ExecConfig names two commands, each a path and its arguments.
+// ExecConfig configures the commands that wrap and unwrap the root key. Each command is an absolute
+// path followed by its arguments.
 type ExecConfig struct {
-	Name    string // distinguishes multiple exec seals; default "exec"
+	Name    string // name that tells this seal from other exec seals; default "exec"
 	Wrap    []string
 	Unwrap  []string
-	Timeout time.Duration // per run; default 10 s
-	// DataDir is the server's data directory. It matters only when root loads the configuration of
-	// a server that runs as another user. NewExec then also accepts commands that belong to the
-	// directory's owner. Such commands pass validation, but are never run as root.
+	Timeout time.Duration // time limit for each run of a command; default 10 s
+	// DataDir is the server's data directory. It lets root validate the configuration of a server
+	// that runs as another user: NewExec then also accepts commands owned by the directory's owner.
+	// Such commands are never run as root.
 	DataDir string
 }
 
@@ -173,7 +174,7 @@ func (b *boundedBuffer) Write(p []byte) (int, error) {
 		b.over = true
 		b.overflow()
 	}
-	return len(p), nil // discard the excess until the command is killed
+	return len(p), nil // report success even if bytes over the limit were dropped
 }
 
 func (b *boundedBuffer) contents() []byte { return b.kept }

@@ -9,12 +9,12 @@ import (
 	"strings"
 )
 
-// maxLinks bounds the symbolic links in one path, as Linux does.
+// maxLinks is the maximum number of symbolic links to follow in one path. Linux has the same limit.
 const maxLinks = 40
 
-// trustedUsers returns the users who may own a command, because they can read the root key anyway.
-// They are root and this process's user. The owner of / is included too, because root may have a
-// different ID inside a user namespace.
+// trustedUsers returns the IDs of the users who may own a wrap or unwrap command. These are root
+// and this process's user, who can both read the root key anyway. The owner of / also counts,
+// because root may have a different ID inside a user namespace.
 func trustedUsers() []int { return withOwnerOf("/", []int{0, os.Geteuid()}) }
 
 func withOwnerOf(path string, users []int) []int {
@@ -43,9 +43,9 @@ func checkCommand(command []string, trusted []int) error {
 // on the way. filepath.EvalSymlinks is not enough: it returns only the final target, so
 // intermediate links would go unchecked.
 func checkPath(path string, trusted []int) error {
-	dir, rest := "/", strings.Split(path, "/") // the first, empty, element stands for /
+	dir, rest := "/", strings.Split(path, "/") // rest[0] is "", so the loop checks / first
 	for links := 0; len(rest) > 0; {
-		entry := filepath.Join(dir, rest[0]) // dir has no links, so ".." is its real parent
+		entry := filepath.Join(dir, rest[0]) // dir contains no symbolic links, so Join resolves ".." correctly
 		rest = rest[1:]
 		info, err := os.Lstat(entry)
 		if err != nil {
@@ -75,8 +75,8 @@ func checkPath(path string, trusted []int) error {
 
 func checkEntry(path string, info os.FileInfo, trusted []int) error {
 	perm := info.Mode().Perm()
-	// A sticky directory, such as /tmp, may be writable by others, because they cannot replace
-	// entries that they do not own. checkPath checks the owner of the entry in its next step.
+	// Other users are allowed write access to a sticky directory such as /tmp, because they cannot
+	// replace files there that they do not own.
 	plainDir := info.IsDir() && info.Mode()&os.ModeSticky == 0
 	switch {
 	case !slices.Contains(trusted, owner(info)):

@@ -54,7 +54,7 @@ func TestExecRefusesOtherOwners(t *testing.T) {
 	t.Parallel()
 	wantError(t, checkCommand([]string{"/bin/cat"}, []int{4321}), "belongs to user")
 	if os.Geteuid() != 0 {
-		return // only root can chown files
+		return // the rest of the test changes file owners, which requires root
 	}
 	for _, sub := range []string{"", "/a", "/b/cmd", "/c", "/c/cmd"} {
 		dir, config := linkedCommand(t)

@@ -12,7 +12,7 @@ import (
 
 const (
 	minRenewWait  = 250 * time.Millisecond
-	maxRenewWait  = time.Hour // check at least this often, so that a revoked token is noticed
+	maxRenewWait  = time.Hour // longest wait between renewals, so that a revoked token is noticed
 	maxRenewRetry = 30 * time.Second
 	tokenFilePoll = time.Second
 )
@@ -34,7 +34,7 @@ func (t *Transit) TokenStatus() (status seal.TokenStatus, ok bool) {
 func (t *Transit) KeepToken(ctx context.Context, report func(seal.TokenStatus)) {
 	r := renewer{transit: t}
 	for ctx.Err() == nil {
-		file, _ := os.Stat(t.token.file) // nil if there is no token file
+		file, _ := os.Stat(t.token.file) // file is nil if there is no token file
 		r.attempt(ctx)
 		if ctx.Err() != nil {
 			return
@@ -54,22 +54,22 @@ func changed(path string, before os.FileInfo) bool {
 	return err == nil && (before == nil || !os.SameFile(before, now) || !now.ModTime().Equal(before.ModTime()))
 }
 
-// renewer is the state of KeepToken between attempts.
+// renewer holds the state that KeepToken carries from one token renewal to the next.
 type renewer struct {
 	transit *Transit
 	status  seal.TokenStatus
-	retry   time.Duration // back-off; 0 after a success
+	retry   time.Duration // delay before retrying a failed renewal; 0 after a success
 
 	accessor string // accessor of the current token; the two fields below are reset when it changes
-	granted  int64  // lifetime in seconds from the last renewal, or from creation
-	capped   bool   // the last renewal granted less time than the previous one
+	granted  int64  // TTL in seconds that the token got at its last renewal, or at creation
+	capped   bool   // true if renewals grant less and less time, as they do near the token's maximum TTL
 }
 
 // tokenInfo is the data of auth/token/lookup-self. Lifetimes are in seconds.
 type tokenInfo struct {
 	Accessor    string `json:"accessor"`
-	TTL         int64  `json:"ttl"`         // 0 if the token never expires or is in its last second
-	ExpireTime  string `json:"expire_time"` // only checked for presence, since the KMS's clock may differ
+	TTL         int64  `json:"ttl"`         // remaining lifetime; 0 if unlimited or under one second
+	ExpireTime  string `json:"expire_time"` // expiry time, or ""; never parsed, because the KMS's clock may differ
 	CreationTTL int64  `json:"creation_ttl"`
 	ExplicitMax int64  `json:"explicit_max_ttl"`
 	Period      int64  `json:"period"`
@@ -106,7 +106,7 @@ func (r *renewer) lookUp(ctx context.Context) (tokenInfo, error) {
 	}
 	err := r.transit.call(ctx, http.MethodGet, "auth/token/lookup-self", nil, &out)
 	if statusOf(err) == http.StatusForbidden && r.status.Known {
-		r.expiresIn(0) // the token used to work, so treat it as expired
+		r.expiresIn(0) // the KMS now rejects a token that used to work, so treat it as expired
 	}
 	if err != nil {
 		return tokenInfo{}, err
@@ -128,7 +128,7 @@ func (r *renewer) lookUp(ctx context.Context) (tokenInfo, error) {
 func (r *renewer) renew(ctx context.Context) error {
 	var out struct {
 		Auth *struct {
-			LeaseDuration int64 `json:"lease_duration"` // seconds
+			LeaseDuration int64 `json:"lease_duration"` // the token's new TTL in seconds
 		} `json:"auth"`
 	}
 	began := time.Now()
@@ -166,7 +166,9 @@ func (r *renewer) warning(i tokenInfo) string {
 		return "the last renewal gave its token less time than before, so it is nearing its maximum lifetime" + replaceToken
 	case i.ExplicitMax > 0:
 		return "its token has an explicit_max_ttl, which no renewal extends" + replaceToken
-	case i.expires() && i.Period == 0 && i.Role == "": // a role may have a period that the lookup omits
+	// The token is not periodic. Tokens with a role get no such warning, because the role may set a
+	// period that lookup-self does not show.
+	case i.expires() && i.Period == 0 && i.Role == "":
 		return "its token is not periodic and will expire at its maximum lifetime" + replaceToken
 	case !i.Orphan:
 		return "its token is not an orphan and will end with the token that created it" + replaceToken
@@ -174,7 +176,7 @@ func (r *renewer) warning(i tokenInfo) string {
 	return ""
 }
 
-// wait returns the time until the next attempt.
+// wait returns the delay until the next renewal attempt.
 func (r *renewer) wait() time.Duration {
 	wait := maxRenewWait
 	if r.retry > 0 {

@@ -22,9 +22,9 @@ func TestRenewalWarnings(t *testing.T) {
 	const plain = `"ttl":100,"creation_ttl":600,"renewable":true,"orphan":true`
 	for name, c := range map[string]struct {
 		lookup string
-		grants []int // seconds granted per renewal; a negative value is an HTTP status
+		grants []int // TTL in seconds that each renewal grants; -N makes it fail with HTTP status N
 		warns  string
-		wait   time.Duration // maximum delay until the next attempt
+		wait   time.Duration // longest acceptable delay until the next renewal
 	}{
 		"periodic orphan":    {plain + `,"period":600`, []int{600, 599, 600}, "", 300 * time.Second},
 		"period of a role":   {plain + `,"role":"r"`, []int{600, 600}, "", 300 * time.Second},
@@ -82,8 +82,9 @@ func TestThePublicWarningNamesNoAddressAndNoFile(t *testing.T) {
 	}
 }
 
-// A Signet acting as the external KMS reports the lifetime left when it responds, so a slow renewal
-// appears to grant less time. That must not be mistaken for a token nearing its maximum lifetime.
+// A slow renewal must not be mistaken for a token nearing its maximum TTL. If the external KMS is
+// Signet, it reports the TTL left at the time of its response, so a slow renewal seems to grant
+// less.
 func TestASlowRenewalIsNotACappedOne(t *testing.T) {
 	t.Parallel()
 	r := renewer{granted: 600, transit: served(t, func(w http.ResponseWriter, _ *http.Request) {

@@ -9,7 +9,7 @@ import (
 
 const (
 	maxLines   = 3
-	maxText    = 300 // maximum bytes kept, across all lines
+	maxText    = 300 // maximum number of bytes of stderr to log
 	maxWord    = 20
 	secretPart = 12 // this many consecutive characters of a secret count as a leak
 )
@@ -82,7 +82,7 @@ func containsSecret(text []byte, known [][]byte) bool {
 		if err == nil && containsFragment(lower, []byte(hex.EncodeToString(raw))) {
 			return true
 		}
-		for skip := range 3 { // try all three base64 alignments
+		for skip := range 3 { // base64 encodes groups of 3 bytes, so try the secret at each offset
 			if len(secret) > skip && containsFragment(squeezed, alphanumerics([]byte(base64.StdEncoding.EncodeToString(secret[skip:])))) {
 				return true
 			}

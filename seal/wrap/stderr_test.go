@@ -37,7 +37,7 @@ func TestReadable(t *testing.T) {
 		if got := sanitizeStderr([]byte(text), []byte("other"), secret); !strings.Contains(got, "are not shown") {
 			t.Errorf("%s: %q", verb, got)
 		}
-		// Fragments are removed even if the secret is not in the known list.
+		// Parts of the secret are masked even if sanitizeStderr is not given the secret.
 		got := sanitizeStderr([]byte(text))
 		for _, word := range strings.Fields(got) {
 			if len(word) > 4 && (strings.Contains(string(secret), word) || strings.Contains(hex.EncodeToString(raw), word)) {

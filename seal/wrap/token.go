@@ -11,14 +11,14 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
-// maxToken bounds a token file, in bytes.
+// maxToken is the maximum size of a token file in bytes.
 const maxToken = 4 << 10
 
 // token is the external KMS's token, or the path of a file containing it. It is redacted when
 // printed.
 type token struct {
 	redact.Secret
-	hidden func() string // nil if the token is read from file
+	hidden func() string // returns the configured token; nil if the token comes from a file
 	file   string
 }
 
@@ -30,7 +30,7 @@ func (t token) read() (string, error) {
 	if t.hidden != nil {
 		return t.hidden(), nil
 	}
-	f, err := os.OpenFile(t.file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe must not block
+	f, err := os.OpenFile(t.file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening a named pipe would hang
 	if err != nil {
 		return "", err
 	}
@@ -63,7 +63,7 @@ func (t token) read() (string, error) {
 	return text, nil
 }
 
-// CheckTokenFile returns the error that a transit seal would get from reading its token at path.
+// CheckTokenFile checks that a transit seal could read a token from the file at path.
 func CheckTokenFile(path string) error {
 	_, err := token{file: path}.read()
 	return err

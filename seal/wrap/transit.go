@@ -18,31 +18,31 @@ import (
 // TransitConfig configures a transit seal. Field names follow Vault's configuration, except for
 // token_file and timeout.
 type TransitConfig struct {
-	Name       string // distinguishes multiple transit seals; default "<mount path>/<key name>"
-	Address    string // https://host:port; http is allowed only for loopback
-	MountPath  string // default "transit"
+	Name       string // name that tells this seal from other transit seals; default "<mount path>/<key name>"
+	Address    string // URL of the external KMS, as https://host:port; http is allowed only for loopback
+	MountPath  string // mount path of the transit engine; default "transit"
 	KeyName    string
-	Namespace  string // optional
-	Token      string // set either Token or TokenFile
-	TokenFile  string // mode 0600; read at each call
-	CACert     string // PEM file that replaces the system roots
-	ClientCert string // PEM file; requires ClientKey
+	Namespace  string // Vault namespace of the transit engine; optional
+	Token      string // token for the external KMS; set either Token or TokenFile
+	TokenFile  string // file with the token, with mode 0600; reread for each request
+	CACert     string // PEM file with the CA certificates to trust instead of the system's
+	ClientCert string // PEM file with the TLS client certificate; requires ClientKey
 	ClientKey  string
-	ServerName string        // name expected in the certificate; default is the host in Address
-	Timeout    time.Duration // per call, including retries; default 10 s
+	ServerName string        // name expected in the KMS's certificate; default is the host in Address
+	Timeout    time.Duration // time limit for each call to the KMS, including retries; default 10 s
 }
 
-// Transit wraps with the transit engine of another Signet, Vault or OpenBao. It is
-// safe for concurrent use.
+// Transit encrypts the root key with the transit engine of an external Signet, Vault or OpenBao. It
+// is safe for concurrent use.
 type Transit struct {
 	name, mount, key string
-	base             string // address without a trailing slash
+	base             string // URL of the external KMS, without a trailing slash
 	namespace        string
 	token            token
 	timeout          time.Duration
 	retryWait        time.Duration // delay before the first retry
 	tls              tlsFiles
-	status           *atomic.Pointer[seal.TokenStatus] // written by KeepToken
+	status           *atomic.Pointer[seal.TokenStatus] // result of the latest token renewal; set by KeepToken
 }
 
 var _ seal.Wrapper = (*Transit)(nil)
@@ -101,8 +101,8 @@ func (t *Transit) Type() string { return "transit" }
 // Name returns the configured name, or "<mount path>/<key name>".
 func (t *Transit) Name() string { return t.name }
 
-// MaxWrapTime is the longest that Cluster, Wrap and Unwrap take together. They make at most five
-// calls to the external KMS, whatever the type of its key.
+// MaxWrapTime returns the maximum total time for calling the methods Cluster, Wrap and Unwrap once
+// each. Together they make at most five calls to the external KMS.
 func (t *Transit) MaxWrapTime() time.Duration { return 5 * t.timeout }
 
 // form identifies which optional parameters were sent with an encrypt request. Decryption needs the
@@ -123,7 +123,7 @@ const (
 func forms() []form { return []form{formBound, formDerived, formPlain} }
 
 type cryptRequest struct {
-	Plaintext  []byte `json:"plaintext,omitempty"` // base64 in JSON
+	Plaintext  []byte `json:"plaintext,omitempty"`
 	Ciphertext string `json:"ciphertext,omitempty"`
 	AD         []byte `json:"associated_data,omitempty"`
 	Context    []byte `json:"context,omitempty"`
@@ -159,7 +159,7 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 			if first == nil {
 				first = err
 			}
-			continue // the key may not support this form
+			continue // the KMS's key may not support these parameters, so try the next form
 		}
 		if err != nil {
 			return seal.Wrapping{}, t.failure(err, "encrypt")
@@ -175,9 +175,9 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 	return seal.Wrapping{}, t.failure(first, "encrypt")
 }
 
-// ignoredAD reports whether the KMS ignored the associated data when encrypting, by trying to
-// decrypt without it. Vault 1.12 and older ignore the field. Once upgraded, Vault decrypts such a
-// ciphertext only if no associated data is sent.
+// ignoredAD reports whether the ciphertext decrypts without associated data, which means that the
+// KMS ignored that data when encrypting. Vault 1.12 and older do so. After an upgrade, Vault
+// decrypts such a ciphertext only if no associated data is sent.
 func (t *Transit) ignoredAD(ctx context.Context, ciphertext string, secret []byte) bool {
 	plaintext, err := t.decrypt(ctx, cryptRequest{Ciphertext: ciphertext})
 	defer clear(plaintext)
@@ -222,7 +222,7 @@ func (t *Transit) Cluster(ctx context.Context) (string, error) {
 	}
 	if err := t.call(ctx, http.MethodGet, "sys/seal-status", nil, &out); err != nil {
 		if statusOf(err) != 0 {
-			return "", nil // a proxy may allow only transit routes
+			return "", nil // tolerate HTTP errors, because a proxy may block all but the transit routes
 		}
 		return "", t.failure(err, "")
 	}

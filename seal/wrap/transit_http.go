@@ -26,7 +26,8 @@ const maxResponse = 64 << 10
 func baseURL(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") || u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "" {
-		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200") // omit the address, which may contain a password
+		// Do not quote the address in the error, because it may contain a password.
+		return "", fieldError("address", "want a URL of scheme, host and port, such as https://vault.example:8200")
 	}
 	if u.Scheme == "http" && !loopback(u.Hostname()) {
 		return "", fieldError("address", "http is for loopback addresses only, because the token would be sent unencrypted: use https")
@@ -108,7 +109,7 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 	if err != nil {
 		return err
 	}
-	if path != "sys/seal-status" { // that route needs no token
+	if path != "sys/seal-status" { // every route except sys/seal-status needs the token
 		token, err := t.token.read()
 		if err != nil {
 			return &tokenError{err}

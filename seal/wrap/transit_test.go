@@ -95,7 +95,7 @@ func TestTransit(t *testing.T) {
 		if err != nil || w.Version != 12 || w.Bound != c.bound || !strings.HasPrefix(string(w.Blob), c.form+"|vault:v12:") || len(e.seen) != c.calls {
 			t.Errorf("%s: %+v, %v, after %d calls", c.form, w, err, len(e.seen))
 		}
-		e.refuses = func(in map[string]any) bool { // Unwrap must use the same form
+		e.refuses = func(in map[string]any) bool { // Unwrap must send the same optional parameters as Wrap did
 			return c.bound && in["associated_data"] != ad || c.form == "ad+context" && in["context"] != ad || c.form == "plain" && len(in) != 1
 		}
 		got, err := tr.Unwrap(t.Context(), w, binding)
@@ -233,7 +233,7 @@ func TestTokenFile(t *testing.T) {
 	if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Error(err)
 	}
-	write(e.token+"\n", 0o600) // the file is reread on each call
+	write(e.token+"\n", 0o600) // the existing Transit must pick up the new token from the file
 	if _, err := tr.Wrap(t.Context(), []byte("x"), nil); err != nil {
 		t.Error(err)
 	}

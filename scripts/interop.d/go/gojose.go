@@ -28,10 +28,11 @@ func goJose() library {
 				return "", err
 			}
 			var c jwt.Claims
-			if err := token.Claims(set, &c); err != nil { // selects the key by kid
+			if err := token.Claims(set, &c); err != nil { // Claims picks the key from the set by the token's kid
 				return "", err
 			}
-			// The default leeway would accept a token that expired a minute ago.
+			// Use no leeway, because the default would accept tokens for a minute after they
+			// expire.
 			err = c.ValidateWithLeeway(jwt.Expected{Issuer: q.issuer, AnyAudience: jwt.Audience{q.audience}}, 0)
 			return c.Subject, err
 		},

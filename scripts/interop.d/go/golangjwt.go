@@ -33,7 +33,7 @@ func golangJWT() library {
 		},
 		reason: func(err error) string {
 			switch {
-			case errors.Is(err, jwt.ErrTokenUnverifiable): // no method or no key
+			case errors.Is(err, jwt.ErrTokenUnverifiable): // the algorithm is unknown, or no key was found
 				return ""
 			case errors.Is(err, jwt.ErrTokenSignatureInvalid):
 				return badSignature

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// The Go libraries' verdicts and versions match the committed INTEROP.md.
+// The results and versions of the Go JWT libraries match those in the committed INTEROP.md.
 func TestTokensVerifyInLibrariesOfOthers(t *testing.T) {
 	t.Parallel()
 	node := newDaemon(t)
@@ -63,7 +63,7 @@ func rows(text string) map[string][]string {
 		if len(cells) > 2 {
 			first := strings.TrimPrefix(cells[0], "| ")
 			cells[len(cells)-1] = strings.TrimSuffix(cells[len(cells)-1], " |")
-			if _, taken := out[first]; !taken { // the first table wins
+			if _, taken := out[first]; !taken { // if several tables have a row with this label, keep the first
 				out[first] = cells[1:]
 			}
 		}
@@ -95,7 +95,9 @@ func judgeTamperedSamples(t *testing.T, node *server, made string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			change(of, fresh.Issuers[(i+1)%9]) // borrow from another issuer; the first nine use ECDSA or RSA
+			// Take the replacement from a different issuer among the first nine, which use ECDSA or
+			// RSA.
+			change(of, fresh.Issuers[(i+1)%9])
 			for _, l := range libraries() {
 				if l.discovers && of.Issuer == fresh.Issuers[i].Issuer && of.Tokens[good] == fresh.Issuers[i].Tokens[good] {
 					continue // this library fetches the real JWKS through discovery, so it never sees the swap
@@ -111,12 +113,13 @@ func judgeTamperedSamples(t *testing.T, node *server, made string) {
 // Each tampered token differs from the original in exactly one decoded bit.
 func TestTamperingChangesOneBit(t *testing.T) {
 	t.Parallel()
-	token := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.AAECAwQFBgc" // {"sub":"user:1"}
+	token := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.AAECAwQFBgc" // the payload is {"sub":"user:1"}
 	of := sample{Tokens: map[string]string{good: token}}
 	if err := of.addTampered("user:1"); err != nil {
 		t.Fatal(err)
 	}
-	if want := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjAifQ.AAECAwQFBgc"; of.Tokens[forged] != want { // user:0
+	// The forged payload is {"sub":"user:0"}.
+	if want := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjAifQ.AAECAwQFBgc"; of.Tokens[forged] != want {
 		t.Errorf("forged: %s", of.Tokens[forged])
 	}
 	if want := "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.AAECAwQFBwc"; of.Tokens[flipped] != want {

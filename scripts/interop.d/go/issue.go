@@ -12,8 +12,8 @@ import (
 type object = map[string]any
 
 const (
-	self    = "api://interop" // the verifiers' audience
-	another = "api://another" // a second audience that the profiles allow
+	self    = "api://interop" // audience that the verifiers expect
+	another = "api://another" // second audience for which tokens may be issued
 	subject = "user:1"
 )
 
@@ -69,7 +69,7 @@ func (s *server) makeIssuer(ctx context.Context, of *sample) error {
 	of.Issuer = s.URL + "/issuers/" + of.Name
 	of.JWKSURI = of.Issuer + "/jwks.json"
 	path := "jwt/issuers/" + of.Name
-	// With a leeway, Signet itself would accept the tokens that have just expired.
+	// Set the leeway to zero, so that Signet's own verifier rejects tokens as soon as they expire.
 	if err := s.call(ctx, http.MethodPut, path, object{"issuer": of.Issuer, "alg": of.Alg, "leeway": "0s"}, nil); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func main() {
 
 var errUsage = errors.New("usage: interop with-node BINARY COMMAND… | interop issue | interop verify | interop table [--same-as FILE] VERDICTS…")
 
-// runTimeout bounds every subcommand.
+// runTimeout is the maximum running time of a subcommand.
 const runTimeout = 5 * time.Minute
 
 func run(ctx context.Context, args []string, env func(string) string, stdin io.Reader, stdout io.Writer) error {

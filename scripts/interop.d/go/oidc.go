@@ -12,7 +12,7 @@ func goOIDC() library {
 	return library{
 		name: "go-oidc", version: versionOf("github.com/coreos/go-oidc/v3"), discovers: true, lacks: lacksEd25519(),
 		verify: func(ctx context.Context, q question) (string, error) {
-			provider, err := oidc.NewProvider(ctx, q.issuer) // uses discovery
+			provider, err := oidc.NewProvider(ctx, q.issuer) // fetches the issuer's OIDC discovery document
 			if err != nil {
 				return "", err
 			}
@@ -23,7 +23,7 @@ func goOIDC() library {
 			}
 			return token.Subject, nil
 		},
-		// Only expiry has a typed error; the others must be matched by text.
+		// go-oidc has an error type only for expiry, so other errors are matched by their text.
 		reason: func(err error) string {
 			var late *oidc.TokenExpiredError
 			switch {

@@ -11,12 +11,12 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// server is a client of a running node, with its root token.
+// server sends requests to a running Signet node, using the root token.
 type server struct{ *daemon.Client }
 
 func newServer(url, token string) *server { return &server{daemon.NewClient(url, token)} }
 
-// call sends a request and decodes the response's "data" field into data, if not nil.
+// call sends a request. If data is not nil, it receives the decoded "data" field of the response.
 func (s *server) call(ctx context.Context, method, path string, body, data any) error {
 	if data == nil {
 		return s.Call(ctx, method, path, body, nil)

@@ -11,7 +11,8 @@ type errInactive string
 
 func (e errInactive) Error() string { return string(e) }
 
-// asLibrary wraps the node's verify endpoint as a library. Nothing else can verify HMAC tokens.
+// asLibrary adapts Signet's verify endpoint so that it is tested like a third-party library. Only
+// Signet can verify HMAC tokens, because their keys are not published.
 func (s *server) asLibrary() library {
 	return library{
 		name: signet, version: "of this checkout",

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// signet is the column name of the server's verify endpoint, the only verifier of HMAC tokens.
+// signet is the title of the table column for Signet's own verify endpoint.
 const signet = "Signet"
 
-// column is one library and its verdicts.
+// column holds one library's results, which form a column of the table.
 type column struct {
 	language, library, version string
-	verdicts                   map[string]map[string]verdict // algorithm → kind → verdict
+	verdicts                   map[string]map[string]verdict // algorithm → kind of token → verdict
 }
 
 // readVerdicts reads one verdict per line, keeping libraries in order of appearance.
@@ -45,9 +45,9 @@ func readVerdicts(r io.Reader, columns []*column) ([]*column, error) {
 	}
 }
 
-// cell returns the table cell for an algorithm and whether it passes. To pass, the library must
-// accept the valid tokens and reject the others for the right reasons, or lack the algorithm
-// entirely.
+// cell returns the text of the library's table cell for alg, and whether the library passes. It
+// passes if it accepts the valid tokens and rejects the others for the right reasons. It also
+// passes if it does not support alg at all.
 func (c *column) cell(alg string) (string, bool) {
 	of, kept := c.verdicts[alg], strings.HasPrefix(alg, "HS")
 	if kept && c.library != signet {
@@ -72,8 +72,8 @@ func (c *column) cell(alg string) (string, bool) {
 	return "ok", true
 }
 
-// wrong describes the problem with a verdict, or returns "". It assumes that the library supports
-// the algorithm.
+// wrong explains how v differs from the expected verdict, or returns "" if v is correct. It assumes
+// that the library supports the algorithm.
 func (v verdict) wrong() string {
 	want := refused
 	if v.Kind == good || v.Kind == access {
@@ -135,7 +135,7 @@ golang-jwt and jsonwebtoken read no JWKS: the key with the token's kid is found 
 go-jose and by Node.js.
 `
 
-// render writes INTEROP.md and returns the failures.
+// render writes the text of INTEROP.md to w. It returns a description of each failed check.
 func render(w *strings.Builder, columns []*column) []string {
 	var faults []string
 	w.WriteString(head)

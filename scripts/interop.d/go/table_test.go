@@ -111,7 +111,7 @@ func lack(v *verdict, why string) bool {
 	return true
 }
 
-// Files that differ only in versions compare equal.
+// The --same-as comparison ignores differences in library versions.
 func TestSameAs(t *testing.T) {
 	t.Parallel()
 	before, err := tableOf(t, verdictsOf(t, nil))

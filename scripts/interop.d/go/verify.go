@@ -13,16 +13,16 @@ import (
 type library struct {
 	name      string
 	version   string
-	discovers bool              // finds the JWKS through OIDC discovery
-	lacks     map[string]string // algorithm → why the library does not have it
+	discovers bool              // true if the library finds the JWKS through OIDC discovery
+	lacks     map[string]string // unsupported algorithm → explanation
 	verify    func(ctx context.Context, q question) (subject string, err error)
-	reason    func(err error) string // badSignature, isExpired, badAudience, or "" for any other error
+	reason    func(err error) string // classifies an error as badSignature, isExpired, badAudience or ""
 }
 
 type question struct {
 	alg, name, issuer, audience string
-	jwksURI                     string // for libraries that fetch the JWKS
-	jwks                        []byte // for libraries that need it supplied
+	jwksURI                     string // URL of the JWKS, for libraries that fetch it themselves
+	jwks                        []byte // contents of the JWKS, for the other libraries
 	token                       string
 }
 
@@ -62,8 +62,8 @@ func readSamples(r io.Reader) (*samples, error) {
 	return s, nil
 }
 
-// judge returns the verdicts on one issuer's tokens. It also tries algorithms listed as
-// unsupported, since a new version may have added them.
+// judge verifies each of one issuer's tokens with the library and returns the verdicts. It tries
+// even the algorithms in l.lacks, because a newer version of the library may support them.
 func (l library) judge(ctx context.Context, s *samples, of sample) []verdict {
 	var out []verdict
 	for _, kind := range kinds() {

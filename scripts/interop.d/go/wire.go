@@ -2,25 +2,25 @@ package main
 
 import "encoding/json"
 
-// samples is the output of issue and the input of every verifier.
+// samples holds the test tokens. "interop issue" writes it as JSON, and every verifier reads it.
 type samples struct {
 	Audience string   `json:"audience"` // the audience that verifiers expect
-	Subject  string   `json:"subject"`  // "sub" of all tokens except forged ones
-	Issuers  []sample `json:"issuers"`  // one per algorithm
+	Subject  string   `json:"subject"`  // "sub" claim of all tokens except the forged ones
+	Issuers  []sample `json:"issuers"`  // one issuer for each signing algorithm
 }
 
 // sample is an issuer and its tokens.
 type sample struct {
 	Alg     string            `json:"alg"`
 	Name    string            `json:"name"`   // the issuer's name in API paths
-	Issuer  string            `json:"issuer"` // iss of its tokens
-	JWKS    json.RawMessage   `json:"jwks"`   // as served at JWKSURI
+	Issuer  string            `json:"issuer"` // "iss" claim of the issuer's tokens
+	JWKS    json.RawMessage   `json:"jwks"`   // the issuer's public keys, as served at JWKSURI
 	JWKSURI string            `json:"jwks_uri"`
-	Kept    bool              `json:"kept"`   // the key is symmetric, so the JWKS is empty
-	Tokens  map[string]string `json:"tokens"` // by kind
+	Kept    bool              `json:"kept"`   // true for an HMAC key, which stays in Signet; the JWKS is then empty
+	Tokens  map[string]string `json:"tokens"` // kind of token (see the constants below) → token
 }
 
-// The kinds of tokens, all with the issuer's kid.
+// The kinds of test tokens. Even the invalid ones have the correct kid header.
 const (
 	good          = "good"
 	access        = "access"         // a valid access token: typ at+jwt, two audiences, a scope
@@ -40,16 +40,16 @@ type verdict struct {
 	Alg      string `json:"alg"`
 	Kind     string `json:"kind"`
 	Verdict  string `json:"verdict"`
-	Reason   string `json:"reason"` // why the token was rejected, or the check is unsupported
+	Reason   string `json:"reason"` // why the token was rejected, or why the library cannot check it
 	Error    string `json:"error"`  // the library's message, for debugging
 }
 
-// The verdicts.
+// Values of verdict.Verdict.
 const (
 	accepted = "accepted"
 	refused  = "refused"
 	lacking  = "lacking" // the library has no such algorithm
-	left     = "left"    // the library leaves this check to its caller
+	left     = "left"    // the library expects its caller to check the expiry or audience
 )
 
 // The rejection reasons that a correct verifier may give for these tokens.
