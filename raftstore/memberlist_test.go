@@ -7,7 +7,7 @@ import (
 )
 
 // A member list with an older version or epoch is ignored.
-func TestOldRostersAreIgnored(t *testing.T) {
+func TestOldMemberListsAreIgnored(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 1)
 	old := *c.memberList
@@ -38,7 +38,7 @@ func TestOldRostersAreIgnored(t *testing.T) {
 	}
 }
 
-func TestBadRostersAreRefused(t *testing.T) {
+func TestBadMemberListsAreRefused(t *testing.T) {
 	t.Parallel()
 	good := `{"cluster_id":"c","epoch":1,"version":2,"ca":"","members":[{"node_id":"a","incarnation":"i","tls_key":"AA==","address":"h:1","suffrage":"voter","removed":false}]}`
 	r, err := ParseMemberList([]byte(good))

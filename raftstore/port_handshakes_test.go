@@ -7,7 +7,7 @@ import (
 )
 
 // Idle unauthenticated connections cannot lock out a member, even one on the same host.
-func TestSilentStrangersKeepNobodyOut(t *testing.T) {
+func TestSilentUnknownClientsKeepNobodyOut(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2)
 	addr := c.stores[0].port.listener.Addr().String()
@@ -41,7 +41,7 @@ func (n *fakeConn) RemoteAddr() net.Addr { return nodeAddr(n.from) }
 func (n *fakeConn) Close() error         { n.closed = true; return nil }
 
 // The host with the most pending handshakes loses its oldest one.
-func TestTheGreediestStrangerLoses(t *testing.T) {
+func TestTheGreediestUnknownClientLoses(t *testing.T) {
 	t.Parallel()
 	var g handshakeLimiter
 	few := []*fakeConn{{from: "10.0.0.1:1"}, {from: "10.0.0.1:2"}}

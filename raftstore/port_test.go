@@ -105,7 +105,7 @@ func TestPeersAskEachOther(t *testing.T) {
 
 // The cluster port requires TLS 1.3 and the current cluster epoch. The client's certificate must
 // come from the cluster's CA and hold a key that is in the member list.
-func TestStrangersAreRefusedOnTheClusterPort(t *testing.T) {
+func TestUnknownClientsAreRefusedOnTheClusterPort(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 2)
 	propose(t, c.stores[0], "one")

@@ -73,7 +73,7 @@ func TestInitOfASealedByNode(t *testing.T) {
 		"parameters recovery_shares,recovery_threshold not applicable to seal type shamir")
 }
 
-func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
+func TestTheExternalKMSIsDownAtTheStart(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
 	external := newExternalKMS(t)
@@ -116,7 +116,7 @@ func TestTheOtherSideIsDownAtTheStart(t *testing.T) {
 }
 
 // Recovery shares unseal the node while the external KMS is down.
-func TestSharesUnsealWhileTheOtherSideIsDown(t *testing.T) {
+func TestSharesUnsealWhileTheExternalKMSIsDown(t *testing.T) {
 	t.Parallel()
 	external := newExternalKMS(t)
 	n := apitest.New(t, apitest.SealedBy(external.hcl()), apitest.Shares(3, 2))

@@ -54,7 +54,7 @@ func TestHalfSentBodiesOfOneTokenStopNobodyElse(t *testing.T) {
 }
 
 // Stalled bodies from unauthenticated clients do not block unsealing or logins.
-func TestHalfSentBodiesOfStrangersStopNoUnseal(t *testing.T) {
+func TestHalfSentBodiesOfUnknownClientsStopNoUnseal(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"), apitest.Shares(3, 2))

@@ -229,7 +229,7 @@ func TestTheAuditLogIsTakenAway(t *testing.T) {
 }
 
 // If the audit directory is deleted permanently, the node starts a new log after a restart.
-func TestTheAuditLogIsDeletedForGood(t *testing.T) {
+func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)

@@ -29,7 +29,7 @@ type floodRequest struct {
 
 // Unauthenticated clients cannot disable a node by filling its audit log. The log grows at a
 // bounded rate, every request is still counted, and an authenticated client keeps signing.
-func TestAFloodOfStrangersDoesNotFillTheLog(t *testing.T) {
+func TestAFloodOfUnknownClientsDoesNotFillTheLog(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
 	for name, floods := range map[string][]floodRequest{

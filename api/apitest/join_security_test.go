@@ -184,7 +184,7 @@ func TestAUsedJoinTokenChangesNothing(t *testing.T) {
 }
 
 // Unauthenticated join requests produce a bounded number of audit records.
-func TestStrangersWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
+func TestUnknownClientsWhoAskForAJoinDoNotFillTheLog(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()
 	n := apitest.New(t)

@@ -43,7 +43,7 @@ func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key str
 
 // A node loses and regains leadership so quickly that it does not notice, and no write happens in
 // between. It must still act as a new leader and grant read leases under the new raft term.
-func TestTheLeadComesBackAtOnce(t *testing.T) {
+func TestLeadershipComesBackAtOnce(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -58,7 +58,7 @@ func TestTheLeadComesBackAtOnce(t *testing.T) {
 // A frozen leader is replaced, then regains leadership as soon as it resumes. Its next commands
 // must have higher sequence numbers than those of the interim leader. A command with a stale number
 // would halt every node, even after a restart.
-func TestTheLeadComesBackToOneThatWasStopped(t *testing.T) {
+func TestLeadershipComesBackToOneThatWasStopped(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)

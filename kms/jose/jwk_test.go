@@ -65,7 +65,7 @@ func TestParseJWKRefuses(t *testing.T) {
 	t.Parallel()
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, 31))
 	point := append(num(t, ecX).FillBytes(make([]byte, 32)), num(t, ecY).Bytes()...)
-	long := "AA" + ecX // the encoded x coordinate with two extra characters in front
+	long := base64.RawURLEncoding.EncodeToString(num(t, ecX).FillBytes(make([]byte, 33))) // x with a leading zero byte
 	for name, c := range map[string]struct {
 		kty    string
 		change map[string]any

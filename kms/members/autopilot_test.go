@@ -76,7 +76,7 @@ func TestHealthIsCountedFromItsChange(t *testing.T) {
 }
 
 // A node that reuses a dead node's id does not inherit its health history.
-func TestAReplacementIsCountedAnew(t *testing.T) {
+func TestAReplacementIsCountedAfresh(t *testing.T) {
 	t.Parallel()
 	cfg := stored.DefaultAutopilot()
 	cfg.Cleanup, cfg.MinQuorum = true, 3

@@ -11,7 +11,7 @@ import (
 )
 
 // Hanging join attempts, whether from one source or many, cannot lock an operator out.
-func TestStrangersHoldNoPlaceToJoin(t *testing.T) {
+func TestUnknownClientsHoldNoPlaceToJoin(t *testing.T) {
 	t.Parallel()
 	var r joinLimiter
 	now := time.Unix(1, 0)

@@ -8,7 +8,7 @@ import (
 
 // A leader that must step down tries its possible successors in the order that its transferPlan
 // requires.
-func TestWhomALeaderGivesTheLead(t *testing.T) {
+func TestOrderOfTransferTargets(t *testing.T) {
 	t.Parallel()
 	var servers []raftstore.Server
 	for _, id := range []string{"a", "b", "c", "d"} {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestUnattendedUnsealEndsWithAnyUnseal(t *testing.T) {
+func TestAutoUnsealEndsWithAnyUnseal(t *testing.T) {
 	t.Parallel()
 	wrapper := &flakySeal{reversingSeal: reversingSeal{"a"}}
 	n := newSealedNode(t, wrapper)
@@ -67,7 +67,7 @@ func TestUnwrapThatComesTooLate(t *testing.T) {
 	}
 }
 
-func TestUnattendedUnsealGivesUpWithItsContext(t *testing.T) {
+func TestAutoUnsealGivesUpWithItsContext(t *testing.T) {
 	t.Parallel()
 	wrapper := &flakySeal{reversingSeal: reversingSeal{"a"}}
 	n := newSealedNode(t, wrapper)

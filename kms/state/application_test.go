@@ -345,7 +345,7 @@ func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 
 // Revoking all JWTs issued so far must include those with a future iat, which a previous leader may
 // have issued if its clock was ahead.
-func TestACutOffIsBehindEveryToken(t *testing.T) {
+func TestARevokedBeforeTimeIsBehindEveryToken(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")

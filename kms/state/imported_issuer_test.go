@@ -283,7 +283,7 @@ func TestTheKeyOfAnOlderIssuerWaitsForItsTokens(t *testing.T) {
 
 // An imported key may already have signed long-lived tokens. The import therefore extends existing
 // revocations of subjects and applications until those tokens have expired.
-func TestACutOffOutlivesTheTokensOfALaterKey(t *testing.T) {
+func TestARevokedBeforeTimeOutlivesTheTokensOfALaterKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)
 	i := m.issue("acme", "u-acme")

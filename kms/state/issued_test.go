@@ -96,7 +96,7 @@ func TestRevocationOutlivesEveryTokenThatItRefuses(t *testing.T) {
 	}
 }
 
-func TestCutOffsRefuseWhatWasIssuedUntilNow(t *testing.T) {
+func TestRevokedBeforeTimesRefuseWhatWasIssuedUntilNow(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")

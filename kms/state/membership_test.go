@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func TestRostersFollowEachOther(t *testing.T) {
+func TestMemberListsFollowEachOther(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.ok(&SetMembership{Version: 1, CAKey: stored.Secret("ca")})

@@ -145,7 +145,7 @@ func TestEchoesThatDoNotCount(t *testing.T) {
 	}
 }
 
-func TestRoundsAreGivenUp(t *testing.T) {
+func TestRoundsAreAbandoned(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
 	_ = g.Arrive("c", request(1), at(0), 0)
@@ -171,7 +171,7 @@ func TestRoundsAreGivenUp(t *testing.T) {
 	}
 }
 
-func TestStrangersAndThoseWhoLeft(t *testing.T) {
+func TestUnknownClientsAndThoseWhoLeft(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
 	if err := g.Arrive("x", request(1), at(0), 0); !errors.Is(err, ErrNotMember) {

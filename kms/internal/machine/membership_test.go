@@ -74,7 +74,7 @@ func (b *fixture) admit(version uint64, member string) {
 
 // A sealed machine never adopts a membership change that was refused, even after ConfirmMembership
 // or a restart. It does adopt later changes that were accepted.
-func TestASealedMachineObeysNoRefusedRoster(t *testing.T) {
+func TestASealedMachineObeysNoRefusedMemberList(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	list := watchMembership(b.late)
