@@ -24,9 +24,9 @@ func (rq *request) beforeBody() error {
 	return nil
 }
 
-// Limits on draining, which reads and discards the rest of a refused body. Many clients read the
-// response only after sending the whole body. They would miss the error if we closed the connection
-// during the upload.
+// Limits on draining, which reads and discards the rest of a refused request's body. Many clients
+// read the response only after sending the whole body, so they would miss the error if we closed
+// the connection during the upload. Sizes are in bytes.
 const (
 	maxDrain  = dataBody
 	drainTime = 5 * time.Second

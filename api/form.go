@@ -89,9 +89,9 @@ func formJSON(body []byte) ([]byte, error) {
 	return out, nil
 }
 
-// readForm reads the body and parses it as a form. If it fails, callers should pass the error to
-// the kms operation instead of returning it. That way, an unauthorized client gets a permission
-// error, not a parse error.
+// readForm reads the body and parses it as a form. If that fails, the handler should pass the error
+// to the kms operation, which authorizes the request first. That way, an unauthorized client gets a
+// permission error, not a parse error.
 func (rq *request) readForm() (map[string]string, error) {
 	typ, _, err := mime.ParseMediaType(rq.r.Header.Get("Content-Type"))
 	if err != nil || typ != "application/x-www-form-urlencoded" {

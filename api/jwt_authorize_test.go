@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// plainHeader returns a claim value either unchanged or not at all.
+// plainHeader never rewrites a claim value. It returns the value unchanged, or "" if the value is
+// unsafe in a header.
 func TestPlainHeader(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
@@ -82,8 +83,9 @@ func TestBearer(t *testing.T) {
 	}
 }
 
-// A gateway may append the end user's path to the URL. That path must not change the route, nor
-// whether the token requirements are read from the query or the headers.
+// A gateway may append the end user's path to the authorize URL. Whatever the user puts in that
+// path, it must not affect which route is chosen or where the token requirements are read from
+// (query or headers).
 func FuzzGatewayPath(f *testing.F) {
 	for _, seed := range []string{"/", "//", "/?audience=mine", "/..", "/%2e%2e/x", "/../../sys/health", "/a%2fb", `/a\b`, "/a%5cb", "/a%2Bb(c)", "/%00", "/ä", "*", "", "?audience=mine", "/.%2e/"} {
 		f.Add(seed)

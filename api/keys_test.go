@@ -128,7 +128,7 @@ func TestAMinimumIsTakenOrRefused(t *testing.T) {
 	}
 
 	// A recreated key continues the old version numbers, so it has no version 1. Setting
-	// min_decryption_version to 1 must still succeed, and a read must return 1.
+	// min_decryption_version to 1 must still succeed, and the setting must read back as 1.
 	ask(t, s, "POST", key+"/config", `{"deletion_allowed":true}`, 200)
 	ask(t, s, "DELETE", key+"?grace=0", ``, 204)
 	ask(t, s, "POST", key, ``, 200)

@@ -52,7 +52,8 @@ func ungroupedRouter(s *Server) *mux.Router {
 	return r
 }
 
-// compareMatch checks that grouping does not change the match, and reports whether there is one.
+// compareMatch checks that the server's router and the ungrouped one give the same result for path.
+// It reports whether path matches a route.
 func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) bool {
 	t.Helper()
 	r := &http.Request{Method: "POST", URL: &url.URL{Path: path}}

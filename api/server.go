@@ -30,7 +30,7 @@ type Config struct {
 	PublicMetrics  bool // metrics need no token
 	BuildDate      string
 	StorageVersion string
-	// Admit asks a cluster to admit this node. If nil, the node cannot join a cluster.
+	// Admit asks a cluster to admit this node. If Admit is nil, the node cannot join a cluster.
 	Admit Admitter
 	// RefusedConnections returns the number of connections that the listener refused, for metrics.
 	// It may be nil.

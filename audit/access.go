@@ -36,9 +36,9 @@ func setAccess(f *os.File, mode fs.FileMode, gid int) error {
 	return f.Chmod(mode)
 }
 
-// applyAccess sets the configured mode and group on existing files at startup. It also opens the
-// directory to everyone who may read those files. It never removes permission bits from the
-// directory, which may be a volume or shared with other programs.
+// applyAccess sets the configured mode and group on existing files at startup. It also grants
+// access to the directory to everyone who may read those files. It never removes permission bits
+// from the directory, which may be a mounted volume or shared with other programs.
 func (d *directory) applyAccess(active *os.File, segments []segment, logger hclog.Logger) error {
 	if info, err := active.Stat(); err == nil && info.Mode().Perm()&^d.mode != 0 {
 		logger.Warn(`reset the audit log to its configured mode; to let a log shipper read it, set mode = "0640" in the audit block`,

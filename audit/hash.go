@@ -14,17 +14,17 @@ import (
 // HashPrefix starts every keyed hash and names the algorithm.
 const HashPrefix = "hmac-sha256:"
 
-// Domain identifies the kind of a hashed value and the key it belongs to. Hashes are comparable
-// only within a domain. An attacker who can read the log and get chosen values hashed can therefore
-// test guesses only within that domain.
+// Domain identifies the kind of a hashed value and the key, issuer or policy that the value belongs
+// to. Hashes are comparable only within a domain. An attacker who can read the audit log and get
+// chosen values hashed in one domain therefore cannot test guesses in another.
 type Domain struct {
 	Kind string // such as "signature"
 	Key  string // the id of the key, issuer or policy that the value belongs to
 	Name string // optional qualifier, such as a claim name
 }
 
-// hashKey holds the cluster's audit key as a pool of initialized HMAC states. The key never leaves
-// this file.
+// hashKey holds the hashing key, derived from the cluster's audit key, as a pool of initialized
+// HMAC states. Only code in this file handles the hashing key.
 type hashKey struct {
 	redact.Secret
 	states sync.Pool // holds *hashState
@@ -73,8 +73,8 @@ func (k *hashKey) hash(d Domain, b []byte) string {
 	return out
 }
 
-// SetHashKey sets the key for Hash, which is the same on every node of a cluster. The log keeps its
-// own copy. Pass an empty key to remove it when the node seals.
+// SetHashKey sets the key for Hash. Every node of a cluster uses the same key. The Log does not
+// retain the slice. When the node seals, pass an empty slice to remove the key.
 func (l *Log) SetHashKey(key []byte) {
 	if len(key) == 0 {
 		l.key.Store(nil)

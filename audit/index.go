@@ -10,8 +10,8 @@ import (
 // indexFormat is the index format version. An index with another version is rebuilt.
 const indexFormat = 1
 
-// index describes the gzip members of a compressed segment. Losing it loses no audit data, because
-// it can be rebuilt from the segment.
+// index describes the gzip members of a compressed segment. It holds no audit data of its own, and
+// can be rebuilt from the segment if it is lost.
 type index struct {
 	Format  int      `json:"format"`
 	Size    int64    `json:"size"` // compressed size in bytes

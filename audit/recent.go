@@ -10,8 +10,9 @@ const (
 	blockSize  = 64 << 10
 )
 
-// recent buffers the last lines of a segment. logrotate's copytruncate copies the file, syncs the
-// copy and then empties the file, so lines written in between survive only in this buffer.
+// recent keeps a segment's most recent lines in memory, to protect them from logrotate's
+// copytruncate. That option copies the file, syncs the copy and then truncates the file. Lines
+// written between the copy and the truncation survive only in this buffer.
 type recent struct {
 	blocks []block // buffered lines, oldest block first
 	size   int     // total size of the buffered lines, in bytes

@@ -30,13 +30,12 @@ const (
 	ChunkItems = 100
 )
 
-// Record is one line of the log. Every field is optional and an empty one is
-// left out of the line; Seq, Time and Node are set by the log. The field names
-// in JSON are those of the Go fields in snake_case, except Duration, which is
-// duration_us, in whole microseconds.
+// Record is one line of the audit log. Every field is optional, and empty fields are omitted. The
+// Log sets Seq, Time and Node. JSON names are the Go names in snake_case, except that Duration is
+// written as duration_us, in whole microseconds.
 //
-// Everything here is written in clear. A token, share, key, plaintext, header or
-// body never belongs in a record: pass it through Log.Hash.
+// Records are not encrypted. Never put a token, share, key, plaintext, header or body in one;
+// record its hash from Log.Hash instead.
 type Record struct {
 	Seq  uint64    // sequence number, from 1 without gaps; 0 if the log refused the record
 	Time time.Time // timestamp of the record, in UTC

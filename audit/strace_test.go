@@ -37,7 +37,7 @@ func child() {
 	select {
 	case err := <-l.Fatal():
 		fmt.Println("fatal", err)
-		time.Sleep(4 * probePeriod) // give the log time to recover, which it must not do
+		time.Sleep(4 * probePeriod) // long enough for a recovery, which must not happen after a fatal error
 		after = l.Append(&Record{RequestID: "after"})
 	default:
 		// Keep retrying: strace injects the error once per thread, so several appends may fail.

@@ -19,16 +19,17 @@ type Quota struct {
 	// PerToken counts requests per token, after authentication. By default they are counted per
 	// source address, before authentication.
 	PerToken bool
-	// PerApplication counts requests per application, across all its tokens. Callers without an
-	// application are not limited. It cannot be combined with PerToken.
+	// PerApplication counts requests per application, across all its tokens, and cannot be combined
+	// with PerToken. Callers without an application are exempt from such a quota.
 	PerApplication bool
-	// Rate is the number of requests allowed per interval, and also the burst size. Capacity
-	// refills evenly, so after an idle period one interval can admit almost twice as many.
+	// Rate is the number of requests allowed per interval, and also the burst size. The allowance
+	// refills continuously, so after an idle period almost 2*Rate requests can pass in one
+	// interval.
 	Rate float64
 	// Interval is the period that Rate refers to, from 1 ms to 24 h. The default is 1 s.
 	Interval time.Duration
-	// Block is the penalty for exceeding the limit: all of the caller's requests are rejected for
-	// this long.
+	// Block is the penalty for exceeding the limit: for this long, the quota rejects all of the
+	// caller's requests that Path covers.
 	Block time.Duration
 }
 

@@ -184,7 +184,7 @@ func TestARateLimitIsNotAskedTooEarly(t *testing.T) {
 			}
 		}
 	}
-	// Another node is tried immediately.
+	// If another node is configured, the client tries it without waiting for Retry-After.
 	busy, free := serve(t, refuse(429, wire.RateLimited, "Retry-After", "60")), serve(t, data(`{"signature":"vault:v1:AA==","key_version":1}`))
 	c, _ := connect(t, Config{}, busy, free)
 	if err := doRead(c); err != nil {

@@ -38,9 +38,9 @@ func (l *leadership) get() (leading bool, term uint64, since time.Time, changed 
 }
 
 // watchLeadership records raft's leadership notifications until the store stops. Raft blocks until
-// each is received, so none is lost. A notification carries no term, so the term is read
-// afterwards. A newer term may be recorded that way, but leaderState also checks that raft is still
-// the leader.
+// each is received, so none is lost. A notification carries no term, so the term is read afterwards
+// and may be newer than the notification. That is safe because leaderState also asks raft whether
+// this node is still the leader.
 func (s *Store) watchLeadership(r *raft.Raft, notices <-chan bool) {
 	for {
 		select {

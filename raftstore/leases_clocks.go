@@ -37,9 +37,8 @@ func (g *leaseLeader) knowsClocks(voters []string, now lease.Instant) bool {
 	return lease.Agree(known, len(voters), 2*MaxClockOffset)
 }
 
-// CorrectClocks returns the voters whose wall clocks this leader considers correct, or nil if it
-// cannot decide yet (see KnowsClocks). The second result is true if every voter has reported its
-// clock.
+// CorrectClocks returns the voters whose wall clocks this leader considers correct. It returns nil
+// while KnowsClocks is false. The second result is true if every voter has reported its clock.
 func (l *Leases) CorrectClocks() (right []string, all bool) {
 	g := l.currentLeader()
 	if g == nil {

@@ -70,13 +70,14 @@ func TestALeftoverIsNotCommitted(t *testing.T) {
 	}
 }
 
-// A node on an older release may apply an uncommitted entry from a previous leader, and then stops
-// with an error. The error advises a restart, after which the node matches the cluster.
+// A node on an older release may apply an uncommitted entry from a previous leader. It stops with
+// ErrDiverged when the new leader overwrites that entry. The error advises a restart, after which
+// the node's state matches the cluster's.
 func TestANodeThatAppliedALeftoverStartsAgain(t *testing.T) {
 	t.Parallel()
 	c, leader := newScripted(t)
 	must(t, c.stores[1].Join(c.memberList, c.ca.sign(t, "node1", c.stores[1].identity.Public)))
-	passedOn := func(a *raft.AppendEntriesRequest) bool { // delivers a without capping its commit index, like an older release
+	passedOn := func(a *raft.AppendEntriesRequest) bool { // like an older release, delivers the request without capping its commit index
 		answer := make(chan raft.RPCResponse, 1)
 		c.stores[1].transport.(*transport).incoming <- raft.RPC{Command: a, RespChan: answer}
 		return (<-answer).Response.(*raft.AppendEntriesResponse).Success

@@ -204,8 +204,8 @@ func (r *logStore) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore. Raft deletes either a prefix covered by a snapshot or a
-// suffix that conflicts with the leader. A conflict with already applied entries means that a
-// majority has lost committed data. DeleteRange then keeps the entries and stops the node.
+// suffix that conflicts with the leader's log. If that suffix includes applied entries, a majority
+// has lost committed data, so DeleteRange deletes nothing and stops the node.
 func (r *logStore) DeleteRange(min, max uint64) error {
 	if min <= r.applied() {
 		if last, err := r.LastIndex(); err == nil && max >= last {
@@ -217,8 +217,9 @@ func (r *logStore) DeleteRange(min, max uint64) error {
 	return r.write(func() error { return r.db.DeleteRange(min, max) })
 }
 
-// Set implements raft.StableStore. It halts on failure: raft must not act on a term or vote that is
-// not on disk, and would panic on the error.
+// Set implements raft.StableStore. If the write fails, Set stops the node and exits the calling
+// goroutine instead of returning. Raft must not act on a term or vote that is not on disk, and it
+// would panic if Set returned the error.
 func (r *logStore) Set(key, value []byte) error {
 	err := r.write(func() error { return r.db.Set(key, logfile.WithSum(key, value)) })
 	if err != nil {

@@ -106,9 +106,9 @@ func (r *MemberList) check() error {
 	return nil
 }
 
-// CheckLevel returns ErrLevel if the feature level of an encoded MemberList exceeds the given
-// level. It decodes only that field, because a newer build may write fields that ParseMemberList
-// rejects.
+// CheckLevel returns ErrLevel if an encoded MemberList needs a feature level above known, the
+// highest that this build supports. It decodes only the level field, because a newer build may
+// write fields that ParseMemberList rejects.
 func CheckLevel(memberList []byte, known uint64) error {
 	var r struct {
 		Level uint64 `json:"level"`

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// refusals tracks whether other members accept this node's certificate. A node may have been
-// removed while it was down, or dropped in a recovery. Its peers then disconnect it before it can
-// receive the new member list, so their refusals are its only way to find out.
+// refusals tracks whether other members accept this node's certificate. A node that was removed
+// while down, or dropped in a recovery, is disconnected before it can receive the new member list.
+// Only these refusals tell it that it is no longer a member.
 type refusals struct {
 	mu       sync.Mutex
 	verdicts map[string]verdict // node id → latest verdict

@@ -34,7 +34,7 @@ func nextTerm(t testing.TB, o *Opened) *Record {
 	return r
 }
 
-// The original shares open the record after every rotation.
+// The original unseal shares still open the seal record after each rotation of the barrier key.
 func TestTermsRotateUnderTheSameShares(t *testing.T) {
 	t.Parallel()
 	first, shares, opened := createOpened(t, 5, 3)

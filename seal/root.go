@@ -49,8 +49,8 @@ func (r *Record) open(values map[int]*shareBytes) (*Opened, error) {
 	return out, err
 }
 
-// unwrap decrypts the key store, which the caller must wipe. It returns ErrRecordDamaged, or
-// barrier.ErrWiped if root is empty.
+// unwrap decrypts the key store with the root key. The caller must wipe the result. The error is
+// barrier.ErrWiped if root is empty, and ErrRecordDamaged for any other failure.
 func (r *Record) unwrap(root []byte) (*barrier.KeyStore, error) {
 	if len(root) == 0 {
 		return nil, barrier.ErrWiped

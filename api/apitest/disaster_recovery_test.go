@@ -74,8 +74,8 @@ func TestALostClusterComesBack(t *testing.T) {
 	wantError(t, back.Post("transit/verify/bad", back.Root(), object{"input": b64("hi"), "signature": signedBad}), 400, "version_state")
 	wantError(t, setVersion(back, "web", 2, "active"), 400, "bad_transition")
 
-	// Re-enabled key versions verify and decrypt again, but cannot encrypt. They may have reached
-	// their encryption limit after the backup was taken.
+	// Re-enabled key versions verify and decrypt again. They cannot encrypt, because they may have
+	// reached their encryption limit after the backup was taken.
 	wantStatus(t, setVersion(back, "web", 1, "active"), 200)
 	wantStatus(t, setVersion(back, "box", 1, "active"), 200)
 	if r := wantStatus(t, back.Post("transit/verify/web", back.Root(), object{"input": b64("hi"), "signature": signed}), 200); r.At("data", "valid") != true {

@@ -8,8 +8,8 @@ import (
 )
 
 // prepareIssuer creates the prerequisites of a JWT write route and returns a valid request body.
-// Any issuer or profile that it creates gets the given name. known is false if the route is not one
-// that it handles.
+// Any issuer or profile that it creates gets the given name. The second result is false if
+// prepareIssuer has no case for the route.
 func prepareIssuer(t *testing.T, n *apitest.Node, r tableRoute, name string, deleting bool) (body any, known bool) {
 	t.Helper()
 	settings := object{"issuer": "https://" + name + ".example", "deletion_allowed": true}

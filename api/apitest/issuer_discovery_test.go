@@ -84,8 +84,9 @@ func TestPublicDocuments(t *testing.T) {
 	}
 }
 
-// An OAuth client discovers the introspection and revocation endpoints in the metadata and calls
-// them with AppRole credentials. The metadata lists them only if the issuer URL points at Signet.
+// An OAuth client finds the introspection and revocation endpoints in the issuer's metadata and
+// calls them with AppRole credentials. The metadata lists these endpoints only if the issuer URL
+// points at Signet.
 func TestOAuthClientsFindTheEndpoints(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

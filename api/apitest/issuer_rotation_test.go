@@ -33,7 +33,8 @@ func versionsOf(n *apitest.Node, name string) (states, kids map[int64]string) {
 	return states, kids
 }
 
-// published returns the kids in an issuer's JWKS and its max-age.
+// published returns the kids in an issuer's JWKS, and the response's Cache-Control max-age in
+// seconds.
 func published(t *testing.T, n *apitest.Node, name string) (kids map[string]bool, maxAge int64) {
 	t.Helper()
 	r := wantStatus(t, n.Get("/issuers/"+name+"/jwks.json", ""), 200)
@@ -142,8 +143,8 @@ func TestARotationFromPublicationToRemoval(t *testing.T) {
 	}
 }
 
-// A new key version is scheduled to become active while the node is down or sealed. The node
-// activates the version once it serves again, but never before the scheduled time.
+// A new key version's activation time passes while the node is down or sealed. The node activates
+// the version once it is serving again, and never before the scheduled time.
 func TestAnActivationIsDoneWhenTheNodeIsBack(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

@@ -168,8 +168,8 @@ func (m *releaseManifest) replayAll(t *testing.T, n *apitest.Node) {
 	}
 }
 
-// again replays the request and compares the response. Fields may be added, but not removed or
-// changed.
+// again replays the request and compares the response with the recorded one. The response may have
+// new fields, but every recorded field must be present and unchanged.
 func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	var body any

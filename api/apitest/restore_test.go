@@ -368,7 +368,7 @@ func TestTheRightToRestoreIsAskedAgain(t *testing.T) {
 		n.Must("sys/policies/acl/restorer", may)
 		raw = save(t, n)
 		token := make()
-		if uses != 1 { // the token stays valid after the request starts, so it can still be revoked
+		if uses != 1 { // a single-use token is used up when the request starts, so it cannot be revoked
 			if code := send(token, func() { n.Must("auth/token/revoke", object{"token": token}) }); code != 403 {
 				t.Errorf("%s, revoked meanwhile: %d", what, code)
 			}

@@ -2,9 +2,9 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// Envelope is the outer JSON object of most responses; the exceptions are mainly in sys.go. All
-// fields are always present. T is a pointer or map type, so that Data can be null, as it is in a
-// login response.
+// Envelope is the outer JSON object of most responses. Most response types that have no envelope
+// are in sys.go. All fields are always present. T is a pointer or map type, so that Data can be
+// null, as it is in a login response.
 type Envelope[T any] struct {
 	RequestID     string    `json:"request_id"`
 	LeaseID       string    `json:"lease_id"`       // always ""
@@ -55,8 +55,8 @@ type ErrorBody struct {
 	Code Code `json:"code"`
 	// RequestID is the ID under which the request appears in the audit log.
 	RequestID string `json:"request_id"`
-	// Accessor is set only with the code [IdempotencySpent], which rejects a repeated request. It
-	// identifies the credential that the first request created.
+	// Accessor identifies the credential that the original request created. It is set only when a
+	// repeat of that request is rejected with the code [IdempotencySpent].
 	Accessor string `json:"accessor,omitzero"`
 }
 

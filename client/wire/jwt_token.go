@@ -71,8 +71,8 @@ type JWTVerifyItem struct {
 	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
 }
 
-// JWTVerifyData is the result of verifying a token. An active token comes with the exact bytes of
-// its claims and header, an inactive one with a Reason.
+// JWTVerifyData is the result of verifying a token. If the token is active, Claims and Header hold
+// its exact bytes. Otherwise Reason says why it is not.
 type JWTVerifyData struct {
 	Active bool           `json:"active"`
 	Reason JWTReason      `json:"reason,omitzero"`

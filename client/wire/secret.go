@@ -15,11 +15,11 @@ const Redacted = "[redacted]"
 // ErrNotForLogs is returned when a [Secret] or [Bytes] is encoded with encoding/json or as text.
 var ErrNotForLogs = errors.New("this value holds a secret and is encoded only as part of a wire message")
 
-// Secret holds a token or a share, which may be sent in a message but never printed or logged. Null
-// is the same as an absent field; "" counts as present.
+// Secret holds a token or an unseal share, which may be sent in a message but never printed or
+// logged. In JSON, null is the same as an absent field, but "" counts as present.
 //
-// Secret and [Bytes] do not embed redact.Secret, which would add an exported field to these
-// stable types.
+// Secret and [Bytes] do not embed redact.Secret, because that would add an exported field to their
+// stable API.
 type Secret struct {
 	_ [0]func() // makes == a compile error, because secrets must be compared in constant time
 	// text is a pointer so that fmt prints only an address. A plain string could leak: fmt does not

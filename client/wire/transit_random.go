@@ -28,12 +28,12 @@ type RandomItem struct {
 	Reference string `json:"reference,omitzero"`
 }
 
-// RandomData is the response data for a single random request.
+// RandomData is the response data for a non-batch request for random bytes.
 type RandomData struct {
 	RandomBytes Secret `json:"random_bytes"`
 }
 
-// RandomResult is the result for one item of a batch random request.
+// RandomResult is the result for one item of a batch request for random bytes.
 type RandomResult struct {
 	RandomBytes Secret `json:"random_bytes,omitzero"`
 	ItemError

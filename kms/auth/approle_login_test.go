@@ -217,7 +217,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 		narrow()
 		_, _, tokens, _ := n.Core.Replica.View().Counts()
 		_, _, err := n.Auth.LoginAppRole(t.Context(), early, id, secret)
-		if !errs.IsStale(err) { // without the stale mark, the server would not retry the request
+		if !errs.IsStale(err) { // the server retries the request only if the error is marked stale
 			t.Fatalf("%s: %v", name, err)
 		}
 		if _, _, now, _ := n.Core.Replica.View().Counts(); now != tokens || n.Core.Replica.View().SecretIDByAccessor("role", info.Accessor).Uses != 2 {

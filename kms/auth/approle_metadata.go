@@ -8,13 +8,14 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// secretIDMetadata returns the metadata for a new secret id of role r, which is normally the
+// secretIDMetadata returns the metadata for a new secret id of role r. Normally that is the
 // requested metadata.
 //
-// A JWT profile can copy this metadata into claims, so callers must not choose it for themselves.
-// Choosing metadata therefore needs sudo if r is the caller's own role or belongs to the caller's
-// application. Without sudo, the metadata is copied from the caller's AppRole login token, which
-// may be an ancestor of its current token. If there is no login token, the metadata is empty.
+// A JWT profile can copy this metadata into claims, so callers must not choose the metadata of
+// their own logins. If r is the caller's own role or belongs to the caller's application, the
+// request is therefore honoured only with sudo. Without sudo, the metadata is copied from the token
+// that the caller's AppRole login issued: the current token or one of its ancestors. If there is no
+// such token, the metadata is empty.
 func secretIDMetadata(c *node.Call, r *stored.AppRole, requested map[string]string) map[string]string {
 	login := c.Token
 	for login != nil && login.Path != stored.LoginPath {

@@ -57,8 +57,8 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 const asWrittenLevel = 2
 
 // policyForOlderNodes rewrites a policy in the basic syntax that nodes below asWrittenLevel
-// understand. Those nodes reject every token with a policy that they cannot parse. Error:
-// errs.ClusterLevel if the result exceeds the size limit.
+// understand. If such a node cannot parse a policy, it rejects every token that has the policy.
+// Error: errs.ClusterLevel if the rewritten text exceeds policy.MaxText.
 func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string, error) {
 	plain := p.String()
 	if len(plain) > policy.MaxText {
@@ -76,12 +76,12 @@ func HasRules(text string) bool {
 	return err == nil && len(p.Paths()) > 0
 }
 
-// PolicyPath normalizes the policy name in a request path, given without /v1/. The HTTP layer calls
-// it before anything else sees the path, so that another spelling cannot bypass a rule or a rate
-// limit.
+// PolicyPath normalizes the policy name in a request path. The path must not include the /v1/
+// prefix. The HTTP layer calls PolicyPath before anything else sees the path, so that another
+// spelling of the name cannot bypass an ACL rule or a rate limit.
 //
-// A name that looks like a token or a share is left unchanged. In lower case, the secret would
-// escape redaction and reach the audit log.
+// A name that looks like a token or an unseal share is left unchanged. If it were converted to
+// lower case, redaction would miss it and it would reach the audit log.
 func PolicyPath(path string) string {
 	for _, prefix := range []string{"sys/policies/acl/", legacyPolicyPath + "/"} {
 		name, ok := strings.CutPrefix(path, prefix)

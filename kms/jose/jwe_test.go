@@ -106,7 +106,8 @@ func TestParseEncryptedRefuses(t *testing.T) {
 	}
 }
 
-// Length checks also apply to algorithms outside the server's list.
+// The lengths of a JWE's parts are also checked when the caller allows algorithms that the server
+// does not use.
 func TestParseEncryptedAllowing(t *testing.T) {
 	t.Parallel()
 	allow := Allowed{Algs: []KeyAlg{A128KW, A256GCMKW, RSAOAEP}, Encs: []Enc{A128CBCHS256, A192CBCHS384, A192GCM}}

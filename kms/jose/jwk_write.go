@@ -10,9 +10,10 @@ import (
 	"math/big"
 )
 
-// PublicJWK encodes a DER SPKI public key (RFC 5280, section 4.1) as a JWK with alg, kid and use
-// "sig". Members are sorted and there is no whitespace, so every node produces the same bytes. It
-// returns ErrUnsupportedKey, or ErrKeyUse if the key does not match alg.
+// PublicJWK encodes a DER SPKI public key (RFC 5280, section 4.1) as a JWK with the given alg and
+// kid, and with "use" set to "sig". The JSON has sorted members and no whitespace, so every node
+// produces the same bytes. The error is ErrUnsupportedKey if spki is malformed or of an unsupported
+// type, and ErrKeyUse if the key does not match alg.
 func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 	if alg.Symmetric() {
 		return nil, fmt.Errorf("%w: the key of alg %s is not published", ErrKeyUse, string(alg))
@@ -27,7 +28,7 @@ func PublicJWK(spki []byte, alg Alg, kid string) ([]byte, error) {
 	return k.write(string(alg), kid, "sig"), nil
 }
 
-// RecipientJWK is like PublicJWK for an encryption key, with use "enc".
+// RecipientJWK is like PublicJWK, but encodes an encryption key and sets "use" to "enc".
 func RecipientJWK(spki []byte, alg KeyAlg, kid string) ([]byte, error) {
 	k, err := encodeKey(spki)
 	if err != nil {

@@ -22,10 +22,10 @@ func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error
 }
 
 // readObject passes each member of a JSON object to the callback, and stops at the callback's first
-// error. The name is unescaped. Name and value are valid only during the call.
+// error. Escape sequences in the name are decoded. The callback must not retain name or value.
 //
 // The result ok is false if raw is not an object, is not UTF-8, has duplicate names at any level,
-// nests too deeply or has trailing data.
+// nests more than depth levels or has trailing data.
 func readObject(raw []byte, depth int, member func(name []byte, value jsontext.Value) error) (ok bool, err error) {
 	if !withinDepth(raw, depth) {
 		return false, nil

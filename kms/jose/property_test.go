@@ -193,8 +193,8 @@ func acceptsItself(got *Issued, f *Facts) error {
 	return nil
 }
 
-// A request that satisfies its profile succeeds. Its claims appear byte for byte after the claims
-// that the server writes.
+// A request that satisfies its profile succeeds. In the token, the request's claims follow the
+// server's claims and are copied byte for byte.
 func TestWhatFitsIsBuilt(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

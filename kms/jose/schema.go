@@ -55,7 +55,8 @@ func compileSchema(text jsontext.Value) (*schema, error) {
 	return &schema{compiled}, nil
 }
 
-// schemaCompiler returns a compiler that loads no external documents. The default one reads files.
+// schemaCompiler returns a compiler that loads no external documents. By default, the jsonschema
+// library would load them from files.
 func schemaCompiler() *jsonschema.Compiler {
 	c := jsonschema.NewCompiler()
 	c.UseLoader(noLoader{})

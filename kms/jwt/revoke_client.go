@@ -70,7 +70,8 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		exp := t.claims.Expires.Unix() + 1 // round a fractional exp up
 		id := i.entryOf(t.claims)
 		// Skip the write if the token has expired, or is already revoked for its whole lifetime. An
-		// earlier revocation by jti may end too soon, because its caller supplied the expiry.
+		// existing revocation is not always enough: one made by jti has a caller-supplied expiry,
+		// which may be earlier than the token's.
 		revoked, _ := c.View.Issued(id)
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil
@@ -80,9 +81,9 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 	return err
 }
 
-// signedPart returns the inner token of a JWE, and any other text unchanged. It returns
-// errs.Unsupported if the decryption key is unknown, because the JWE might still contain one of
-// this issuer's tokens.
+// signedPart decrypts text if it is a JWE and returns the inner token. Any other text is returned
+// unchanged. An unknown decryption key gives errs.Unsupported rather than success, because the JWE
+// might contain one of this issuer's tokens.
 func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *issuerView, text string) (string, error) {
 	e, err := jose.ParseEncrypted(text)
 	if err != nil {

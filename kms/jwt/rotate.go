@@ -14,18 +14,20 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// RotateIssuer publishes the next version of an issuer's key, generated or taken from req.Import.
-// The version starts signing after the lead time, when every verifier has it. The caller needs the
-// update capability.
+// RotateIssuer publishes the next version of an issuer's key. The key material comes from
+// req.Import if that is set, and is generated otherwise. The version starts signing after the lead
+// time, which gives verifiers time to refresh their cached JWKS. The caller needs the update
+// capability.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadTransition during another rotation. For an
-// import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted; errs.BadTransition if a version is already pending.
+// For an import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
 func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, req wire.RotateIssuerRequest) (wire.RotationData, error) {
 	return s.RotateFrom(ctx, c, name, 0, req.Import)
 }
 
-// RotateFrom is a conditional RotateIssuer. It rotates only if version "from" is still the signing
-// version and no version is pending. Passing 0 removes the condition.
+// RotateFrom is like RotateIssuer, but rotates only if the signing version's number equals from and
+// no version is pending. Otherwise it succeeds without effect. If from is 0, it behaves exactly
+// like RotateIssuer.
 func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
 	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
@@ -78,8 +80,9 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 	return s.finishScheduleChange(c, name, err)
 }
 
-// finishScheduleChange completes a write that changed an issuer's rotation schedule. If the write
-// failed, it returns err. Otherwise it wakes the scheduler and returns the new schedule.
+// finishScheduleChange is called after a write to an issuer's rotation schedule, with that write's
+// error. A non-nil err is returned unchanged. Otherwise it wakes the scheduler and returns the new
+// schedule.
 func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wire.RotationData, error) {
 	if err != nil {
 		return wire.RotationData{}, err

@@ -41,7 +41,8 @@ func New(n *node.Node, keys *transit.Service) *Service {
 }
 
 // useIssuer runs a read-only operation with an issuer's key. It opens the key for op.Action and
-// passes it to the callback. Policy is checked before anything about the issuer is revealed.
+// passes the opened key to the callback. The caller is authorized before anything about the issuer
+// is revealed.
 func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *issuerView, u *keyring.Use) error) error {
 	var i *issuerView
 	var missing error

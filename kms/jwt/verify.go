@@ -36,13 +36,13 @@ type Verdict struct {
 }
 
 // Verify checks tokens against an issuer's key. The caller needs the update capability. An inactive
-// token is not an error. In a batch each item gets its own error; otherwise the item's error is
-// returned directly.
+// token is not an error. In a batch, each item's error is in its Verdict; for a single token,
+// Verify returns the error.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.Unsupported,
-// errs.BadRequest; errs.VersionState if the key version was disabled during the request, and
-// errs.Busy if the token became inactive. With SingleUse, write errors are also possible, and leave
-// it unknown whether the token was used up.
+// errs.BadRequest; errs.VersionState if the key version was disabled during the request; errs.Busy
+// if the token became inactive during the request. With SingleUse, the write that marks the token
+// as used can also fail, and it is then unknown whether the token was used up.
 func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
 	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
@@ -179,8 +179,8 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 }
 
 // typeMatches reports whether a token's typ is the one that the request requires. If the request
-// requires none, any typ passes. It need not belong to a current profile, because the token may
-// come from a deleted profile or predate the key's import.
+// requires none, any typ passes, even one that no current profile uses: the token may come from a
+// deleted profile or predate the key's import.
 func (w *verifier) typeMatches(typ string) bool {
 	if typ == "" {
 		typ = "JWT" // typ is optional (RFC 7519, section 5.1), although Signet always sets it

@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Hanging join attempts, whether from one source or many, cannot lock an operator out.
+// Join attempts that never finish cannot block an operator's join, whether they come from one
+// address or many.
 func TestUnknownClientsHoldNoPlaceToJoin(t *testing.T) {
 	t.Parallel()
 	var r joinLimiter

@@ -38,12 +38,12 @@ type transferPlan struct {
 
 // planTransfer decides whether this leader should step down.
 //
-// A leader whose clock seems wrong stays until it knows of a voter with a correct clock. A new
-// leader may have compared clocks with only one peer, and then cannot tell whose clock is wrong.
-// Stepping down at once would bounce leadership between the two.
+// A leader whose clock seems wrong keeps leadership until it knows of a voter with a correct clock.
+// The reason is that a new leader may have compared clocks with only one peer, and so cannot tell
+// whose clock is wrong. Stepping down at once would bounce leadership between the two nodes.
 //
 // If no correct clock is known after roundRobinAfter and some voters are unreachable, the leader
-// steps down anyway and tries the voters in turn. Another node may be able to compare its clock
+// offers leadership to each voter in turn, because another node may be able to compare its clock
 // with more peers.
 func (s *Service) planTransfer() transferPlan {
 	p := &s.loop

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// reason describes the decision, the deciding rule and why it outranks runnerUp.
+// reason explains the decision: it names the deciding rule and says why that rule outranks
+// runnerUp.
 func (x *explainer) reason(runnerUp *grant) string {
 	switch {
 	case x.Rule.Pattern == "" && !canonicalPath(x.Path):

@@ -64,9 +64,8 @@ func refDecide(patterns []string, spellings ...string) string {
 }
 
 // refDecideList is the reference implementation of ACL.DecideList. It first finds the best rule
-// that matches the path with or without a trailing slash. That rule wins, unless it is a wildcard
-// rule that allows listing. In that case, as in Vault, the best rule for the path with the slash
-// wins, if there is one.
+// that matches either "path" or "path/". That rule normally wins. But if it is a wildcard rule that
+// allows listing, and some rule matches "path/", then the best match for "path/" wins, as in Vault.
 func refDecideList(patterns []string, caps map[string]Capability, path string) string {
 	bare := strings.TrimSuffix(path, "/")
 	first := refDecide(patterns, bare+"/", bare)
@@ -205,7 +204,7 @@ var layouts = map[string]*strings.Replacer{
 	"commas and quoted names": strings.NewReplacer("]", ",],", "[]", "[],", "}", "},", "capabilities", `"capabilities"`, "path ", `"path"`),
 }
 
-// A policy survives printing and parsing, in both syntaxes and every layout.
+// Printing a policy and parsing the text gives the same rules, in JSON and in every HCL layout.
 func TestPrintedPoliciesParseToThemselves(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

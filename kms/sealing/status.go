@@ -46,8 +46,8 @@ func (s *Service) SealStatus() SealStatus {
 // Sealed reports whether the node is sealed.
 func (s *Service) Sealed() bool { return s.replica.View() == nil }
 
-// migrationDue reports whether the configured seals differ from the seals that wrapped the root key
-// in r.
+// migrationDue reports whether a seal migration is needed: the configured seals differ from those
+// that wrap the root key in the seal record r.
 func (s *Service) migrationDue(r *seal.Record) bool {
 	if r == nil {
 		return false

@@ -28,7 +28,7 @@ type Service struct {
 	readingBackup sync.Mutex // held while an uploaded backup is in memory
 }
 
-// New returns the service of a node that has not been unsealed yet.
+// New returns the backup service for n. Call it before the node is unsealed.
 func New(n *node.Node) *Service {
 	return &Service{
 		node:     n,

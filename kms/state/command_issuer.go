@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// keepDestroyed is the number of versions of an issuer's key above which records of destroyed versions are dropped.
+// Once an issuer's key has more than keepDestroyed versions, the records of its oldest destroyed versions are dropped.
 const keepDestroyed = 64
 
 // CreateIssuer creates an issuer and its key. The first version is active immediately. Result:

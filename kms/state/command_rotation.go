@@ -134,8 +134,8 @@ func (c *UnpublishVersion) apply(tx *txn) error {
 	return nil
 }
 
-// CompromiseVersion marks a version as compromised. If it is the signing version, the pending version takes over
-// immediately. If no version is pending, the one in the Next field takes over. Result: *Issuer.
+// CompromiseVersion marks a version as compromised. If it was the signing version, the pending
+// version starts signing at once, or Next does if none is pending. Result: *Issuer.
 type CompromiseVersion struct {
 	Issuer string             `codec:"i"`
 	Number uint32             `codec:"v"`
@@ -218,8 +218,8 @@ func (tx *txn) retire(i *stored.Issuer, v *stored.KeyVersion) {
 	tx.putVersion(&r)
 }
 
-// postponeRemovals keeps i's retired key versions published for the given number of extra nanoseconds. It is called
-// when the issuer's leeway for expired tokens is raised, because their tokens are then accepted for longer.
+// postponeRemovals delays the removal of i's retired key versions from the JWKS. The delay is in
+// nanoseconds. Call it when i's leeway is raised, because expired tokens are then accepted longer.
 func (tx *txn) postponeRemovals(i *stored.Issuer, more int64) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.RemoveAt != 0 && v.State != stored.Destroyed {

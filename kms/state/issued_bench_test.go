@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/issued"
 )
 
-// million returns a state with 1,000,000 revocation entries. It passes oneIn to the revocations
-// function.
+// million returns a state with 1,000,000 revocation entries. See revocations for the meaning of
+// oneIn.
 func million(tb testing.TB, oneIn int) (*machine, *issued.Key) {
 	return revocations(tb, 1_000_000, oneIn)
 }
@@ -106,7 +106,7 @@ func BenchmarkRevocationCheck(b *testing.B) {
 
 func clientID(n int) string { return fmt.Sprintf("token:%016x", n%MaxRevocations) }
 
-// revocationCheck looks up tokens whose subjects are numbered from sub.
+// revocationCheck benchmarks revocation lookups for tokens whose subject numbers start at sub.
 func revocationCheck(b *testing.B, m *machine, key *issued.Key, sub int, cut bool) {
 	// Pack the inputs together in memory to avoid cache misses. In production, the claims are
 	// already in the CPU cache.

@@ -101,7 +101,7 @@ func TestFormatsGoByTheLevel(t *testing.T) {
 }
 
 // A member at feature level 2 stops if a command or backup has an unknown field. Fields added at
-// level 3 must therefore never reach it.
+// level 3 must therefore never be sent to such a member.
 func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
 	t.Parallel()
 	basis := BasedOn(&stored.Mount{})

@@ -183,8 +183,8 @@ func changeOf(changes []Change, recordType string) Change {
 	return Change{}
 }
 
-// A deleted application is blocked once it is restored. A deleted role requires a secret ID once it
-// is restored.
+// A restore brings a deleted application back blocked. It brings a deleted role back requiring a
+// secret ID, even if the role needed none before.
 func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -219,8 +219,8 @@ func TestWhatWasDeletedComesBackClosed(t *testing.T) {
 	}
 }
 
-// After a disaster-recovery restore, a newer backup of the lost cluster is merged. The key versions
-// that it adds are suspended until EnableRestored too.
+// If a newer backup of the lost cluster is merged after a disaster-recovery restore, the key
+// versions that the merge adds are also suspended until EnableRestored.
 func TestABackupOfTheFormerClusterBringsNothingIntoUse(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

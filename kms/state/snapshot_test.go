@@ -54,8 +54,8 @@ func TestReadRebuildsTheIndexesOfTokens(t *testing.T) {
 	}
 }
 
-// Read must allocate few heap objects per token, because their number determines how long unsealing
-// and garbage collection take.
+// Read must allocate few heap objects per token, because the number of objects determines how long
+// unsealing and garbage collection take.
 func TestReadAllocatesFewObjectsPerToken(t *testing.T) {
 	const count = 2000
 	_, snapshot := withTokens(t, count)
@@ -166,8 +166,8 @@ func TestASnapshotOfFormat3Opens(t *testing.T) {
 	}
 }
 
-// TestSnapshotIsTheState checks with random commands that two machines agree byte for byte, even
-// after one is reloaded from a snapshot.
+// TestSnapshotIsTheState checks that two state machines given the same random commands agree byte
+// for byte, even after one is reloaded from a snapshot.
 func TestSnapshotIsTheState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

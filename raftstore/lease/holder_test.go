@@ -10,8 +10,8 @@ import (
 
 func at(d time.Duration) Instant { return Instant(100*time.Second + d) }
 
-// leased returns a Holder whose Life is 7. Its lease was requested at second 100, and has term 3
-// and minimum index 10.
+// leased returns a Holder created by NewHolder(7). It holds a lease that was requested at time
+// at(0), with term 3 and minimum index 10.
 func leased(t *testing.T) Holder {
 	t.Helper()
 	h := NewHolder(7)

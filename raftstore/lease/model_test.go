@@ -134,7 +134,8 @@ func newWorld(s *scope, r rules) *world {
 
 func life0(node, lives int) Life { return Life(node*100 + lives + 1) }
 
-// lead makes node i the leader of term. Its last log entry is the term's first command.
+// lead makes node i the leader of term. The node's log must already end with the term's first
+// command.
 func (w *world) lead(i int, term uint64) {
 	n := &w.nodes[i]
 	n.leads, n.epoch = true, len(n.log)

@@ -103,7 +103,7 @@ func rotation(addr, token, key string) exchange {
 // lists the key's versions, so spreading rotations over several keys keeps the responses small.
 func (b *bench) keysPerWriter() int { return max(1, min(16, int(8*b.load.length.Seconds()))) }
 
-// freshKeys makes the keys of all writers and returns the requests that rotate them.
+// freshKeys creates the given number of keys and returns a rotation request for each.
 func freshKeys(ctx context.Context, n *node, turn, keys int) ([]exchange, error) {
 	out := make([]exchange, keys)
 	return out, repeat(ctx, len(out), rotators, func(ctx context.Context, i int) error {

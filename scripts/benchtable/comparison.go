@@ -43,8 +43,8 @@ func quotient(a, b float64) float64 {
 	return a / b
 }
 
-// sendEachOnce measures requests that cannot be repeated, sending each once on a single connection.
-// The first one is not counted.
+// sendEachOnce measures requests that cannot be repeated. It sends each once, all over the same
+// connection. The first request is left out of the measurement.
 func sendEachOnce(ctx context.Context, t target, exchanges []exchange) (result, error) {
 	r, err := load{conns: 1, minOps: len(exchanges) - 1}.run(ctx, t, exchanges)
 	if r.Errors > 0 {

@@ -24,8 +24,9 @@ const (
 // blocked for 15 s.
 const restoreTimeout = time.Minute
 
-// oldBackup saves a backup under load, and then revokes some of the tokens and keys in it. It
-// restores the backup normally at first, and then with force while the leader is killed.
+// oldBackup saves a backup under load, and then revokes some tokens and keys that the backup
+// contains. It does one normal restore, followed by forced restores during which it kills the
+// leader.
 func oldBackup(r *run) {
 	b := newBackup(r)
 	b.revokeAndWatch()
@@ -215,8 +216,9 @@ func (b *backup) changeState() {
 	b.tokens["since"] = n.NewToken("default")
 }
 
-// restore restores the backup once, retrying on random nodes with one idempotency key. If kill is
-// positive, the leader is killed once that many chunks of the backup have been restored.
+// restore performs one restore of the backup. Retries go to random nodes and share an idempotency
+// key. If kill is positive, the leader is killed after that many chunks of the backup have been
+// staged.
 func (b *backup) restore(path string, kill int) {
 	b.t.Helper()
 	leader := b.leader()

@@ -238,8 +238,8 @@ func TestRecoverRefuses(t *testing.T) {
 	}
 }
 
-// TestSplitIsFresh checks that Split never repeats its output, as it would with a fixed random
-// source.
+// TestSplitIsFresh checks that Split never returns the same secret or share twice. A repeat would
+// suggest a fixed random source.
 func TestSplitIsFresh(t *testing.T) {
 	t.Parallel()
 	seen := make(map[string]bool)

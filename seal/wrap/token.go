@@ -14,8 +14,8 @@ import (
 // maxToken is the maximum size of a token file in bytes.
 const maxToken = 4 << 10
 
-// token is the external KMS's token, or the path of a file containing it. It is redacted when
-// printed.
+// token is the credential for the external KMS, given either directly or as a file path. Printing a
+// token does not reveal it.
 type token struct {
 	redact.Secret
 	hidden func() string // returns the configured token; nil if the token comes from a file

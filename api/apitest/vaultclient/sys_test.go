@@ -104,8 +104,8 @@ func TestPolicies(t *testing.T) {
 	}
 }
 
-// Unsupported features must fail. Ignoring them would put a secret in the wrong namespace or return
-// it unwrapped.
+// A request that uses a namespace or response wrapping must fail. Ignoring these unsupported
+// features would put a secret in the wrong namespace or return it unwrapped.
 func TestNamespacesAndWrappingAreRefused(t *testing.T) {
 	t.Parallel()
 	c := dev(t)

@@ -251,7 +251,8 @@ func decodeTextSecret(content []byte) []byte {
 	return text
 }
 
-// unsupportedFormat recognizes binary formats that are unsupported or contain no private key.
+// unsupportedFormat describes content if it is in a known binary format that is unsupported or
+// holds no private key. Otherwise kind is "".
 func unsupportedFormat(content []byte) (kind, hint string) {
 	pkcs7Data := []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07}
 	if _, err := x509.ParseCertificate(content); err == nil {

@@ -43,7 +43,7 @@ its shares only if that seal is unavailable.`,
 // initialize initializes the server. It requests recovery shares if the server uses auto-unseal,
 // and unseal shares otherwise.
 func initialize(ctx context.Context, cl *client.Client, shares, threshold int) (*wire.InitResponse, error) {
-	quick, cancel := context.WithTimeout(ctx, 30*time.Second) // unlike initialization, SealStatus never waits for an external KMS
+	quick, cancel := context.WithTimeout(ctx, 30*time.Second) // a short timeout is enough: SealStatus never waits for an external KMS
 	defer cancel()
 	s, err := cl.Sys().SealStatus(quick)
 	if err != nil {

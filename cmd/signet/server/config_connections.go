@@ -13,7 +13,7 @@ const (
 	spareFiles = 256
 )
 
-// limitConnections applies the default connection limits.
+// limitConnections fills in defaults for the connection limits that are not configured.
 func (l *listenerConfig) limitConnections() {
 	if l.MaxConnections == 0 {
 		l.MaxConnections = max(defaultConnections, l.MaxPerSource)

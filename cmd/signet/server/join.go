@@ -69,8 +69,8 @@ func (c *serverConfig) admitter() api.Admitter {
 	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 {
 		return admit
 	}
-	// Anyone can ask an uninitialized node to join an address, because join requests are
-	// unauthenticated. So if retry_join is configured, contact only the addresses it lists.
+	// Join requests are unauthenticated, so anyone can tell an uninitialized node which cluster to
+	// join. When retry_join is configured, contact only the addresses that it lists.
 	return func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		for _, at := range c.Raft.RetryJoin {
 			if strings.EqualFold(strings.TrimRight(at.LeaderAPIAddr, "/"), strings.TrimRight(address, "/")) {

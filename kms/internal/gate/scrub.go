@@ -47,8 +47,8 @@ func Scrub(s string) string {
 	return s
 }
 
-// Maximum lengths of a recorded path and method, in bytes. They fit every route and keep callers
-// from filling the disk.
+// Maximum lengths in bytes of the path and method in an audit record. They are long enough for
+// every route, and keep callers from filling the disk with oversized records.
 const (
 	maxPath   = 512
 	maxMethod = 16

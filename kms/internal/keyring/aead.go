@@ -18,8 +18,8 @@ func (u *Use) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, erro
 	return x.aead.Encrypt(plaintext, aad)
 }
 
-// Decrypt reverses Encrypt, given the same aad. The plaintext is never nil on success. It returns
-// ErrCiphertext or the same errors as Encrypt.
+// Decrypt reverses Encrypt, given the same aad. On success the plaintext is non-nil, even if it is
+// empty. Errors: those of Encrypt, and ErrCiphertext if decryption fails.
 func (u *Use) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	x, err := u.cipher(pass.Decrypt, v, "decryption")
 	if err != nil {

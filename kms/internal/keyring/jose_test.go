@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// go-jose verifies every JOSE algorithm that transit keys support.
+// Signatures made with transit keys verify in the go-jose library, for every supported JOSE
+// algorithm.
 func TestJWSVerifiesInGoJose(t *testing.T) {
 	t.Parallel()
 	w := shared(t)

@@ -19,8 +19,8 @@ const (
 	SaltHash Salt = -1
 )
 
-// ParseSalt parses "auto" (or ""), "hash" or a number of bytes, and returns ErrSalt otherwise.
-// Options.Check validates the length against the key and hash.
+// ParseSalt parses "auto", "hash" or a number of bytes. An empty string means "auto". Any other
+// input gives ErrSalt. Use Options.Check to validate the length against the key and hash.
 func ParseSalt(s string) (Salt, error) {
 	switch s {
 	case "", "auto":
@@ -35,10 +35,11 @@ func ParseSalt(s string) (Salt, error) {
 	return Salt(n), nil
 }
 
-// Options configures signing and verification. The zero value means SHA-256, with PSS and the
-// longest salt for RSA and ASN.1 encoding for ECDSA. Irrelevant fields are ignored: padding and
-// salt apply only to RSA and JWS only to ECDSA. Ed25519 uses only Prehashed and, if that is set,
-// Hash.
+// Options configures signing and verification. The zero value means SHA-256; RSA then uses PSS with
+// the longest salt, and ECDSA uses ASN.1 encoding.
+//
+// Fields that do not apply to the key type are ignored. PKCS1v15 and Salt apply only to RSA. JWS
+// applies only to ECDSA. Ed25519 ignores Hash unless Prehashed is set.
 type Options struct {
 	Hash      Hash
 	Prehashed bool // the input is already hashed

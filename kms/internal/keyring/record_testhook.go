@@ -20,8 +20,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// recordFile is the environment variable that names record's output file. If it is empty, nothing
-// is recorded.
+// recordFile is the environment variable that names the file to which the record function writes.
+// If the variable is unset or empty, nothing is recorded.
 const recordFile = "SIGNET_TEST_KEYRING_RECORD"
 
 // record appends every encoding of a new private key to a file, so that a leak test can search the

@@ -24,8 +24,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// recorded parses the file that func record wrote. The result maps key version → encoding name →
-// key bytes.
+// recorded parses the file of private keys that the test hook wrote. The result maps key version →
+// encoding name → key bytes.
 func recorded(t *testing.T, path string) map[string]map[string][]byte {
 	t.Helper()
 	text, err := os.ReadFile(path)

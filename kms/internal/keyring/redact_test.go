@@ -59,8 +59,8 @@ func TestNothingThatReachesAKeyPrintsOrMarshals(t *testing.T) {
 			both   []*entry
 		}{x, x, []*entry{e}}
 		traces = append(traces, privateTraces(t, x)...)
-		// Our types avoid holding Tink keys because those print their key material. Check that they
-		// still do.
+		// Our types avoid holding Tink keys, because printing a Tink key reveals its key material.
+		// Check that Tink still behaves this way.
 		if typ == stored.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
 			t.Error("Tink's key does not print itself any more: revisit this test")
 		}

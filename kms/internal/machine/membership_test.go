@@ -55,8 +55,8 @@ func (b *fixture) confirmMembership(sealed, by *Machine) {
 	}
 }
 
-// applyRefusedMembership applies a membership change that is refused because of an invalid join
-// token. Its version number remains free for the next change.
+// applyRefusedMembership submits a membership change with an invalid join token, and checks that
+// the state machine refuses it. The next change can reuse the refused change's version number.
 func applyRefusedMembership(b *fixture) {
 	b.t.Helper()
 	got := b.entry(&state.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.membershipPart(1, "outsider"))

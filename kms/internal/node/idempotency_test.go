@@ -158,8 +158,9 @@ func TestARepeatedRenewalOfATokenThatIsGone(t *testing.T) {
 	}
 }
 
-// A caller with only the create capability can repeat an idempotent request to create a transit
-// key, although that key now exists. The repeat is denied once the caller loses the capability.
+// A caller creates a transit key with an idempotent request and has only the create capability.
+// Repeating the request succeeds, although the transit key now exists. Once the caller loses the
+// capability, a repeat is denied.
 func TestARepeatIsAskedOfPolicyAgain(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -37,9 +37,9 @@ func barriersPassed(t *testing.T, s *kms.Service) uint64 {
 	return 0
 }
 
-// Suspending or compromising a key version a second time returns an error. Scripts take that error
-// to mean that the version is out of use, so it must not be returned until that is true on every
-// node.
+// Suspending a key version, or marking it compromised, returns an error the second time. Scripts
+// take that error to mean that the version is out of use, so the response must wait until no node
+// can use the version.
 func TestAlreadyOutOfUseIsToldWhenItIsSoEverywhere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -95,8 +95,9 @@ func TestASecretIDThatExpiredHereAloneIsDestroyed(t *testing.T) {
 	}
 }
 
-// Callers treat "not found" from a revocation as proof that the record is unusable on every node.
-// The response must therefore wait for the revocation barrier, and requires a lease.
+// When a revocation returns "not found", callers take it as proof that no node accepts the thing
+// they tried to revoke. The node must therefore hold a lease and wait for the revocation barrier
+// before it responds.
 func TestNotFoundIsToldWhenItIsSoEverywhere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -158,8 +159,8 @@ func TestAllWhoRevokeATokenAtOnceAreTold(t *testing.T) {
 	}
 }
 
-// An expired token that is still stored must be revoked, because it may be valid on a node whose
-// clock is behind.
+// Revoking an expired token must still delete it, because a node whose clock is behind may consider
+// it valid.
 func TestAnExpiredTokenIsRevoked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -6,9 +6,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Stream calls write to send a long response to w. It runs Confirm before each chunk, and aborts if
-// that fails. The request must already be audited; Stream adds a record only if the response is cut
-// short. For the node's own work, c is nil and nothing is checked.
+// Stream calls write to send a long response to w. Before each chunk it checks with Confirm that
+// the response may still be sent, and aborts if not. The request must already be audited; Stream
+// adds an audit record only if the response is cut short. If the node itself started the operation,
+// c is nil and Stream only calls write.
 func (n *Node) Stream(c *Call, w io.Writer, write func(io.Writer) error) error {
 	if c == nil {
 		return write(w)

@@ -21,7 +21,7 @@ import (
 // requests from it. It is safe for concurrent use.
 type Replica struct {
 	Replayed      atomic.Bool   // whether the raft log has been replayed since startup
-	ServingPeriod atomic.Uint64 // n after this process's n-th unseal; 0 while the node is sealed
+	ServingPeriod atomic.Uint64 // number of times this process has unsealed, or 0 while the node is sealed
 	Sealing       atomic.Bool   // set when the node is about to seal; blocks new proposals
 	Closing       atomic.Bool   // set when the node is about to stop; writes then do not wait for a leader
 
@@ -39,7 +39,7 @@ type Replica struct {
 
 	clockMonitor clockMonitor
 	clockJumped  atomic.Bool          // set from a local clock jump until the next comparison with the voters' clocks
-	clockOffset  func() time.Duration // returns how far this node's clock is behind the voters' clocks, if it leads
+	clockOffset  func() time.Duration // on the leader, returns how far its clock is behind the voters' median
 
 	onView    []func(prev, next *View)
 	onState   []func(*state.State)

@@ -13,8 +13,8 @@ import (
 )
 
 // runRevocationBarrier waits, on the leader, until no node serves from a state older than index. If
-// it returns errs.OutcomeUnknown, the proposal may be retried. The retry does not apply the command
-// again, but repeats this wait.
+// it returns errs.OutcomeUnknown, it is safe to resubmit the same proposal: the retry does not
+// apply the command twice, but repeats this wait.
 func (p *Proposer) runRevocationBarrier(ctx context.Context, index uint64) (machine.BarrierWait, error) {
 	p.replica.metrics.waiting.Inc()
 	took, err := p.store.Leases().Barrier(ctx, index)
@@ -57,7 +57,7 @@ func (p *Proposer) handleBarrier(ctx context.Context, _ string, body []byte) ([]
 	if !p.Leading() {
 		return nil, ErrNotTheLeader
 	}
-	// The leader must apply index itself before it can confirm that all nodes have.
+	// The leader must apply the log up to index before it can confirm that all nodes have done so.
 	if err := p.replica.AwaitIndex(ctx, index); err != nil {
 		return nil, PeerError(errors.Join(errs.OutcomeUnknown, err))
 	}

@@ -16,7 +16,8 @@ var (
 	Watch    = (*countdowns).watch
 )
 
-// Durations returns the time that remained for each step when it was first seen.
+// Durations returns the full length of each step's countdown: the time that remained when the
+// scheduler first saw the step.
 func (cs countdowns) Durations() map[state.Step]time.Duration {
 	out := map[state.Step]time.Duration{}
 	for id, c := range cs {

@@ -64,8 +64,8 @@ func (s *Scheduler) Run(ctx context.Context) {
 // a bounded number of records.
 const maxExpiryCommands = 128
 
-// RemoveExpired removes expired tokens and the records kept for expired JWTs. It is needed only on
-// an idle cluster, because every write also removes some expired records.
+// RemoveExpired removes expired API tokens and the records kept for expired JWTs. Only an idle
+// cluster needs it; on a busy one, each write removes some expired records as a side effect.
 func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 	for range maxExpiryCommands {
 		v := s.replica.View()

@@ -10,10 +10,10 @@ import (
 // EntrySize is the size of an entry in bytes. An entry is a 16-byte ID, a 4-byte expiry ("until",
 // in minutes since the Unix epoch, rounded up) and an 8-byte Mark. Numbers are big-endian.
 //
-// Entries are compact because there may be millions, each verification looks up three, and
-// unsealing has to load them all. They are spread over 8,192 sorted pages by the first 13 bits of
-// their ID. A change copies the page, its node and the table. Pages stay about the same size
-// because IDs are keyed hashes, which clients cannot choose.
+// Entries are compact because there may be millions: each JWT verification looks up three entries,
+// and unsealing loads all of them. The first 13 bits of the ID assign an entry to one of 8,192
+// sorted pages. Changing an entry copies only its page, that page's tableNode and the Table struct.
+// Entries are spread evenly over pages because IDs are keyed hashes, which clients cannot choose.
 const EntrySize = 28
 
 // nodePages is the number of pages in a tableNode.
@@ -145,7 +145,8 @@ func ValidEntry(e []byte) bool { return MarkOf(e).valid(KindOf(e[0])) && UntilOf
 // and returns the next 27 bits followed by five zero bits.
 func keyOf(id []byte) uint32 { return binary.BigEndian.Uint32(id[1:]) << 5 }
 
-// guess estimates the position of a key, assuming a uniform distribution. p must not be empty.
+// guess estimates the index of want in p.keys, assuming that keys are uniformly distributed. p must
+// not be empty.
 func (p *entryPage) guess(want uint32) int { return int(uint64(len(p.keys)) * uint64(want) >> 32) }
 
 // find returns the position of id, or its insertion point. It estimates the position by
@@ -191,8 +192,8 @@ func (p entryPage) with(at int, replace bool, id *ID, until uint32, mark Mark) e
 	return newPage(append(rows, after...))
 }
 
-// withoutExpired returns a copy of p without expired entries. The time now is in minutes since the
-// Unix epoch.
+// withoutExpired returns a copy of p without the entries that have expired by now, which is given
+// in minutes since the Unix epoch.
 func (p entryPage) withoutExpired(now uint32) entryPage {
 	var rows []byte
 	for i := range p.len() {

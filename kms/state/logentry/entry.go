@@ -12,7 +12,7 @@ type PartKind byte
 // The parts of an entry take effect together. The seal and membership records are not encrypted,
 // because a sealed node needs them to unseal and to find its peers.
 const (
-	PartCommand    PartKind = 1 // a sealed state.Numbered
+	PartCommand    PartKind = 1 // a state.Numbered command, encrypted by the barrier
 	PartSeal       PartKind = 2 // the seal record, in plaintext, MACed by the encryption barrier
 	PartMembership PartKind = 3 // the membership record, in plaintext, MACed by the encryption barrier
 )

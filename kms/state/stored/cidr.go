@@ -5,9 +5,9 @@ import (
 	"net/netip"
 )
 
-// ParseBound parses one entry of a bound CIDR list, either an address or a prefix. It rejects
-// IPv4-mapped IPv6 addresses: they would never match, because IPv4 peers are seen in their IPv4
-// form.
+// ParseBound parses one entry of a CIDR allow-list, such as token_bound_cidrs. The entry is an
+// address or a prefix. IPv4-mapped IPv6 addresses are rejected: they would never match, because
+// IPv4 clients are seen in their IPv4 form.
 func ParseBound(text string) (netip.Prefix, error) {
 	p, err := netip.ParsePrefix(text)
 	if err != nil {

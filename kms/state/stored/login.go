@@ -14,8 +14,8 @@ const LoginRole = "role_name"
 // defaultPolicy is attached to every login unless the role opts out.
 const defaultPolicy = "default"
 
-// LoginPolicies returns the sorted policies for a token issued by this role. They include the
-// policies of the role's application a, which may be nil.
+// LoginPolicies returns the sorted policies for a token issued by this role, including the policies
+// of the role's application. Pass nil if the role has no application.
 func (r *AppRole) LoginPolicies(a *Application) []string {
 	policies := LowerPolicyNames(r.Policies)
 	if a != nil {
@@ -37,8 +37,9 @@ func LowerPolicyNames(names []string) []string {
 	return out
 }
 
-// Grants reports whether a login with this role would get a token at least as powerful as t. s is
-// nil if the role requires no secret ID.
+// Grants reports whether a login with this role would get a token at least as powerful as t. The
+// other arguments are the role's application and the login's secret ID; each is nil if there is
+// none.
 func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
 	allowed := r.LoginPolicies(a)
 	for _, p := range t.Policies {
@@ -49,7 +50,7 @@ func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
 	if !boundWithin(t.BoundCIDRs, r.TokenCIDRs) || s != nil && !boundWithin(t.BoundCIDRs, s.TokenCIDRs) {
 		return false
 	}
-	// A non-periodic role grants neither a periodic token nor a TTL above its own.
+	// A non-periodic role does not grant a periodic token, or a token whose TTL exceeds the role's.
 	if r.Period == 0 && (t.Period != 0 || !withinLimit(t.TTL, r.TTL)) {
 		return false
 	}

@@ -64,9 +64,10 @@ type BlockedApplication struct {
 // versions in these states.
 func Ended(s stored.VersionState) bool { return s != stored.Active && s != stored.Pending }
 
-// AddDropped lists every version between previous and next as destroyed, if both belong to the same
-// key. Such gaps arise because the state drops old records of destroyed versions. The Set must list
-// those versions, because a backup may still hold their private keys.
+// AddDropped lists the versions numbered strictly between previous and next as destroyed. It does
+// nothing unless previous and next belong to the same key. Gaps in the numbering arise because the
+// state drops old records of destroyed versions. The Set must still list those versions, because a
+// backup may hold their private keys.
 func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
 	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
 		return
