@@ -92,7 +92,8 @@ func TestALargeRequestTakesATurn(t *testing.T) {
 	}
 }
 
-// Revocations and unseal shares are accepted even when the large pool is exhausted.
+// Token revocations and unseal requests are accepted even when the memory pool for large bodies is
+// exhausted.
 func TestSmallBodiesHaveTheirOwnRoom(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// halfCloseWindow is a period at the start of a request. An EOF during that period counts as a TCP
-// half-close, and a later one as a disconnect. The period is shorter than typical client timeouts.
+// halfCloseWindow is how long after the start of a request an EOF counts as a TCP half-close rather
+// than a disconnect. It is shorter than typical client timeouts.
 const halfCloseWindow = 250 * time.Millisecond
 
 // ignoringHalfClose returns a context that is canceled when the client disconnects. Over HTTP/1, it

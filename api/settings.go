@@ -42,9 +42,8 @@ func defaultsOf(in any) any {
 	return nil
 }
 
-// resetEmptySettings finds the settings whose value in body is "", and sets them to their defaults
-// in the decoded request. Vault users reset a setting that way, as in `vault write …
-// token_period=`.
+// resetEmptySettings updates in, the request decoded from body: each setting that body gives as ""
+// is set to its default. Vault users reset a setting that way, as in `vault write … token_period=`.
 //
 // This is a separate step because the decoder treats "" as absent. A null does not reset a setting,
 // because clients send null for fields that they leave unset.

@@ -98,7 +98,8 @@ func (l *Log) measure() {
 	l.flood.mu.Unlock()
 }
 
-// report logs the start and end of a failure. It returns true during a recoverable failure.
+// report writes to the server log when the audit log starts or stops failing. It returns true while
+// the audit log is failing but may still recover.
 func (l *Log) report() bool {
 	j := l.journal
 	j.mu.Lock()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// prune removes the oldest segments that exceed KeepSize or KeepFor and returns the rest.
+// prune deletes segments, oldest first, to enforce KeepSize and KeepFor. It returns the remaining
+// segments.
 func (a *archiver) prune(segments []segment) []segment {
 	// An uncompressed segment will soon be compressed, so count it at an eighth of its size.
 	// Otherwise older segments would be pruned needlessly. If the disk is nearly full, count the
@@ -42,7 +43,7 @@ func (a *archiver) prune(segments []segment) []segment {
 }
 
 // expired reports whether segments[0] is older than KeepFor. If a wrong clock dated that segment in
-// the future, the age of the next segment is used instead.
+// the future, it uses the age of the first segment that is not dated in the future.
 func (a *archiver) expired(segments []segment, now time.Time) bool {
 	for _, s := range segments {
 		if newest := a.newest(s); !newest.After(now) {

@@ -117,8 +117,8 @@ func TestRotationByAge(t *testing.T) {
 	}
 }
 
-// Renaming, removing or replacing the file fails no request and loses no record, no matter which
-// operation detects it.
+// If another program renames, removes or replaces the log file, no request fails and no record is
+// lost, whichever operation notices the change first.
 func TestTheFileIsTakenAway(t *testing.T) {
 	t.Parallel()
 	rename := func(p string) error { return os.Rename(p, p+".1") }
@@ -210,7 +210,7 @@ func TestRecentLinesAreBounded(t *testing.T) {
 	}
 }
 
-// A failed rotation does not fail requests, unless the file is gone.
+// Requests still succeed after a failed rotation, unless the active log file is also truncated.
 func TestARotationFails(t *testing.T) {
 	t.Parallel()
 	for _, obstacle := range []string{nextName, closingName, segmentName(1, gzipSuffix)} {

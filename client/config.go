@@ -75,9 +75,9 @@ type Retry struct {
 	// MinWait is the initial backoff, which doubles each time and is jittered. The default is 100
 	// ms. There is no wait before trying a different address.
 	MinWait time.Duration
-	// MaxWait caps each wait, even if a Retry-After header asks for more. The default is 5 s. Rate
-	// limits are the exception: if their Retry-After exceeds MaxWait, the call fails instead of
-	// retrying early.
+	// MaxWait caps each wait, even if a Retry-After header asks for more. The default is 5 s. As an
+	// exception, a rate-limited call is never retried early: it fails if Retry-After exceeds
+	// MaxWait.
 	MaxWait time.Duration
 }
 
@@ -94,8 +94,8 @@ type Client struct {
 	index   atomic.Uint64 // highest raft log index seen in a response; see Client.Index
 }
 
-// New returns a client. It reads the TLS files and opens no connection. It
-// returns [ErrBadAddress], [ErrPlaintext] or [ErrBadTLS].
+// New returns a client. It reads the TLS files but opens no connection. On failure, the error is
+// [ErrBadAddress], [ErrPlaintext] or [ErrBadTLS].
 func New(cfg Config) (*Client, error) {
 	addresses, err := parseAddresses(cfg.Addresses)
 	if err != nil {

@@ -56,8 +56,8 @@ func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
 	return wire.KeyImport{Ciphertext: wire.BytesOf(append(out, wrapped...)), HashFunction: wire.StringOf("SHA256")}, nil
 }
 
-// WrappingKey returns the PEM public key used to wrap keys for import. It stays the same for the
-// life of the cluster. The first call takes a few seconds.
+// WrappingKey returns the PEM public key used to wrap keys for import. The key stays the same for
+// the life of the cluster. The cluster generates it on first use, which takes a few seconds.
 func (t Transit) WrappingKey(ctx context.Context) (string, error) {
 	path, err := t.path("wrapping_key")
 	if err != nil {

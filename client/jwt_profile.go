@@ -27,8 +27,8 @@ func (j JWT) ListProfiles(ctx context.Context, issuer string) ([]string, error) 
 	return list(ctx, j.c, path)
 }
 
-// DeleteProfile removes a profile if it exists. Its tokens stay valid until they expire or are
-// revoked.
+// DeleteProfile removes a profile if it exists. Tokens issued with the profile stay valid until
+// they expire or are revoked.
 func (j JWT) DeleteProfile(ctx context.Context, issuer, name string) error {
 	path, err := join(issuerPath, issuer, "profiles", name)
 	if err != nil {

@@ -80,8 +80,8 @@ func TestASnapshotOfLessThanIsApplied(t *testing.T) {
 	}
 }
 
-// A node must not start with a missing or outdated log: it would vote without entries that it
-// acknowledged.
+// A node must not start with a missing or outdated raft log. It would vote in elections while
+// lacking entries that it had acknowledged.
 func TestALogThatIsMissing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

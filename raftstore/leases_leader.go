@@ -217,8 +217,8 @@ func (g *leaseLeader) handleEcho(voter string, e lease.Echo) {
 var errNotLeading = errors.New("this node is not the leader, so it cannot confirm that a change is in force everywhere")
 
 // Barrier is the revocation barrier. It waits until no node can serve from a state older than
-// index, and returns how long that took. This or an earlier leader must have proposed the command
-// at index, and this node must have applied it.
+// index, and returns how long that took. The command at index must date from this term or an
+// earlier one, and this node must have applied it.
 //
 // If ctx ends first, the change may not be in force everywhere yet. Barrier also fails on a deposed
 // leader, which knows nothing about its successor's leases.
@@ -271,9 +271,9 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	}
 }
 
-// finishBarriers completes the revocation barriers that are done. They finish in index order, so it
-// stops at the first unfinished barrier and requests reports from the holders that block it. It
-// returns the maximum delay before the next call. mu must be held.
+// finishBarriers completes revocation barriers in index order. At the first one that must still
+// wait, it stops and requests reports from the lease holders that block that barrier. It returns
+// how long the caller may wait before calling it again. mu must be held.
 func (g *leaseLeader) finishBarriers() time.Duration {
 	now := bootTime()
 	for len(g.waits) > 0 {

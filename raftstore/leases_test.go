@@ -79,7 +79,7 @@ func TestEveryNodeServesUnderALease(t *testing.T) {
 		t.Errorf("fence %d, %v", index, err)
 	}
 
-	// The barrier finishes when the last node has applied the command.
+	// The revocation barrier finishes once every node has applied the command.
 	time.Sleep(2300 * time.Millisecond) // a new leader first waits for older leases to expire
 	c.stores[0].Leases().Raise(30)
 	states[0].set(30)

@@ -125,7 +125,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 				continue
 			}
 			switch req := rpc.Command.(type) {
-			case *raft.AppendEntriesRequest: // cap the commit index here too, since a leader on an older release does not
+			case *raft.AppendEntriesRequest: // a leader on an older release sends the commit index uncapped
 				req.LeaderCommitIndex = cappedCommitIndex(req)
 				if t.followsSnapshot(req) {
 					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // skip raft's check of the previous entry, which is only in the snapshot
@@ -160,8 +160,8 @@ func (t *transport) followsSnapshot(a *raft.AppendEntriesRequest) bool {
 // isFollowerIn reports whether this node is a follower in the given term. Only then is it safe to
 // handle a heartbeat outside raft's main loop.
 //
-// On a leader, a heartbeat from a newer leader changes the term. In raft 1.7.3 the main loop could
-// still be appending entries at that moment, and would wrongly give them the new term.
+// If this node were the leader, a newer leader's heartbeat would raise its term while the main loop
+// might still be appending entries. Raft 1.7.3 would wrongly give those entries the new term.
 func (t *transport) isFollowerIn(term uint64) bool {
 	r := t.store.raft.Load()
 	return r != nil && r.CurrentTerm() == term && r.State() == raft.Follower

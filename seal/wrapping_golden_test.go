@@ -51,8 +51,8 @@ func TestGoldenWrapped(t *testing.T) {
 	}
 }
 
-// TestMakeGoldenWrapped generates the golden files. For a new layout, run it with
-// SIGNET_MAKE_GOLDEN=1 where the files do not exist yet.
+// TestMakeGoldenWrapped generates the golden files for a new record format. Run it with
+// SIGNET_MAKE_GOLDEN=1. The files must not exist yet.
 func TestMakeGoldenWrapped(t *testing.T) {
 	if os.Getenv("SIGNET_MAKE_GOLDEN") == "" {
 		t.Skip("the golden files are there; SIGNET_MAKE_GOLDEN=1 makes others")

@@ -23,8 +23,8 @@ func ciphers() []string {
 	return []string{"aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"}
 }
 
-// referenceAEAD builds an AEAD without using Signet's code. typ is both the type and the name of a
-// transit key. Version 1 of that key is looked up in keys, which comes from recordedKeys.
+// referenceAEAD builds an AEAD without using Signet's code. It uses version 1 of the transit key
+// that has typ as both its name and its type. Pass the result of recordedKeys as keys.
 func referenceAEAD(t *testing.T, typ string, keys map[string][]byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD

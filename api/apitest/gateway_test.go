@@ -171,9 +171,9 @@ func TestAGatewayLetsNobodyElsePass(t *testing.T) {
 	}
 }
 
-// A gateway authenticates only with X-Vault-Token and needs a policy. A misconfigured gateway must
-// not get 2xx, which would admit the end user. It must not get 401 either, which would blame the
-// end user's token.
+// A gateway must authenticate with X-Vault-Token and have a policy for the authorize endpoint. A
+// misconfigured gateway must not get 2xx, which would admit the end user. It must not get 401
+// either, which would blame the end user's token.
 func TestAGatewayHasToBeOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))
@@ -256,8 +256,8 @@ func TestTheWireOfEnvoy(t *testing.T) {
 		}
 	}
 	// Envoy appends the end user's path to the endpoint, so that part of the URL is untrusted. The
-	// node rejects a path that a proxy could normalize to another endpoint. It also rejects a path
-	// that would select the required audience or scope.
+	// node rejects a path that a proxy could normalize to another endpoint. It also rejects a bare
+	// query string, with which the end user could choose the audience or scope to be checked.
 	for asked, want := range map[string]int{
 		"/../../../sys/health": 400, "/%2e%2E/x": 400, "/..": 400, "/.": 400, "/a%2Fb": 400, `/a\b`: 400, "/a%5Cb": 400, "/%0d%0a": 400, "/%00": 400,
 		"": 405, "?audience=api://orders": 405, "*": 400, "%2f": 400, "/../acme": 400,

@@ -105,8 +105,9 @@ func freeAddress(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// ask sends a request with the given header lines through the gateway. It returns the response and
-// the headers that the application received, or nil if the request did not reach it.
+// ask sends a request with the given header lines through the gateway. It returns the gateway's
+// response and the request headers that the application received. The headers are nil if the
+// request never reached the application.
 func (x *gatewayFixture) ask(method, path string, headers ...string) (*http.Response, http.Header) {
 	x.t.Helper()
 	conn, err := net.DialTimeout("tcp", x.listen, 5*time.Second)

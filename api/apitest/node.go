@@ -18,8 +18,8 @@ import (
 )
 
 // Node is one server: its directories, which survive restarts, and its current process, if any.
-// Methods fail the test on harness errors. Send and Acked may be called from any goroutine, all
-// others only from the test's.
+// Methods fail the test on harness errors. Send and Acked may be called from any goroutine; call
+// the other methods only from the test's goroutine.
 type Node struct {
 	httpClient // provides the request methods, such as Send and Do
 	ledger     // records responses and secrets for CheckAll
@@ -45,8 +45,9 @@ type Node struct {
 	proc   *daemon.Process // the current server process; nil while the node is stopped
 }
 
-// New starts, initializes and unseals a node, and checks it when the test ends. By default the node
-// has one share, a plaintext loopback listener and the server's default settings.
+// New starts, initializes and unseals a node, and checks the node's invariants when the test ends.
+// By default the node has one unseal share, a plaintext loopback listener and the server's default
+// settings.
 func New(t testing.TB, opts ...Option) *Node {
 	t.Helper()
 	n := newNode(t, opts)
@@ -161,7 +162,8 @@ func (n *Node) KeyRecord() string { return filepath.Join(n.dir, "key-record") }
 // ConfigFile returns the path of the configuration file.
 func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "signet.hcl") }
 
-// Client returns an SDK client for the current process. The address may change on restart.
+// Client returns an SDK client for the running server. Call it again after a restart, which may
+// change the server's address.
 func (n *Node) Client(token string) *client.Client {
 	n.t.Helper()
 	c, err := client.New(client.Config{

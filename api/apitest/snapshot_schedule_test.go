@@ -101,7 +101,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 	wantStatus(t, verify(n, raw), 200)
 }
 
-// A kill never leaves a partial snapshot under a final file name.
+// Killing the node never leaves a partial file with the name of a complete snapshot.
 func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

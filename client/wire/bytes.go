@@ -18,9 +18,9 @@ import (
 // one bad batch item does not affect the others.
 type Bytes struct {
 	_ [0]func() // makes == a compile error, because secrets must be compared in constant time
-	// value returns the decoded bytes, and is nil if the JSON field was absent. It is a function
-	// because fmt prints only a function's address. A slice, even behind a pointer, could leak: fmt
-	// does not call the redacting methods of a Bytes held in an unexported field.
+	// value returns the decoded bytes. It is a nil function if the JSON field was absent. When a
+	// Bytes is in an unexported field, fmt bypasses its redacting methods and could print a slice,
+	// even behind a pointer. For a function, fmt prints only the address.
 	value func() ([]byte, error)
 }
 

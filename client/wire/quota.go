@@ -36,8 +36,8 @@ type QuotaConfig struct {
 	ExemptPaths     []string `json:"rate_limit_exempt_paths"`            // always empty
 }
 
-// QuotaConfigRequest is the body of POST sys/quotas/config. Values that differ from [QuotaConfig]
-// are rejected with a 400.
+// QuotaConfigRequest is the body of POST sys/quotas/config. A value that differs from the fixed
+// setting in [QuotaConfig] is rejected with a 400.
 type QuotaConfigRequest struct {
 	AuditLogging    Bool       `json:"enable_rate_limit_audit_logging,omitzero"`
 	ResponseHeaders Bool       `json:"enable_rate_limit_response_headers,omitzero"`

@@ -142,8 +142,9 @@ type MountTune struct {
 	MountConfig
 }
 
-// MountTuneRequest is the body of POST sys/mounts/:path/tune and sys/auth/:path/tune. Values that
-// differ from [MountTune] are rejected with a 400. A TTL of 0 means the default.
+// MountTuneRequest is the body of POST sys/mounts/:path/tune and sys/auth/:path/tune. The settings
+// cannot be changed: a value that differs from the current one in [MountTune] gets a 400. A TTL of
+// 0 means the default.
 type MountTuneRequest struct {
 	Description     String   `json:"description,omitzero"`
 	DefaultLeaseTTL Duration `json:"default_lease_ttl,omitzero"`

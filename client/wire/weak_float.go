@@ -38,8 +38,7 @@ func (f *Float) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSON writes a number, or null for an absent value or one that is not
-// finite.
+// MarshalJSON writes a JSON number. It writes null if f is unset, infinite or NaN.
 func (f Float) MarshalJSON() ([]byte, error) {
 	if !f.Set || math.IsInf(f.Value, 0) || math.IsNaN(f.Value) {
 		return []byte("null"), nil

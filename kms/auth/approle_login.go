@@ -114,15 +114,15 @@ func (f *credentials) hash() []byte {
 	return f.secret.Hash
 }
 
-// LoginAppRole exchanges a role id and, if the role requires one, a secret id for a token. The
-// request itself needs no token. Consuming a use of the secret id and creating the token are one
-// atomic write, so n uses allow exactly n logins.
+// LoginAppRole exchanges AppRole credentials for a token. The secret id is needed only if the role
+// requires one, and the request itself needs no token. Consuming a use of the secret id and
+// creating the token are one atomic write, so n uses allow exactly n logins.
 //
 // All invalid credentials give the same error, errs.InvalidCredentials. Only valid credentials can
 // give errs.ApplicationBlocked. If the audit disk is nearly full, logins fail with
 // errs.AuditUnavailable, so that unauthenticated clients cannot fill it. If the settings of the
-// role or its application are tightened during the login, the error is marked with errs.Stale.
-// Other errors: errs.RateLimited and write errors.
+// role or its application are tightened meanwhile, the login fails with an error marked by
+// errs.Stale. Other errors: errs.RateLimited and write errors.
 func (s *Service) LoginAppRole(ctx context.Context, c *node.Call, roleID, secretID string) (credential.Token, TokenInfo, error) {
 	if s.audit.LowSpace() {
 		err := errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")

@@ -30,9 +30,9 @@ func (s *Service) ReadAppRoleSetting(c *node.Call, name, setting string) (map[st
 	return out, nil
 }
 
-// SetAppRoleSetting changes one setting of an existing role, and warns about any others in req. The
-// caller needs the update capability. Errors: errs.NotFound; a bad request if req lacks the
-// setting.
+// SetAppRoleSetting changes one setting of an existing role. Any other settings in req are ignored
+// with a warning. The caller needs the update capability. Errors: errs.NotFound; a bad request if
+// req lacks the named setting.
 func (s *Service) SetAppRoleSetting(ctx context.Context, c *node.Call, name, setting string, req wire.AppRoleRequest) error {
 	resolved := req
 	resolveOlderNames(c, &resolved)

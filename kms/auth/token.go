@@ -29,7 +29,7 @@ type TokenInfo struct {
 	Renewed     time.Time     // zero if never renewed
 	Period      time.Duration // lifetime granted by each renewal; 0 if not periodic
 	ExplicitMax time.Duration // maximum total lifetime, including renewals; 0 if none
-	Uses        int64         // remaining uses; 0 if unlimited, -1 if this request consumed the last
+	Uses        int64         // remaining uses; 0 if unlimited, -1 if this request used the token up
 	Role        string        // token role used to create the token, if any
 	BoundCIDRs  []string      // allowed client addresses; empty allows all
 	Application string        // the owning application, if any
@@ -51,8 +51,8 @@ func infoOf(t *stored.Token, now int64) TokenInfo {
 	return i
 }
 
-// describe is like infoOf, but sets Uses to -1 if this request consumed the token's last use. A
-// value of 0 would mean unlimited.
+// describe is like infoOf, but if this request left the token with no uses, it reports Uses as -1,
+// because 0 means unlimited.
 func describe(c *node.Call, t *stored.Token) TokenInfo {
 	info := infoOf(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {

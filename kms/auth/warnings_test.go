@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// Granting a missing policy gives a warning that names it. Existing and built-in policies give
-// none.
+// Granting a policy that does not exist gives a warning with the policy's name. Granting an
+// existing or built-in policy gives no warning.
 func TestWarnsOfPoliciesThatAreNotThere(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

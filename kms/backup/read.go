@@ -34,7 +34,8 @@ type Checksums struct {
 	Sealed []byte // Sums, sealed by the barrier
 }
 
-// NewReader reads the files that precede the state. It returns ErrFormat or an error from r.
+// NewReader reads the archive's files up to the encrypted state. On failure it returns ErrFormat or
+// an error from r.
 func NewReader(r io.Reader) (*Reader, error) {
 	b := &Reader{from: &source{r: r}, state: sha256.New()}
 	b.in = bufio.NewReaderSize(b.from, 64<<10)
@@ -114,7 +115,8 @@ func (b *Reader) readSmallFile(name string, limit int64) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Read reads the encrypted state. It returns io.EOF at the end, ErrFormat or an I/O error.
+// Read reads the encrypted state, and returns io.EOF at its end. On failure it returns ErrFormat or
+// an I/O error.
 func (b *Reader) Read(p []byte) (int, error) {
 	n, err := b.tar.Read(p)
 	b.state.Write(p[:n])
@@ -126,7 +128,8 @@ func (b *Reader) Read(p []byte) (int, error) {
 }
 
 // Close reads the rest of the archive and verifies the checksums. The caller must still
-// authenticate the checksums with the encryption barrier. Close returns ErrFormat or an I/O error.
+// authenticate the checksums with the encryption barrier. On failure, Close returns ErrFormat or an
+// I/O error.
 func (b *Reader) Close() (*Checksums, error) {
 	if _, err := io.Copy(io.Discard, struct{ io.Reader }{b}); err != nil {
 		return nil, err

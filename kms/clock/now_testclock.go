@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// Build is the suffix of the program's version, so that a test build is not mistaken for a release.
+// Build is appended to the program's version, so that a test build is not mistaken for a release.
 const Build = "+testclock"
 
 // Now returns the current time plus the offset in the file named by SIGNET_TESTCLOCK. It panics if

@@ -10,9 +10,9 @@ import (
 // regardless of its signature. Messages name the claim but never include its value.
 var ErrClaims = errors.New("the claims of the token are malformed")
 
-// Claims is a strictly parsed claims set (RFC 7519, RFC 9068). Absent claims have zero values.
-// Parsing rejects an empty string in any of these claims except scope, and treats an empty aud
-// array as absent.
+// Claims is a strictly parsed claims set (RFC 7519, RFC 9068). Absent claims have zero values. Of
+// the claims below, only scope may be an empty string in a token. An empty aud array counts as
+// absent.
 type Claims struct {
 	Raw      []byte // the payload as it was signed
 	Issuer   string
@@ -46,8 +46,8 @@ func ParseClaims(payload []byte) (*Claims, error) {
 	if !c.Expires.Set() {
 		return nil, fmt.Errorf("%w: exp is missing", ErrClaims)
 	}
-	// Some issuers put scopes in a claim named scp. In Signet's own tokens, scp is an ordinary
-	// custom claim that the requester can set. It is ignored there, so that requesters cannot grant
+	// Some external issuers put scopes in a claim named scp, so fall back to it. Do not do so for
+	// Signet's own tokens: there scp is a custom claim, and requesters could set it to grant
 	// themselves scopes.
 	if c.Scope == "" && scp != nil && !issuedHere(c.JTI) {
 		c.Scope, _ = scopesOf(scp)

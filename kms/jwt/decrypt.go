@@ -186,7 +186,7 @@ type decryptionVersion struct {
 }
 
 // findDecryptionVersion looks up kid among the transit keys named by the issuer's profiles. It
-// returns nil if no version matches, or if the match may no longer decrypt.
+// returns nil if no version matches, or if the matching version is no longer allowed to decrypt.
 func (i *issuerView) findDecryptionVersion(v *replica.View, kid string) (*decryptionVersion, error) {
 	keys, err := i.decryptionKeys()
 	if err != nil || kid == "" {

@@ -45,8 +45,8 @@ type issuerCache struct {
 	byName sync.Map // name → *issuerView
 }
 
-// carryIssuers sets next.IssuerCache when the replicated state changes. It keeps the entries from
-// prev whose issuers are unchanged.
+// carryIssuers sets next.IssuerCache when the replicated state changes. Unchanged issuers keep
+// their cache entries from prev.
 func carryIssuers(prev, next *replica.View) {
 	switch {
 	case prev == nil:

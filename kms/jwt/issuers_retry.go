@@ -9,8 +9,8 @@ import (
 )
 
 // maySeeIssuer reports whether the caller may see the current settings of the issuer at the
-// request's path. The update capability counts as well as read, because the response to an update
-// shows the settings.
+// request's path. Either the read or the update capability is enough, because the response to an
+// update also shows the settings.
 func maySeeIssuer(c *node.Call) bool {
 	return c.Caller.Allow(c.Path, policy.Read) || c.Caller.Allow(c.Path, policy.Update)
 }

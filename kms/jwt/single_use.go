@@ -17,9 +17,9 @@ import (
 )
 
 // consumeUse marks a single-use token as used. The mark is audited and committed through raft
-// before the verdict is sent. At most one request therefore sees the token as active, despite
-// concurrency or crashes. consumeUse returns an error if it cannot tell whether this request was
-// the first to use the token.
+// before the verdict is sent. At most one request therefore sees the token as active, even with
+// concurrent requests or crashes. consumeUse returns an error if it cannot tell whether this
+// request was the first to use the token.
 func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose.Reason, error) {
 	id := i.entryOf(t.claims)
 	if _, used := c.View.Issued(id); used {

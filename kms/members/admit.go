@@ -133,7 +133,7 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		if err != nil {
 			return nil, err
 		}
-		if req.Level < membership.Level { // the node is too old; an earlier check could race with raiseLevel
+		if req.Level < membership.Level { // the node's build is too old; checked here to avoid a race with raiseLevel
 			return nil, errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", membership.Level, req.NodeID, req.Level)
 		}
 		m := raftstore.Member{
@@ -180,8 +180,9 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 	return translate.Error(s.store.AddReplica(ctx, req.NodeID))
 }
 
-// checkAdmit validates a join request and returns its token and the node's public key. It checks
-// the token first, so that a caller without a valid one learns nothing else.
+// checkAdmit validates a join request and returns its join token and the joining node's public key.
+// It checks the token first, so that a caller with an invalid token learns only that the token is
+// invalid.
 func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*stored.JoinToken, []byte, error) {
 	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: unknown, expired, used, or for another node id")
 	t := c.View.JoinToken(req.TokenID)

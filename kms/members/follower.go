@@ -14,11 +14,12 @@ import (
 // probeAfter is how long a node goes without a leader before it probes its peers.
 const probeAfter = 2 * time.Second
 
-// announceOrProbe sends this follower's addresses to the leader if those in the membership are
-// outdated.
+// announceOrProbe sends this follower's addresses to the leader if the membership lists outdated
+// ones.
 //
-// Otherwise, if no leader is known, it contacts a peer to find out whether this node was removed. A
-// voter learns that from refused vote requests, but a non-voter never sends any.
+// If the addresses are current but no leader is known, it probes a peer to find out whether this
+// node was removed from the cluster. A non-voter needs the probe; a voter also finds out when its
+// vote requests are refused.
 func (s *Service) announceOrProbe(ctx context.Context) {
 	membership := s.store.MemberList()
 	if membership == nil || s.store.Leading() {

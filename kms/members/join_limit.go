@@ -54,9 +54,9 @@ func (l *joinLimiter) acquire(ctx context.Context, source string, now time.Time)
 	}, nil
 }
 
-// makeRoom reports whether a new join attempt fits within limit. It counts only the attempts for
-// which the callback returns true. At the limit, it evicts the oldest of those if that one is old
-// enough.
+// makeRoom reports whether a new join attempt fits within limit, counting only the attempts that
+// matches selects. At the limit, it evicts the oldest matching attempt, provided that attempt is at
+// least joinEvictAfter old.
 func (l *joinLimiter) makeRoom(limit int, matches func(*joinAttempt) bool, now time.Time) bool {
 	n := 0
 	for _, a := range l.attempts {

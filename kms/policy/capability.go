@@ -38,15 +38,14 @@ var words = [...]struct {
 	{Patch, "patch"}, {Read, "read"}, {Sudo, "sudo"}, {Update, "update"},
 }
 
-// Has reports whether c includes all the needed capabilities. It returns false if either set
-// contains Deny. It also returns false if nothing is needed, because that would be a bug in the
-// caller.
+// Has reports whether c includes every capability in need. It returns false if c or need contains
+// Deny. An empty need is a bug in the caller, and also gives false.
 func (c Capability) Has(need Capability) bool {
 	return need != 0 && c&Deny == 0 && c&need == need
 }
 
-// Strings returns the sorted Vault names of the capabilities. It returns just "deny" if c is empty
-// or contains Deny, and otherwise just "root" if c contains Root.
+// Strings returns the sorted Vault names of the capabilities. A set that is empty or contains Deny
+// gives just "deny". Any other set that contains Root gives just "root".
 func (c Capability) Strings() []string {
 	switch {
 	case c&Deny != 0:

@@ -51,11 +51,12 @@ func (s *Service) RotateBarrierKey(ctx context.Context, c *node.Call) (wire.Barr
 	return s.rotateIfDue(ctx, c, nil)
 }
 
-// rotateIfDue rotates the barrier key if the callback is nil or returns true for the latest state.
+// rotateIfDue rotates the barrier key if due returns true for the latest state. A nil due forces a
+// rotation.
 //
 // Two rotations must not create the same key version. They therefore run one at a time, and each
-// first waits for raft to apply all pending entries. After a leadership change, two rotations may
-// still propose the same version. The state machine then refuses the second.
+// first waits for raft to apply all pending entries. If a leadership change still lets two
+// rotations propose the same version, the state machine refuses the second.
 func (s *Service) rotateIfDue(ctx context.Context, c *node.Call, due func(*state.State) bool) (wire.BarrierStatus, error) {
 	release := func() {}
 	defer func() { release() }()

@@ -150,9 +150,9 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 
 // commitGenesis writes the cluster's first log entry.
 //
-// It gives up if the request has already ended. The response carries the only copy of the shares,
-// so without it nobody could unseal the cluster. Once a raft call has started, though,
-// commitGenesis waits for its outcome even if the request ends.
+// It writes nothing if the request has been cancelled: the client would never receive the only copy
+// of the shares, and nobody could unseal the cluster. Cancellation does not interrupt a raft call
+// that has already started.
 func (s *Service) commitGenesis(request context.Context, entry []byte) error {
 	if err := initAbandoned(request); err != nil {
 		return err

@@ -37,8 +37,8 @@ type Backup struct {
 	size int64 // cached result of plaintextSize
 }
 
-// Backup prepares a backup that includes every write acknowledged before the call. The audit record
-// is durable when it returns. It needs read on sys/storage/raft/snapshot.
+// Backup prepares a backup that includes every write acknowledged before the call. It returns only
+// after the request's audit record is durable. The caller needs read on sys/storage/raft/snapshot.
 func (s *Service) Backup(ctx context.Context, c *node.Call) (*Backup, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
@@ -157,10 +157,10 @@ func (b *Backup) Warning() string {
 }
 
 // sizeWarning returns a warning if st is too large to restore into a running cluster at the given
-// feature level. size is the encoded size of all of st.
+// feature level. size is the encoded size of all of st, in bytes.
 //
-// Only part of the state counts towards the limit. Measuring that part is expensive, so it is done
-// only if the whole state exceeds the limit.
+// The limit applies only to the part that st.Restorable writes. Measuring that part is expensive,
+// so it is done only if the whole state exceeds the limit.
 func sizeWarning(st *state.State, size int64, level uint64) string {
 	limit := state.MaxRestorable(level)
 	if size <= limit {

@@ -21,8 +21,9 @@ import (
 )
 
 // VerifyBackup decrypts and checks a whole backup of this cluster as a restore would, but changes
-// nothing. It needs update and sudo on sys/storage/raft/snapshot-verify, and checks that before
-// reading r. Errors: errs.BadSnapshot; errs.Busy while another backup is being read.
+// nothing. The caller needs update and sudo on sys/storage/raft/snapshot-verify; r is not read
+// until the caller is authorized. Errors: errs.BadSnapshot; errs.Busy while another backup is being
+// read.
 func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport, error) {
 	c.Streams = true
 	var out *wire.SnapshotReport
@@ -68,8 +69,8 @@ type openedBackup struct {
 	state  *state.State
 }
 
-// openBackup reads and verifies a backup of this cluster. It returns errs.BadSnapshot with the
-// reason, errs.Sealed, or an error from r.
+// openBackup reads and verifies a backup of this cluster. Errors: errs.BadSnapshot (its message
+// gives the reason), errs.Sealed, errors from r.
 func (s *Service) openBackup(r io.Reader, clusterID string) (*openedBackup, error) {
 	bar := s.proposer.Barrier()
 	if bar == nil {

@@ -60,8 +60,8 @@ func (c *PutTokenRole) downgrade(uint64) Command {
 	return &d
 }
 
-// DeleteTokenRole removes a token role. A missing role is not an error. Its tokens stay valid but
-// can no longer be renewed. Result: bool, whether it existed.
+// DeleteTokenRole removes a token role. Tokens created with the role stay valid but can no longer
+// be renewed. A missing role is not an error. Result: bool, whether the role existed.
 type DeleteTokenRole struct {
 	Name string `codec:"n"`
 }

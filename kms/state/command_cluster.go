@@ -129,8 +129,8 @@ func (c *DeleteJoinToken) apply(tx *txn) error {
 }
 
 // SetClusterLevel raises the cluster's feature level once every member supports it. A sealed node cannot read
-// commands, so the log entry also carries a plaintext membership record with the new level. That record stops a
-// sealed node whose build is too old. Result: nil.
+// commands, so the log entry also carries a plaintext membership record with the new level. A sealed node reads that
+// record and shuts down if its build does not support the level. Result: nil.
 type SetClusterLevel struct {
 	Level   uint64 `codec:"l"`
 	Version uint64 `codec:"v"` // the current membership version plus one

@@ -40,7 +40,7 @@ func disasterRestore(t testing.TB, backup *State, of *State) (*State, *DisasterR
 	return throughSnapshot(t, s), report
 }
 
-// throughText round-trips tombstones through their text format.
+// throughText encodes a tombstone set as text, parses that text and returns the result.
 func throughText(t testing.TB, of *tombstone.Set) *tombstone.Set {
 	t.Helper()
 	out := tombstone.NewSet()
@@ -163,7 +163,8 @@ func TestARestoredClusterDoesNothingByItself(t *testing.T) {
 	}
 }
 
-// With tombstones, a restore preserves destructions, blocks and revocations made after the backup.
+// A restore with tombstones preserves these changes made after the backup: destroyed keys stay
+// destroyed, blocked applications stay blocked, and revoked JWTs stay revoked.
 func TestTombstonesKeepTheDeadDead(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")
@@ -340,9 +341,9 @@ func TestNothingIsMoreAliveThanItsTombstones(t *testing.T) {
 	})
 }
 
-// EnableRestored must not undo an operator's suspension. It tells that suspension from the
-// restore's by timestamp, so the timestamps must differ even when a slow clock keeps replicated
-// time from advancing.
+// EnableRestored must not enable a key version that an operator suspended. Only the timestamp shows
+// whether the operator or the restore suspended it. The two timestamps must therefore differ, even
+// if a slow clock keeps replicated time from advancing.
 func TestASlowClockHidesNoSuspension(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

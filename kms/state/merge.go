@@ -51,9 +51,9 @@ const (
 )
 
 // Merge returns the result of restoring a backup into s, a state of the same cluster. Missing records are restored,
-// and definitions such as policies revert to the backup. Destruction, revocation, compromise, blocks and restrictions
-// are never undone. Records created after the backup are kept, except credentials. The caller argument is the hash of
-// the requesting token, which is always kept along with its ancestors.
+// and definitions such as policies revert to the backup. It never undoes the destruction or compromise of a key, the
+// revocation of a credential, the blocking of an application, or a restriction. Records created after the backup are
+// kept, except credentials. The requesting token, whose hash is passed as caller, is always kept with its ancestors.
 //
 // The state's index, command number, time and generation do not change. Merge is deterministic and idempotent.
 // DESIGN.md lists the rule for each record type.

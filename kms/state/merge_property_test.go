@@ -136,7 +136,8 @@ func (l *mergeCheck) tombstones() {
 	}
 }
 
-// versions checks that no version becomes more usable or is lost, and that counts never decrease.
+// versions checks that no key version is lost or becomes more usable, and that encryption counts
+// never decrease.
 func (l *mergeCheck) versions() {
 	l.got.versions.Root().Walk(func(path []byte, v *stored.KeyVersion) bool {
 		own, had := l.cur.versions.Get(path)

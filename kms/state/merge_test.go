@@ -35,7 +35,8 @@ func TestARestoreTakesNoRoleOutOfABlockedApplication(t *testing.T) {
 	}
 }
 
-// A merge keeps the longer grace period, treating 0 as the default and NoGrace as none.
+// A merge keeps the longer of a mount's two deletion grace periods, the cluster's and the backup's.
+// A stored 0 means the default period, and NoGrace means none.
 func TestARestoreKeepsTheLongerGracePeriod(t *testing.T) {
 	t.Parallel()
 	const hour, month = int64(time.Hour), int64(30 * 24 * time.Hour)

@@ -48,8 +48,8 @@ func (o *SignOptions) parse() (keyring.Options, error) {
 	return out, nil
 }
 
-// Sign signs each item's input. It requires the update capability. For a single request it returns
-// the item's error. In a batch, each Result carries its own error.
+// Sign signs each item's input. It requires the update capability. If batch is false, a failed item
+// fails the call. If batch is true, each item's error is reported in its Result.
 //
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.VersionTooNew,
 // errs.VersionTooOld.

@@ -104,8 +104,8 @@ func TestExploreFurther(t *testing.T) {
 	}
 }
 
-// worst returns the worst-case clock rates. The last node, which requests leases, is slow, and the
-// leaders are fast.
+// worst returns the worst-case rates for n clocks: slow on the last node, which requests leases,
+// and fast on all others, which may grant them.
 func worst(n int) [][]int {
 	rates := make([]int, n)
 	for i := range rates {

@@ -105,8 +105,8 @@ func (b *bench) sizeWriting(ctx context.Context, n *node) error {
 	if err := b.sizeTimed(n, fmt.Sprintf("creating %d tokens", writes), 0, func() error { return fill(ctx, n, 0, writes) }); err != nil {
 		return err
 	}
-	// The writes may have made a raft snapshot due, which starts within ten seconds. Wait, so that
-	// the peak includes the snapshot's memory.
+	// The writes may trigger a raft snapshot within the next ten seconds. Wait, so that the peak
+	// includes the snapshot's memory.
 	if err := loadgen.Sleep(ctx, min(12*time.Second, time.Duration(writes)*time.Millisecond)); err != nil {
 		return err
 	}

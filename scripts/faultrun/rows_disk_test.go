@@ -42,7 +42,8 @@ func mounts(r *run) []apitest.Option {
 	return []apitest.Option{apitest.Under(base)}
 }
 
-// fill uses up all space on one of a node's disks. The returned function frees the space again.
+// fill uses up all space on one of a node's disks; kind is "data" or "audit". The returned function
+// frees the space again.
 func (r *run) fill(n *apitest.Node, kind string) (free func()) {
 	r.t.Helper()
 	name := filepath.Join(r.disks, n.ID(), kind, "ballast")

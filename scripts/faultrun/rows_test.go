@@ -153,7 +153,7 @@ func bridge(r *run) {
 	r.during(at, 8*time.Second, nil)
 }
 
-// flap isolates a random node for half of every second.
+// flap isolates a random node for 500 ms, then heals the network for 500 ms, ten times over.
 func flap(r *run) {
 	at := time.Now()
 	for range 10 {

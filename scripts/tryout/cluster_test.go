@@ -74,9 +74,9 @@ func TestClusterUsage(t *testing.T) {
 	}
 }
 
-// After scripts/cluster --dir, the "start" and "stop" subcommands find the cluster without that
-// flag. Starting a removed node fails at once. A second run on the same directory prints
-// instructions for the remaining nodes only.
+// If a cluster was created with --dir, the "start" and "stop" subcommands find it without that
+// flag. Starting a removed node fails at once. Rerunning the script on the same directory prints
+// instructions that leave out the removed node.
 func TestClusterOfADirectory(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -37,8 +37,8 @@ func (b *Barrier) VerifyMAC(purpose string, msg, mac []byte) error {
 }
 
 // Derive derives a 32-byte subkey for the given purpose from the active key version. The subkey is
-// the same on every node and changes with each rotation. Barrier.Wipe does not erase it, so the
-// caller must do that when the node seals.
+// the same on every node and changes with each rotation. The caller must erase the subkey when the
+// node seals, because Barrier.Wipe does not.
 // Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Derive(purpose string) ([]byte, error) {
 	return b.state().subkey(domainDerive, b.KeyVersion(), purpose)

@@ -55,8 +55,9 @@ func (b *Barrier) SealStream(w io.Writer, n Name) (io.WriteCloser, error) {
 // SealStreamUnder is like SealStream with an explicit key version, and can also return
 // ErrUnknownKeyVersion.
 //
-// Snapshots need this. A snapshot must be readable with the key store saved alongside it, but the
-// barrier key may have been rotated since that state was captured.
+// A snapshot uses it to encrypt under the version that was active when the snapshot was taken. A
+// version from a later rotation would be missing from the key store that is saved with the
+// snapshot.
 func (b *Barrier) SealStreamUnder(keyVersion uint64, w io.Writer, n Name) (io.WriteCloser, error) {
 	s, err := b.newSealer(keyVersion, w, n)
 	if err != nil {

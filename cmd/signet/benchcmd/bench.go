@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/transitcmd"
 )
 
-// Limits on the flags. They keep the client from becoming the bottleneck, and keep a mistyped value
-// from loading a server for a day.
+// Limits on the flags. They keep the client from becoming the bottleneck, and keep a typo from
+// putting a server under load for a day.
 const (
 	maxBenchDuration    = time.Hour
 	maxBenchConcurrency = 1024

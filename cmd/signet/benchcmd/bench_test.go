@@ -58,8 +58,8 @@ func TestBenchCountsErrorsByCodeAndGoesOn(t *testing.T) {
 	}
 }
 
-// If a worker's warm-up operation fails, its first successful response is checked instead. That
-// response is not counted.
+// Each worker verifies the response to its warm-up operation. If the warm-up fails, the worker
+// verifies its first successful response instead, and leaves that response out of the results.
 func TestBenchChecksTheFirstAnswerOfEachWorker(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())

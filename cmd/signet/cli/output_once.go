@@ -10,10 +10,10 @@ import (
 	"golang.org/x/term"
 )
 
-// PrintOnce is like Print, for a secret that the server returns only once. If stdout fails, for
-// example on a full disk or closed pipe, it shows the secret on the terminal. If there is no
-// terminal either, it returns an error. The last argument is the hint for that error, and should
-// explain how to invalidate the lost secret.
+// PrintOnce is like Print, for a secret that the server returns only once. If writing to stdout
+// fails, for example on a full disk or closed pipe, it returns an error but first shows the secret
+// on stderr, provided that is a terminal. If the secret cannot be shown at all, the last argument
+// becomes the error's hint. That hint should explain how to invalidate the lost secret.
 func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) error {
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must cause a write error, not kill the process
 	err := c.Print(value, table)

@@ -85,9 +85,9 @@ func (c *serverConfig) withLine(err error) error {
 	return &lineError{c.file, line, err}
 }
 
-// lineIn returns the line of the first attribute or block whose name equals field, or 0 if there is
-// none. If inside is true, it searches all of body. If false, it searches only within blocks of the
-// given type and label.
+// lineIn returns the first line in body that defines field, as an attribute or a block, or 0 if
+// there is none. A definition counts only within a block of type block[0] and label block[1]. Pass
+// inside as true to treat body itself as such a block.
 func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) int {
 	first := 0
 	found := func(line int) {
@@ -107,9 +107,9 @@ func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) in
 	return first
 }
 
-// collectErrors returns all syntax and validation errors as one list, sorted by line. The err
-// argument holds the joined validation errors. If there are syntax errors, it drops the validation
-// errors that they may have caused: those on the same line, and those without a line.
+// collectErrors merges the syntax errors and the validation errors joined in err into one list,
+// sorted by line. A syntax error can cause spurious validation errors, so it suppresses those on
+// its own line and those that have no line.
 func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	all := slices.Clone(syntax)
 	for _, one := range flattenErrors(err) {

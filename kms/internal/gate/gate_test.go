@@ -149,8 +149,8 @@ func TestSecretsInTheWrongPlaceAreScrubbed(t *testing.T) {
 	}
 }
 
-// Tokens are redacted from an audit record's claim names, claim values, context fields and batch
-// chunks. A JWT used as a name is redacted too.
+// Auth tokens are redacted from an audit record's claim names, claim values, context fields and
+// batch chunks. A JWT pasted in place of a name, as in the request path, is redacted too.
 func TestTokensInRecordsOfTokensAreScrubbed(t *testing.T) {
 	t.Parallel()
 	g, read := newGate(t)

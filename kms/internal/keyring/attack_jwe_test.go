@@ -74,8 +74,8 @@ func TestAttacksOnEncryptedTokens(t *testing.T) {
 	}
 }
 
-// Anyone with the public key can create a JWE, so a JWE must not be accepted as a signed token. Its
-// decrypted content must also be rejected unless it has a valid signature (CVE-2026-29000).
+// Anyone with the public key can create a JWE, so a JWE must not be accepted as a signed token. The
+// token inside is accepted only if it has a valid signature of its own (CVE-2026-29000).
 func TestAttackEncryptedIsNotSigned(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)

@@ -167,7 +167,8 @@ func TestCookbookNested(t *testing.T) {
 	}
 }
 
-// This test covers the example public keys in RFC 7520, section 3.
+// Of the example JWKs in RFC 7520, section 3, the public keys are accepted and the private and
+// symmetric keys are rejected.
 func TestCookbookKeys(t *testing.T) {
 	t.Parallel()
 	dir := vectorsDir(t)

@@ -73,8 +73,8 @@ func (h Hash) std() crypto.Hash {
 	return 0
 }
 
-// CheckSum returns ErrHash unless h is allowed for computing a standalone digest. SHA1 and HashNone
-// are not.
+// CheckSum validates h for computing a standalone digest with Sum. It returns ErrHash for SHA1,
+// HashNone and unknown names.
 func (h Hash) CheckSum() error {
 	if h.std() == 0 || h == SHA1 {
 		return fmt.Errorf("%w %s; use sha2-256 or stronger", ErrHash, stateerr.Quote(string(h)))

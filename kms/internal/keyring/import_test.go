@@ -99,8 +99,8 @@ func (w *fixture) imports(typ stored.KeyType, i *Imported) (*stored.KeyVersion, 
 	return &stored.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: stored.Active, KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true}, size, nil
 }
 
-// Imported keys of every type, wrapped with every hash, work like generated ones and keep their
-// public key.
+// An imported key works like a generated one and keeps its public key. The test covers every key
+// type and every OAEP hash.
 func TestImportedKeysWork(t *testing.T) {
 	t.Parallel()
 	w := shared(t)

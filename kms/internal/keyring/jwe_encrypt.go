@@ -12,8 +12,8 @@ import (
 
 // EncryptTo encrypts plaintext to a recipient's public key with ECDH-ES, ECDH-ES+A256KW or
 // RSA-OAEP-256, and returns the compact JWE. It uses no stored key. The content key and IV are
-// fresh, and nothing is compressed. The header includes the recipient's kid and cty if they are
-// set.
+// fresh, and nothing is compressed. The header includes cty and the recipient's kid, each only if
+// non-empty.
 // Errors: ErrRecipient, jose.ErrKeyUse.
 func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	allowed := jose.ServerAllowed()

@@ -63,7 +63,7 @@ func (w *vectorKeyring) publicVersion(k *jose.JWK) (*stored.KeyVersion, error) {
 	return v, nil
 }
 
-// sealedVersion creates a version from a plaintext key.
+// sealedVersion creates a stored key version that holds the plaintext key k in encrypted form.
 func (w *vectorKeyring) sealedVersion(typ stored.KeyType, k key.Key) (*stored.KeyVersion, error) {
 	m := keyset.NewManager()
 	id, err := m.AddKey(k)
@@ -252,7 +252,8 @@ func (w *vectorKeyring) verifier(t testing.TB, entry *jose.Entry) (*stored.KeyVe
 	return w.publicVersion(k)
 }
 
-// choose returns the key with the given kid from a JWK set, or the single JWK in raw.
+// choose selects a key from raw. If raw is a JWK set, it returns the key with the given kid. If raw
+// is a single JWK, it returns that key.
 func choose(raw []byte, kid string) (*jose.Entry, error) {
 	var shape struct{ Keys []json.RawMessage }
 	if err := json.Unmarshal(raw, &shape); err != nil {
@@ -327,7 +328,7 @@ func (w *vectorKeyring) decryptVector(t testing.TB, raw []byte, token string) ([
 	return u.DecryptJWE(v, e.Header.Alg, e)
 }
 
-// wide allows every algorithm except RSA1_5 and PBES2, which are not implemented.
+// wide allows every implemented JWE algorithm, that is, all but RSA1_5 and PBES2.
 func wide() jose.Allowed {
 	return jose.Allowed{
 		Algs: []jose.KeyAlg{jose.ECDHES, jose.ECDHESA128KW, jose.ECDHESA192KW, jose.ECDHESA256KW, jose.RSAOAEP, jose.RSAOAEP256,

@@ -66,8 +66,8 @@ func (n *Node) GrantRoot(c *node.Call) {
 }
 
 // WantConfirm checks that Confirm(c) returns want. To simulate a change just before a response is
-// sent, a test runs the operation, changes the state, and then calls WantConfirm. The argument
-// named after describes the change, for the failure message.
+// sent, a test runs the operation, changes the state, and then calls WantConfirm. The string
+// argument describes that change for the failure message.
 func (n *Node) WantConfirm(c *node.Call, after string, want error) {
 	n.T.Helper()
 	if err := n.Core.Confirm(c); !errors.Is(err, want) {

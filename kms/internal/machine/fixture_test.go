@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
-// fixture applies the same log entries to two machines, without raft. The live machine is always
-// unsealed; the late one stays sealed until the test unseals it.
+// fixture applies the same log entries to two state machines, without raft. The one named live is
+// always unsealed; the one named late stays sealed until the test unseals it.
 type fixture struct {
 	t      *testing.T
 	shares []seal.Share
@@ -54,8 +54,8 @@ func newFixture(t *testing.T) *fixture {
 	return b
 }
 
-// sealedBy builds a log entry, encrypting cmd with the given keys. It applies the entry to both
-// machines and returns the result from b.live.
+// sealedBy builds a log entry, encrypting cmd with the keys in opened. It applies the entry to
+// b.live and b.late, and returns the result from b.live.
 func (b *fixture) sealedBy(opened *seal.Opened, cmd state.Command, id []byte, clearParts ...logentry.Part) any {
 	b.t.Helper()
 	parts := clearParts
@@ -163,7 +163,7 @@ func (b *fixture) bytes(s raftstore.Snapshot) []byte {
 	return out.Bytes()
 }
 
-// cloneLive returns a second unsealed machine, restored from a snapshot of b.live.
+// cloneLive returns a new, unsealed state machine, restored from a snapshot of b.live.
 func cloneLive(b *fixture) *Machine {
 	m := NewDetached()
 	s, err := b.live.Snapshot()

@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Below feature level 2 a token is deleted on its last use, so the writes of a limited-use token
-// are authorized by its parent.
+// Below feature level 2, a limited-use token is deleted as soon as its uses run out. Writes made
+// with such a token are therefore authorized by its parent token.
 func TestTheAuthorityOfACall(t *testing.T) {
 	t.Parallel()
 	older, now := &replica.View{State: state.New()}, &replica.View{State: state.New()}

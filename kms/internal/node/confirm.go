@@ -12,8 +12,8 @@ import (
 // the call with the latest view, and returns an error if the response is no longer allowed.
 type condition func(now *Call) error
 
-// Require registers a condition for Confirm to check again before the response is sent. The caller
-// must already have checked it on the current view.
+// Require registers a condition for Confirm to check again before the response is sent. Check the
+// condition against c.View yourself before calling Require.
 func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, holds) }
 
 // Confirm checks that a result may still be sent. The node must hold a serving lease and must not
@@ -67,9 +67,10 @@ func (n *Node) confirmCredentials(c *Call) error {
 	return n.Confirm(c)
 }
 
-// ConfirmSecret is like Confirm, for a response that contains a newly created secret. It waits out
-// a leader election, because the client cannot fetch the secret later. It reports every failure as
-// errs.OutcomeUnknown, because Confirm's errors would wrongly suggest that nothing was written.
+// ConfirmSecret is like Confirm, for a response that contains a newly created secret. During a
+// leader election it waits instead of failing, because the client cannot fetch the secret later. It
+// reports every failure as errs.OutcomeUnknown, because Confirm's errors would wrongly suggest that
+// nothing was written.
 func (n *Node) ConfirmSecret(c *Call, kind string) error {
 	err := n.ConfirmWaiting(c)
 	if err == nil {

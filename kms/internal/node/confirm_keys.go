@@ -11,9 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// retirementGrace is how long after a key version is retired a JWT that it signed may still be
-// sent. It lets requests finish during an issuer's key rotation. The version stays published long
-// enough to verify such JWTs; see state.State.Lifetime.
+// retirementGrace lets requests finish during an issuer's key rotation. If a key version signs a
+// JWT and is then retired, the response may still be sent for this long. The version stays
+// published long enough to verify such JWTs; see state.State.Lifetime.
 const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that v signed or encrypted part of the response. Confirm withholds the
@@ -69,9 +69,9 @@ func (c *Call) stillIssues(v *replica.View) error {
 	return nil
 }
 
-// mayProduce checks that a signature or ciphertext may still be sent. Both u and now describe the
-// key version that produced it: u at the time of use, and now in the latest view v (nil if
-// deleted).
+// mayProduce checks that a signature or ciphertext may still be sent. u is the key version that
+// produced it, as it was at the time. now is the same version in the latest view v, or nil if the
+// version has been deleted.
 func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {

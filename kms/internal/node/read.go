@@ -7,9 +7,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 )
 
-// Read runs an operation that does not change replicated state: it checks policy, calls do, and
-// writes one durable audit record. The results of do may be used only if Read returns nil. No
-// record is written for an error that satisfies errs.IsStale.
+// Read runs an operation that does not change replicated state: it checks policy, runs the
+// callback, and writes one durable audit record. The callback's results may be used only if Read
+// returns nil. No record is written for an error that satisfies errs.IsStale.
 func (n *Node) Read(c *Call, op Operation, do func(a *gate.Admission) error) error {
 	a, err := n.Admit(c, op)
 	if err != nil {
@@ -21,10 +21,10 @@ func (n *Node) Read(c *Call, op Operation, do func(a *gate.Admission) error) err
 	return n.Finish(c, a, err)
 }
 
-// Finish ends an operation that changed nothing; err is its outcome. It writes the audit record and
-// then calls Confirm, because the node may have been sealed or lost its serving lease meanwhile. If
-// Confirm fails, Finish returns that error. It does so even if the operation was refused, because
-// the reason for a refusal can reveal stored data.
+// Finish ends an operation that changed nothing; err is the operation's outcome. Finish writes the
+// audit record and then calls Confirm, because the node may have been sealed or lost its serving
+// lease meanwhile. An error from Confirm replaces even a refusal in err, because the reason for a
+// refusal can reveal stored data.
 func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 	if closeErr := n.Record(a, err); closeErr != nil || err != nil && translate.Outcome(err) != audit.OutcomeRefused {
 		return errs.First(closeErr, err)

@@ -115,7 +115,7 @@ func TestAnIndexThatTheClusterDoesNotKnow(t *testing.T) {
 			t.Errorf("latest %v: %v", latest, err)
 		}
 	}
-	n.Core.Store.Leases().StopServing() // simulate losing the leader; only it can tell that an index is unknown
+	n.Core.Store.Leases().StopServing() // simulate losing the leader, the only node that can declare an index unknown
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1_000_000}); !errors.Is(err, errs.NoLease) {
 		t.Errorf("without a leader: %v", err)
 	}

@@ -4,7 +4,8 @@
 // It never stores a jti or a name, only keyed hashes, so entries can be looked up but not listed.
 // Package state decides how long entries are kept.
 //
-// A Table is immutable, and an entry is never weakened or removed before its expiry.
+// A Table is immutable; updates produce a new one. No update removes an unexpired entry or makes it
+// revoke fewer tokens.
 //
 // Start with table.go for the layout, then lookup.go.
 package issued

@@ -27,8 +27,8 @@ const (
 	ApplicationBlocked    = "blocked"
 )
 
-// State derives the application's state from its timestamps, so unblocking returns it to its
-// previous state.
+// State derives the application's state from its timestamps. Clearing Blocked therefore restores
+// the state that the application had before it was blocked.
 func (a *Application) State() string {
 	switch {
 	case a.Blocked != 0:

@@ -20,8 +20,8 @@ type Mount struct {
 	Description string `codec:"d"`
 	Accessor    string `codec:"a"`
 
-	// Grace is the default time during which a deleted key can be undeleted, in nanoseconds. 0
-	// means DefaultGrace, and NoGrace means none.
+	// Grace is how long a deleted key can still be undeleted by default, in nanoseconds. The value
+	// 0 selects DefaultGrace, and NoGrace disables the grace period.
 	Grace int64 `codec:"g,omitempty"` // field added in feature level 2
 }
 
@@ -47,8 +47,8 @@ func DefaultAutopilot() Autopilot {
 	return Autopilot{DeadAfter: 24 * 60 * 60 * second, LastContact: 10 * second, MaxTrailing: 1000, Stabilization: 2 * second}
 }
 
-// Suspended reports whether this restore suspended v and v has not changed state since. r may be
-// nil.
+// Suspended reports whether key version v was suspended by the restore that r describes, and has
+// not changed state since. It returns false if r is nil.
 func (r *DisasterRecovery) Suspended(v *KeyVersion) bool {
 	return r != nil && v.State == Suspended && v.Suspended == r.Time
 }

@@ -64,7 +64,8 @@ func (tx *Txn) Commit() Store {
 // call.
 const expireBatch = 1000
 
-// Expire removes proposals and idempotency records that have expired by the given time.
+// Expire removes proposals and idempotency records that have expired by now, given in Unix
+// nanoseconds.
 func (tx *Txn) Expire(now int64) {
 	tx.expireProposals(now)
 	for range expireBatch {
