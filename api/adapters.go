@@ -101,7 +101,7 @@ func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Cal
 	})
 }
 
-// trigger adapts a method whose only input is the name in the URL path, such as a key rotation. The
+// trigger adapts a method, such as key rotation, whose only input is the name in the URL path. The
 // request body is still decoded, as an object with no known fields.
 func trigger[Name objectName, Resp any](method func(context.Context, *kms.Call, Name) (Resp, error)) handler {
 	return handle(func(rq *request, _ *struct{}) (Resp, error) {

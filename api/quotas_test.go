@@ -214,9 +214,8 @@ func TestAQuotaIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// isRemainder reports whether retryAfter, in seconds, is a plausible wait for the end of a
-// rate-limit interval. The last argument is the earliest time at which the interval can have
-// started.
+// isRemainder reports whether retryAfter, in seconds, could be the time left in a rate-limit
+// interval that started no earlier than began.
 func isRemainder(retryAfter string, interval time.Duration, began time.Time) bool {
 	seconds, err := strconv.Atoi(retryAfter)
 	left := time.Duration(seconds) * time.Second

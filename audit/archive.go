@@ -171,7 +171,7 @@ func (a *archiver) urgent(segments []segment) bool {
 }
 
 // compress compresses s and returns its updated description. If another program has emptied the
-// file, the result is the zero segment.
+// file, it returns segment{}.
 func (a *archiver) compress(ctx context.Context, s segment) segment {
 	need := s.size
 	if s.has(plainSuffix) {
@@ -192,8 +192,8 @@ func (a *archiver) compress(ctx context.Context, s segment) segment {
 	return s
 }
 
-// recheck verifies one segment and rebuilds its index if necessary. The candidates are the damaged
-// segments and those not checked for recheckPeriod. It picks the least recently checked.
+// recheck verifies one segment and rebuilds its index if necessary. It picks the least recently
+// checked of the segments that are damaged or were last checked at least recheckPeriod ago.
 func (a *archiver) recheck(ctx context.Context, segments []segment) {
 	due := slices.DeleteFunc(slices.Clone(segments), func(s segment) bool {
 		return a.uncompressed(s) || !a.damaged[s.first] && time.Since(a.checked[s.first]) < recheckPeriod

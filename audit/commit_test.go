@@ -219,8 +219,8 @@ func TestCloseUnderLoad(t *testing.T) {
 	}
 }
 
-// Append's only allocation is the path that it passes to lstat. This does not hold under the race
-// detector, where sync.Pool randomly drops items.
+// Append's only allocation is the path that it passes to lstat. The test allows a few more, because
+// under the race detector sync.Pool randomly drops items.
 func TestAppendAllocates(t *testing.T) {
 	l := mustOpen(t, Options{})
 	r := full()

@@ -54,7 +54,7 @@ func (d *directory) replace(name string, fill func(*os.File) error) error {
 	return d.sync()
 }
 
-// size returns the size of a file, or -1.
+// size returns the size of a file in bytes, or -1 on error.
 func (d *directory) size(name string) int64 {
 	info, err := d.Lstat(name)
 	if err != nil {

@@ -41,7 +41,7 @@ type file struct {
 
 	startupHeader  header    // header for a rotation that Open scheduled; its reason is "" if none is pending
 	skipTo         uint64    // highest seq that lost records may have used; numbering resumes after it
-	rotationFailed time.Time // time of the last failed rotation that was due to size, age or an operator
+	rotationFailed time.Time // when a rotation triggered by size, age or an operator most recently failed
 }
 
 // After the disk fills, the log stays unavailable until resumeSpace bytes are free. This keeps it
@@ -194,8 +194,9 @@ func (f *file) sync() error {
 	}
 }
 
-// check verifies that the log's path still refers to the open file and has the expected size. It
-// returns errTaken, errSize or a fatal error.
+// check verifies that the log's path still refers to the open file, and that the file has the given
+// size. It returns errTaken if the file was moved or emptied, and errSize for any other wrong size.
+// Other errors are fatal.
 func (f *file) check(size int64) error {
 	var st unix.Stat_t
 	for {
@@ -217,11 +218,11 @@ func (f *file) check(size int64) error {
 }
 
 // emptied reports whether an unexpected file size means that another program truncated the file to
-// zero. If that happened after our last write, the size is 0. If it happened before, the size is
-// the length of that write.
+// zero. written is the length of our most recent write. Truncation after that write leaves a size
+// of 0, and truncation just before it leaves a size equal to written.
 //
-// A partial truncation does not count. An emptied file gets replaced, which would destroy any
-// records left in it.
+// A partial truncation must not count, because an emptied file gets replaced, which would destroy
+// the remaining records.
 func emptied(size, written int64) bool { return size == 0 || size == written }
 
 // inspect checks whether another program has moved or emptied the active segment, and rotates if

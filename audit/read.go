@@ -11,8 +11,8 @@ import (
 // and numbered from 1 without gaps. The line passed to fn excludes the newline and is valid only
 // during the call. Use Verify for a log with several segments.
 //
-// Read returns a *CorruptError for the first bad line, or the first error from fn or r. If the file
-// ends in a partial line, it returns ErrTorn after calling fn for every complete record.
+// Read stops at the first error: a *CorruptError for a bad line, or an error from fn or r. If the
+// file ends in a partial line, Read returns ErrTorn after calling fn for every complete record.
 func Read(r io.Reader, fn func(line []byte, rec Parsed) error) error {
 	s := newScanner(r, 1)
 	for s.scan() {

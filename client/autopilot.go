@@ -17,7 +17,7 @@ func (r Raft) AutopilotConfig(ctx context.Context) (wire.AutopilotConfig, error)
 	return fetch[wire.AutopilotConfig](ctx, r.c, call{method: http.MethodGet, path: raftPath + "autopilot/configuration"})
 }
 
-// SetAutopilotConfig updates the settings that are set in req.
+// SetAutopilotConfig changes the autopilot settings. Settings that req omits are left unchanged.
 func (r Raft) SetAutopilotConfig(ctx context.Context, req wire.AutopilotConfigRequest) error {
 	return r.c.run(ctx, call{method: http.MethodPost, path: raftPath + "autopilot/configuration", mutates: true, body: req})
 }

@@ -116,8 +116,8 @@ func lastServerError(lastErr *Error, err error) *Error {
 }
 
 // bestError picks the error to report when every attempt has failed. Normally this is err, from the
-// last attempt. But if that attempt could not reach its node, bestError prefers lastErr, an earlier
-// response that explains why a node is not serving.
+// final attempt. If that attempt could not reach its node, bestError prefers lastErr, the most
+// recent error response from any node, because it explains why that node is not serving.
 func bestError(lastErr *Error, err error, uncertain bool) error {
 	network := (*NetworkError)(nil)
 	if lastErr == nil || lastErr.Code == "" || !errors.As(err, &network) || isTerminal(network.Err) || misconfigured(network.Err) {
@@ -128,8 +128,8 @@ func bestError(lastErr *Error, err error, uncertain bool) error {
 }
 
 // carryUncertainty reports whether a call's outcome is unknown after its latest attempt failed with
-// err. The uncertain argument is true if an earlier attempt may have taken effect. Unless err
-// settles that question, err is then marked to match [ErrOutcomeUnknown].
+// err. The uncertain argument is true if an earlier attempt may have taken effect. In that case err
+// is marked to match [ErrOutcomeUnknown], unless it shows the outcome of the earlier attempts too.
 func carryUncertainty(err error, uncertain bool) bool {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
 		network.mayHaveHappened = network.mayHaveHappened || uncertain

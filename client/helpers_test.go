@@ -22,7 +22,8 @@ type seen struct {
 	method, uri, token, body string
 }
 
-// server is a test server that runs one scripted handler per request, repeating the last.
+// server is a test server that answers each request with the next handler of a script. The final
+// handler answers all further requests.
 type server struct {
 	*httptest.Server
 	mu   sync.Mutex

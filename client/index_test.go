@@ -53,8 +53,8 @@ func TestTheIndexGoesAlong(t *testing.T) {
 	}
 }
 
-// The client drops an index that the cluster has lost. If it kept sending that index, every call
-// would fail until the program restarted.
+// The client forgets its raft index when the server responds with index_unknown. If it kept sending
+// that index, every call would fail until the program restarted.
 func TestAnIndexThatIsUnknownIsForgotten(t *testing.T) {
 	t.Parallel()
 	var got []string

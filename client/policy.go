@@ -75,8 +75,8 @@ func (s Sys) CheckPolicy(ctx context.Context, req wire.PolicyCheckRequest) (wire
 	return fetch[wire.PolicyCheckData](ctx, s.c, call{method: http.MethodPost, path: checkPath, body: req})
 }
 
-// CheckPolicyText parses a policy without storing it and returns its number of rules. A parse
-// failure is an [*Error] with the code [wire.BadPolicy] and the position in its message.
+// CheckPolicyText parses a policy without storing it and returns the number of rules. If parsing
+// fails, it returns an [*Error] with the code [wire.BadPolicy], whose message locates the mistake.
 func (s Sys) CheckPolicyText(ctx context.Context, policy string) (rules int, err error) {
 	out, err := fetch[wire.PolicyTextData](ctx, s.c, call{
 		method: http.MethodPost, path: checkPath, body: wire.PolicyCheckRequest{Policy: wire.StringOf(policy)},

@@ -31,8 +31,8 @@ func (t Transit) CreateKey(ctx context.Context, name string, req wire.KeyCreateR
 	return t.writeKey(ctx, req, name)
 }
 
-// ReadKey describes a key and its newest 100 versions, or returns an error that matches
-// [ErrNotFound]. Use [Transit.ReadKeyVersions] for older versions.
+// ReadKey describes a key and its newest 100 versions. Use [Transit.ReadKeyVersions] for older
+// versions. If the key does not exist, the error matches [ErrNotFound].
 func (t Transit) ReadKey(ctx context.Context, name string) (wire.KeyData, error) {
 	return t.ReadKeyNewest(ctx, name, 100) // ask for 100 explicitly: by default the server lists only versions in use
 }
@@ -46,13 +46,13 @@ func (t Transit) ListKeys(ctx context.Context) ([]string, error) {
 	return list(ctx, t.c, path)
 }
 
-// ConfigureKey changes the settings of a key that are set in req.
+// ConfigureKey changes a key's settings. Settings that req omits are left unchanged.
 func (t Transit) ConfigureKey(ctx context.Context, name string, req wire.KeyConfigRequest) (wire.KeyData, error) {
 	return t.writeKey(ctx, req, name, "config")
 }
 
-// RotateKey adds a new key version. It takes over signing and encryption immediately, unless the
-// key has a lead time that delays activation.
+// RotateKey adds a key version. The new version takes over signing and encryption immediately,
+// unless the key has a lead time that delays activation.
 func (t Transit) RotateKey(ctx context.Context, name string) (wire.KeyData, error) {
 	return t.writeKey(ctx, struct{}{}, name, "rotate")
 }
@@ -164,8 +164,8 @@ func (t Transit) missing(field string, names ...string) error {
 	return call{method: http.MethodPost, path: t.mount + "/" + strings.Join(names, "/")}.badResponse("missing " + field)
 }
 
-// isBatch reports whether body contains batch results. A batch with a failed item can have an error
-// status, so the status alone does not show this.
+// isBatch reports whether body contains batch results. It ignores the HTTP status, because a batch
+// with a failed item can return its results with an error status.
 func isBatch(_ int, body []byte) bool {
 	var probe struct {
 		Data struct {

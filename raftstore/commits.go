@@ -8,7 +8,7 @@ import (
 
 // commitNotifier tells followers about new commits immediately. Without it, a follower learns of a
 // commit only after raft's CommitTimeout, or after syncing the next append to disk. That delay
-// would slow revocations, which wait until all followers have applied them.
+// would slow revocations, which wait until all followers have applied the commit.
 //
 // A notification is an ordinary empty AppendEntries request. It names an entry that the follower
 // has, and carries a term in which this node was the leader. It is therefore safe even if it is
@@ -90,7 +90,7 @@ func (c *commitNotifier) notify(id raft.ServerID, f *followerProgress) {
 	})
 }
 
-// sendTo sends one notification and reports whether the sender should continue.
+// sendTo sends one notification, if one is due, and reports whether to call sendTo again.
 func (c *commitNotifier) sendTo(id raft.ServerID, f *followerProgress) bool {
 	c.mu.Lock()
 	if c.closed || !c.due(id, f) {

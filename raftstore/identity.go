@@ -26,8 +26,8 @@ type Identity struct {
 	Public      []byte // TLS public key, as a DER SubjectPublicKeyInfo (RFC 5280, section 4.1)
 }
 
-// loadIdentity reads the node's identity. It creates missing parts only if the directory has no log
-// yet. Errors: ErrNodeID, ErrIdentity, file system errors.
+// loadIdentity reads the node's identity files. It creates missing ones only if the directory has
+// no raft log yet. Errors: ErrNodeID, ErrIdentity, file system errors.
 func loadIdentity(d *dataDir, wantID string) (Identity, error) {
 	hasLog, err := d.exists(logFile)
 	if err != nil {

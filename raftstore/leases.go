@@ -16,8 +16,8 @@ import (
 
 // Peer operations that this package handles itself.
 const (
-	opEcho  = "echo"  // the leader asks a voter for its term; works while sealed
-	opLease = "lease" // a holder asks the leader for a lease
+	opEcho  = "echo"  // the leader asks a voter for the voter's raft term; works while sealed
+	opLease = "lease" // a node asks the leader for a serving lease
 	opIndex = "index" // the leader asks a lease holder to respond once it has applied an index
 )
 
@@ -42,7 +42,7 @@ type Leases struct {
 	datedUntil int64 // upper bound on timestamps taken from an earlier leader clock; see DatedUntil
 
 	leaderIndex atomic.Uint64          // the leader's state index as of the last renewal
-	clockError  atomic.Pointer[string] // the leader's error if it refused a lease because our clock is wrong, or nil
+	clockError  atomic.Pointer[string] // the leader's message if it refused a lease because our clock is wrong; otherwise nil
 	lastClock   atomic.Pointer[leaderClock]
 }
 
@@ -246,8 +246,8 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	return answer.Index, nil
 }
 
-// ClockWrong returns the leader's message if it refused the last lease because of this node's
-// clock, and "" otherwise.
+// ClockWrong returns the leader's error message if the most recent lease request was refused
+// because of this node's clock, and "" otherwise.
 func (l *Leases) ClockWrong() string {
 	if text := l.clockError.Load(); text != nil {
 		return *text

@@ -7,8 +7,9 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// DatedUntil covers every timestamp that nodes could have taken from a previous clock. It stays
-// zero while the clock only moves forward.
+// DatedUntil is an upper bound on the timestamps that nodes could have taken from the leader's
+// clock before it was set back or the leader changed. It stays zero while that clock only moves
+// forward.
 func TestDatesOfAnotherClock(t *testing.T) {
 	t.Parallel()
 	const second = int64(time.Second)

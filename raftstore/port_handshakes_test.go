@@ -40,7 +40,8 @@ type fakeConn struct {
 func (n *fakeConn) RemoteAddr() net.Addr { return nodeAddr(n.from) }
 func (n *fakeConn) Close() error         { n.closed = true; return nil }
 
-// The host with the most pending handshakes loses its oldest one.
+// When too many handshakes are pending, the limiter closes the oldest one from the host that has
+// the most.
 func TestTheGreediestUnknownClientLoses(t *testing.T) {
 	t.Parallel()
 	var g handshakeLimiter

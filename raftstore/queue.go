@@ -73,10 +73,9 @@ func (q *queue) run() {
 	}
 }
 
-// flush hands all queued entries to raft, so that anything submitted afterwards is ordered after
-// them. It returns the last proposal handed over, or nil. The whole batch shares one
-// enqueueTimeout, because the caller may hold a contended lock. Entries that raft does not accept
-// in time fail with ErrNotProposed.
+// flush hands all queued entries to raft, so that anything submitted afterwards is ordered after them. It returns the
+// last proposal handed over, or nil if there was none. enqueueTimeout limits the whole batch rather than each entry,
+// because the caller may hold a contended lock. Entries that raft does not accept in time fail with ErrNotProposed.
 func (q *queue) flush() (last *Proposal) {
 	q.order.Lock()
 	defer q.order.Unlock()

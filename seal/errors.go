@@ -57,8 +57,8 @@ var (
 	ErrUnwrapDamaged = errors.New("seal: the unwrapped data is not a Signet root key: the wrapping provider returned different or modified data")
 	// ErrUnwrapForeign means that the root key belongs to another cluster.
 	ErrUnwrapForeign = errors.New("seal: the unwrapped root key belongs to another cluster")
-	// ErrUnwrapGeneration means that the root key belongs to this cluster, but a rekey has made it
-	// older or newer than the seal record.
+	// ErrUnwrapGeneration means that the root key belongs to this cluster, but to an older or newer
+	// generation than the seal record. Each rekey starts a new generation.
 	ErrUnwrapGeneration = errors.New("seal: the unwrapped root key is of another generation: it was wrapped before or after a rekey")
 	// ErrUnwrapWrong means that the root key is labeled as this cluster's, but does not decrypt the
 	// seal record's key store.

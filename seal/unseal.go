@@ -32,14 +32,17 @@ type ceremony struct {
 	nonce  string
 }
 
-// NewUnsealing starts an unseal attempt for r. If r is invalid, Submit reports it.
+// NewUnsealing starts an unseal attempt for r. It does not validate r; Submit returns an error if r
+// is invalid.
 func NewUnsealing(r *Record) *Unsealing {
 	return &Unsealing{hidden: hide(&ceremony{record: r.clone(), values: make(map[int]*shareBytes)})}
 }
 
 // Submit adds an unseal share, in hex or base64. Once the threshold is reached, it returns the
-// unsealed keys, wipes the collected shares and resets the progress. A rejected share or ErrRecord
-// leaves the progress unchanged. ErrRecordDamaged resets it.
+// unsealed keys, wipes the collected shares and resets the progress.
+//
+// The progress is unchanged if the share is rejected or the seal record is invalid (ErrRecord). It
+// is reset if enough valid shares fail to open the record (ErrRecordDamaged).
 func (u *Unsealing) Submit(text string) (Progress, *Opened, error) {
 	c := u.hidden()
 	raw, err := c.record.verify(text)

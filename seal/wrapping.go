@@ -13,8 +13,8 @@ const (
 	maxType      = 32
 )
 
-// Wrapping is the root key encrypted by a wrapping provider, for auto-unseal. It is public, because
-// it is useless without access to the provider.
+// Wrapping is the root key encrypted by a wrapping provider, for auto-unseal. It need not be kept
+// secret, because it is useless without access to the provider.
 type Wrapping struct {
 	Type    string `json:"type"`              // provider type: "transit" or "exec"
 	Name    string `json:"name"`              // name of the Wrapper that encrypted the root key

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// deletable creates a key with deletion allowed and returns its path.
+// deletable creates a key with deletion_allowed set and returns the key's API path.
 func deletable(n *apitest.Node, name, typ string) string {
 	path := "transit/keys/" + name
 	n.Must(path, object{"type": typ})

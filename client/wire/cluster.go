@@ -19,8 +19,8 @@ type JoinTokenData struct {
 }
 
 // JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. No
-// auth token is needed. It has Vault's fields, but those for client certificates and discovery are
-// rejected.
+// auth token is needed. The fields follow Vault's, but a request that sets LeaderClientCert,
+// LeaderClientKey or AutoJoin is rejected.
 type JoinRequest struct {
 	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // URL of any node in the cluster
 	LeaderCACert     string `json:"leader_ca_cert,omitzero"`  // PEM CA certificate for verifying leader_api_addr; defaults to the system's roots

@@ -1,8 +1,8 @@
 package wire
 
 // RestoredKeys is the response data for GET sys/storage/raft/restored. After a backup is restored
-// into an empty data directory, an operator must re-enable its keys. RestoredKeys lists those still
-// waiting.
+// into an empty data directory, an operator must re-enable the restored keys. RestoredKeys lists
+// those not yet re-enabled.
 type RestoredKeys struct {
 	Keys []RestoredKey `json:"keys"`
 }

@@ -33,8 +33,8 @@ type SnapshotRestore struct {
 	Generation uint64         `json:"generation"` // number of times the cluster has been restored, including this restore
 	SHA256     string         `json:"sha256"`     // checksum of the backup file
 	Snapshot   SnapshotReport `json:"snapshot"`
-	// Changes lists the changes, most important first. It is null if an earlier request with the
-	// same idempotency key performed the restore.
+	// Changes lists the effects of the restore, most important first. It is null if an earlier
+	// request with the same idempotency key performed the restore.
 	Changes []SnapshotChange `json:"changes"`
 }
 

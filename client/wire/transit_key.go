@@ -68,7 +68,7 @@ type KeyTrimRequest struct {
 // response data is [KeysConfig].
 type KeysConfigRequest struct {
 	DisableUpsert       Bool     `json:"disable_upsert,omitzero"`        // false is rejected with a 400
-	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // time from a key's deletion to its destruction, which may be 0; keys already deleted are not affected
+	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // delay between a key's deletion and its destruction; 0 is allowed; a change does not affect keys already deleted
 }
 
 // KeysConfig is the response data for GET <mount>/config/keys: settings that all keys of a mount

@@ -135,9 +135,10 @@ func loginPolicies(field string, names []string) ([]string, error) {
 	return policies, nil
 }
 
-// BlockApplication blocks an application until UnblockApplication is called. Its tokens, logins and
-// credentials are rejected, starting with the next request. Blocking it again updates the reason.
-// The caller needs the update capability. Errors: errs.NotFound, errs.BadRequest without a reason.
+// BlockApplication blocks an application until UnblockApplication is called. The application's
+// tokens, logins and credentials are rejected, starting with the next request. Blocking it again
+// updates the reason. The caller needs the update capability. Errors: errs.NotFound, and
+// errs.BadRequest if req.Reason is empty.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
 	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }
@@ -210,8 +211,8 @@ func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteApplication removes an application, if it exists. It also revokes all its tokens, so that a
-// later application with the same name does not inherit them. The caller needs the delete
+// DeleteApplication removes an application, if it exists. It also revokes the application's tokens,
+// so that a later application with the same name does not inherit them. The caller needs the delete
 // capability. Error: errs.BadRequest if a role still refers to the application.
 func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name string) error {
 	const operation = "identity/applications/delete"

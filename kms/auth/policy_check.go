@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// maxCheckedPath limits the length of a path to check. No real request path is this long.
+// maxCheckedPath limits the length in bytes of a path to check. No real request path is this long.
 const maxCheckedPath = 2048
 
 // maxCheckedPaths limits the number of paths in one request.
@@ -39,12 +39,15 @@ type PolicyCheck struct {
 	Text     *string    // text of a draft policy to check
 }
 
-// CheckPolicy explains how policies apply to a path: see [policy.Explanation]. The caller needs the
-// update capability, which is enough to check the caller's own token or a draft. The response
-// reveals rules, so checking another token or named policies also needs sudo, or read on
-// sys/policies/acl/<name> for each policy. A denial does not reveal whether the token exists.
+// CheckPolicy explains how policies apply to a path: see [policy.Explanation].
 //
-// Errors: errs.BadRequest, errs.BadPolicy with the position in Text, errs.TokenNotFound.
+// The update capability is enough to check the caller's own token or a draft policy. Checking
+// another token or named policies reveals their rules, so it also needs either sudo on the
+// request's path or read on sys/policies/acl/<name> for each policy. A caller with neither cannot
+// tell from the error whether the token exists.
+//
+// Errors: errs.BadRequest, errs.TokenNotFound, and errs.BadPolicy if q.Text does not parse, with
+// the position of the mistake.
 func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, error) {
 	var out policy.Explanation
 	err := s.node.Read(c, node.Operation{Name: "sys/policy/check", Need: policy.Update}, func(a *gate.Admission) error {
@@ -154,8 +157,9 @@ func (s *Service) policiesToCheck(c *node.Call, a *gate.Admission, q PolicyCheck
 	return names, nil
 }
 
-// tokenToCheck looks up a token that is the caller's own, or whose policies the caller may inspect.
-// Without sudo, a missing token gives the same error as a forbidden one.
+// tokenToCheck looks up the token ref. It must be the caller's own token, or one whose policies the
+// caller may inspect. A caller without sudo gets the same error for a missing token as for a
+// forbidden one.
 func (s *Service) tokenToCheck(c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolve(c, ref)
 	switch {

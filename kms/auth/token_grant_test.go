@@ -131,9 +131,9 @@ func TestWhatARoleGives(t *testing.T) {
 	}
 }
 
-// For random roles and requests, each granted policy is allowed by the role. If the role lists
-// none, the creator must have that policy or sudo. Disallowed policies are never granted, and only
-// root grants root.
+// For random roles and requests, each granted policy is allowed by the role. If the role has no
+// allow list, the token's creator must have each granted policy, or sudo. Disallowed policies are
+// never granted, and only a root token grants the root policy.
 func TestNoPolicyFromNowhere(t *testing.T) {
 	t.Parallel()
 	names := []string{"a", "ab", "abc", "b", "default", "root", "team-a", "team-root"}

@@ -42,8 +42,8 @@ func grantTTL(requested, period, explicit, age time.Duration) (ttl time.Duration
 	return grantTTLWithin(0, requested, period, explicit, age)
 }
 
-// grantTTLWithin is like grantTTL with a custom max TTL. A limit of 0, or above MaxTTL, means
-// MaxTTL.
+// grantTTLWithin is like grantTTL, but uses limit in place of MaxTTL. It ignores a limit that is 0
+// or above MaxTTL.
 func grantTTLWithin(limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
 	longest := MaxTTL
 	if limit > 0 {

@@ -38,7 +38,7 @@ type Content struct {
 	Roster []byte // the encoded cluster configuration
 	// State writes the encrypted state, which must be exactly Meta.StateSize bytes.
 	State func(w io.Writer) error
-	// Sign seals the list of checksums.
+	// Sign encrypts the list of checksums, which authenticates the backup.
 	Sign func(sums []byte) ([]byte, error)
 }
 

@@ -11,8 +11,8 @@ import (
 // owns its byte slices.
 type Encrypted struct {
 	Header EncHeader
-	// AAD is the additional authenticated data: the protected header as received (section 5.2, step
-	// 14).
+	// AAD is the additional authenticated data: the protected header as received (RFC 7516, section
+	// 5.2, step 14).
 	AAD                      []byte
 	Key, IV, Ciphertext, Tag []byte
 	// Compact is the whole token as received.
@@ -30,7 +30,8 @@ type EncHeader struct {
 	Raw []byte
 }
 
-// ParseEncrypted parses a compact JWE that uses the server's algorithms, or returns ErrMalformed.
+// ParseEncrypted is [ParseEncryptedAllowing] with the algorithms of [ServerAllowed]. It returns
+// ErrMalformed for a token that it rejects.
 func ParseEncrypted(token string) (*Encrypted, error) {
 	return ParseEncryptedAllowing(token, ServerAllowed())
 }

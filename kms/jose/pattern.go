@@ -7,9 +7,10 @@ import (
 	"regexp/syntax"
 )
 
-// Limits on a regular expression's length and on the size of its compiled program. Matching time is
-// proportional to program size times input length. Limiting the length alone is not enough, because
-// a short expression with repetition counts can compile to a large program.
+// Limits on a regular expression's length, in bytes, and on the size of its compiled program, in
+// instructions. Matching time is proportional to program size times input length. Limiting the
+// expression's length is not enough, because a short expression with repetition counts can compile
+// to a large program.
 const (
 	maxPattern      = 1024
 	maxPatternSteps = 2048

@@ -32,8 +32,8 @@ type Profile struct {
 	// a request may ask for; 0 selects DefaultMaxTTL.
 	TTL    int64 `json:"ttl"`
 	MaxTTL int64 `json:"max_ttl"`
-	// Audience lists the allowed audiences. An empty list allows any audience. In that case, a
-	// request for an access token (at+jwt) must still name an audience.
+	// Audience lists the allowed audiences. An empty list allows any audience, although a request
+	// for an access token (at+jwt) must still name one.
 	Audience []string `json:"audience"`
 	// Subject is an RE2 expression that sub must match. It is not implicitly anchored. Empty allows
 	// any subject.
@@ -41,7 +41,7 @@ type Profile struct {
 	// Scopes lists the scopes a request may ask for.
 	Scopes []string   `json:"scopes"`
 	Claims ClaimRules `json:"claims"`
-	// MaxNBF is how far in the future nbf may be.
+	// MaxNBF is how many seconds in the future a token's nbf may be.
 	MaxNBF int64 `json:"max_nbf"`
 	// MaxTokenBytes limits the length of the compact token. The default is DefaultMaxToken.
 	MaxTokenBytes int64 `json:"max_token_bytes"`
@@ -59,9 +59,9 @@ type ClaimRules struct {
 	Forced Forced `json:"forced"`
 	// Required lists claims that every token must have. It may include reserved claims.
 	Required []string `json:"required"`
-	// Allowed lists the exact names of the claims that a caller may send. An empty list allows
-	// none. A nil list allows any printable ASCII name that is not in [ReservedClaims], Forced or
-	// Forbidden.
+	// Allowed lists the exact names of the claims that a caller may send. An empty, non-nil list
+	// allows none. A nil list allows any printable ASCII name that is not in [ReservedClaims],
+	// Forced or Forbidden.
 	Allowed []string `json:"allowed,omitzero"`
 	// Forbidden lists claims that no token may have, ignoring case.
 	Forbidden []string `json:"forbidden"`

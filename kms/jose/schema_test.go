@@ -51,8 +51,8 @@ func TestSchema(t *testing.T) {
 		{"not whole, close", `{"properties":{"n":{"type":"integer"}}}`, `{"n":1.00000000000000000000001}`, "n", `"type"`},
 		{"equal in two spellings", `{"properties":{"n":{"enum":[1e2]}}}`, `{"n":100.0}`, "", ""},
 
-		// Huge exponents are rejected before validation. The jsonschema library would expand them
-		// into big numbers, and fails on exponents above a million.
+		// Huge exponents are rejected before validation, because the jsonschema library expands
+		// them into big numbers and fails on exponents above a million.
 		{"too large an exponent", `{}`, `{"n":1e401}`, "n", "cannot validate"},
 		{"a far too large exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":[{"x":1e2000000}]}`, "n", "cannot validate"},
 		{"a far too small exponent", `{"properties":{"n":{"minimum":1}}}`, `{"n":-1E-999999999999999999999}`, "n", "cannot validate"},

@@ -24,8 +24,8 @@ var (
 	ConsumeUse    = (*Service).consumeUse
 )
 
-// OverrideFirstVersion changes c.View so that the issuer's key has only its first version, in state
-// s.
+// OverrideFirstVersion changes c.View so that the issuer's key has only its first version, and sets
+// that version's State to s.
 func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 	v := *i.versions[0]
 	v.State = s

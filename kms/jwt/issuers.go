@@ -177,7 +177,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *ga
 	return cmd, nil
 }
 
-// ifChanged returns a pointer to the new value, or nil if it equals the old one.
+// ifChanged returns a pointer to the new value, now, or nil if now equals old.
 func ifChanged[T comparable](old, now T) *T {
 	if old == now {
 		return nil

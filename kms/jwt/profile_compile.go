@@ -54,8 +54,8 @@ func signatureSize(alg jose.Alg, t stored.KeyType) int {
 	return alg.Hash().Size() // an HMAC is as long as its hash
 }
 
-// compileProfile parses a profile's JSON definition and compiles its rules. Error:
-// *jose.ProfileError.
+// compileProfile parses a profile's JSON definition and compiles its rules. It returns a
+// *jose.ProfileError if the definition is invalid.
 func compileProfile(definition []byte) (*jose.Rules, error) {
 	p, err := jose.ParseProfile(definition)
 	if err != nil {

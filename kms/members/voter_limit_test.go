@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// A cluster has at most seven voters. Replicas, removed members and the candidate itself do not
-// count towards the limit.
+// A cluster has at most seven voters. The count of existing voters excludes replicas, removed
+// members and the node that is to become a voter.
 func TestSevenVotersAreEnough(t *testing.T) {
 	t.Parallel()
 	membership := &raftstore.MemberList{}

@@ -189,9 +189,8 @@ func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path
 	checkOthers(tb, ps, e, spellings)
 }
 
-// checkOthers checks e.Others against the reference implementation. It must list exactly the
-// matching rules that did not decide, in priority order. None of them may outrank the deciding
-// rule.
+// checkOthers uses the reference implementation to check that e.Others lists every matching rule
+// except the deciding one, in priority order. None of them may outrank the deciding rule.
 func checkOthers(tb interface{ Fatalf(string, ...any) }, ps []*Policy, e Explanation, spellings []string) {
 	want := 0
 	for i, p := range ps {

@@ -133,7 +133,8 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wir
 	return wire.SealMigration{Type: record.Type, Revision: record.Revision, Wrappings: describeWrappings(record)}, nil
 }
 
-// sealsFor returns the configured wrappers of the given type, or all of them if it is empty.
+// sealsFor returns the configured wrappers of the given seal type. An empty type selects all
+// configured wrappers.
 func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	var out []seal.Wrapper
 	for _, w := range s.cfg.Seals {

@@ -136,9 +136,9 @@ func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, erro
 	return info, err
 }
 
-// auditDisasterRestore writes the audit record for a disaster-recovery restore, which runs offline.
-// It is called at unseal, before the node can propose commands. It writes the record only if no
-// command has been applied since the restore.
+// auditDisasterRestore writes the audit record for a disaster-recovery restore, if no command has
+// been applied since that restore. The restore itself runs offline, so the record is written at
+// unseal, before the node can propose commands.
 func (s *Service) auditDisasterRestore(st *state.State) {
 	r := st.DisasterRecovery
 	if r == nil || st.Index != r.At {

@@ -126,7 +126,7 @@ func newestBackup(dir string) time.Time {
 	return newest
 }
 
-// prune removes this cluster's oldest backups beyond the configured count. It never removes the
+// prune removes this cluster's oldest backups until Snapshots.Keep remain. It never removes the
 // file just written, unreadable files or backups of other clusters.
 func (s *Service) prune(dir, written, clusterID string) error {
 	type file struct {

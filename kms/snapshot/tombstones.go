@@ -36,8 +36,8 @@ type Tombstones struct {
 	set *tombstone.Set
 }
 
-// Tombstones prepares tombstones that cover every write acknowledged before the call. Any node
-// accepts the call, and the audit record is durable when it returns. It needs read and sudo on
+// Tombstones prepares tombstones that cover every write acknowledged before the call. It works on
+// any node, and returns only once its audit record is durable. The caller needs read and sudo on
 // sys/storage/raft/tombstones.
 func (s *Service) Tombstones(ctx context.Context, c *node.Call) (*Tombstones, error) {
 	c.Streams = true
@@ -144,10 +144,10 @@ func (t *parsedTombstones) olderThan(m *backup.Meta) bool {
 }
 
 // authenticate verifies that the backup's cluster wrote the tombstones, and returns
-// errs.BadSnapshot if not. The argument must hold that cluster's root key.
+// errs.BadSnapshot if not. opened must hold that cluster's root key.
 //
-// The tombstones file may carry newer barrier key versions than the backup. authenticate adds them
-// to its argument.
+// If the tombstones file carries newer barrier key versions than the backup, authenticate adds them
+// to opened.
 func (t *parsedTombstones) authenticate(opened *seal.Opened) error {
 	if err := opened.AdvanceTo(t.record); err != nil {
 		if t.record.Generation != 0 && errors.Is(err, seal.ErrNotSuccessor) {

@@ -20,7 +20,7 @@ func (m *machine) raise() {
 
 const day = 24 * 3600 * second
 
-// raised returns a machine at the newest feature level, with a realistic clock.
+// raised returns a machine at this build's feature level, with its clock set to a date in 2026.
 func raised(t testing.TB) *machine {
 	m := newMachine(t)
 	m.now = 1_790_000_000 * second

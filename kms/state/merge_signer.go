@@ -2,8 +2,8 @@ package state
 
 import "github.com/signet-kms/signet/kms/state/stored"
 
-// mergeSigner picks the signing version after a merge. The candidates are the cluster's signing version (own) and the
-// backup's. The newer candidate wins, unless it is no longer usable.
+// mergeSigner picks k's signing version after a merge. The candidates are own, the cluster's signing version, and the
+// signing version of o, the backup's copy of k. The newer candidate wins, unless it is no longer usable.
 //
 // Below feature level 2 a merge skipped this step. That left an issuer unable to sign if the backup contained an
 // activation that the cluster had lost.
@@ -22,7 +22,7 @@ func (m *merger) mergeSigner(k *stored.Key, own *stored.KeyVersion, o *stored.Ke
 		case usable && ended && n >= max(k.MinDecryption, k.MinEncryption):
 			signer = n
 		}
-		// The backup's signing version won. It may have signed tokens under the backup's TTL limits, so keep those.
+		// If the backup's signing version won, keep the backup's TTL limits: it may have signed tokens under them.
 		if n == signer {
 			m.ahead[k.Issuer] = true
 		}
@@ -58,8 +58,7 @@ func (m *merger) retireSigner(k *stored.Key, signer uint32, o *stored.Key) {
 }
 
 // survivesBackup reports whether the cluster's key version v stays in use although the backup's copy, o, is retired or
-// destroyed. It returns true if that happened to o through a routine or cancelled rotation, and false if an operator
-// took o out of use deliberately.
+// destroyed. It does if a routine or cancelled rotation took o out of use, but not if an operator did so deliberately.
 func survivesBackup(v *stored.KeyVersion, k *stored.Key, o *stored.KeyVersion) bool {
 	switch {
 	case o.Compromised != 0 || v.State == stored.Pending:

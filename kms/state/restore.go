@@ -33,7 +33,7 @@ const (
 	// stagedExclusive is how long an upload blocks other restores after its latest piece arrived, in nanoseconds of
 	// replicated time. After that the upload counts as abandoned.
 	stagedExclusive = 15 * 1e9
-	// stagedKept is how long the pieces of an abandoned restore are kept.
+	// stagedKept is how long an abandoned upload is kept after its latest piece, in nanoseconds.
 	stagedKept = 60 * 60 * 1e9
 )
 
@@ -138,7 +138,7 @@ func (tx *txn) expireStaging() {
 type CommitRestore struct {
 	ID     []byte `codec:"i"`
 	Sum    []byte `codec:"s"`           // SHA-256 of all pieces
-	Caller []byte `codec:"c"`           // hash of the caller's token; the restore keeps it and its ancestors
+	Caller []byte `codec:"c"`           // hash of the caller's token; the restore keeps that token and its ancestors
 	Force  bool   `codec:"f,omitempty"` // if true, accept a backup taken before the last restore
 }
 

@@ -69,7 +69,7 @@ type header struct {
 	Staging          *Staging                 `codec:"g,omitempty"`
 }
 
-// Write writes a plaintext snapshot of s; the caller must seal the stream. Equal states produce
+// Write writes a plaintext snapshot of s; the caller must encrypt the stream. Equal states produce
 // equal bytes.
 func (s *State) Write(w io.Writer) error {
 	buf := bufio.NewWriterSize(w, 64<<10)

@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// versioned returns a state with versions for each name. The second key lacks every third version.
+// versioned returns a state in which each named key has the given number of versions, except that
+// the second key lacks every third version.
 func versioned(versions uint32, names ...string) *State {
 	s := New()
 	tx := btree.New[*stored.KeyVersion]().Txn()

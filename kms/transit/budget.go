@@ -49,10 +49,10 @@ func (b *budget) tryConsume() bool {
 	}
 }
 
-// ReserveEncryption uses up one reserved encryption for v, reserving a new block if necessary. The
-// caller must not encrypt if it fails.
+// ReserveEncryption uses up one reserved encryption for v, reserving a new block if necessary. On
+// error, the caller must not encrypt.
 //
-// Errors: errs.EncryptionsSpent, or any error from a write.
+// Errors: errs.EncryptionsSpent, or any error from writing the reservation.
 func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if !v.Type.ShortNonce() {
 		return nil // with 192-bit nonces, encryptions need not be counted
@@ -112,9 +112,9 @@ func (s *Service) onReservation(n *state.Numbered, result any) {
 	}
 }
 
-// rotateHalfUsed rotates a key in the background after one of its versions has used half of its
-// encryption limit. It does nothing if that version is no longer the default, or a newer one is
-// pending.
+// rotateHalfUsed rotates a key in the background after its version halfUsed has reached half the
+// encryption limit. It does nothing if halfUsed is no longer the key's default version, or if a
+// newer version is pending.
 func (s *Service) rotateHalfUsed(halfUsed *stored.KeyVersion) {
 	v := s.replica.View()
 	if v == nil {

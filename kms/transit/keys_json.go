@@ -22,11 +22,11 @@ func (k KeyInfo) JSONSize() int {
 	return 512 + len(k.Name) + perVersion*len(k.Versions)
 }
 
-// AppendJSON appends the key encoded as a wire.KeyData.
+// AppendJSON appends the key's description to b, in the JSON form of wire.KeyData.
 //
-// The encoder avoids reflection for speed. Every rotation and read returns a KeyData, and encoding
-// its map of versions by reflection took as long as generating the key. A test in package api
-// checks that both encodings agree.
+// It avoids reflection for speed: every key rotation and key read returns a KeyData, and encoding
+// the map of versions by reflection took as long as generating the key. A test in package api
+// checks that the output matches the reflection-based encoding.
 func (k KeyInfo) AppendJSON(b []byte) []byte {
 	encrypts := k.Type.Encrypts()
 	b = appendQuoted(append(b, `{"name":`...), k.Name)

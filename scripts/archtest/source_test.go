@@ -22,7 +22,7 @@ type file struct {
 	receivers []string // the receiver type of each method
 }
 
-// load parses the module's Go files, without tests and nested modules.
+// load parses the module's Go files, skipping test files and nested modules.
 func load(t *testing.T, root fs.FS) (files []file) {
 	t.Helper()
 	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {

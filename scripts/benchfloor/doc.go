@@ -11,7 +11,7 @@
 //
 // Every response is computed for its request and has the same "data" fields as a node's, so clients
 // can verify it. The rest of the envelope counts as the node's overhead. The process exits after
-// -life.
+// the duration given by the -life flag.
 //
 // Start with handler.go and crypto.go. For writes see raft_handler.go and raft_node.go, whose
 // settings must be kept in sync with package raftstore.

@@ -93,8 +93,8 @@ func (n *node) makeKey(ctx context.Context, name, keyType string) error {
 	return n.root.Call(ctx, http.MethodPost, "transit/keys/"+name, map[string]string{"type": keyType}, nil)
 }
 
-// firstSignature unseals the node and returns the time until a sign request succeeds, retrying on
-// 503.
+// firstSignature unseals the node and sends a sign request, retrying on 503. It returns the time
+// from the start of the unseal to the first signature.
 func (n *node) firstSignature(ctx context.Context, key string) (time.Duration, error) {
 	begin := time.Now()
 	if err := n.unseal(ctx); err != nil {

@@ -51,7 +51,8 @@ func (r *run) strace(n *apitest.Node, options ...string) (detach func()) {
 	}
 }
 
-// slowSync temporarily delays every sync of one of a node's files.
+// slowSync delays node n's syncs of file. takes is the delay for each sync, and lasts is the
+// duration of the fault.
 func (r *run) slowSync(n *apitest.Node, file string, takes, lasts time.Duration) {
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", fmt.Sprintf("inject=fdatasync,fsync:delay_enter=%d", takes.Microseconds()))

@@ -6,9 +6,9 @@
 // scripts/quickstart uses it as an independent check. It imports nothing from this module and needs
 // no secret.
 //
-// It exits with 0 only if the token is signed by the JWKS key with its kid, using that key's
-// algorithm, has the given issuer and audience, and has not expired. It exits with 1 for any other
-// token, and with 2 if the token or the JWKS is missing.
+// It exits with 0 only if the token has a valid signature, has the given issuer and audience, and
+// has not expired. The token's kid selects the JWKS key, and that key determines the algorithm. The
+// exit code is 1 for any other token, and 2 if the token or the JWKS is missing.
 //
 // Start reading at verify.
 package main

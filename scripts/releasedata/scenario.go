@@ -245,7 +245,7 @@ func (d *server) moveAudit() error {
 	return d.unseal()
 }
 
-// writeAfterSnapshot makes changes that exist only in the raft log.
+// writeAfterSnapshot makes changes that the raft log holds but the snapshot does not.
 func (d *server) writeAfterSnapshot() error {
 	for i := range d.m.Keys {
 		if k := &d.m.Keys[i]; k.Name == "ecdsa-p256" || k.Name == "aes256-gcm96" || k.Name == "raised" {

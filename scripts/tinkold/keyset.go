@@ -9,8 +9,8 @@ import (
 	tinkpb "github.com/google/tink/go/proto/tink_go_proto"
 )
 
-// newKeyset returns a keyset with one new key of type t. The key's output has no Tink key ID
-// prefix.
+// newKeyset returns a keyset with one new key of type t. Its signatures, MACs and ciphertexts have
+// no Tink key ID prefix.
 func newKeyset(t keyType) (*keyset.Handle, error) {
 	template := t.template()
 	template.OutputPrefixType = tinkpb.OutputPrefixType_RAW

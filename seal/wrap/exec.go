@@ -23,13 +23,13 @@ const (
 // ExecConfig configures the commands that wrap and unwrap the root key. Each command is an absolute
 // path followed by its arguments.
 type ExecConfig struct {
-	Name    string // name that tells this seal from other exec seals; default "exec"
+	Name    string // name that distinguishes this seal from other exec seals; default "exec"
 	Wrap    []string
 	Unwrap  []string
 	Timeout time.Duration // time limit for each run of a command; default 10 s
-	// DataDir is the server's data directory. It lets root validate the configuration of a server
-	// that runs as another user: NewExec then also accepts commands owned by the directory's owner.
-	// Such commands are never run as root.
+	// DataDir is the server's data directory. When run by the root user, NewExec also accepts
+	// commands that belong to this directory's owner, so that root can validate the configuration
+	// of a server that runs as another user. Such commands are never run as root.
 	DataDir string
 }
 
@@ -98,7 +98,7 @@ func (e *Exec) Unwrap(ctx context.Context, w seal.Wrapping, _ []byte) ([]byte, e
 
 func (e *Exec) run(caller context.Context, verb string, command []string, stdin []byte) ([]byte, error) {
 	// NewExec checked the command's owner and permissions at startup. Check again, because a seal
-	// migration may run it months later.
+	// migration may run the command months later.
 	if err := checkCommand(command, trustedUsers()); err != nil {
 		return nil, &Failure{text: fmt.Sprintf("its %s command was not run: %v", verb, err)}
 	}

@@ -18,7 +18,7 @@ import (
 // TransitConfig configures a transit seal. Field names follow Vault's configuration, except for
 // token_file and timeout.
 type TransitConfig struct {
-	Name       string // name that tells this seal from other transit seals; default "<mount path>/<key name>"
+	Name       string // name that distinguishes this seal from other transit seals; default "<mount path>/<key name>"
 	Address    string // URL of the external KMS, as https://host:port; http is allowed only for loopback
 	MountPath  string // mount path of the transit engine; default "transit"
 	KeyName    string
@@ -176,8 +176,8 @@ func (t *Transit) Wrap(ctx context.Context, secret, binding []byte) (seal.Wrappi
 }
 
 // ignoredAD reports whether the ciphertext decrypts without associated data, which means that the
-// KMS ignored that data when encrypting. Vault 1.12 and older do so. After an upgrade, Vault
-// decrypts such a ciphertext only if no associated data is sent.
+// KMS ignored that data when encrypting, as Vault 1.12 and older do. Once that Vault is upgraded,
+// it decrypts such a ciphertext only if no associated data is sent.
 func (t *Transit) ignoredAD(ctx context.Context, ciphertext string, secret []byte) bool {
 	plaintext, err := t.decrypt(ctx, cryptRequest{Ciphertext: ciphertext})
 	defer clear(plaintext)

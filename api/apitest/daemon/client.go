@@ -79,8 +79,8 @@ func (c *Client) Do(ctx context.Context, method, path string, in any) (status in
 	return resp.StatusCode, body, err
 }
 
-// Call is like Do, but returns a [StatusError] unless the request succeeds. It decodes the response
-// into out, if not nil.
+// Call is like Do, but returns a [StatusError] for a status other than 2xx. If out is not nil, a
+// successful response is decoded into it.
 func (c *Client) Call(ctx context.Context, method, path string, in, out any) error {
 	status, body, err := c.Do(ctx, method, path, in)
 	switch {

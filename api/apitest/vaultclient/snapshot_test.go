@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The library can save and restore a snapshot.
+// The client library can save and restore a snapshot.
 func TestSnapshotAndRestore(t *testing.T) {
 	t.Parallel()
 	c := uninitialized(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// maxPolicy is the size limit for a policy file, in bytes. It is higher than the server's limit, so
-// that an oversized policy gets the server's error message.
+// maxPolicy is the largest policy file that the CLI reads, in bytes. It is higher than the server's
+// limit, so that a policy slightly over that limit is refused with the server's error message.
 const maxPolicy = 1 << 20
 
 func newPolicyCommand(c *cli.Env) *cobra.Command {

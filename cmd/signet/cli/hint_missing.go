@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// missingText replaces a generic "not found" message with one that names the object, taken from
-// the request path. It returns "" for other responses.
+// missingText returns a replacement for a generic "not found" message. The replacement includes the
+// object's name, taken from the request path. For other errors missingText returns "".
 func missingText(err *client.Error, message string) string {
 	switch err.Code {
 	case wire.NotFound, wire.KeyNotFound, wire.IssuerNotFound, wire.ProfileNotFound:

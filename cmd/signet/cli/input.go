@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
-// MaxInput is the largest input that fits in a 32 MiB request as base64, leaving room for the
-// other fields.
+// MaxInput is the size in bytes of the largest input that, once base64-encoded, fits in a 32 MiB
+// request with room for the other fields.
 const MaxInput = (32<<20 - 64<<10) / 4 * 3
 
 // ReadText is like ReadInput, but converts the content to UTF-8 without a byte order mark.

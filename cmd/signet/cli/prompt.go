@@ -18,8 +18,8 @@ import (
 // maxSecret is the maximum length of a piped share or token, in bytes.
 const maxSecret = 4096
 
-// SecretFromStdin validates the arguments of a command that reads a secret from stdin. It accepts
-// none, or "-".
+// SecretFromStdin validates the arguments of a command that reads a secret from stdin. The only
+// argument allowed is an optional "-".
 func SecretFromStdin(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 || (len(args) == 1 && args[0] != "-") {
 		// Do not echo the argument: it may be the secret.

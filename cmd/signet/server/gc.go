@@ -121,7 +121,7 @@ func gcPercent(current int, live, cycles uint64) int {
 	}
 	busy := int(min(gcBusyHeap, 100*gcBusyRoom/max(live, 1)))
 	switch {
-	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // the quiet target causes few collections, or is at least as high
+	case cycles*uint64(current) < gcBusy*uint64(quiet) || busy <= quiet: // collections would be rare even at the quiet target, or the busy target is no higher
 		return quiet
 	case current > quiet && max(current-busy, busy-current) < gcStep:
 		return current

@@ -67,8 +67,8 @@ func (c *serverConfig) reload(logger hclog.Logger) {
 	}
 }
 
-// reloadCertificate loads the TLS certificate and key files named in l. After a syntax error in the
-// configuration, l may name no files. The current certificate's files are then read again.
+// reloadCertificate loads the TLS certificate and key files named in l. If l lacks either name, as
+// can happen after a syntax error in the configuration, it rereads the current certificate's files.
 func (c *serverConfig) reloadCertificate(logger hclog.Logger, l listenerConfig) error {
 	old := c.cert.current.Load()
 	if old == nil {

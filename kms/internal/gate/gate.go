@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 )
 
-// ErrDenied means that the caller's policies do not allow the request. The refusal has been
-// recorded.
+// ErrDenied means that the caller's policies do not allow the request. The refusal is already in
+// the audit log.
 var ErrDenied = errors.New("permission denied")
 
 // Gate admits requests. It is safe for concurrent use.
@@ -111,13 +111,13 @@ func (a *Admission) Intent(proposal string) error {
 	return nil
 }
 
-// Close records the outcome and returns once the record is durable. If Close fails, no result may
-// be sent.
+// Close writes the outcome to the audit log and returns once the record is durable. If Close fails,
+// the client must not get the operation's result.
 //
-// The rule is different after a call to Intent. The write is then already in the audit log and may
-// have taken effect, so the client must not be told that it failed. Close still returns an error,
-// but queues the outcome record to be written later. If the record cannot be queued, the error is
-// audit.ErrLost.
+// The exception is a write for which Intent was called. It is already in the audit log and may have
+// taken effect, so the client must not be told that the write failed. If the outcome record cannot
+// be written, Close still returns an error, but queues the record for later. If queueing fails too,
+// the error is audit.ErrLost.
 func (a *Admission) Close(outcome, code string) error {
 	a.Record.Outcome, a.Record.Code = outcome, code
 	a.Record.Duration = time.Since(a.started)
@@ -147,7 +147,7 @@ func (a *Admission) append() error {
 	return a.gate.log.Append(&a.Record)
 }
 
-// Hash returns the keyed hash that represents a sensitive value in the log.
+// Hash returns the keyed hash that represents a sensitive value in the audit log.
 func (g *Gate) Hash(d audit.Domain, b []byte) string { return g.log.Hash(d, b) }
 
 // Note sets a field of the request's audit record.

@@ -28,8 +28,8 @@ func importError(format string, args ...any) error {
 }
 
 // importedKeyset builds a Tink keyset from the imported key material in plain, which it does not
-// retain. Like newKeyset, it adds a fresh companion HMAC key. The last argument is the minimum
-// length of an imported HMAC key. Errors wrap ErrImport.
+// retain. Like newKeyset, it adds a fresh companion HMAC key. If t is the HMAC type, plain must be
+// at least shortest bytes long. Errors wrap ErrImport.
 func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
 	var k key.Key
 	var err error

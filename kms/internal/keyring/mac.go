@@ -21,8 +21,8 @@ const (
 	DefaultKeySize = 32
 )
 
-// sideKeySize is the length of a companion HMAC key. Every key type except hmac stores such a key
-// next to its main key.
+// sideKeySize is the length in bytes of a companion HMAC key. Every key type except hmac stores
+// such a key next to its main key.
 const sideKeySize = 32
 
 // CheckKeySize validates a requested key size in bytes and returns the size to use, or ErrKeySize.
@@ -37,8 +37,8 @@ func CheckKeySize(t stored.KeyType, size int) (int, error) {
 	return size, nil
 }
 
-// macParameters returns Tink's parameters for an HMAC key. The hash in them is unused, because each
-// request chooses its own.
+// macParameters returns Tink's parameters for an HMAC key of size bytes. Their HashType is unused,
+// because each request chooses its own hash function.
 func macParameters(size int) (key.Parameters, error) {
 	return tinkhmac.NewParameters(tinkhmac.ParametersOpts{
 		KeySizeInBytes: size, TagSizeInBytes: 32, HashType: tinkhmac.SHA256, Variant: tinkhmac.VariantNoPrefix,

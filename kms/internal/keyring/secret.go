@@ -31,8 +31,8 @@ type secret struct {
 	mac *macKey
 }
 
-// openedFrom reports whether x, which may be nil, was decrypted from v.Sealed. Erasing or replacing
-// the sealed key therefore invalidates the cache.
+// openedFrom reports whether x, which may be nil, was decrypted from v.Sealed. This check keeps a
+// cached secret from being used after v.Sealed is erased or replaced.
 func (x *secret) openedFrom(v *stored.KeyVersion) bool {
 	return x != nil && bytes.Equal(x.sealed, v.Sealed)
 }

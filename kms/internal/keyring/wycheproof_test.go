@@ -30,9 +30,9 @@ func stricter() map[string][]int {
 }
 
 // contradicted lists Wycheproof cases that are marked invalid but are identical to a valid case. It
-// maps each tcId to the tcId of the valid case. According to their comments, these tokens should
-// contain "=" padding, but the file omits it. TestWycheproofJOSE adds the padding and checks that
-// they are then rejected.
+// maps each tcId to the tcId of the valid case. Wycheproof's comments say that the invalid tokens
+// contain "=" padding, but the vector file omits it. TestWycheproofJOSE adds the padding and checks
+// that the tokens are then rejected.
 func contradicted() map[int]int { return map[int]int{367: 357, 370: 357} }
 
 type vectorFile struct {

@@ -54,8 +54,8 @@ type Machine struct {
 	state       *state.State            // decrypted state; nil while sealed
 }
 
-// New returns a sealed, empty machine. For the three callbacks, see the fields publish,
-// onMembership and onApplied of Machine.
+// New returns a sealed, empty machine. The callbacks publish, members and noticed become the
+// Machine fields publish, onMembership and onApplied, and are described there.
 func New(publish func(*state.State), members func(*raftstore.MemberList), noticed func(uint64, *state.Numbered, Applied, error)) *Machine {
 	return &Machine{publish: publish, onMembership: members, onApplied: noticed}
 }
@@ -122,8 +122,8 @@ func (m *Machine) readClearPart(p logentry.Part) error {
 }
 
 // Unseal verifies the unencrypted records, decrypts the base state and applies the buffered
-// entries. On error the machine is unchanged, but the keys passed in may have advanced to a later
-// seal record. The caller must then wipe them.
+// entries. On error the machine is unchanged, but the caller must wipe opened, because its keys may
+// have advanced to a later seal record.
 func (m *Machine) Unseal(opened *seal.Opened) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -218,9 +218,10 @@ func (m *Machine) Seal() (*seal.Opened, error) {
 	return opened, err
 }
 
-// Close is called instead of Seal at shutdown. It discards the state without encrypting it, since
-// the log on disk is complete. A closed machine refuses to unseal. It also refuses to take a
-// snapshot, because raft would replace the log with an empty state.
+// Close is called instead of Seal at shutdown, and likewise returns the key material to wipe. It
+// discards the state without encrypting it, since the log on disk is complete. A closed machine
+// refuses to unseal. It also refuses to take a snapshot, because raft would replace the log with an
+// empty state.
 func (m *Machine) Close() *seal.Opened {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -232,8 +233,8 @@ func (m *Machine) Close() *seal.Opened {
 }
 
 // sealState encrypts the state s. keyVersion must be the barrier key version that was active when s
-// was captured. The seal record stored with s has no later versions, so a state encrypted with one
-// would be unreadable.
+// was captured. A later key version would make the result unreadable, because the seal record
+// stored with s does not hold that key.
 func sealState(bar *barrier.Barrier, keyVersion uint64, s *state.State) (sealedState, error) {
 	base := sealedState{epoch: s.Epoch, seq: s.Seq, index: s.Index, stream: &blockBuffer{}}
 	w, err := bar.SealStreamUnder(keyVersion, base.stream, base.name())

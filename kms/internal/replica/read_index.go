@@ -52,10 +52,9 @@ func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) err
 	return nil
 }
 
-// indexMayExist reports whether the cluster may have reached the given log index. It returns false
-// only if the leader has just confirmed its leadership and its log ends before index. The leader's
-// log is checked as well as its state, because acknowledged writes may not have been applied there
-// yet.
+// indexMayExist reports whether the cluster may have reached the given raft index. It returns false
+// only if the leader has just confirmed its leadership and its raft log ends before index. Checking
+// the leader's state alone would miss acknowledged writes that the leader has not applied yet.
 func (r *Replica) indexMayExist(ctx context.Context, index uint64) bool {
 	for {
 		leaderIndex, err := r.LeaderIndex(ctx)

@@ -54,8 +54,8 @@ func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
 }
 
 // A scheduled step waits until partitioned nodes can no longer serve the old state. The wait starts
-// when this process sees the scheduling command, but at most a minute after that command's
-// timestamp.
+// when this process sees the scheduling command or a minute after that command's timestamp,
+// whichever is earlier.
 func TestAStepWaitsForThoseWhoHadNotHeard(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()

@@ -83,8 +83,8 @@ func (i *Issuer) LeadTime(now int64) int64 {
 }
 
 // CacheLifetime returns how long, in nanoseconds, verifiers may take to see a key version published
-// at time t. This is normally MaxAge. If MaxAge was lowered shortly before t, it is the earlier
-// value.
+// at time t. This is normally MaxAge. If MaxAge was lowered shortly before t, its previous, higher
+// value applies.
 func (i *Issuer) CacheLifetime(t int64) int64 {
 	if t < i.MaxAgeUntil {
 		return Nanos(max(i.MaxAge, i.MaxAgeBefore))
@@ -92,7 +92,8 @@ func (i *Issuer) CacheLifetime(t int64) int64 {
 	return Nanos(i.MaxAge)
 }
 
-// LowerMaxAge records how long existing JWKS caches may live. Call it before lowering MaxAge.
+// LowerMaxAge sets MaxAgeBefore and MaxAgeUntil to cover the JWKS responses already cached. It does
+// not change MaxAge: the caller lowers that afterwards.
 func (i *Issuer) LowerMaxAge(now int64) {
 	before := i.MaxAge
 	if now < i.MaxAgeUntil {

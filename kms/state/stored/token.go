@@ -64,8 +64,8 @@ func (t *Token) Exhausted() bool { return t.Uses < 0 }
 
 // An accessor starts with the first bytes of its token's hash, so the token can be found without an
 // index. Building such an index during unseal would take as long as loading the tokens. The prefix
-// reveals nothing, because the hash covers 192 random bits. Tokens created by earlier builds have
-// other accessor formats.
+// does not help to guess the token, which has 192 random bits. Tokens created by earlier builds
+// have other accessor formats.
 const (
 	accessorHash   = 8                  // number of hash bytes in an accessor
 	accessorLength = 2*accessorHash + 8 // the hash bytes in hex, followed by 8 random characters

@@ -53,8 +53,8 @@ func tableOf(t *testing.T, verdicts string, args ...string) (string, error) {
 	return runCommand(t, nil, "", append(append([]string{"table"}, args...), file)...)
 }
 
-// The table fails if a library accepts an invalid token, rejects a valid one, or gives the wrong
-// reason.
+// The table command fails if a library accepts an invalid token, rejects a valid one, or rejects a
+// token for the wrong reason.
 func TestTheTableFailsForWhatIsNotAsItMustBe(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
