@@ -22,7 +22,7 @@ const (
 	dataBody    = 32 << 20 // maximum body size on routes that process data, such as encrypt and sign
 	maxDepth    = 64       // maximum nesting depth of JSON
 
-	bodyBudget        = 544 << 20 // total memory for authenticated bodies; one address gets about half at most
+	bodyBudget        = 544 << 20 // total memory for authenticated bodies; one client address may use about half
 	smallBodyBudget   = 32 << 20  // the part of bodyBudget that is reserved for small bodies
 	publicBudget      = 32 << 20  // total memory for unauthenticated bodies, separate from bodyBudget
 	smallPublicBudget = 8 << 20
@@ -37,8 +37,9 @@ var (
 	strict  = json.JoinOptions(json.RejectUnknownMembers(true))
 )
 
-// decodeBody decodes a JSON body. An empty body and "null" are equivalent to "{}". On
-// Vault-compatible paths it returns a warning that lists any unknown fields.
+// decodeBody decodes a JSON body. An empty body and "null" are equivalent to "{}". own is true on
+// Signet's own paths, where an unknown field is an error. On Vault-compatible paths, unknown fields
+// are listed in the returned warning.
 func decodeBody(body []byte, into any, own bool) (warning string, err error) {
 	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf"))) // a parser may ignore the BOM (RFC 8259, section 8.1)
 	if len(body) == 0 || string(body) == "null" {

@@ -161,8 +161,8 @@ func backupKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 }
 
-// publicText formats a public key as Vault does. Most types are PEM-encoded SPKI. An ed25519 key is
-// the raw key in base64; the raw key is the last 32 bytes of the SPKI (RFC 8410, section 4).
+// publicText formats a public key as Vault does. Most types are PEM-encoded SPKI. For ed25519 it
+// returns the base64 of the raw key, which is the last 32 bytes of the SPKI (RFC 8410, section 4).
 func publicText(typ string, spki []byte) string {
 	if typ == wire.KeyEd25519 && len(spki) > 32 {
 		return base64.StdEncoding.EncodeToString(spki[len(spki)-32:])

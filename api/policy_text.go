@@ -12,16 +12,16 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 )
 
-// escapedRule matches a path rule that is preceded by an escaped line break instead of a real one.
-// Such a policy parses only if the rule has ended up inside a comment, where it has no effect.
+// escapedRule matches a path rule that follows a literal backslash-n instead of a real line break.
+// If a policy with such a rule parses at all, the rule is inside a comment and has no effect.
 var escapedRule = regexp.MustCompile(`\\n(?:\\t|[ \t])*path[ \t]*\\?"`)
 
 // policyText extracts the policy text from the value a client sent. Like Vault, it accepts base64.
-// It also accepts the common output of tools: a JSON string, a JSON object with a policy field, or
-// text whose line breaks are still escaped.
+// It also accepts forms that tools often print: a JSON string, a JSON object with a policy field,
+// or text whose line breaks are still escaped.
 //
-// Decoding cannot alter a working policy, because none of these forms would yield a rule if it were
-// parsed directly.
+// A working policy is never mistaken for one of these forms, because none of them yields a rule
+// when parsed without decoding.
 func policyText(sent string) string {
 	text := strings.TrimSpace(sent)
 	if raw, err := base64.StdEncoding.DecodeString(text); err == nil && len(raw) > 0 {

@@ -245,7 +245,8 @@ func TestReferenceOfErrors(t *testing.T) {
 	page(t, "errors.md", out.String())
 }
 
-// Every sentinel of package errs has a published code, and the status documented for that code.
+// Every sentinel error of package errs must have a published error code, and its HTTP status must
+// be the one documented for that code.
 func TestSentinelsMatchTheirCodes(t *testing.T) {
 	t.Parallel()
 	src := readSource(t)

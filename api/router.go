@@ -81,11 +81,11 @@ func (t *router) patternFor(template string) *pattern {
 	return t.byRoute[r]
 }
 
-// find returns the first pattern that matches the request's path, and the values of its variables.
-// It returns nil if no pattern matches.
+// find returns the first pattern that matches the request's path, and the values of the path
+// variables. It returns nil if no pattern matches.
 //
-// The caller must check the values with validName. Enforcing the 128-character limit in mux's
-// regular expressions would be far slower.
+// The caller must check those values with validName, which limits a name to 128 characters.
+// Enforcing that limit in mux's regular expressions would be far slower.
 func (t *router) find(r *http.Request) (*pattern, map[string]string) {
 	var match mux.RouteMatch
 	if group := t.groups[routeGroupOf(r.URL.Path)]; group == nil || !group.Match(r, &match) {

@@ -84,8 +84,8 @@ func BenchmarkAppendOS(b *testing.B) {
 	}
 }
 
-// BenchmarkAppendSync reports the CPU time that auditing adds per record. It appends from 16
-// goroutines that sign between appends, as the server does.
+// BenchmarkAppendSync reports the CPU time that auditing adds per record. To imitate the server's
+// load, 16 goroutines alternate between signing and appending.
 func BenchmarkAppendSync(b *testing.B) { benchLoad(b, DurabilitySync) }
 
 // BenchmarkAppendOSLoad is like BenchmarkAppendSync, but does not wait for the disk.

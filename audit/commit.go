@@ -7,9 +7,9 @@ import (
 )
 
 // journal implements group commit. Concurrent appenders form a group by adding their records to a
-// shared buffer. One of them, the group's leader, writes the buffer while the next group forms. It
-// then passes ownership of the file to the next group's leader. There is no committer goroutine, so
-// an uncontended append writes immediately.
+// shared buffer. One appender, the group's leader, writes the buffer while the next group forms.
+// That leader then passes ownership of the file to the next group's leader. There is no committer
+// goroutine, so an uncontended append writes immediately.
 type journal struct {
 	file *file
 	sync bool // whether each write is followed by fdatasync
@@ -24,7 +24,7 @@ type journal struct {
 	// mu guards the fields below. It is never held across a system call.
 	mu      sync.Mutex
 	idle    sync.Cond    // signalled when j.writing becomes false
-	writing bool         // a goroutine has exclusive use of j.file and j.spare
+	writing bool         // true while a goroutine has exclusive use of j.file and j.spare
 	buf     []byte       // lines waiting to be written, still without sequence numbers
 	n       int          // number of records in buf
 	pending *commitGroup // the group that will be written next; nil until an appender joins it
@@ -36,7 +36,7 @@ type journal struct {
 
 	err        error // why appends are refused (wraps ErrUnavailable); nil when healthy
 	recovering error // the failure being recovered from; set only during the recovery's first write
-	dead       bool  // the failure in j.err is permanent
+	dead       bool  // true if the failure in j.err is permanent
 	closed     error // error that appends return once the journal is closed; nil until then
 	refused    int64 // number of requests refused since the failure began
 	failedAt   time.Time
@@ -50,7 +50,7 @@ type journal struct {
 
 // commitGroup is the state shared by the appenders whose records are written together.
 type commitGroup struct {
-	hasLeader  bool          // one appender, the leader, is responsible for writing this group
+	hasLeader  bool          // true once an appender has become the leader, which writes this group
 	wakeLeader chan struct{} // tells the waiting leader that it now owns the file; capacity 1
 	done       chan struct{} // closed when the commit has ended; nil if the leader is the only appender
 	err        error
@@ -210,9 +210,9 @@ func (j *journal) takePending() (b []byte, n int) {
 	return b, n
 }
 
-// write commits n lines (possibly none), then rotates if a rotation is due or requested. It returns
-// the seq of the first line, or the error to give the appenders. The caller must own the file and
-// hold mu, which is released during I/O.
+// write commits the n lines in b; n may be 0. It then rotates if a rotation is due or requested. It
+// returns the seq of the first line. An error is meant for all appenders of the group. The caller
+// must own the file and hold mu, which is released during I/O.
 func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err error) {
 	if asked == nil {
 		asked = new(rotation)

@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// directory is the log's locked directory. All file operations go through its descriptor, so they
-// never affect another directory that later appears at the same path.
+// directory is the audit log's directory, held open and locked. All file operations go through the
+// directory's file descriptor, so they never affect another directory that later appears at the
+// same path.
 type directory struct {
 	*os.Root
 	path string
@@ -128,7 +129,7 @@ func (d *directory) syncOwnName() error {
 	return parent.Sync()
 }
 
-// free returns the number of bytes available to this process.
+// free returns the disk space available to this process on the directory's file system, in bytes.
 func (d *directory) free() (int64, error) {
 	var st unix.Statfs_t
 	if err := unix.Fstatfs(int(d.self.Fd()), &st); err != nil {

@@ -21,11 +21,11 @@ const maxStamp = len(`{"seq":,"time":""`) + 20 + 30
 // stampSeconds is the time layout for a timestamp without its fractional seconds.
 const stampSeconds = "2006-01-02T15:04:05"
 
-// stamper formats timestamps. It caches the current second's text to avoid calendar arithmetic. The
-// zero value is ready to use.
+// stamper formats timestamps. It caches the formatted date and time, so that records within the
+// same second need no calendar arithmetic. The zero value is ready to use.
 type stamper struct {
 	second int64
-	text   []byte // cached text of the current second; empty before first use
+	text   []byte // the latest timestamp in the stampSeconds layout; empty before first use
 }
 
 // appendSeq appends the start of a line: the opening brace and the "seq" field.

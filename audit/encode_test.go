@@ -50,7 +50,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// Each field of Record survives encoding and parsing on its own.
+// Each field of Record survives encoding and parsing when it is the only field set.
 func TestEveryFieldIsWritten(t *testing.T) {
 	t.Parallel()
 	typ := reflect.TypeFor[Record]()

@@ -182,8 +182,8 @@ func TestTornTail(t *testing.T) {
 	}
 }
 
-// Open fails on any bad line except a torn last one. It identifies the line and leaves the file
-// unchanged.
+// Open fails on any bad line except a torn last one. The error identifies the line, and the file is
+// left unchanged.
 func TestCorrupt(t *testing.T) {
 	t.Parallel()
 	lines := make([]string, 6)

@@ -33,8 +33,9 @@ func (f *file) due() Reason {
 	return reason
 }
 
-// rotateIfDue rotates for the given reason or, if reason is empty, when the segment has reached its
-// size or age limit. After a non-fatal error the segment stays active.
+// rotateIfDue always rotates if a reason is given, unless the active segment holds only its header.
+// If reason is empty, it rotates only when that segment has reached its size or age limit. After a
+// non-fatal error the old segment stays active.
 func (f *file) rotateIfDue(reason Reason) error {
 	if reason = cmp.Or(reason, f.due()); reason == "" || f.end.seq == f.end.segment && f.end.seq > 1 {
 		return nil // nothing is due, or the segment has only its header
@@ -53,17 +54,17 @@ func (f *file) follow(end mark, group []byte) error {
 	if !f.dir.inPlace() {
 		return errDirectory
 	}
-	// After renaming the log, logrotate creates a new file, and fails if one already exists. Give
-	// logrotate time to create it first.
+	// After renaming the log, logrotate creates a new file at the old path, and fails if one
+	// already exists. Wait briefly, so that logrotate gets there first.
 	for wait := 0; wait < 10 && !f.dir.has(fileName); wait++ {
 		time.Sleep(5 * time.Millisecond)
 	}
 	return f.rotate(reasonMoved, end, group)
 }
 
-// rotate finishes the active segment at the mark end and starts a new segment with a header. The
-// group argument holds the lines after f.end that are written but not yet acknowledged. A non-fatal
-// error leaves the log unchanged.
+// rotate ends the active segment and starts a new one with a header. end is the old segment's final
+// position. group holds the lines between f.end and end, which are written but not yet
+// acknowledged. A non-fatal error leaves the log unchanged.
 //
 // Both segments are complete and synced under temporary names before either is renamed. The old
 // segment is renamed first. After a crash, Open finishes the rotation if that rename happened, and

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// Stats holds the log's metrics. Counters start at Open.
+// Stats holds the audit log's metrics. Counters start from zero each time the log is opened.
 type Stats struct {
 	Records  uint64        // records written
 	Groups   uint64        // group commits, each of which is one write to the file
 	Syncs    uint64        // fdatasync calls
-	LastSync time.Duration // duration of the last write and its fdatasync
+	LastSync time.Duration // duration of the most recent write and its fdatasync
 	Unsynced uint64        // records acknowledged but not yet synced; only with DurabilityOS
 
 	Refused     uint64 // Append calls that failed
 	LatePending int    // records held in memory until the log recovers
-	LateLost    int64  // records dropped instead of held in memory during the current failure
+	LateLost    int64  // records dropped during the current write failure, instead of being held in memory
 	Suppressed  uint64 // unauthenticated requests counted in a summary instead of logged individually
 
 	Size     int64     // bytes of all segments and indexes

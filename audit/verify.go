@@ -37,12 +37,13 @@ func (r *Report) Err() error {
 	return errors.Join(errs...)
 }
 
-// Verify checks the log in dir, which may be in use, together with any plain or gzip copies such as
-// those made by logrotate. Every line must be a valid record, and lines with the same seq must be
-// identical. If fn is not nil, it is called once per seq, in order, as in Read.
+// Verify checks the audit log in dir, which may be in use. copies names further files of the same
+// log, plain or gzipped, such as those made by logrotate. Every line must be a valid record, and
+// lines with the same seq must be identical. If fn is not nil, it is called once per seq, in order,
+// as in Read.
 //
-// Damage and gaps go into the report. Verify returns an error if a file cannot be opened or fn
-// fails, and fs.ErrNotExist if there is no log.
+// Damage and gaps go into the report. Verify itself fails if a file cannot be opened or fn fails.
+// If there is no log, the error is fs.ErrNotExist.
 func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error) (*Report, error) {
 	m := &merger{report: new(Report)}
 	defer m.close()

@@ -40,7 +40,7 @@ type Error struct {
 	Method    string    // request method
 	Path      string    // request path, without /v1/
 	Status    int       // HTTP status
-	Code      wire.Code // Signet error code; empty if the response came from another server
+	Code      wire.Code // Signet error code; empty if the response did not come from Signet
 	Errors    []string  // human-readable messages; may be empty
 	RequestID string    // ID of the request in the server's audit log
 	Accessor  string    // accessor of the token already created, if Code is [wire.IdempotencySpent]
@@ -128,7 +128,8 @@ func (e *NetworkError) Error() string {
 // Unwrap returns the cause.
 func (e *NetworkError) Unwrap() error { return e.Err }
 
-// Is matches [ErrUnavailable] and [ErrOutcomeUnknown].
+// Is always matches [ErrUnavailable]. It matches [ErrOutcomeUnknown] if the call may have taken
+// effect.
 func (e *NetworkError) Is(target error) bool {
 	return target == ErrUnavailable || (target == ErrOutcomeUnknown && e.mayHaveHappened)
 }

@@ -9,15 +9,16 @@ import (
 type contextKey struct{}
 
 // WithIdempotencyKey returns a context that attaches an idempotency key to a write. The write takes
-// effect once, however often it is sent with the same token, key and request. A program can
+// effect once, however often it is sent with the same auth token, key and request. A program can
 // therefore repeat it after a timeout, or even after a crash. The server remembers each caller's
-// last 10,000 keys for up to a day.
+// 10,000 most recent keys for up to a day.
 //
 // A repeated write returns the original result. The exception is a write that created a token,
 // because a token is shown only once. Repeating such a write returns an [*Error] with the code
-// [wire.IdempotencySpent] and the token's accessor.
+// [wire.IdempotencySpent] and the created token's accessor.
 //
-// By default each call gets a random key, which covers only that call's own retries.
+// Without WithIdempotencyKey, each call gets a random key, which covers only that call's own
+// retries.
 //
 // The key must be 1 to 255 printable ASCII characters. Reusing it for a different request fails
 // with [wire.IdempotencyMismatch].

@@ -23,7 +23,7 @@ func (j JWT) ReadIssuer(ctx context.Context, name string) (wire.IssuerData, erro
 	return j.issuer(ctx, call{method: http.MethodGet}, name)
 }
 
-// ListIssuers returns the names of the issuers in use, sorted.
+// ListIssuers returns the sorted names of the issuers that are not deleted.
 func (j JWT) ListIssuers(ctx context.Context) ([]string, error) { return list(ctx, j.c, issuerPath) }
 
 // DeletedIssuers describes the issuers that are deleted and not destroyed yet.
@@ -38,8 +38,8 @@ func (j JWT) DeletedIssuers(ctx context.Context) (wire.DeletedIssuers, error) {
 }
 
 // DeleteIssuer takes an issuer out of service, including its JWKS and discovery document. The
-// issuer must have deletion_allowed set. The issuer and its key are destroyed after a seven-day
-// grace period, during which [JWT.UndeleteIssuer] can restore them.
+// issuer must have deletion_allowed set. The issuer and its key are destroyed after a grace period
+// of at least seven days, during which [JWT.UndeleteIssuer] can restore them.
 func (j JWT) DeleteIssuer(ctx context.Context, name string) error {
 	return j.deleteIssuer(ctx, name, nil)
 }

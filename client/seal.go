@@ -7,13 +7,12 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// MigrateSeal changes how the root key is wrapped for auto-unseal. By default it wraps the key with
-// every seal in the node's configuration. If the to argument names a seal type, only seals of that
-// type are used. The type "shamir" removes all wrappings, so that only shares can unseal the
-// server.
+// MigrateSeal changes how the root key is wrapped for auto-unseal. The argument "to" selects a seal
+// type from the node's configuration; if it is empty, the key is wrapped with every configured
+// seal. The type "shamir" turns auto-unseal off, so that only shares can unseal the server.
 //
-// The call goes to the first configured address, because nodes may be configured differently. It
-// requires sudo on sys/migrate-seal.
+// The request goes only to the client's first address, because nodes may have different seal
+// configurations. It requires sudo on sys/migrate-seal.
 func (s Sys) MigrateSeal(ctx context.Context, to string) (wire.SealMigration, error) {
 	return fetch[wire.SealMigration](ctx, s.c, call{
 		method: http.MethodPost, path: "sys/migrate-seal", pinned: true, mutates: true, body: wire.MigrateSealRequest{To: to},

@@ -16,8 +16,8 @@ func (t Transit) ReadKeyVersion(ctx context.Context, name string, version int) (
 }
 
 // ReadKeyVersions describes a key and one page of its versions, starting at version after+1. The
-// page size is limit (1 to 1000). To read all versions, start with after = 0 and then pass the
-// highest version of each page.
+// page holds at most limit (1 to 1000) versions. To read all versions, start with after = 0, then
+// set after to the highest version of the previous page.
 func (t Transit) ReadKeyVersions(ctx context.Context, name string, after, limit int) (wire.KeyData, error) {
 	return t.readKey(ctx, name, url.Values{"after": {strconv.Itoa(after)}, "limit": {strconv.Itoa(limit)}})
 }
@@ -36,8 +36,9 @@ func (t Transit) readKey(ctx context.Context, name string, query url.Values) (wi
 	return t.keyData(ctx, call{method: http.MethodGet, path: path, query: query})
 }
 
-// DeleteKey takes a key out of service. It requires deletion_allowed. The key is destroyed after a
-// grace period of at least seven days, during which [Transit.UndeleteKey] can restore it.
+// DeleteKey takes a key out of service. The key's deletion_allowed setting must be true. The key is
+// destroyed after a grace period of at least seven days, during which [Transit.UndeleteKey] can
+// restore it.
 func (t Transit) DeleteKey(ctx context.Context, name string) error {
 	return t.deleteKey(ctx, name, url.Values{"undelete": {"true"}}) // undelete=true forces a grace period even if the server has none configured
 }

@@ -27,6 +27,6 @@ func TokenFrom(text string) Token { return credential.TokenFrom(text) }
 // SecretIDFrom converts a string from a request body to a SecretIDText.
 func SecretIDFrom(text string) SecretIDText { return credential.SecretIDFrom(text) }
 
-// Quote formats a caller-supplied value for an error message. It hides a value that may be a secret
-// sent in the wrong field.
+// Quote formats a caller-supplied value for an error message. If the value looks like a secret that
+// was sent in the wrong field, Quote hides it.
 func Quote(word string) string { return stateerr.Quote(word) }

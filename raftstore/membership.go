@@ -101,9 +101,9 @@ func (s *Store) CertificateRequest() ([]byte, error) {
 	return s.dir.certificateRequest(s.identity.NodeID)
 }
 
-// Join makes this node a member of the cluster described by r, which must list it. It does not wait
-// for the leader to send the log. Errors: ErrBootstrapped, ErrNoPort, ErrNoMember, ErrLevel,
-// ErrClosed, the store's fatal error, file system errors.
+// Join makes this node a member of the cluster described by r, which must include this node. Join does not wait for the
+// leader to send the raft log. Errors: ErrBootstrapped, ErrNoPort, ErrNoMember, ErrLevel, ErrClosed, the store's fatal
+// error, file system errors.
 func (s *Store) Join(r *MemberList, certificate []byte) error {
 	s.bootstrap.Lock()
 	defer s.bootstrap.Unlock()
@@ -162,7 +162,7 @@ func (s *Store) Servers() ([]Server, error) {
 // AddReplica adds a non-voting node and waits until the change is committed. It is idempotent and
 // works only on the leader. Errors: ErrNotLeader, ErrUnknownOutcome, ctx.Err().
 func (s *Store) AddReplica(ctx context.Context, nodeID string) error {
-	s.leases.sole.Store(false) // stop serving without a lease, which is safe only for a single node
+	s.leases.sole.Store(false) // require a read lease from now on; only a single-node cluster can do without one
 	return s.reconfigure(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.AddNonvoter(raft.ServerID(nodeID), raft.ServerAddress(nodeID), 0, membershipTimeout)
 	})
@@ -265,7 +265,7 @@ func (s *Store) LastIndex() uint64 {
 	return r.LastIndex()
 }
 
-// LastContact returns when this node last heard from a leader. It is zero on the leader.
+// LastContact returns when this node last heard from a leader. It is meaningful only on a follower.
 func (s *Store) LastContact() time.Time {
 	r := s.raft.Load()
 	if r == nil {

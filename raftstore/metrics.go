@@ -10,8 +10,8 @@ import (
 // signet_raft_. It uses the go-metrics compat packages, which select the same go-metrics
 // implementation as raft does.
 //
-// That library has one global sink. If a process opens several stores, the last one collects the
-// metrics of all.
+// go-metrics has one global sink. If a process opens several Stores, the most recently opened one collects the metrics of
+// them all.
 func newCollector() (prometheus.Collector, error) {
 	// The sink always registers itself, so give it a throwaway registry. The caller of
 	// Store.Collector adds it to the real registry.
@@ -31,8 +31,8 @@ func newCollector() (prometheus.Collector, error) {
 	return collector{sink}, nil
 }
 
-// collector wraps the sink to hide its Describe method, which declares only a metric that is never
-// reported. If a collector declares no metrics, a Prometheus registry accepts all that it reports.
+// collector hides the sink's Describe method, which declares only a placeholder metric. With no metrics declared, Prometheus
+// treats the collector as unchecked and accepts any metric from it.
 type collector struct{ sink prometheus.Collector }
 
 func (collector) Describe(chan<- *prometheus.Desc)       {}

@@ -15,13 +15,12 @@ import (
 	"time"
 )
 
-// MaxMessage is the size limit of a peer request or response, in bytes: one entry plus its
-// envelope.
+// MaxMessage is the size limit of a peer request or response, in bytes. It allows for one raft log entry plus its envelope.
 const MaxMessage = MaxEntry + 64<<10
 
-// PeerHandler serves a request from another member; from is its authenticated node id. It may be
-// called concurrently, and ctx carries the remote caller's timeout. A *PeerError reaches the caller
-// unchanged. Any other error is replaced by a generic one with the code "internal".
+// PeerHandler serves a request from another member; from is that member's authenticated node id. The handler may be called
+// concurrently, and ctx carries the sender's timeout. A returned *PeerError reaches the sender unchanged. Any other error is
+// replaced by a generic one with the code "internal".
 type PeerHandler func(ctx context.Context, from, op string, body []byte) ([]byte, error)
 
 // PeerError is an error response from a peer.
@@ -182,8 +181,8 @@ func (s *Store) HandlePeers(h PeerHandler) {
 	}
 }
 
-// CallPeer sends a request to another member and returns the response. Each is limited to
-// MaxMessage bytes. Errors: ErrNotDelivered, ErrNoAnswer, *PeerError.
+// CallPeer sends a request to another member and returns the response. Neither message may exceed MaxMessage bytes. Errors:
+// ErrNotDelivered, ErrNoAnswer, *PeerError.
 func (s *Store) CallPeer(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
 	if s.peers == nil {
 		return nil, fmt.Errorf("%w: this node has no cluster port", ErrNotDelivered)

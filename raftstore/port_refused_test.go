@@ -56,7 +56,7 @@ func TestACertificateIsRefusedByItsAlertAlone(t *testing.T) {
 	}
 }
 
-// A member that was removed while it was down finds out when it restarts.
+// A member that was removed while it was down learns of its removal when it restarts.
 func TestANodeRemovedWhileDeadIsRefused(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for seconds of refusals")

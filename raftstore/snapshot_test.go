@@ -134,7 +134,7 @@ func TestCorruptSnapshot(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		file   string
-		damage func([]byte) []byte // returns the file's corrupted contents; nil means delete the file
+		damage func([]byte) []byte // returns the file's corrupted contents; if this func is nil, the file is deleted
 	}{
 		"first bit of the state": {state, func(b []byte) []byte { b[0] ^= 1; return b }},
 		"last bit of the state":  {state, func(b []byte) []byte { b[len(b)-33] ^= 0x80; return b }},
@@ -203,7 +203,7 @@ func TestSnapshotRemovedByHand(t *testing.T) {
 	if got := b.read(); !slices.Equal(got, []string{"a", "b", "tail"}) {
 		t.Errorf("entries %q", got)
 	}
-	// Compact the log, so that it depends on the snapshots.
+	// Compact the raft log, so that the state cannot be rebuilt without a snapshot.
 	if err := s.logStore.DeleteRange(1, s.Indexes().Applied-1); err != nil {
 		t.Fatal(err)
 	}

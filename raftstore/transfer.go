@@ -12,8 +12,8 @@ const maxTransferTime = 10 * time.Second
 // noteTransfer records whether raft.Barrier failed because of a leadership transfer. It stops the
 // node if such failures last longer than maxTransferTime.
 //
-// In raft 1.7.3, a leader deposed during a transfer can stay in the transfer state. If re-elected,
-// it rejects every write while its heartbeats prevent a new election.
+// This works around a bug in raft 1.7.3: a leader deposed during a transfer can stay in the transfer state. If that node is
+// re-elected, it rejects every write while its heartbeats prevent a new election.
 func (s *Store) noteTransfer(refused bool) {
 	if !refused {
 		s.transferring.Store(0)

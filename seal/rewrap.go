@@ -59,8 +59,9 @@ func wrapOne(ctx context.Context, w Wrapper, secret, binding []byte) (Wrapping, 
 	return out, nil
 }
 
-// inClear reports whether a wrapper's output, blob, contains the unencrypted root key, either raw
-// or in its encoded form, secret. This catches a wrap command that does not encrypt.
+// inClear reports whether blob, a wrapper's output, contains the unencrypted root key. secret is
+// the encoded key that the wrapper was given; both it and the raw key are searched for. This
+// catches a wrap command that does not encrypt.
 func inClear(blob, secret []byte) bool {
 	raw := make([]byte, base64.StdEncoding.DecodedLen(len(secret)))
 	defer clear(raw)
@@ -68,8 +69,9 @@ func inClear(blob, secret []byte) bool {
 	return err != nil || bytes.Contains(blob, secret) || bytes.Contains(blob, raw[offValue:min(n, offSum)])
 }
 
-// FirstSeal enables auto-unseal at initialization. It adds the wrappings to the record made by
-// Create, and returns the record to store in its place. The shares are unchanged.
+// FirstSeal enables auto-unseal at initialization. It adds the wrappings to a copy of the record
+// made by Create. The caller stores the returned copy instead of the original. The shares are
+// unchanged.
 // Errors: ErrReadBack, ErrRecord, barrier.ErrWiped.
 func (o *Opened) FirstSeal(wrappings []Wrapping) (*Record, error) {
 	s := o.opened()
@@ -143,9 +145,9 @@ func (s *opened) withWrappings(wrappings []Wrapping, revision uint64) (*Record, 
 	return read, nil
 }
 
-// AdoptSeal completes a seal migration by making r, a result of NextSeal, the current record. The
-// shares and key versions must be unchanged, and the revision must be one higher. On error, o is
-// unchanged.
+// AdoptSeal completes a seal migration by making r, a result of NextSeal, the current record. r
+// must have the same shares and key versions as the record it replaces, and the next revision
+// number. On error, o is unchanged.
 // Errors: ErrNotSuccessor, ErrRecordDamaged, barrier.ErrWiped.
 func (o *Opened) AdoptSeal(r *Record) error {
 	s := o.opened()

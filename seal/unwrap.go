@@ -82,15 +82,14 @@ func (r *Record) root(unwrapped []byte) ([]byte, error) {
 	return bytes.Clone(raw[offValue:offSum]), nil
 }
 
-// Unwrap auto-unseals: it has w decrypt the root key, and opens r with that key. The key is trusted
-// only if it opens r.
+// Unwrap performs an auto-unseal: w decrypts the root key, and Unwrap opens r with that key. The
+// key is trusted only if it opens r.
 //
-// The encrypted key is taken from the record passed as newest. That is usually r itself. It may
-// also be a later record with the same shares, which the node has received but cannot apply while
-// sealed.
+// The encrypted root key is read from newest, which is usually r itself. newest may instead be a
+// later seal record that the node has received but cannot apply while sealed. Both records must
+// belong to the same set of shares.
 //
-// Errors: ErrNoWrapping, the ErrUnwrap errors, ErrNotSuccessor, barrier.ErrWiped, or an error from
-// w.
+// Errors: ErrNoWrapping, ErrUnwrap*, ErrNotSuccessor, barrier.ErrWiped, or an error from w.
 func (r *Record) Unwrap(ctx context.Context, w Wrapper, newest *Record) (*Opened, error) {
 	if err := newest.SameShares(r); err != nil {
 		return nil, err

@@ -268,7 +268,8 @@ path "auth/approle/role/Web*" { capabilities = ["create", "update", "read", "lis
 	// Role names are case-sensitive: writing "Web" does not change "web".
 	wantStatus(t, n.Post(roleAt+"Web", token, object{"token_policies": "default"}), 204)
 	wantData(t, "web", n.Get(roleAt+"web", n.Root()), map[string]string{"token_policies": "[]"})
-	// As in Vault, writing a new role needs the "create" capability, and an existing role "update".
+	// As in Vault, writing a new role needs the "create" capability, and writing an existing one
+	// needs "update".
 	for capability, want := range map[string][2]int{"create": {204, 403}, "update": {403, 204}} {
 		token := n.Allow("only-"+capability, roleAt+"*", capability)
 		for i, name := range []string{"new-" + capability, "web"} {
@@ -355,9 +356,9 @@ func TestNoKillGivesALoginBack(t *testing.T) {
 	})
 }
 
-// Logins are refused when the audit log's disk has less than 64 MiB free. This saves the remaining
-// space for requests with a token: a login is the only write that an unauthenticated client can
-// trigger.
+// Logins are refused when the audit log's disk has less than 64 MiB free. A login is the only write
+// that an unauthenticated client can trigger, so this reserves the remaining space for
+// authenticated requests.
 func TestLittleSpaceForTheLogRefusesLogins(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "48m")

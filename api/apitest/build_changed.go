@@ -16,8 +16,8 @@ import (
 // Edit replaces Old with New in a source file of the module. Old must occur exactly once.
 type Edit struct{ File, Old, New string }
 
-// Release is a server binary built from edited sources or an earlier commit. Tests run it as an
-// older or newer release. Building it does not modify the checkout.
+// Release is a server binary that stands in for an older or newer release in tests. It is built
+// from edited sources or from an earlier commit, without modifying the checkout.
 type Release struct{ binary func() (string, error) }
 
 // Changed returns a release with the edits applied. It is built on first use.

@@ -22,8 +22,8 @@ func TestIntrospectionByTheRFC(t *testing.T) {
 		return postForm(n, path, n.Root(), form, headers...)
 	}
 
-	// Requests are POSTed forms. The token is required and never read from the URL. token_type_hint
-	// is ignored.
+	// A request must be a POST with a form body. The form's "token" field is required and is never
+	// read from the URL. token_type_hint is ignored.
 	for _, method := range []string{"GET", "PUT", "DELETE", "HEAD"} {
 		if r := n.Do(method, path+"?token="+token, n.Root(), nil); r.Status != 405 || r.Header.Get("Allow") != "POST" {
 			t.Errorf("%s: %s", method, r)

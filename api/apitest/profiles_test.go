@@ -137,7 +137,8 @@ func TestProfilesThatAreRefused(t *testing.T) {
 	wantError(t, n.Do("LIST", "jwt/issuers/acme/profiles", n.Root(), nil), 404, "not_found")
 }
 
-// A recipient key must be public. A private key is rejected and never echoed, logged or stored.
+// A recipient's key must be a public key. A private key is rejected and never echoed, logged or
+// stored.
 func TestRecipientsOfEncryptedTokens(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/client"
 )
 
-// fillState enlarges the node's state by writing large policies. A restore sends the state through
-// the raft log in pieces of 256 KiB, and fillState writes enough for the given number of pieces.
+// fillState writes large policies until a restore of the node's state takes at least the given
+// number of pieces. A piece is the 256 KiB unit in which a restore passes through the raft log.
 func fillState(n *apitest.Node, pieces int) {
 	text := `path "a" { capabilities = ["read"] }` + "\n#" + strings.Repeat("x", 60<<10)
 	for i := range pieces*256/60 + 1 {

@@ -52,7 +52,8 @@ func TestATokenOfCountedUses(t *testing.T) {
 	wantStatus(t, n.Do("PUT", "auth/token/revoke-self", again, nil), 204)
 }
 
-// Successful requests never exceed the token's use count, despite concurrency and kills.
+// A token never serves more requests than its use limit, even if the requests are concurrent and
+// the node is killed.
 func TestNoKillGivesAUseBack(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

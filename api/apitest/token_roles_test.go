@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// A token role can be created, read under Vault's field names, updated field by field, listed and
-// deleted. Its tokens outlive it.
+// A token role can be created, read, updated field by field, listed and deleted. Reads use Vault's
+// field names. Deleting a role does not revoke the tokens created with it.
 func TestTokenRoles(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
@@ -176,7 +176,7 @@ path "auth/token/roles/ci" { capabilities = ["read"] }`)
 }
 
 // A token used from outside its bound CIDRs is refused like an invalid token. The audit record
-// includes its accessor.
+// still includes the token's accessor.
 func TestBoundTokensOverHTTP(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -9,9 +9,9 @@ import (
 // released is the 0.4.0 daemon, which supports feature level 1.
 var released = apitest.Commit("f64d2e785be1109ea78ef70d40530a131fc6762a")
 
-// A cluster is upgraded from the last release node by node, under load. Every write that both
-// releases support must succeed, whichever release the receiving node and the leader run. All nodes
-// must keep identical state.
+// A cluster is upgraded from the previous release node by node, under load. Every write that both
+// releases support must succeed, even if the node that receives it and the leader run different
+// releases. All nodes must keep identical state.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

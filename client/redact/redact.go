@@ -17,10 +17,10 @@ var ErrEncode = errors.New("a secret is never encoded")
 // Secret is embedded as the first field of every struct that holds a secret. The struct then prints
 // as [Text] under fmt and slog, refuses to be encoded, and cannot be compared with ==.
 //
-// There is one gap: if the struct is an unexported field of another struct, fmt prints its contents
-// without calling these methods. So keep the secret value behind a pointer, which prints as an
-// address. A closure is safer still, because fmt follows one pointer when given a mismatched verb
-// such as %s.
+// There is one gap: fmt does not call these methods on an unexported field. It prints that field's
+// contents instead. So keep the secret value behind a pointer, which prints as an address. Keeping
+// it in a closure is safer still: fmt never prints captured variables, but it does dereference a
+// pointer that is formatted with the wrong verb, such as %s.
 type Secret struct{ _ [0]func() }
 
 func (Secret) String() string                 { return Text }

@@ -3,9 +3,9 @@ package savedtext
 import "bytes"
 
 // PEM repairs PEM text so that it has the line format of RFC 7468. It undoes indentation (from
-// YAML), escaped line breaks (from JSON or an environment variable) and enclosing quotes. Clean PEM
-// and other text are returned unchanged. It makes no intermediate copies, because the text may be a
-// private key.
+// YAML), escaped line breaks (from JSON or an environment variable) and enclosing quotes. Text that
+// needs no repair, or is not PEM, is returned unchanged. No intermediate copies are made, because
+// the text may be a private key.
 func PEM(text []byte) []byte {
 	if !bytes.Contains(text, []byte("-----BEGIN ")) {
 		return text

@@ -200,8 +200,8 @@ func TestTemplatesOfNobody(t *testing.T) {
 	}
 }
 
-// If the server passes invalid Facts to Build, the error is not a ClaimError, which would blame the
-// client.
+// Invalid Facts are the server's fault. Build must not report them as a ClaimError, because that
+// type blames the client.
 func TestBuildNeedsItsFacts(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*Facts){

@@ -104,8 +104,8 @@ func (r *Rules) compileLists(p *Profile) error {
 	return nil
 }
 
-// whyUnsatisfiable checks a claim that the profile requires. If the profile's other rules make that
-// claim impossible, it returns the reason. Otherwise it returns "".
+// whyUnsatisfiable returns the reason why no token of this profile could contain the required claim
+// name, or "" if a token could.
 func (r *Rules) whyUnsatisfiable(name string) string {
 	if err := checkProfileName(name); err != nil {
 		return err.Error()

@@ -16,8 +16,8 @@ const (
 	maxRSA = 8192
 )
 
-// public validates and builds the public key. It returns ErrJWK, ErrUnsupportedKey or
-// ErrPrivateMember.
+// public validates the members and builds a public key from them. It fails with ErrJWK,
+// ErrUnsupportedKey or ErrPrivateMember.
 func (m *members) public() (*JWK, error) {
 	if m.private || m.KTY == KtyOct {
 		return nil, ErrPrivateMember

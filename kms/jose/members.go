@@ -39,8 +39,9 @@ func checkObject(text []byte) error {
 	return nil
 }
 
-// checkShape limits nesting depth and name length. It does not recurse or need valid JSON, so it
-// can reject overly deep input before the parser sees it.
+// checkShape limits nesting depth and the length of member names. It uses no recursion and
+// tolerates invalid JSON, so it can run before the parser and keep deeply nested input away from
+// it.
 func checkShape(text []byte, depth int) error {
 	level := 0
 	for i := 0; i < len(text); {

@@ -44,8 +44,8 @@ func newRecipient(e *jose.Encrypt) (*recipient, error) {
 	return to, err
 }
 
-// encryptRights returns the right to use the profile's AES transit key, which Sign needs to encrypt
-// the tokens. It returns nil if the profile does not encrypt, or encrypts to a public key.
+// encryptRights returns the extra right that Sign needs if the profile encrypts its tokens with an
+// AES transit key. It returns nil if the profile encrypts to a public key or not at all.
 func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil || i.profiles[profile] == nil {
@@ -68,8 +68,8 @@ type encrypter struct {
 	version *stored.KeyVersion // transit key version; nil for an external recipient
 }
 
-// newEncrypter looks up the encryption key and notes it in the audit record. For a transit key it
-// uses the latest version that may encrypt. Errors: errs.KeyNotFound, errs.KeyDeleted,
+// newEncrypter looks up the encryption key and names that key in the audit record. For a transit
+// key it uses the latest version that may encrypt. Errors: errs.KeyNotFound, errs.KeyDeleted,
 // errs.KeyBound, errs.KeyTypeUnsupported, errs.VersionState.
 func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *issuerView, to *recipient) (*encrypter, error) {
 	e := &encrypter{s: s, c: c, to: to, jwk: to.jwk}
@@ -113,8 +113,9 @@ func (e *encrypter) close() {
 	}
 }
 
-// encrypt wraps a signed token in a JWE (RFC 7519, section 11.2). Errors: errs.ClaimNotAllowed if
-// the result exceeds limit bytes; errors from reserving an encryption with the transit key.
+// encrypt wraps a signed token in a JWE (RFC 7519, section 11.2). It returns errs.ClaimNotAllowed
+// if the JWE exceeds limit bytes. With an AES transit key, it can also return an error from
+// ReserveEncryption.
 func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 	var out string
 	var err error

@@ -39,8 +39,9 @@ func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose
 	return jose.ReasonNone
 }
 
-// issuedBefore reports whether a token was issued before the Unix time revokedBefore, which is 0 if
-// nothing is revoked. A token without iat counts as issued before.
+// issuedBefore reports whether a token was issued before the Unix time revokedBefore. It returns
+// false if revokedBefore is 0, which means that nothing is revoked. Otherwise it returns true for a
+// token that has no iat.
 func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 	return revokedBefore != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore)
 }
@@ -48,7 +49,7 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
 func (i *issuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
 	found := v.RevocationStatus(&i.issued, claims)
-	if len(i.imported) != 0 { // with an imported key, even an application deleted before the issuer existed may have tokens
+	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
 	}
 	return found

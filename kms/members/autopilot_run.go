@@ -33,7 +33,7 @@ type autopilot struct {
 	node    *node.Node
 	service *Service // service that carries out the membership changes
 
-	published atomic.Pointer[[]memberHealth] // result of the last health check, read by API requests
+	published atomic.Pointer[[]memberHealth] // result of the latest health check, read by API requests
 
 	// Only the goroutine that runs Service.Run uses the fields below.
 	lastPoll          time.Time      // time of the last health check
@@ -100,8 +100,8 @@ func (p *autopilot) pollMembers(ctx context.Context, v *replica.View, before []m
 	return evaluateHealth(before, list, p.node.Replica.OwnStatus(false), v.AutopilotNow(), now), nil
 }
 
-// promote makes a replica a voter, unless it was demoted or removed since the last poll. Promoting
-// a removed node would add it back to raft's configuration.
+// promote makes the non-voter id a voter, unless that member was demoted or removed since the
+// latest poll. Promoting a removed node would add it back to raft's configuration.
 func (p *autopilot) promote(ctx context.Context, id string) {
 	if !p.service.changeMu.TryLock() { // do not block: the lock holder may be waiting for this goroutine
 		return
@@ -151,8 +151,8 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	return err
 }
 
-// health returns the result of the leader's last poll. A leader that has not polled yet does so
-// now.
+// health returns the cluster's health as of the leader's latest poll. A follower asks the leader
+// for it. If the leader has no result yet, it polls the members first.
 func (p *autopilot) health(ctx context.Context, v *replica.View) (*AutopilotState, error) {
 	if leader := p.node.Replica.RemoteLeader(); leader != "" {
 		b, err := p.node.Store.CallPeer(ctx, leader, opAutopilot, nil)

@@ -70,11 +70,11 @@ func checkVoterLimit(membership *raftstore.MemberList, nodeID string) error {
 
 // changeAsLeader carries out a membership change. An interrupted change is safe to repeat.
 //
-// The caller must still be authorized when the change begins. Once raft's configuration has
-// changed, the change completes even if the caller's token is revoked.
+// The client that requested the change must still be authorized when the change begins. Once raft's
+// configuration has changed, the change completes even if that client's token is revoked.
 //
-// Errors: errs.NoLeader if this node is not the leader and changed nothing, errs.NotFound,
-// errs.BadRequest, and the errors of any write.
+// Errors: errs.NoLeader if this node is not the leader and changed nothing; errs.NotFound;
+// errs.BadRequest; and the errors common to all writes.
 func (s *Service) changeAsLeader(ctx context.Context, m *memberChange) (replayed bool, err error) {
 	for range maxChangeAttempts {
 		if !s.proposer.Leading() {
@@ -135,7 +135,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)
 	}
 	if votes && kind != memberPromote {
-		noMajority := s.checkMajority(ctx, others, nodeID) // this can take a while, so the caller is checked afterwards
+		noMajority := s.checkMajority(ctx, others, nodeID) // this can take a while, so the requester's token is checked again afterwards
 		if err := errs.First(s.checkCaller(m), noMajority); err != nil {
 			return machine.Applied{}, err
 		}
@@ -176,9 +176,9 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	return done, err
 }
 
-// checkMajority returns errs.BadRequest unless a majority of the remaining voters respond. Without
-// that majority the cluster could commit nothing, so the removal or demotion could not even be
-// undone.
+// checkMajority checks that the node "without" can be removed or demoted. It returns
+// errs.BadRequest unless a majority of the remaining voters, listed in left, respond. A cluster
+// that lacks that majority could commit nothing, so the change could not even be undone.
 func (s *Service) checkMajority(ctx context.Context, left []string, without string) error {
 	if len(left) == 0 {
 		return fmt.Errorf("%w: node %s is the only voter: let another node join first", errs.BadRequest, without)

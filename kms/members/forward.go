@@ -50,8 +50,9 @@ type changeResponse struct {
 // leaderWaitTimeout is how long a membership change waits for a leader.
 const leaderWaitTimeout = 6 * time.Second
 
-// runOnLeader forwards m to the leader. If this node is the leader, or none is known, it runs the
-// callback instead. It retries on errs.NoLeader, which guarantees that nothing was done.
+// runOnLeader forwards m to the leader. If this node is the leader, or no leader is known, it calls
+// local(m) instead. It retries on errs.NoLeader, because that error guarantees that nothing was
+// changed.
 func (s *Service) runOnLeader(ctx context.Context, m *memberChange, local func(*memberChange) error) error {
 	for started := time.Now(); ; {
 		leader := s.replica.RemoteLeader()
@@ -159,6 +160,6 @@ func (s *Service) runForwarded(ctx context.Context, a *gate.Admission, m *member
 	return err
 }
 
-// changeMessageName is the name under which the barrier encrypts a memberChange. It keeps other
-// barrier ciphertexts from being accepted as such a message.
+// changeMessageName is the name that an encrypted memberChange is bound to. A ciphertext that the
+// barrier made for another purpose therefore cannot pass as a memberChange.
 var changeMessageName = barrier.Name{Kind: "member change"}

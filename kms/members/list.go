@@ -29,7 +29,7 @@ type MemberInfo struct {
 
 // List returns the nodes of the cluster. The caller needs the read capability on
 // sys/storage/raft/configuration. If digest is set, each unsealed node also reports the SHA-256 of
-// its state, which must be equal for nodes at the same index.
+// its state. Nodes that have applied the same raft index must report the same digest.
 func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire.RaftConfiguration, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/storage/raft/configuration", Need: policy.Read}, func(*gate.Admission) error {
 		list, err := s.listMembers(ctx, digest)

@@ -22,7 +22,7 @@ type loopState struct {
 	peerCursor         int       // position in the member list, from which pickPeer picks peers in turn
 
 	lastLevelPoll time.Time // when this leader last polled the members' feature levels
-	levelBlockers string    // members that block a higher feature level, as last written to the log
+	levelBlockers string    // members that block a higher feature level, as last reported in the server log
 }
 
 // Run tracks leadership and does the background work of a leader or follower until ctx ends.
@@ -63,9 +63,9 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// leadershipPoll bounds the delay in noticing a leadership change. It is a fallback: an unseal and
-// most leadership changes wake Run immediately. A delay is safe, because every proposal and
-// response checks the leader's raft term.
+// leadershipPoll is how often Run checks for a leadership change. Polling is a fallback: an unseal
+// and most leadership changes wake Run immediately. Noticing a change late is safe, because the
+// leader's raft term is checked for every proposal and response.
 const leadershipPoll = 100 * time.Millisecond
 
 func (s *Service) awaitLeadershipChange(ctx context.Context) {

@@ -264,8 +264,8 @@ func TestAllowDoesNotAllocate(t *testing.T) {
 }
 
 // Some endpoints gained a second path (an alias) in a later release. Rules for the original path
-// also apply to the alias, because an older policy may allow sys/* and restrict only the original
-// path.
+// also apply to the alias. Otherwise the alias would bypass an older policy that allows sys/* but
+// restricts the original path.
 func TestRulesOfTheFormerPathHold(t *testing.T) {
 	t.Parallel()
 	const all = `path "sys/*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] } `

@@ -14,13 +14,13 @@ const (
 
 const maxName = 128
 
-// CanonicalName trims ASCII whitespace from a policy name and lower-cases it. This is the form that
-// is stored, compared and attached to tokens. Every external name must go through it first, so that
-// no spelling of "root" can pass as another name.
+// CanonicalName trims ASCII whitespace from a policy name and lower-cases the rest. The result is
+// the form that is stored, compared and attached to tokens. Call CanonicalName on every name that a
+// client supplies, so that no spelling of "root" can pass as another name.
 //
-// Non-ASCII characters are rejected rather than folded, because folding could turn a look-alike
-// into a privileged name. It returns ErrName for an invalid name. It accepts "root", which tokens
-// can carry.
+// It returns ErrName for an invalid name. "root" is valid here, because tokens can carry that
+// policy. Non-ASCII characters are invalid, because case folding could turn a look-alike into a
+// privileged name.
 func CanonicalName(name string) (string, error) {
 	s := strings.Trim(name, " \t\r\n\v\f")
 	if len(s) == 0 || len(s) > maxName {

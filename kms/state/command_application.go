@@ -67,16 +67,16 @@ func (c *SetApplicationState) apply(tx *txn) error {
 
 func (c *SetApplicationState) replayResult(tx *txn) any { return tx.applicationResult(c.Name) }
 
-// DeleteApplication removes an application that no role refers to, and revokes its auth tokens and JWTs. If those
-// stayed valid, deleting a blocked application would unblock them, and a new application with the same name would
-// inherit them. A missing application is not an error. Result: int, the number of auth tokens removed.
+// DeleteApplication removes an application, and fails if a role refers to it. It revokes the application's auth tokens and
+// JWTs. Otherwise a blocked application's tokens would work again, and a new application of the same name would inherit
+// them. A missing application is not an error. Result: int, the number of auth tokens removed.
 type DeleteApplication struct {
 	Name  string `codec:"n"`
 	Dated int64  `codec:"d,omitempty"` // latest iat that an existing JWT can have; see Dating
 }
 
-// apply scans all tokens to find the application's. An index by application would slow down every
-// login and every unseal, and applications are rarely deleted.
+// apply scans all auth tokens to find those of the application. An index by application would slow down every login and
+// every unseal, and applications are rarely deleted.
 func (c *DeleteApplication) apply(tx *txn) error {
 	if len(rolesOf(tx.approles.Root(), c.Name)) != 0 {
 		return stateerr.ErrApplicationInUse

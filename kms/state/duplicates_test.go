@@ -175,7 +175,7 @@ func TestOnceWithoutHashesIsCorruption(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Decode must reject the malformed Once. If it reached the raft log, it would stop every
+		// Decode must reject the malformed Once. Such a command in the raft log would stop every
 		// node permanently.
 		if _, err = Decode(b); err == nil {
 			t.Fatalf("%+v can be proposed", o)

@@ -15,8 +15,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files; only for a kind that is new")
 
-// goldenCommands returns commands that cover every kind and field. Deployed logs contain these
-// encodings, so they must never change.
+// goldenCommands returns commands that cover every kind and field. Their encodings must never
+// change, because the raft logs of deployed clusters contain them.
 func goldenCommands() map[string]Command {
 	tok := stored.Token{Hash: hash("h"), Accessor: "acc", Parent: hash("p"), Policies: []string{"a", "default"}, Meta: map[string]string{"k": "v", "a": "b"},
 		DisplayName: "token-x", Path: "auth/token/create", Created: 1, TTL: 3600, Renewed: 2, Expire: 3, Renewable: true}

@@ -1,8 +1,8 @@
 package state
 
 // Level is this build's feature level, which determines the commands it supports. A cluster's level is
-// at most that of its oldest member, and members propose only commands that the cluster's level
-// supports. A build that adds a command or a field must be one level above the last release; see
+// at most the lowest level of any member, and members propose only commands that the cluster's level
+// supports. A build that adds a command or a field must be one level above the latest release; see
 // LevelOf.
 //
 //	0  up to 0.3.0: a single node
@@ -16,7 +16,7 @@ const Level uint64 = 3
 const CallerLevel uint64 = 1
 
 // LevelOf returns the feature level that a cluster needs for c. At a lower level, a member might not know the command
-// or one of its fields, and would stop.
+// or one of its fields, and that node would stop when it came to apply c.
 func LevelOf(c Command) uint64 {
 	if c, ok := c.(downgrader); ok {
 		return max(kinds[c.Kind()].level, c.minLevel())

@@ -23,7 +23,7 @@ func (m *merger) mergeDefinitions() {
 	}
 }
 
-// needsRestore reports whether a record must be restored, and if so adds it to the report.
+// needsRestore reports whether a record is missing (!there) or differs from the backup (!alike), and lists it if so.
 func (m *merger) needsRestore(recordType, name string, there, alike bool) bool {
 	switch {
 	case alike:
@@ -36,8 +36,8 @@ func (m *merger) needsRestore(recordType, name string, there, alike bool) bool {
 	return true
 }
 
-// reportShared adds to the report a record that exists in both the cluster and the backup. The record is listed as
-// Withheld if part of it was not restored (held), and otherwise as Changed if it changed.
+// reportShared updates the restore report for a record that is in both the cluster and the backup. held means that part of
+// the record was not restored. Such a record is listed as Withheld, even if changed is also set.
 func (m *merger) reportShared(recordType, name string, changed, held bool) {
 	switch {
 	case held:
@@ -153,8 +153,8 @@ func (m *merger) mergeSecretIDs() {
 	})
 }
 
-// mergeTokens revokes tokens created after the backup, except the caller's token and its ancestors. It never restores a
-// token.
+// mergeTokens revokes auth tokens created after the backup, except the token that requested the restore and its ancestors.
+// Tokens that exist only in the backup are not restored.
 func (m *merger) mergeTokens() {
 	chain := map[string]bool{}
 	for hash := m.caller; len(hash) != 0 && !chain[string(hash)]; {

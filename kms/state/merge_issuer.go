@@ -25,7 +25,7 @@ func (m *merger) mergeIssuers() {
 	}
 }
 
-// restoreIssuer restores the issuer that owns the lost key k, with its profiles. It reports whether it succeeded.
+// restoreIssuer restores the issuer of the backup's key k, and that issuer's profiles. It returns false if it cannot.
 func (m *merger) restoreIssuer(k *stored.Key) bool {
 	o := m.backup.Issuer(k.Issuer)
 	if o == nil || urlTaken(m.issuers.Root(), o.URL) {

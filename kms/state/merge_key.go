@@ -45,8 +45,8 @@ func (m *merger) restoreKey(o *stored.Key) {
 	m.report(OfKeys).Restored.add(m.keyName(o.Mount, o.Name))
 }
 
-// restoreVersion restores a version that the cluster lost. Its encryption count since the backup is
-// unknown, so it is marked as due for rotation.
+// restoreVersion restores a key version that the cluster lost. The number of encryptions since the backup is unknown, so a
+// version whose type has a short nonce is marked as due for rotation.
 func (m *merger) restoreVersion(o *stored.KeyVersion) {
 	v := *o
 	if v.Type.ShortNonce() {
@@ -131,8 +131,8 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 	}
 }
 
-// eraseCompromised handles compromised issuer key versions whose records the backup has already dropped. The backup
-// still has a permanent ban on their kids, so the cluster's versions with those kids are destroyed.
+// eraseCompromised destroys versions of the issuer key k that the backup knows to be compromised but no longer holds. It
+// recognizes them by the permanent ban that the backup keeps on their kids.
 func (m *merger) eraseCompromised(k *stored.Key) {
 	i := m.backup.Issuer(k.Issuer)
 	if i == nil || !m.atLevel(3) {

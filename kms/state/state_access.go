@@ -87,7 +87,7 @@ func (s *State) PolicyNames() []string {
 // SamePolicies reports whether no policy changed between states s and o, so that compiled policies can be reused.
 func (s *State) SamePolicies(o *State) bool { return s.policies.Root() == o.policies.Root() }
 
-// Token returns the token with the given hash, or nil. It may have expired.
+// Token returns the token with the given hash, or nil. Expiry is not checked.
 func (s *State) Token(hash []byte) *stored.Token {
 	t, _ := s.tokens.ByHash.Get(hash)
 	return t

@@ -74,7 +74,7 @@ func rolesOf(roles *btree.Node[*stored.AppRole], application string) (names []st
 	return names
 }
 
-// SecretID returns the role's secret ID with the given hash, or nil. It may have expired.
+// SecretID returns the role's secret ID with the given hash, or nil. Expiry is not checked.
 func (s *applicationTables) SecretID(role string, hash []byte) *stored.SecretID {
 	id, _ := s.secretIDs.Get(stored.SecretPath(role, hash))
 	return id

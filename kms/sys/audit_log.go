@@ -13,7 +13,8 @@ import (
 // RotateAuditLog starts a new segment of this node's audit log. It returns the node ID and the new
 // segment's first sequence number.
 //
-// It requires the update and sudo capabilities. Error: errs.AuditUnavailable, with the cause.
+// It requires the update and sudo capabilities. If the rotation fails, the error is
+// errs.AuditUnavailable and includes the cause.
 func (s *Service) RotateAuditLog(c *node.Call) (out wire.AuditRotation, err error) {
 	out.Node = s.store.Identity().NodeID
 	err = s.node.Read(c, node.Operation{Name: "sys/audit-rotate", Need: policy.Update | policy.Sudo}, func(*gate.Admission) (err error) {

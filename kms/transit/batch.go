@@ -57,9 +57,9 @@ type keyOperation struct {
 	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
 }
 
-// run performs the operation t on all of its items, with one policy check and one write to the
-// audit log. For a single request it returns the item's error. In a batch, each Result carries its
-// own error.
+// run performs the operation t on all of t.items, with one policy check and one write to the audit
+// log. If the request is not a batch, the error of its only item is returned as run's error. In a
+// batch, each item's error is in its Result.
 func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 	m, err := FindMount(c, t.ref)
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// CreateKey creates a key with one version. If the key exists, it changes nothing and adds a
-// warning. It requires the update capability, as in Vault. If the key does not exist yet, the
-// create capability is also accepted.
+// CreateKey creates a key with one version. An existing key is left unchanged, and the response
+// carries a warning. As in Vault, the caller needs the update capability. For a key that does not
+// exist yet, the create capability is enough.
 //
 // Errors: errs.UnknownKeyType, errs.ExportRefused, errs.Unsupported, errs.BadRequest.
 func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyCreateRequest) (KeyInfo, error) {

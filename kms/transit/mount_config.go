@@ -29,7 +29,8 @@ func keysConfig(grace time.Duration) wire.KeysConfig {
 }
 
 // WriteMountConfig changes a mount's settings and returns the new ones. It requires the update
-// capability, and sudo to shorten the grace period or set it below DefaultGrace.
+// capability. Shortening the deletion grace period, or setting it below DefaultGrace, also requires
+// sudo.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) WriteMountConfig(ctx context.Context, c *node.Call, mount string, req wire.KeysConfigRequest) (wire.KeysConfig, error) {
@@ -82,11 +83,11 @@ func mountGrace(c *node.Call, ref KeyRef) time.Duration {
 	return time.Duration(m.Grace)
 }
 
-// DeletionGrace returns the grace period for a deletion and adds it to the audit record. If
-// requested is nil, it uses the default: the mount's period or minGrace, whichever is longer.
+// DeletionGrace returns the grace period for a deletion and adds that period to the audit record. A
+// nil requested selects the default, which is the longer of the mount's grace period and minGrace.
 //
-// Errors: errs.BadRequest, and errs.PermissionDenied if a caller without sudo requests less than
-// the default.
+// Errors: errs.BadRequest if the period is out of range; errs.PermissionDenied if a caller without
+// sudo requests less than the default.
 func DeletionGrace(c *node.Call, a *gate.Admission, ref KeyRef, requested *time.Duration, minGrace time.Duration) (time.Duration, error) {
 	wait := max(mountGrace(c, ref), minGrace)
 	if requested != nil && *requested < wait && !c.Caller.Allow(c.Path, policy.Sudo) {

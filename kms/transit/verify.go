@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Verify checks each item's signature or HMAC. A well-formed value that does not match is not an
-// error; its Result.Valid is false. It requires the update capability.
+// Verify checks each item's signature or HMAC. It requires the update capability. A well-formed
+// value that does not match is not an error; the item's Result.Valid is false.
 //
 // Errors: errs.BadSignature, errs.BadHMAC, errs.NoHMACKey, and the errors listed for Sign.
 func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {

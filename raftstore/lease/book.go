@@ -59,8 +59,8 @@ func (g *Grantor) book(a arrival, b booking) bool {
 	return true
 }
 
-// Report records the index that a lease holder has applied. The report counts only for leases with
-// the same Life, because a holder may restart from an older state.
+// Report records the raft index that a lease holder has applied. The report counts only for leases
+// granted to r.Life, because a holder that restarts may come back with an older state.
 func (g *Grantor) Report(holder string, r Report) {
 	for i := range g.booked {
 		if l := &g.booked[i]; l.holder == holder && l.life == r.Life {
@@ -87,12 +87,12 @@ type Wait struct {
 }
 
 // Barrier checks the revocation barrier for command b. The barrier is done once no node can serve
-// from a state that lacks b. This or an earlier leader must have committed b, and this node must
-// have applied it.
+// from a state that lacks b. The command must already be committed, and applied on this node. If
+// b's term is later than the Grantor's, Barrier returns ErrLaterTerm.
 //
-// Barrier also raises the minimum index of later grants to b.Index, so that new leases cannot
-// prolong the wait. Call it again after each report and at Wait.Until. The result stays correct
-// after leadership is lost. Error: ErrLaterTerm.
+// Barrier does not block: call it again after each Report and at the time Wait.Until. It also
+// raises the minimum index of later grants to b.Index, so that new leases cannot prolong the wait.
+// The result stays correct after leadership is lost.
 func (g *Grantor) Barrier(b Command, now Instant) (Wait, error) {
 	if b.Term > g.leadership.Term {
 		return Wait{}, ErrLaterTerm

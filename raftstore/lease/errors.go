@@ -33,11 +33,12 @@ var (
 	// ErrDeposed means that a voter is in a later term, so this leader grants no more leases.
 	ErrDeposed = errors.New("a voter knows a later term: this leadership grants no more leases")
 
-	// ErrStaleEcho means that a voter's answer does not count. It is for another round, from a node
-	// that was not asked, or from an earlier term.
+	// ErrStaleEcho means that a voter's Echo does not count toward confirming leadership. The Echo
+	// is for another round, from a node that was not asked, or from an earlier term.
 	ErrStaleEcho = errors.New("the echo does not belong to the running round")
 
-	// ErrLaterTerm means that a later leader committed the command. The caller must ask that
-	// leader, because this one does not know which leases were granted since.
+	// ErrLaterTerm means that the command passed to Barrier was committed by a later leader. The
+	// caller must ask that leader, because this Grantor does not know about leases granted in later
+	// terms.
 	ErrLaterTerm = errors.New("the command is from a later leader: ask that leader whether it is in force everywhere")
 )

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// leading returns a Grantor that is ready to grant. Its node "a" has led term 3 for a minute, and
-// the term's first command is at index 10. There are n members, named "a", "b" and so on.
+// leading returns a Grantor that is ready to grant leases. The cluster has n members, named "a",
+// "b" and so on. The Grantor runs on "a", which has been leader of term 3 for a minute. The term's
+// first command is at index 10.
 func leading(n int) (Grantor, []string) {
 	g := NewGrantor(Leadership{"a", 3, at(-time.Minute)})
 	members := []string{"a", "b", "c", "d", "e", "f", "g"}[:n]

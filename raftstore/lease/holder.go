@@ -4,7 +4,8 @@ package lease
 // regular renewals within one lease duration, plus a few extra requests.
 const maxSent = 8
 
-// Holder is a serving node's side of the protocol. The caller must guard it with a lock.
+// Holder is the side of the lease protocol that requests and holds a read lease. It is not safe for
+// concurrent use.
 type Holder struct {
 	life  Life
 	seq   uint64 // sequence number of the last request
@@ -22,10 +23,11 @@ type sent struct {
 // NewHolder returns a Holder that has no lease yet.
 func NewHolder(life Life) Holder { return Holder{life: life} }
 
-// Request returns the next lease request to send to the leader. The request doubles as a [Report],
-// so the first argument must be the log position that the node already serves from. The lease will
-// start at the now argument, so read that time before sending. The wall argument is the node's wall
-// clock in Unix nanoseconds.
+// Request returns the next lease request to send to the leader.
+//
+// The request doubles as a [Report], so "at" must be a raft log position that the node already
+// serves from. The lease will be counted from "now", which must be read before the request is sent.
+// wall is the node's wall clock in Unix nanoseconds.
 func (h *Holder) Request(at At, now Instant, wall int64) Request {
 	if len(h.sent) == maxSent {
 		h.sent = h.sent[1:]
@@ -72,7 +74,7 @@ func (h *Holder) Grant(g Grant, now Instant) error {
 }
 
 // Drop discards the lease and all outstanding requests, so that a grant in flight cannot restore
-// the lease. The Holder keeps enforcing its highest term and its minimum index.
+// the lease. It does not reset h.term or h.floor.
 func (h *Holder) Drop() {
 	h.lease, h.sent = Lease{}, nil
 }

@@ -65,8 +65,8 @@ func (d *direct) send(n *apitest.Node, method, path string, body any, headers ..
 	return resp.StatusCode, resp.Header, content
 }
 
-// postUntilSuccess retries a write on random nodes, with one Idempotency-Key, until it succeeds. If
-// it times out, the scenario fails.
+// postUntilSuccess retries a write on random nodes, always with the same Idempotency-Key. The
+// scenario fails if no attempt succeeds within writeTimeout.
 func (d *direct) postUntilSuccess(random *rand.Rand, key, path string, body any) (content []byte, by *apitest.Node, ok bool) {
 	last := ""
 	for end := time.Now().Add(writeTimeout); time.Now().Before(end); {

@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// tokenTTL is ten years, so that the JWTs in the generated test data do not expire while it is in
-// use.
+// tokenTTL is ten years, so that the generated JWTs stay valid for as long as tests use them.
 const tokenTTL = "87600h"
 
 // issuance creates issuers, JWTs, applications and credentials, and revokes some of them. It does
-// nothing for a release without issuers.
+// nothing if the server's release does not support JWT issuers.
 func (d *server) issuance() error {
 	r, err := d.send(http.MethodPost, "jwt/issuers/acme", map[string]any{
 		"issuer": "https://acme.example", "alg": "ES256", "jwks_max_age": 1, "rotation": map[string]any{"lead_time": 2},

@@ -13,7 +13,7 @@ const manifestFile = "manifest.json"
 type manifest struct {
 	Version   string      `json:"version"`
 	Made      time.Time   `json:"made"`
-	Snapshot  bool        `json:"snapshot"` // the directory has a raft snapshot
+	Snapshot  bool        `json:"snapshot"` // true if the data directory has a raft snapshot
 	Processes []string    `json:"processes"`
 	Shares    []string    `json:"shares"` // unseal shares in hex, exactly as many as the threshold
 	RootToken string      `json:"root_token"`

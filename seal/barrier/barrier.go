@@ -39,8 +39,8 @@ func (b *Barrier) state() *state {
 type state struct {
 	clusterID string // ID of the cluster that every ciphertext is bound to; immutable
 
-	// mu guards the fields below. It is read-locked while a key is in use, so no operation holds a
-	// key once Wipe returns.
+	// mu guards the fields below. Operations hold the read lock while they use a key, so none is
+	// still using one when Wipe returns.
 	mu       sync.RWMutex
 	active   uint64                  // active key version; increased by Extend
 	versions map[uint64]*versionKeys // key version → keys; nil once wiped
@@ -85,8 +85,8 @@ func (s *state) keysOf(t *keyVersion) (*versionKeys, error) {
 	return k, nil
 }
 
-// Seal encrypts plaintext with the active key version. The result can be decrypted only with the
-// same name n. Its layout is described at the top of this file.
+// Seal encrypts plaintext with the active key version. Open must be given the same name n to
+// decrypt the result. The result's layout is described at the top of this file.
 // Errors: ErrUnnamed, ErrWiped.
 func (b *Barrier) Seal(n Name, plaintext []byte) ([]byte, error) {
 	if n.Kind == "" {

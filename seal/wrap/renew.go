@@ -28,9 +28,9 @@ func (t *Transit) TokenStatus() (status seal.TokenStatus, ok bool) {
 	return seal.TokenStatus{}, false
 }
 
-// KeepToken keeps renewing the external KMS's token until ctx ends. It renews when half the
-// remaining lifetime has passed, at least hourly, and whenever the token file changes. It calls
-// report after each attempt. Call KeepToken only once per Transit.
+// KeepToken keeps renewing the token for the external KMS until ctx ends. It renews after half the
+// token's remaining lifetime or after an hour, whichever is sooner. It also renews whenever the
+// token file changes. It calls report after each attempt. Call KeepToken only once per Transit.
 func (t *Transit) KeepToken(ctx context.Context, report func(seal.TokenStatus)) {
 	r := renewer{transit: t}
 	for ctx.Err() == nil {

@@ -24,9 +24,9 @@ var defaultBinary = sync.OnceValues(func() (string, error) { return Build(BuildO
 // Binary returns the path of the server built from this checkout. Only the first call builds it.
 func Binary() (string, error) { return defaultBinary() }
 
-// Build compiles a program and returns a path that is valid until this process exits. The file is
-// unlinked at once and executed through /proc, so it needs no cleanup but requires Linux.
-// SIGNET_TEST_RACE=1 enables the race detector.
+// Build compiles a program and returns the binary's path, which is valid until the calling process
+// exits. The binary is kept open but unlinked, and the path points into /proc. No cleanup is
+// needed, but this works only on Linux. SIGNET_TEST_RACE=1 builds with the race detector.
 func Build(o BuildOptions) (path string, err error) {
 	pkg := cmp.Or(o.Package, "./cmd/signet")
 	if o.Dir == "" {

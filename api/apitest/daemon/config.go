@@ -69,10 +69,10 @@ func DevArgs(rootToken string) []string {
 // ReserveAddress returns a free loopback address for a server that must keep its port across
 // restarts.
 //
-// Two measures keep the TCP port free while that server is down. First, the port is below 32768, so
-// the kernel never assigns it automatically. Second, this process holds the UDP port of the same
-// number as a lock until it exits. Other calls to ReserveAddress, in any process, skip locked
-// ports.
+// Two measures keep the TCP port free while that server is down. First, the port is below the
+// ephemeral range, which starts at 32768. Second, the calling process binds the UDP port of the
+// same number for the rest of its life. That acts as a lock: ReserveAddress, in any process, skips
+// such ports.
 func ReserveAddress() (address string, err error) {
 	for range 1000 {
 		var b [2]byte

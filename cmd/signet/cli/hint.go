@@ -63,8 +63,9 @@ func describeNetwork(err *client.NetworkError) string {
 	return "cannot reach " + err.Address + ": " + err.Err.Error()
 }
 
-// isPlainHTTP reports whether err came from a plain HTTP server where TLS was expected. net/http
-// replaces the tls.RecordHeaderError with its own error in that case.
+// isPlainHTTP reports whether err means that the client expected TLS but the server spoke plain
+// HTTP. Two errors are checked, because net/http may replace tls.RecordHeaderError with
+// http.ErrSchemeMismatch.
 func isPlainHTTP(err error) bool {
 	var record tls.RecordHeaderError
 	return errors.Is(err, http.ErrSchemeMismatch) || errors.As(err, &record)

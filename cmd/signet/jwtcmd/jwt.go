@@ -36,7 +36,7 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 }
 
 // ReadToken returns the JWT that args[at] refers to, without surrounding whitespace. The argument
-// is the token itself, a file name, or "-" for stdin. If it is missing, stdin is read.
+// is the token itself, a file name, or "-" for stdin. An omitted argument also means stdin.
 func ReadToken(c *cli.Env, args []string, at int) (string, error) {
 	text := "-"
 	if len(args) > at {

@@ -64,7 +64,7 @@ func unsealWithRetry(ctx context.Context, cl *client.Client, share client.Secret
 	}
 }
 
-// startupWait is the longest that a healthy node takes to load its log after starting.
+// startupWait is the longest that a healthy node takes to load its raft log after starting.
 const startupWait = 10 * time.Second
 
 func submitShares(ctx context.Context, c *cli.Env, cl *client.Client) (s wire.SealStatus, err error) {

@@ -29,7 +29,7 @@ func noErrors(t *testing.T, errs ...error) {
 }
 
 // writeKeyPair writes a key and a certificate that is valid between now+from and now+to. The
-// certificates of any other key pairs are appended to its chain.
+// certificates of the pairs in others follow the new certificate in the chain.
 func writeKeyPair(t *testing.T, from, to time.Duration, others ...*keyPair) *keyPair {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)

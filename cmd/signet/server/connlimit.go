@@ -33,8 +33,8 @@ type limitedListener struct {
 	reserve connections
 }
 
-// Size limits for the reserve, the extra connections allowed for health checks. Each of these
-// serves one request, and the oldest is evicted first.
+// Size limits for the reserve, which holds the extra connections allowed for health checks. A
+// connection in the reserve serves one request. The oldest connection is evicted first.
 const (
 	reserveSize      = 64
 	reservePerSource = 8
@@ -129,8 +129,8 @@ func (s *connections) remove(c *limitedConn) {
 	}
 }
 
-// largestSource returns the source with the most idle connections or, if none is idle, the most
-// connections.
+// largestSource returns the source with the most idle connections. If no connection is idle, it
+// returns the source with the most connections.
 func (s *connections) largestSource() (found netip.Prefix) {
 	idle := map[netip.Prefix]int{}
 	for c := range s.all {

@@ -39,7 +39,7 @@ func LookupToken(v *replica.View, token string, now int64) *stored.Token {
 }
 
 // TokenAlive reports whether t and all its ancestors exist and are unexpired. The ancestors need
-// checking because an expired token is not removed from the state immediately.
+// checking because an expired token and its descendants stay in the state for a while.
 func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 	for ; t != nil; t = v.Token(t.Parent) {
 		if t.Expire != 0 && now >= t.Expire {

@@ -11,9 +11,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Sign signs input with v and returns the raw signature. ECDSA signatures are ASN.1 DER, or R || S
-// with o.JWS. Ed25519 signatures are 64 bytes (RFC 8032), and RSA signatures are as long as the
-// modulus.
+// Sign signs input with key version v and returns the raw signature. ECDSA signatures are ASN.1
+// DER, or R || S if o.JWS is set. Ed25519 signatures are 64 bytes (RFC 8032), and RSA signatures
+// are as long as the modulus.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.CheckSign.
 func (u *Use) Sign(v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {

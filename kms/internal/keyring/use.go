@@ -20,8 +20,8 @@ type Use struct {
 	closed atomic.Bool
 }
 
-// Open consumes the single-use permission p and returns a Use for one action on one key. The id is
-// that of stored.KeyVersion.ID.
+// Open consumes the single-use permission p and returns a Use for one action on one key. id
+// identifies the key, in the form that stored.KeyVersion.ID returns.
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {

@@ -21,7 +21,8 @@ func TestAStopDiscardsTheStateAndLosesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	m, bar := n.Core.Machine, n.Core.Proposer.Barrier()
 	n.Sealing.Close()
-	// At shutdown, raft stops after the machine closes. A snapshot attempted in between must fail.
+	// At shutdown, the state machine closes before raft stops. A snapshot attempted in between must
+	// fail.
 	if err := n.Core.Store.Snapshot(t.Context()); err == nil {
 		t.Error("a snapshot was taken of a discarded state")
 	}
@@ -64,7 +65,8 @@ func TestASealedNodeKeepsNoStateAlive(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	n.Key("web", "ed25519")
-	// Every version of the state references this mount, so it is collected only once they all are.
+	// Every version of the state references this mount. If the mount is garbage collected, no
+	// version is reachable any more.
 	mount := weak.Make(n.Core.Replica.View().Mount("transit/"))
 	c := n.RootCall("sys/seal")
 	defer runtime.KeepAlive(c) // a real request holds its call until it responds

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// position is the state, seal record and membership at one point in the log. An unsealed machine
-// advances it as entries arrive; a sealed one advances it through all buffered entries at unseal,
-// with the same result.
+// position is the state, seal record and membership at one index of the raft log. An unsealed
+// Machine advances its position as entries arrive. A sealed Machine buffers the entries and applies
+// them at unseal, which leads to the same position.
 type position struct {
 	applier    *state.Applier
 	record     ClearRecord
@@ -34,12 +34,14 @@ func (m *Machine) moveTo(at position) {
 	}
 }
 
-// apply applies the commands of one log entry. The entry may also carry a seal or membership
-// record. That record takes effect atomically with the command that rotates the barrier key,
-// migrates the seal or changes the membership. It is ignored if the command is refused or is a
-// duplicate.
+// apply applies the commands of one raft log entry.
 //
-// A stateerr.Refusal is an ordinary result. After any other error the node must stop.
+// A command that rotates the barrier key, migrates the seal or changes the membership comes with a
+// new seal or membership record in the same entry. The record takes effect atomically with the
+// command, and is ignored if the command is refused or is a duplicate.
+//
+// An error of type stateerr.Refusal only means that a command was refused. After any other error
+// the node must stop.
 func (at *position) apply(opened *seal.Opened, index uint64, parts []logentry.Part, commands []*state.Numbered) (any, error) {
 	keyVersion, revision, members := at.applier.Term(), at.applier.SealRevision(), at.applier.MembershipVersion()
 	var result any

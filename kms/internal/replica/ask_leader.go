@@ -19,8 +19,9 @@ const (
 	leaderChangePolls = 3
 )
 
-// AskLeader sends a peer request to leader. It returns raftstore.ErrNoAnswer once a different node
-// has been the leader for a while.
+// AskLeader sends a peer request to leader and waits for the response. It gives up with
+// raftstore.ErrNoAnswer if leaderChangePolls consecutive polls find that another node has become
+// the leader.
 func (p *Proposer) AskLeader(ctx context.Context, leader, op string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

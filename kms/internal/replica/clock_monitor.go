@@ -44,14 +44,13 @@ func (k *clockMonitor) advance(wall, monotonic time.Duration, now time.Time) tim
 	return jump
 }
 
-// begin starts monitoring the clock at unseal. known is the latest command timestamp in the
-// replicated state, and leapt is when those timestamps last jumped forward.
+// begin starts monitoring the clock at unseal. It suspends irreversible work in two cases.
 //
-// It suspends irreversible work if now is far ahead of known, because the node cannot tell a long
-// downtime from a wrong clock.
+// The first is that now is far ahead of known, the latest command timestamp in the replicated
+// state. The node cannot tell a long downtime from a wrong clock.
 //
-// It also suspends that work if leapt is recent. In that case a wrong clock may have produced known
-// itself, so comparing now with known proves nothing.
+// The second is that command timestamps jumped forward recently; leapt is the time of their latest
+// jump. A wrong clock may then have produced known, so comparing now with known proves nothing.
 func (k *clockMonitor) begin(now, known, leapt time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -50,5 +50,5 @@ func (t *Tree[T]) Root() *Node[T] { return t.root }
 // Get returns the value of key, and whether there is one.
 func (t *Tree[T]) Get(key []byte) (T, bool) { return t.root.Get(key) }
 
-// Txn starts a transaction. It never modifies t.
+// Txn starts a transaction. Changes made in the transaction do not affect t.
 func (t *Tree[T]) Txn() *Txn[T] { return &Txn[T]{tree: t} }

@@ -12,15 +12,16 @@ type Claims struct {
 type Status struct {
 	Revoked bool
 	Spent   bool // true if the token is single-use and has been used
-	// RevokedBefore is a Unix time in seconds, or 0. The token is revoked, through its subject or its application, if
-	// it was issued before this time.
+	// RevokedBefore is the revoked-before time of the token's subject or application, in Unix
+	// seconds, or 0 if neither has one. A token issued before this time is revoked.
 	RevokedBefore int64
 }
 
-// Lookup returns a token's revocation status, where k is the Key of the token's issuer. It runs on
-// every verification and must be fast. It skips any Kind that has no entries. It also starts the
-// searches for token, subject and application before finishing any, so that their cache misses
-// overlap.
+// Lookup returns a token's revocation status. k is the Key of the token's issuer.
+//
+// Lookup runs on every verification, so it is tuned for speed. It skips any Kind with no entries,
+// and starts all three searches (token, subject, application) before finishing any, so that their
+// CPU cache misses overlap.
 func (t *Table) Lookup(k *Key, c *Claims) (out Status) {
 	var token, subject, application search
 	if t.counts[KindToken] != 0 {

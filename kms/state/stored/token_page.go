@@ -11,9 +11,11 @@ import (
 const TokensPerPage = 256
 
 // Snapshots store tokens in pages that decode ten times as fast as msgpack. Numbers are varints
-// (encoding/binary) and flags are one byte. The first occurrence of a string on a page is written
-// as 0, its length and its bytes; later occurrences are its 1-based index. Common strings are
-// therefore stored once, on disk and in memory. Changing the layout requires a new snapshot format.
+// (encoding/binary) and flags are one byte. Changing the layout requires a new snapshot format.
+//
+// The first occurrence of a string on a page is written as a zero, then the length, then the bytes.
+// Later occurrences are written as the string's 1-based index on the page. Common strings are
+// therefore stored once, on disk and in memory.
 
 const (
 	flagRenewable = 1 << iota

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// The text format has one JSON object per line, with a single member that names the record type.
-// Lines are sorted by type and then by the record's path in the state, so each Set has exactly one
-// encoding.
+// A Set is encoded as text, with one JSON object per line. Each object has a single member, whose
+// name is the record type. Lines are sorted by type and then by the record's path in the state, so
+// each Set has exactly one encoding.
 
 // MaxLine is the maximum length of a line in bytes, excluding the newline.
 const MaxLine = 64 << 10
@@ -54,8 +54,8 @@ func badLine(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
 }
 
-// Each encodes the Set and passes each line to fn, without the newline. The line is valid only
-// during the call. Each returns an error if fn fails or a line exceeds MaxLine.
+// Each encodes the Set and passes each line to fn, without the newline. fn must not retain the
+// line. Encoding stops with an error if fn fails or a line exceeds MaxLine.
 func (t *Set) Each(fn func(line []byte) error) error {
 	write := func(l *tombstoneLine) error {
 		b, err := json.Marshal(l)

@@ -31,7 +31,7 @@ type Txn struct {
 	Expiries   *btree.Txn[struct{}]
 }
 
-// Txn starts a transaction. It never modifies s.
+// Txn starts a transaction. Changes made in the transaction do not affect s.
 func (s Store) Txn() Txn {
 	return Txn{
 		ByHash:     s.ByHash.Txn(),
@@ -41,7 +41,8 @@ func (s Store) Txn() Txn {
 	}
 }
 
-// Commit returns the Store with all changes so far. Later changes do not affect it.
+// Commit returns a Store with all changes made so far. Later changes in tx do not affect that
+// Store.
 func (tx *Txn) Commit() Store {
 	return Store{
 		ByHash:     tx.ByHash.Commit(),
