@@ -9,9 +9,9 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// batchResponse is the response to a transit batch. It is encoded by hand for speed. Results are
-// mostly long base64 strings, on which the JSON encoder would spend as much time as the encryption
-// took. A test checks that the output matches the types in package wire.
+// batchResponse is the response to a transit batch. It is encoded by hand for speed: results are
+// mostly long base64 strings, and passing them through the JSON encoder would take as long as the
+// encryption itself. A test checks that the output matches the types in package wire.
 type batchResponse struct {
 	results   []transit.Result
 	member    func(b []byte, r *transit.Result) []byte // appends the result's fields and a trailing comma

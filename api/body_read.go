@@ -99,9 +99,9 @@ func (b *body) step(length int64) int64 {
 	return max(block, b.reserved/2)
 }
 
-// reserve reserves step more bytes of memory for the body and reports whether it succeeded. If
-// small is true, it tries the budget's small pool first. The whole reservation moves to the large
-// pool when the body outgrows 32 KiB or the small pool is full.
+// reserve increases the body's memory reservation by step bytes and reports whether it succeeded.
+// If small is true, it tries the budget's small pool first. The whole reservation moves to the
+// large pool when the body outgrows 32 KiB or the small pool is full.
 func (b *body) reserve(step int64, of *budget, small bool) bool {
 	before := int64(0) // bytes to move out of the small pool
 	if b.from != &of.large {
@@ -155,8 +155,8 @@ func (b *body) drop() {
 	}
 }
 
-// clearReadDeadline removes the body's deadline before a long operation. net/http keeps reading to
-// detect a disconnect, and would mistake a timeout for one.
+// clearReadDeadline removes the connection's read deadline before a long operation. net/http keeps
+// reading in the background, and would treat a read timeout as a client disconnect.
 func (rq *request) clearReadDeadline() {
 	_ = http.NewResponseController(rq.w).SetReadDeadline(time.Time{})
 }

@@ -82,7 +82,7 @@ type header struct {
 	reason   Reason
 	previous uint64 // first seq of the preceding segment; 0 if there was none
 	missing  spans  // sequence numbers of records that were lost
-	foreign  string // if an unexpected file was found at the log's path, the name it was moved to
+	foreign  string // new name of an unexpected file that was moved away from the log's path, or ""
 }
 
 const missingDetail = "the missing records are in no segment: another program moved or cut the file, and only its copy can have them"

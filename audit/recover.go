@@ -47,8 +47,9 @@ func (j *journal) bufferLate(r lateRecord) bool {
 }
 
 // recover tries to return a failed log to service. In one group commit, it writes the buffered late
-// records and the number of requests refused during the failure. Concurrent appends wait for that
-// commit and share its failure. Err keeps reporting the original error until the commit succeeds.
+// records and the number of requests refused during the outage. Concurrent appends wait for that
+// commit, and fail if it fails. Log.Err keeps reporting the original error until the commit
+// succeeds.
 func (j *journal) recover() {
 	j.mu.Lock()
 	defer j.mu.Unlock()

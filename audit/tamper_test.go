@@ -41,8 +41,8 @@ func resumed(t *testing.T, l *Log, refused int64) {
 	}
 }
 
-// Moving the directory makes even an idle log unavailable until it is moved back. Nothing is
-// written to a new directory at the same path.
+// Moving the log's directory makes the log unavailable, even if it is idle, until the directory is
+// moved back. Nothing is written to a new directory at the original path.
 func TestTheDirectoryIsTakenAway(t *testing.T) {
 	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
@@ -73,7 +73,8 @@ func TestTheDirectoryIsDeleted(t *testing.T) {
 	mustAppend(t, mustOpen(t, Options{Dir: logDir(l)}), &Record{})
 }
 
-// A log truncated or extended by another program stays unavailable until a restart checks it.
+// If another program truncates or extends the file, the log stays unavailable until it is reopened,
+// which checks the file.
 func TestResized(t *testing.T) {
 	t.Parallel()
 	extend := func(p, s string) error {

@@ -15,10 +15,10 @@ type AppRole struct{ c *Client }
 // AppRole returns the API for auth/approle/.
 func (c *Client) AppRole() AppRole { return AppRole{c} }
 
-// Login exchanges a role ID and a secret ID for a new token. It needs no token itself. secretID may
-// be zero if the role does not require a secret ID.
+// Login exchanges a role ID and a secret ID for a new token. The client needs no token to call it.
+// Pass the zero Secret if the role does not require a secret ID.
 //
-// A secret ID may allow only a limited number of logins, so Login is retried only if the previous
+// Some secret IDs allow only a limited number of logins, so Login is retried only if the previous
 // attempt certainly had no effect.
 func (a AppRole) Login(ctx context.Context, roleID string, secretID Secret) (*wire.Auth, error) {
 	cl := call{

@@ -25,10 +25,10 @@ const (
 
 // classify returns the class of a failure.
 //
-// Transient failures are retried. That is safe for a write with an idempotency key, which the
-// cluster executes once whichever nodes receive it. A write without a key is retried only if the
-// failure proves it had no effect: no connection was made, or [wire.Code.NothingHappened] is true.
-// A timeout proves nothing.
+// A write with an idempotency key is safe to retry, because the cluster executes it only once,
+// whichever nodes receive it. A write without a key is retried only if it certainly had no effect:
+// no connection was made, or [wire.Code.NothingHappened] is true. A write that timed out may have
+// taken effect.
 func classify(cl call, err error) failureClass {
 	if network := (*NetworkError)(nil); errors.As(err, &network) {
 		switch {
@@ -121,8 +121,8 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 	return 0
 }
 
-// fitsDeadline reports whether ctx will still be live after wait. If not, returning the current
-// error is more useful than returning "deadline exceeded" later.
+// fitsDeadline reports whether ctx will still be live after wait. If not, the caller should return
+// the failed attempt's error now, which is more useful than "deadline exceeded" later.
 func fitsDeadline(ctx context.Context, wait time.Duration) bool {
 	deadline, ok := ctx.Deadline()
 	return ctx.Err() == nil && (!ok || time.Until(deadline) > wait)

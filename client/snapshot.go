@@ -50,9 +50,10 @@ func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// Tombstones streams a tombstone file to w. The file lists destroyed keys and versions, and
-// revocations, so that a disaster-recovery restore from an older backup does not undo them. It
-// contains no secrets. The call requires read and sudo on sys/storage/raft/tombstones.
+// Tombstones streams a tombstone file to w. The file lists destroyed keys and key versions, blocked
+// applications and revoked JWTs, so that a disaster-recovery restore from an older backup does not
+// make them usable again. The file contains no secrets. The call requires read and sudo on
+// sys/storage/raft/tombstones.
 //
 // If the response is truncated, Tombstones returns an error and the data written to w must be
 // discarded.
@@ -115,13 +116,16 @@ type RestoreOptions struct {
 }
 
 // Restore restores one of this cluster's own backups. Missing records are recreated and definitions
-// are reverted, but anything destroyed or revoked since the backup stays that way. Credentials
-// created since the backup are revoked, except the caller's. It requires update and sudo on
-// sys/storage/raft/snapshot, or on snapshot-force.
+// such as policies return to their state in the backup, but anything destroyed or revoked since
+// then stays that way. Credentials created since the backup are revoked, except the caller's.
+//
+// The call requires update and sudo on sys/storage/raft/snapshot. With o.Force, it requires them on
+// sys/storage/raft/snapshot-force instead.
 //
 // The call can fail over to other nodes only if body is an io.Seeker. Nothing changes until the
-// server has received the whole body, so an earlier failure does not match [ErrOutcomeUnknown]. A
-// backup that cannot be restored here fails with the code [wire.BadSnapshot].
+// server has received the whole body, so a failure during the upload does not match
+// [ErrOutcomeUnknown]. A backup that this cluster cannot restore fails with the code
+// [wire.BadSnapshot].
 func (r Raft) Restore(ctx context.Context, body io.Reader, o RestoreOptions) (wire.SnapshotRestore, error) {
 	cl := call{method: http.MethodPost, path: raftPath + "snapshot", mutates: !o.DryRun}
 	if o.Force {

@@ -25,8 +25,10 @@ func (s Sys) InitStatus(ctx context.Context) (bool, error) {
 }
 
 // Init initializes the server and returns the shares and root token, which cannot be retrieved
-// again. It needs no token. After [ErrOutcomeUnknown], the server may be initialized with secrets
-// that were lost: wipe it and start over.
+// again. It needs no token.
+//
+// If the error matches [ErrOutcomeUnknown], the server may have been initialized although the
+// shares and root token never arrived. In that case, wipe the server's data and start over.
 func (s Sys) Init(ctx context.Context, shares, threshold int) (*wire.InitResponse, error) {
 	cl := call{method: http.MethodPut, path: "sys/init", noToken: true, pinned: true, mutates: true, body: wire.InitRequest{
 		SecretShares: wire.IntOf(shares), SecretThreshold: wire.IntOf(threshold),
@@ -47,7 +49,8 @@ func (s Sys) SealStatus(ctx context.Context) (wire.SealStatus, error) {
 }
 
 // Unseal submits one share, in hex or base64, and returns the progress. It needs no token. A bad
-// share is not counted, and returns an [*Error] whose code starts with "share_".
+// share does not count toward the threshold, and Unseal returns an [*Error] whose code starts with
+// "share_".
 func (s Sys) Unseal(ctx context.Context, share Secret) (wire.SealStatus, error) {
 	return s.sealStatus(ctx, call{
 		method: http.MethodPut, path: "sys/unseal", noToken: true, pinned: true, mutates: true, body: wire.UnsealRequest{Key: share},

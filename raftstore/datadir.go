@@ -111,7 +111,7 @@ func (d *dataDir) exists(name string) (bool, error) {
 	return err == nil, err
 }
 
-// free returns the bytes that an unprivileged process may still write.
+// free returns the disk space available to an unprivileged process, in bytes.
 func (d *dataDir) free() (uint64, error) {
 	free, err := freeSpace(d.path)
 	if err != nil {

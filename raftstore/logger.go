@@ -24,8 +24,8 @@ const (
 	voteRequestFailed = "failed to make requestVote RPC"
 )
 
-// voteLogLimiter allows one failed-vote message per voter per minute. Without it, a node that has
-// no leader for a day would fill its log.
+// voteLogLimiter allows one failed-vote message per voter per minute. Without the limit, a day
+// without a leader would flood the server log.
 type voteLogLimiter struct {
 	mu   sync.Mutex
 	last map[string]time.Time // voter → time of the last message

@@ -12,10 +12,12 @@ import (
 // Machine is the state machine that raftstore drives. Its methods are never called concurrently,
 // but WriteTo of an earlier Snapshot may run concurrently with Apply.
 type Machine interface {
-	// Apply applies one committed entry. Indexes increase strictly but may skip raft's internal
-	// entries. Apply may retain data but must not modify it. The result goes to the proposer, if it
-	// is on this node; an error result is a rejection and is passed on unchanged. A *Fatal result
-	// or a panic stops the node, and Apply is never called again.
+	// Apply applies one committed entry. Indexes increase strictly, with gaps for raft's internal
+	// entries. Apply may retain data but must not modify it.
+	//
+	// If the entry was proposed on this node, the proposer receives the result unchanged. An error
+	// result means that the entry was rejected. A *Fatal result or a panic stops the node, and
+	// Apply is never called again.
 	Apply(index uint64, data []byte) any
 
 	// Snapshot captures the state after the last Apply, in constant time.
@@ -195,8 +197,8 @@ func (a *adapter) stop() {
 // Persist succeeds and cancels it when it fails.
 type persister struct{ Snapshot }
 
-// Persist implements raft.FSMSnapshot. A panic affects only this snapshot and not the state, so it
-// becomes an ordinary error.
+// Persist implements raft.FSMSnapshot. It turns a panic in WriteTo into an ordinary error, because
+// the panic spoils only this snapshot and leaves the state intact.
 func (p persister) Persist(sink raft.SnapshotSink) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

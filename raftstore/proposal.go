@@ -35,8 +35,8 @@ func (p *Proposal) finish(result any, err error) {
 	close(p.done)
 }
 
-// admit checks an entry before it is passed to raft, and rejects it if it cannot succeed. On
-// success the caller must call s.proposals.Done.
+// admit rejects an entry that cannot succeed, before the entry reaches raft. If admit returns no
+// error, the caller must call s.proposals.Done.
 func (s *Store) admit(data []byte) (*node, error) {
 	switch {
 	case len(data) == 0:

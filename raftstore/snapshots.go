@@ -26,8 +26,8 @@ const (
 // snapshots wraps raft's file snapshot store. It appends a SHA-256 checksum to each snapshot,
 // covering the contents and raft's metadata.
 //
-// It lists only the newest snapshot and reports damage as an error. Given the choice, raft would
-// skip an unreadable snapshot, use an older one, and then panic or lose entries.
+// It lists only the newest snapshot and reports damage as an error. If older snapshots were listed,
+// raft would fall back to one when the newest is unreadable, and then panic or lose entries.
 type snapshots struct {
 	raft.SnapshotStore
 	dir       string

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// With plenty of free space, the result is cached for exactly spaceCacheTTL. Near the reserve,
-// space is checked for every entry, so a shortage is detected at once.
+// When the disk has plenty of room, the free-space check is cached for exactly spaceCacheTTL. When
+// free space nears the reserve, the check runs for every entry, so a shortage is detected at once.
 func TestRoomIsAskedForOftenWhereItIsLittle(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -234,8 +234,8 @@ func (s *Store) start() error {
 }
 
 // electIfSoleVoter makes a sole voter start an election now, instead of waiting one to two
-// heartbeat timeouts for a leader that cannot exist. Elections are safe at any time. On a node
-// without a cluster port it also checks that the configuration holds only this node.
+// heartbeat timeouts for a leader that cannot exist. Elections are safe at any time. If the node
+// has no cluster port, this method also checks that raft's configuration holds only this node.
 func (s *Store) electIfSoleVoter(r *raft.Raft, timings raft.ReloadableConfig) error {
 	future := r.GetConfiguration()
 	if err := future.Error(); err != nil {
@@ -292,7 +292,7 @@ func (s *Store) Indexes() Indexes {
 }
 
 // Collector returns raft's metrics, with the prefix signet_raft_. If a process opens several
-// stores, the last one collects the metrics of all.
+// stores, the most recently opened one collects the metrics of all.
 func (s *Store) Collector() prometheus.Collector { return s.metrics }
 
 // Fatal delivers one error if the node must stop: a *Fatal from the state machine,
@@ -332,7 +332,7 @@ func (s *Store) fail(err error) {
 }
 
 // Close waits a few seconds for pending proposals, stops raft and unlocks the directory. It also
-// waits for any running call into the state machine. Later calls return the same error.
+// waits for any running state machine method. Calling Close again returns the first call's result.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
 	return s.closeErr
@@ -375,7 +375,7 @@ func (s *Store) close() error {
 }
 
 // drain waits, up to a timeout, for pending proposals to finish. Call it before stopping raft,
-// which would drop queued entries without resolving their futures.
+// because a raft shutdown drops queued entries without resolving their futures.
 func (s *Store) drain() {
 	done := make(chan struct{})
 	go func() {

@@ -23,8 +23,9 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// externalKMS is a second daemon that serves as the external KMS of a transit seal. It sits behind
-// a proxy that tests can intercept, and whose address is stable across restarts.
+// externalKMS is a second daemon that serves as the external KMS of a transit seal. A proxy in
+// front of the daemon lets tests intercept requests, and keeps its address when the daemon
+// restarts.
 type externalKMS struct {
 	*apitest.Node
 	t       *testing.T
@@ -129,8 +130,8 @@ func (s *externalKMS) lastKey() []byte {
 	return bytes.Clone(s.wrapped)
 }
 
-// watch registers secrets that must not appear in files or logs. The root key of n is registered
-// with both n and the external KMS. The token for the external KMS is registered only with n.
+// watch registers secrets for the leak check of files and logs. The root key of n must not leak
+// from either n or the external KMS. The token for the external KMS is checked only on n.
 func (s *externalKMS) watch(n *apitest.Node) {
 	s.t.Helper()
 	raw := s.lastKey()

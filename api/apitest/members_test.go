@@ -24,7 +24,8 @@ func member(t *testing.T, n *apitest.Node, id string) map[string]any {
 
 func serverID(id string) object { return object{"server_id": id} }
 
-// Any node accepts a membership change and forwards it to the leader. Both nodes audit it.
+// Any node accepts a membership change and forwards it to the leader. Both the receiving node and
+// the leader audit the change.
 func TestMembersAreChangedFromAnyNode(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -52,7 +52,7 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 				if look(method, path, r); r.Status < 300 {
 					answered[route.pattern+" "+method] = true
 				}
-				if method == "DELETE" { // undo the deletion, because later routes need the issuer and its profile
+				if method == "DELETE" { // undelete the issuer and recreate its profile, which later routes need
 					n.Post("jwt/issuers/"+name+"/undelete", n.Root(), nil)
 					n.Must("jwt/issuers/"+name+"/profiles/access", object{})
 				}

@@ -97,7 +97,7 @@ path "sys/capabilities-accessor" { capabilities = ["update"] }
 				t.Errorf("%s by %s: %s", what, c.policy, r)
 			}
 		}
-		// Only a caller that may inspect any token learns that a token does not exist.
+		// Only a caller allowed to inspect all tokens is told that a token does not exist.
 		for _, q := range []object{{"token": "sgt.nonsense"}, {"accessor": "nonsense"}, {"accessor": ""}, {"token": ""}} {
 			status, want := 403, "permission_denied"
 			if c.policy == "sudo" {

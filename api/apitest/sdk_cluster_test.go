@@ -105,17 +105,17 @@ type sdkLoad struct {
 	running sync.WaitGroup
 	workers []*sdkWorker
 
-	// burstUntil is the number of acknowledged calls up to which the workers run at full speed.
-	// After that they pause between calls, to save CPU while the test waits for the cluster.
+	// The workers run at full speed until acked reaches burstUntil. After that they pause between
+	// calls, to save CPU while the test waits for the cluster.
 	burstUntil atomic.Int64
 }
 
-// sdkWorker sends requests for its own transit keys, which no other worker changes. Only its
-// goroutine may access the fields until that goroutine exits.
+// sdkWorker sends requests for its own transit keys, which no other worker changes. While the
+// worker's goroutine runs, no other goroutine may access these fields.
 type sdkWorker struct {
 	load    *sdkLoad
 	name    string
-	version int           // key version returned by the last rotation
+	version int           // key version returned by the most recent rotation
 	created []string      // keys whose creation was acknowledged
 	errs    []error       // errors returned by the SDK
 	wrong   []string      // incorrect responses

@@ -20,8 +20,8 @@ import (
 )
 
 // The test exercises most of the API and also sends each kind of secret in places where it does not
-// belong. No share, token or key may then appear in a file, in the log, or in any response except
-// the one that issued it.
+// belong. No share, token or key may then appear in a file, in the server log, or in any response
+// except the one that issued it.
 func TestNoSecretLeaks(t *testing.T) {
 	skipIfShort(t, needsBuild)
 	t.Parallel()

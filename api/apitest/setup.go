@@ -44,7 +44,8 @@ func (n *Node) AwaitUnsealed() {
 	n.t.Fatalf("apitest: the node did not auto-unseal: %s", r)
 }
 
-// SealBy replaces the seal blocks in the node's configuration. They take effect at the next start.
+// SealBy replaces the seal stanzas in the node's configuration. The change takes effect when the
+// node next starts.
 func (n *Node) SealBy(blocks string) {
 	n.t.Helper()
 	n.o.seal = blocks

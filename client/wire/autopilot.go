@@ -25,7 +25,7 @@ type AutopilotConfig struct {
 }
 
 // AutopilotState is the response data for GET sys/storage/raft/autopilot/state: the leader's view
-// of the cluster. Being sealed does not make a node unhealthy here.
+// of the cluster. Autopilot can report a sealed node as healthy.
 type AutopilotState struct {
 	Healthy          bool                       `json:"healthy"`           // true if every node is healthy
 	FailureTolerance int                        `json:"failure_tolerance"` // how many healthy voters can fail before writes stop

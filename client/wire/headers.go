@@ -15,17 +15,18 @@ const (
 	// The value is 1 to 255 printable ASCII characters.
 	HeaderIdempotencyKey = "Idempotency-Key"
 	// HeaderIndex holds a state index (a position in the raft log) in decimal. In a response, it is
-	// the index the request was served from, or the index of the write.
+	// the index of the state that a read saw, or the index of a write.
 	//
-	// In a request, it asks for state at or after that index. A node that does not catch up within
-	// a second returns 503 no_lease. If the cluster itself has not reached the index, the node
-	// returns 412 index_unknown.
+	// In a request, the header asks for state at or after the given index. A node that does not
+	// catch up within a second returns 503 no_lease. If the cluster itself has not reached the
+	// index, the node returns 412 index_unknown.
 	HeaderIndex = "X-Signet-Index"
 	// HeaderConsistency set to "strict" asks for a linearizable read: the response reflects all
 	// writes acknowledged earlier, by any node.
 	HeaderConsistency = "X-Signet-Consistency"
-	// HeaderEffective is "everywhere" after a write that revokes or restricts something: every node
-	// applies the write to all requests that start after this response.
+	// HeaderEffective is "everywhere" in the response to a write that revokes or restricts
+	// something. It means that every node enforces the change on all requests that start after this
+	// response.
 	HeaderEffective = "X-Signet-Effective"
 	// HeaderBarrierMS is how long a committed write waited to be enforced on every node, in
 	// milliseconds, rounded up. This wait is called the revocation barrier.

@@ -1,8 +1,8 @@
 package wire
 
 // MigrateSealRequest is the body of POST sys/migrate-seal, which requires sudo. The migration
-// encrypts the root key with each seal configured on the node, and drops the copies encrypted by
-// other seals.
+// stores one encrypted copy of the root key for each seal configured on the node, and drops the
+// copies of all other seals.
 type MigrateSealRequest struct {
 	// To limits the migration to one seal type, "transit" or "exec". The value "shamir" turns
 	// auto-unseal off.

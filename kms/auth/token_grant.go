@@ -59,8 +59,8 @@ func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]strin
 	return policies, nil
 }
 
-// applyDefaultPolicy adds or removes the "default" policy before the set is checked. The policy is
-// normally added, unless the request or the role opts out.
+// applyDefaultPolicy adds "default" to the new token's policy set, or removes it, before grantable
+// checks the set. Normally "default" is added unless the request or the role opts out.
 //
 // If the caller does not hold "default" itself, the policy is added in only two cases: the role
 // lists allowed policies, or the caller has sudo and names the token's policies explicitly.

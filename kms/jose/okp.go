@@ -2,9 +2,8 @@ package jose
 
 import "encoding/hex"
 
-// SmallOrder reports whether a 32-byte Ed25519 public key is one of the curve's eight points of
-// small order. It also recognizes non-canonical encodings. Anyone can forge signatures for such a
-// key.
+// SmallOrder reports whether a 32-byte Ed25519 public key encodes, canonically or not, one of the
+// curve's eight points of small order. Anyone can forge signatures for such a key.
 func SmallOrder(key []byte) bool {
 	if len(key) != 32 {
 		return false

@@ -123,8 +123,8 @@ func badProfile(err error) error {
 	return err
 }
 
-// checkEncrypt validates a profile's encryption key. It reduces a recipient's JWK to its public
-// fields.
+// checkEncrypt validates a profile's encryption key. If the key is a recipient's JWK, checkEncrypt
+// also rewrites e.Recipient to keep only the public fields.
 func checkEncrypt(c *node.Call, mount string, e *jose.Encrypt) error {
 	if e == nil {
 		return nil

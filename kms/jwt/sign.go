@@ -40,9 +40,9 @@ type SignResult struct {
 }
 
 // Sign issues tokens under one profile, and returns once their audit record is durable. The caller
-// needs the update capability. The argument named context describes the end user's request, and
-// goes only to the audit log. In a batch each item gets its own error; otherwise the item's error
-// is returned directly.
+// needs the update capability. The context map describes the end user's request, and goes only to
+// the audit log. If batch is true, an item's error goes in its SignResult.Err. Otherwise Sign
+// itself returns that error.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.NoSigningKey,
 // errs.ClaimNotAllowed, errs.BadRequest; errors from [transit.Service.Encrypt] if the profile
@@ -179,9 +179,9 @@ func notAllowed(err error, req *SignRequest) error {
 	return &refusedClaim{claim: claim.Claim, text: text}
 }
 
-// quoteTarget quotes an audience or a scope for an error message. It shows a plain URL of up to 128
-// bytes in full. Other values go through [stateerr.Quote], which hides long text. That includes
-// URLs with user info, a query or a fragment, since those may hold a secret.
+// quoteTarget quotes an audience or a scope for an error message. A URL of up to 128 bytes is shown
+// in full, unless it looks like a secret or could hold one in its user info, query or fragment. All
+// other values go through [stateerr.Quote], which hides long text.
 func quoteTarget(value string) string {
 	if len(value) > 128 || !strings.Contains(value, "://") || strings.ContainsAny(value, "@?#") || gate.LooksSecret(value) {
 		return stateerr.Quote(value)
@@ -240,14 +240,14 @@ func (s *Service) dateNow(c *node.Call) (int64, error) {
 	return max(min(clock.Now().UnixNano(), leader), c.View.Time), nil
 }
 
-// issueAt returns the iat for a new token, which is normally the argument now.
+// issueAt returns the iat for a new token, in Unix seconds. Normally it returns now unchanged.
 //
 // Revoking a subject or application covers the whole current second, because iat has no finer
 // resolution. A token issued later in that second would already count as revoked. In that case
 // issueAt waits for the next second on the leader's clock; it never postdates a token.
 //
 // It returns errs.Busy if the wait would exceed 1.5 seconds. That happens when the revocation was
-// dated by a previous leader whose clock was ahead.
+// timestamped by a previous leader whose clock was ahead.
 func (s *Service) issueAt(i *issuerView, c *node.Call, now int64, subject, clientID string) (int64, error) {
 	earliest := i.revokedBefore(c.View, subject, clientID)
 	if earliest <= now {

@@ -109,8 +109,8 @@ func TestAnExpiredTokenChangesNoMember(t *testing.T) {
 	}
 }
 
-// A membership change may wait for the lock behind other changes. Its caller must be checked after
-// that wait.
+// A membership change may have to wait for other changes to release the lock. The caller's token
+// must be checked after that wait.
 func TestAWaitingMemberChangeNeedsItsCaller(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

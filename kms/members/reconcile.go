@@ -65,8 +65,8 @@ func (s *Service) reconcile(ctx context.Context) {
 	s.autopilot.step(ctx, v)
 }
 
-// reconcileTimeout limits the leader's periodic tasks. It is long enough for a membership change to
-// take effect on all nodes.
+// reconcileTimeout limits one call of reconcile. It is long enough for a membership change to take
+// effect on all nodes.
 const reconcileTimeout = 5 * time.Second
 
 // ensureCA creates the cluster's CA, issues this node's certificate, or updates this node's
@@ -76,7 +76,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v := s.replica.View() // read the state second, so that it has the key of any CA in the membership
+	v := s.replica.View() // read the view after the membership, so that v has the key of the membership's CA
 	if v == nil {
 		return errs.Sealed
 	}

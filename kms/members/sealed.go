@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// membershipRequest asks a peer which membership record is current. Index is the raft index of the
-// last such record in the sender's log.
+// membershipRequest asks a peer which membership record is current. Index is the position of the
+// newest membership record in the sender's raft log.
 type membershipRequest struct {
 	Index uint64 `json:"index"`
 }
@@ -28,8 +28,9 @@ type membershipResponse struct {
 // confirmRetryDelay is how long a sealed node waits after it fails to confirm the membership.
 const confirmRetryDelay = time.Second
 
-// confirmMembership lets a sealed node learn which of the membership records in its log is current.
-// It asks the leader or, if no other node is the leader, each member in turn.
+// confirmMembership lets a sealed node learn which of the membership records in its raft log is
+// current. It asks the leader. If there is no leader, or this node is the leader, it asks the other
+// members in turn.
 func (s *Service) confirmMembership(ctx context.Context) {
 	last := s.machine.UnconfirmedIndex.Load()
 	if last == 0 || s.proposer.Unsealed() || time.Since(s.loop.lastConfirmFailure) < confirmRetryDelay {

@@ -120,8 +120,8 @@ func (q *quotaSet) applicationScope(name string) scope {
 	return scope{q.application, name, "of this application"}
 }
 
-// elapsed returns the limiters' current time. It is monotonic, so setting the system clock does not
-// affect it.
+// elapsed returns the nanoseconds since the service started, which the limiters use as their clock.
+// Setting the system clock does not affect the result.
 func (s *Service) elapsed() int64 { return int64(time.Since(s.started)) }
 
 // neverLimited reports whether path is exempt from all quotas. Operators must always be able to
@@ -146,9 +146,9 @@ type scope struct {
 	label    string // describes the caller in the error message
 }
 
-// admit counts a request against every quota that covers path. If any quota refuses it, none counts
-// it, so refused requests use up no capacity. All matching limiters are locked together to make the
-// check and the update atomic.
+// admit counts a request against every quota that covers path. A request that any quota refuses
+// counts against none of them. All matching limiters are locked together to make the check and the
+// update atomic.
 func admit(path string, now int64, scopes ...scope) error {
 	type hold struct {
 		l *limiter

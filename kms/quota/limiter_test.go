@@ -268,7 +268,8 @@ func TestLimiterUnderRace(t *testing.T) {
 	}
 }
 
-// A caller in the overflow bucket must not lock out the others.
+// Callers that do not fit in the bucket map share the overflow bucket. One of them exceeding the
+// quota must not block that bucket for the rest.
 func TestTheSharedBucketIsNeverBlocked(t *testing.T) {
 	t.Parallel()
 	l := newLimiter(stored.Quota{Name: "q", Per: stored.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)

@@ -35,8 +35,8 @@ func (q quotaPath) covers(path string) bool {
 	return q.glob || len(path) == len(q.text) || path[len(q.text)] == '/'
 }
 
-// checkQuotaPath rejects a path that cannot match any limited request, because such a quota would
-// silently do nothing. Error: errs.BadRequest.
+// checkQuotaPath rejects a quota path that cannot match any request subject to rate limiting,
+// because such a quota would silently do nothing. Error: errs.BadRequest.
 func checkQuotaPath(path string) error {
 	if path == "" {
 		return nil

@@ -33,7 +33,8 @@ func TestQuotaPaths(t *testing.T) {
 	}
 }
 
-// Every valid path covers some request, so a quota cannot silently limit nothing.
+// Every quota path that passes validation matches some request path. Otherwise a quota could be
+// accepted and have no effect.
 func FuzzQuotaPath(f *testing.F) {
 	for _, s := range []string{"", "*", "transit", "transit/", "transit/sign/*", "/transit", "v1/transit", "a/+/b", "a/../b", "a//b", "a*b", "sys/unseal/", "a b"} {
 		f.Add(s)

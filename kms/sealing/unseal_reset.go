@@ -14,7 +14,7 @@ import (
 // reach the port could keep the node sealed by resetting it repeatedly.
 type shareSources struct {
 	seen map[string]bool // set of addresses, in the form of node.Origin.Source
-	last time.Time       // when the last new valid share arrived
+	last time.Time       // when the most recent valid share arrived, ignoring duplicates
 }
 
 // resetAfter is how long an unseal must be idle before anyone may reset it.

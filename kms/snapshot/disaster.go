@@ -56,8 +56,10 @@ type BackupFile struct {
 }
 
 // NewDisasterRestore reads the whole backup and verifies its checksums. cfg is the node's
-// configuration; its directories are not opened yet. onProgress, if not nil, is called during long
-// steps. It returns errs.BadSnapshot or an error from file.
+// configuration; the directories it names are not opened yet. onProgress, if not nil, is called
+// during long steps.
+//
+// Errors: errs.BadSnapshot, I/O errors from file.
 func NewDisasterRestore(cfg config.Config, file io.ReadSeeker, onProgress func(step string, done, total int64)) (*DisasterRestore, error) {
 	if onProgress == nil {
 		onProgress = func(string, int64, int64) {}
@@ -127,8 +129,8 @@ func (r *DisasterRestore) inspect(from io.Reader) error {
 // Backup describes the backup file. The caller must not modify the result.
 func (r *DisasterRestore) Backup() BackupFile { return r.info }
 
-// ReadTombstones reads a tombstones file from the backup's cluster. It returns errs.BadSnapshot if
-// the file is invalid or older than the backup, or an error from file.
+// ReadTombstones reads a tombstones file that the backup's cluster wrote. An invalid file, or one
+// older than the backup, gives errs.BadSnapshot. Reading file can also fail with an I/O error.
 func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error) {
 	t, err := parseTombstones(file, r.meta.ClusterID)
 	if err != nil {
@@ -146,7 +148,8 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 // IsOpen reports whether SubmitShare or Unwrap has recovered the root key.
 func (r *DisasterRestore) IsOpen() bool { return r.opened != nil }
 
-// SubmitShare submits one share. An invalid share returns an errs.Share* error and does not count.
+// SubmitShare submits one share. An invalid share gives an errs.Share* error and does not count
+// toward the threshold.
 func (r *DisasterRestore) SubmitShare(text string) (seal.Progress, seal.ShareInfo, error) {
 	info, _ := r.record.Check(text)
 	progress, opened, err := r.unsealing.Submit(text)

@@ -31,11 +31,12 @@ func NewApplier(s *State) *Applier { return &Applier{newTxn(s)} }
 
 // Apply applies one command at the given log index and returns its result.
 //
-// A duplicate, recognised by its proposal ID or idempotency key, has no effect. Apply returns a
-// Replay holding the original result, or the original refusal.
+// A duplicate, recognised by its proposal ID or idempotency key, has no effect. If the original succeeded, Apply
+// returns its result in a Replay. If the original was refused, Apply returns the same refusal.
 //
-// A stateerr.Refusal is a normal outcome. A refused command changes only bookkeeping: the log index, the command
-// number, the time and the record of proposals. After ErrOvertaken, only State.Index and State.TermUses change.
+// A stateerr.Refusal is a normal outcome that changes only bookkeeping: the log index, the command number, the time and
+// the record of proposals. A command from an outdated epoch is refused with ErrOvertaken, and changes only State.Index
+// and State.TermUses.
 //
 // After a *stateerr.Corruption the Applier is unusable and the node must stop.
 func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
@@ -104,8 +105,8 @@ const Leap = 10 * 60 * 1e9
 // checkOrder requires n's number (Epoch, Seq) to be greater than the previous command's. Each new leader starts a new
 // epoch. Gaps are allowed, because a leader may lose a proposal after numbering it.
 //
-// A command with an outdated epoch is only refused (ErrOvertaken), while other violations count as corruption. An
-// outdated epoch occurs when a node numbers a command, then loses and regains leadership before passing it to raft. It
+// A violation is corruption, except that a command from an outdated epoch is refused with ErrOvertaken. That happens
+// when a node numbers a command, then loses and regains leadership before passing the command to raft. Such a command
 // cannot be a forgery, because only members have the key that encrypts commands.
 func checkOrder(s *State, n *Numbered) error {
 	_, genesis := n.Command.(*Genesis)

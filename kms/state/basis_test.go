@@ -86,7 +86,7 @@ func TestWhatWasMadeFromAnOldRecordIsRefused(t *testing.T) {
 	}
 }
 
-// Every command drops its Basis while some member does not support the field.
+// Commands omit their Basis until every cluster member supports that field.
 func TestABasisIsLeftOutBelowItsLevel(t *testing.T) {
 	t.Parallel()
 	withBasis := map[reflect.Type]bool{}

@@ -61,7 +61,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// BenchmarkWrite writes the snapshot of 10,000 keys of three versions.
+// BenchmarkWrite writes a snapshot of 10,000 keys with three versions each.
 func BenchmarkWrite(b *testing.B) {
 	f := newFiller(b)
 	for i := range 10_000 {

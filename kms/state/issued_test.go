@@ -12,14 +12,14 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuing returns a machine that has one issuer. The machine's clock is set to a whole hour.
+// issuing returns a state machine that has one issuer, with its clock set to the start of an hour.
 func issuing(t testing.TB, name string) (*machine, *stored.Issuer) {
 	m := newMachine(t)
 	m.now = 1_790_000_400 * int64(time.Second) / int64(time.Hour) * int64(time.Hour)
 	return m, m.issue(name, "u-"+name)
 }
 
-// issue makes an issuer whose tokens live for an hour at most.
+// issue creates an issuer whose tokens live for at most an hour.
 func (m *machine) issue(name, uuid string) *stored.Issuer {
 	m.t.Helper()
 	key := stored.Key{Mount: testMount, Name: name, Type: stored.ECDSAP256, Issuer: name}
@@ -71,8 +71,8 @@ func TestRevokedTokenIsKeptUntilItIsOver(t *testing.T) {
 	}
 }
 
-// A revocation by jti alone does not know when the token expires. It must therefore outlive all
-// existing tokens, including those from a retired key version or a deleted profile.
+// When a token is revoked by jti alone, its expiry is unknown. The revocation must therefore
+// outlive all existing tokens, including those from a retired key version or a deleted profile.
 func TestRevocationOutlivesEveryTokenThatItRefuses(t *testing.T) {
 	t.Parallel()
 	m, _ := issuing(t, "acme")
@@ -192,8 +192,8 @@ func TestOneUseOfAToken(t *testing.T) {
 	m.refusedNow(&SpendIssued{Issuer: i.Name, UUID: i.UUID, ID: gone[:], Exp: exp}, stateerr.ErrIssuedRevoked)
 }
 
-// Two proposals consume the same single-use JWT. When they are resent after a leader change, the
-// first still succeeds and the second still fails.
+// Two proposals try to consume the same single-use JWT, and only the first succeeds. Resending them
+// after a leader change gives the same results.
 func TestAUseThatComesAgain(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")

@@ -48,8 +48,8 @@ func (s *State) issuerDues(i *stored.Issuer, k *stored.Key, fn func(Due)) {
 	s.EachVersion(k, func(v *stored.KeyVersion) {
 		switch {
 		case v.State == stored.Pending:
-			// Activation waits until every cached JWKS that lacks v has expired. Those were served with a max-age of at
-			// most half the lead time, so cap the wait there, even if max-age has been raised since.
+			// Activation waits until every cached JWKS that lacks v has expired. Each was served with a max-age of at
+			// most half the lead time, so wait no longer than that, even if max-age has been raised since.
 			fn(Due{StepActivate, v.ActiveAt, k, i, v.Number, v.Created, min(i.CacheLifetime(v.Created), (v.ActiveAt-v.Created)/2)})
 		// Suspended versions are not removed automatically; an operator must decide.
 		case v.RemoveAt != 0 && (v.State == stored.Retired || v.State == stored.Compromised):

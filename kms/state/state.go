@@ -15,7 +15,7 @@ import (
 type State struct {
 	Index   uint64 // index of the last applied log entry
 	Epoch   uint64 // leader epoch of the last command; see the Epoch command
-	Seq     uint64 // number of the last command within its epoch
+	Seq     uint64 // sequence number of the last command within its epoch
 	Time    int64  // replicated time in Unix nanoseconds; never decreases
 	Leapt   int64  // when Time last jumped forward by more than the Leap threshold, or 0
 	Cluster stored.Cluster
@@ -94,7 +94,7 @@ func (s *State) AutopilotNow() stored.Autopilot {
 	return *s.Membership.Autopilot
 }
 
-// JoinToken returns the join token with the given ID, or nil. It may have expired.
+// JoinToken returns the join token with the given ID, even if it has expired, or nil.
 func (s *State) JoinToken(id string) *stored.JoinToken {
 	if i := slices.IndexFunc(s.Membership.JoinTokens, func(t stored.JoinToken) bool { return t.ID == id }); i >= 0 {
 		return &s.Membership.JoinTokens[i]
@@ -102,8 +102,8 @@ func (s *State) JoinToken(id string) *stored.JoinToken {
 	return nil
 }
 
-// Default limits for automatic rotation of the barrier key. Its 192-bit nonces impose no usage
-// limit; rotation only bounds how much data a leaked key exposes.
+// Default limits for automatic rotation of the barrier key. With 192-bit nonces the key has no
+// usage limit, so rotation serves only to bound how much data a leaked key exposes.
 const (
 	DefaultRotationInterval = 90 * 24 * time.Hour
 	DefaultRotationCommands = 1 << 32

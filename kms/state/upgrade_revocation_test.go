@@ -30,9 +30,9 @@ func TestTheUpgradeEndsRenewalsOfDeletedRoles(t *testing.T) {
 	}
 }
 
-// An issuer created below feature level 2 loses its revocations when destroyed, so importing its
+// Destroying an issuer created below feature level 2 discards its JWT revocations, so importing its
 // key again could make revoked tokens valid. Tokens with a kid stay invalid, because the old kids
-// cannot be reused. Tokens without a kid must be refused separately.
+// cannot be reused. Tokens without a kid need a separate check.
 func TestTheKeyOfAnOlderIssuerComesBackForTokensWithAKID(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

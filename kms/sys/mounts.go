@@ -85,8 +85,8 @@ func mountAt(c *node.Call, kind MountKind, path string) (m MountInfo, exists boo
 	return MountInfo{}, false
 }
 
-// Enable always fails, because mounts are fixed. For an existing mount it returns Vault's "already
-// in use" message, which setup scripts treat as success. It requires the update capability.
+// Enable requires the update capability, and always fails because mounts are fixed. For an existing
+// mount it returns Vault's "already in use" message, which setup scripts treat as success.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Enable(c *node.Call, kind MountKind, path string) error {

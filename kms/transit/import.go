@@ -167,8 +167,8 @@ func rejectPublicKey(publicKey wire.String) error {
 	return errs.Errorf(errs.Unsupported, "a public key alone cannot be imported: verify with it locally, or import the private key as 'ciphertext'")
 }
 
-// ImportKeyVersion adds a version to an imported key. The version becomes the default after the
-// key's lead time, if any. It requires the update capability.
+// ImportKeyVersion adds a version to an imported key. The caller needs the update capability. The
+// new version becomes the default after the key's lead time, if any.
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest (also if the key was
 // not imported), errs.BadTransition, errs.UnwrapFailed, errs.KeyRejected.

@@ -71,8 +71,8 @@ func CheckUsable(k *stored.Key) error {
 	return errs.Errorf(errs.KeyDeleted, "the key %s is deleted and will be destroyed after %s; undelete it to use it", k.Name, clock.Format(k.DestroyAt))
 }
 
-// checkUnbound returns errs.KeyBound if k belongs to an issuer. This applies even to root, because
-// signing arbitrary bytes with the key would allow minting tokens with any claims.
+// checkUnbound returns errs.KeyBound if k belongs to an issuer. Even the root token is refused,
+// because a caller who can sign arbitrary bytes with k can forge JWTs with any claims.
 func checkUnbound(k *stored.Key) error {
 	if k.Issuer == "" {
 		return nil
@@ -81,7 +81,7 @@ func checkUnbound(k *stored.Key) error {
 }
 
 // checkVisible returns errs.NotFound if k is deleted. Unlike CheckUsable it accepts issuer keys,
-// because transit may read them.
+// because the transit API may describe them.
 func checkVisible(k *stored.Key) error {
 	if k.Deleted == 0 {
 		return nil

@@ -36,9 +36,9 @@ func (l *Lease) Until() Instant { return l.until }
 // Cell publishes a Holder's lease to request goroutines. The zero Cell holds no lease.
 type Cell struct{ p atomic.Pointer[Lease] }
 
-// Publish makes l the current lease. Call it after every Holder method that can change the lease.
-// Call it before sending a Request or Report, because those messages tell the leader that the
-// lease's new minimum index is already enforced.
+// Publish makes l the current lease. Call it after every Holder method that can change the lease,
+// and before sending the resulting Request or Report. Those messages tell the leader that this node
+// already enforces the lease's new minimum index.
 func (c *Cell) Publish(l Lease) { c.p.Store(&l) }
 
 // Load returns the last published lease, or the zero Lease. It never returns nil.

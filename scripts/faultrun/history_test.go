@@ -19,7 +19,7 @@ type op struct {
 	kind   string // one of "create", "rotate", "config", "read", "save" and "restore"
 	arg    int64  // the min_decryption_version that a "config" operation sets
 
-	call, ret    int64 // start and end in ns since the run began; an unknown outcome ends at the constant never
+	call, ret    int64 // start and end in ns since the run began; ret == never if the outcome is unknown
 	version, min int64 // the response's latest_version and min_decryption_version; valid only if shown is true
 	shown        bool
 	node         string

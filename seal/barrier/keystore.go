@@ -112,8 +112,8 @@ func (ts *KeyStore) Same(o *KeyStore) error {
 	return b.checkPrefix(a)
 }
 
-// checkPrefix checks that b.list starts with a.list. The caller must ensure that b.list is long
-// enough.
+// checkPrefix checks that b.list starts with a.list. The caller must ensure that b.list is at least
+// as long as a.list.
 func (b *versions) checkPrefix(a *versions) error {
 	for i := range a.list {
 		if x, y := &a.list[i], &b.list[i]; x.number != y.number || x.created != y.created || !sameKey(&x.key, &y.key) {
@@ -134,7 +134,7 @@ func (ts *KeyStore) Wipe() {
 	}
 }
 
-// Wrap seals the store under a 32-byte key with the caller's associated data.
+// Wrap encrypts the store under the 32-byte wrapping key, with ad as associated data.
 // Errors: ErrKeyLength, ErrWiped.
 func (ts *KeyStore) Wrap(wrapping, ad []byte) ([]byte, error) {
 	k, err := wrappingKey(wrapping)

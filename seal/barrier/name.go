@@ -2,8 +2,9 @@ package barrier
 
 import "encoding/binary"
 
-// Name identifies a sealed value. It is authenticated as associated data, along with the cluster ID
-// and key version. It is not stored, so the caller of Open must supply it.
+// Name identifies an encrypted value. The Name is authenticated as associated data, along with the
+// cluster ID and key version. It is not part of the ciphertext, so the caller of Open must supply
+// it again.
 type Name struct {
 	Kind    string // type of object, such as "command" or "key-version"; required
 	Name    string // object name; may be empty if Kind alone identifies the object

@@ -82,9 +82,9 @@ func TestThePublicWarningNamesNoAddressAndNoFile(t *testing.T) {
 	}
 }
 
-// A slow renewal must not be mistaken for a token nearing its maximum TTL. If the external KMS is
-// Signet, it reports the TTL left at the time of its response, so a slow renewal seems to grant
-// less.
+// A slow renewal must not be mistaken for a token nearing its maximum TTL. A Signet server acting
+// as the external KMS reports the TTL left when it responds, so a slow renewal appears to grant a
+// shorter TTL.
 func TestASlowRenewalIsNotACappedOne(t *testing.T) {
 	t.Parallel()
 	r := renewer{granted: 600, transit: served(t, func(w http.ResponseWriter, _ *http.Request) {

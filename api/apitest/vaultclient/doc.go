@@ -12,5 +12,5 @@
 //
 // Tests assert only on the values that the library returns, never on the wire format.
 //
-// Start with dev in daemon_test.go.
+// Start reading at the function dev in daemon_test.go.
 package vaultclient

@@ -115,11 +115,11 @@ func (d *DecodedJWT) claims() {
 	d.object(d.Claims, check, "exp", `"exp":1`)
 }
 
-// object records all problems that the check function finds in a JSON object. That function stops
-// at the first problem, so after a failure each member is checked separately.
+// object records all problems that check finds in the JSON object raw. Because check stops at the
+// first problem, a failing object is checked again one member at a time.
 //
-// Every object has one required member, which is added to each separate check. The "must" argument
-// is that member's name, and "good" is a valid example of it.
+// The parameter must names the one member that check requires. good is a valid example of that
+// member, such as `"alg":"ES256"`, and is added when checking each of the others.
 func (d *DecodedJWT) object(raw []byte, check func([]byte) error, must, good string) {
 	if raw == nil {
 		return

@@ -18,7 +18,7 @@ type Snapshot struct {
 	ClusterEpoch    uint64    `json:"cluster_epoch"`
 	Index           uint64    `json:"index"`
 	Term            uint64    `json:"term"` // version of the encryption barrier's key; not a raft term
-	Time            time.Time `json:"time"` // time of the last change that the backup includes
+	Time            time.Time `json:"time"` // time of the most recent change in the backup
 	Made            time.Time `json:"made"` // when the backup began, by the writing node's clock
 	Node            string    `json:"node"` // node that wrote the backup
 	Software        string    `json:"software"`

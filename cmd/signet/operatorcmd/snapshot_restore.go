@@ -185,7 +185,7 @@ func restoreTable(r *wire.SnapshotRestore) func(io.Writer) error {
 	return cli.Columns(rows...)
 }
 
-// namesText formats a count followed by as many names as fit on a line.
+// namesText formats the count, followed by the first ten names.
 func namesText(n wire.SnapshotNames) string {
 	const shown = 10
 	text := fmt.Sprint(n.Count)
@@ -228,8 +228,8 @@ progress of a running restore. Requires read on sys/storage/raft/snapshot-status
 	})
 }
 
-// A RestoreFunc restores the backup at path into an empty data directory. Package server
-// implements it, because it writes a node's files directly.
+// A RestoreFunc restores the backup at path into an empty data directory. The implementation is in
+// package server, because such a restore writes the node's files directly.
 type RestoreFunc func(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *RestoreFlags, path string) error
 
 // RestoreFlags holds the flags for a restore into the empty data directory of a stopped node.

@@ -40,7 +40,7 @@ func checkConfig(f serverFlags, stdout io.Writer) error {
 func (c *serverConfig) checkFiles() error {
 	dataDir := c.checkDirectory("data_dir", c.DataDir)
 	found := []error{c.refuseDevData(), c.checkNodeID(), dataDir}
-	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // checking the audit path will not repeat a data_dir error
+	if dataDir == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // skip an audit path inside a bad data_dir, which would repeat the error
 		found = append(found, c.checkDirectory("path", c.Audit.Path))
 	}
 	if l := c.listener; !l.TLSDisable && l.TLSCertFile != "" && l.TLSKeyFile != "" {

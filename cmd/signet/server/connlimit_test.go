@@ -102,8 +102,9 @@ func TestNoSourcesTakeAllTheRoom(t *testing.T) {
 	}
 }
 
-// A new connection evicts the longest-idle connection. A source at its own limit loses one of its
-// own. When the whole listener is full, the source with the most idle connections loses one.
+// When a limit is reached, a new connection evicts the longest-idle connection of one source. At
+// the per-source limit, that is the new connection's own source. At the listener's limit, it is the
+// source with the most idle connections.
 func TestIdleConnectionsMakeRoom(t *testing.T) {
 	t.Parallel()
 	l, _, dial := limited(t, 8, 4)
@@ -133,8 +134,8 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 	}
 }
 
-// The reserve for health checks always accepts a new connection. A source at its limit loses its
-// own oldest connection.
+// The reserve for health checks always accepts a new connection. If the source is at its limit in
+// the reserve, its oldest connection there is evicted.
 func TestTheReserveHasRoom(t *testing.T) {
 	t.Parallel()
 	l, _, dial := limited(t, 2, 1)

@@ -55,7 +55,7 @@ func (c *serverConfig) checkOwner(command string) error {
 	for _, dir := range []string{c.DataDir, filepath.Join(c.DataDir, "raft")} {
 		info, err := os.Stat(dir)
 		if err != nil {
-			continue // the directory is missing, or opening it will report the error
+			continue // a missing directory is fine, and other errors are reported when it is opened
 		}
 		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
 			return cli.WithHints(fmt.Errorf("%s belongs to user %d, who could not read files that root creates there", dir, owner.Uid),

@@ -69,7 +69,7 @@ func TestAWipedBarrierIsASealedNode(t *testing.T) {
 	}
 }
 
-// Only the cache references plaintext keys, and Seal and Forget clear it.
+// Seal and Forget clear the cache, which holds the only references to plaintext keys.
 func TestSealAndForgetLetGoOfClearKeys(t *testing.T) {
 	k := unsealed(t)
 	held := func(name string, typ stored.KeyType) weak.Pointer[secret] {

@@ -10,9 +10,9 @@ import (
 // scalarSize returns the size in bytes of each half (r or s) of an ECDSA signature on curve c.
 func scalarSize(c elliptic.Curve) int { return (c.Params().N.BitLen() + 7) / 8 }
 
-// rawFromDER converts an Ecdsa-Sig-Value (RFC 3279, section 2.2.3) to R || S with size bytes each
-// (RFC 7518, section 3.4). It returns ErrDamaged unless the input is strict DER, as crypto/ecdsa's
-// output always is.
+// rawFromDER converts an Ecdsa-Sig-Value (RFC 3279, section 2.2.3) to R || S (RFC 7518, section
+// 3.4). size is the length of each half in bytes. Input that is not strict DER gives ErrDamaged;
+// crypto/ecdsa never produces such input.
 func rawFromDER(der []byte, size int) ([]byte, error) {
 	var inner cryptobyte.String
 	var r, s []byte

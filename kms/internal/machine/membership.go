@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// unconfirmedMembership is a membership record in a buffered entry. A sealed machine cannot tell
-// whether the entry's command succeeded.
+// unconfirmedMembership is a membership record from a raft log entry that was buffered while
+// sealed. A sealed state machine cannot tell whether the entry's command succeeded.
 type unconfirmedMembership struct {
 	index uint64
 	sum   [sha256.Size]byte
@@ -71,14 +71,14 @@ func (m *Machine) noteUnconfirmed(index uint64, parts []logentry.Part) error {
 // this node is behind or the report is forged.
 var errMembershipAhead = errors.New("the active membership is not in this node's log yet")
 
-// ConfirmMembership tells a sealed machine which membership is active at index upTo. sum is the
-// SHA-256 of that membership, as reported by an unsealed member.
+// ConfirmMembership tells a sealed state machine which membership is active at index upTo. sum is
+// the SHA-256 of that membership, as reported by an unsealed member.
 //
-// The machine adopts the membership only if its own log contains the record, so a peer cannot
-// inject members. It then drops the unconfirmed records up to that index.
+// The membership is adopted only if this node's raft log contains its record, so a peer cannot
+// inject members. Unconfirmed records through index upTo are then dropped.
 //
-// If the hash is unknown, the error is errMembershipAhead. All unconfirmed records are kept, since
-// one of them may be the predecessor of the reported membership.
+// If sum matches no known record, ConfirmMembership returns errMembershipAhead and keeps all
+// unconfirmed records, since one of them may be the predecessor of the reported membership.
 func (m *Machine) ConfirmMembership(sum [sha256.Size]byte, upTo uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

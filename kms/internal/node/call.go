@@ -85,8 +85,8 @@ func (n *Node) Begin(o Origin) (*Call, error) {
 	return c, nil
 }
 
-// BeginUnaudited is like Begin but succeeds while the audit log is unwritable; records are written
-// once it recovers. It exists so that a node can always be sealed.
+// BeginUnaudited is like Begin but succeeds while the audit log is unwritable, so that a node can
+// always be sealed. The call's audit records are then written once the log recovers.
 func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	serving, v := n.Replica.ServingPeriod.Load(), n.Replica.View()
 	if v == nil {
@@ -124,8 +124,8 @@ func (n *Node) BeginAsNode(name, method, path string) (*Call, error) {
 func (c *Call) Now() int64 { return max(clock.Now().UnixNano(), c.View.Time) }
 
 // ReleaseState drops the call's reference to the decrypted state and keeps only the state's index.
-// A request that seals the node calls it, so that the garbage collection after sealing frees the
-// state instead of spending time scanning it.
+// A seal request uses ReleaseState so that the garbage collection after sealing can free the state
+// instead of scanning it.
 func (c *Call) ReleaseState() {
 	empty := &replica.View{State: state.New()}
 	empty.Index = c.View.Index

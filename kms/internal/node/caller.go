@@ -10,9 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// exhaustedLevel is the cluster feature level from which a limited-use token is kept for a while
-// after its last use. At lower levels it is deleted at once, so it looks the same as a revoked
-// token.
+// exhaustedLevel is the first cluster feature level that keeps a limited-use token for a while
+// after its uses run out. Lower levels delete an exhausted token at once, so it looks the same as a
+// revoked token.
 const exhaustedLevel = 2
 
 // Login holds credentials that a request sent in place of a token.
@@ -123,8 +123,7 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller,
 	t := v.Token(c.Token.Hash)
 	if c.UseConsumed && (t != nil || v.Membership.Level < exhaustedLevel) {
 		// This request has already consumed a use, so check the call's own copy of the token. The
-		// stored token may since have been exhausted or, below exhaustedLevel, deleted by its last
-		// use.
+		// stored token may have no uses left by now. Below exhaustedLevel, that also deletes it.
 		t = c.Token
 	}
 	if t == nil || !access.TokenAlive(v, t, at.Now()) {
@@ -146,13 +145,13 @@ func callerWith(v *replica.View, t *stored.Token, remote string) policy.Caller {
 }
 
 // Authority returns the hash of the token that must still exist when this call's command is
-// applied. Normally this is the caller's token. It returns nil if no token is required, as for a
+// applied. Normally this is the caller's token. The result is nil if no token is required, as for a
 // login.
 //
-// Limited-use tokens are special below feature level exhaustedLevel. There, the last use deletes
-// the token while its requests may still be running, so Authority returns the token's parent, if
-// any. From exhaustedLevel on, an exhausted token is kept for a while. Once it is removed, its
-// pending writes are refused.
+// Below feature level exhaustedLevel, a limited-use token is deleted as soon as it is exhausted,
+// while its requests may still be running. For such a token Authority returns the parent's hash, if
+// there is a parent. From exhaustedLevel on, an exhausted token is kept for a while, and only
+// writes still pending after its removal are refused.
 func (c *Call) Authority() []byte {
 	switch {
 	case c.Token == nil:

@@ -150,7 +150,7 @@ func TestAWriteThatAPolicyOvertook(t *testing.T) {
 	}
 }
 
-// Revoking a token stops a request in progress, even one that has consumed the token's last use.
+// Revoking a token stops a request in progress, even the request that exhausted the token.
 func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -179,8 +179,8 @@ func TestTheLastUseOfATokenIsRevoked(t *testing.T) {
 	}
 }
 
-// A write fails if its token is revoked while it runs. This holds even if the write then refreshes
-// its view, and even if it consumed the last use of an orphan token.
+// A write fails if its token is revoked while the write runs. This holds even if the write then
+// refreshes its view, or if the token is an orphan that this write exhausted.
 func TestASlowWriteOfARevokedToken(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -26,10 +26,11 @@ type keyLock struct {
 // reading the record until the change is applied, so that concurrent changes do not undo each
 // other. The lock covers only this node; state.Basis detects changes made through other nodes.
 //
-// The caller must have at least one of the listed capabilities. This is checked before taking the
-// lock, so that auditing a refusal does not delay legitimate writers. Write checks policy again.
+// c.Caller must have at least one of the capabilities in needs. This is checked before taking the
+// lock, so that auditing a refusal does not delay legitimate writers. Node.Write checks policy
+// again.
 //
-// Errors are already audited: errs.PermissionDenied, errs.Busy, and those of Fence.
+// LockToWrite audits the errors it returns: errs.PermissionDenied, errs.Busy, and those of Fence.
 func (n *Node) LockToWrite(ctx context.Context, c *Call, operation, id string, needs ...policy.Capability) (unlock func(), err error) {
 	if !slices.ContainsFunc(needs, func(need policy.Capability) bool { return c.Caller.Allow(c.Path, need) }) {
 		return nil, n.Refuse(c, Operation{Name: operation, Need: needs[0]}, errs.PermissionDenied)

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// LastUse reports whether this request consumed the last use of the caller's token.
+// LastUse reports whether this request exhausted the caller's limited-use token.
 func (c *Call) LastUse() bool { return c.UseConsumed && c.Token.Uses == 0 }
 
 // maxStream is the maximum duration of a streaming request.
@@ -48,8 +48,8 @@ func (n *Node) countUse(c *Call) error {
 // request is refused. A token with n uses therefore admits at most n requests, despite concurrency
 // and crashes.
 //
-// Errors: errs.InvalidToken if another request took the last use, errs.OutcomeUnknown, and those of
-// a write.
+// Errors: errs.InvalidToken if another request exhausted the token first, errs.OutcomeUnknown, and
+// the errors of any replicated write.
 func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{

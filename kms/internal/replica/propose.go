@@ -49,10 +49,10 @@ func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.A
 }
 
 // resubmit calls try until the outcome is known or ctx ends. Between attempts it calls await, which
-// blocks until a retry makes sense or returns false to give up.
+// blocks until a retry makes sense. If await returns false, resubmit gives up.
 //
-// Retries also stop after resubmitFor. The state machine eventually forgets a proposal ID, and a
-// later retry could apply the command twice. A deadline on ctx would not prevent that, because Go's
+// Retries also stop after resubmitFor, because a retry could apply the command twice once the state
+// machine has forgotten the proposal ID. A deadline on ctx cannot enforce this limit, because Go's
 // timers stop while the host is suspended.
 func resubmit(ctx context.Context, await func(context.Context) bool, try func(again bool) (machine.Applied, error)) (machine.Applied, error) {
 	began := raftstore.BootTime()

@@ -24,7 +24,7 @@ type Proposer struct {
 		sync.Mutex
 		bar     *barrier.Barrier // encrypts commands; nil while the node is sealed
 		epoch   uint64           // epoch started by OpenEpoch; 0 unless this node acts as the leader
-		seq     uint64           // sequence number of the last command in this epoch
+		seq     uint64           // most recent sequence number assigned in this epoch
 		term    uint64           // raft term in which epoch was opened
 		periods uint64           // how many times this process has been unsealed
 	}

@@ -18,7 +18,7 @@ type View struct {
 }
 
 // WithState returns a copy of v that holds st, the state after a write. The copy keeps the caches
-// of v, which may be outdated. Use it to build the response, never for authorization.
+// of v, which may be outdated, so use the copy only to build the response, never for authorization.
 func (v *View) WithState(st *state.State) *View {
 	next := *v
 	next.State = st
@@ -71,8 +71,9 @@ func (r *Replica) publish(st *state.State) {
 	for _, hook := range r.onView {
 		hook(old, next)
 	}
-	// After a quorum recovery, this node may receive a snapshot that is older than its state. Its
-	// serving lease was granted for the newer state, so drop that lease and request a new one.
+	// After a quorum recovery, this node may receive a snapshot that is older than its current
+	// state. The node's serving lease was granted for the state being replaced, so drop the lease
+	// and request a new one.
 	regressed := old != nil && st.Index < old.Index && r.ServingPeriod.Load() != 0
 	if regressed {
 		r.store.Leases().StopServing()

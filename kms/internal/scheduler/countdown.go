@@ -38,10 +38,10 @@ func (cs countdowns) expired(d *state.Due, now time.Time, stateTime int64) bool 
 // ready reports whether the step d should run now. steady is true if the wall clock has not jumped
 // recently.
 //
-// Activating or unpublishing a key version requires an expired countdown and a steady clock. A
-// rotation only publishes a new version, so it needs less: either an expired countdown, or a steady
-// wall clock that has reached the due time. This keeps rotations on time after a host suspend,
-// which pauses the countdown.
+// Activating or unpublishing a key version requires both an expired countdown and a steady clock.
+// StepRotate only publishes a new version, so it runs as soon as its countdown expires or a steady
+// wall clock reaches the due time. Using the wall clock keeps rotations on time after a host
+// suspend, which pauses the countdown.
 func (cs countdowns) ready(d *state.Due, now time.Time, stateTime int64, steady bool) bool {
 	if d.Step == state.StepRotate {
 		return cs.expired(d, now, stateTime) || steady && now.UnixNano() >= d.At

@@ -9,8 +9,8 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
-// Earlier releases keep the state in radix trees. They run alongside this one during a rolling
-// upgrade, so the B+ tree must give the same results as a radix tree.
+// The B+ tree must give the same results as a radix tree, because during a rolling upgrade some
+// nodes run earlier releases, which keep the state in radix trees.
 func TestSameResultsAsARadixTree(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))

@@ -30,7 +30,8 @@ func (t *Txn[T]) Commit() *Tree[T] {
 	return t.tree
 }
 
-// Insert sets the value of key and returns the previous value, if any. It retains key.
+// Insert sets the value of key and returns the previous value, if any. The tree keeps the key slice
+// without copying it.
 func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
 	root := t.writableRoot()
 	if old, replaced = t.insert(root, key, value); !replaced {

@@ -70,8 +70,8 @@ func lowest(all []uint32) uint32 {
 	return low
 }
 
-// Put adds an entry and reports whether the table changed. It never weakens an existing entry:
-// flags are combined, and the later revoked-before time and expiry win.
+// Put adds an entry and reports whether the table changed. If id already has an entry, Put merges
+// the two: it combines their flags, and keeps the later revoked-before time and the later expiry.
 func (x *Txn) Put(id *ID, until uint32, mark Mark) bool {
 	var page entryPage
 	if n := x.t.nodes[id[0]]; n != nil {
@@ -94,8 +94,8 @@ func (x *Txn) Put(id *ID, until uint32, mark Mark) bool {
 // PutEntry is Put for a raw entry.
 func (x *Txn) PutEntry(e []byte) bool { return x.Put((*ID)(e), UntilOf(e), MarkOf(e)) }
 
-// ExtendRevokedBefore raises the expiry of every revoked-before entry to at least until. There may
-// be a million of them, so each page is copied only once.
+// ExtendRevokedBefore raises the expiry of every revoked-before entry to at least until, in Unix
+// minutes. There may be a million such entries, so each page is copied only once.
 func (x *Txn) ExtendRevokedBefore(until uint32) {
 	for first := range 256 {
 		if x.t.nodes[first] == nil || KindOf(byte(first)) == KindToken {

@@ -76,8 +76,9 @@ type Tombstone struct {
 // MaxTombstoneKIDs is the number of kids kept in the tombstone of an issuer's key.
 const MaxTombstoneKIDs = 256
 
-// AcceptOrigin checks whether k may get a new version that is imported (if imported is true) or
-// generated. If so, it updates k.Imported and k.KeySize. Errors: ErrImportedKey, ErrNotImported.
+// AcceptOrigin checks whether k may get a new version, and if so updates k.Imported and k.KeySize.
+// imported is true for an imported version and false for a generated one.
+// Errors: ErrImportedKey, ErrNotImported.
 func (k *Key) AcceptOrigin(imported bool, size uint32) error {
 	switch {
 	case imported && !k.Imported:

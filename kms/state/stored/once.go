@@ -37,8 +37,8 @@ func (r *OnceRecord) Result(tokens interface{ Token(hash []byte) *Token }) (any,
 	return nil, nil
 }
 
-// Validate rejects a malformed Once; nil is valid. It runs before a command is proposed, because a
-// malformed Once in the log would stop every node.
+// Validate rejects a malformed Once; nil is valid. Validate runs before a command is proposed,
+// because a malformed Once in the raft log would stop every node.
 func (o *Once) Validate() error {
 	if o != nil && (len(o.Key) != 32 || len(o.Request) != 32 || o.Caller == "") {
 		return stateerr.Corruptf("idempotent command lacks a caller or hashes")
@@ -46,8 +46,9 @@ func (o *Once) Validate() error {
 	return nil
 }
 
-// Repeats checks a retry against the original request. It returns ErrOnceMismatch if the requests
-// differ, and a *stateerr.Spent if the original created a credential.
+// Repeats compares request, the hash of a retried request, with the hash of the original. It
+// returns ErrOnceMismatch if they differ, and a *stateerr.Spent if they match but the original
+// created a credential.
 func (r *OnceRecord) Repeats(request []byte) error {
 	switch {
 	case string(r.Once.Request) != string(request):
@@ -58,7 +59,7 @@ func (r *OnceRecord) Repeats(request []byte) error {
 	return nil
 }
 
-// Decode reads o without using reflection. It reports failure through r.Bad.
+// Decode fills o from r without using reflection. It reports failure through r.Bad.
 func (o *Once) Decode(r *msgpack.Reader) {
 	f := r.MapHeader()
 	for name := r.Next(&f); name != 0; name = r.Next(&f) {

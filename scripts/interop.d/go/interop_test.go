@@ -71,8 +71,9 @@ func rows(text string) map[string][]string {
 	return out
 }
 
-// judgeTamperedSamples swaps tokens and keys in the samples and expects rejections. This proves
-// that the harness really passes them to the libraries.
+// judgeTamperedSamples swaps tokens and keys between samples and expects the libraries to reject
+// the result. This proves that the harness really passes each sample's token and keys to the
+// libraries.
 func judgeTamperedSamples(t *testing.T, node *server, made string) {
 	empty := node.URL + "/issuers/hs256/jwks.json"
 	for name, change := range map[string]func(of *sample, other sample){

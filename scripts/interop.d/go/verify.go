@@ -95,7 +95,7 @@ func (l library) language() string {
 	return "Go"
 }
 
-// versionOf is the version of a module that this program is linked with.
+// versionOf returns the version of a module linked into this program.
 func versionOf(module string) string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -85,8 +85,8 @@ func (r *Reader) Require(f Fields, names string) {
 // Done reports whether all input was consumed without error.
 func (r *Reader) Done() bool { return !r.Bad && len(r.Buf) == 0 }
 
-// length reads a number that is width bytes long. It sets r.Bad if n <= shorter, because the
-// canonical encoding of such a number uses fewer bytes.
+// length reads a number that is width bytes long. shorter is the largest value that has a shorter
+// encoding. A number that does not exceed it is not canonical, and sets r.Bad.
 func (r *Reader) length(width int, shorter uint64) uint64 {
 	n := r.number(width)
 	r.Bad = r.Bad || n <= shorter
