@@ -10,7 +10,7 @@ import (
 // small bodies, such as revocations, logins and unseal shares.
 type budget struct {
 	small pool // memory for bodies of up to 32 KiB
-	large pool // memory for larger bodies, and for small ones when their pool is full
+	large pool // memory for larger bodies; also used when the small pool is full
 }
 
 func newBudget(capacity, small int64) *budget {
@@ -76,16 +76,16 @@ func (s *Server) entry(holder string) uint16 {
 // workLimiter is a weighted semaphore that limits how many large requests are processed at once.
 // Processing such a request takes several times its body size in memory.
 type workLimiter struct {
-	next  chan struct{} // lock held while acquiring units; two requests with partial shares could deadlock
+	next  chan struct{} // lock held while acquiring units, so that two requests cannot each take some and deadlock
 	units chan struct{}
 }
 
 const (
-	workUnit     = 256 << 10 // a request needs one workLimiter unit for this many bytes of its body
+	workUnit     = 256 << 10 // bytes of request body per workLimiter unit
 	maxWorkUnits = dataBody / workUnit
-	// Requests with bodies of up to 1 MiB may bypass the workLimiter, so that they do not wait many
-	// seconds behind a large batch. bypassBudget limits the total size, in bytes, of such bodies in
-	// flight.
+	// bypassBudget limits the total bytes of the in-flight bodies that bypass the workLimiter.
+	// Bodies of up to 1 MiB may bypass it, so that they do not wait many seconds behind a large
+	// batch.
 	bypassBudget = 16 << 20
 )
 
@@ -93,8 +93,8 @@ func newWorkLimiter() workLimiter {
 	return workLimiter{next: make(chan struct{}, 1), units: make(chan struct{}, maxWorkUnits)}
 }
 
-// acquire waits for enough units to process a body of size bytes and returns their number. It
-// returns errOverloaded if ctx ends first.
+// acquire waits for enough units to process a body of size bytes, and returns how many units it
+// took. It returns errOverloaded if ctx ends first.
 func (t *workLimiter) acquire(ctx context.Context, size int) (int, error) {
 	select {
 	case t.next <- struct{}{}:

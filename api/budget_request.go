@@ -40,8 +40,8 @@ func (rq *request) retainMemory(b *body) error {
 // reserveResponse reserves memory for a large response, or returns errOverloaded.
 //
 // A response needs no new reservation if it is at most an eighth larger than the memory that the
-// request already holds. This allowance keeps most requests from failing on a full pool after their
-// work is done.
+// request already holds. Most responses fit that margin, so a full pool rarely fails a request that
+// has already done its work.
 func (rq *request) reserveResponse(length int) error {
 	n := int64(length) - rq.large - rq.large/8
 	if n <= 0 {

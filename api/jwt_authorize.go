@@ -44,11 +44,11 @@ var (
 )
 
 // cutGatewayPath removes the suffix after /v1/jwt/authorize/{issuer} from r's path. The suffix is
-// the end user's path, which some gateways append. It does not affect the decision, so it need not
-// be canonical.
+// the end user's path, which some gateways append. Authorization ignores the suffix, so it need not
+// be a canonical path.
 //
-// cut reports whether a suffix was removed. ok is false if the request must be refused, because a
-// proxy could interpret the suffix as path traversal.
+// The result cut reports whether a suffix was removed. The result ok is false if a proxy could
+// interpret the suffix as path traversal; the caller must then refuse the request.
 func cutGatewayPath(r *http.Request) (cut, ok bool) {
 	rest, found := strings.CutPrefix(r.URL.EscapedPath(), gatewayPath)
 	issuer, suffix, slash := strings.Cut(rest, "/")
@@ -142,8 +142,9 @@ func checkTyp(typ string) error {
 	return nil
 }
 
-// bearerOf returns the end user's bearer token (RFC 6750, section 2.1). presented is false if there
-// are no Bearer credentials. token is empty if there are several Authorization headers.
+// bearerOf returns the end user's bearer token (RFC 6750, section 2.1) and reports whether the
+// request presented one. A request with several Authorization headers counts as presenting an empty
+// token.
 func bearerOf(h http.Header) (token string, presented bool) {
 	lines := h["Authorization"]
 	if len(lines) != 1 {
@@ -174,8 +175,9 @@ func authorizeJWT(rq *request) error {
 	}
 	h := rq.w.Header()
 	delete(h, "Content-Type") // the response has no body
-	// The challenge does not reveal which check failed. The exception is scope (RFC 6750, section
-	// 3.1), which is reported only for an otherwise valid token.
+	// The WWW-Authenticate challenge does not reveal which check failed. The exception is
+	// insufficient_scope (RFC 6750, section 3.1), which is reported only for an otherwise valid
+	// token.
 	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
 	switch p.Access {
 	case jwt.Granted:
@@ -207,9 +209,9 @@ func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Claims"] = []string{base64.RawURLEncoding.EncodeToString(p.Claims)}
 }
 
-// plainHeader returns the claim value s if a header can carry it unchanged, and "" otherwise. A
-// value that we escaped, or that a proxy trimmed, could end up equal to another user's value. The
-// gateway can still find an omitted claim in X-Signet-Claims.
+// plainHeader returns the claim value s if a header can carry it unchanged, and "" otherwise.
+// Altering the value is unsafe: once escaped here or trimmed by a proxy, it could equal another
+// user's value. The gateway can still find an omitted claim in X-Signet-Claims.
 func plainHeader(s string) string {
 	if strings.Trim(s, " ") != s {
 		return ""

@@ -40,8 +40,8 @@ func anyKey(typ stored.KeyType, versions int, bits uint, name string) transit.Ke
 	return out
 }
 
-// The hand-written key encoding must match the wire type byte for byte, except that it orders
-// versions numerically.
+// The custom JSON encoder for keyResponse must produce the same bytes as marshaling wire.KeyData,
+// except that the custom encoder orders versions numerically.
 func TestAKeyIsWrittenAsTheWireTypeSays(t *testing.T) {
 	t.Parallel()
 	for _, typ := range stored.KeyTypes() {
@@ -111,7 +111,7 @@ func BenchmarkKeyAnswer(b *testing.B) {
 	})
 }
 
-// keyData builds the wire type that the hand-written encoding is compared with.
+// keyData builds the wire.KeyData that the output of the custom encoder is compared with.
 func keyData(k transit.KeyInfo) *wire.KeyData {
 	d := &wire.KeyData{
 		Name: k.Name, Type: string(k.Type), Keys: make(wire.KeyVersions, len(k.Versions)),

@@ -15,9 +15,9 @@ import (
 // unrouted is the operation label for requests refused before routing.
 const unrouted = "unrouted"
 
-// Metric labels for failures whose responses carry no error code. The last two mean that the
-// jwt/authorize route rejected an end user's JWT. If the calling gateway fails to authenticate
-// itself, the label is the usual error code.
+// Metric labels for failures whose responses carry no error code. "unauthorized" and
+// "insufficient_scope" mean that the jwt/authorize route rejected an end user's JWT. If that route
+// rejects the gateway's own token instead, the label is the usual error code.
 const (
 	outcomeAborted           wire.Code = "aborted"
 	outcomeUnauthorized      wire.Code = "unauthorized"

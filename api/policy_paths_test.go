@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// router.serves must return false for a policy rule only if no request path can match the rule.
+// router.serves reports whether any request path can match a policy rule. It must never return
+// false for a rule that could match.
 func TestRulesForPathsThatNothingServes(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -18,7 +19,7 @@ func TestRulesForPathsThatNothingServes(t *testing.T) {
 		"sys/policies/acl/web": true, "sys/policies/acl/Web": false, "sys/policies/acl/We*": false, "sys/policy/+": true, "sys/policy": true, "sys/sign/web": false,
 		"sys/heatlh": false, "sys/*": true, "sys/+": true, "auth/token/create": true, "auth/token/creat": false, "auth/token/*": true, "auth/*": true, "auth/+/login": true,
 		"auth/approle/role/+/secret-id": true, "auth/approle/rol/+": false, "jwt/sign/acme/access": true, "jwt/sing/acme/access": false,
-		// mounts that may be added later
+		// These rules count as served, because their mounts may be added later.
 		"kv/data/web": true, "payments/sign/web": true, "payments/sing/web": true, "auth/ldap/login/ann": true, "auth/ldap/*": true,
 	} {
 		if s.router.serves(path) != served {

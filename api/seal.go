@@ -14,8 +14,8 @@ func migrateSeal(rq *request, in *wire.MigrateSealRequest) (wire.SealMigration, 
 	return rq.s.kms.Sealing.MigrateSeal(ctx, rq.call, in.To)
 }
 
-// wrappingContext returns the context for a request that has an external KMS encrypt the root key.
-// It extends the route's timeout by the time allowed for the KMS calls.
+// wrappingContext returns the context for a request that calls an external KMS to encrypt the root
+// key. It extends the route's timeout by the time allowed for the KMS calls.
 func (rq *request) wrappingContext(client context.Context) (context.Context, context.CancelFunc) {
 	limit := rq.route.timeout + rq.s.kms.Sealing.MaxWrapTime()
 	_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // on error the old deadline stays

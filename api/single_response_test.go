@@ -10,7 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// The hand-written encoding must match the wire types.
+// The custom JSON encoder for singleResponse must produce the same output as marshaling the wire
+// types.
 func TestOneAnswerIsTheWireType(t *testing.T) {
 	t.Parallel()
 	r := &transit.Result{Text: "vault:v7:AAAA", Version: 7}

@@ -22,7 +22,8 @@ type source struct {
 	sentinels []sentinel // the sentinel errors of package errs
 }
 
-// code is an error code with the doc comments of its constant and its const block.
+// code is an API error code. Its doc field is the constant's comment, and group is the comment of
+// the enclosing const block.
 type code struct{ constant, name, group, doc string }
 
 // sentinel is a declaration such as Sealed = New(http.StatusServiceUnavailable, wire.Sealed, ...).
@@ -116,7 +117,8 @@ func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
 	s.codes = append(s.codes, code{"wire." + v.Names[0].Name, strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
 }
 
-// handlers returns the name of each route's function in table order, or "" if it has none.
+// handlers returns the names of the routes' handler functions, in the order of the route table. The
+// name is "" for a route without a named handler.
 func (s *source) handlers(t *testing.T) (names []string) {
 	t.Helper()
 	ast.Inspect(s.funcs["routes"].Body, func(n ast.Node) bool {

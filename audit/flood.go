@@ -55,13 +55,14 @@ func (f *flood) init() {
 	f.sources = make(map[string]allowance)
 }
 
-// Refuse records a request from the given address that was refused before authentication. The
-// record is written asynchronously, because a refusal discloses nothing of value.
+// Refuse records a request that was refused before authentication. The from argument is the
+// request's source address. The record is written asynchronously: the response need not wait for
+// it, because a refusal discloses nothing of value.
 //
 // Each source is limited to 10 records per second and 1 MiB per hour. All sources together are
 // limited to 100 records per second and 16 MiB per hour. Further requests are counted in one
-// summary per second. With less than 64 MiB free, requests are only counted, and the count is
-// written once there is space again.
+// summary record per second. With less than 64 MiB of free disk space, requests are only counted,
+// and the count is written once there is space again.
 func (l *Log) Refuse(rec *Record, from string) {
 	now := l.now()
 	f := &l.flood
@@ -119,7 +120,8 @@ func (f *flood) add(code string, now time.Time) {
 	f.codes.add(code, 1)
 }
 
-// drain writes the records queued by Refuse, or counts them if the write fails.
+// drain writes the records queued by Refuse. If the write fails, it counts them toward the next
+// summary record instead.
 func (l *Log) drain() {
 	f := &l.flood
 	f.mu.Lock()

@@ -169,7 +169,7 @@ func verified(t testing.TB, dir string, copies ...string) (recs []Parsed, r *Rep
 	return recs, r
 }
 
-// readDir reads a log that has neither damage nor gaps.
+// readDir reads the audit log in dir, and fails the test if the log is damaged or has gaps.
 func readDir(t testing.TB, dir string, copies ...string) []Parsed {
 	t.Helper()
 	recs, r := verified(t, dir, copies...)

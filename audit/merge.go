@@ -12,8 +12,9 @@ import (
 	"slices"
 )
 
-// merger reads several files as one log. Their seqs may overlap. To keep few files open, it opens a
-// rotated segment only when it reaches that segment's first seq.
+// merger reads several files as one audit log. The files may overlap in their sequence numbers
+// (seqs). To keep few files open, the merger opens a rotated segment only on reaching that
+// segment's first seq.
 type merger struct {
 	report  *Report
 	waiting []*part

@@ -18,8 +18,9 @@ import (
 const scanAtLeast = 8 << 20
 
 // openFile locks the directory, finishes any rotation interrupted by a crash, and opens the active
-// segment. torn is the length of the partial last line it removed. It syncs the file and the
-// directory, since a crashed process may have left changes in the page cache.
+// segment. It syncs the file and the directory, since a crashed process may have left changes in
+// the page cache. If the segment ends in a partial line, openFile removes that line and returns its
+// length in bytes as torn.
 func openFile(o Options) (_ *file, torn int64, err error) {
 	dir, err := openDirectory(o)
 	if err != nil {
@@ -112,8 +113,8 @@ func (f *file) firstRecord(name string) Parsed {
 	return s.rec
 }
 
-// resume finds the end of the log. If the active segment changed while the node was down, resume
-// schedules a rotation. The new segment's header then records the change.
+// resume finds the end of the audit log. If another program changed the active segment while the
+// node was down, resume schedules a rotation. The new segment's header then records the change.
 func (f *file) resume(saved position, segments []segment) (torn int64, err error) {
 	var newest uint64
 	if len(segments) > 0 {
@@ -163,7 +164,7 @@ func (f *file) resume(saved position, segments []segment) (torn int64, err error
 	return torn, nil
 }
 
-// expectedStart returns the seq with which the active segment began.
+// expectedStart returns the seq that the active segment's first record should have.
 func (f *file) expectedStart(saved position, newest uint64) (seq uint64, err error) {
 	if saved.synced.segment > newest || newest == 0 {
 		return cmp.Or(saved.synced.segment, 1), nil
@@ -177,8 +178,9 @@ func (f *file) expectedStart(saved position, newest uint64) (seq uint64, err err
 	return seq, err
 }
 
-// scan checks the tail of the active segment, truncates a torn last line and sets f.end. The
-// unsynced argument is the offset at which unsynced data starts. All of that data is checked.
+// scan checks the tail of the active segment, removes a torn last line and sets f.end. The tail
+// includes everything from the byte offset unsynced onward, which is the data that may not have
+// been synced.
 func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	info, err := f.log.Stat()
 	if err != nil {
@@ -211,8 +213,8 @@ func (f *file) scan(first uint64, unsynced int64) (torn int64, err error) {
 	return info.Size() - s.offset, nil
 }
 
-// scanFrom reads the active segment to its end. If offset is positive, it starts at the next line
-// boundary.
+// scanFrom reads the active segment from offset to its end. If offset is positive, scanFrom first
+// skips to the next line boundary.
 func (f *file) scanFrom(offset, size int64, first uint64) *scanner {
 	s := newScanner(io.NewSectionReader(f.log, offset, size-offset), first)
 	if offset > 0 {

@@ -59,11 +59,12 @@ const (
 	rankNone
 )
 
-// pick returns the index of the best node not yet tried, or -1 if there is none. Only reads are
-// used to probe whether the preferred node has recovered.
+// pick returns the index of the best node not yet tried, or -1 if there is none. A write (mutates
+// == true) is never used to probe whether the preferred node has recovered.
 //
-// A node that is cooling down after a timeout is a last resort, and is picked only at the start of
-// a failover round (first == true). This keeps a dead node from costing a timeout in every round.
+// A node that is cooling down after a timeout is a last resort. It can be picked only as the first
+// attempt of a pass over the nodes (first == true), so that a dead node does not add a timeout to
+// every pass.
 func (ns *nodes) pick(tried []bool, mutates, first bool) int {
 	ns.mu.Lock()
 	defer ns.mu.Unlock()

@@ -24,8 +24,8 @@ func (s Sys) Rotation(ctx context.Context) (wire.RotationConfig, error) {
 	return fetch[wire.RotationConfig](ctx, s.c, call{method: http.MethodGet, path: "sys/rotate/config"})
 }
 
-// ConfigureRotation updates the automatic barrier key rotation settings that are set in req. It
-// requires sudo on sys/rotate/config.
+// ConfigureRotation configures automatic rotation of the barrier key. Only the fields that are set
+// in req change. It requires sudo on sys/rotate/config.
 func (s Sys) ConfigureRotation(ctx context.Context, req wire.RotationRequest) error {
 	return s.c.run(ctx, call{method: http.MethodPost, path: "sys/rotate/config", mutates: true, body: req})
 }

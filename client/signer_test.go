@@ -142,8 +142,8 @@ func TestSignerPublic(t *testing.T) {
 	}
 }
 
-// A Signer uses the current signing version. That is not the latest version if the latest is
-// pending or was withdrawn before it became active.
+// A Signer uses the current signing version. It skips newer versions that are still pending or were
+// withdrawn before they became active.
 func TestSignerOfAKeyWithALeadTime(t *testing.T) {
 	t.Parallel()
 	versions := map[string]string{}

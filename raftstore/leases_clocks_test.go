@@ -8,9 +8,9 @@ import (
 	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// A leader judges clocks only once it has enough offsets. Suppose it knows only its own clock and
-// one wrong clock. It must not conclude that its own is wrong, or it would transfer leadership to
-// the faulty node.
+// A leader decides which nodes have correct clocks only after collecting enough clock offsets. With
+// just its own clock and one wrong clock to compare, the leader must not blame its own, or it would
+// transfer leadership to the faulty node.
 func TestALeaderNamesRightClocksWhenItCanTell(t *testing.T) {
 	t.Parallel()
 	const h = time.Hour

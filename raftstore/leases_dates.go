@@ -13,7 +13,7 @@ import (
 // leaderClock is a reading of a leader's wall clock.
 type leaderClock struct {
 	term     uint64
-	wall     int64         // the leader's time in Unix nanoseconds; 0 if its release is too old to send it
+	wall     int64         // the leader's time in Unix nanoseconds; 0 from older releases, which do not send it
 	sent     lease.Instant // local time when the reading was requested
 	received lease.Instant // local time when the reading arrived
 }
@@ -48,9 +48,9 @@ func (l *Leases) LeaderTime() (int64, error) {
 	return c.earliest(now), nil
 }
 
-// DatedUntil returns the latest timestamp that any node may have taken from an outdated leader
-// clock, in Unix nanoseconds. A leader clock becomes outdated when the leader changes or the clock
-// is set back.
+// DatedUntil returns an upper bound, in Unix nanoseconds, on the timestamps that nodes may have
+// derived from outdated readings of the leader's clock. A reading becomes outdated when the leader
+// changes or its clock is set back.
 func (l *Leases) DatedUntil() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -66,13 +66,13 @@ func (l *Leases) ownClock(term uint64) *leaderClock {
 	return &leaderClock{term, l.store.opts.Now().UnixNano(), asked, bootTime()}
 }
 
-// clockSlack is how far a clock may go back between two readings without counting as set back. Time
-// synchronization makes small corrections.
+// clockSlack is the largest backward clock step that is ignored. It allows for the small
+// corrections that time synchronization makes.
 const clockSlack = 50 * time.Millisecond
 
-// compareClock compares a new reading of the leader's clock with the previous reading. It raises
-// datedUntil if the leader changed or the clock went back, because nodes may use the old clock
-// until their leases expire. mu must be held.
+// compareClock compares a new reading of the leader's clock with the previous one. If the leader
+// changed or its clock went back, nodes may use the old reading until their leases expire, so
+// compareClock raises datedUntil to cover that time. The caller must hold l.mu.
 func (l *Leases) compareClock(c *leaderClock) {
 	old := l.lastClock.Load()
 	over := c.received + lease.Instant(lease.Booking)

@@ -72,8 +72,8 @@ func (r *Recovery) open() (err error) {
 	if err != nil {
 		return err
 	}
-	// Refuse to recover from an incomplete log. The missing entries were acknowledged and may
-	// include revocations, which a recovery must preserve. Open would also reject the result.
+	// Refuse to recover from an incomplete raft log. The missing entries were acknowledged and may
+	// include revocations, which must survive. Open would also reject the recovered directory.
 	if err := s.dir.checkLogComplete(max(summary.Last, index)); err != nil {
 		return err
 	}
@@ -87,9 +87,9 @@ func (r *Recovery) open() (err error) {
 	return r.scan()
 }
 
-// scan finds raft's latest configuration, in the newest snapshot or a later entry. It skips the
-// entries before the snapshot. If the snapshot came from a leader, those entries are outdated and
-// followed by a gap.
+// scan finds raft's latest configuration, in the newest snapshot or a later log entry. It skips the
+// entries before the snapshot, because installing a leader's snapshot leaves them outdated and
+// followed by a gap in the log.
 func (r *Recovery) scan() error {
 	metas, err := r.store.snapshots.List()
 	if err != nil {
@@ -215,10 +215,10 @@ func (r *Recovery) nextMemberList(dead []string, voters int) *MemberList {
 	return &next
 }
 
-// RemoveDead permanently removes the dead nodes. It writes the member list, then replaces the log
-// with one snapshot under the new configuration. Uncommitted entries in the log take effect. It can
-// be rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state machine, file
-// system errors.
+// RemoveDead permanently removes the dead nodes. It writes the member list, then replaces the raft
+// log with one snapshot under the new configuration. The snapshot includes uncommitted entries.
+// RemoveDead can be rerun after a crash at any step. Errors: those of Plan, a *Fatal from the state
+// machine, file system errors.
 func (r *Recovery) RemoveDead(dead []string) (*MemberList, error) {
 	config, memberList, err := r.plan(dead)
 	if err != nil {

@@ -113,8 +113,8 @@ func TestAnUnfinishedSeedIsRefusedAndReplaced(t *testing.T) {
 	}
 }
 
-// A full disk leaves a directory that Open rejects, and that can be seeded again once there is
-// space.
+// If seeding fails on a full disk, Open rejects the directory. Seeding can be repeated once there
+// is space.
 func TestASeedOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{120, 160, 200, 240} { // KiB of the 256 KiB disk to fill beforehand

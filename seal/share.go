@@ -44,8 +44,8 @@ const (
 
 type shareBytes = [shareSize]byte
 
-// Share is one share of the root secret. It is redacted when printed. Use Hex or Base64 to export
-// it when it is issued.
+// Share is one share of the root secret. It is redacted when printed. To hand a new share to its
+// holder, use Hex or Base64.
 type Share struct {
 	redact.Secret
 	hidden func() *shareBytes // returns the share's bytes, which the closure hides from fmt; nil in the zero Share

@@ -8,7 +8,7 @@ type TokenStatus struct {
 	Known    bool      // true once the external KMS has reported the token's lifetime
 	Expires  time.Time // when the token expires; zero if never or unknown
 	Warning  string    // why auto-unseal may stop working, or ""; safe to show publicly
-	Detail   string    // full error of a failed renewal; only for the log, as it has addresses and paths
+	Detail   string    // full error of a failed renewal; has addresses and paths, so only for the server log
 	Failures uint64    // number of failed renewals since the process started
 }
 

@@ -14,8 +14,9 @@ type ShareInfo struct {
 }
 
 // Check verifies that text is one of the record's shares, without counting it toward an unseal. It
-// accepts base64 and upper- or lower-case hex, and ignores surrounding white space. It returns
-// ErrRecord or any ErrShare error except ErrShareRepeated.
+// accepts base64 and upper- or lower-case hex, and ignores surrounding white space.
+//
+// Errors: ErrRecord and the ErrShare* errors, though never ErrShareRepeated.
 func (r *Record) Check(text string) (ShareInfo, error) {
 	raw, err := r.verify(text)
 	if err != nil {
@@ -25,9 +26,11 @@ func (r *Record) Check(text string) (ShareInfo, error) {
 	return ShareInfo{Index: int(raw[offIndex]), Generation: r.Generation}, nil
 }
 
-// verify decodes and verifies a share, which the caller must wipe. The checks are ordered to give
-// the most useful error: encoding, checksum (before any field is trusted), cluster and generation,
-// and finally the commitment. Only the commitment proves that the share is genuine.
+// verify decodes and verifies a share. The caller must wipe the result.
+//
+// The checks are ordered to give the most useful error. The encoding and checksum come first, so
+// that no damaged field is trusted. Next come the cluster and generation, and finally the
+// commitment. Only the commitment proves that the share is genuine.
 func (r *Record) verify(text string) (*shareBytes, error) {
 	if err := r.validate(); err != nil {
 		return nil, err

@@ -19,7 +19,8 @@ type Cluster struct {
 }
 
 // NewCluster starts n nodes, initializes the first and joins the others with join tokens. It
-// returns once all are unsealed, serving and voting. Each node is checked when the test ends.
+// returns once all are unsealed, serving and voting. Each node's invariants are checked when the
+// test ends.
 func NewCluster(t testing.TB, n int, opts ...Option) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t}
@@ -114,8 +115,8 @@ func (c *Cluster) Join(n *Node, replica bool) {
 	c.Admitted(n)
 }
 
-// Admitted completes the setup of a node that the test joined without calling Join. It gives n the
-// cluster's shares and root token, and unseals it.
+// Admitted finishes setting up n after the test has sent the join request itself instead of calling
+// Join. It gives n the cluster's unseal shares and root token, and unseals n.
 func (c *Cluster) Admitted(n *Node) {
 	c.t.Helper()
 	n.adoptSecrets(c.Nodes[0])

@@ -1,12 +1,13 @@
-// Package apitest runs real Signet nodes and clusters for tests. It starts each node in its own
-// directory on a loopback port, initializes and unseals it, sends it requests, and stops or kills
-// it. Package daemon does the building and the process handling.
+// Package apitest runs real Signet nodes and clusters for tests. Each node has its own directory
+// and loopback port. A test can start, initialize, unseal, call, stop and kill a node. Package
+// daemon builds the binary and manages the processes.
 //
-// Nothing is mocked. The harness observes a node only through its responses, files and log.
+// Nothing is mocked. The harness observes a node only through its responses, files and server log.
 //
-// Every test ends with the checks of [Node.CheckAll]: the audit log is intact, every response has
-// an audit record, every intent has an outcome, every acknowledged effect still holds, no issued
-// secret appears in a file or the log, and all files are private.
+// Every test ends with the checks of [Node.CheckAll]. The audit log must be intact, with a record
+// for every response and an outcome record for every intent record. Every acknowledged change must
+// still be in effect. No issued secret may appear in a file or the server log, and all files must
+// be private.
 //
 // Start with New in node.go and Problems in check.go. The tests in this directory are the server's
 // end-to-end scenarios.

@@ -130,8 +130,9 @@ func TestAFloodBeforeTheNodeServes(t *testing.T) {
 	}
 }
 
-// sendMany pipelines count copies of a request over several connections and describes an unexpected
-// response, if any. A status of 0 matches any status. count must be a multiple of 25.
+// sendMany pipelines count copies of a request over several connections. The count must be a
+// multiple of 25. sendMany returns "" if every response has the given status, and otherwise
+// describes one unexpected response. A status of 0 matches any status.
 func sendMany(n *apitest.Node, count int, method, path, token, body string, status int) string {
 	const together = 25
 	request := fmt.Sprintf("%s /v1/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n%s", method, path, token, len(body), body)

@@ -121,7 +121,7 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 }
 
 // prepareRole creates the prerequisites of an AppRole write route and makes w a valid request for
-// it.
+// that route. The below argument is the part of the path after the role name.
 func (w *write) prepareRole(t *testing.T, n *apitest.Node, name, below string, deleting bool) {
 	t.Helper()
 	role := "auth/approle/role/" + name
@@ -234,8 +234,8 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	}
 }
 
-// withoutTimes returns a response's data without the fields that describe the wait for a change to
-// reach all nodes. A replayed response omits those fields.
+// withoutTimes returns a response's data without barrier_ms and effective, which a replayed
+// response omits. Both describe the wait for the change to reach all nodes.
 func withoutTimes(r apitest.Reply) any {
 	data, is := r.At("data").(map[string]any)
 	if !is {

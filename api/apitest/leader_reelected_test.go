@@ -19,9 +19,8 @@ func transferQuickly(t *testing.T, c *apitest.Cluster, through, n *apitest.Node)
 	})
 }
 
-// wantStillServing checks that the leader keeps renewing the read leases that nodes need in order
-// to serve. It writes through n, waits for the current leases to expire, and checks that all nodes
-// still serve.
+// wantStillServing checks that the leader keeps renewing the nodes' serving leases. It writes
+// through n, waits for the current leases to expire, and checks that all nodes still serve.
 func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key string) {
 	t.Helper()
 	alive := func() {
@@ -42,7 +41,7 @@ func wantStillServing(t *testing.T, c *apitest.Cluster, n *apitest.Node, key str
 }
 
 // A node loses and regains leadership so quickly that it does not notice, and no write happens in
-// between. It must still act as a new leader and grant read leases under the new raft term.
+// between. It must still act as a new leader and grant serving leases under the new raft term.
 func TestLeadershipComesBackAtOnce(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

@@ -88,8 +88,8 @@ func (s *Scanner) Find(content []byte) []string {
 	return found
 }
 
-// find is exempt from the race detector, which would make the scan after every test ten times
-// slower. It reads no shared memory.
+// find is exempt from race detection, which would make the scan after every test ten times slower.
+// The exemption is safe because find reads no shared memory.
 //
 //go:norace
 func (s *Scanner) find(content []byte) []string {

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// A backup that is too large for an online restore is flagged on save, verify and restore. It can
-// still be restored into an empty data directory.
+// If a backup is too large to restore into a running cluster, the save, verify and restore
+// responses all say so. The backup can still be restored into an empty data directory.
 func TestABackupThatIsTooLong(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()

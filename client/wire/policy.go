@@ -53,9 +53,9 @@ type AccessorCapabilitiesRequest struct {
 	Paths    StringList `json:"paths,omitzero"`
 }
 
-// Capabilities is the response data of the capabilities endpoints. It maps each path to its sorted
-// capabilities, or to ["deny"] if there are none. For a request with exactly one path, the list is
-// repeated under [CapabilitiesMember].
+// Capabilities is the response data of the capabilities endpoints. It maps each path to a sorted
+// list of the token's capabilities there, or to ["deny"] if there are none. If the request named
+// exactly one path, that path's list also appears under the key [CapabilitiesMember].
 type Capabilities map[string][]string
 
 // CapabilitiesMember is the extra key in a single-path [Capabilities] response.

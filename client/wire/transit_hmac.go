@@ -1,6 +1,6 @@
 package wire
 
-// HMACRequest is the body of POST <mount>/hmac/:name[/:algorithm]. Keys of every type make HMACs.
+// HMACRequest is the body of POST <mount>/hmac/:name[/:algorithm]. Every key type supports HMAC.
 // Input is required unless BatchInput is present.
 type HMACRequest struct {
 	HashAlgorithm string          `json:"hash_algorithm,omitzero"` // sha2-256 if absent

@@ -29,8 +29,8 @@ func serveSecrets(w http.ResponseWriter, r *http.Request) {
 	}[r.URL.Path])
 }
 
-// If stdout fails, a one-time secret is shown on the terminal. Without a terminal, a hint
-// explains how to invalidate it.
+// If a one-time secret cannot be written to stdout, it is shown on the terminal. Without a
+// terminal, a hint explains how to invalidate the lost secret.
 func TestASecretThatCannotBeWritten(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(serveSecrets))
 	t.Cleanup(server.Close)

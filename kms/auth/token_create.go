@@ -40,10 +40,12 @@ const maxUses = 1 << 31
 
 // CreateToken creates a token. The caller needs the update capability on the request's path.
 //
-// A periodic or orphan token also needs sudo, unless a role or the create-orphan path allows it. A
-// caller that lacks the required sudo gets errs.BadRequest. Without sudo, a caller can grant only
-// its own policies or those that the role allows. A token with limited uses cannot create tokens,
-// since they would escape the limit.
+// A periodic token also needs sudo, unless its role has a period. An orphan token needs sudo,
+// unless it comes from a role or the create-orphan path. A caller that lacks the required sudo gets
+// errs.BadRequest. Without sudo, a caller can grant only its own policies or those that the role
+// allows.
+//
+// A token with a use limit cannot create tokens, since that would let it get around the limit.
 func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenRequest) (credential.Token, TokenInfo, error) {
 	var role *stored.TokenRole
 	if req.Role != "" {
@@ -90,8 +92,9 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 	return token, infoOf(&record, c.Now()), nil
 }
 
-// checkSudo rejects options that need sudo if the caller lacks it. As in Vault, this is a bad
-// request rather than a denial, since the caller could create a token without those options.
+// checkSudo rejects the orphan and period options if they need sudo and the caller lacks it. As in
+// Vault, the error is "bad request" rather than "permission denied", since the caller could create
+// a token without those options.
 func (r *TokenRequest) checkSudo(c *node.Call, role *stored.TokenRole) error {
 	switch {
 	case maySudo(c):
@@ -104,7 +107,7 @@ func (r *TokenRequest) checkSudo(c *node.Call, role *stored.TokenRole) error {
 }
 
 // applyRole merges a role's settings into the request. The role decides whether the token is an
-// orphan. Where both set a limit, the lower one wins.
+// orphan. If the role and the request both set a limit, the lower value applies.
 func (r *TokenRequest) applyRole(role *stored.TokenRole) (warnings []string) {
 	if role == nil {
 		return nil

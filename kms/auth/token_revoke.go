@@ -15,11 +15,12 @@ import (
 )
 
 // RevokeToken removes a token and all its descendants in one command. Once it returns, no new
-// request is accepted with any of them. If orphan is set, the children become orphans instead. The
-// caller needs the update capability, and also sudo for orphan.
+// request is accepted with any of them. If orphan is true, only the token itself is removed, and
+// its children become orphans. The caller needs the update capability, and also sudo if orphan is
+// true.
 //
-// Errors: errs.BadRequest if no token is given; errs.TokenNotFound, only when revoking by accessor
-// or with orphan.
+// Errors: errs.BadRequest if no token is given. An unknown token is an error (errs.TokenNotFound)
+// only if ref is an accessor or orphan is true.
 func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, orphan bool) error {
 	need := policy.Update
 	if orphan {
@@ -49,7 +50,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
 		if c.View.Token(t.Hash) == nil {
-			return nil, nil // the token is already gone: older feature levels remove it when its last use begins
+			return nil, nil // older feature levels remove a use-limited token as its final use begins
 		}
 		proposed = true
 		return &state.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
@@ -61,9 +62,9 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 	return err
 }
 
-// resolveExpired looks up a token to revoke that has expired by this node's clock. That clock may
-// be ahead, so other nodes may still accept the token. The token counts as expired only if the time
-// in the replicated state agrees.
+// resolveExpired finds a token even though it has expired by this node's clock. Such a token must
+// still be revoked, because this clock may be ahead and other nodes may still accept it. The lookup
+// fails if the token has also expired by the time in the replicated state.
 func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*stored.Token, error) {
 	t, err := s.resolveAt(c, ref, 0)
 	if err != nil {

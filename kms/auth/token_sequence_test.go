@@ -182,8 +182,9 @@ func (a *attacker) check() {
 	}
 }
 
-// No sequence of creations and renewals lets a caller without sudo gain a policy that no role
-// allows, or get a token that never expires or outlives its explicit max TTL.
+// A caller without sudo cannot escalate through any sequence of token creations and renewals. It
+// gains a new policy only if a role allows that policy. Each of its tokens expires, and none
+// outlives its explicit max TTL.
 func TestNoSequenceOfCallsEscalates(t *testing.T) {
 	t.Parallel()
 	a := newAttacker(t)

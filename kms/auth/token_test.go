@@ -71,8 +71,8 @@ func TestRevokingTwiceIsNoError(t *testing.T) {
 	}
 }
 
-// Every request checks all ancestors of its token, so the depth is limited. An orphan starts a new
-// chain.
+// A chain of child tokens has a maximum length, because every request checks all ancestors of its
+// token. An orphan token starts a new chain.
 func TestAChainOfTokensHasAnEnd(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

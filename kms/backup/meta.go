@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// Format is the format name in a backup's metadata. Version is incremented whenever the format
-// changes so that older builds cannot read it.
+// Format is the format name in a backup's metadata. Version is incremented for every format change
+// that older builds cannot read.
 const (
 	Format  = "signet-backup"
 	Version = 1
 )
 
-// Meta is a backup's plaintext metadata. It contains no secrets and, like the other files, is
-// covered by the sealed checksums.
+// Meta is a backup's plaintext metadata. It contains no secrets. Like the other files in the
+// backup, it is authenticated by the encrypted list of checksums.
 type Meta struct {
 	Format        string    `json:"format"`
 	Version       int       `json:"format_version"`

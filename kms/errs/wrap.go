@@ -45,9 +45,9 @@ func (d *staleError) Unwrap() error { return d.error }
 // state.
 func Stale(err error) error { return &staleError{err} }
 
-// IsStale reports whether err was decided on a possibly outdated state: the node may be behind, or
-// a concurrent write won. Nothing was changed, and the request should be retried on the latest
-// state. See kms/internal/node/stale.go.
+// IsStale reports whether err is based on possibly outdated state, because the node may be behind
+// or the request lost a race with another write. Such a request changed nothing, and should be
+// retried on the latest state. See kms/internal/node/stale.go.
 func IsStale(err error) bool { return err != nil && errors.As(err, new(*staleError)) }
 
 // ChangedMeanwhile returns the error for a result invalidated by a concurrent change.
@@ -56,8 +56,8 @@ func ChangedMeanwhile(kind, name string) error {
 }
 
 // SpentError is the response to an idempotent retry whose first attempt created a token or secret
-// id. A credential is shown only once, so the error carries the credential's accessor instead. It
-// matches IdempotencySpent.
+// id. A credential is shown only once, so the error carries the credential's accessor instead. A
+// SpentError matches IdempotencySpent under errors.Is.
 type SpentError struct{ Accessor string }
 
 func (e *SpentError) Error() string {
@@ -74,8 +74,8 @@ func Accessor(err error) string {
 	return ""
 }
 
-// SealFailure reports a failure of an external KMS as SealUnavailable, unless err already has a
-// code. w may be nil.
+// SealFailure wraps the failure of an external KMS as SealUnavailable. If err already has an API
+// error code, it is returned unchanged. The message names the seal w, unless w is nil.
 func SealFailure(w namedSeal, err error) error {
 	if Code(err) != "internal" {
 		return err

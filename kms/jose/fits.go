@@ -7,10 +7,11 @@ import (
 
 // Fits reports whether a token with these claims could have been issued under this profile. The
 // profile must allow the token's audiences, scopes and subject. Every claim that the profile sets
-// must be present with the profile's value; values that use templates are not compared.
+// must be present with the profile's value, or with any value if the profile uses a template for
+// it.
 //
-// Fits cannot tell apart profiles with the same rules. If a profile is made stricter, tokens that
-// it issued earlier may no longer fit.
+// Fits does not prove which profile issued a token, since two profiles may have the same rules. If
+// a profile is made stricter, tokens that it issued earlier may no longer fit.
 func (r *Rules) Fits(c *Claims) bool {
 	for _, a := range c.Audience {
 		if len(r.audience) > 0 && !slices.Contains(r.audience, a) {

@@ -52,7 +52,8 @@ func ParseJWK(raw []byte) (*JWK, error) {
 }
 
 // ReadJWK parses the parameters of any JWK, including a private or symmetric one, and checks that
-// they are consistent. It does not load the key. It returns ErrJWK or ErrUnsupportedKey.
+// they are consistent. It does not load the key material. On failure it returns ErrJWK or
+// ErrUnsupportedKey.
 func ReadJWK(raw []byte) (*Params, error) {
 	m, err := readJWK(raw)
 	if err != nil {

@@ -18,11 +18,11 @@ import (
 )
 
 // CompromiseVersion immediately and permanently marks a version of an issuer's key as compromised.
-// The version leaves the JWKS, and all tokens with its kid are rejected. That includes older
-// tokens, because an attacker with the key can backdate iat.
+// The version leaves the JWKS, and all tokens with its kid are rejected. That includes tokens dated
+// before the compromise, because an attacker with the key can backdate iat.
 //
-// If the compromised version was signing, the pending version takes over. If none is pending, a new
-// version is generated. A dry run is audited but changes nothing.
+// If the compromised version was the signing version, the pending version replaces it, or a newly
+// generated one if none is pending. A dry run is audited but changes nothing.
 //
 // The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
 // errs.BadRequest for an unknown kid, errs.BadTransition if the version is already compromised or
@@ -105,8 +105,8 @@ func findCompromised(c *node.Call, a *gate.Admission, name, kid string) (*issuer
 	return iv, v, nil
 }
 
-// compromiseImpact describes the effects of marking version v as compromised. It works both before
-// and after the change.
+// compromiseImpact describes the effects of marking version v as compromised. It may be called
+// before v is marked, as in a dry run, or afterwards.
 func compromiseImpact(c *node.Call, iv *issuerView, v *stored.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {

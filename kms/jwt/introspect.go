@@ -61,7 +61,8 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		}
 		if t.reason == jose.ReasonNone && !mayIntrospect(c, t.claims) {
 			t.reason = jose.ReasonWrongAudience
-			// Cancel the final recheck: an error from it would reveal that the token was active.
+			// Skip the usual recheck of the token before the response is sent. An error from that
+			// recheck would reveal that the token was active.
 			w.active, c.Accepted = nil, nil
 		}
 		a.Record.Alg, a.Record.Input = i.Alg, s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
@@ -112,9 +113,9 @@ func requireAudience(c *node.Call, claims *jose.Claims) {
 	})
 }
 
-// introspection builds the response for an active token. It starts with the fields "active" and
-// "token_type". The token's claims follow, except any with those two names, which only the server
-// may set.
+// introspection builds the response for an active token. The response starts with the fields
+// "active" and "token_type", followed by the token's claims. Claims with either of those names are
+// dropped, because only the server may set them.
 //
 // RFC 7662 requires scopes as one string and times in whole seconds. Both are re-encoded, because a
 // token that was signed outside Signet may use another form.

@@ -26,12 +26,12 @@ func deletedIssuer(v *replica.View, i *stored.Issuer) error {
 	return errs.Errorf(errs.KeyDeleted, "the issuer %s is deleted and will be destroyed with its key after %s; until then it can be undeleted", i.Name, after)
 }
 
-// DeleteIssuer disables an issuer with its profiles and documents, provided that deletion_allowed
-// is set. The issuer and its key are destroyed after the grace period. If grace is nil, the period
-// defaults to the longer of the mount's grace period and transit.DefaultGrace. Deleting an issuer
-// twice changes nothing.
+// DeleteIssuer disables an issuer, including its profiles, JWKS and discovery documents. The issuer
+// must have deletion_allowed set. The issuer and its key are destroyed after the grace period. If
+// grace is nil, the period defaults to the longer of the mount's grace period and
+// transit.DefaultGrace. Deleting an already deleted issuer changes nothing.
 //
-// The caller needs the delete capability, and also sudo for a grace period below the default.
+// The caller needs the delete capability, and also sudo for a grace period below that default.
 // Errors: errs.IssuerNotFound, errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, grace *time.Duration) error {
 	need := policy.Delete
@@ -67,7 +67,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 }
 
 // UndeleteIssuer restores a deleted issuer with its key and profiles. The caller needs the update
-// capability. Errors: errs.IssuerNotFound, errs.BadRequest if it is not deleted.
+// capability. Errors: errs.IssuerNotFound, and errs.BadRequest if the issuer is not deleted.
 func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string) (wire.IssuerData, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/issuers/undelete", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name

@@ -16,13 +16,13 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Join makes this node, which must have no data, a member of a cluster. The send callback delivers
-// the request to a node of that cluster. Join returns once the membership is on disk; the leader
-// then replicates the rest.
+// Join adds this node to a cluster. The node must have no data. The send callback delivers the
+// request to a node of that cluster. Join returns once the membership is on disk; the leader then
+// replicates the cluster's data to this node.
 //
 // Join is unauthenticated, and the caller may name a target that never responds. Join therefore
-// holds no lock while it waits for the response; see joinLimiter. If the node is initialized during
-// that wait, the join fails.
+// holds no lock while it waits for the response; see joinLimiter. If this node is initialized
+// during that wait, the join fails.
 //
 // Errors: errs.Initialized, errs.BadRequest, errs.Busy, and the callback's errors.
 func (s *Service) Join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {

@@ -51,7 +51,8 @@ func TestAJoinThatHangsIsInNobodysWay(t *testing.T) {
 	err = join(func() {
 		concurrent := 0
 		err := join(func() {
-			// On a slow machine, the first attempt may already be old enough to evict.
+			// On a slow machine, the first join may already be older than JoinEvictAfter. The third
+			// join then evicts it instead of failing with errs.Busy.
 			err := join(func() { evicted = true })
 			if evicted && time.Since(start) < members.JoinEvictAfter || !evicted && !errors.Is(err, errs.Busy) {
 				t.Errorf("a third join: %v", err)

@@ -13,8 +13,9 @@ import (
 // raiseLevel raises the cluster's feature level to the highest that all members support. It polls
 // the members and needs an answer from each, because an unreachable member may run an older build.
 //
-// If a node joins during the poll, the state machine refuses the command. A member that is later
-// downgraded stops when it reaches the command in its raft log.
+// If a node joins during the poll, the state machine refuses the command that raises the level. If
+// a member is later downgraded to a build without that level, the member shuts down on reaching the
+// command in its raft log.
 func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 	if v.Membership.Level >= state.Level || time.Since(s.loop.lastLevelPoll) < levelPollInterval {
 		return nil

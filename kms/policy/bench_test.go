@@ -62,7 +62,7 @@ func BenchmarkAllowWorst(b *testing.B) {
 	}
 }
 
-// BenchmarkCompile measures the extra cost of a token's first request.
+// BenchmarkCompile measures compiling an ACL, which a token's first request may have to wait for.
 func BenchmarkCompile(b *testing.B) {
 	var t strings.Builder
 	for i := range 500 {

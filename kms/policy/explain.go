@@ -35,12 +35,13 @@ type Explanation struct {
 	Path string
 	// Need holds the requested capabilities. If it is empty, the query is about any access.
 	Need Capability
-	// Allowed is the result of Caller.Allow or, if Need is empty, whether any access is allowed.
+	// Allowed is the result of Caller.Allow. If Need is empty, Allowed reports whether any access
+	// is allowed.
 	Allowed bool
 	// Capabilities are those the deciding rule grants; see Caller.Capabilities.
 	Capabilities Capability
-	// Rule is the deciding rule, or the zero value if none matches. For root, only Policy and
-	// Capabilities are set.
+	// Rule is the deciding rule, or the zero value if none matches. For a root caller, only
+	// Rule.Policy and Rule.Capabilities are set.
 	Rule Rule
 	// Reason is the decision as a sentence.
 	Reason string
@@ -65,8 +66,8 @@ func ExplainRoot(path string, need Capability) Explanation {
 // Explain decides access to path under the policies ps and explains the result. Nil policies are
 // skipped.
 //
-// The path is treated as a listing if List is needed. As in ACL.Capabilities, it is also a listing
-// if it has a trailing slash and no capability is asked for.
+// The request counts as a list request if need includes List. As in ACL.Capabilities, it also
+// counts as one if need is empty and path ends in a slash.
 //
 // The decision comes from the compiled ACL. The explanation comes from a scan of all rules.
 func Explain(ps []*Policy, path string, need Capability) Explanation {
@@ -138,8 +139,9 @@ func (g *grant) matchesAll(path string) bool {
 	return ok && g.wild.matches(rest)
 }
 
-// findOthers records the rules that match the path but were overridden. It returns the
-// highest-ranked of them that does not share the deciding rule's pattern, or nil.
+// findOthers records the rules that match the path but were overridden. It returns the runner-up:
+// the highest-ranked such rule whose pattern differs from the deciding rule's. The result is nil if
+// there is no runner-up.
 func (x *explainer) findOthers() (runnerUp *grant) {
 	if x.Rule.Pattern == "" {
 		return nil

@@ -39,10 +39,12 @@ const (
 	sealPoll        = 100 * time.Millisecond
 )
 
-// AutoUnseal unseals the node with the configured seals. It returns when the node is unsealed
-// by any means or ctx ends. While an external KMS is unavailable it keeps retrying, and the seal
-// status and health report the reason. It never unseals a node that an operator sealed. Call it
-// once, after kms.Open.
+// AutoUnseal unseals the node with the configured seals. It returns when the node is unsealed by
+// any means or ctx ends. It never unseals a node that an operator sealed. Call it once, after
+// kms.Open.
+//
+// While an external KMS is unavailable, AutoUnseal keeps retrying. The sys/seal-status and
+// sys/health endpoints show the reason for the wait.
 func (s *Service) AutoUnseal(ctx context.Context) {
 	if len(s.cfg.Seals) == 0 {
 		return
@@ -52,7 +54,7 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 	for ctx.Err() == nil && s.replica.View() == nil && !s.autoUnseal.disabled.Load() {
 		newest := s.machine.NewestRecord()
 		if newest == nil {
-			clock.Sleep(ctx, sealPoll) // not initialized, or the log is still being replayed
+			clock.Sleep(ctx, sealPoll) // the node is not initialized, or is still replaying the raft log
 			continue
 		}
 		err := s.tryAutoUnseal(ctx)
@@ -114,9 +116,10 @@ func (s *Service) tryAutoUnseal(ctx context.Context) error {
 	return errs.SealFailures(failures)
 }
 
-// unwrap asks the external KMS w to decrypt the root key. It tries the newest seal record in the
-// raft log first. A sealed node cannot tell whether that record took effect, so it falls back to
-// the base record, the one in effect where log replay starts. Both contain the same root key.
+// unwrap asks the external KMS w to decrypt the root key. Two seal records hold that same key:
+// newest is the latest record in the raft log, and base is the record in effect where log replay
+// starts. A sealed node cannot tell whether newest took effect, so unwrap tries it first and falls
+// back to base.
 func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal.Record) (*seal.Opened, error) {
 	opened, err := base.Unwrap(ctx, w, newest)
 	if err == nil {
@@ -133,8 +136,9 @@ func (s *Service) unwrap(ctx context.Context, w seal.Wrapper, base, newest *seal
 	return nil, err
 }
 
-// finishAutoUnseal unseals the node with the decrypted root key. It does nothing if the node was
-// unsealed, sealed by an operator or stopped while it waited for the external KMS.
+// finishAutoUnseal unseals the node with the decrypted root key. It discards the key instead if, during
+// the call to the external KMS, the node was unsealed, was sealed by an operator or began to shut
+// down.
 func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *seal.Opened) error {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()

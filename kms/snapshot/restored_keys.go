@@ -32,12 +32,12 @@ func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 	return out, nil
 }
 
-// EnableRestored re-enables the versions of a key that a disaster-recovery restore suspended, and
-// returns their number. Versions that were suspended before the restore stay suspended. It needs
-// update and sudo on sys/storage/raft/restored/enable.
+// EnableRestored re-enables those versions of a key that a disaster-recovery restore suspended, and
+// reports how many there were. Versions that were suspended before the restore stay suspended. The
+// caller needs update and sudo on sys/storage/raft/restored/enable.
 //
-// Errors: errs.BadRequest, errs.KeyNotFound, errs.KeyDeleted, and errs.BadTransition if there are
-// no such versions.
+// Errors: errs.BadRequest, errs.KeyNotFound, errs.KeyDeleted, and errs.BadTransition if there is no
+// version to re-enable.
 func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.RestoredKey) (*wire.RestoredKey, error) {
 	op := node.Operation{Name: "sys/storage/raft/restored/enable", Need: policy.Update | policy.Sudo}
 	if req.Issuer != "" || req.Versions != 0 {

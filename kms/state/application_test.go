@@ -282,8 +282,8 @@ func TestSecretIDsByAccessor(t *testing.T) {
 	}
 }
 
-// A login resent after a leader change takes effect once, and so does a secret ID creation retried
-// with an idempotency key.
+// A login that is resent after a leader change takes effect only once. So does a request to create
+// a secret ID that is retried with an idempotency key.
 func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -307,8 +307,8 @@ func TestCredentialsSentTwiceHaveOneEffect(t *testing.T) {
 	}
 }
 
-// Deleting an application must revoke its JWTs. They could not be stopped later by blocking the
-// application, and a new application with the same name would inherit them.
+// Deleting an application must revoke its JWTs. Otherwise they would stay valid with no application
+// left to block, and a new application with the same name would inherit them.
 func TestADeletedApplicationHasNoTokensOfIssuers(t *testing.T) {
 	t.Parallel()
 	m, acme := issuing(t, "acme")

@@ -265,7 +265,7 @@ func (c *TrimKey) apply(tx *txn) error {
 	if err != nil {
 		return err
 	}
-	// A MinEncryption of 0 prevents trimming on purpose, because it lets clients encrypt with any old version.
+	// A MinEncryption of 0 lets clients encrypt with any old version, so that value deliberately prevents trimming.
 	if c.MinAvailable < old.MinAvailable || c.MinAvailable > old.MinDecryption || c.MinAvailable > old.MinEncryption {
 		return stateerr.ErrBadTrim
 	}

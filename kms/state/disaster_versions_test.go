@@ -8,9 +8,11 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A version that was compromised and destroyed after the backup stays destroyed after a restore,
-// even if the lost cluster had dropped its record. The test keeps an older, imported version, so
-// that the key's MinAvailable alone does not rule the destroyed version out.
+// A key version that was compromised and destroyed after the backup stays destroyed after a
+// restore, even if the lost cluster no longer had a record of that version.
+//
+// The test keeps an older, imported version alive. Otherwise the key's MinAvailable would be enough
+// to exclude the destroyed version.
 func TestACompromisedVersionStaysDeadWithoutItsRecord(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -59,8 +61,8 @@ func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
 	}
 }
 
-// A version that is pending in a backup may have been activated and used since. A restore must keep
-// the version, so that its ciphertexts can still be decrypted.
+// A key version that is pending in a backup may have been activated and used after the backup was
+// taken. A restore must keep the version, so that its ciphertexts can still be decrypted.
 func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)
@@ -107,7 +109,8 @@ func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 	}
 }
 
-// A recreated key may have a minimum version below its first version.
+// A recreated key continues the old version numbering, so its MinDecryption may be below its first
+// version. A disaster-recovery restore keeps that setting.
 func TestTombstonesKeepTheMinimumOfAKeyMadeAgain(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)

@@ -24,8 +24,8 @@ type onceRecorder interface {
 	recordOnce(r *stored.OnceRecord)
 }
 
-// checkDuplicate detects whether n was already applied or refused. If so, it sets tx.replayed and
-// either sets the result or returns the original refusal.
+// checkDuplicate sets tx.replayed if n repeats an earlier proposal or idempotency key, and puts a Replay in tx.result.
+// It returns an error if the earlier command was refused or its result cannot be replayed for n.
 func (tx *txn) checkDuplicate(n *Numbered) error {
 	if n.Again {
 		if refusal, known := tx.dedup.FindProposal(tx.next.Time, n.Proposal); known {

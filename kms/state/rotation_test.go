@@ -45,7 +45,7 @@ func TestRotationOfAnIssuer(t *testing.T) {
 	m.now = v.ActiveAt + 7 // activate slightly after the due time
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
 	old := m.s.Version(testMount, "acme", 1)
-	// The version is removed RetirementLag + TTL + nbf offset + leeway + max-age after it retires.
+	// The time from retirement to removal is RetirementLag + TTL + nbf offset + leeway + max-age.
 	if want := m.now + (4+60+3+5+10)*second; old.State != stored.Retired || old.Retired != m.now || old.RemoveAt != want {
 		t.Fatalf("%+v, want removal at %d", old, want)
 	}
@@ -188,8 +188,8 @@ func TestCompromise(t *testing.T) {
 	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 4) != stored.Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
 		t.Fatal("compromising a pending version changed the signer")
 	}
-	// Compromising a retired version does not change its removal time, since it has signed nothing
-	// since retiring.
+	// Compromising a retired version does not change its removal time, because it signed nothing
+	// after it retired.
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
 	m.ok(&ActivateIssuer{Issuer: "acme", Number: 5})
@@ -344,8 +344,8 @@ func TestRecordsOfDestroyedVersionsAreFew(t *testing.T) {
 	}
 }
 
-// Raising the max-age does not delay a pending version: every JWKS served with the new value
-// already contains it.
+// Raising the max-age does not delay the activation of a pending version, because every JWKS served
+// with the new max-age already contains that version.
 func TestARaisedMaxAgeHoldsNoActivationUp(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -189,8 +189,8 @@ func TestASuspendedVersionThatRetiredComesBackRetired(t *testing.T) {
 	m.ok(&UnpublishVersion{Issuer: "acme", Number: 1})
 }
 
-// With a lead time, the old version signs until the new one is activated. A cancelled version is
-// skipped permanently.
+// With a lead time, the old version signs until the new one is activated. A pending version that is
+// cancelled never becomes the signer.
 func TestATransitKeyWithALeadTime(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -2,11 +2,12 @@
 // to sign, verify, encrypt, decrypt and compute HMACs. Package jwt manages issuer keys with the
 // helpers exported here.
 //
-// It never sees a stored key in plaintext: package keyring does the cryptography. Transit endpoints
-// cannot export a private key, or use or change a key that belongs to an issuer.
+// This package never sees a stored key in plaintext: package keyring does the cryptography. Transit
+// endpoints cannot export a private key. They also cannot use or change a JWT issuer's key.
 //
-// Every use of a key passes a policy check and is audited. Encryptions with 96-bit nonces are
-// reserved through raft first, so a key version never exceeds its safe limit.
+// Every use of a key passes a policy check and is audited. A key version with 96-bit nonces is safe
+// for only a limited number of encryptions. Nodes reserve encryptions through raft before
+// performing them, so the cluster never exceeds that limit.
 //
 // Start reading at [Service.Sign], then batch.go, which runs all cryptographic operations. Key
 // management is in the keys*.go files. DESIGN.md explains the trade-offs.

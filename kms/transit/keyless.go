@@ -62,9 +62,9 @@ func (s *Service) runKeyless(c *node.Call, t *keylessOperation) ([]Result, error
 	return results, nil
 }
 
-// Random returns encoded random bytes. They always come from the operating system, whichever source
-// the caller names. The audit record contains the byte count. Random requires the update
-// capability.
+// Random returns encoded random bytes. They come from the operating system for both supported
+// sources, "platform" and "all". The audit record contains the byte count. Random requires the
+// update capability.
 //
 // Errors: errs.BadRequest, errs.Unsupported.
 func (s *Service) Random(c *node.Call, mount, source string, items []Item, batch bool) ([]Result, error) {

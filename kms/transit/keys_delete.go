@@ -24,11 +24,12 @@ const (
 // must have deletion_allowed set.
 //
 // If grace is nil, the period is the longer of the mount's grace period and minGrace, and deleting
-// an already deleted key does nothing. If grace is zero, the key is destroyed immediately and
+// an already deleted key does nothing. If *grace is zero, the key is destroyed immediately and
 // permanently, even if it is already deleted.
 //
-// It requires the delete capability. Requesting less than DefaultGrace or the mount's grace period
-// also requires sudo. Errors: errs.KeyNotFound, errs.DeletionNotAllowed, errs.BadRequest.
+// DeleteKey requires the delete capability. It also requires sudo if *grace is shorter than
+// DefaultGrace or shorter than the mount's grace period. Errors: errs.KeyNotFound,
+// errs.DeletionNotAllowed, errs.BadRequest.
 func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace *time.Duration, minGrace time.Duration) error {
 	need := policy.Delete
 	if grace != nil && *grace < DefaultGrace {
@@ -64,7 +65,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
 	}
-	s.node.WakeScheduler() // the scheduler must learn the destruction time, which may be soon; it also runs EvictUnusable
+	s.node.WakeScheduler() // the destruction may be due soon; waking the scheduler also makes it run EvictUnusable
 	return err
 }
 

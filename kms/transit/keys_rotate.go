@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RotateKey adds a version, which becomes the default after the key's lead time, if any. It
-// requires the update capability.
+// RotateKey adds a key version. The new version becomes the default at once, or after the key's
+// lead time if one is set. RotateKey requires the update capability.
 //
 // Errors: errs.KeyNotFound, and errs.BadTransition while a version is pending.
 func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
@@ -57,7 +57,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 	}
 	out, err := s.describeAfterWrite(c, ref, result)
 	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
-		s.node.WakeScheduler() // a pending version needs activating; other rotations avoid the scheduler's scan of all keys
+		s.node.WakeScheduler() // waking makes the scheduler scan all keys, so do it only if a version may need activating
 	}
 	return out, err
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Rewrap re-encrypts each item's ciphertext with the requested or default version. It requires the
-// update capability. The plaintext never leaves the keyring, so access to this path does not allow
-// reading it. It returns the same errors as Encrypt and Decrypt.
+// Rewrap re-encrypts each item's ciphertext with the requested or default key version. It requires
+// the update capability, and returns the same errors as Encrypt and Decrypt. The plaintext never
+// leaves the keyring, so permission to rewrap does not reveal it.
 func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]Result, error) {
 	return s.run(c, &keyOperation{
 		op: node.Operation{Name: "transit/rewrap", Need: policy.Update, Action: pass.Rewrap}, ref: ref, items: items, batch: batch,

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// WrappingKey returns the mount's RSA key for wrapping imports. The first call generates it, which
-// takes seconds, and it is never rotated. It requires the read capability. The caller must not
-// modify the result.
+// WrappingKey returns the mount's RSA key for wrapping keys to be imported. The first call takes
+// seconds, because it generates the key. The key is never rotated. The caller needs the read
+// capability, and must not modify the result.
 func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (*stored.KeyVersion, error) {
 	read := node.Operation{Name: "transit/wrapping-key", Need: policy.Read}
 	m, err := FindMount(c, KeyRef{Mount: mount})
@@ -55,7 +55,7 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 func (s *Service) readWrappingKey(c *node.Call, read node.Operation, found *stored.KeyVersion) (*stored.KeyVersion, error) {
 	return found, s.node.Read(c, read, func(a *gate.Admission) error {
 		if found == nil {
-			return errs.PermissionDenied // unreachable: the policy check has already denied the caller
+			return errs.PermissionDenied // unreachable: found is nil only for a caller that Read denies
 		}
 		a.Record.KeyVersion, a.Record.KID = found.Number, found.KID
 		return nil

@@ -9,7 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Without faults, the barrier finishes as soon as the last holder reports.
+// Without faults, a revocation barrier finishes as soon as every lease holder has reported the
+// command's index.
 func TestBarrierEndsWithTheLastReport(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(3)
@@ -86,7 +87,8 @@ func TestALateRoundGrantsNothing(t *testing.T) {
 	}
 }
 
-// A node that restarts repeatedly must wait for its earlier bookings to expire.
+// A node that restarts repeatedly gets leases for only maxLives runs at a time. After that, it must
+// wait until the leader's records of its earlier leases (bookings) expire.
 func TestManyLives(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(1)
@@ -173,7 +175,8 @@ func TestBookProperty(t *testing.T) {
 	})
 }
 
-// Merging bookings never makes a barrier finish early.
+// A Grantor merges a holder's bookings when there are too many. That must never make a revocation
+// barrier finish early.
 func TestMergedBookings(t *testing.T) {
 	t.Parallel()
 	g, voters := leading(1)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Protocol timings. Booking is Duration plus 10%, so a booking outlasts its lease even if the
-// leader's clock runs 10% faster than the holder's.
+// Protocol timings. Booking is 10% longer than Duration, so the leader never considers a lease
+// expired before its holder does, even if the leader's clock runs 10% faster.
 const (
 	// Duration is how long a lease lasts on the holder's clock, counted from just before the
 	// request. Changing it needs a new cluster feature level, because all nodes must use the same

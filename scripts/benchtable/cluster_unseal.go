@@ -47,7 +47,8 @@ func (b *bench) clusterUnseal(ctx context.Context) error {
 	return nil
 }
 
-// unseals restarts the nodes in turn and returns the ms from each unseal to the first signature.
+// unseals restarts the nodes in turn. For each restart, it returns the time from the unseal to the
+// first signature, in ms.
 func (b *bench) unseals(ctx context.Context, name string, nodes []*node) ([]float64, error) {
 	var out []float64
 	for i := range b.restarts {

@@ -101,7 +101,7 @@ func readResponse(in *bufio.Reader, into []byte) (status int, body []byte, err e
 	return status, body, err
 }
 
-// readLine returns a line without its terminator. It is valid until the next read.
+// readLine returns a line without its terminator. The returned slice is valid until the next read.
 func readLine(in *bufio.Reader) ([]byte, error) {
 	line, err := in.ReadSlice('\n')
 	if err != nil {
@@ -153,7 +153,8 @@ func readChunks(in *bufio.Reader, into []byte) ([]byte, error) {
 		if into, err = readN(in, into, n); err != nil {
 			return into, err
 		}
-		// Every chunk ends with an empty line, including the last: trailers are not supported.
+		// Expect an empty line after every chunk, even the final one, because trailers are not
+		// supported.
 		if line, err = readLine(in); err != nil {
 			return into, err
 		}

@@ -14,7 +14,7 @@ import (
 
 const (
 	inputSize = 255 // bytes per input; a multiple of 3, so that base64 needs no padding
-	sameSize  = 240 // length of the prefix that all inputs share
+	sameSize  = 240 // length in bytes of the prefix that all inputs share
 	poolSize  = 128 // number of inputs, and of distinct non-batch requests
 	poolBatch = 8   // number of distinct batch requests
 )
@@ -74,7 +74,8 @@ func (p *preparer) post(ctx context.Context, verb string, body []byte) ([]byte, 
 	return out, err
 }
 
-// batch sends all inputs in one batch request to the endpoint named by verb, such as "sign".
+// batch sends all inputs in one batch request to the endpoint named by verb, such as "sign". Each
+// input goes in the JSON field named by member.
 func (p *preparer) batch(ctx context.Context, verb, member string) ([]item, error) {
 	items := make([]string, len(p.inputs))
 	for i, in := range p.inputs {
@@ -122,7 +123,7 @@ func (p *preparer) makeItems(ctx context.Context) error {
 	return nil
 }
 
-// exchange builds the request for the given inputs.
+// exchange builds the request for the inputs at the given indexes of p.inputs.
 func (p *preparer) exchange(addr string, which []int) exchange {
 	items := make([]string, len(which))
 	for i, n := range which {

@@ -90,8 +90,8 @@ func delayed(from, to net.Conn, late func() time.Duration) {
 	}
 }
 
-// lag pauses a follower until the leader has compacted its log. The follower then needs a snapshot
-// to catch up.
+// lag pauses a follower until the leader has compacted the raft log. The follower then needs a
+// snapshot to catch up.
 func lag(r *run) {
 	n := r.others(r.leader())[0]
 	at := time.Now()
@@ -122,7 +122,7 @@ func (r *run) index(n *apitest.Node) int64 {
 	return index
 }
 
-// fillLog writes enough entries to make the nodes take a snapshot and compact their logs.
+// fillLog writes enough entries to make the nodes take a snapshot and compact their raft logs.
 func (r *run) fillLog() {
 	r.t.Helper()
 	leader := r.leader()
@@ -169,9 +169,9 @@ func lagCut(r *run) {
 		r.t.Fatal("the leader changed; run the scenario again")
 	}
 	cuts := &atomic.Int64{}
-	// Proxy both directions. The leader-to-follower proxy takes over the follower's IP address on
-	// the leader's loopback interface. If the follower connected directly, the leader's replies
-	// would never reach it.
+	// Both directions need a proxy. The leader-to-follower proxy takes over the follower's IP
+	// address on the leader's loopback interface. On a direct connection from the follower, the
+	// leader's replies would therefore go to loopback and never reach the follower.
 	stopBack := r.net.Proxy(n, leader, func(in, out net.Conn) { forward(in, out) })
 	stop := r.net.Proxy(leader, n, func(in, out net.Conn) {
 		if cuts.Load() >= 4 {

@@ -12,9 +12,9 @@ import (
 // maxLinks is the maximum number of symbolic links to follow in one path. Linux has the same limit.
 const maxLinks = 40
 
-// trustedUsers returns the IDs of the users who may own a wrap or unwrap command. These are root
-// and this process's user, who can both read the root key anyway. The owner of / also counts,
-// because root may have a different ID inside a user namespace.
+// trustedUsers returns the IDs of the users who may own a wrap or unwrap command. These are the
+// superuser and this process's user, who can both read the root key anyway. The owner of / also
+// counts, because the superuser may have a different ID inside a user namespace.
 func trustedUsers() []int { return withOwnerOf("/", []int{0, os.Geteuid()}) }
 
 func withOwnerOf(path string, users []int) []int {
@@ -75,8 +75,8 @@ func checkPath(path string, trusted []int) error {
 
 func checkEntry(path string, info os.FileInfo, trusted []int) error {
 	perm := info.Mode().Perm()
-	// Other users are allowed write access to a sticky directory such as /tmp, because they cannot
-	// replace files there that they do not own.
+	// It is safe for a sticky directory such as /tmp to be writable by other users, because they
+	// can replace only their own files in it.
 	plainDir := info.IsDir() && info.Mode()&os.ModeSticky == 0
 	switch {
 	case !slices.Contains(trusted, owner(info)):

@@ -62,8 +62,8 @@ func TestExecRefusesOtherOwners(t *testing.T) {
 		_, err := NewExec(config)
 		wantError(t, err, "belongs to user 4321")
 
-		// If user 4321 also owns the data directory, root accepts the configuration but still
-		// refuses to run the command.
+		// If user 4321 also owns the data directory, a process running as root accepts the
+		// configuration but still refuses to run the command.
 		config.DataDir = t.TempDir()
 		must(t, os.Chown(config.DataDir, 4321, -1))
 		e, err := NewExec(config)

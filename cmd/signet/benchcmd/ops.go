@@ -64,8 +64,8 @@ type benchTarget struct {
 	items  int // tokens per batch; 0 means no batching
 }
 
-// benchWork is a prepared operation. Each worker calls do() repeatedly, and passes its first result
-// to check(). The check field is nil if do() verifies every result itself.
+// benchWork is a prepared operation. Each worker calls do() repeatedly, and passes only the answer
+// of its first call to check(). The check field is nil if do() verifies every answer itself.
 type benchWork struct {
 	do    func(ctx context.Context) (answer []string, err error)
 	check func(ctx context.Context, answer []string) error

@@ -13,9 +13,10 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/keyfile"
 )
 
-// noteIssuerImported tells the user to verify an existing token before destroying the key file.
-// Only that test proves that the right key and kid were imported. For example, the system that
-// signed the token may have base64-decoded the secret before using it.
+// noteIssuerImported tells the user to verify a token from the previous signer before destroying
+// the key file. Nothing else proves that the right key and kid were imported. For example, the
+// imported secret is wrong if the previous signer base64-decoded the file's contents before using
+// them.
 func noteIssuerImported(c *cli.Env, issuer, file string) {
 	if file == "-" {
 		file = "its source"

@@ -61,9 +61,9 @@ type Run struct {
 	fatal      error
 }
 
-// Execute generates the load and waits for all workers. It returns an error if Do returned a fatal
-// one, or if the first operation of every worker failed. Canceling ctx after those first operations
-// ends the run early and is not an error.
+// Execute generates the load and waits for all workers. It begins with one trial operation per
+// worker. It returns an error if every trial fails, or if Do ever returns a fatal error. Canceling
+// ctx after the trials ends the run early and is not an error.
 func (r *Run) Execute(ctx context.Context) error {
 	ctx, r.cancel = context.WithCancel(ctx)
 	defer r.cancel()
@@ -130,9 +130,12 @@ func (r *Run) runWorkers(progress func(), work func(worker int)) time.Time {
 	}
 }
 
-// awaitSlot waits until the next operation is due, and returns the time from which to measure its
-// latency. An operation that is behind schedule is measured from its scheduled start, so a stalled
-// server is charged for the operations it delayed. ok is false when the run is over.
+// awaitSlot waits until the next operation is due, and returns the time from which to measure that
+// operation's latency. A late operation is measured from its scheduled start, so that the latency
+// includes any delay caused by a stalled server.
+//
+// The result ok is false when the run is over. If required is true, the operation may start even
+// after r.Duration.
 func (r *Run) awaitSlot(ctx context.Context, required bool) (due time.Time, ok bool) {
 	now := time.Now()
 	due = now

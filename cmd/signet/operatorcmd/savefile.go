@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// saveFile creates a file with mode 0600, atomically and durably. A killed process leaves
-// FILE.partial-N behind, which the next save of the same FILE removes.
+// saveFile creates a file with mode 0600, atomically and durably. If the process is killed, a
+// temporary file named <path>.partial-N stays behind. The next save to the same path removes it.
 func saveFile(path string, write func(io.Writer) error) (size int64, err error) {
 	if path == "-" {
 		return 0, cli.UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
@@ -52,9 +52,11 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	if err := f.Sync(); err != nil {
 		return 0, err
 	}
-	// Closing the file releases its lock, and another process could then remove it as stale. So the
-	// file stays open until it is renamed. The exception is Windows, which cannot rename an open
-	// file. Closing early is safe there, because removeStale does nothing on Windows.
+	// Keep the file open until it is renamed. Closing releases the file's lock, and another process
+	// could then remove the file as stale.
+	//
+	// Windows cannot rename an open file, so close it first there. That is safe because removeStale
+	// does nothing on Windows.
 	if runtime.GOOS == "windows" {
 		if err := f.Close(); err != nil {
 			return 0, err

@@ -16,9 +16,9 @@ const (
 	// certificateCheckInterval is how often the certificate's validity dates are checked. Polling
 	// is needed because a timer set for the expiry would miss clock changes and system sleep.
 	certificateCheckInterval = 15 * time.Second
-	// longestExpiryNotice caps how long before expiry the warnings begin. Normally they begin when
-	// a quarter of the certificate's lifetime is left. Automatic renewal usually happens earlier,
-	// with a third left, and so causes no warning.
+	// Expiry warnings begin when a quarter of the certificate's lifetime is left, but at most
+	// longestExpiryNotice before it expires. Automatic renewal usually happens earlier, with a
+	// third of the lifetime left, and so causes no warning.
 	longestExpiryNotice = 30 * 24 * time.Hour
 )
 
@@ -33,7 +33,7 @@ type servedCertificate struct {
 
 type expiryWarning struct {
 	text string
-	at   time.Time // when the warning was logged, by the wall clock only
+	at   time.Time // when the warning was logged; has no monotonic clock reading
 }
 
 // get implements tls.Config.GetCertificate.
@@ -41,9 +41,10 @@ func (s *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 	return s.current.Load().tls, nil
 }
 
-// replace starts serving p to new connections. If p is rejected because of its validity dates, it
-// is saved in s.pending, and s.check installs it once it becomes valid. A fresh certificate from a
-// CA whose clock is slightly ahead therefore needs no second reload.
+// replace starts serving p to new connections. If mayReplace rejects p's validity dates, replace
+// returns that error and saves p in s.pending. The periodic check then installs p once p becomes
+// valid. A fresh certificate from a CA whose clock is slightly ahead therefore needs no second
+// reload.
 func (s *servedCertificate) replace(logger hclog.Logger, p *keyPair, now time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

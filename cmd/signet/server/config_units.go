@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// splitUnit splits "1.5 GiB" into a number and a lower-case unit. It rejects "1.000", which means
-// one thousand in many locales.
+// splitUnit splits text such as "1.5 GiB" into a number and a lower-case unit. It allows at most
+// two decimal places, because "1.000" means one thousand in many locales.
 func splitUnit(text string) (number float64, unit string, ok bool) {
 	unit = strings.TrimLeft(text, "0123456789.")
 	digits := text[:len(text)-len(unit)]

@@ -20,7 +20,7 @@ type limitedConn struct {
 	l        *limitedListener
 	source   netip.Prefix
 	accepted int64        // when the connection was accepted
-	reserved bool         // true if accepted over the limit, in which case it serves only health checks
+	reserved bool         // true if accepted over the connection limit; it then serves only health checks
 	idle     atomic.Int64 // when the connection became idle; 0 while it serves a request
 }
 

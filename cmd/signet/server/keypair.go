@@ -44,10 +44,10 @@ func (p *keyPair) expiry() time.Time {
 	return slices.MinFunc(p.chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 }
 
-// mayReplace returns an error if switching to p would replace a currently valid certificate with an
-// invalid one. If the whole old chain is valid, the whole new chain must be too. If only the old
-// leaf is valid, the new leaf must be, because clients may find a path around an expired
-// intermediate.
+// mayReplace returns an error if switching from old to p could break clients because of p's
+// validity dates. If the whole old chain is valid now, the whole new chain must be too. Otherwise,
+// if the old leaf is valid, the new leaf must be too: clients may still accept the old leaf through
+// another intermediate.
 func (p *keyPair) mayReplace(old *keyPair, now time.Time) error {
 	switch {
 	case checkDates(now, old.chain...) == nil:

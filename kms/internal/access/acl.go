@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// aclCache holds compiled ACLs by set of policy names. It is replaced whenever a policy changes, so
-// it is never stale.
+// aclCache holds compiled ACLs, keyed by their set of policy names. The whole cache is replaced
+// whenever a policy changes, so no entry is ever stale.
 type aclCache struct {
 	bySet sync.Map // policy names joined by "\x00" → *policy.ACL
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Token is a service token in clear. It is never stored, and is redacted everywhere except in
-// Reveal.
+// Token is the plaintext of a service token. It is never stored. Only Reveal returns the text; all
+// other output is redacted.
 type Token struct {
 	redact.Secret
 	text *string // a pointer, so that fmt prints only an address when it bypasses the redacting methods

@@ -3,8 +3,9 @@ package gate
 // Kinds of values that appear in the audit log as keyed hashes. Equal values have equal hashes only
 // within one kind and key.
 //
-// A reader of the log could test a guess by sending it in a request and comparing the hashes. To
-// limit this, guessable values get a separate kind for each permission.
+// A reader of the audit log could test a guess at a hashed value by sending the guess in a request
+// and comparing the two hashes. To limit who can do that, operations that need different
+// permissions hash guessable values under different kinds.
 const (
 	// Inputs are guessable, so each operation has its own kind. Testing a guess requires permission
 	// for the same operation on the same key.
@@ -14,8 +15,9 @@ const (
 	HashEncrypted = "encrypted"
 	HashDecrypted = "decrypted"
 
-	// Outputs cannot be guessed without the key. The operations that create and accept a value,
-	// such as sign and verify, share a kind so that the value can be traced across records.
+	// Outputs cannot be guessed without the key. The operation that creates a value and the one
+	// that accepts it, such as sign and verify, therefore share a kind. This lets a reader trace
+	// the value across audit records.
 	HashSignature  = "signature"
 	HashMAC        = "mac"
 	HashCiphertext = "ciphertext"

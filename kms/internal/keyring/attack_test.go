@@ -139,8 +139,8 @@ func TestAttacksOnSignedTokens(t *testing.T) {
 	}
 }
 
-// next returns the base64url character after c. Applied to the last character of a 256-byte
-// signature, it changes the encoding but not the decoded bytes.
+// next returns the base64url character after c. Replacing the last character of an encoded 256-byte
+// signature with its successor changes the text but not the decoded bytes.
 func next(c byte) string {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	return alphabet[strings.IndexByte(alphabet, c)+1:][:1]

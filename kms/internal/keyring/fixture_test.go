@@ -81,7 +81,7 @@ func shared(t testing.TB) *fixture {
 	return &fixture{k, sharedFixture.versions}
 }
 
-// sharedRSAKey returns a private copy of the fixture's RSA key of type typ.
+// sharedRSAKey returns a fresh copy of the fixture's RSA private key of type typ.
 func sharedRSAKey(t testing.TB, typ stored.KeyType) *rsa.PrivateKey {
 	t.Helper()
 	w := shared(t)

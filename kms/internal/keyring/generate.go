@@ -23,12 +23,13 @@ type Generated struct {
 	Fingerprint []byte // hash of an imported HMAC key; set only if Imported.Fingerprint requested it
 }
 
-// Generate redeems p and creates a key of type typ, sealed so that it opens only under the given
-// mount, name and version number. size is an HMAC key's length in bytes, or 0 for DefaultKeySize.
-// It must be 0 for other types.
+// Generate uses up the single-use pass p and creates a key of type typ. The key is encrypted so
+// that it decrypts only under the given mount, name and version number. For an HMAC key, size is
+// the length in bytes, or 0 for DefaultKeySize. For other types, size must be 0.
 //
-// An RSA-4096 key takes seconds of CPU but blocks no other operation. The key is not cached, so a
-// version that is never committed leaves no trace.
+// Generating an RSA-4096 key takes seconds of CPU but blocks no other operation. New keys are not
+// cached, so a version that is never committed leaves no trace.
+//
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
 // ErrDamaged.
 func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, size int) (*Generated, error) {
@@ -75,9 +76,9 @@ func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, e
 	return sealVersion(b, v, h)
 }
 
-// sealVersion encrypts keyset h as version v. It keeps v.KID if that is set. The public key is
-// derived by decrypting the result again, so the published key is certain to match the stored
-// private key.
+// sealVersion encrypts keyset h as version v. It keeps v.KID if that is set. It then decrypts the
+// ciphertext and derives the public key from that copy, so the published key is certain to match
+// the stored private key.
 func sealVersion(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) (*Generated, error) {
 	var err error
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {

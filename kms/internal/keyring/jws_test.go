@@ -161,7 +161,7 @@ func TestJOSERefuses(t *testing.T) {
 			t.Errorf("verify with %q: %v", alg, err)
 		}
 	}
-	// Keys of other types also hold an HMAC key, but it must not be usable for JWS.
+	// A key whose type is not HMAC also holds an HMAC secret, which must not be usable for JWS.
 	if _, err := w.use(t, pass.Verify, v).VerifyJOSE(v, jose.HS256, nil, nil); !errors.Is(err, ErrAlg) {
 		t.Errorf("%v", err)
 	}
@@ -183,8 +183,8 @@ func TestJOSERefuses(t *testing.T) {
 	}
 }
 
-// JOSE operations fail if the pass.Pass does not match, the key is damaged, the Use is closed or
-// the keyring is sealed.
+// JOSE operations fail if the pass.Pass does not authorize them, the key is damaged, the Use handle
+// is closed or the keyring is sealed.
 func TestJOSEUsesAreUses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

@@ -22,8 +22,8 @@ import (
 )
 
 // parameters returns Tink's parameters for key type t, always without an output prefix. The hash
-// and padding in them have no effect: signing uses the standard library, with the options of each
-// request.
+// and padding that they specify are ignored, because signing goes through the standard library and
+// takes both from the request.
 func parameters(t stored.KeyType) (key.Parameters, error) {
 	switch t {
 	case stored.ECDSAP256:
@@ -58,8 +58,9 @@ func parameters(t stored.KeyType) (key.Parameters, error) {
 	return nil, ErrKeyType
 }
 
-// newKeyset generates a keyset with a primary key of type t and a companion HMAC key. For type hmac
-// it generates a single key of size bytes. An RSA-4096 key takes seconds.
+// newKeyset generates a keyset with a primary key of type t and a companion HMAC key. If t is
+// stored.HMAC, the keyset has just one key, whose length in bytes is size. Generating an RSA-4096
+// key takes seconds.
 func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
 	m := keyset.NewManager() // a Manager is not safe for concurrent use, so each call makes its own
 	id, err := addFresh(m, t, size)
@@ -177,7 +178,7 @@ func toBigInt(b secretdata.Bytes) *big.Int {
 	return new(big.Int).SetBytes(d)
 }
 
-// clearBytes copies secret bytes out of Tink.
+// clearBytes returns a plaintext copy of Tink's secret bytes. It does not wipe b.
 func clearBytes(b secretdata.Bytes) []byte { return b.Data(insecuresecretdataaccess.Token{}) }
 
 // curve returns the curve of an ECDSA key type, or nil if t is not ECDSA.

@@ -39,8 +39,9 @@ func oldOptions(t stored.KeyType) Options {
 	return Options{}
 }
 
-// opens reports whether the keyring can use keysets of type t from the old Tink library. RSA is the
-// exception: the keyring needs RSA-PSS keysets, which that library cannot create.
+// opens reports whether the keyring can use keysets of type t from the old Tink library. That is
+// true of every type except RSA: the keyring needs RSA-PSS keysets, which that library cannot
+// create.
 func opens(t stored.KeyType) bool {
 	return !t.RSA()
 }
@@ -176,7 +177,7 @@ func (s oldSample) accepted(t *testing.T, k *Keyring, v *stored.KeyVersion) bool
 	return err == nil && bytes.Equal(plaintext, s.Input)
 }
 
-// newSample creates a sample with v. serialized is v's plaintext keyset.
+// newSample creates a sample with key version v. The serialized argument is v's plaintext keyset.
 func newSample(t *testing.T, k *Keyring, v *stored.KeyVersion, serialized []byte) oldSample {
 	t.Helper()
 	s := oldSample{Type: v.Type, Keyset: serialized, Input: fmt.Appendf(nil, "made here with %s", v.Type)}

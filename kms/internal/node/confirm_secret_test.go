@@ -56,8 +56,8 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 		if r := n.RecordsOf(c); len(r) != 3 || r[1].Outcome != audit.OutcomeOK || r[2].Outcome != audit.OutcomeWithheld || r[2].Code != errs.Code(errs.OutcomeUnknown) {
 			t.Errorf("%s: %d records, want intent, ok and withheld", path, len(r))
 		}
-		// Repeat the request with a token on its last use. Skip token creation, which limited-use
-		// tokens may not do.
+		// The same request must succeed with a token that has one use left. Skip the route that
+		// creates a token, because limited-use tokens may not call it.
 		if path != orphan {
 			n.Succeeds(create(n.Call(last, "POST", path)))
 		}

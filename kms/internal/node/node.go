@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// Node runs requests: it authenticates the caller, asks policy, writes the audit records and
-// commits changes. It is safe for concurrent use.
+// Node runs requests: it authenticates the caller, checks the caller's policies, writes the audit
+// records and commits changes. It is safe for concurrent use.
 type Node struct {
 	Config   config.Config
 	Log      hclog.Logger

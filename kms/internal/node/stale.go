@@ -13,12 +13,13 @@ import (
 // Stale reads
 //
 // A follower may lack a write that another node just acknowledged. So may a leader that does not
-// know it was deposed. The serving lease lets such a node use the records that it has, but not
-// claim that a record is missing.
+// know it was deposed. The serving lease lets such a node use the keys, tokens and other records
+// that it has, but not claim that a record does not exist.
 //
 // When a request finds a record missing, its error is marked with errs.Stale and is not audited.
-// The transport retries the request with BeginOptions.Latest. The node then catches up with the
-// leader, whose leadership a majority must have confirmed after the request arrived.
+// Package api retries the request with BeginOptions.Latest, which makes the node catch up with the
+// leader first. To rule out a deposed leader, a majority must confirm the leadership after the
+// request's arrival.
 
 // BeginOptions are the options of BeginAt.
 type BeginOptions struct {
@@ -31,9 +32,9 @@ type BeginOptions struct {
 // fenceTimeout is how long Fence waits for a follower to catch up with the leader.
 const fenceTimeout = 4 * time.Second
 
-// missingErrors lists the "not found" errors that a node may get only because it is behind. Some
-// kinds of records need no entry here, because their creation is acknowledged only after every
-// serving node has applied it.
+// missingErrors lists the "not found" errors that may merely mean that this node is behind. A kind
+// of record needs no entry here if its creation is acknowledged only after every serving node has
+// applied it.
 var missingErrors = []*errs.Error{
 	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
 	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey,
@@ -56,9 +57,9 @@ func (n *Node) NeedsLatest(c *Call, err error) bool {
 	return !c.Fenced && (isMissing(err) || err == nil && c.missed) && n.Replica.MayBeStale()
 }
 
-// BeginAt is like Begin but waits up to a second for a sufficiently recent state. It also returns
-// errs.NoLease if the node stays behind or the leader does not respond, and errs.IndexUnknown if
-// the index is beyond the leader's log.
+// BeginAt is like Begin, but first waits up to a second for the state to be as recent as opts
+// requires. Besides Begin's errors, it returns errs.NoLease if the node stays behind or the leader
+// does not respond, and errs.IndexUnknown if opts.Index is beyond the leader's raft log.
 func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call, error) {
 	latest := opts.Latest && n.Replica.MayBeStale()
 	if n.Replica.View() != nil && (latest || opts.Index > n.Replica.StateIndex()) {
@@ -96,8 +97,8 @@ func (n *Node) MoveTo(c *Call, done machine.Applied) {
 	}
 }
 
-// Fence brings a follower up to date with the leader before it builds a command. Afterwards the
-// call's view includes every write acknowledged before the call.
+// Fence brings a follower up to date with the leader. Call it before building a command. Afterwards
+// c.View includes every write that was acknowledged before c began.
 func (n *Node) Fence(ctx context.Context, c *Call) error {
 	if n.Replica.RemoteLeader() == "" || c.Fenced {
 		return nil

@@ -33,8 +33,8 @@ func (h localOutcome) result(b machine.BarrierWait) (machine.Applied, error) {
 }
 
 // errBecameLeader means that this node became the leader while it was forwarding a command. The
-// command is not in the raft log, so the node can safely commit it itself. This error is always
-// joined with errs.NoLeader.
+// command has not reached the raft log, so committing it locally cannot duplicate it. This error is
+// always joined with errs.NoLeader.
 var errBecameLeader = errors.New("this node leads now")
 
 // forwardedName is the associated data for encrypting forwarded commands. Raft log entries use
@@ -48,9 +48,9 @@ type forwardResponse struct {
 	Barrier machine.BarrierWait `json:"barrier,omitempty"` // the leader's wait for a revocation to reach all nodes, if any
 }
 
-// forward asks the leader to commit a command, and waits until this node has applied it. The result
-// comes from the local state machine, so the leader does not have to send it. The local state then
-// also includes the write.
+// forward asks the leader to commit a command, and waits until this node has applied the command
+// too. Later reads on this node therefore see the write. The result comes from the local state
+// machine, so the leader does not have to send it.
 func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered) (machine.Applied, error) {
 	outcome := make(chan localOutcome, 1)
 	p.replica.waiters.Store(string(n.Proposal), outcome)
@@ -78,8 +78,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 			return machine.Applied{}, errs.Errorf(errs.OutcomeUnknown, "this node was sealed during the write; the other nodes have applied or refused it")
 		}
 		if v.Index >= resp.Index {
-			// The view is updated before the callback sends the outcome, so let the callback
-			// finish.
+			// The state machine updates the view before its callback sends on the outcome channel,
+			// so wait for that callback.
 			p.machine.AwaitCallbacks()
 			select {
 			case local := <-outcome:
@@ -98,8 +98,8 @@ func (p *Proposer) forward(ctx context.Context, leader string, n *state.Numbered
 	}
 }
 
-// askAnyLeader sends a proposal to the leader. It retries with the next leader as long as the
-// proposal was certainly not accepted.
+// askAnyLeader sends a proposal to the leader. It retries with the next leader only after
+// errs.NoLeader, which guarantees that the proposal was not accepted.
 func (p *Proposer) askAnyLeader(ctx context.Context, leader string, message []byte, resp *forwardResponse) error {
 	deadline := time.Now().Add(electionTimeout)
 	for {
@@ -155,8 +155,9 @@ func (p *Proposer) sealForwarded(n *state.Numbered) ([]byte, error) {
 	return logentry.EncodeEntry(append(clearParts, logentry.Part{Kind: logentry.PartCommand, Data: sealed})...), nil
 }
 
-// SealMessage encrypts a message for another cluster member with the barrier key. This proves that
-// the sender is unsealed, which a TLS key alone does not. It returns errs.Sealed on a sealed node.
+// SealMessage encrypts a message for another cluster member with the barrier key. The encryption
+// proves to the recipient that the sender is unsealed; TLS authentication does not prove that. On a
+// sealed node, SealMessage returns errs.Sealed.
 func (p *Proposer) SealMessage(name barrier.Name, clear []byte) ([]byte, error) {
 	p.numbering.Lock()
 	defer p.numbering.Unlock()

@@ -58,7 +58,7 @@ func (r *Replica) catchUpWithLease() bool {
 }
 
 // WhyNotServing returns the error for a node that cannot serve: errs.Sealed, errs.NoLeader or
-// errs.NoLease. It never returns nil.
+// errs.NoLease. It assumes that the node is not serving, and never returns nil.
 func (r *Replica) WhyNotServing() error {
 	if r.View() == nil || r.Sealing.Load() {
 		return errs.Sealed

@@ -185,9 +185,9 @@ func Error(err error) error {
 	return err
 }
 
-// Repeated handles the retry of an idempotent request whose first response contained a secret. The
-// state machine refuses such a retry, and Repeated converts that refusal to an *errs.SpentError.
-// Other errors are returned unchanged.
+// Repeated converts a *stateerr.Spent to an *errs.SpentError, and returns other errors unchanged.
+// The state machine returns Spent to refuse the retry of an idempotent request whose first response
+// contained a secret.
 func Repeated(err error) error {
 	if e := (*stateerr.Spent)(nil); errors.As(err, &e) {
 		return &errs.SpentError{Accessor: e.Accessor}

@@ -12,7 +12,8 @@ type Node[T any] struct {
 	entries []entry[T] // sorted by key; the array is shared with no other node
 }
 
-// entry holds a key and value in a leaf, or a child and its smallest key in an inner node.
+// entry is one slot of a node. In a leaf, it holds a key and its value. In an inner node, it holds
+// a child and the smallest key under that child.
 type entry[T any] struct {
 	key   []byte
 	value T
@@ -82,7 +83,7 @@ func (n *Node[T]) Maximum() (key []byte, value T, ok bool) {
 	return e.key, e.value, true
 }
 
-// Walk calls fn for each entry in the order of the keys, until it returns true.
+// Walk calls fn for each entry in key order, until fn returns true.
 func (n *Node[T]) Walk(fn func(key []byte, value T) (stop bool)) { n.walk(nil, fn) }
 
 // WalkFrom is like Walk, but skips the keys that sort before the given key.

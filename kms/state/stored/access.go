@@ -6,13 +6,13 @@ type Policy struct {
 	Text    string `codec:"t"`
 	Updated int64  `codec:"u"` // time of the last write, in Unix nanoseconds
 
-	Index uint64 `codec:"i,omitempty"` // log index of the last write; 0 below feature level 2
+	Index uint64 `codec:"i,omitempty"` // raft index of the latest write; 0 if written below feature level 2
 }
 
 // TokenRole sets defaults and limits for the tokens created with it.
 type TokenRole struct {
 	Name            string   `codec:"n"`
-	Allowed         []string `codec:"a,omitempty"` // allowed policies; the caller's own if this and AllowedGlobs are empty
+	Allowed         []string `codec:"a,omitempty"` // allowed policies; if this and AllowedGlobs are empty, the caller's policies are allowed
 	Disallowed      []string `codec:"d,omitempty"` // forbidden policies
 	AllowedGlobs    []string `codec:"g,omitempty"` // patterns of allowed policies; '*' matches any text
 	DisallowedGlobs []string `codec:"h,omitempty"` // patterns of forbidden policies; '*' matches any text

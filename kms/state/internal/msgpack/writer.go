@@ -6,7 +6,7 @@ import (
 )
 
 // MapWriter appends a struct to Buf as a msgpack map. Field names are single letters and must be
-// written in order.
+// written in sorted order.
 type MapWriter struct {
 	Buf   []byte
 	start int // offset of the map header, which holds the field count
@@ -46,8 +46,8 @@ func (r *MapWriter) Name(name byte) {
 	r.Buf = append(r.Buf, mpFixStr|1, name)
 }
 
-// Done fills in the map header and returns the buffer. A map with more than 15 fields needs a
-// longer header, which shifts its contents; that is rare.
+// Done fills in the map header and returns the buffer. In the rare case of more than 15 fields, it
+// moves the fields to make room for a longer header.
 func (r *MapWriter) Done() []byte {
 	if r.count <= maxFixMap {
 		r.Buf[r.start] = mpFixMap | byte(r.count)
