@@ -10,13 +10,14 @@ import (
 // keyMount is the transit mount, which is created at initialization.
 const keyMount = "transit"
 
-// serves reports whether a policy rule's path, which may contain wildcards, can match a route. Any
-// path under an unknown mount or auth method counts as served, because it may be added later. So
-// kv/data/x and auth/ldap/login/x are served, but transit/sing/x is not.
+// serves reports whether a policy rule's path, which may contain wildcards, can match a route. It
+// also returns true for any path under an unknown mount or auth method, because the mount or method
+// may be added later. So the result is true for kv/data/x and auth/ldap/login/x, but false for the
+// typo transit/sing/x.
 func (t *router) serves(rule string) bool {
 	rest, glob := strings.CutSuffix(rule, "*")
 	if auth.PolicyPath(rest) != rest {
-		return false // policy names in request paths are lower-cased, so a rule with upper case there never matches
+		return false // the rule names a policy with upper-case letters, but requests lower-case that name
 	}
 	words := strings.Split(rest, "/")
 	if last := len(words) - 1; !glob && words[last] == "" {

@@ -39,7 +39,7 @@ const (
 	vaultAPI  = false // compatible with Vault: unknown fields are ignored, with a warning
 )
 
-// noBody is the body limit of a route that reads no body, or streams it.
+// noBody is the body limit for routes that take no body. Routes that stream their body also use it.
 const noBody = 0
 
 const (

@@ -148,7 +148,7 @@ func (g *ignored) warning() string {
 	return b.String()
 }
 
-// sent records whether the client sent a top-level field that batch requests ignore.
+// sent describes one top-level request field for warnOutsideBatch.
 type sent struct {
 	name    string
 	present bool // the field has a non-empty value in the request

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Appends fail while the disk is full and resume automatically. The file contains exactly the
-// acknowledged records.
+// Appends fail while the disk is full, and succeed again once there is space. The file contains
+// exactly the acknowledged records.
 func TestDiskFull(t *testing.T) {
 	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
@@ -139,7 +139,8 @@ func TestDiskFullUnderLoad(t *testing.T) {
 	}
 }
 
-// On a full disk the log opens as unavailable, and writes its first record once there is space.
+// On a full disk, Open succeeds but appends fail. The audit/open record is written once there is
+// space.
 func TestOpenOnFullDisk(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "1m")

@@ -69,7 +69,8 @@ func TestRefuseOneSource(t *testing.T) {
 	}
 }
 
-// The overall limit is 100 per second, and a flooding source cannot use up another's share.
+// At most 100 refusals per second are recorded individually across all sources. A flooding source
+// cannot use up another's share.
 func TestRefuseManySources(t *testing.T) {
 	t.Parallel()
 	l, c := flooded(t)
@@ -130,8 +131,8 @@ func TestRefuseWhileFailing(t *testing.T) {
 	}
 }
 
-// When space is low, unauthenticated requests are only counted while others are still recorded. The
-// count is written once there is space.
+// When disk space is low, refused unauthenticated requests are counted instead of recorded. Other
+// requests are still recorded. The count is written once there is space.
 func TestRefuseLowSpace(t *testing.T) {
 	t.Parallel()
 	mount := tmpfs(t, "8m")
@@ -200,7 +201,8 @@ func TestTallyBound(t *testing.T) {
 	}
 }
 
-// Count writes one summary per minute if there were reads, and loses no counts on failure or Close.
+// Calls to Count produce one summary record per minute, and none in a minute without calls. No
+// counts are lost if the log fails or is closed.
 func TestCount(t *testing.T) {
 	t.Parallel()
 	l, c := flooded(t)

@@ -18,8 +18,8 @@ type Parsed struct {
 const timeLayout = stampSeconds + ".000000000Z"
 
 // parse parses one line, without its newline. It accepts only the canonical encoding written by
-// appendBody and stamper, so an accepted line re-encodes to the same bytes. The second result
-// describes the problem without quoting the line, and is empty on success.
+// appendBody and stamper, so an accepted line re-encodes to the same bytes. The string result is an
+// error message, or "" on success. The message never quotes the line.
 func parse(line []byte) (Parsed, string) {
 	var p Parsed
 	c := cursor{s: string(line)}

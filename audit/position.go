@@ -17,8 +17,8 @@ type mark struct {
 }
 
 // position tells Open where the log ended, even if another program has moved or emptied the active
-// segment. It is a hint, not audit evidence: Open works without it, and it may be stale after a
-// power failure.
+// segment. The position is only a hint, not audit evidence. It may be stale after a power failure,
+// and Open also works without one.
 type position struct {
 	synced   mark   // boundary up to which the segment is synced to disk
 	numbered uint64 // upper bound on the sequence numbers written so far

@@ -22,7 +22,7 @@ const (
 	sealBody = `{"type":"shamir","initialized":true,"sealed":true,"t":3,"n":5,"progress":1}`
 )
 
-// Checks the request each method sends and its decoding of a recorded response.
+// Each client method sends the expected request and correctly decodes a recorded response.
 func TestEveryCall(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -192,8 +192,8 @@ func TestEveryCall(t *testing.T) {
 	}
 }
 
-// A 200 response that lacks its verdict, token, shares or plaintext must be an error, so that the
-// caller does not mistake a zero value for a result.
+// If a 200 response lacks a required field, such as the verification result, token, shares or
+// plaintext, the call must fail. Otherwise the caller could mistake a zero value for a result.
 func TestIncompleteAnswersAreRefused(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()

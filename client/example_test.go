@@ -57,7 +57,8 @@ func ExampleNew_cluster() {
 	}
 	ctx, keys := context.Background(), cl.Transit("")
 
-	// With its own idempotency key, a program can safely retry even after a crash.
+	// A program that chooses the idempotency key itself can safely retry, even after it has
+	// crashed.
 	rotated, err := keys.RotateKey(client.WithIdempotencyKey(ctx, "release 7"), "release")
 	if errors.Is(err, client.ErrOutcomeUnknown) {
 		log.Fatal("no node answered in time: run this again")

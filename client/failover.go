@@ -62,10 +62,10 @@ func (f *failover) begin() {
 }
 
 // next decides how to continue after an attempt failed with err. It returns how long to wait and
-// whether to try again. The got argument is the attempt's response, or nil if none arrived.
+// whether to try again. got is the attempt's response, or nil if none arrived.
 //
-// If a rate limit requires a wait longer than MaxWait, the call fails and the caller finds the
-// delay in [Error.RetryAfter].
+// If a rate limit requires a wait longer than Retry.MaxWait, next gives up. The application can
+// read the required delay from [Error.RetryAfter].
 func (f *failover) next(err error, got *response) (time.Duration, bool) {
 	f.attempts++
 	class := classify(f.cl, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// both is a response that is valid for both Sign and RotateKey.
+// both is a response that Sign and RotateKey each accept.
 var both = data(`{"name":"web","keys":{},"signature":"vault:v1:AA==","key_version":1}`)
 
 // clock is a manually advanced clock.

@@ -14,9 +14,10 @@ func (r Raft) RestoredKeys(ctx context.Context) ([]wire.RestoredKey, error) {
 	return out.Keys, err
 }
 
-// EnableRestored re-enables a key after a disaster-recovery restore. Each version that the restore
-// suspended goes back to its previous state. The result is the number of those versions. An empty
-// mount means "transit". The call requires update and sudo on sys/storage/raft/restored/enable.
+// EnableRestored re-enables a key after a disaster-recovery restore and returns the number of key
+// versions affected. Each version that the restore suspended goes back to its previous state. An
+// empty mount means "transit". The call requires update and sudo on
+// sys/storage/raft/restored/enable.
 func (r Raft) EnableRestored(ctx context.Context, mount, name string) (int, error) {
 	out, err := fetch[wire.RestoredKey](ctx, r.c, call{
 		method: http.MethodPost, path: raftPath + "restored/enable", mutates: true, body: wire.RestoredKey{Mount: mount, Name: name},

@@ -83,8 +83,9 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 	}, nil
 }
 
-// signingVersion returns the key's default signing version. Release 0.4 servers do not report it;
-// they use the latest version, or the previous one while the latest is pending.
+// signingVersion returns the key's default signing version. Release 0.4 servers do not report
+// DefaultVersion. For them the result is the latest version, or the one before it if the latest is
+// still pending.
 func signingVersion(key *wire.KeyData) int {
 	version := key.DefaultVersion
 	if version == 0 {
@@ -105,14 +106,15 @@ func (s *Signer) KeyID() string { return s.kid }
 // Version returns the version of the key.
 func (s *Signer) Version() int { return s.version }
 
-// Sign behaves like the standard library's private keys. For ECDSA, digest has 28, 32, 48 or 64
-// bytes and the signature is ASN.1. For RSA, digest is the hash named by opts, and the padding is
-// PSS if opts is *rsa.PSSOptions and PKCS #1 v1.5 otherwise. For Ed25519, digest is the message
-// itself, or its SHA-512 hash if opts names SHA-512 (Ed25519ph). The server supplies the
-// randomness.
+// Sign behaves like the standard library's private keys. The server supplies the randomness.
 //
-// Sign returns [ErrSignerOptions] for options the server would reject, such as SHA-1, and otherwise
-// the errors of [Transit.Sign].
+// For ECDSA, digest has 28, 32, 48 or 64 bytes and the signature is ASN.1. For RSA, digest must be
+// computed with the hash function in opts. The padding is PSS if opts is *rsa.PSSOptions, and PKCS
+// #1 v1.5 otherwise. For Ed25519, digest is the message itself, or its SHA-512 hash if opts names
+// SHA-512 (Ed25519ph).
+//
+// Sign returns [ErrSignerOptions] for options the server would reject, such as SHA-1. Other errors
+// come from [Transit.Sign].
 func (s *Signer) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
@@ -247,8 +249,8 @@ func hashName(hash crypto.Hash) (string, bool) {
 	}
 }
 
-// parsePublicKey reads the public_key of a key version: SPKI PEM, or for ed25519
-// 32 bytes in standard base64.
+// parsePublicKey parses the public_key field of a key version. An Ed25519 key is 32 bytes in
+// standard base64. All other keys are PEM-encoded SPKI.
 func parsePublicKey(keyType, text string) (crypto.PublicKey, error) {
 	if keyType == wire.KeyEd25519 {
 		raw, err := base64.StdEncoding.DecodeString(text)

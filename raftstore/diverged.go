@@ -45,8 +45,8 @@ func (s *Store) persistApplied() {
 	}
 }
 
-// appliedMark holds two values of the applied index: the one in appliedFile (stored), and the one
-// last passed to update (seen).
+// appliedMark tracks the applied index. stored is the value in appliedFile, and seen is the value
+// most recently passed to update.
 type appliedMark struct{ stored, seen uint64 }
 
 // update takes the current applied index and reports whether to write it to disk. An index below
@@ -116,9 +116,9 @@ func (d *dataDir) checkLogComplete(held uint64) error {
 }
 
 // checkSnapshotInstall stops the node with ErrDiverged if a leader's snapshot is older than this
-// node's applied state. Such a leader must have been rolled back to older data, unless a recovery
-// explains it (see recoveredFile). Requests from past terms are let through, because raft ignores
-// them.
+// node's applied state. That means the leader was rolled back to older data. There are two
+// exceptions: a quorum recovery may allow the loss (see recoveredFile), and requests from past
+// terms are harmless because raft ignores them.
 func (s *Store) checkSnapshotInstall(req *raft.InstallSnapshotRequest) error {
 	applied := s.logStore.applied()
 	if req.Term < s.Term() || req.LastLogIndex >= applied {
@@ -132,10 +132,9 @@ func (s *Store) checkSnapshotInstall(req *raft.InstallSnapshotRequest) error {
 	return err
 }
 
-// lowerApplied lowers the index in appliedFile. It runs after a quorum recovery, just before the
-// node installs a snapshot older than its state. Otherwise the discarded entries would later be
-// reported as diverged or lost. The write is synced, so that a power failure cannot bring back the
-// higher index.
+// lowerApplied lowers the index in appliedFile, so that discarded entries are not later reported as
+// diverged or lost. It runs after a quorum recovery, just before the node installs a snapshot older
+// than its state. The write is synced, so that a power failure cannot bring back the higher index.
 func (s *Store) lowerApplied(index uint64) error {
 	if err := s.dir.replace(appliedFile, encodeMark(index)); err != nil {
 		return err

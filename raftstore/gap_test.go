@@ -104,8 +104,8 @@ func TestALeaderSendsNothingFromBeforeAGap(t *testing.T) {
 	waitFor(t, "the new node has everything", func() bool { return slices.Equal(b.read(), c.machines[0].read()) })
 }
 
-// A follower can have uncommitted entries beyond the snapshot that it installs. It then rejects
-// appends, and must recover once it gets a later snapshot.
+// After installing a snapshot, a follower may still hold uncommitted entries with higher indexes.
+// It then rejects the leader's appends. Installing a later snapshot must let it catch up.
 func TestALaterSnapshotFreesAFollowerWithLongLeftovers(t *testing.T) {
 	t.Parallel()
 	c := newMesh(t, 3)

@@ -54,8 +54,8 @@ func TestASurvivorGoesOnAlone(t *testing.T) {
 			t.Errorf("giving up %v: %v", bad.dead, err)
 		}
 	}
-	// Simulate a crash between writing the member list and rewriting the log. The rerun must not
-	// advance the epoch again.
+	// Simulate a recovery that crashes between writing the member list and rewriting the raft log.
+	// Running the recovery again must not advance the cluster epoch a second time.
 	_, memberList, err := r.Plan(dead)
 	must(t, err)
 	b, err := memberList.Marshal()

@@ -16,7 +16,7 @@ const (
 
 // spaceCache briefly remembers that the disk is far from full.
 type spaceCache struct {
-	plentyUntil atomic.Int64 // when the cache expires, in ns since the start field; 0 if nothing is cached
+	plentyUntil atomic.Int64 // cache expiry, in nanoseconds after spaceCache.start; 0 if nothing is cached
 	start       time.Time
 }
 

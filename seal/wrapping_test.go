@@ -184,7 +184,7 @@ func TestUnwrapRefuses(t *testing.T) {
 	}
 	unbound := newFakeKMS("a")
 	unbound.unbound = true
-	// This helper returns a copy of our record that holds another cluster's wrapped root key.
+	// with returns a copy of mine whose wrapped root key comes from the given seal instead.
 	with := func(of *Opened) *Record {
 		r := mine.clone()
 		r.Wrappings = wrapped(t, of, unbound).Wrappings

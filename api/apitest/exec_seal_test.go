@@ -51,7 +51,7 @@ func TestExecSeal(t *testing.T) {
 }
 
 // An unwrap command that hangs, floods its output, fails or returns the wrong data does not unseal
-// the node. Key material that it prints is never logged.
+// the node. If the command prints key material, the node does not log it.
 func TestBadCommands(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()

@@ -318,7 +318,7 @@ func TestABatchOfTokensOverTheWire(t *testing.T) {
 	wantError(t, n.Post("jwt/sign/acme/access", n.Root(), object{"batch_input": make([]object, 1001)}), 400, "bad_request")
 }
 
-// Tokens remain valid after a kill and restart, and appear in no file or log.
+// JWTs remain valid after the node is killed and restarted. They never appear in its files or logs.
 func TestTokensOutliveTheNode(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()

@@ -21,8 +21,8 @@ func TestAWriteGoesOnWhenTheLeaderFreezes(t *testing.T) {
 		wantStatus(t, n.Get("auth/token/lookup-self", token), 200)
 	}
 
-	// Freeze the third node to keep the revocation in flight. That node cannot confirm the
-	// revocation, so the leader delays its response until the node's read lease expires.
+	// Freeze the third node to keep the revocation in flight. The frozen node cannot confirm the
+	// revocation, so the leader does not respond until that node's serving lease expires.
 	third.Signal(syscall.SIGSTOP)
 	defer third.Signal(syscall.SIGCONT)
 	answers := make(chan apitest.Reply, 1)

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// ledger holds the harness's observations of a node. The checker compares them with the node's
-// state, files and log.
+// ledger holds the harness's observations of a node. CheckAll compares them with the node's state,
+// files and server log.
 type ledger struct {
 	lives []bool // lives[i] is true if the node's i-th process was killed
 
@@ -79,8 +79,8 @@ func (l *ledger) register(method, path string, r Reply) {
 	l.replies = append(l.replies, replied{method, path, id, code})
 }
 
-// TrackSecret registers a share, token or secret ID issued by the node. It must not appear in any
-// file or in the log.
+// TrackSecret registers a share, token or secret ID issued by the node. The secret must not appear
+// in the node's files or in its server log.
 func (l *ledger) TrackSecret(label, secret string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -48,7 +48,7 @@ func requestHead(method, path, token string, length int64) string {
 
 const mebibyte = 1 << 20
 
-// Size limits and authentication are checked from the headers, before the body is read.
+// The server checks the token and the declared body size before it reads the body.
 func TestBodiesAreJudgedByTheirHead(t *testing.T) {
 	skipIfShort(t, needsLoad)
 	t.Parallel()

@@ -21,8 +21,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Parameters of the request floods in these tests. A flood comes from the address flooder. It lasts
-// at least floodTime and sends at least floodRequests requests.
+// Parameters of the request floods in these tests. flooder is the source address. A flood lasts at
+// least floodTime and sends at least floodRequests requests.
 const (
 	flooder          = "127.0.0.2"
 	floodTime        = 3 * time.Second
@@ -224,8 +224,8 @@ func TestAFloodFromOneAddress(t *testing.T) {
 }
 
 // checkFloodAudit waits until every flood request has its own audit record or is counted in a
-// summary record. It then checks the number and size of those records. One address may cause a
-// burst of ten records, then ten records and one summary per second.
+// summary record. It then checks the number and size of those records. One source address may cause
+// an initial burst of ten records. After that, each second may add ten records and one summary.
 func checkFloodAudit(t *testing.T, n *apitest.Node, sent int64) {
 	t.Helper()
 	var single, summaries, counted int64

@@ -40,11 +40,12 @@ var ErrBatchTooLong = errors.New("more than 1000 items; send them in several req
 // ErrWantBatch is returned if batch_input is not a list.
 var ErrWantBatch = errors.New("want a list of items")
 
-// Batch holds up to [MaxBatch] items. Null and an absent field decode to nil; an empty list counts
-// as present.
+// Batch holds up to [MaxBatch] items. A null or absent field decodes to nil. An empty list decodes
+// to an empty, non-nil Batch.
 type Batch[T any] []T
 
-// UnmarshalJSONFrom returns [ErrWantBatch], [ErrBatchTooLong] or an item's decoding error.
+// UnmarshalJSONFrom decodes a JSON list or null. It can fail with [ErrWantBatch], [ErrBatchTooLong]
+// or an item's decoding error.
 func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	switch dec.PeekKind() {
 	case 'n':
@@ -128,8 +129,9 @@ type SignResult struct {
 	Reference string `json:"reference"`
 }
 
-// VerifyRequest is the body of POST <mount>/verify/:name[/:hash]. It verifies a signature or, with
-// a key of any type, an HMAC. A batch cannot mix the two. CMAC is rejected.
+// VerifyRequest is the body of POST <mount>/verify/:name[/:hash], which verifies a signature or an
+// HMAC. Keys of every type support HMACs. A batch cannot mix signatures and HMACs. A request that
+// sets CMAC is rejected.
 type VerifyRequest struct {
 	SignOptions
 	Input      Bytes             `json:"input,omitzero"`

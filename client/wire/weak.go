@@ -110,8 +110,8 @@ func (b Bool) MarshalJSON() ([]byte, error) {
 	return strconv.AppendBool(nil, b.Value), nil
 }
 
-// scalar returns the text of a JSON string, number, true, false or null, and
-// its kind ('"', '0', 't', 'f', 'n'). The text of null is empty.
+// scalar returns the text and kind of a JSON string, number, true, false or null. The kinds are
+// '"', '0', 't', 'f' and 'n' respectively. The text of null is empty.
 func scalar(raw []byte) (string, jsontext.Kind, error) {
 	v := jsontext.Value(raw)
 	switch kind := v.Kind(); kind {

@@ -57,8 +57,9 @@ func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteAppRole removes a role, if it exists, and its secret ids. Tokens from its logins remain
-// valid until they expire, but cannot be renewed. The caller needs the delete capability.
+// DeleteAppRole removes a role and its secret ids. A missing role is not an error. Tokens issued
+// through the role remain valid until they expire, but cannot be renewed. The caller needs the
+// delete capability.
 func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/approle/role/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Delete)

@@ -53,8 +53,8 @@ func TestLifetimesGoByTheLaterClock(t *testing.T) {
 	}
 }
 
-// In CVE-2021-32923, a lease renewed within a second of its limit never expired. No renewal,
-// however late, may move the expiry past the limit.
+// In Vault's CVE-2021-32923, a lease renewed within a second of its max TTL never expired. No
+// renewal, however late, may extend a token beyond its max TTL.
 func TestExpiringTokensDoNotBecomeImmortal(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// TombstonesFormat is the format name in a tombstones file. TombstonesVersion is incremented
-// whenever the format changes so that older builds cannot read it.
+// TombstonesFormat is the format name in a tombstones file. TombstonesVersion is incremented for
+// every format change that older builds cannot read.
 //
 // The file consists of JSON lines: metadata, the seal record, one line per tombstone, and a
-// trailer. The trailer holds the number of tombstones and a SHA-256 of all earlier lines, sealed by
-// the barrier. The file contains no secrets.
+// trailer. The trailer holds the number of tombstones and a SHA-256 of all earlier lines. The
+// barrier seals that hash. The file contains no secrets.
 const (
 	TombstonesFormat  = "signet-tombstones"
 	TombstonesVersion = 1
@@ -132,8 +132,8 @@ type Tombstones struct {
 	Lines  int
 }
 
-// ReadTombstones reads a whole tombstones file and calls fn for every record. Do not act on the
-// records until the caller has authenticated the result with the encryption barrier.
+// ReadTombstones reads a whole tombstones file and calls fn for every record. The caller must not
+// act on the records until it has authenticated the returned Tombstones with the barrier.
 //
 // Read errors from r are returned unchanged. All other errors wrap ErrTombstones. If fn fails, the
 // error includes fn's message.

@@ -2,7 +2,7 @@
 // an ordinary build Now is time.Now.
 //
 // With the build tag signet_testclock, the environment variable SIGNET_TESTCLOCK names a file that
-// holds an offset such as -1h. Now reads it on every call, so a test can set the clock of a running
-// node. The monotonic clock is unaffected, as when an operator or NTP steps the clock. Such a build
-// is marked in its version; ordinary builds contain none of this code.
+// holds an offset such as -1h. Now reads the file on every call, so a test can set the clock of a
+// running node. The monotonic clock is unaffected, as when an operator or NTP steps the clock. The
+// version string identifies builds with this tag. Ordinary builds contain no test clock code.
 package clock

@@ -6,8 +6,8 @@ import (
 )
 
 // checkConsistent checks that the members "use", "key_ops" and "alg" agree with each other and with
-// the key's type and curve. All three are optional. If they are absent, the caller of ParseJWK
-// decides the key's purpose. It returns ErrJWK or ErrUnsupportedKey.
+// the key's type and curve. It fails with ErrJWK or ErrUnsupportedKey. All three members are
+// optional. Without them, the caller of ParseJWK decides the key's purpose.
 func (p *Params) checkConsistent() error {
 	switch p.KTY {
 	case KtyEC, KtyRSA, KtyOKP, KtyOct:

@@ -18,7 +18,8 @@ type Entry struct {
 }
 
 // ReadJWKS parses the parameters of every key in a set, including private and symmetric keys. It
-// does not load the keys, and skips unsupported types and algorithms (RFC 7517, section 5).
+// does not load the key material. Keys with an unsupported type or algorithm are skipped (RFC 7517,
+// section 5).
 //
 // It returns ErrJWK if "keys" is missing, a key is inconsistent or a kid is duplicated. It also
 // rejects a mix of symmetric and asymmetric keys, because a public key could then be used as an
@@ -83,8 +84,8 @@ func checkSet(entries []Entry) error {
 	return nil
 }
 
-// ParseJWKS parses a set of public keys under the rules of ReadJWKS and ParseJWK. It returns
-// ErrJWK, or ErrPrivateMember if any key is private.
+// ParseJWKS parses a set of public keys under the rules of ReadJWKS and ParseJWK. An invalid set
+// yields ErrJWK. A set that contains a private key yields ErrPrivateMember.
 func ParseJWKS(raw []byte) (*JWKS, error) {
 	entries, err := ReadJWKS(raw)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Strings at any depth of a forced claim may contain these templates:
+// In a claim that a profile sets, strings at any depth may contain these templates:
 //
 //	{{application.name}}
 //	{{application.owner}}
@@ -112,7 +112,7 @@ func template(name string) (piece, bool) {
 
 func metadataKey(key string) bool { return plainName(key) && !strings.ContainsAny(key, "{}") }
 
-// text returns a template's value, and false if it is missing or empty.
+// text returns a template's value. The bool is false if that value is missing or empty.
 func (p *piece) text(f *Facts) (string, bool) {
 	var text string
 	switch p.source {

@@ -41,8 +41,9 @@ func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.C
 	return out
 }
 
-// clearClaim formats a claim for the audit log: a string unquoted, any other value as JSON. It
-// hashes values that are too long or could be mistaken for a hash.
+// clearClaim formats a claim's value as plaintext for the audit log. Strings lose their quotes, and
+// other values stay JSON. If the text is too long or could be mistaken for a hash, clearClaim
+// returns the value's keyed hash instead.
 func (s *Service) clearClaim(issuer string, c *jose.AuditClaim) string {
 	text := string(c.Value)
 	if strings.HasPrefix(text, `"`) {
@@ -102,8 +103,8 @@ const (
 	maxContextValue = 256 // maximum length of an entry's value, in bytes
 )
 
-// noteContext validates a sign request's "context" field and adds it to the audit record. Callers
-// use that field to describe their end user's request.
+// noteContext validates a sign request's "context" field and adds it to the audit record. API
+// clients use that field to describe their end user's request.
 func noteContext(a *gate.Admission, context map[string]string) error {
 	if len(context) > maxContext {
 		return errs.Errorf(errs.BadRequest, "context has %d members; at most %d are recorded", len(context), maxContext)

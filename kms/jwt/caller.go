@@ -17,9 +17,9 @@ func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 		Issuer: i.URL, Backdate: i.Leeway, ClientID: c.Caller.Application, Application: c.Caller.Application,
 	}
 	if c.Token.Path == stored.LoginPath {
-		// Use the API token's metadata only if the token comes from an AppRole login, where the
-		// role and the secret id set it. The metadata can end up in JWT claims that the caller must
-		// not control, and the creator of any other token can choose it freely.
+		// Token metadata can end up in JWT claims that the caller must not control. So use it only
+		// for AppRole login tokens, whose metadata comes from the role and the secret id. For any
+		// other token, the creator can choose the metadata freely.
 		f.TokenMetadata = c.Token.Meta
 	}
 	if f.ClientID == "" {
@@ -35,8 +35,8 @@ func callerFacts(c *node.Call, i *issuerView) *jose.Facts {
 // nowSeconds returns the current time in Unix seconds, the unit of JWT timestamps.
 func nowSeconds(c *node.Call) int64 { return c.Now() / int64(time.Second) }
 
-// anonymousClient returns the client_id for a caller without an application. It cannot collide with
-// an application name, because those never contain a colon.
+// anonymousClient returns the client_id for a caller without an application. The result starts with
+// "token:". Application names never contain a colon, so the two cannot collide.
 func anonymousClient(tokenHash []byte) string {
 	const domain = "signet client_id v1\x00"
 	var buf [128]byte

@@ -49,7 +49,7 @@ func hmacVersion(n uint32) stored.KeyVersion {
 	return stored.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: stored.HMAC, State: stored.Active, KID: fmt.Sprint("k", n)}
 }
 
-// An issuer's view stays cached until its record is replaced.
+// findIssuer returns the same cached value until the stored issuer changes.
 func TestViewsOfIssuersFollowTheirRecords(t *testing.T) {
 	t.Parallel()
 	v, do := issuerState(t, 300)

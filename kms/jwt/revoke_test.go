@@ -194,8 +194,8 @@ func TestARevocationSentTwice(t *testing.T) {
 	}
 }
 
-// Revoked and used-up tokens stay inactive after a restart, whether from the log or from a
-// snapshot.
+// Revoked and used-up tokens stay inactive after a restart, whether the node replays its raft log
+// or loads a snapshot.
 func TestRevocationsSurvive(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -245,7 +245,7 @@ func TestEntriesLeaveByThemselves(t *testing.T) {
 	}
 }
 
-// A suspended version may be reactivated, so its tokens must remain revocable.
+// A suspended key version may be reactivated, so the tokens it signed must remain revocable.
 func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -43,8 +43,8 @@ const (
 	maxIssuerURL = 1024 // maximum length of an issuer's URL, in bytes
 )
 
-// keyTypeFor returns the key type and size for an algorithm. An empty requested type selects the
-// default. Errors: errs.BadRequest, errs.UnknownKeyType.
+// keyTypeFor returns the key type for alg and, for HMAC keys, the key size in bytes. If requested
+// is empty, it uses the algorithm's default key type. Errors: errs.BadRequest, errs.UnknownKeyType.
 func keyTypeFor(alg jose.Alg, requested string) (typ stored.KeyType, size int, err error) {
 	if !alg.Known() {
 		return "", 0, errs.Errorf(errs.BadRequest, "'alg' must be one of %v", jose.Algs())
@@ -76,7 +76,7 @@ type settings struct {
 
 // apply copies the fields that are set in r, then validates the result.
 func (s *settings) apply(r *wire.IssuerRequest) error {
-	leadIsDefault := s.lead == 2*s.maxAge // this lead time counts as the default even if it was set explicitly
+	leadIsDefault := s.lead == 2*s.maxAge // twice the max age counts as the default, even if set explicitly
 	lead := r.Rotation.LeadTime
 	if lead.Set && lead.Value == DefaultLead {
 		lead, leadIsDefault, s.lead = wire.Duration{}, true, 0
@@ -126,8 +126,9 @@ func (s *settings) check() error {
 	return nil
 }
 
-// checkWebURL validates a URL that verifiers compare byte for byte or fetch keys from. It must be
-// canonical and use https, or http with a loopback host (RFC 8414, section 2). Error:
+// checkWebURL validates an issuer URL or a JWKS URL. The URL must be canonical, because verifiers
+// compare issuer URLs byte for byte. It must use https (RFC 8414, section 2), except that a
+// loopback host may use http. A query string is allowed only if query is true. Error:
 // errs.BadRequest.
 func checkWebURL(field, text string, query bool) error {
 	if err := checkURI(field, text); err != nil {
@@ -170,8 +171,8 @@ func checkURI(field, text string) error {
 	return nil
 }
 
-// checkFormerIssuer validates the iss of an issuer whose key is imported. The value need not be a
-// URL, because it has to match the iss in tokens that were signed before the import. Error:
+// checkFormerIssuer validates the "iss" value of an issuer whose key is imported. The value must
+// match tokens that were signed before the import, so it is not required to be a URL. Error:
 // errs.BadRequest.
 func checkFormerIssuer(text string) error {
 	switch {

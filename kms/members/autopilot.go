@@ -18,7 +18,7 @@ type memberHealth struct {
 	WillVote     bool // true if the member is meant to vote, even if not promoted yet
 	Leader       bool
 	Address      string
-	Status       *replica.MemberStatus // the member's response to the last poll; nil if there was none
+	Status       *replica.MemberStatus // the member's response to the latest poll; nil if it did not respond
 	LastContact  time.Duration         // time since the member and the leader were last in contact
 	Healthy      bool
 	Since        time.Time // when this leader last saw Healthy change
@@ -58,8 +58,8 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 
 // planChanges decides which members to promote and which dead member to remove. It picks at most
 // one removal per poll, so that the next decision sees the reduced cluster. A voter is removed only
-// if a majority of voters respond and at least cfg.MinQuorum would remain. It does not read the
-// clock.
+// if a majority of voters respond and at least cfg.MinQuorum voters would remain. planChanges uses
+// now and never reads the clock.
 func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
 	voters, alive := 0, 0
 	for i := range members {
@@ -108,7 +108,7 @@ type MemberHealth struct {
 	Alive       bool          `json:"alive"` // true if the member responded to the last poll
 	Healthy     bool          `json:"healthy"`
 	Since       time.Time     `json:"since"`        // when Healthy last changed, by the leader's clock
-	LastContact time.Duration `json:"last_contact"` // time since the member heard from the leader or, if not Alive, last responded
+	LastContact time.Duration `json:"last_contact"` // if Alive, time since the member heard from the leader; else time since it answered a poll
 	Term        uint64        `json:"term"`
 	LastIndex   uint64        `json:"last_index"`
 	Version     string        `json:"version"`

@@ -35,9 +35,11 @@ type rule struct {
 //	{"path": {"transit/sign/web": {"capabilities": ["update"]}}}
 //
 // Values must be string literals; expressions, functions, templates, heredocs and numbers are
-// rejected. So are restrictions that Signet does not enforce, because ignoring them would grant
-// more than intended. As in Vault, a repeated path, or one with both policy and capabilities, gets
-// the union of the capabilities, and a deny overrides the rest. A path with neither grants nothing.
+// rejected. Vault restrictions that Signet does not enforce, such as allowed_parameters, are also
+// rejected, because ignoring them would grant more than intended.
+//
+// As in Vault, capabilities are merged if a path is repeated or sets both "policy" and
+// "capabilities", and deny overrides all others. A path that sets neither attribute grants nothing.
 //
 // Parse canonicalises name. It returns ErrName or ErrRoot for a bad name and a *SyntaxError, which
 // matches ErrInvalid, for bad text.

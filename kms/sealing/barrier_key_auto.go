@@ -11,9 +11,10 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// rotationDue reports whether the barrier key should be rotated automatically. The key must have
-// reached its age or usage limit, and autoRotationBurst must allow another version. now is in Unix
-// nanoseconds.
+// rotationDue reports whether the barrier key should be rotated automatically because it has
+// reached its age or usage limit. Automatic rotation pauses while the number of key versions is at
+// its cap. The cap is autoRotationBurst plus the cluster's age in days, and at most maxKeyVersions.
+// now is in Unix nanoseconds.
 func rotationDue(st *state.State, now int64) bool {
 	r := st.RotationNow()
 	old := r.Interval > 0 && now-st.TermSince >= r.Interval

@@ -38,7 +38,7 @@ func TestSealWipesTheRootKey(t *testing.T) {
 	}
 }
 
-// No file contains the root key, even after rotations, a snapshot and a seal.
+// No file contains the root key, even after the node rotates keys, takes a snapshot and is sealed.
 func TestRootKeyIsInNoFile(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

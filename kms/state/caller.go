@@ -5,15 +5,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// checkCaller checks that the token that authorised a command is still valid. A write may be applied seconds after it
-// was authorised, and a revocation in between must stop it. A token whose last use went to this request is accepted.
+// checkCaller checks that the token that authorised a command is still valid. A write may be applied seconds after it was
+// authorised, and a revocation in between must stop it. A token that reached its use limit with this request is accepted.
 //
 // This package cannot evaluate policies. If one of the token's policies has changed, the command is
 // refused with ErrStale, and the node that received the request authorises it again.
 //
-// Internal commands, logins, joins and commands written below feature level 1 carry no token and
-// always pass. Apply does not check duplicates, so that a retry still gets its response after the
-// caller revoked its own token. Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
+// Internal commands, logins, joins and commands written below feature level 1 carry no token and always pass.
+// Apply skips checkCaller for a duplicate of an applied command, so a retry still gets its response even if the
+// caller has revoked its own token. Errors: ErrCallerGone, ErrApplicationBlocked, ErrStale.
 func (tx *txn) checkCaller(n *Numbered) error {
 	if len(n.Caller) == 0 {
 		return nil

@@ -136,8 +136,8 @@ func TestACommandNeedsThePoliciesThatAllowedIt(t *testing.T) {
 	}
 }
 
-// A request consumes its token's last use before doing any work. Revoking the token or blocking its
-// application must still stop the request.
+// A request that takes a token's only remaining use does so before doing any work. Even though the
+// token is then used up, revoking it or blocking its application must still stop the request.
 func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 	t.Parallel()
 	begin := func() *machine {

@@ -62,11 +62,11 @@ func (c *RenewToken) replayResult(tx *txn) any { return tx.tokenResult(c.Hash) }
 
 func (c *RenewToken) downgrade(uint64) Command { d := *c; d.Basis, d.Role = Basis{}, ""; return &d }
 
-// UseToken consumes one use of a limited-use token. After the last use, the token is valid only for the current
-// request. It is removed after three minutes, or after the Keep duration if longer. Result: the updated *Token.
+// UseToken consumes one use of a limited-use token. Once no uses remain, the token is valid only for the current request.
+// The token is then removed after three minutes or Keep, whichever is longer. Result: the updated *Token.
 type UseToken struct {
 	Hash []byte `codec:"h"`
-	Keep int64  `codec:"k,omitempty"` // nanoseconds to keep the token after its last use; 0 for three minutes
+	Keep int64  `codec:"k,omitempty"` // nanoseconds to keep a used-up token; 0 for three minutes
 }
 
 func (c *UseToken) apply(tx *txn) error {
@@ -103,7 +103,7 @@ func (c *UseToken) minLevel() uint64 {
 
 func (c *UseToken) downgrade(uint64) Command { return &UseToken{Hash: c.Hash} }
 
-// The default and maximum time a token is kept after its last use, in nanoseconds. The token must
+// The default and maximum time that a used-up token is kept, in nanoseconds. The token must
 // outlive the request that used it, because the response is sent only if the token still exists.
 // Most requests have one minute to run and another to respond.
 const (
@@ -164,7 +164,7 @@ func (tx *txn) tokenResult(hash []byte) any {
 	return t
 }
 
-// exhaust marks a token as used up, and keeps it for the given nanoseconds while its last request finishes. If the
+// exhaust marks t as used up. The token stays stored for up to kept nanoseconds, so its final request can finish. If the
 // token is revoked or its application blocked meanwhile, checkCaller still refuses that request's writes.
 func (tx *txn) exhaust(t stored.Token, kept int64) {
 	if t.Expire != 0 {

@@ -13,7 +13,7 @@ func wrappingVersion(public byte) stored.KeyVersion {
 	return stored.KeyVersion{Mount: testMount, Name: WrappingName, Number: 1, Type: stored.RSA4096, KID: fmt.Sprint("w", public), Public: []byte{public}, Sealed: []byte{public}}
 }
 
-// A second PutWrappingKey returns the first key.
+// A second PutWrappingKey does not replace the wrapping key. It returns the existing one.
 func TestTheFirstWrappingKeyStays(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

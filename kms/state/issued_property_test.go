@@ -12,14 +12,15 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// modelEntry is the expected content of an entry.
+// modelEntry is the expected content of one entry in the issued.Table.
 type modelEntry struct {
 	until int64 // earliest time at which the entry may be dropped, in Unix nanoseconds
 	mark  issued.Mark
 }
 
-// TestNothingIsForgottenEarly checks random commands against a model. Unexpired entries must be in
-// the table, earlier states must not change, and snapshots must round-trip.
+// TestNothingIsForgottenEarly applies random commands and compares the issued.Table with a model.
+// Every unexpired entry must still be in the table, a command must not modify earlier State values,
+// and snapshots must round-trip.
 func TestNothingIsForgottenEarly(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -132,8 +133,9 @@ func randomIssued(rt *rapid.T, s *State) Command {
 	return nil
 }
 
-// checkIssued verifies a table's layout and derived data by comparing it with a copy read from a
-// snapshot. Read rejects misplaced and invalid entries, and recomputes the derived data.
+// checkIssued writes table to a snapshot, reads it back and compares the two. This verifies the
+// table's layout and derived fields, because reading a snapshot rejects misplaced or invalid
+// entries and recomputes those fields.
 func checkIssued(t interface{ Fatalf(string, ...any) }, table *issued.Table) {
 	s := New()
 	s.issued = table

@@ -24,7 +24,7 @@ func (tx *txn) kidTaken(k *stored.Key, kid string) bool {
 }
 
 // banKID prevents v's kid from being imported again by any issuer with i's URL. The ban is
-// permanent if v is compromised, and otherwise lasts until its tokens have expired.
+// permanent if v is compromised, and otherwise lasts until the tokens that v signed have expired.
 func (tx *txn) banKID(i *stored.Issuer, v *stored.KeyVersion) {
 	if !tx.atLevel(2) || v.KID == "" {
 		return
@@ -92,8 +92,8 @@ func (tx *txn) checkBans(i *stored.Issuer, v *stored.KeyVersion) error {
 }
 
 // banIssuerKIDs bans a destroyed issuer's kids, so that importing its keys again cannot make rejected tokens valid. If
-// i.ByURL is set, the issuer's revocations survive it, so only compromised kids are banned. Otherwise the revocations
-// are lost, so all its kids are banned.
+// i.ByURL is set, the token revocations outlive the issuer, so only compromised kids are banned. Otherwise the
+// revocations are lost with the issuer, so all its kids are banned.
 func (tx *txn) banIssuerKIDs(i *stored.Issuer) {
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
 		if v.Compromised != 0 || !i.ByURL {

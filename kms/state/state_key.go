@@ -47,8 +47,8 @@ func (s *keyTables) KIDTaken(mount, name, kid string) bool {
 	return t != nil && t.HasKID(kid)
 }
 
-// FirstVersion returns the first version number for a new key: 1, or one more than the highest
-// number used by a destroyed key with the same name.
+// FirstVersion returns the first version number for a new key, normally 1. If a key with this name
+// was destroyed, numbering continues after that key's highest version.
 func (s *keyTables) FirstVersion(mount, name string) uint32 {
 	if t := s.Tombstone(mount, name); t != nil {
 		return t.Last + 1

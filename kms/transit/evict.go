@@ -5,8 +5,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Evict drops a key's decrypted versions and reserved encryptions from this node's memory. Call it
-// after deleting, destroying or trimming the key.
+// Evict drops a key's decrypted versions from this node's memory. It also discards the part of each
+// version's encryption limit that this node has reserved. Call it after deleting, destroying or
+// trimming the key.
 func (s *Service) Evict(mount, name string) {
 	s.keys.Forget(mount, name)
 	s.budgets.Range(func(id, _ any) bool {

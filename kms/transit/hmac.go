@@ -11,7 +11,7 @@ import (
 )
 
 // HMAC computes the HMAC of each item's input. Keys of every type include an HMAC key. hash takes
-// the same values as SignOptions.Hash. It requires the update capability.
+// the same values as SignOptions.Hash. The caller needs the update capability.
 //
 // Errors: errs.KeyNotFound, errs.BadRequest, errs.VersionTooNew, errs.VersionTooOld,
 // errs.NoHMACKey.

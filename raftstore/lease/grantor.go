@@ -6,7 +6,7 @@ import "slices"
 type Leadership struct {
 	Self   string
 	Term   uint64
-	Gained Instant // when the node won the election; a later time is safe, an earlier one is not
+	Gained Instant // when the node won the election; may safely be too late, but never too early
 }
 
 // Grantor is the leader's side of the protocol. Create a new one after every election, and guard it
@@ -46,13 +46,13 @@ type round struct {
 // NewGrantor returns a Grantor, which grants nothing until Open is called.
 func NewGrantor(l Leadership) Grantor { return Grantor{leadership: l} }
 
-// Open enables grants. Call it once the state machine has applied this term's first command, and
-// pass that command's index as epoch. Every lease will require a state at that index or later,
-// which includes all commands of earlier leaders.
+// Open enables grants. Call it once the state machine has applied this term's first command. epoch
+// is that command's log index. Every lease will require a state at that index or later, and such a
+// state includes all commands of earlier leaders.
 //
-// The alone flag lets revocation barriers skip the wait for leases from earlier terms. Set it only
-// if this node has always been the sole member, counting replicas. Its own Holder must also have
-// dropped its lease after the election.
+// If alone is true, revocation barriers do not wait for leases from earlier terms. That is safe
+// only if the cluster has never had another voter or replica, and this node's Holder has dropped
+// its lease since the election.
 func (g *Grantor) Open(epoch uint64, alone bool) {
 	g.open, g.alone = true, alone
 	g.Raise(epoch)
@@ -81,10 +81,11 @@ func (g *Grantor) MinIndex() uint64 { return g.min }
 // Term returns the leader's term.
 func (g *Grantor) Term() uint64 { return g.leadership.Term }
 
-// Arrive queues a lease request, replacing any waiting request from the same holder. Take the
-// holder's id from the peer's certificate, not from the request. Read the time for the now argument
-// after receiving the request. The wall argument is the leader's wall clock. Errors: ErrNotMember,
-// ErrDeposed.
+// Arrive queues a lease request, replacing any waiting request from the same holder. holder must
+// come from the peer's certificate, not from the request. now must be read after the request was
+// received. wall is the leader's wall clock in Unix nanoseconds.
+//
+// Errors: ErrNotMember, ErrDeposed.
 func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) error {
 	if !g.member(holder) {
 		return ErrNotMember
@@ -104,12 +105,13 @@ func (g *Grantor) Arrive(holder string, r Request, now Instant, wall int64) erro
 }
 
 // Begin starts a round to confirm leadership for all queued lease requests, and returns the voters
-// to ask. Pass the voters of raft's latest configuration, committed or not. Read that configuration
-// and call Begin without releasing the Grantor's lock, so that no request arrives in between.
+// to ask. Pass the voters of raft's latest configuration, committed or not. Hold the Grantor's lock
+// from reading that configuration until Begin returns, so that no request arrives in between.
 //
 // Begin returns false before Open, after the leader was deposed, or if no request is waiting. It
-// also returns false while a round with the same voters has run for less than RoundTimeout. Any
-// other running round is abandoned, and the new round takes over its requests.
+// also returns false if a round is already running, unless that round has lasted RoundTimeout or
+// has different voters. In those two cases Begin abandons the old round and moves its requests to
+// the new one.
 func (g *Grantor) Begin(voters []string, now Instant) (Round, bool) {
 	voters = sorted(voters)
 	if !g.open || g.deposed || len(voters) == 0 {

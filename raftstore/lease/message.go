@@ -1,8 +1,8 @@
 package lease
 
 // Life is a random id that a node picks each time it starts or is unsealed. It must never repeat.
-// At those moments the node's state may go back to an older snapshot, so its earlier reports must
-// stop counting.
+// Starting or unsealing can reset the node's state to an older snapshot, so the leader must not
+// rely on a [Report] from an earlier Life.
 type Life uint64
 
 // Nonce identifies one request. It is never reused.
@@ -25,10 +25,11 @@ type Request struct {
 	Wall  int64 // the holder's wall clock in Unix nanoseconds
 }
 
-// Report tells the leader that a lease holder has applied the log up to Index. The holder makes two
-// promises, which last until its Life changes. First, new client requests see the state at Index or
-// later. Second, if a command up to Index needs a revocation barrier, Lease.Valid rejects every
-// state that lacks the command.
+// Report tells the leader that a lease holder has applied the log up to Index. Until its Life
+// changes, the holder promises two things. First, new client requests see the state at Index or
+// later. Second, no request is served from a state that predates a revocation at or before Index:
+// Lease.Valid rejects such states. A revocation here is any command that needs a revocation
+// barrier.
 type Report struct {
 	Life  Life
 	Index uint64
@@ -39,7 +40,7 @@ type Grant struct {
 	Holder   string // the requesting node
 	Nonce    Nonce  // copied from the request
 	Term     uint64 // the leader's term
-	MinIndex uint64 // lowest index that the holder may serve from
+	MinIndex uint64 // the holder may serve only after applying the log up to this index
 }
 
 // RoundNonce identifies a [Round] by term and sequence number. The pair is unique, because a term

@@ -133,8 +133,8 @@ func TestManyWalks(t *testing.T) {
 	}
 }
 
-// TestWalksSeeBrokenRules checks that random walks detect broken rules. It omits rules whose
-// counterexamples need a long, specific sequence of steps.
+// TestWalksSeeBrokenRules disables one protocol rule at a time and checks that random walks find a
+// violation. It skips rules whose counterexamples need a long, specific sequence of steps.
 func TestWalksSeeBrokenRules(t *testing.T) {
 	t.Parallel()
 	for name, r := range map[string]rules{

@@ -69,7 +69,8 @@ func TestEveryOperationIsMeasured(t *testing.T) {
 	}
 }
 
-// Incorrect responses must fail the measurement. The test corrupts one character of the last item.
+// Incorrect responses must fail the measurement. The test corrupts one character in the final item
+// of each response.
 func TestWrongAnswersGetNoFigure(t *testing.T) {
 	t.Parallel()
 	floor := startFloor(t)

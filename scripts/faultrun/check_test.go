@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// finish stops the clients and checks their history. Its argument is an optional directory for the
-// linearizability checker's visualization.
+// finish stops the clients and checks their history. pictures is the directory for the
+// linearizability checker's visualization, and may be empty.
 func (r *run) finish(pictures string) {
 	r.t.Helper()
 	r.settle()
@@ -49,7 +49,8 @@ func (r *run) finish(pictures string) {
 	}
 }
 
-// checkNothingLost checks on every node that all keys exist and all revocations hold.
+// checkNothingLost checks on every node that all keys exist and that nothing revoked is usable
+// again.
 func (r *run) checkNothingLost() {
 	c := &client{r: r, id: 90, rand: r.rand}
 	before := len(r.h.violations)

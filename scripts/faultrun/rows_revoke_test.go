@@ -154,8 +154,8 @@ func (s *storm) verify(n *apitest.Node, tokens []string) []verdict {
 	return verdicts
 }
 
-// churn forces leader changes until all tokens are revoked. In turn, the leader steps down, is
-// killed, or is paused for longer than its serving lease.
+// churn forces leader changes until all tokens are revoked. It cycles through three faults: making
+// the leader step down, killing it, and pausing it for longer than its serving lease.
 func (s *storm) churn() (changes int) {
 	for s.done.Load() < s.count && !s.r.t.Failed() {
 		leader := s.r.leader()

@@ -6,12 +6,12 @@
 // The output goes to a subdirectory of DIR (default api/apitest/testdata/releases) named after the
 // binary's version. The tests in api/apitest pick up new subdirectories without code changes.
 //
-// It drives the binary only through its API. Each data directory comes with a manifest that holds
-// the fixture's shares and tokens, and requests with the responses that the release gave just
-// before it exited.
+// releasedata drives the binary only through its API. Each data directory comes with a manifest.
+// The manifest holds the unseal shares and tokens. It also records requests made just before the
+// released server exited, and their responses.
 //
-// The archive holds exactly the bytes that the release wrote, except that free pages of the raft
-// log are zeroed. That makes it ten times smaller.
+// Each data directory is archived exactly as the release wrote it, except that free pages of the
+// raft log are zeroed. Zeroing makes the archive ten times smaller.
 //
 // Start with main.go, then scenario.go.
 package main

@@ -11,8 +11,8 @@
 // Unlike anything else in this repository, it prints private keys. They are throwaway test keys;
 // never give it a real one.
 //
-// A sample's output is a signature of input, a ciphertext of input with associated_data, or a MAC
-// of input, depending on the key type.
+// Depending on the key type, a sample's "output" field is a signature, ciphertext or MAC of its
+// "input" field. A ciphertext also authenticates "associated_data".
 //
 //	type                made  checked
 //	ecdsa-p256          yes   yes      SHA-256, DER
@@ -26,7 +26,7 @@
 //	xchacha20-poly1305  yes   yes
 //	hmac                yes   yes      32 bytes, SHA-256, whole tag
 //
-// All are without output prefix (RAW), which is how Signet keeps keys.
+// All keysets use the output prefix type RAW (no prefix), as Signet's own keysets do.
 //
 // Start reading at types in types.go.
 package main

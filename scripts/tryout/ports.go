@@ -11,8 +11,8 @@ import (
 // maxPorts limits the number of ports per call.
 const maxPorts = 64
 
-// ports prints n distinct free loopback ports, one per line. They are not reserved once this
-// process exits; a server that finds its port taken fails with an error.
+// ports prints n distinct free loopback ports, one per line. After this process exits, another
+// program may take one of them. The server meant for that port then fails to start.
 func ports(stdout io.Writer, n int) error {
 	if n < 1 || n > maxPorts {
 		return fmt.Errorf("1 to %d ports, not %d", maxPorts, n)

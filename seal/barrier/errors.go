@@ -3,8 +3,9 @@ package barrier
 import "errors"
 
 var (
-	// ErrOpen means that a ciphertext was altered, truncated, or sealed under another name or
-	// cluster. The cases are indistinguishable, which also denies attackers any hint.
+	// ErrOpen means that a ciphertext was altered, truncated, or sealed under another name or for
+	// another cluster. The barrier cannot tell these cases apart, so the error gives an attacker no
+	// hint.
 	ErrOpen = errors.New("barrier: sealed bytes do not open: they were altered, or they belong to another place or cluster")
 
 	// ErrUnknownKeyVersion means that the data uses a key version this barrier does not have.

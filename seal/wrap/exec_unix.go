@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// useProcessGroup runs cmd in its own process group, which is killed on cancellation. Otherwise a
-// shell's children would outlive it and keep its pipes open.
+// useProcessGroup makes cmd run in its own process group, and kills the whole group on
+// cancellation. If only cmd were killed, its child processes would survive and keep its pipes open.
 func useProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

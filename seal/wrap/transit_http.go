@@ -43,8 +43,8 @@ func loopback(host string) bool {
 // tlsFiles are the TLS fields of a TransitConfig.
 type tlsFiles struct{ CACert, ClientCert, ClientKey, ServerName string }
 
-// httpClient returns a client for a single request, with keep-alives disabled. It rereads the TLS
-// files each time, so that renewed certificates need no restart. The client does not follow
+// httpClient returns a client for a single request, with keep-alives disabled. Each call rereads
+// the TLS files, so that renewed certificates need no restart. The client does not follow
 // redirects, because they could send the token to another host. Errors: *FieldError.
 func (c tlsFiles) httpClient() (*http.Client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName}
@@ -91,8 +91,10 @@ func statusOf(err error) int {
 // errBadResponse means that the response is not the expected JSON.
 var errBadResponse = errors.New("returned a response that is not the JSON of a transit engine")
 
-// request sends one HTTP request; Transit.call adds the retries. It returns a *statusError,
-// errBadResponse, a *tokenError, a *Failure for bad TLS files, or a context or network error.
+// request sends one HTTP request; Transit.call adds the retries.
+//
+// Errors: *statusError, errBadResponse, *tokenError, *Failure (for bad TLS files), and context and
+// network errors.
 func (t *Transit) request(ctx context.Context, method, path string, in, out any) error {
 	client, err := t.tls.httpClient()
 	if err != nil {
@@ -142,8 +144,8 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 	return nil
 }
 
-// tokenError is a failure to read the token file. It contains no secret and is reported without the
-// KMS address.
+// tokenError is a failure to read the token file. Its message contains no secret and is shown
+// without the KMS address.
 type tokenError struct{ err error }
 
 func (e *tokenError) Error() string { return "the token: " + e.err.Error() }

@@ -94,8 +94,8 @@ func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 	f.StringArrayVar(&p.AuditClaims, "audit-claim", nil, "`claim` to record unhashed in the audit log (repeatable)")
 }
 
-// changedProfileFlag checks whether the user set any profile field with a flag. It returns the name
-// of one such flag, or "".
+// changedProfileFlag returns the name of a flag with which the user set a profile field, or "" if
+// there is none.
 func changedProfileFlag(cmd *cobra.Command) string {
 	for _, name := range []string{
 		"typ", "ttl", "max-ttl", "max-nbf", "subject", "audience", "scope", "require", "allow", "forbid", "force", "audit-claim", "no-claims",
@@ -108,7 +108,7 @@ func changedProfileFlag(cmd *cobra.Command) string {
 	return ""
 }
 
-// readProfile reads a profile from a file. Unknown members are errors, so that a typo cannot
+// readProfile reads a profile from a file. Unknown JSON fields are errors, so that a typo cannot
 // silently drop a rule.
 func readProfile(c *cli.Env, name string, into *wire.Profile) error {
 	content, err := c.ReadText(name, maxProfile)

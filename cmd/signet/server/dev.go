@@ -64,7 +64,8 @@ func (c *serverConfig) markDev() error {
 	return os.WriteFile(marker, []byte("This directory belongs to 'signet server --dev'. Its share lies beside this file.\n"), 0o600)
 }
 
-// refuseDevData rejects a development node's data directory, which contains its unseal share.
+// refuseDevData keeps a production node from using a development node's data directory, where the
+// unseal share is stored unencrypted.
 func (c *serverConfig) refuseDevData() error {
 	if _, err := os.Stat(filepath.Join(c.DataDir, devMarkerFile)); err == nil {
 		return fmt.Errorf("data_dir %s belongs to a development node, whose share is stored in it; use another directory", c.DataDir)

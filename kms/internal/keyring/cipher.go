@@ -44,8 +44,8 @@ func fromAEAD(aead cipher.AEAD, err error) (*secret, error) {
 	return &secret{aead: &randomNonce{aead: aead}}, nil
 }
 
-// randomNonce is an AEAD in the layout nonce || ciphertext || tag with a fresh
-// random nonce for each plaintext.
+// randomNonce is an AEAD that picks a fresh random nonce for each plaintext. Its output is nonce ||
+// ciphertext || tag.
 type randomNonce struct {
 	redact.Secret
 	aead cipher.AEAD
@@ -91,7 +91,7 @@ func symmetricBytes(t stored.KeyType) int {
 	return aesBytes(t)
 }
 
-// aesBytes is the length of an AES key; 0 for other types.
+// aesBytes returns the key length in bytes for an AES key type, and 0 for other types.
 func aesBytes(t stored.KeyType) int {
 	switch t {
 	case stored.AES128GCM:

@@ -14,10 +14,10 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Imported is an externally generated key, wrapped for import. The ciphertext is an ephemeral
-// AES-256 key encrypted with RSA-OAEP (RFC 8017, section 7.1), followed by the key material wrapped
-// under it with AES-KWP (RFC 5649). The key material is PKCS #8 DER (RFC 5958), or raw bytes for
-// symmetric types.
+// Imported is an externally generated key, wrapped for import. Ciphertext has two parts. The first
+// is an ephemeral AES-256 key, encrypted with RSA-OAEP (RFC 8017, section 7.1). The second is the
+// key material, wrapped under that AES key with AES-KWP (RFC 5649). The key material is PKCS #8 DER
+// (RFC 5958), or raw bytes for symmetric types.
 type Imported struct {
 	Wrapping   *stored.KeyVersion // RSA key version that decrypts Ciphertext
 	Ciphertext []byte
@@ -28,8 +28,8 @@ type Imported struct {
 	Fingerprint bool // whether to compute Generated.Fingerprint; applies only to HMAC keys
 }
 
-// MaxImported is the maximum ciphertext length. It allows 4 KiB of key material; an RSA-4096 key
-// needs about 2.4 KiB.
+// MaxImported is the maximum length of Imported.Ciphertext in bytes. It allows 4 KiB of key
+// material; an RSA-4096 key needs about 2.4 KiB.
 const MaxImported = 512 + 4096 + 8
 
 // WrapHashes returns the names of the supported OAEP hashes.
@@ -60,11 +60,13 @@ func CheckWrapHash(name string) error {
 	return nil
 }
 
-// Import redeems p, unwraps a key of type typ and seals it under the given mount, name and version
-// number. The public key is derived from the private key. size is an HMAC key's length in bytes,
-// and 0 for other types. The key is not cached.
-// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed, ErrDamaged
-// (for the wrapping key), ErrUnwrap, ErrImport.
+// Import unwraps a key of type typ and seals it under the given mount, name and version number. It
+// consumes p, the single-use authorization for the import. The public key is derived from the
+// private key. The returned size is an HMAC key's length in bytes, and 0 for other types. The
+// imported key is not added to the keyring's cache.
+//
+// Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed,
+// ErrDamaged (for the wrapping key), ErrUnwrap, ErrImport.
 func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, i *Imported) (g *Generated, size int, err error) {
 	if err := p.Redeem(pass.Import, mount+"/"+name); err != nil {
 		return nil, 0, err
@@ -118,9 +120,9 @@ func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, 
 	return g, len(plain), nil
 }
 
-// unwrap decrypts imported key material, which the caller must wipe, or returns ErrUnwrap. If OAEP
-// fails, it continues with a random AES key, so that OAEP and AES-KWP failures take the same path
-// and the same work.
+// unwrap decrypts imported key material. The caller must wipe the result. Every failure returns
+// ErrUnwrap. If OAEP decryption fails, unwrap continues with a random AES key, so that OAEP and
+// AES-KWP failures take the same code path and the same amount of work.
 func unwrap(key *rsa.PrivateKey, hash crypto.Hash, ciphertext []byte) ([]byte, error) {
 	size := key.Size()
 	if len(ciphertext) < size || len(ciphertext) > MaxImported {

@@ -66,9 +66,9 @@ func (u *Use) SignJOSE(v *stored.KeyVersion, alg jose.Alg, input []byte) ([]byte
 	return x.sign(o, digest)
 }
 
-// VerifyJOSE reports whether sig is v's signature of input under alg, encoded exactly as by
-// SignJOSE. Asymmetric private keys are not decrypted, and HMACs are compared in constant time.
-// Errors are the same as for SignJOSE.
+// VerifyJOSE reports whether sig is v's signature of input under alg. sig must have exactly the
+// encoding that SignJOSE produces. Verification never decrypts an asymmetric private key, and
+// compares HMACs in constant time. Errors are the same as for SignJOSE.
 func (u *Use) VerifyJOSE(v *stored.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {

@@ -115,9 +115,9 @@ type oaep struct {
 	enc jose.Enc
 }
 
-// DecryptKey decrypts a JWE's content key. If that fails or the key has the wrong length, it
-// returns a random key. Decrypting the content then fails, so an attacker cannot tell a bad key
-// from altered content (RFC 7516, section 11.5).
+// DecryptKey decrypts a JWE's content key. If decryption fails or yields a key of the wrong length,
+// DecryptKey returns a random key instead of an error. Decrypting the content then fails, so an
+// attacker cannot tell a bad key from altered content (RFC 7516, section 11.5).
 func (o *oaep) DecryptKey(encrypted []byte, _ gojose.Header) ([]byte, error) {
 	var h hash.Hash
 	switch o.alg {

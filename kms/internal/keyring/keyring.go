@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-// Keyring performs key operations. Each needs a pass.Pass, which proves that policy allowed it. A
-// Keyring starts sealed, is safe for concurrent use and is redacted when printed.
+// Keyring performs key operations. Each operation needs a pass.Pass as proof that policy allows it.
+// A Keyring starts sealed, is safe for concurrent use and is redacted when printed.
 type Keyring struct {
 	redact.Secret
 	// session is nil while sealed. It holds all plaintext keys, so clearing it drops them without
@@ -23,8 +23,8 @@ type Keyring struct {
 // New makes a sealed Keyring.
 func New() *Keyring { return &Keyring{} }
 
-// Unseal enables operations and discards any cached keys. The Keyring uses b until Seal, but the
-// caller remains responsible for wiping it.
+// Unseal enables operations and discards any cached keys. The Keyring uses b until Seal. Wiping b
+// is the caller's responsibility.
 func (k *Keyring) Unseal(b *barrier.Barrier) {
 	k.session.Store(&session{b: b, entries: make(map[versionKey]*entry)})
 }
@@ -38,9 +38,9 @@ func (k *Keyring) Seal() { k.session.Store(nil) }
 // The cost grows with the heap. See DESIGN.md for the copies that may remain.
 func Collect() { debug.FreeOSMemory() }
 
-// Keep evicts each cached key version for which alive returns false. It removes deleted keys that
-// Forget missed: those deleted without a request to this node, and those cached again by a request
-// that was still running.
+// Keep evicts each cached key version for which alive returns false. This catches two cases that
+// Forget misses: a key whose deletion was not requested on this node, and a deleted key that an
+// in-flight request has cached again.
 func (k *Keyring) Keep(alive func(mount, name string, number uint32) bool) {
 	s := k.session.Load()
 	if s == nil {
@@ -104,8 +104,8 @@ func (e *entry) describes(v *stored.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }
 
-// lookup returns the cache entry for v, creating it if necessary, or ErrDamaged. It does not
-// decrypt the private key.
+// lookup returns the cache entry for v, creating it if necessary. It fails with ErrDamaged if v's
+// public key is invalid. It does not decrypt the private key.
 func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
 	id := versionKey{v.Mount, v.Name, v.Number}
 	s.mu.RLock()
@@ -128,8 +128,8 @@ func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
 	return made, nil
 }
 
-// secret returns v's private key, decrypting it on first use. It returns ErrDamaged or a barrier
-// error.
+// secret returns v's private key, decrypting it on first use. On failure it returns ErrDamaged or a
+// barrier error.
 func (s *session) secret(v *stored.KeyVersion) (*secret, error) {
 	e, err := s.lookup(v)
 	if err != nil {

@@ -19,9 +19,9 @@ type publicKey struct {
 	ed  ed25519.PublicKey
 }
 
-// parsePublic parses an SPKI (RFC 5280, section 4.1). It returns ErrDamaged unless the key has type
-// t, is encoded exactly as by crypto/x509, and lies on its curve. For symmetric types, spki must be
-// empty and the result is nil.
+// parsePublic parses an SPKI (RFC 5280, section 4.1). The key must have type t, be encoded exactly
+// as crypto/x509 would encode it, and lie on its curve. Otherwise the error is ErrDamaged. For
+// symmetric types, spki must be empty and the result is nil.
 func parsePublic(t stored.KeyType, spki []byte) (*publicKey, error) {
 	if !t.Asymmetric() {
 		if len(spki) != 0 {

@@ -17,8 +17,8 @@ import (
 )
 
 // A raft snapshot is a magic string followed by fields, the last of which is fieldEnd. A field is a
-// kind byte, an unsigned varint length and the data. The fields hold the clear records, the
-// encrypted state, and any entries buffered by a sealed node.
+// kind byte, an unsigned varint length and the data. The fields hold the unencrypted seal and
+// membership records, the encrypted state, and any log entries buffered by a sealed node.
 const (
 	snapshotMagic = "SIGNETS1"
 
@@ -60,8 +60,8 @@ func (m *Machine) Snapshot() (raftstore.Snapshot, error) {
 		State: m.state, closed: &m.closed,
 	}
 	if m.opened != nil {
-		// The barrier may rotate while the snapshot is written, so pin the version that matches
-		// Record.
+		// The barrier key may be rotated while the snapshot is written, so save the key version
+		// that matches s.Record.
 		s.Barrier = m.opened.Barrier()
 		s.KeyVersion = s.Barrier.KeyVersion()
 	}
@@ -133,8 +133,8 @@ func (f *fieldWriter) field(kind byte, data []byte) {
 	f.raw(data)
 }
 
-// Restore implements raftstore.Machine. An unsealed machine decrypts the snapshot immediately, and
-// is unchanged if that fails.
+// Restore implements raftstore.Machine. If m is unsealed, Restore decrypts the snapshot
+// immediately. A decryption failure leaves m unchanged.
 func (m *Machine) Restore(r io.Reader) error {
 	fresh := NewDetached()
 	if err := fresh.readSnapshot(bufio.NewReader(r)); err != nil {

@@ -51,8 +51,10 @@ func TestSnapshotOpensWithItsOwnRecord(t *testing.T) {
 	}
 }
 
-// Snapshots of sealed and unsealed machines can be restored across barrier key rotations, even if
-// the shares were submitted before the snapshot arrived. Older and foreign snapshots are rejected.
+// A machine can restore a snapshot that has newer barrier key versions than its own. The snapshot
+// may come from a sealed or an unsealed machine. This works even if the unseal shares were
+// submitted before the snapshot arrived. A snapshot with an older barrier key, or from another
+// cluster, is rejected.
 func TestRestoreAcrossRotations(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)

@@ -20,8 +20,8 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// A key version that is suspended or compromised during a request must not sign for it. Otherwise a
-// client could keep access to the version by sending its body slowly.
+// A request must not sign with a key version that was suspended or compromised after the request
+// began. Otherwise a client could keep access to that version by sending the request body slowly.
 func TestASlowRequestSignsWithNothingThatIsOver(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -201,8 +201,9 @@ func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }
 
-// stored.RetirementLag must exceed both the longest serving lease and RetirementGrace. It is not
-// computed from them, because it affects replicated state and must not change when they do.
+// stored.RetirementLag must exceed both raftstore.LongestLease and node.RetirementGrace.
+// RetirementLag is a separate constant because it affects replicated state, and so must stay fixed
+// even if the other two change.
 func TestRetirementLagCoversLeaseAndGrace(t *testing.T) {
 	t.Parallel()
 	const rounding = time.Second

@@ -43,7 +43,9 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 }
 
 // Repeated reports whether a request with the same idempotency key was already executed and, if so,
-// returns its result. It misses duplicates that are still running; the state machine catches those.
+// returns that request's result. Repeated cannot see an earlier request that is still in flight. In
+// that case the state machine detects the duplicate.
+//
 // Errors: errs.IdempotencyMismatch, errs.IdempotencySpent.
 func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 	first := c.EarlierResult()

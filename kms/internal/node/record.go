@@ -54,8 +54,8 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 	}
 }
 
-// Withhold adds an audit record saying that the response was not sent. It is for requests whose
-// outcome is already in the audit log.
+// Withhold adds an audit record saying that the response was not sent. Call it only if the
+// request's outcome is already in the audit log.
 func (n *Node) Withhold(c *Call, err error) {
 	n.Audit.AppendLate(&audit.Record{
 		Type: audit.TypeOutcome, RequestID: c.RequestID, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
@@ -72,9 +72,10 @@ func (n *Node) NewRecord(o Origin, operation string) *audit.Record {
 	return &audit.Record{Type: audit.TypeNode, RequestID: o.RequestID, Operation: operation, Method: o.Method, Path: o.Path, Remote: o.Remote}
 }
 
-// WarnUnrecorded handles an error from Record when the operation has already taken effect. If the
-// audit record is only delayed, it returns nil and adds a warning that names the action. If the
-// record is lost, it returns err, which is errs.OutcomeUnknown.
+// WarnUnrecorded handles err, an error from Record, for an operation that has already taken effect.
+// If err is errs.OutcomeUnknown, the audit record is lost, and WarnUnrecorded returns err.
+// Otherwise the record is only delayed, so WarnUnrecorded adds a warning about action to the
+// response and returns nil.
 func (c *Call) WarnUnrecorded(action string, err error) error {
 	if errors.Is(err, errs.OutcomeUnknown) {
 		return err

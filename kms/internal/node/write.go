@@ -18,16 +18,17 @@ import (
 )
 
 // Write runs an operation that changes replicated state, and returns the state machine's result. It
-// checks policy, calls build, durably records the intent, commits the command and records the
-// outcome. build validates the request and returns the command, or nil if nothing needs to change.
+// checks policy, calls build, syncs an intent record to the audit log, commits the command and
+// audits the outcome. build validates the request and returns the command, or nil if nothing needs
+// to change.
 //
 // A request repeated under an idempotency key returns the first result; see Call.Idempotent. If a
-// concurrent change invalidated the command, nothing is written and the error satisfies
+// concurrent change invalidated the command, the state is unchanged and the error satisfies
 // errs.IsStale.
 //
-// If the command commits but its outcome cannot be recorded yet, Write succeeds with a warning: the
-// intent is on disk and the outcome follows when the log recovers. If the disk has failed
-// permanently, Write returns errs.OutcomeUnknown, in agreement with the log.
+// If the command commits while the audit log is unavailable, Write succeeds with a warning. The
+// outcome record is then written when the audit log recovers. If the audit disk has failed
+// permanently, Write returns errs.OutcomeUnknown, because the audit log will never show an outcome.
 func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *gate.Admission) (state.Command, error)) (any, error) {
 	began := raftstore.BootTime()
 	if err := n.Fence(ctx, c); err != nil {
@@ -118,12 +119,12 @@ func (c *Call) Everywhere() (took time.Duration, everywhere bool) {
 // AwaitBarrier waits for the revocation barrier: it returns once no node serves from a state older
 // than the call's view.
 //
-// It is for requests that find their work already done. For example, a second revocation of a token
-// must not return before the original revocation is effective everywhere. The node does not know
-// which command did the work, so every such request waits.
+// Call it when the requested change turns out to have been made already. For example, a second
+// revocation of a token must not return before the original revocation is effective everywhere. The
+// node does not know which command made the change, so every such request waits.
 func (n *Node) AwaitBarrier(ctx context.Context, c *Call) error {
 	if err := n.Confirm(c); err != nil {
-		return err // the response may not be sent, so there is no point in waiting
+		return err // the response must be withheld, so there is no point in waiting
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
@@ -140,8 +141,8 @@ func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
 	return errs.First(n.AwaitBarrier(ctx, c), err)
 }
 
-// abandonAfter is the delay after which a write that has not been proposed yet is dropped if its
-// client has disconnected.
+// abandonAfter is the age at which checkAbandoned starts to drop the writes of disconnected
+// clients.
 const abandonAfter = time.Second
 
 // checkAbandoned returns errs.Busy if a write is older than abandonAfter and its client has

@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// clockOffsetsTimeout is how long a new leader waits to learn how the followers' clocks differ from
-// its own. It learns this from their lease requests. Sealed voters request no lease, so a timeout
-// is not an error.
+// clockOffsetsTimeout is how long a new leader waits to learn the followers' clock offsets from
+// their lease requests. Sealed voters send no such requests, so reaching the timeout is not an
+// error.
 const clockOffsetsTimeout = 600 * time.Millisecond
 
 // OpenEpoch lets a new leader start accepting writes. An epoch is a period in which one leader
@@ -104,7 +104,8 @@ func (p *Proposer) leadsIn(term uint64) bool {
 	return leads && now == term
 }
 
-// collectClockOffsets waits until this new leader can tell whether its clock is right.
+// collectClockOffsets waits, for at most clockOffsetsTimeout, until this new leader can tell
+// whether its clock is right.
 func (p *Proposer) collectClockOffsets(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, clockOffsetsTimeout)
 	defer cancel()
@@ -125,9 +126,9 @@ func (p *Proposer) Leading() bool {
 	return p.leadingLocked()
 }
 
-// leadingLocked is like Leading, but the caller holds p.numbering. The raft term must still be the
-// one in which the epoch was opened. Otherwise another node may have led in between and opened a
-// newer epoch.
+// leadingLocked is like Leading, but the caller holds p.numbering. It returns false if the raft
+// term has changed since the epoch was opened, because another leader may have opened a newer epoch
+// in between.
 func (p *Proposer) leadingLocked() bool {
 	return p.numbering.epoch != 0 && p.leadsIn(p.numbering.term)
 }

@@ -9,8 +9,8 @@ type Refusal string
 
 func (r Refusal) Error() string { return string(r) }
 
-// Refusals about keys, tokens, issuers and the log. They use Vault's wording where Vault has an
-// equivalent, because scripts match on it.
+// Refusals about keys, tokens, issuers and the raft log. They use Vault's wording where Vault has
+// an equivalent, because scripts match on the text.
 const (
 	ErrKeyExists          Refusal = "key already exists"
 	ErrKeyMissing         Refusal = "key not found"
@@ -56,7 +56,8 @@ const (
 	ErrStale              Refusal = "what the request was decided on was changed by another request meanwhile; nothing was written, try again"
 )
 
-// Spent wraps ErrOnceSpent with the accessor of the credential that the original request created.
+// Spent is the error for a repeated request whose credential cannot be shown a second time. It
+// wraps ErrOnceSpent and holds the accessor of the credential that the original request created.
 type Spent struct{ Accessor string }
 
 func (*Spent) Error() string { return ErrOnceSpent.Error() }

@@ -28,10 +28,11 @@ const (
 	boltBucketFlag = 1 // set on an element whose value is a bucket
 )
 
-// boltCheck validates a bbolt file without using bbolt or mmap. bbolt itself checks only its meta
-// pages, and silently falls back to the previous transaction if the newer page is damaged. Damage
-// to other pages makes it panic, fault or lose records. So boltCheck compares every byte on the
-// path to a record with the exact layout that bbolt writes.
+// boltCheck validates a bbolt file without using bbolt or mmap. It compares every byte on the path
+// to a record with the exact layout that bbolt writes.
+//
+// bbolt itself checks only its two meta pages, and silently falls back to the previous transaction
+// if the newer one is damaged. Damage to other pages makes bbolt panic, fault or lose records.
 type boltCheck struct {
 	file     io.ReaderAt
 	pageSize int64
@@ -40,11 +41,11 @@ type boltCheck struct {
 	visit    func(bucket string, key, value []byte) error
 
 	bucket string // bucket being walked
-	last   []byte // last key seen in that bucket
+	last   []byte // most recently visited key in that bucket
 }
 
-// checkBolt walks all buckets of a bolt file and calls visit for every record, in key order. The
-// slices are only valid during the call.
+// checkBolt walks all buckets of a bolt file and calls visit for every record, in key order. key
+// and value are valid only until visit returns.
 func checkBolt(file io.ReaderAt, size int64, visit func(bucket string, key, value []byte) error) error {
 	c := &boltCheck{file: file, seen: map[uint64]struct{}{}, visit: visit}
 	root, err := c.metas(size)
@@ -236,8 +237,9 @@ type boltElement struct {
 	key, value []byte
 }
 
-// parseElements decodes a page's element table. Keys and values must follow the table in order and
-// without gaps; end is the offset after the last one. buf must hold at least a header.
+// parseElements decodes the element table of the page in buf, which must hold at least a page
+// header. Keys and values must follow the table in order and without gaps. end is the offset in buf
+// at which they end.
 func parseElements(buf []byte) (p boltElements, end int, err error) {
 	ne := binary.NativeEndian
 	p.kind = ne.Uint16(buf[8:])

@@ -133,7 +133,8 @@ func valueSum(key, value []byte) []byte {
 	return h.Sum(nil)[:sumSize]
 }
 
-// WithSum returns a copy of a stable store value, followed by a checksum of the key and value.
+// WithSum returns a new slice that holds value and then a checksum of key and value. Values in
+// raft's stable store have this form.
 func WithSum(key, value []byte) []byte {
 	return append(append([]byte(nil), value...), valueSum(key, value)...)
 }

@@ -16,7 +16,7 @@ type server struct{ *daemon.Client }
 
 func newServer(url, token string) *server { return &server{daemon.NewClient(url, token)} }
 
-// call sends a request. If data is not nil, it receives the decoded "data" field of the response.
+// call sends a request and decodes the response's "data" field into data, unless data is nil.
 func (s *server) call(ctx context.Context, method, path string, body, data any) error {
 	if data == nil {
 		return s.Call(ctx, method, path, body, nil)
