@@ -208,7 +208,7 @@ const (
 	// created cannot be shown again. If that credential was lost, revoke or destroy it with the
 	// accessor in the response.
 	IdempotencySpent Code = "idempotency_spent"
-	// Internal (500): a server error; search the log for the request ID. The request may or may not
+	// Internal (500): a server error; search the server log for the request ID. The request may or may not
 	// have taken effect.
 	Internal Code = "internal"
 )
