@@ -39,7 +39,7 @@ func (c *connectionLog) Write(p []byte) (int, error) {
 }
 
 // admit reports whether to log line as a warning, and how many lines in its category were
-// suppressed since the previous one.
+// suppressed since the previous warning.
 func (c *connectionLog) admit(line string, now time.Time) (warn bool, suppressed int) {
 	limit := &c.other
 	switch {

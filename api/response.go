@@ -136,7 +136,7 @@ func (rq *request) send(status int, out []byte) {
 		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
 		rq.doneWorking()
 	}
-	if rq.needsDrain { // the request body is still to be discarded; the client need not wait for that
+	if rq.needsDrain { // send the length, so that the client need not wait while its request body is drained
 		rq.w.Header().Set("Content-Length", strconv.Itoa(len(out)+1))
 	}
 	rq.writeHeader(status)
@@ -150,7 +150,7 @@ func (rq *request) send(status int, out []byte) {
 }
 
 // sendChunks writes a large response except for the last chunk, which it returns. Sending can take
-// a minute, and the caller may lose access in that time. For read-only operations (see
+// a minute, and the client's permissions may be revoked in that time. For read-only operations (see
 // mayWithhold), authorization is therefore checked again before each chunk.
 func (rq *request) sendChunks(out []byte) (end []byte) {
 	for {
@@ -175,9 +175,9 @@ func (rq *request) sendChunks(out []byte) (end []byte) {
 	}
 }
 
-// writeHeader sends the status and headers, including the X-Signet-Index header. On the
-// jwt/authorize route it omits the headers about the cluster's state, because a gateway may forward
-// them to end users.
+// writeHeader sends the status and headers. It adds X-Signet-Index and the other headers about the
+// cluster's state, except on the jwt/authorize route, where a gateway might forward them to end
+// users.
 func (rq *request) writeHeader(status int) {
 	if c := rq.call; c != nil && rq.route.auth != gateway {
 		h := rq.w.Header()

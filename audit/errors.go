@@ -21,7 +21,8 @@ var (
 	// acknowledged or is still being written.
 	ErrTorn = errors.New("audit log ends in the middle of a record")
 
-	// ErrLocked is returned by Open when another log has the directory open.
+	// ErrLocked is returned by Open if the audit directory is already open, usually in another
+	// process.
 	ErrLocked = errors.New("audit directory is in use by another process")
 
 	// ErrClosed is the cause of every Append failure after Close.
@@ -61,8 +62,8 @@ func (e *CorruptError) Error() string {
 // Is makes errors.Is(err, ErrCorrupt) true.
 func (e *CorruptError) Is(target error) bool { return target == ErrCorrupt }
 
-// unavailable wraps ErrUnavailable and a cause. It is created once per failure, so refusing a
-// request does not allocate.
+// unavailable wraps ErrUnavailable and a cause. One value is created when the log fails and is
+// reused for every refused request, to avoid allocating.
 type unavailable struct{ reason error }
 
 func (e *unavailable) Error() string   { return ErrUnavailable.Error() + ": " + e.reason.Error() }

@@ -97,11 +97,11 @@ func (l *Log) Append(recs ...*Record) error {
 }
 
 // AppendLate records an operation that must work even while the log is failing (seal, unseal,
-// health). It waits like Append, but on failure it buffers the record and writes it on recovery,
-// with "late":true and the time of this call.
+// health). Like Append, it waits for the write. If the write fails, it buffers the record until the
+// log recovers. The record is then written with "late":true and the time of this call.
 //
-// If the buffer is full (10,000 records or 16 MiB) or the log has failed permanently, AppendLate
-// counts and logs the loss and returns false.
+// The record is lost if the buffer is full (10,000 records or 16 MiB) or the log has failed
+// permanently. AppendLate then counts the loss, reports it in the server log and returns false.
 func (l *Log) AppendLate(rec *Record) (kept bool) {
 	p := l.pack(rec)
 	kept = l.journal.appendLate(p, func() []byte {

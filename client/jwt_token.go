@@ -30,7 +30,8 @@ func (j JWT) SignBatch(ctx context.Context, issuer, profile string, req wire.JWT
 }
 
 // Verify checks that req.Token was signed by the issuer, is currently valid and satisfies req.
-// req.BatchInput must be nil. An inactive token is not an error; Reason gives the cause.
+// req.BatchInput must be nil. A token that fails these checks causes no error: the result's Active
+// field is false and its Reason field says why.
 func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyRequest) (wire.JWTVerifyData, error) {
 	// Active is a pointer, so that a response without the field is not mistaken for false.
 	type verdict struct {

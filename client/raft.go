@@ -34,8 +34,8 @@ func (r Raft) Join(ctx context.Context, req wire.JoinRequest) error {
 	return nil
 }
 
-// Admit asks the cluster to admit a node, authenticating with proof of a join token. It is safe to
-// retry: a join token admits only one node, however often that node asks.
+// Admit asks the cluster to admit a node. The request is authenticated by proof that the node holds
+// a join token. Retrying is safe: the same node may ask again, but the token admits no other node.
 func (r Raft) Admit(ctx context.Context, req wire.AdmitRequest) (wire.AdmitData, error) {
 	return fetch[wire.AdmitData](ctx, r.c, call{method: http.MethodPost, path: raftPath + "admit", noToken: true, body: req})
 }
@@ -51,7 +51,7 @@ func (r Raft) Remove(ctx context.Context, nodeID string) error {
 	return r.change(ctx, "remove-peer", nodeID)
 }
 
-// Promote makes a replica a voter as soon as it has caught up.
+// Promote turns a non-voting replica into a voter, once the replica has caught up with the leader.
 func (r Raft) Promote(ctx context.Context, nodeID string) error {
 	return r.change(ctx, "promote", nodeID)
 }

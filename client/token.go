@@ -82,7 +82,7 @@ func (t Token) RevokeSelf(ctx context.Context) error {
 	return err
 }
 
-// Revoke revokes a token and its children. Once it returns, every new request with them fails.
+// Revoke revokes a token and its children. Once it returns, new requests with those tokens fail.
 func (t Token) Revoke(ctx context.Context, token Secret) error {
 	return t.c.run(ctx, call{
 		method: http.MethodPut, path: "auth/token/revoke", mutates: true, body: wire.TokenRequest{Token: token},
@@ -96,7 +96,7 @@ func (t Token) RevokeAccessor(ctx context.Context, accessor string) error {
 	})
 }
 
-// RevokeOrphan revokes a token and leaves its children, as orphans.
+// RevokeOrphan revokes a token but not its children, which become orphans.
 func (t Token) RevokeOrphan(ctx context.Context, token Secret) error {
 	return t.c.run(ctx, call{
 		method: http.MethodPut, path: "auth/token/revoke-orphan", mutates: true, body: wire.TokenRequest{Token: token},

@@ -11,7 +11,7 @@ var (
 	// will be.
 	ErrNotLeader = errors.New("this node is not the leader: send the write to the leader")
 
-	// ErrNotProposed means that the entry never reached the log, so it is safe to retry. The
+	// ErrNotProposed means that the entry never reached the raft log, so it is safe to retry. The
 	// returned error also wraps the cause.
 	ErrNotProposed = errors.New("the write never reached the log and changed nothing")
 
@@ -51,10 +51,10 @@ var (
 	// unchanged, and a newer build can open it.
 	ErrLevel = errors.New("this build is too old for the cluster: start the version that the other nodes run")
 
-	// ErrCorruptStore means that the log file is damaged. See Corruption.
+	// ErrCorruptStore means that the raft log file is damaged. It is wrapped in a Corruption.
 	ErrCorruptStore = errors.New("the log file is corrupt: " + startOver)
 
-	// ErrCorruptSnapshot means that the newest snapshot is damaged. See Corruption.
+	// ErrCorruptSnapshot means that the newest snapshot is damaged. It is wrapped in a Corruption.
 	ErrCorruptSnapshot = errors.New("the newest snapshot is corrupt: " + startOver)
 )
 

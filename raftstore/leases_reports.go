@@ -14,15 +14,15 @@ type reportRequests struct {
 	index    uint64 // highest index requested
 }
 
-// maxReportRequests limits the requests in flight per holder. With a limit of one, a new barrier
-// would have to wait for the current request to finish before sending its own.
+// maxReportRequests limits the report requests in flight per lease holder. With a limit of one, a
+// new revocation barrier could not send its request until the current one had finished.
 const maxReportRequests = 3
 
 // reportRetryDelay is the pause after a failed report request.
 const reportRetryDelay = 50 * time.Millisecond
 
-// requestReport asks a holder to report once its state reaches index, unless a request in flight
-// already covers that index. mu must be held.
+// requestReport asks a lease holder to report when it has applied the log up to index. It does
+// nothing if a request in flight already covers that index. mu must be held.
 func (g *leaseLeader) requestReport(holder string, index uint64) {
 	if holder == g.self {
 		return

@@ -10,8 +10,8 @@ type cachedLog struct {
 }
 
 // GetLog implements raft.LogStore. Installing a snapshot can leave a gap in the log, and the
-// entries before the gap may never have been committed. GetLog reports them as compacted.
-// Otherwise, raft would replicate them as committed if this node became the leader.
+// entries before the gap may never have been committed. GetLog reports them as not found, so that
+// raft cannot replicate them as committed if this node becomes the leader.
 func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 	if index < c.store.logStore.runStart.Load() {
 		return raft.ErrLogNotFound

@@ -22,8 +22,8 @@ const (
 	// drainTimeout bounds how long Close waits for pending proposals.
 	drainTimeout = 5 * time.Second
 
-	// reserve is the free disk space, in bytes, below which new entries are rejected. It is kept
-	// for raft's own writes: a rejected entry is harmless, but a failed write stops the node.
+	// reserve is the disk space, in bytes, kept for raft's own writes. With less free space, new
+	// entries are rejected: that is harmless, whereas a failed write stops the node.
 	reserve = 8 << 20
 
 	// recentLogs is the number of entries cached in memory, twice raft's batch size. Most entries
@@ -59,8 +59,8 @@ type Options struct {
 	// Dev shortens raft's timings to 50 ms.
 	Dev bool
 
-	// Logger receives messages for the operator. The store does not rename it. If nil, nothing is
-	// logged.
+	// Logger receives messages for the operator. The store keeps the logger's name as it is. If
+	// Logger is nil, nothing is logged.
 	Logger hclog.Logger
 
 	// SnapshotThreshold is the minimum number of log entries between snapshots. The default is

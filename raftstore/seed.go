@@ -30,8 +30,8 @@ type Seed struct {
 	identity Identity
 }
 
-// CheckSeed returns nil if OpenSeed would accept dir. It changes nothing. Errors: ErrNotEmpty,
-// naming a file in the way, and file system errors.
+// CheckSeed returns nil if OpenSeed would accept dir. It changes nothing. Errors: ErrNotEmpty (with
+// the name of an existing file) and file system errors.
 func CheckSeed(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -75,7 +75,7 @@ func OpenSeed(o Options) (_ *Seed, err error) {
 			s.Close()
 		}
 	}()
-	if err := CheckSeed(o.Dir); err != nil { // the directory changed before the lock was taken
+	if err := CheckSeed(o.Dir); err != nil { // check again: the directory may have changed before it was locked
 		return nil, err
 	}
 	if err := s.mark(); err != nil {
@@ -169,5 +169,5 @@ func (s *Seed) Fill(index uint64, state io.WriterTo) (err error) {
 	return syncDir(s.dir.path)
 }
 
-// Close unlocks the directory, finished or not.
+// Close unlocks the directory, whether or not Fill succeeded.
 func (s *Seed) Close() { s.dir.close() }

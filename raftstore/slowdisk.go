@@ -48,6 +48,6 @@ func (p *writeLatency) slow(now time.Time) bool {
 	return !p.since.IsZero() && now.Sub(p.since) >= slowFor && now.Sub(p.last) < slowFor
 }
 
-// Slow reports whether log writes have been slow for several seconds. It resets a few seconds after
-// the last write.
+// Slow reports whether raft log writes have been slow for several seconds. It returns false again
+// after a fast write, or a few seconds without writes.
 func (s *Store) Slow() bool { return s.logStore.latency.slow(time.Now()) }

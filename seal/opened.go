@@ -10,8 +10,8 @@ import (
 )
 
 // Opened is the state of an unsealed node: the root key, the current seal record and the encryption
-// barrier. Nothing else keeps the root key in memory. It is kept until the node seals, so that the
-// barrier key can be rotated without shares.
+// barrier. Only Opened keeps the root key in memory. It holds the key until the node seals, so that
+// rotating the barrier key needs no unseal shares.
 //
 // Opened is safe for concurrent use and is redacted when printed.
 type Opened struct {
@@ -52,11 +52,12 @@ func openRecord(r *Record, root []byte) (*Opened, error) {
 // Barrier returns the encryption barrier. The pointer stays valid across key rotations.
 func (o *Opened) Barrier() *barrier.Barrier { return o.opened().bar }
 
-// NextKeyVersion prepares a rotation of the barrier key. It returns a copy of the current record
-// with one more random key version, after checking that the copy opens. The rotation takes effect
-// only when the copy is passed to Adopt.
+// NextKeyVersion prepares a rotation of the barrier key. It copies the current seal record, adds a
+// new random key version, checks that the copy can be decrypted, and returns it. The rotation takes
+// effect only when the copy is passed to Adopt.
 //
-// Only the Wrapped field changes, so the shares stay valid. The time, now, is in Unix nanoseconds.
+// Only the record's Wrapped field changes, so the unseal shares stay valid. now is in Unix
+// nanoseconds.
 // Errors: barrier.ErrWiped, ErrReadBack, or barrier.ErrKeyStore if the key store is full.
 func (o *Opened) NextKeyVersion(now int64) (*Record, error) {
 	s := o.opened()

@@ -68,8 +68,8 @@ func ParseRecord(b []byte) (*Record, error) {
 	return r, nil
 }
 
-// MAC authenticates the whole record. b must be the encryption barrier obtained by unsealing the
-// record. It returns ErrRecord or an error from package barrier.
+// MAC returns a MAC over the whole record. b must be the encryption barrier obtained by unsealing
+// the record. Errors: ErrRecord, or an error from package barrier.
 func (r *Record) MAC(b *barrier.Barrier) ([]byte, error) {
 	msg, err := r.Marshal()
 	if err != nil {
@@ -165,9 +165,9 @@ func (r *Record) SameShares(o *Record) error {
 	})
 }
 
-// continues checks that r may replace the record o. Both must use the same shares. Unless r has a
-// higher revision, they must also have the same revision and wrappings. Errors: ErrNotSuccessor,
-// ErrRecord.
+// continues checks that r may replace the record o. Both must use the same shares, and r's revision
+// must not be lower than o's. If the revisions are equal, the wrappings must be equal too. Errors:
+// ErrNotSuccessor, ErrRecord.
 func (r *Record) continues(o *Record) error {
 	if err := r.SameShares(o); err != nil {
 		return err

@@ -338,7 +338,8 @@ func TestRotationKeepsOldSignaturesUntilTheMinimum(t *testing.T) {
 	wantStatus(t, verify(signatures[0]), 200)
 }
 
-// A destroyed key no longer verifies its signatures, and its version numbers are never reused.
+// Signatures made by a destroyed key stop verifying. A new key of the same name never reuses the
+// old version numbers.
 func TestADestroyedKeyNeverComesBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

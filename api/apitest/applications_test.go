@@ -22,7 +22,8 @@ func TestApplications(t *testing.T) {
 	wantError(t, n.Get(appAt+"web", root), 404, "not_found")
 	wantStatus(t, n.Do("DELETE", appAt+"web", root, nil), 204)
 	// Writing an application normally returns no body. This request names a policy that does not
-	// exist, so the response carries a warning. Vault does the same when it creates a token.
+	// exist, so the response carries a warning. Vault gives a similar warning when it creates a
+	// token.
 	if r := wantStatus(t, n.Do("PUT", appAt+"early", root, object{"policies": "b"}), 200); !strings.Contains(fmt.Sprint(r.At("warnings")), `no policy of the name "b"`) {
 		t.Errorf("%s", r)
 	}

@@ -114,8 +114,8 @@ func (c checker) healthProblems() []string {
 		code = http.StatusServiceUnavailable
 	}
 	want(health.Status == code, "health should be %d", code)
-	// A 200 response must have no reason, and a failure must have one. For a standby (429) the
-	// reason is optional, and explains why the node cannot become leader.
+	// A 200 response must have no reason, and a failure must have one. A standby (429) may have a
+	// reason, which then explains why the node cannot become leader.
 	want(reason == "" || code != http.StatusOK, "health returns 200 with a failure reason")
 	want(reason != "" || code == http.StatusOK || code == http.StatusTooManyRequests, "health fails without a reason")
 	return out
@@ -162,7 +162,7 @@ func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
 	return out
 }
 
-// alarms returns the strings that never appear in a healthy node's log.
+// alarms returns the strings that never appear in a healthy node's server log.
 func alarms() []string {
 	return []string{"panic", "internal error", "a request failed", "fatal error", "DATA RACE", "goroutine ", "does not encode", "audit record is lost"}
 }

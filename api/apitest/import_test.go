@@ -19,8 +19,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// The wrapping key is generated on first use. All callers get the same key for the life of the
-// cluster.
+// The wrapping key for key imports is generated on first use. All callers get the same key for the
+// life of the cluster.
 func TestThereIsOneWrappingKey(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()

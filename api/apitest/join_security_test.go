@@ -25,7 +25,7 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// joinProxy poses as the cluster node that a joining node contacts. It records all requests.
+// joinProxy poses as a cluster member to a joining node. It records all requests.
 type joinProxy struct {
 	mu    sync.Mutex
 	heard []byte

@@ -209,7 +209,8 @@ func (w *worker) create() error {
 	return nil
 }
 
-// pick returns a random signing or encryption key, and reports whether it found one.
+// pick returns a random signing key or, if signing is false, a random encryption key. It reports
+// whether it found one.
 func (w *worker) pick(signing bool) (string, bool) {
 	for range 10 {
 		name := w.order[rand.IntN(len(w.order))]

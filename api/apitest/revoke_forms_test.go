@@ -9,8 +9,8 @@ import (
 )
 
 // A credential copied from a file may come with quotes, a prefix or a byte order mark. Revocation
-// must still recognise it. A failure to do so could go unnoticed, because revoking an unknown
-// credential also succeeds.
+// must still recognise it. Otherwise the credential would silently stay valid, because revoking an
+// unknown credential reports success.
 func TestCredentialsAreRevokedAsFilesHoldThem(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t, apitest.Durability("os"))

@@ -25,7 +25,7 @@ func ExpandHome(path string) string {
 	return filepath.Join(home, rest)
 }
 
-// ReadPEM reads a file and normalises it with [PEM]. It returns only errors from os.ReadFile.
+// ReadPEM reads a file and normalises it with [PEM]. It fails only if os.ReadFile fails.
 func ReadPEM(path string) ([]byte, error) {
 	raw, err := os.ReadFile(ExpandHome(path))
 	if err != nil {

@@ -58,7 +58,7 @@ func DescribeDuplicateName(text []byte) string {
 	return withPosition(text, nextMember(text, int(syntax.ByteOffset)), "duplicate name in this object")
 }
 
-// nextMember skips the comma and whitespace between two members.
+// nextMember returns the offset of the next JSON object member, skipping commas and whitespace.
 func nextMember(text []byte, at int) int {
 	at = min(at, len(text))
 	return len(text) - len(bytes.TrimLeft(text[at:], ", \t\r\n"))

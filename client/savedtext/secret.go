@@ -14,8 +14,8 @@ var (
 )
 
 // Secret extracts a share or token from line by removing surrounding whitespace, a leading label
-// and enclosing quotes. Multi-line text is only trimmed. Do not use it for user-chosen secrets,
-// which may contain these characters.
+// and enclosing quotes. Multi-line text is only trimmed. Do not use it for user-chosen secrets: it
+// could strip characters that belong to the secret.
 func Secret(line string) string {
 	_, secret := splitLabel(line)
 	return secret
@@ -25,8 +25,8 @@ func Secret(line string) string {
 var jwt = regexp.MustCompile(`^e[wy][\w-]+(?:\.[\w-]*){2,4}$`)
 
 // JWT extracts a JWT from an "Authorization: Bearer …" header, a token endpoint response or
-// line-wrapped text. Unless it finds exactly one, it falls back to [Secret], so a malformed token
-// stays malformed.
+// line-wrapped text. If it finds no JWT or several, it returns the result of [Secret]. It never
+// repairs a malformed token.
 func JWT(text string) string {
 	parts := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"',;:{}`, r) })
 	heads, found := 0, []string(nil)
@@ -41,8 +41,9 @@ func JWT(text string) string {
 			found = append(found, part)
 		}
 	}
-	// The text holds a single token if only one part starts like a JWT. A wrapped line can start
-	// that way by chance, so also accept text with exactly two dots, as in one signed token.
+	// Join wrapped lines only if they hold a single token. Normally that means that just one part
+	// starts like a JWT. A continuation line can start that way by chance, so also accept text with
+	// exactly two dots, as in one signed token.
 	one := heads == 1 || strings.Count(text, ".") == 2
 	if joined := strings.Join(strings.Fields(text), ""); one && isLineWrapped(text) && jwt.MatchString(joined) {
 		return joined
@@ -64,9 +65,10 @@ func isLineWrapped(text string) bool {
 	return true
 }
 
-// Labelled returns the secrets on lines whose label ends with suffix, or nil if there are none. For
-// example, "token" matches "root token: …" and "client_token …". This lets users paste a command's
-// whole output. Unlabelled single-word lines are included, so that no secret is dropped.
+// Labelled returns the secrets on lines whose label ends with suffix. For example, "token" matches
+// "root token: …" and "client_token …". This lets users paste a command's whole output. If no label
+// matches, the result is nil. Otherwise it also includes unlabelled single-word lines, so that no
+// secret is dropped.
 func Labelled(text, suffix string) []string {
 	letters := func(s string) string {
 		return strings.Map(func(r rune) rune {

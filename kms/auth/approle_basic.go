@@ -21,7 +21,7 @@ type login struct {
 	service *Service
 	roleID  string
 	secret  credential.SecretIDText
-	removed *stored.SecretID // the secret id's deleted record, if this request consumed its last use
+	removed *stored.SecretID // the secret id's deleted record, if this request consumed the only remaining use
 }
 
 // SpendUse implements node.Login. It consumes one use of the secret id, if its uses are limited.
@@ -94,16 +94,16 @@ func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller
 }
 
 // IdentifyApplication implements HTTP Basic authentication (RFC 6749, section 2.3.1). It checks
-// credentials like LoginAppRole, but creates no token. The caller gets the policies and the
-// application, if any, that a login would grant, and cannot create or renew tokens. A use of the
-// secret id is consumed only after the body is read, in [node.Node.Reauthenticate].
+// credentials like LoginAppRole, but creates no token. The request runs with the same policies and
+// application identity as a token from a login, except that it cannot create or renew tokens. A use
+// of the secret id is consumed only after the body is read, in [node.Node.Reauthenticate].
 //
 // Like [node.Node.Identify], it does not audit failures; pass them to [node.Node.Reject]. The
-// request counts against the application's rate limits, and against per-token limits under the
+// request counts against the application's rate limits. Per-token limits also apply, keyed by the
 // secret id's accessor.
 //
-// Errors: errs.InvalidCredentials, identical for every cause; errs.ApplicationBlocked;
-// errs.RateLimited; errs.AuditUnavailable.
+// Errors: errs.InvalidCredentials, which does not reveal which check failed;
+// errs.ApplicationBlocked; errs.RateLimited; errs.AuditUnavailable.
 func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) error {
 	if c.Token != nil { // an earlier attempt at this request already identified the caller
 		return nil

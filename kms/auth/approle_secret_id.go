@@ -26,7 +26,7 @@ type SecretIDInfo struct {
 	TTL        time.Duration     // lifetime at creation; 0 if it never expires
 	Uses       int64             // remaining uses; 0 means unlimited
 	Metadata   map[string]string // metadata that each login copies to its token
-	CIDRs      []string          // addresses allowed to log in, on top of the role's check; empty adds no restriction
+	CIDRs      []string          // addresses allowed to log in; empty allows any. The role's list also applies.
 	TokenCIDRs []string          // addresses allowed to use the login tokens; overrides the role's list
 }
 
@@ -199,8 +199,9 @@ func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*store
 	return id, nil
 }
 
-// LookupSecretID describes a secret id, or returns nil if the role does not have it. The caller
-// needs the update capability. Error: errs.NotFound for an unknown role or accessor.
+// LookupSecretID describes a secret id. It returns nil if ref gives a secret id value that the role
+// does not have. The caller needs the update capability. Error: errs.NotFound for an unknown role
+// or accessor.
 func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*SecretIDInfo, error) {
 	var info *SecretIDInfo
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {

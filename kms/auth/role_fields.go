@@ -70,9 +70,9 @@ func warnOfOtherSettings(c *node.Call, in *wire.AppRoleRequest, setting string) 
 	}
 }
 
-// warnOfValue adds a warning about the ignored request value v. If v is 0 or an empty list, the
-// warning goes in a header, so that the response remains a 204 without a body. Some clients send
-// such values for every unset field.
+// warnOfValue adds a warning about the ignored request value v. Some clients send 0 or an empty
+// list for every unset field. For those values the warning goes in a header, so that the response
+// remains a 204 without a body.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
 		c.MinorWarnings = append(c.MinorWarnings, warning)

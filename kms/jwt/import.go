@@ -35,8 +35,9 @@ func checkKID(kid string) error {
 	return nil
 }
 
-// issuerVersion creates a version of an issuer's key. It imports the key from i or, if i is nil,
-// generates a key of the given size in bytes. It also returns the key's actual size.
+// issuerVersion creates a version of an issuer's key, and returns the version and the key's actual
+// size in bytes. If the import request i is nil, it generates a key of the given size. Otherwise it
+// imports the key in i.
 func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ stored.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*stored.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)

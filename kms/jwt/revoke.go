@@ -42,8 +42,8 @@ type RevokeResult struct {
 }
 
 // Revoke revokes tokens of an issuer. The caller needs the update capability. Once it returns, no
-// new request sees them as active, even after a crash or a snapshot. For a single request it
-// returns the item's error. In a batch, each invalid item gets its own error and the rest are
+// new request sees those tokens as active, even after a crash or a snapshot. If batch is false, an
+// invalid item fails the call. In a batch, each invalid item gets its own error and the rest are
 // revoked in one command.
 //
 // Revoking by subject or client sets a revoked-before time, and tokens with an earlier iat are

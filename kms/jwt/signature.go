@@ -41,12 +41,12 @@ func (t *checkedToken) jti() string {
 // are the issuer's.
 //
 // An invalid token gives the reason malformed, unknown_key or bad_signature. An error means that
-// the node failed.
+// the node could not perform the check.
 //
-// The kid selects the version. Signet always sets a kid, so a token without a kid was signed
-// elsewhere and is tried against each imported key. This is safe for three reasons. Each of those
-// keys is already trusted under its kid. All of them use the issuer's algorithm, which the header
-// must name. And an attacker cannot strip a kid, because the signature covers it.
+// The kid selects the version. Signet always sets a kid, so a token without one was signed
+// elsewhere and is tried against each imported key. This is safe because those keys are already
+// trusted, and all use the issuer's algorithm, which the token's header must name. An attacker
+// cannot strip a kid, because the signature covers it.
 func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
@@ -87,9 +87,9 @@ func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.K
 }
 
 // checkOtherImports is an extra check for a token that has a valid signature but no kid. The same
-// shared secret may have been imported as several versions, and such a token matches all of them.
-// The token is rejected if any of those versions is suspended or compromised. An error means that
-// the node failed.
+// shared secret may have been imported as several key versions, and such a token matches all of
+// them. The token is rejected if any of those versions is suspended or compromised. An error means
+// that the node could not perform the check.
 func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 	if w.c.View.NeedsKID(&w.issuer.issued, t.version) {
 		return jose.ReasonUnknownKey, nil

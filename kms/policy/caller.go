@@ -7,7 +7,7 @@ import "strings"
 type Caller struct {
 	// Root is true if the token has the root policy, which no rule restricts.
 	Root bool
-	// TokenID is the hash of the token in hex, never the token.
+	// TokenID is the token's hash, in hex. It never holds the token itself.
 	TokenID string
 	// Accessor identifies the token without revealing it.
 	Accessor string
@@ -39,8 +39,8 @@ func (c Caller) Capabilities(path string) Capability {
 	return c.ACL.limitByOriginal(path, c.ACL.Capabilities(path))
 }
 
-// limitByOriginal applies when path is an alias, that is, a second path for an endpoint. It removes
-// from caps any capability that the rules disallow on the endpoint's original path.
+// limitByOriginal returns caps unchanged unless path is an alias, that is, a second path for an
+// endpoint. For an alias, it drops any capability that the rules disallow on the original path.
 func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
 	if other, _ := originalPath(path, 0); other == "" {
 		return caps

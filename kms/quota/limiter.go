@@ -97,10 +97,10 @@ func (l *limiter) wait(b *bucket, now int64) int64 {
 // consume charges one request to b. Call it only if l.wait returned 0. l.mu must be held.
 func (l *limiter) consume(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
 
-// startBlock blocks a caller that exceeded the limit for the quota's block_interval, and returns
-// how long the caller must now wait. It does not extend a running block. The overflow bucket is
-// never blocked, because one caller could then lock out all the others sharing it. l.mu must be
-// held.
+// startBlock is called when a client exceeds the limit. It blocks the client's bucket b for the
+// quota's block_interval, unless b is already blocked, and returns how long the client must now
+// wait. The overflow bucket is never blocked, because one client could then lock out all the others
+// sharing it. l.mu must be held.
 func (l *limiter) startBlock(b *bucket, now int64) int64 {
 	if b != &l.overflow && b.blockedUntil <= now && l.block > 0 {
 		b.blockedUntil = now + l.block

@@ -153,8 +153,8 @@ func TestQuotasNeedSudo(t *testing.T) {
 	}
 }
 
-// A quota keeps its counters when another quota is written, or when it is rewritten unchanged.
-// Changing the quota or sealing the node resets them.
+// A quota's counters survive a write to another quota, and a write that leaves its own settings
+// unchanged. Changing its settings or sealing the node resets the counters.
 func TestCountsOutliveOtherWrites(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -31,8 +31,8 @@ func (s *Service) snapshotAtStop() {
 	}
 }
 
-// Seal drops every key and stops serving. Requests in flight either complete or have their results
-// withheld. It needs update and sudo on sys/seal.
+// Seal drops every key from memory and stops serving. Requests in flight either complete or have
+// their results withheld. The caller needs the update and sudo capabilities on sys/seal.
 func (s *Service) Seal(c *node.Call) error {
 	a, err := s.node.Admit(c, node.Operation{Name: "sys/seal", Need: policy.Update | policy.Sudo, DeferAudit: true})
 	if err != nil {

@@ -51,7 +51,7 @@ func (s *Service) SealTokens() (ttl *int64, warning string) {
 	return ttl, strings.Join(warnings, "; ")
 }
 
-// SealTokenCollector returns the metrics of the seals' tokens, by the name of the seal.
+// SealTokenCollector returns a collector of metrics about the seals' tokens, labelled by seal name.
 func (s *Service) SealTokenCollector() prometheus.Collector {
 	desc := func(name, help string) *prometheus.Desc { return prometheus.NewDesc(name, help, []string{"seal"}, nil) }
 	return &sealTokenCollector{

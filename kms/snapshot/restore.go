@@ -38,13 +38,14 @@ type RestoreOptions struct {
 const restoreOperation = "sys/storage/raft/restore"
 
 // RestoreBackup merges a backup of this cluster into the current state; see state.Merge for the
-// rules. It needs update and sudo on the request path, and checks that before reading r.
+// rules. The caller needs the update and sudo capabilities on the request path. They are checked
+// before r is read.
 //
 // Nothing changes until the whole backup has been verified and replicated. A single command then
 // applies it. Up to that point, ending ctx cancels the restore.
 //
-// Errors: errs.BadSnapshot, errs.Busy while another backup is being read or restored, and the
-// errors of any write, including errs.OutcomeUnknown.
+// Errors: errs.BadSnapshot, errs.Busy while another backup is being read or restored, and the usual
+// write errors, including errs.OutcomeUnknown.
 func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, o RestoreOptions) (*wire.SnapshotRestore, error) {
 	c.Streams = true
 	if err := s.node.Fence(ctx, c); err != nil {
@@ -201,8 +202,8 @@ func (j *restoreJob) encode(ctx context.Context) error {
 }
 
 // caller returns the hash of the token that must stay valid after the restore, so that the operator
-// keeps access. Normally that is the request's token. If the request consumed that token's last
-// use, it is the parent token.
+// keeps access. Normally that is the request's token. If this request exhausted a limited-use
+// token, the result is the hash of that token's parent.
 func (j *restoreJob) caller() []byte {
 	t := j.c.Token
 	if j.c.View.Token(t.Hash) == nil && len(t.Parent) == len(t.Hash) {

@@ -233,9 +233,9 @@ func newCommand(k Kind) (Command, bool) {
 	return kinds[k].new(), true
 }
 
-// BarrierClass reports whether commands of kind k can withdraw a key, permission, token or member.
-// Their requests wait for the revocation barrier: they return only once no node can still serve
-// from an earlier state.
+// BarrierClass reports whether commands of kind k need the revocation barrier, because they can
+// withdraw a key, permission, token or member. A request for such a command returns only once no
+// node can still serve from an earlier state.
 func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
 // SingleKeyID returns the ID of the key that c operates on, or "" if c depends on more than that

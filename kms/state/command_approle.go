@@ -119,9 +119,9 @@ func (c *DeleteSecretID) apply(tx *txn) error {
 }
 
 // LoginAppRole consumes one use of a secret ID, stores the new token and marks the application
-// active. It does so atomically, so a crash cannot give the use back. A token that exceeds the
-// role's current limits is refused with ErrRoleChanged. Result: the updated *SecretID, or nil if
-// the role requires none.
+// active. This is atomic, so a crash cannot leave a token whose login was not counted. A token that
+// exceeds the role's current limits is refused with ErrRoleChanged. Result: the updated *SecretID,
+// or nil if the role requires none.
 type LoginAppRole struct {
 	Role   string       `codec:"r"`
 	RoleID string       `codec:"i"`           // role ID that the client presented; checked again when the command is applied
@@ -178,7 +178,7 @@ func (tx *txn) removeSecretID(s *stored.SecretID) {
 	}
 }
 
-// expireSecretIDs removes up to expireBatch secret IDs that have expired by replicated time.
+// expireSecretIDs removes up to expireBatch expired secret IDs. It judges expiry by the time in the replicated state.
 func (tx *txn) expireSecretIDs() {
 	for range expireBatch {
 		first, _, ok := tx.secretExpiries.Root().Minimum()
@@ -190,8 +190,8 @@ func (tx *txn) expireSecretIDs() {
 	}
 }
 
-// checkLogin looks up and validates a login's role and secret ID. The node that received the login did so too, but
-// either may have become invalid since. The returned secret ID is nil if the role requires none.
+// checkLogin looks up and validates a login's role and secret ID. The node that received the login has checked both, but they
+// may have become invalid since. The returned secret ID is nil if the role requires none.
 func (tx *txn) checkLogin(role, roleID string, hash []byte) (*stored.AppRole, *stored.SecretID, error) {
 	r, ok := tx.approles.Get([]byte(role))
 	if !ok || r.RoleID != roleID || r.NoSecretID != (len(hash) == 0) {
@@ -209,7 +209,7 @@ func (tx *txn) checkLogin(role, roleID string, hash []byte) (*stored.AppRole, *s
 	return r, s, nil
 }
 
-// useSecretID consumes one use of a limited-use secret ID and deletes it after the last use.
+// useSecretID consumes one use of a limited-use secret ID and deletes it when no uses remain.
 func (tx *txn) useSecretID(old *stored.SecretID) {
 	if old == nil {
 		return

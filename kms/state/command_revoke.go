@@ -167,7 +167,7 @@ func (c *SpendIssued) apply(tx *txn) error {
 	return nil
 }
 
-// replayResult returns true for a duplicate command, because a retry is not a second use of the token.
+// replayResult makes a duplicate command succeed like the original, because a retry is not a second use of the token.
 func (*SpendIssued) replayResult(*txn) any { return true }
 
 func (c *SpendIssued) validate() error {
@@ -222,8 +222,8 @@ func (tx *txn) retentionForIssuer(i *stored.Issuer) uint32 {
 	return issued.CeilMinutes(addSaturating(tx.lastAccepted(i), (issuedLeeway+issuedMargin)*1e9))
 }
 
-// retentionForRevocation returns the expiry of a new revocation entry for i. While i uses an imported key version,
-// tokens signed elsewhere may live longer than declared. The result is then at least maxRetention.
+// retentionForRevocation returns the expiry of a new revocation entry for i. While i uses an imported key version, the
+// result is at least maxRetention, because tokens signed elsewhere may outlive the TTL declared at import.
 func (tx *txn) retentionForRevocation(i *stored.Issuer) uint32 {
 	until := tx.retentionForIssuer(i)
 	for _, v := range tx.versionsOf(i.Mount, i.Name) {
@@ -239,9 +239,9 @@ func (tx *txn) maxRetention() uint32 {
 	return issued.CeilMinutes(addSaturating(tx.next.Time, stored.Nanos(stored.MaxFormerTTL)))
 }
 
-// extendRevokedBefore is called when a key is imported into i. Tokens signed before the import could outlive the
-// entries that revoke them by subject or application, so it keeps those entries until the tokens have expired. An entry
-// does not reveal its issuer, so the entries of all issuers are extended.
+// extendRevokedBefore keeps subject and application revocations until all existing tokens of i have expired. It runs when a
+// key is imported into i, because tokens signed before the import could otherwise outlive their revocation. An entry does
+// not reveal its issuer, so the entries of all issuers are extended.
 func (tx *txn) extendRevokedBefore(i *stored.Issuer) {
 	tx.issued.ExtendRevokedBefore(tx.retentionForIssuer(i))
 }

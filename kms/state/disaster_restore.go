@@ -13,7 +13,7 @@ import (
 // time and all random values.
 type DisasterRestoreParams struct {
 	Now        int64          // time of the restore, in Unix nanoseconds
-	Tombstones *tombstone.Set // destructions and revocations to apply on top of the backup, or nil
+	Tombstones *tombstone.Set // changes since the backup that must not be undone, or nil
 	Known      Position       // the lost cluster's position when Tombstones was exported
 
 	Term              uint64        // new barrier key version
@@ -147,9 +147,9 @@ func (b *restorer) dropCredentials(backup *State) {
 	})
 }
 
-// suspendAll suspends every usable key version. It stamps them with the restore's time, which is how EnableRestored
-// later finds them. Versions still suspended by an earlier restore get the new timestamp too. Versions suspended by an
-// operator do not, so EnableRestored leaves them suspended.
+// suspendAll suspends every usable key version. It sets their suspension time to the time of the restore, which is how
+// EnableRestored later finds them. Versions still suspended by an earlier restore get the new time too. Versions suspended
+// by an operator keep their old time, so EnableRestored leaves them suspended.
 func (b *restorer) suspendAll() {
 	now := b.tx.next.Time
 	last := ""
@@ -232,7 +232,7 @@ func (b *restorer) allKeys() (all []*stored.Key) {
 	return all
 }
 
-// bumpIssuerRevisions increments every issuer's revision, since all their versions changed.
+// bumpIssuerRevisions increments every issuer's revision, since their key versions changed.
 func (b *restorer) bumpIssuerRevisions() {
 	var all []*stored.Issuer
 	b.tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool { all = append(all, i); return false })

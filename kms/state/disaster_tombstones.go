@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// applyTombstones applies the destructions, blocks and revocations in t to the restored state.
+// applyTombstones replays t on the restored state: it destroys keys, updates versions, blocks applications and revokes JWTs.
 func (b *restorer) applyTombstones(t *tombstone.Set) {
 	for _, d := range t.Destroyed {
 		b.applyDestroyedKey(d)
@@ -99,7 +99,7 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 		d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
 		if l.Issuer != "" {
 			for _, v := range ended {
-				if v.KID != "" { // the lost cluster still knew this version's kid
+				if v.KID != "" { // the tombstones record this version's kid
 					d.KIDs = append(d.KIDs, v.KID)
 				}
 			}

@@ -101,7 +101,8 @@ func TestAFormerSignersTokensOutliveTheRotation(t *testing.T) {
 	}
 }
 
-// An issuer recreated with the same URL inherits its revocations, even under another name.
+// A new issuer with the URL of a destroyed one inherits the old issuer's revocations, even if their
+// names differ.
 func TestAnIssuerThatIsRenamedKeepsItsRevocations(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
@@ -178,8 +179,8 @@ func TestACompromisedKeyDoesNotComeBack(t *testing.T) {
 	m.ok(&RotateKey{Version: imported("web", "web", "good", 2)})
 }
 
-// Keys compromised below feature level 2 are banned on upgrade, and when an older backup is
-// restored.
+// A key that was marked compromised below feature level 2 is banned from import once the cluster
+// upgrades. Restoring a backup from before the upgrade bans it too.
 func TestAKeyThatWasCompromisedBeforeAnUpgradeDoesNotComeBack(t *testing.T) {
 	t.Parallel()
 	imported := func(name, kid, public string, number uint32) stored.KeyVersion {
@@ -217,7 +218,7 @@ func TestAKeyThatWasCompromisedBeforeAnUpgradeDoesNotComeBack(t *testing.T) {
 	}
 }
 
-// Reusing an issuer's name for a transit key does not free its kids.
+// A destroyed issuer's kids stay reserved, even after a transit key has reused the issuer's name.
 func TestATransitKeyFreesNoKID(t *testing.T) {
 	t.Parallel()
 	m := raised(t)

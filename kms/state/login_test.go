@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// A login fails if its role or application was restricted while it was in flight. Apply checks
-// every limit again.
+// A login fails if the limits of its role or application were tightened while the login was in
+// flight. The state machine rechecks every limit when it applies the login.
 func TestALoginGivesWhatItsRoleGivesNow(t *testing.T) {
 	t.Parallel()
 	was := stored.AppRole{

@@ -16,7 +16,7 @@ func (s *State) Issuers(fn func(*stored.Issuer)) {
 // IssuerCount returns the number of issuers, including deleted ones.
 func (s *State) IssuerCount() int { return s.issuers.Len() }
 
-// IssuerURLTaken reports whether url conflicts with an existing issuer.
+// IssuerURLTaken reports whether url conflicts with the URL of an existing issuer.
 func (s *State) IssuerURLTaken(url string) bool { return urlTaken(s.issuers.Root(), url) }
 
 // SameIssuers reports whether no issuer, profile or issuer key version changed between states s and o.

@@ -15,8 +15,8 @@ func (s *State) deletedApplicationID(name string) issued.ID {
 	return all.Application(name)
 }
 
-// ApplicationDeleted returns the Unix time in seconds before which a deleted application's JWTs are revoked, or 0. The
-// time applies to all issuers, even those created from an imported key after the deletion.
+// ApplicationDeleted returns the revoked-before time for a deleted application's JWTs, in Unix seconds, or 0 if there is
+// none. The time applies to all issuers, even those created from an imported key after the deletion.
 func (s *State) ApplicationDeleted(name string) int64 {
 	if name == "" || s.issued.Counts().Applications == 0 {
 		return 0
@@ -24,9 +24,9 @@ func (s *State) ApplicationDeleted(name string) int64 {
 	return s.RevokedBefore(s.deletedApplicationID(name))
 }
 
-// NeedsKID reports whether tokens signed by v must carry a kid. This is required if v's key was used before, under the
-// same URL, by a destroyed issuer whose revocations were lost. A token without a kid might be one of those revoked
-// tokens.
+// NeedsKID reports whether tokens signed by v must carry a kid. They must if an earlier issuer with the same URL used the
+// same key, and its revocations were lost when it was destroyed. A token without a kid could then be one that the earlier
+// issuer had revoked.
 func (s *State) NeedsKID(k *issued.Key, v *stored.KeyVersion) bool {
 	barred, _ := s.Issued(k.NeedsKID(v.Public))
 	return barred

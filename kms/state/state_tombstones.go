@@ -5,7 +5,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// Tombstones returns the destructions, blocks and revocations recorded in s. The result shares memory with s.
+// Tombstones returns the changes that a restore must not undo, such as key destruction. The result shares memory with s.
 func (s *State) Tombstones() *tombstone.Set {
 	t := &tombstone.Set{Issued: s.issued}
 	s.tombstones.Root().Walk(func(_ []byte, d *stored.Tombstone) bool {

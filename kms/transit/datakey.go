@@ -20,8 +20,8 @@ type DataKeyRequest struct {
 }
 
 // DataKey generates a random key for the caller and encrypts it with the transit key. Result.Plain
-// is nil unless req.Plaintext is set. It requires the update capability and returns the same errors
-// as Encrypt.
+// is nil unless req.Plaintext is set. The caller needs the update capability. Errors are the same
+// as for Encrypt.
 func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result, error) {
 	bits := req.Bits
 	if bits == 0 {

@@ -20,9 +20,9 @@ type KeyInfo struct {
 	Versions []*stored.KeyVersion // the requested versions, in ascending order
 }
 
-// SymmetricState returns the "version_states" entry for Versions[i]: its state if it is not active,
-// or wire.VersionSpent if its encryptions are exhausted. It returns "" otherwise, and for
-// asymmetric keys.
+// SymmetricState returns the "version_states" entry for k.Versions[i]. For an inactive version,
+// that is its state. For an active version that has reached its encryption limit, it is
+// wire.VersionSpent. Other active versions, and all versions of asymmetric keys, give "".
 func (k KeyInfo) SymmetricState(i int) string {
 	switch v := k.Versions[i]; {
 	case k.Type.Asymmetric():
@@ -35,8 +35,8 @@ func (k KeyInfo) SymmetricState(i int) string {
 	return ""
 }
 
-// VersionRange selects the versions in a KeyInfo. The zero value selects all versions. If there are
-// more than MaxVersions, it selects only the newest few (NewestVersions).
+// VersionRange selects the versions in a KeyInfo. The zero value selects all versions of a key that
+// has at most MaxVersions, and only the newest few (NewestVersions) of a key that has more.
 type VersionRange struct {
 	Only  uint32 // if nonzero, select only this version
 	After *uint32
@@ -73,8 +73,8 @@ func (s *Service) ReadKey(c *node.Call, ref KeyRef, r VersionRange) (KeyInfo, er
 // ExportPublicKey is like ReadKey for an asymmetric key, but omits versions that are no longer
 // valid for verification, because clients publish and trust the exported keys.
 //
-// Additional errors: errs.KeyTypeUnsupported, and errs.Busy if a version is withdrawn before the
-// response is ready.
+// Additional errors: errs.KeyTypeUnsupported, and errs.Busy if an exported version becomes invalid
+// before the response is ready.
 func (s *Service) ExportPublicKey(c *node.Call, ref KeyRef, r VersionRange) (KeyInfo, error) {
 	return s.readKey(c, "transit/export", ref, r, true)
 }
@@ -145,9 +145,9 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	return out, err
 }
 
-// keepPublished removes the suspended, compromised and destroyed versions from key. It also
-// registers a check that runs just before the response is sent, in case a remaining version has
-// been withdrawn by then.
+// keepPublished filters the suspended, compromised and destroyed versions out of key.Versions. It
+// also registers a check that runs just before the response is sent. That check fails the request
+// if any remaining version is no longer valid for verification.
 func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
 	c.Require(func(now *node.Call) error {

@@ -122,7 +122,8 @@ func (w *world) leaderActions(i int, out []action) []action {
 	return out
 }
 
-// replaces reports whether a new round would replace the running one.
+// replaces reports whether leader n would abandon its current confirmation round for a new one. It
+// does so if the round has timed out or the voters have changed.
 func (w *world) replaces(n *node) bool {
 	r := n.grantor.round
 	return n.clock >= r.began.after(RoundTimeout) || !slices.Equal(r.voters, names(last(n.log).voters))
@@ -223,10 +224,10 @@ func (w *world) do(a action) {
 // settle shrinks the search by performing some steps immediately. Delaying these steps could not
 // reveal any further violation.
 //
-// A round starts as soon as a request arrives, and the voters read their terms as early as
-// possible. This is the worst case: terms only grow, so a later answer is less likely to confirm
-// the leader. The leader also learns of commits at once, since a delay would only postpone
-// revocation barriers. Replacing a round remains a separate step.
+// A confirmation round starts as soon as a lease request arrives, and the voters answer at once.
+// This is the worst case for safety: terms only grow, so an early answer is the most likely to
+// confirm a stale leader. The leader also learns of commits at once, since a delay would only
+// postpone revocation barriers. Replacing an unfinished round remains a separate step.
 func (w *world) settle() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
@@ -360,7 +361,8 @@ func (w *world) tick(s int, rates []int) {
 }
 
 // nextEnd returns the time until the next expiry at these clock rates, in tenths of a second, or 0
-// if nothing is pending. It considers leases, bookings and a new leader's initial wait.
+// if nothing is pending. It considers leases, the leader's records of them (bookings) and a new
+// leader's initial wait.
 func (w *world) nextEnd(rates []int) int {
 	next := 0
 	see := func(i int, t Instant) {
@@ -387,7 +389,8 @@ func (w *world) nextEnd(rates []int) int {
 	return next
 }
 
-// barriers finishes each barrier as early as possible, which is the worst case for safety.
+// barriers finishes each revocation barrier as early as possible, which is the worst case for
+// safety.
 func (w *world) barriers() {
 	for i := range w.nodes {
 		n := &w.nodes[i]

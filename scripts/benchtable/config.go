@@ -25,9 +25,9 @@ type config struct {
 	versions             int
 	rotations            int // key rotations per measurement in the "versions" benchmark
 	keys, tokens         int
-	restarts             int // number of restarts to measure for each of clean stop and kill
+	restarts             int // number of restarts to measure after a clean stop, and again after a kill
 	kills                int // number of times the "failover" benchmark kills the leader
-	disables             int // number of key suspensions to send to each of leader and follower
+	disables             int // number of key suspensions to send to the leader, and again to a follower
 	jsonFile             string
 	markdown             bool
 }

@@ -178,7 +178,7 @@ func checkToken(got *tokenResponse, public string, n int) error {
 	return nil
 }
 
-// checkVerdict checks that a verify response is active and has the token's claims.
+// checkVerdict checks that a verify response reports the token as active and returns its claims.
 func checkVerdict(got *tokenResponse, token string) error {
 	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
 	if err != nil {

@@ -48,7 +48,7 @@ func (c *client) send(n *apitest.Node, method, path, token string, body any, hea
 var errUnknown = errors.New("the outcome of the write is unknown")
 
 // write retries a write on random nodes, with one Idempotency-Key, until its outcome is known. The
-// boolean result is true if all attempts before the last certainly had no effect.
+// boolean result is true if only the final attempt can have taken effect.
 func (c *client) write(path string, body any) (reply apitest.Reply, by *apitest.Node, once bool, err error) {
 	c.seq++
 	key := fmt.Sprintf("%d-%d-%d", c.r.h.began.UnixNano(), c.id, c.seq)

@@ -18,7 +18,7 @@ var (
 // of an audit record.
 const maxRecord = 64 << 10
 
-// find returns the request's audit record verbatim. There must be exactly one.
+// find returns the request's audit record verbatim. It fails unless the log has exactly one.
 func find(log io.Reader, requestID string) (json.RawMessage, error) {
 	var found json.RawMessage
 	lines := bufio.NewScanner(log)

@@ -4,8 +4,8 @@ package barrier
 // older versions stays readable. If ts has no new versions, nothing changes. The caller may wipe ts
 // afterwards.
 //
-// A version's key never changes, so ts must contain all of b's versions with the same keys and
-// continue their numbering without gaps. Otherwise b is left unchanged.
+// ts must contain all of b's versions with the same keys, because a version's key never changes.
+// Its new versions must continue the numbering without gaps. On error, b is unchanged.
 // Errors: ErrExtension, ErrWiped.
 func (b *Barrier) Extend(ts *KeyStore) error {
 	from := ts.versions()

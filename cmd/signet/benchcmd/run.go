@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
-// newBenchRun returns a run that repeats the given operation. The run calls warn once if the user's
-// token lacks permission to verify the results.
+// newBenchRun returns a run that repeats the given operation. If the user's token lacks permission
+// to verify the results, the run calls warn a single time.
 func newBenchRun(work benchWork, o benchOptions, warn func(string)) *loadgen.Run {
 	warnUnchecked := sync.OnceFunc(func() {
 		warn("the answers are not checked: the token may not verify or decrypt with this key")

@@ -49,7 +49,8 @@ func (c *Env) Print(value any, table func(io.Writer) error) error {
 	return wrapWriteError(table(c.Stdout))
 }
 
-// PrintVerdict is like Print, but returns ErrVerdict if positive is false.
+// PrintVerdict prints the result of a check, like Print. If the check failed (positive is false),
+// it then returns ErrVerdict so that the command exits with a nonzero status.
 func (c *Env) PrintVerdict(value any, positive bool, table func(io.Writer) error) error {
 	if err := c.Print(value, table); err != nil || positive {
 		return err

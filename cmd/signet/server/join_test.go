@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 )
 
-// With retry_join configured, a join request cannot make the node contact any other address.
+// If retry_join is configured, a join request can make the node contact only the addresses listed
+// there.
 func TestANodeJoinsThroughTheConfiguredAddressesAlone(t *testing.T) {
 	t.Parallel()
 	var called atomic.Int64

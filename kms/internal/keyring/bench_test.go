@@ -58,8 +58,8 @@ func BenchmarkSign(b *testing.B) {
 	}
 }
 
-// BenchmarkOverhead measures everything in Sign except ECDSA itself: redeeming the Pass, looking up
-// the key, hashing and converting to R || S.
+// BenchmarkOverhead measures everything in Sign except ECDSA itself: checking the authorization
+// (pass.Pass), looking up the key, hashing and converting the signature to R || S.
 func BenchmarkOverhead(b *testing.B) {
 	k := unsealed(b)
 	v := generated(b, k, "web", 1, stored.ECDSAP256)

@@ -80,7 +80,7 @@ func (n *Node) Restart() {
 	n.Unseal()
 }
 
-// AdvanceTime sets the time recorded in the replicated state to the current time plus d.
+// AdvanceTime sets the time recorded in the replicated state to time.Now plus d.
 func (n *Node) AdvanceTime(d time.Duration) {
 	n.T.Helper()
 	// Commands are numbered within an epoch. Start a new epoch, so that this command does not take

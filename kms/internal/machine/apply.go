@@ -22,9 +22,9 @@ type Applied struct {
 	Barrier BarrierWait
 }
 
-// FirstResult returns d with the result of the command's first execution. This matters for a
-// duplicate command, whose original result is wrapped in a state.Replay. For other commands, d is
-// returned unchanged.
+// FirstResult unwraps the result of a duplicate command. If d.Result is a state.Replay, it returns
+// a copy of d that holds the result of the command's first execution. Otherwise it returns d
+// unchanged.
 func (d Applied) FirstResult() Applied {
 	if again, ok := d.Result.(state.Replay); ok {
 		d.Result, d.Replayed = again.Result, again.Asked

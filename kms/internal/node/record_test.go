@@ -68,8 +68,9 @@ func TestWriteHasIntentBeforeAndOutcomeAfter(t *testing.T) {
 	}
 }
 
-// If the outcome record of a write is permanently lost, the caller gets outcome_unknown, which
-// matches the log. Success with a warning is only for records that are delayed.
+// If the audit record of a write's outcome is permanently lost, the caller gets outcome_unknown,
+// since the audit log shows no outcome either. If the record were only delayed, the write would
+// succeed with a warning.
 func TestAWriteWhoseOutcomeIsLost(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -22,7 +22,7 @@ import (
 )
 
 // When many requests race on a token with n uses, exactly n succeed, including the one that
-// consumes the last use.
+// exhausts the token.
 func TestAsManyRequestsAsUses(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -114,7 +114,7 @@ func TestAUseIsRecordedAndSpentOnWhateverIsAsked(t *testing.T) {
 	}
 }
 
-// On its last use a token can revoke itself, but cannot renew itself or create a child.
+// A token with one use left can revoke itself, but cannot renew itself or create a child.
 func TestTheLastUseOnItself(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
@@ -140,7 +140,7 @@ func TestTheLastUseOnItself(t *testing.T) {
 	}
 }
 
-// A token that revokes itself with its last use also stops its earlier in-flight requests.
+// If a token revokes itself with its final use, its earlier requests that are still in flight fail.
 func TestTheLastUseRevokesItsToken(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

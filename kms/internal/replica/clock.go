@@ -12,8 +12,8 @@ import (
 // The limit matters because the leader's clock decides when tokens expire on all nodes.
 const maxClockOffset = raftstore.MaxClockOffset
 
-// CheckClock returns an error if this node is the leader and its clock differs too much from the
-// other voters' clocks to timestamp commands.
+// CheckClock returns an error if this node is the leader and its clock is too far from the other
+// voters' clocks. Such a leader must not timestamp commands.
 //
 // With only two voters, there is no way to tell which clock is wrong. Neither voter can then lead
 // while their clocks differ by more than twice maxClockOffset.

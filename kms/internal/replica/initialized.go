@@ -45,8 +45,8 @@ func (r *Replica) refusedByPeers() bool {
 // removed reports whether this node knows that it was removed from the cluster. A node that was
 // disconnected at the time may not know.
 //
-// Removed and joining nodes are both missing from the raft configuration. A missing node that knows
-// a leader is assumed to be joining.
+// Absence from the raft configuration does not prove removal, because a joining node is absent too.
+// If this node is absent but knows a leader, it assumes that it is joining.
 func (r *Replica) removed() bool {
 	id := r.store.Identity().NodeID
 	if m := r.store.MemberList().Member(id); m != nil && m.Removed {

@@ -13,8 +13,8 @@ import (
 )
 
 // LowestLevel asks each member which feature level its build supports. It returns the lowest level,
-// or 0 if any member does not respond. The strings describe the members that are unreachable or
-// support a lower level than this build.
+// or 0 if any member does not respond. It also returns a description of each member that is
+// unreachable or supports a lower level than this build.
 func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberList) (uint64, []string) {
 	var ids []string
 	for _, m := range membership.Members {

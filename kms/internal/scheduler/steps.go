@@ -43,7 +43,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 
 func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *state.Due) {
 	now := clock.Now()
-	s.replica.CheckedNow() // check for a clock jump after reading now, so that ClockSteady covers that reading
+	s.replica.CheckedNow() // detect clock jumps after taking the time above, so that ClockSteady covers it
 	if !cs.ready(d, now, v.Time, s.replica.ClockSteady()) {
 		return
 	}
@@ -90,7 +90,7 @@ func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation strin
 }
 
 // onCommand wakes the scheduler after a command that may have scheduled new work. It runs on
-// followers too, so that their countdowns are already running if they become the leader.
+// followers too, so that a newly elected leader is already counting down to each scheduled step.
 func (s *Scheduler) onCommand(cmd *state.Numbered, _ any) {
 	switch cmd.Command.Kind() {
 	case state.KindRotateIssuer, state.KindActivateIssuer, state.KindConfigIssuer, state.KindCompromiseVersion:

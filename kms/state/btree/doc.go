@@ -3,11 +3,11 @@
 // An entry takes about 45 bytes plus its key and is not a separate heap object, which keeps garbage
 // collection cheap with millions of entries.
 //
-// It never copies or modifies keys and values, and callers must not modify them after insertion. It
-// uses no I/O, clock, randomness or locks.
+// The package never copies or modifies keys and values, and callers must not modify them after
+// insertion. It uses no I/O, clock, randomness or locks.
 //
-// A Tree is immutable and safe for concurrent reads. Its shape depends on the order of past
-// changes, but no result does.
+// A Tree is immutable and safe for concurrent reads. Two trees with the same entries may differ in
+// shape, but they give the same results.
 //
 // Start with node.go (layout and lookups), then txn.go (changes).
 package btree

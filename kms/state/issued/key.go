@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 )
 
-// Key is the hash key from which one issuer's revocation entry IDs are derived. It is secret, so
+// Key is the secret that is hashed into the IDs of one issuer's revocation entries. Without it,
 // clients can neither choose an ID nor link one to a token or subject.
 type Key struct {
 	redact.Secret
@@ -44,9 +44,9 @@ func (k *Key) Payload(payload []byte) ID {
 // Banned returns the ID of the entry that bans importing kid.
 func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }
 
-// NeedsKID returns the ID of the entry that requires a kid in tokens verified with the given public
-// key. Symmetric keys have no public key, so they all share one entry. Their fingerprints cannot be
-// used instead, because keys imported below feature level 3 have none.
+// NeedsKID returns the ID of the entry that marks a public key as verifying only tokens with a kid.
+// Symmetric keys have no public key, so they all share one entry. They cannot be told apart by
+// fingerprint, because keys imported below feature level 3 have no fingerprint.
 func (k *Key) NeedsKID(public []byte) ID { return k.id(KindToken, 'n', string(public)) }
 
 // Subject returns the entry ID for a subject's revoked-before time.

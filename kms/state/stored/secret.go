@@ -7,9 +7,10 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 )
 
-// Secret is a cluster secret, such as a MAC key. It is redacted when printed and refuses text
-// encodings. Only its msgpack encoding contains the bytes, and that is always sealed before it is
-// written. Secret must encode as a byte string, so it cannot be a struct that embeds redact.Secret.
+// Secret is a cluster secret, such as a MAC key. It prints as a placeholder, and encoding it as
+// text fails. Only its msgpack encoding contains the bytes, and that encoding is always encrypted
+// before it is written. Secret cannot be a struct that embeds redact.Secret, because msgpack must
+// encode it as a byte string.
 type Secret []byte
 
 func (Secret) String() string { return redact.Text }

@@ -12,8 +12,8 @@ type KeyVersion struct {
 	Sealed  []byte       `codec:"x"` // the private key, sealed by the encryption barrier
 	Created int64        `codec:"c"` // creation time in Unix nanoseconds
 
-	// Encryptions is an upper bound on the number of encryptions made with this version. Nodes
-	// raise it in blocks before they encrypt.
+	// Encryptions is an upper bound on the number of encryptions made with this version. Before a
+	// node encrypts, it reserves a batch of encryptions by raising this count.
 	Encryptions uint64 `codec:"u,omitempty"`
 
 	// Lifecycle timestamps in Unix nanoseconds, or 0 if the event has not happened. Activated may
@@ -35,8 +35,8 @@ type KeyVersion struct {
 	Fingerprint []byte `codec:"f,omitempty"` // field added in feature level 3
 }
 
-// MarkPending schedules v to become active lead nanoseconds after now. It sets Created to now and
-// clears the other lifecycle timestamps.
+// MarkPending schedules v to become active at now+lead, where lead is the lead time in nanoseconds.
+// It sets Created to now and clears the other lifecycle timestamps.
 func (v *KeyVersion) MarkPending(now, lead int64) {
 	v.State, v.Created, v.ActiveAt = Pending, now, now+lead
 	v.Activated, v.Suspended, v.Retired, v.RemoveAt, v.Compromised, v.Destroyed = 0, 0, 0, 0, 0, 0
@@ -63,8 +63,8 @@ func (v *KeyVersion) DropFieldsAbove(level uint64) {
 	}
 }
 
-// StateWhenEnabled applies to a version that a restore has suspended. It returns the state that v
-// will have once an operator re-enables it.
+// StateWhenEnabled returns the state that v will have once an operator re-enables it. It is
+// meaningful only for a version that was suspended by a restore.
 func (v *KeyVersion) StateWhenEnabled() VersionState {
 	if v.Retired != 0 {
 		return Retired

@@ -2,9 +2,9 @@ package stored
 
 import "github.com/signet-kms/signet/kms/state/internal/msgpack"
 
-// readVersionState and readKeyType return the constants instead of allocating a string. Separate
-// strings would create garbage on every rotation, and cause cache misses when a key's versions are
-// listed.
+// readVersionState and readKeyType decode known values to this package's string constants.
+// Allocating a string for each value would create garbage on every rotation, and cause cache misses
+// when a key's versions are listed.
 
 func readVersionState(r *msgpack.Reader) VersionState {
 	b := r.TextView()

@@ -1,5 +1,5 @@
-// Package tombstone defines the set of destructions, blocks and revocations that a
-// disaster-recovery restore must preserve, and its text format.
+// Package tombstone defines Set, the changes that a disaster-recovery restore must not undo, such
+// as destroyed keys, blocked applications and revoked JWTs. It also defines a Set's text format.
 //
 // A Set holds no secrets. Package state builds and applies it; this package does no I/O.
 //

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// dump verifies a log file and returns its records.
+// dump verifies a raft log file and returns its records, each as {bucket, key, value}.
 func dump(file []byte) (records [][3]string, err error) {
 	var check recordCheck
 	err = checkBolt(bytes.NewReader(file), int64(len(file)), func(bucket string, key, value []byte) error {
@@ -27,8 +27,8 @@ func dump(file []byte) (records [][3]string, err error) {
 	return records, err
 }
 
-// equivalent reports whether two records are equal apart from AppendedAt, which is only
-// informational.
+// equivalent reports whether two records from dump are equal. It ignores raft.Log.AppendedAt, which
+// is only informational.
 func equivalent(a, b [3]string) bool {
 	if a == b || a[0] != "logs" || a[1] != b[1] {
 		return a == b

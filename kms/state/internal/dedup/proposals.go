@@ -7,10 +7,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Page holds up to PageSize recent proposals in the order they were applied. Every command adds a
-// proposal, but only the rare retry looks one up. The layout therefore favours appending, dropping
-// and loading, and lookups are linear. A Txn copies the last page once per batch and then appends
-// in place.
+// Page records the outcomes of up to PageSize recent proposals, in the order they were applied.
+// Every command adds a record, but only the rare retry looks one up. The layout therefore makes it
+// cheap to append records and to drop or load whole pages, while a lookup is a linear scan. A Txn
+// copies the last page once per batch and then appends in place.
 //
 // Each record is an 8-byte big-endian time, a one-byte ID length, the ID, a uvarint refusal length,
 // and the refusal text, which is empty on success.
