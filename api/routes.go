@@ -156,8 +156,8 @@ func (s *Server) routes() []*route {
 		{"GET", "sys/audit/count", noBody, quick, token, signetAPI, "sys/audit/count", "Count requests in the audit logs of all nodes. Needs sudo.", auditQuery(k.AuditQuery.Count)},
 		{"GET", "sys/audit/inventory", noBody, quick, token, signetAPI, "sys/audit/inventory", "List keys, late rotations and root tokens for an audit report. Needs sudo.", auditQuery(k.AuditQuery.Inventory)},
 		{"GET", "sys/audit", noBody, quick, token, vaultAPI, "sys/mounts", "List the audit devices. Needs sudo.", handle(listMounts)},
-		{"POST PUT", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/write", "Always refused: the audit log is always on, and the server configuration sets its location.", updateNamed(k.Mounts.Enable)},
-		{"DELETE", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/delete", "Refused, unless there is no such device.", handle(disableMount)},
+		{"POST PUT", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/write", "On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes refuse: their configuration adds sinks.", updateNamed(k.Mounts.Enable)},
+		{"DELETE", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/delete", "Stop a development node's audit device. The audit log itself cannot be disabled.", handle(disableMount)},
 		{"GET", "sys/metrics", noBody, quick, public, vaultAPI, "sys/metrics", "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are configured as public.", serveMetrics},
 
 		// Policies.

@@ -64,7 +64,7 @@ func describeSeal(rq *request, st sealing.SealStatus) bare[*wire.SealStatus] {
 	ttl, warning := rq.s.kms.Sealing.SealTokens()
 	out := &wire.SealStatus{
 		Type: st.Type, Initialized: st.Initialized, Sealed: st.Sealed, T: st.Threshold, N: st.Shares, Progress: st.Progress,
-		Nonce: st.Nonce, Version: st.Version, BuildDate: rq.s.cfg.BuildDate, ClusterName: st.ClusterName, ClusterID: st.ClusterID,
+		Nonce: st.Nonce, Version: versionFor(rq.r, st.Version), BuildDate: rq.s.cfg.BuildDate, ClusterName: st.ClusterName, ClusterID: st.ClusterID,
 		StorageType: "raft", RecoverySeal: st.Recovery, Migration: st.Migration, Waiting: st.Waiting, SealTokenTTL: ttl, SealWarning: warning,
 	}
 	if len(st.Given) > 0 {

@@ -92,6 +92,7 @@ func (s *Service) Close() error {
 	s.Sealing.Close()
 	s.Core.Audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
 	err := s.Core.Store.Close()
+	s.Mounts.Close()
 	s.Shipper.Close()
 	return errors.Join(err, s.Core.Audit.Close())
 }

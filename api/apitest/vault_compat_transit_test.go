@@ -126,16 +126,16 @@ func compatSignaturePrefix(t *testing.T, n *apitest.Node) {
 
 func compatRSADefaults(t *testing.T, n *apitest.Node) {
 	signature := n.Must("transit/sign/rsa", object{"input": "aGk="}).Text("data", "signature")
-	for salt, valid := range map[string]bool{"auto": true, "222": true, "hash": false, "221": false} { // signing defaults to the longest PSS salt: 256 (modulus) - 32 (hash) - 2 = 222 bytes
+	for salt, valid := range map[string]bool{"auto": true, "222": true, "0": true, "hash": false, "221": false, "empty": false} { // signing defaults to the longest PSS salt: 256 (modulus) - 32 (hash) - 2 = 222 bytes
 		r := n.Must("transit/verify/rsa", object{"input": "aGk=", "signature": signature, "salt_length": salt})
-		if r.At("data", "valid") != valid {
+		if r.At("data", "valid") != valid || (r.At("warnings") != nil) != (salt == "0") {
 			t.Errorf("salt %s: %s", salt, r)
 		}
 	}
 	if r := n.Must("transit/verify/rsa", object{"input": "aGk=", "signature": signature, "signature_algorithm": "pkcs1v15"}); r.At("data", "valid") != false {
 		t.Errorf("PSS passes for PKCS #1 v1.5: %s", r)
 	}
-	for _, salt := range []string{"223", "-2", "x", "1e1"} {
+	for _, salt := range []string{"223", "-2", "x", "1e1", "empty"} {
 		wantError(t, n.Post("transit/sign/rsa", n.Root(), object{"input": "aGk=", "salt_length": salt}), 400, "bad_request")
 	}
 	wantError(t, n.Post("transit/sign/rsa", n.Root(), object{"input": "aGk=", "signature_algorithm": "oaep"}), 400, "bad_request")

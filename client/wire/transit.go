@@ -27,8 +27,9 @@ const (
 	MarshalingASN1 = "asn1" // the default signature format: standard base64, with ECDSA signatures in DER
 	MarshalingJWS  = "jws"  // unpadded base64url, with ECDSA signatures as R||S
 
-	SaltAuto = "auto" // the default PSS salt length: the maximum when signing, detected when verifying
-	SaltHash = "hash" // the PSS salt is as long as the hash
+	SaltAuto  = "auto"  // the default PSS salt length: the maximum when signing, detected when verifying
+	SaltHash  = "hash"  // the PSS salt is as long as the hash
+	SaltEmpty = "empty" // verify only: the PSS salt must be empty. The number 0 means SaltAuto, as in Vault
 )
 
 // MaxBatch is the maximum number of items in batch_input.
@@ -81,7 +82,7 @@ type SignOptions struct {
 	Prehashed           Bool   `json:"prehashed,omitzero"`
 	SignatureAlgorithm  string `json:"signature_algorithm,omitzero"`
 	MarshalingAlgorithm string `json:"marshaling_algorithm,omitzero"`
-	SaltLength          String `json:"salt_length,omitzero"` // RSA-PSS salt length: "auto", "hash" or a number of bytes
+	SaltLength          String `json:"salt_length,omitzero"` // RSA-PSS salt length: "auto" or 0, "hash", a number of bytes, or "empty" (verify only)
 }
 
 // SignRequest is the body of POST <mount>/sign/:name[/:hash]. Input is required unless BatchInput

@@ -27,6 +27,11 @@ import (
 // Disable requires the delete capability, and sudo for an auth method or a shorter grace period.
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
 func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.Duration) error {
+	if r.Kind == AuditDevices {
+		if found, err := s.disableDevice(c, r.Path); found {
+			return err
+		}
+	}
 	defer s.node.WakeScheduler() // it evicts the deleted keys from memory, and destroys them when they are due
 	return s.write(ctx, c, "sys/mounts/delete", policy.Delete, r, func(a *gate.Admission) (state.Command, error) {
 		m := find(c, r)

@@ -17,17 +17,21 @@ import (
 
 // Enable creates a transit engine or an AppRole method. A built-in mount that is still unused counts
 // as a free path. Any other existing mount gets Vault's "already in use", which set-up scripts expect.
-// Enable requires the update capability, and sudo for an auth method.
+// A development node also enables audit devices. Enable requires the update capability, and sudo for
+// an auth method or an audit device.
 //
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
 func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.EnableMountRequest) error {
+	if r.Kind == AuditDevices && s.node.Config.Dev {
+		return s.enableDevice(c, r.Path, &req)
+	}
 	return s.write(ctx, c, "sys/mounts/write", policy.Update, r, func(a *gate.Admission) (state.Command, error) {
 		old := find(c, r)
 		switch {
 		case r.Kind == AuditDevices && old != nil:
-			return nil, errs.Errorf(errs.BadRequest, "path already in use: %s is the audit log, which is always on", old.Path)
+			return nil, errs.Errorf(errs.BadRequest, "path already in use: %s is the audit log, which is always on; for a copy elsewhere, add a sink to the server's configuration", old.Path)
 		case r.Kind == AuditDevices:
-			return nil, errs.Errorf(errs.Unsupported, "audit devices cannot be enabled here: the audit log is always on, and the server's configuration adds sinks")
+			return nil, errs.Errorf(errs.Unsupported, "only a development node enables audit devices: the audit log is always on, and the server's configuration adds sinks")
 		case r.Kind == Engines && r.isAuth():
 			return nil, errs.Errorf(errs.BadRequest, "auth/ is reserved; enable an auth method at sys/auth/PATH")
 		case old != nil && !mayClaim(c, r, old, req.Type.Value):

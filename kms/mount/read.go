@@ -23,6 +23,7 @@ func (s *Service) List(c *node.Call, kind Kind) (wire.Mounts, error) {
 	err := s.node.Read(c, node.Operation{Name: "sys/mounts", Need: need}, func(*gate.Admission) error {
 		if kind == AuditDevices {
 			out[auditLog.Path] = describe(auditLog)
+			s.devices.describe(out)
 			return nil
 		}
 		for _, m := range append(c.View.Mounts().All(), system) {

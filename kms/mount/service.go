@@ -14,10 +14,15 @@ import (
 )
 
 // Service manages mounts. It is safe for concurrent use.
-type Service struct{ node *node.Node }
+type Service struct {
+	node    *node.Node
+	devices auditDevices
+}
 
 // New returns the mount service for n.
-func New(n *node.Node) *Service { return &Service{node: n} }
+func New(n *node.Node) *Service {
+	return &Service{node: n, devices: auditDevices{byName: map[string]*auditDevice{}}}
+}
 
 // Kind names one of Vault's mount tables by its path below sys/.
 type Kind string

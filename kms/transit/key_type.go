@@ -33,7 +33,7 @@ func withParameterSet(named stored.KeyType, parameterSet string) (stored.KeyType
 		return named, nil
 	case parameterSet == "":
 		// Terraform's provider drops the field for a server whose version is below Vault's 1.19.
-		return "", errs.Errorf(errs.UnknownKeyType, `the key type ml-dsa needs a parameter set: set parameter_set to 44, 65 or 87 (Terraform sends it only if the provider has vault_version_override = "2.0.1")`)
+		return "", errs.Errorf(errs.UnknownKeyType, `the key type ml-dsa needs a parameter set: set parameter_set to 44, 65 or 87`)
 	}
 	typ, ok := stored.ParseMLDSA(parameterSet)
 	if !ok {

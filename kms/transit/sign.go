@@ -17,7 +17,7 @@ type SignOptions struct {
 	Prehashed  bool
 	Padding    string // RSA padding: "pss" (the default) or "pkcs1v15"
 	Marshaling string // signature format: "asn1" (the default) or "jws"
-	Salt       string // PSS salt length: "auto" (the default), "hash" or a number of bytes
+	Salt       string // PSS salt length: "auto" (the default), "hash", "empty" or a number of bytes
 }
 
 // parse converts o to keyring options. Its errors use Vault's wording.

@@ -47,7 +47,7 @@ var allowedImports = map[string]string{
 	"kms/internal/scheduler": "$base $state $core kms/jwt kms/transit",
 	"kms/jwt":                "$base $state $core client/mldsakey client/redact kms/internal/keyring kms/internal/pass kms/jose kms/transit",
 	"kms/members":            "$base $state $core kms/internal/clusterca seal/barrier",
-	"kms/mount":              "$base $state $core client/mountpath kms/auth kms/transit",
+	"kms/mount":              "$base $state $core audit/ship client/mountpath kms/auth kms/transit",
 	"kms/quota":              "$base $state $core",
 	"kms/sealing": `$base $state $core client/redact kms/internal/keyring kms/members seal
 		seal/barrier seal/pgp`,

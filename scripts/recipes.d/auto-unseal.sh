@@ -4,12 +4,7 @@
 # shellcheck shell=bash source=lib.sh
 . "$(dirname -- "$0")/lib.sh"
 
-# Signet's audit log is always on, and only the server's configuration can say where it is.
-if [[ $SERVER == signet ]]; then
-	refused 'path already in use' vault audit enable file file_path="$PWD/audit.log"
-else
-	vault audit enable file file_path="$PWD/audit.log"
-fi
+vault audit enable file file_path="$PWD/audit.log" # the server runs in another directory
 vault secrets enable transit
 vault write -f transit/keys/autounseal >/dev/null
 vault policy write autounseal - <<'END'
@@ -83,11 +78,8 @@ shows kept as "$root_token" second policy read kept
 shows '^[0-9]+$' json .data.last_renewal_time vault token lookup "$token"
 
 # The audit log shows the decryption.
-if [[ $SERVER == signet ]]; then
-	shows transit/decrypt/autounseal json .data.records vault read sys/audit/search key=autounseal
-else
-	shows transit/decrypt/autounseal cat audit.log
-fi
+for _ in {1..50}; do grep -q transit/decrypt/autounseal audit.log || sleep 0.1; done
+shows transit/decrypt/autounseal jq . audit.log
 
 # Without a valid token it does not start.
 stop

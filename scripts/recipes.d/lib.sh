@@ -57,10 +57,6 @@ tf_init() {
 	terraform init -plugin-dir="$TERRAFORM_PLUGINS" >/dev/null
 }
 
-# tf_override_version sets the provider's vault_version_override on Signet, whose version number the
-# provider takes for that of a Vault older than 1.0.
-tf_override_version() { [[ $SERVER != signet ]] || export TF_VAR_vault_version=2.0.1; }
-
 # tf_apply [ARGUMENTS] applies the configuration and expects the next plan to be empty.
 # shellcheck disable=SC2120 # the arguments are optional
 tf_apply() {

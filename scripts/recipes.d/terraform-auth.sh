@@ -3,9 +3,6 @@
 # shellcheck shell=bash source=lib.sh
 . "$(dirname -- "$0")/lib.sh"
 
-# Without this, the provider would destroy the mount with its roles instead of moving it.
-tf_override_version
-
 tf_init auth
 tf_apply
 # The provider drops the errors of a tune request, so only the server can tell whether it worked.

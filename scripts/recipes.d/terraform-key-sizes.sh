@@ -3,8 +3,6 @@
 # shellcheck shell=bash source=lib.sh
 . "$(dirname -- "$0")/lib.sh"
 
-# Without this, the provider would silently drop both arguments.
-tf_override_version
 # Vault has ML-DSA only in its Enterprise edition.
 [[ $SERVER != signet ]] || export TF_VAR_parameter_sets='["87"]'
 

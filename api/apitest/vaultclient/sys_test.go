@@ -67,6 +67,11 @@ func wantServing(t *testing.T, c *client) {
 	if !health.Initialized || health.Sealed || health.Standby || health.Version == "" || health.ClusterID == "" || health.ServerTimeUTC == 0 {
 		t.Errorf("health: %+v", health)
 	}
+	status, err := c.Sys().SealStatus()
+	wantNil(t, err)
+	if want := "2.0.1+signet." + health.Version; status.Version != want { // Terraform chooses its requests by it
+		t.Errorf("the seal status has the version %q, want %q", status.Version, want)
+	}
 	leader, err := c.Sys().Leader()
 	wantNil(t, err)
 	if !leader.IsSelf {

@@ -13,10 +13,9 @@ type effect int
 const (
 	keyRefused     effect = iota + 1 // the import of the key fails
 	requestRefused                   // the key is imported, and the vector fails even if it is valid
-	otherMeaning                     // the request cannot state the condition that makes the vector invalid
 )
 
-// All deviations. None may be added for a vector that the API can express and wrongly accepts.
+// All deviations. Each is a refusal: none excuses an invalid vector that is accepted.
 var (
 	rsaSize      = deviation{keyRefused, "RSA keys have 2048, 3072 or 4096 bits"}
 	rsaExponent  = deviation{keyRefused, "the public exponent must be 65537"}
@@ -32,8 +31,6 @@ var (
 	oaepLabel    = deviation{requestRefused, "OAEP has no label"}
 	nonceSize    = deviation{requestRefused, "the nonce has the standard length"}
 	truncatedTag = deviation{requestRefused, "a truncated HMAC does not verify"}
-
-	emptySalt = deviation{otherMeaning, "salt_length 0 means auto, as in Vault, so a request cannot demand an empty salt"}
 )
 
 // deviate gives the vector a deviation if the condition holds and it has none yet. The deviations

@@ -172,12 +172,14 @@ const rsaEncryption = "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01"
 func pssVerify(g *group, c *testCase) *vector {
 	v := verification(rsaType(g), g, c)
 	v.request.Padding, v.request.Salt = "pss", strconv.Itoa(g.SLen)
+	if g.SLen == 0 {
+		v.request.Salt = "empty" // 0 means auto, as in Vault
+	}
 	_, offered := hashName(g.SHA)
 	v.deviateByRSAKey(g, g.PublicKey)
 	v.deviate(!bytes.Contains(g.PublicKeyDER, []byte(rsaEncryption)), pssKey)
 	v.deviate(!offered, unknownHash)
 	v.deviate(g.MGFSHA != g.SHA, mgfHash)
-	v.deviate(g.SLen == 0 && strings.HasPrefix(c.Comment, "s_len changed"), emptySalt)
 	return v
 }
 

@@ -38,9 +38,9 @@ func TestWycheproofThroughTheAPI(t *testing.T) {
 	}
 }
 
-// looser reports whether the node has accepted an invalid vector that the request did express.
+// looser reports whether the node has accepted an invalid vector.
 func (v *vector) looser() bool {
-	return v.result == invalid && v.outcome.accepted && v.deviation.effect != otherMeaning
+	return v.result == invalid && v.outcome.accepted
 }
 
 // problem says how the outcome contradicts the vector and its deviation, or returns "".
@@ -51,7 +51,7 @@ func (v *vector) problem() string {
 		return "LOOSER: an invalid vector is accepted"
 	case o.keyRefused && effect != keyRefused:
 		return "the key is refused without a listed reason"
-	case effect == keyRefused && !o.keyRefused, effect == requestRefused && o.accepted, effect == otherMeaning && !o.accepted:
+	case effect == keyRefused && !o.keyRefused, effect == requestRefused && o.accepted:
 		return "this deviation does not occur: " + v.deviation.reason
 	case effect == 0 && v.result == valid && !o.accepted:
 		return "a valid vector is refused without a listed reason"
@@ -71,7 +71,6 @@ func TestWrongOutcomesAreProblems(t *testing.T) {
 		{result: valid, outcome: noKey, deviation: nonceSize},
 		{result: valid, outcome: accepted, deviation: nonceSize},
 		{result: valid, outcome: refused, deviation: aes192},
-		{result: invalid, outcome: refused, deviation: emptySalt},
 	} {
 		if v.problem() == "" {
 			t.Errorf("no problem with %+v", v)

@@ -17,7 +17,7 @@ import (
 func signFlags(cmd *cobra.Command, o *wire.SignOptions) {
 	HashFlags(cmd, o)
 	cli.AddBoolFlag(cmd, &o.Prehashed, "prehashed", "the input is already a hash, as raw bytes")
-	cmd.Flags().Var(saltFlag{&o.SaltLength}, "salt", "RSA PSS: length in bytes, hash, or auto (default)")
+	cmd.Flags().Var(saltFlag{&o.SaltLength}, "salt", "RSA PSS: length in bytes, hash, empty (verify only), or auto (default; also 0)")
 }
 
 // HashFlags adds --hash, --padding and --marshaling.
@@ -118,8 +118,8 @@ func (f saltFlag) String() string {
 }
 
 func (f saltFlag) Set(text string) error {
-	if n, err := strconv.Atoi(text); text != wire.SaltAuto && text != wire.SaltHash && (err != nil || n < 0) {
-		return errors.New("want auto, hash or a length in bytes")
+	if n, err := strconv.Atoi(text); text != wire.SaltAuto && text != wire.SaltHash && text != wire.SaltEmpty && (err != nil || n < 0) {
+		return errors.New("want auto, hash, empty or a length in bytes")
 	}
 	*f.to = wire.StringOf(text)
 	return nil

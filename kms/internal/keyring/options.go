@@ -17,20 +17,24 @@ const (
 	SaltAuto Salt = 0
 	// SaltHash uses the hash's length, as JOSE requires (RFC 7518, section 3.5).
 	SaltHash Salt = -1
+	// SaltEmpty verifies only signatures without a salt. It does not sign.
+	SaltEmpty Salt = -2
 )
 
-// ParseSalt parses "auto", "hash" or a number of bytes. An empty string means "auto". Any other
-// input gives ErrSalt. Use Options.Check to validate the length against the key and hash.
+// ParseSalt parses "auto", "hash", "empty" or a number of bytes. An empty string means "auto". Any
+// other input gives ErrSalt. Use Options.Check to validate the length against the key and hash.
 func ParseSalt(s string) (Salt, error) {
 	switch s {
 	case "", "auto":
 		return SaltAuto, nil
 	case "hash":
 		return SaltHash, nil
+	case "empty":
+		return SaltEmpty, nil
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil || n < int(SaltHash) {
-		return 0, fmt.Errorf("%w %s: use auto, hash or a number of bytes", ErrSalt, stateerr.Quote(s))
+		return 0, fmt.Errorf("%w %s: use auto, hash, empty or a number of bytes", ErrSalt, stateerr.Quote(s))
 	}
 	return Salt(n), nil
 }
@@ -74,13 +78,16 @@ func (o Options) Check(t stored.KeyType) error {
 	return nil
 }
 
-// CheckSign is like Check but also rejects SHA-1, with ErrSHA1.
+// CheckSign is like Check but also rejects SHA-1, with ErrSHA1, and SaltEmpty, with ErrSalt.
 func (o Options) CheckSign(t stored.KeyType) error {
 	if err := o.Check(t); err != nil {
 		return err
 	}
 	if o.Hash == SHA1 && t != stored.Ed25519 && !t.MLDSA() {
 		return ErrSHA1
+	}
+	if o.Salt == SaltEmpty && t.RSA() && !o.PKCS1v15 {
+		return fmt.Errorf("%w: empty only verifies; for a deterministic signature use signature_algorithm=pkcs1v15", ErrSalt)
 	}
 	return nil
 }
@@ -89,7 +96,7 @@ func (o Options) CheckSign(t stored.KeyType) error {
 // 3). All supported moduli are a whole number of bytes, so the message is as long as the modulus.
 func (o Options) checkSalt(t stored.KeyType) error {
 	longest := rsaBits(t)/8 - o.Hash.std().Size() - 2
-	if o.Salt < SaltHash || int(o.Salt) > longest {
+	if o.Salt < SaltEmpty || int(o.Salt) > longest {
 		return fmt.Errorf("%w %d: %s with %s takes auto, hash or 1 to %d", ErrSalt, int(o.Salt), t, o.Hash.orDefault(), longest)
 	}
 	return nil

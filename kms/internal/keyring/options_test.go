@@ -31,7 +31,7 @@ func TestParseHash(t *testing.T) {
 
 func TestParseSalt(t *testing.T) {
 	t.Parallel()
-	for s, want := range map[string]Salt{"": SaltAuto, "auto": SaltAuto, "hash": SaltHash, "0": SaltAuto, "-1": SaltHash, "1": 1, "32": 32} {
+	for s, want := range map[string]Salt{"": SaltAuto, "auto": SaltAuto, "hash": SaltHash, "empty": SaltEmpty, "0": SaltAuto, "-1": SaltHash, "1": 1, "32": 32} {
 		if got, err := ParseSalt(s); err != nil || got != want {
 			t.Errorf("%q: %d, %v", s, got, err)
 		}
@@ -61,7 +61,7 @@ func TestCheckRefuses(t *testing.T) {
 		{stored.Ed25519, Options{Prehashed: true}, ErrPrehashedEd25519, ""},
 		{stored.Ed25519, Options{Prehashed: true, Hash: HashNone}, ErrPrehashedEd25519, ""},
 		{stored.Ed25519, Options{Prehashed: true, Hash: SHA3_512}, ErrPrehashedEd25519, ""},
-		{stored.RSA2048, Options{Salt: -2}, ErrSalt, ""},
+		{stored.RSA2048, Options{Salt: -3}, ErrSalt, ""},
 		{stored.RSA2048, Options{Salt: 256 - 32 - 2 + 1}, ErrSalt, "invalid salt_length 223: rsa-2048 with sha2-256 takes auto, hash or 1 to 222"},
 		{stored.RSA4096, Options{Hash: SHA512, Salt: 512 - 64 - 2 + 1}, ErrSalt, ""},
 	} {

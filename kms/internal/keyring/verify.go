@@ -55,6 +55,8 @@ func (k *publicKey) verify(o Options, digest, sig []byte) bool {
 		return k.mldsa(digest, sig)
 	case k.rsa != nil && o.PKCS1v15:
 		return rsa.VerifyPKCS1v15(k.rsa, o.Hash.std(), digest, sig) == nil
+	case k.rsa != nil && o.Salt == SaltEmpty:
+		return rsa.VerifyPSS(k.rsa, o.Hash.std(), digest, sig, nil) == nil && hasEmptySalt(k.rsa, o.Hash, digest, sig)
 	case k.rsa != nil:
 		return rsa.VerifyPSS(k.rsa, o.Hash.std(), digest, sig, o.pss()) == nil
 	}

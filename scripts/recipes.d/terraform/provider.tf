@@ -6,12 +6,5 @@ terraform {
   }
 }
 
-variable "vault_version" {
-  type    = string
-  default = null
-}
-
 # The address and the token come from VAULT_ADDR and VAULT_TOKEN.
-provider "vault" {
-  vault_version_override = var.vault_version
-}
+provider "vault" {}
