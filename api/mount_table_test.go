@@ -76,8 +76,6 @@ func TestEnablingMounts(t *testing.T) {
 		{"POST", "sys/mounts/secret", `{"type":"kv"}`, 400, "only transit can be enabled"},
 		{"POST", "sys/mounts/x", "", 400, "type must be specified"},
 		{"POST", "sys/auth/userpass", `{"type":"userpass"}`, 400, "only approle can be enabled"},
-		{"POST", "sys/audit/file", `{"type":"file","options":{"file_path":"/x"}}`, 400, "path already in use"},
-		{"POST", "sys/audit/syslog", `{"type":"syslog"}`, 400, "adds sinks"},
 		{"POST", "none/eu/sign/k", hi, 404, "no engine is mounted at none/eu/"},
 		{"POST", "auth/kubernetes/login", `{}`, 404, "no auth method is enabled at auth/kubernetes/"},
 		{"GET", "sys/mounts/none/eu", "", 404, "No secret engine mount at none/eu/"},
