@@ -21,9 +21,6 @@ func fieldOf(b wire.Bytes) transit.Field {
 
 // options returns the signing options from the body and the path.
 func (rq *request) options(o *wire.SignOptions) transit.SignOptions {
-	if o.SaltLength.Value == "0" && o.SignatureAlgorithm != wire.PaddingPKCS1v15 {
-		rq.warned = append(rq.warned, "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use salt_length=empty")
-	}
 	return transit.SignOptions{
 		Hash: rq.hash(o.HashAlgorithm, o.Algorithm), Prehashed: o.Prehashed.Value, Padding: o.SignatureAlgorithm,
 		Marshaling: o.MarshalingAlgorithm, Salt: o.SaltLength.Value,

@@ -13,8 +13,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/signet-kms/signet/audit"
 )
 
@@ -138,11 +136,7 @@ func (w *worker) restore(ctx context.Context) error {
 		m, problem = mark{w.FirstSeq - 1, noSum}, "first_seq"
 	}
 	if problem != "" {
-		level := hclog.Warn
-		if problem == "first_seq" { // that was asked for
-			level = hclog.Info
-		}
-		w.logger.Log(level, "an audit sink starts without a usable cursor", "reason", problem, "from_seq", m.seq+1)
+		w.logger.Warn("an audit sink starts without a usable cursor", "reason", problem, "from_seq", m.seq+1)
 		w.shipper.log.AppendLate(&audit.Record{
 			Type: audit.TypeNode, Operation: opStart, Outcome: audit.OutcomeOK,
 			Fields: map[string]string{"sink": w.Name, "reason": problem, "from": strconv.FormatUint(m.seq+1, 10)},

@@ -1,7 +1,6 @@
 package ship
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +16,6 @@ import (
 // reservedSpace is the free space that a file sink leaves to an audit log on the same file system.
 const reservedSpace = 256 << 20
 
-const defaultMode = 0o600
-
 var errFileChanged = errors.New("another program moved or truncated the file")
 
 // fileTransport appends lines to a file. Confirmation is delayed, because logrotate's copytruncate
@@ -29,18 +26,6 @@ type fileTransport struct {
 	file   *os.File // nil while everything is confirmed
 	size   int64
 	window window
-}
-
-// Probe reports whether a File sink can open its file, and creates it if it is missing. It returns nil
-// for other kinds.
-func (s Sink) Probe(log audit.Options) error {
-	if s.Kind != File {
-		return nil
-	}
-	log.Mode = cmp.Or(log.Mode, defaultMode)
-	t := fileTransport{Sink: s, log: log}
-	defer t.reset()
-	return t.open()
 }
 
 func (t *fileTransport) send(_ context.Context, events []event) (int, error) {

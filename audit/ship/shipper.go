@@ -39,7 +39,7 @@ type Shipper struct {
 
 // New prepares the sinks. It contacts no receiver.
 func New(log *audit.Log, o Options) (*Shipper, error) {
-	o.Stdout, o.Audit.Mode = cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Audit.Mode, defaultMode)
+	o.Stdout, o.Audit.Mode = cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Audit.Mode, 0o600)
 	o.poll, o.flush = cmp.Or(o.poll, 250*time.Millisecond), cmp.Or(o.flush, 2*time.Second)
 	if o.Audit.Logger == nil {
 		o.Audit.Logger = hclog.NewNullLogger()

@@ -92,7 +92,7 @@ func needPrograms(t *testing.T, client string) string {
 	}
 	cmd := exec.Command(program(t, client), "--version")
 	cmd.Env = environment(t.TempDir())
-	out, err := cmd.Output()
+	out, err := cmd.CombinedOutput()
 	must(t, err)
 	return string(regexp.MustCompile(`\d+\.\d+\.\d+`).Find(out))
 }

@@ -236,6 +236,12 @@ func TestSPIREAndSOPS(t *testing.T) {
 		r.version = needPrograms(t, "sops")
 		besideSPIRE(start(t), func(s server) { s.script("sops") })
 	})
+	t.Run("both-programs", func(t *testing.T) {
+		t.Parallel()
+		r := report(t, "spire-server and sops", "-")
+		r.version = needPrograms(t, "spire-server") + ", " + needPrograms(t, "sops")
+		start(t).script("spire", "FREE_ADDRESS="+freeAddress(t))
+	})
 }
 
 func besideSPIRE(admin server, sops func(server)) {
