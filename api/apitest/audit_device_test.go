@@ -1,10 +1,12 @@
 package apitest_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -30,7 +32,7 @@ func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 
 	n.Must("transit/keys/before", nil)
 	wantStatus(t, n.Post("sys/audit/file", n.Root(), fileDevice(relative)), 204)
-	if got := n.Get("sys/audit", n.Root()).Text("data", "file/", "options", "file_path"); got != relative {
+	if got := n.Get("sys/audit", n.Root()).Text("data", "file/", "options", "file_path"); got != relative || n.Get("sys/audit", n.Root()).Text("data", "file/", "path") != "file/" {
 		t.Errorf("the list shows the file %q", got)
 	}
 	n.Must("transit/keys/during", nil)
@@ -49,8 +51,12 @@ func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 
 	// A second device of that name appends, and is flushed when the node stops.
 	wantStatus(t, n.Post("sys/audit/file", n.Root(), fileDevice(file)), 204)
+	wantStatus(t, n.Post("sys/audit/screen", n.Root(), fileDevice("stdout")), 204)
 	n.Must("transit/keys/last", nil)
 	n.Stop()
+	if !strings.Contains(n.Log(), `"transit/keys/last"`) {
+		t.Errorf("the record is not on stdout: %s", n.Log())
+	}
 	got := content()
 	for text, want := range map[string]bool{"keys/before": false, "sys/mounts/write": true, "keys/during": true, "sys/mounts/delete": true, "keys/between": false, "keys/last": true, n.Root(): false} {
 		if strings.Contains(got, text) != want {
@@ -72,6 +78,14 @@ func TestAuditDevicesThatAreRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if err := errors.Join(os.Link(n.AuditLog(), in("hard.log")), syscall.Mkfifo(in("pipe.log"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	with := func(name string, value any) object {
+		body := fileDevice(in("a.log"))
+		body[name] = value
+		return body
+	}
 	wantStatus(t, n.Post("sys/audit/file", n.Allow("no-sudo", "sys/audit/*", "create", "update"), fileDevice(in("a.log"))), 403)
 	for _, c := range []struct {
 		name string
@@ -81,7 +95,13 @@ func TestAuditDevicesThatAreRefused(t *testing.T) {
 		{"syslog", object{"type": "syslog"}, "use file"},
 		{"file", object{"type": "file"}, "ends in .log"},
 		{"file", fileDevice(in("profile.sh")), "ends in .log"},
-		{"file", fileDevice(in("link.log")), "cannot be written"},
+		{"file", fileDevice(in("link.log")), "is a link"},
+		{"file", fileDevice(in("hard.log")), "is a link"},
+		{"file", fileDevice(in("pipe.log")), "not a regular file"},
+		{"file", fileDevice(in("own") + "/../raft/a.log"), "belongs to the node"},
+		{"file", with("description", strings.Repeat("x ", 600)), "at most 1024 bytes"},
+		{"file", with("config", object{"max_lease_ttl": "1h"}), "no settings of a mount"},
+		{"file", with("options", object{"file_path": in("a.log"), "format": "jsonx"}), `"format" is not supported`},
 		{"file", fileDevice(in("missing/a.log")), "no such file"},
 		{"file", fileDevice(in("own/audit.log")), "belongs to the node"},
 		{"file", fileDevice(in("sgt." + strings.Repeat("a", 60) + ".log")), "looks like a token"},
@@ -91,7 +111,7 @@ func TestAuditDevicesThatAreRefused(t *testing.T) {
 	} {
 		wantText(t, wantStatus(t, n.Post("sys/audit/"+c.name, n.Root(), c.body), 400), c.want)
 	}
-	if entries, _ := os.ReadDir(dir); len(entries) != 2 {
+	if entries, _ := os.ReadDir(dir); len(entries) != 4 {
 		t.Errorf("a refused request has made a file: %v", entries)
 	}
 	for i := range 8 {

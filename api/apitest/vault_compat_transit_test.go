@@ -126,9 +126,9 @@ func compatSignaturePrefix(t *testing.T, n *apitest.Node) {
 
 func compatRSADefaults(t *testing.T, n *apitest.Node) {
 	signature := n.Must("transit/sign/rsa", object{"input": "aGk="}).Text("data", "signature")
-	for salt, valid := range map[string]bool{"auto": true, "222": true, "0": true, "hash": false, "221": false, "empty": false} { // signing defaults to the longest PSS salt: 256 (modulus) - 32 (hash) - 2 = 222 bytes
+	for salt, valid := range map[string]bool{"auto": true, "222": true, "0": true, "00": true, "hash": false, "221": false, "empty": false} { // signing defaults to the longest PSS salt: 256 (modulus) - 32 (hash) - 2 = 222 bytes
 		r := n.Must("transit/verify/rsa", object{"input": "aGk=", "signature": signature, "salt_length": salt})
-		if r.At("data", "valid") != valid || (r.At("warnings") != nil) != (salt == "0") {
+		if r.At("data", "valid") != valid || (r.At("warnings") != nil) != (salt[0] == '0') {
 			t.Errorf("salt %s: %s", salt, r)
 		}
 	}

@@ -100,7 +100,7 @@ func Holds(dir string, sinks []Sink) func(last uint64) []string {
 
 // save writes the cursor if it has moved. Delivery continues if that fails, as on a full disk.
 func (w *worker) save() {
-	if w.confirmed == w.saved {
+	if w.confirmed == w.saved || w.Transient {
 		return
 	}
 	w.savedAt = time.Now()
@@ -114,6 +114,11 @@ func (w *worker) save() {
 
 // restore sets the starting position. Without a trustworthy cursor that is the oldest record.
 func (w *worker) restore(ctx context.Context) error {
+	if w.Transient {
+		w.confirmed, w.restored = mark{max(w.FirstSeq, 1) - 1, noSum}, true
+		w.rewind()
+		return nil
+	}
 	m, problem, err := w.checkCursor(ctx)
 	if err != nil {
 		return err

@@ -28,6 +28,21 @@ type fileTransport struct {
 	window window
 }
 
+// CheckFile reports why a File sink could not write to path, and changes nothing. It also refuses a file
+// with a second name, which might be the audit log's.
+func CheckFile(path string) error {
+	var st unix.Stat_t
+	switch err := unix.Lstat(path, &st); {
+	case errors.Is(err, os.ErrNotExist):
+		return unix.Access(filepath.Dir(path), unix.W_OK|unix.X_OK)
+	case err != nil:
+		return err
+	case st.Mode&unix.S_IFMT != unix.S_IFREG || st.Nlink > 1:
+		return errors.New("it is a link, or not a regular file")
+	}
+	return unix.Access(path, unix.R_OK|unix.W_OK)
+}
+
 func (t *fileTransport) send(_ context.Context, events []event) (int, error) {
 	if t.file != nil && t.moved() && !t.truncated() {
 		t.reset() // the renamed file has all earlier lines

@@ -20,12 +20,13 @@ const (
 // Sink configures one destination. The caller validates it. It holds no secrets: credentials are
 // loaded when they are needed, so they can be replaced without a restart.
 type Sink struct {
-	Kind     string
-	Name     string // unique; part of the cursor's file name
-	Target   string // host:port for Syslog, a path for File, otherwise a URL
-	ECS      bool   // use the field names of the Elastic Common Schema
-	Hold     bool   // keep undelivered segments from being pruned; see Holds
-	FirstSeq uint64 // earlier records are not sent
+	Kind      string
+	Name      string // unique; part of the cursor's file name
+	Target    string // host:port for Syslog, a path for File, otherwise a URL
+	ECS       bool   // use the field names of the Elastic Common Schema
+	Hold      bool   // keep undelivered segments from being pruned; see Holds
+	FirstSeq  uint64 // earlier records are not sent
+	Transient bool   // the sink ends with the process, so it has no cursor file and always starts at FirstSeq
 
 	Timeout time.Duration               // for one request, connection attempt or write; default 30 s
 	TLS     func() (*tls.Config, error) // called again after a failure; nil for plain TCP

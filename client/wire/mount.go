@@ -18,6 +18,8 @@ type Mount struct {
 	SealWrap    bool              `json:"seal_wrap"`
 
 	ExternalEntropyAccess bool `json:"external_entropy_access"`
+
+	Path string `json:"path,omitzero"` // only for an audit device
 }
 
 // MountConfig holds a mount's settings. TTLs are in seconds; 0 means the server default. Only the

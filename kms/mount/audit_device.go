@@ -3,7 +3,9 @@ package mount
 import (
 	"cmp"
 	"maps"
+	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"sync"
@@ -44,19 +46,16 @@ func (s *Service) enableDevice(c *node.Call, name string, req *wire.EnableMountR
 	err := s.node.Read(c, node.Operation{Name: "sys/mounts/write", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) error {
 		a.Note("mount", gate.ScrubPath(name))
 		sink, err := s.deviceSink(req)
-		if err = errs.First(err, d.checkFree(name, sink.Target)); err != nil {
+		if err = errs.First(err, checkDescription(req.Description.Value), d.checkFree(name, sink.Target)); err != nil {
 			return err
 		}
 		a.Note("file_path", gate.ScrubPath(cmp.Or(sink.Target, ship.Stdout)))
-		sink.Name, sink.FirstSeq = "device-"+name, s.node.Audit.Committed()+1
-		if err := sink.Probe(s.node.Config.Audit); err != nil {
-			return errs.Errorf(errs.BadRequest, "file_path cannot be written: %s", gate.Scrub(err.Error()))
-		}
+		sink.Name, sink.FirstSeq, sink.Transient = "device-"+name, s.node.Audit.Committed()+1, true
 		shipper, err := ship.New(s.node.Audit, ship.Options{Audit: s.node.Config.Audit, Sinks: []ship.Sink{sink}})
 		if err != nil {
 			return err
 		}
-		device = &auditDevice{wire.Mount{Type: "file", Description: req.Description.Value, Options: req.Options, Local: true}, sink.Target, shipper}
+		device = &auditDevice{wire.Mount{Type: "file", Path: name + "/", Description: req.Description.Value, Options: req.Options, Local: true}, sink.Target, shipper}
 		return nil
 	})
 	switch {
@@ -74,6 +73,9 @@ func (s *Service) deviceSink(req *wire.EnableMountRequest) (none ship.Sink, _ er
 	if req.Type.Value != "file" {
 		return none, errs.Errorf(errs.Unsupported, "the audit device %s is not supported: use file; the server's configuration adds sinks of other kinds", stateerr.Quote(gate.Scrub(req.Type.Value)))
 	}
+	if !reflect.ValueOf(req.Config).IsZero() || req.SealWrap.Value || req.ExternalEntropyAccess.Value {
+		return none, errs.Errorf(errs.Unsupported, "an audit device has no settings of a mount: it takes only file_path")
+	}
 	path := cmp.Or(req.Options["file_path"], req.Options["path"])
 	for _, name := range slices.Sorted(maps.Keys(req.Options)) {
 		if value := req.Options[name]; !((name == "file_path" || name == "path") && value == path || name == "format" && value == "json") {
@@ -89,7 +91,8 @@ func (s *Service) deviceSink(req *wire.EnableMountRequest) (none ship.Sink, _ er
 		// Records contain text from clients, so they must not reach a file that a program executes.
 		return none, errs.Errorf(errs.BadRequest, "file_path must be stdout, or a file whose name ends in .log")
 	}
-	dir, err := realPath(filepath.Dir(path))
+	dir, file := filepath.Split(path)
+	dir, err := realPath(dir)
 	if err != nil {
 		return none, errs.Errorf(errs.BadRequest, "file_path cannot be written: %s", gate.Scrub(err.Error()))
 	}
@@ -102,13 +105,21 @@ func (s *Service) deviceSink(req *wire.EnableMountRequest) (none ship.Sink, _ er
 			return none, errs.Errorf(errs.BadRequest, "file_path must be outside of %s, which belongs to the node", own)
 		}
 	}
-	return ship.Sink{Kind: ship.File, Target: filepath.Join(dir, filepath.Base(path))}, nil
+	path = filepath.Join(dir, file)
+	if err := ship.CheckFile(path); err != nil {
+		return none, errs.Errorf(errs.BadRequest, "file_path cannot be written: %v", err)
+	}
+	return ship.Sink{Kind: ship.File, Target: path}, nil
 }
 
+// realPath resolves a path as the kernel does. filepath.Abs would drop "link/.." before the link is followed.
 func realPath(path string) (string, error) {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return "", err
+	if !filepath.IsAbs(path) {
+		cwd, err := os.Getwd()
+		if err != nil {
+			return "", err
+		}
+		path = cwd + "/" + path
 	}
 	return filepath.EvalSymlinks(path)
 }

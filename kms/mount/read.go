@@ -22,7 +22,9 @@ func (s *Service) List(c *node.Call, kind Kind) (wire.Mounts, error) {
 	}
 	err := s.node.Read(c, node.Operation{Name: "sys/mounts", Need: need}, func(*gate.Admission) error {
 		if kind == AuditDevices {
-			out[auditLog.Path] = describe(auditLog)
+			log := describe(auditLog)
+			log.Path = auditLog.Path
+			out[log.Path] = log
 			s.devices.describe(out)
 			return nil
 		}

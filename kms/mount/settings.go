@@ -31,12 +31,19 @@ const (
 // Enable takes. Error: errs.BadRequest.
 func applySettings(c *node.Call, a *gate.Admission, m *stored.Mount, req *wire.MountSettings, fixed *wire.EnableMountRequest) error {
 	if d := req.Description; d.Set {
-		if len(d.Value) > maxDescription || !utf8.ValidString(d.Value) || gate.LooksSecret(d.Value) {
-			return errs.Errorf(errs.BadRequest, "description must be at most %d bytes of text, and must not look like a token or a share", maxDescription)
+		if err := checkDescription(d.Value); err != nil {
+			return err
 		}
 		m.Description = d.Value
 	}
 	return errs.First(applyLifetimes(a, m, req), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
+}
+
+func checkDescription(text string) error {
+	if len(text) > maxDescription || !utf8.ValidString(text) || gate.LooksSecret(text) {
+		return errs.Errorf(errs.BadRequest, "description must be at most %d bytes of text, and must not look like a token or a share", maxDescription)
+	}
+	return nil
 }
 
 func applyLifetimes(a *gate.Admission, m *stored.Mount, req *wire.MountSettings) error {

@@ -1,6 +1,8 @@
 package transit
 
 import (
+	"slices"
+
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -20,8 +22,10 @@ type SignOptions struct {
 	Salt       string // PSS salt length: "auto" (the default), "hash", "empty" or a number of bytes
 }
 
-// parse converts o to keyring options. Its errors use Vault's wording.
-func (o *SignOptions) parse() (keyring.Options, error) {
+const zeroSalt = "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use salt_length=empty"
+
+// parse converts o to keyring options for key k. Its errors use Vault's wording.
+func (o *SignOptions) parse(c *node.Call, k *stored.Key) (keyring.Options, error) {
 	var out keyring.Options
 	var err error
 	if out.Hash, err = keyring.ParseHash(o.Hash); err != nil {
@@ -45,6 +49,9 @@ func (o *SignOptions) parse() (keyring.Options, error) {
 	default:
 		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; use asn1 or jws", stateerr.Quote(o.Marshaling))
 	}
+	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 && !slices.Contains(c.Warnings, zeroSalt) {
+		c.Warnings = append(c.Warnings, zeroSalt)
+	}
 	return out, nil
 }
 
@@ -63,7 +70,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support signing", k.Type)
 			}
-			if o, err = opts.parse(); err != nil {
+			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
 			return o.CheckSign(k.Type)

@@ -40,7 +40,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)
 			}
-			if o, err = opts.parse(); err != nil {
+			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
 			return o.Check(k.Type)
