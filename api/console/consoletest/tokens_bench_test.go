@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/browser"
@@ -50,29 +51,35 @@ func BenchmarkTokensFirstPaint(b *testing.B) {
 }
 
 // BenchmarkTokensVerdict measures from the paste of an ES256 token of 8 KB until its verdict, with the
-// signature checked, is laid out. The aim for the median, verdict-ms, is 50. first-ms is the page's first
-// token, for which the browser also compiles the code.
+// signature checked, is laid out. Each round loads the page in a new browser profile, and pastes half a
+// second later, as a quick user would. first-ms is the median for that token, and verdict-ms for the
+// next one. The aim for both is 50.
 func BenchmarkTokensVerdict(b *testing.B) {
-	p := open(b, apitest.New(b), "tokens")
-	key := jwtKey(b, jose.ES256)
-	p.Fill("Public key", jwtPublicPEM(b, key))
+	n, key := apitest.New(b), jwtKey(b, jose.ES256)
 	claims := strings.TrimSuffix(jwtClaims, "}")
 	for i := 0; len(claims) < 6000; i++ {
 		claims += fmt.Sprintf(`,"claim%d":%q`, i, strings.Repeat("value ", 20))
 	}
-	var all []float64
+	times := map[string][]float64{}
 	for b.Loop() {
-		p.Click("Clear")
-		all = append(all, p.milliseconds(fmt.Sprintf(`new Promise((done) => {
-			const clipboardData = new DataTransfer(), start = performance.now();
-			clipboardData.setData("text/plain", %s);
-			new MutationObserver((_, observer) => {
-				if (document.querySelector(".tone-good")?.offsetHeight) observer.disconnect(), done(performance.now() - start);
-			}).observe(document.body, {attributes: true, subtree: true});
-			document.body.dispatchEvent(new ClipboardEvent("paste", {clipboardData, bubbles: true, cancelable: true}));
-		})`, browser.JS(jwtOf(b, jose.ES256, key, claims+"}")))))
+		p := open(b, n, "tokens")
+		p.Fill("Public key", jwtPublicPEM(b, key))
+		for _, unit := range []string{"first-ms", "verdict-ms"} {
+			time.Sleep(500 * time.Millisecond)
+			times[unit] = append(times[unit], p.milliseconds(fmt.Sprintf(`new Promise((done) => {
+				const clipboardData = new DataTransfer(), start = performance.now();
+				clipboardData.setData("text/plain", %s);
+				new MutationObserver((_, observer) => {
+					if (document.querySelector(".tone-good")?.offsetHeight) observer.disconnect(), done(performance.now() - start);
+				}).observe(document.body, {attributes: true, subtree: true});
+				document.body.dispatchEvent(new ClipboardEvent("paste", {clipboardData, bubbles: true, cancelable: true}));
+			})`, browser.JS(jwtOf(b, jose.ES256, key, claims+"}")))))
+			p.Click("Clear")
+		}
+		p.Go("about:blank")
 	}
-	b.ReportMetric(all[0], "first-ms")
-	b.ReportMetric(slices.Sorted(slices.Values(all))[len(all)/2], "verdict-ms")
+	for unit, all := range times {
+		b.ReportMetric(slices.Sorted(slices.Values(all))[len(all)/2], unit)
+	}
 	b.ReportMetric(0, "ns/op")
 }

@@ -9,7 +9,12 @@ export function fromUTF8(bytes, fatal) {
   } catch {}
 }
 
-export const base64 = (bytes) => btoa(Array.from(new Uint8Array(bytes), (byte) => String.fromCharCode(byte)).join(""));
+export function base64(bytes) {
+  const all = new Uint8Array(bytes);
+  let binary = "";
+  for (let at = 0; at < all.length; at += 8192) binary += String.fromCharCode.apply(null, all.subarray(at, at + 8192)); // arguments are limited
+  return btoa(binary);
+}
 
 export const base64url = (bytes) => base64(bytes).replace(/=+$/, "").replaceAll("+", "-").replaceAll("/", "_");
 
@@ -17,7 +22,9 @@ export const base64url = (bytes) => base64(bytes).replace(/=+$/, "").replaceAll(
 export function fromBase64(text) {
   const letters = text.replace(/[^\w+/-]/g, "").replaceAll("-", "+").replaceAll("_", "/");
   const binary = atob(letters.length % 4 === 1 ? letters.slice(0, -1) : letters);
-  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
+  return bytes;
 }
 
 /** Reports whether text is the one encoding of its bytes that RFC 7515 allows. */

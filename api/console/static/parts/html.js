@@ -3,6 +3,7 @@ import { h, render } from "../vendor/preact.js";
 import htm from "../vendor/htm.js";
 
 export { useEffect, useErrorBoundary, useId, useLayoutEffect, useMemo, useRef, useState } from "../vendor/hooks.js";
+export { render };
 export const html = htm.bind(h);
 
 /** Replaces the document's placeholder with a component. */

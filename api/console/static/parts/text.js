@@ -3,11 +3,12 @@ import { html, useState } from "./html.js";
 
 // Characters that are invisible, look like a plain space, or reorder their neighbours.
 const hidden = /([\p{C}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800]|(?! )\p{Zs})/gu;
+const isPlain = (text) => !/[^ -~…“”]/.test(text); // spares most pages the milliseconds that compiling `hidden` takes
 const named = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 const escapeOf = (c) => named[c] ?? `\\u{${c.codePointAt(0).toString(16)}}`;
 
 /** Escapes hidden characters, for places that take no markup, such as labels and copied summaries. */
-export const visible = (text) => String(text).replace(hidden, escapeOf);
+export const visible = (text) => isPlain(text) ? String(text) : String(text).replace(hidden, escapeOf);
 
 /**
  * Shows a value as isolated text, with hidden characters as marked escapes. Text longer than `fold`
@@ -18,7 +19,7 @@ export function Text({ value, fold = 300, lines }) {
   const text = String(value ?? "");
   const long = text.length > fold;
   const shown = long && !unfolded ? text.slice(0, fold).replace(/[\ud800-\udbff]$/, "") : text;
-  const parts = shown.split(hidden).map((part, i) =>
+  const parts = isPlain(shown) ? shown : shown.split(hidden).map((part, i) =>
     i % 2 && !(lines && "\n\t".includes(part)) ? html`<mark>${escapeOf(part)}</mark>` : part);
   return html`<bdi class="text">${parts}</bdi>${long && html`${unfolded ? " " : "… "}
     <button type="button" class="link small" onClick=${() => setUnfolded(!unfolded)}>
@@ -26,7 +27,8 @@ export function Text({ value, fold = 300, lines }) {
     </button>`}`;
 }
 
-export const number = (n) => n.toLocaleString("en-US");
+// The first toLocaleString of a page loads locale data, which takes longer than checking a token.
+export const number = (n) => Number.isSafeInteger(n) ? String(n).replace(/\B(?=(\d{3})+$)/g, ",") : n.toLocaleString("en-US");
 
 /** count(2, "key") is "2 keys". */
 export const count = (n, one, many = one + "s") => `${number(n)} ${n === 1 ? one : many}`;

@@ -3,12 +3,12 @@ import { algorithms } from "../../jose/algorithms.js";
 import { format } from "../../jose/json.js";
 import { claimFault, headerFault, seconds } from "../../jose/token.js";
 import { Box, CopyButton, Segments } from "../../parts/controls.js";
-import { html, useState } from "../../parts/html.js";
+import { html, useEffect, useState } from "../../parts/html.js";
 import { Text, count } from "../../parts/text.js";
 import { dateTime, relative } from "../../parts/time.js";
 import { looksLikeMilliseconds } from "./judge.js";
 
-const maxRows = 200;
+const firstRows = 12, maxRows = 200;
 
 const times = { exp: "Expires", nbf: "Valid from", iat: "Issued", auth_time: "The user logged in", updated_at: "Profile updated" };
 
@@ -86,7 +86,9 @@ function Lifetime({ values, now }) {
 }
 
 function Members({ part, colour, explain, faultOf, failed }) {
-  const rows = part.members.slice(0, maxRows).map(({ name, value, valueStart, end }) => {
+  const [limit, setLimit] = useState(firstRows); // the verdict need not wait for rows far below it
+  useEffect(() => setLimit(maxRows), []);
+  const rows = part.members.slice(0, limit).map(({ name, value, valueStart, end }) => {
     const twice = part.members.some((other) => other.name === name && other.end !== end);
     const fault = twice ? "This name occurs more than once." : faultOf(name, value);
     const plain = typeof value === "string" && !/^(|\s.*|.*\s|-?[\d.]+|true|false|null|["[{].*)$/s.test(value); // other strings need their quotes

@@ -7,7 +7,7 @@ import { decode, untimely } from "../../jose/token.js";
 import { verify, withoutKey } from "../../jose/verify.js";
 import { Box, Button } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
-import { html, useLayoutEffect, useMemo, useRef, useState } from "../../parts/html.js";
+import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../parts/html.js";
 import { isTyping, useCommands } from "../../parts/keyboard.js";
 import { useNow } from "../../parts/time.js";
 import { Decoded } from "./decoded.js";
@@ -18,6 +18,7 @@ import { judge, noToken } from "./judge.js";
 import { KeyPanel, ServerPanel } from "./keypanel.js";
 import { useResult } from "./result.js";
 import { Verdict } from "./verdict.js";
+import { warmUp } from "./warmup.js";
 
 const blank = { secret: "", key: "", issuer: "", audience: "" };
 
@@ -77,6 +78,7 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
   const found = useMemo(() => findTokens(text), [text]);
   const chosen = found.find((one) => one.token === preferred) ?? found[0], compact = chosen?.token ?? "";
   const token = useMemo(() => compact ? decode(compact) : undefined, [compact]);
+  useEffect(() => void (text || warmUp()), []);
 
   const keys = useGiven(token), given = side ? blank : keys.given;
   const key = keys.kind === "secret" ? { secret: given.secret } : { key: given.key };
@@ -117,6 +119,8 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
 
   const claims = token?.claims?.values;
   const failed = claims && local.checks.map(({ name, state }) => state === "bad" && { Issuer: "iss", Audience: "aud", Time: untimely(claims, now) }[name]);
+  // The table is most of the page. It need not be rendered again for the signature's result or a typed key.
+  const decoded = useMemo(() => token && html`<${Decoded} token=${token} failed=${failed} now=${now} />`, [token, String(failed), Math.floor(now)]);
   return html`
     <${Heading} title="Tokens">
       ${typeof headingTools === "function" ? headingTools(compact, given.audience) : headingTools}
@@ -137,7 +141,7 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
             </div>
           <//>
         </div>
-        <div class="column">${token ? html`<${Decoded} token=${token} failed=${failed} now=${now} />` : html`<${Samples} onSample=${showSample} />`}</div>
+        <div class="column">${decoded ?? html`<${Samples} onSample=${showSample} />`}</div>
         <div class="column">
           ${side ? html`<${Side} render=${side} token=${token} />` : html`
             <${KeyPanel} ...${keys} signature=${signature} claims=${claims} />
