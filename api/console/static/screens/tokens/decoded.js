@@ -85,9 +85,7 @@ function Lifetime({ values, now }) {
     </div>`;
 }
 
-function Members({ part, colour, explain, faultOf, failed }) {
-  const [limit, setLimit] = useState(firstRows); // the verdict need not wait for rows far below it
-  useEffect(() => setLimit(maxRows), []);
+function Members({ part, colour, explain, faultOf, failed, limit }) {
   const rows = part.members.slice(0, limit).map(({ name, value, valueStart, end }) => {
     const twice = part.members.some((other) => other.name === name && other.end !== end);
     const fault = twice ? "This name occurs more than once." : faultOf(name, value);
@@ -105,18 +103,20 @@ function Members({ part, colour, explain, faultOf, failed }) {
       <thead class="unseen"><tr><th>Name</th><th>Value</th><th>Meaning</th></tr></thead>
       <tbody>${rows}</tbody>
     </table>
-    ${part.members.length > maxRows && html`<p class="pad muted">The JSON view has ${count(part.members.length - maxRows, "more member")}.</p>`}`;
+    ${limit === maxRows && part.members.length > maxRows && html`<p class="pad muted">The JSON view has ${count(part.members.length - maxRows, "more member")}.</p>`}`;
 }
 
 function Part({ title, part, children, ...rest }) {
   const [view, setView] = useState("words");
+  const [limit, setLimit] = useState(firstRows); // the verdict need not wait for rows far below it
+  useEffect(() => setLimit(maxRows), []);
   const words = view === "words" && part.members.length > 0;
   const tools = html`
     <${Segments} label=${`View of the ${title.toLowerCase()}`} options=${{ words: "In words", json: "JSON" }} value=${view} onChange=${setView} />
     <${CopyButton} kind="small" text=${part.text} title="Copies the exact text">Copy<//>`;
   return html`
     <${Box} title=${title} tools=${tools}>
-      ${words && html`${children}<${Members} part=${part} ...${rest} />`}
+      ${words && html`${children}<${Members} part=${part} limit=${limit} ...${rest} />`}
       ${part.error && html`<p class="pad small muted">${part.text ? "This is not valid JSON. It decodes to:" : "This part is empty."}</p>`}
       ${(!words || part.error) && html`
         <pre class="pad part-${rest.colour}"><${Text} value=${part.error ? part.text : format(part.text, 2)} lines fold=${10000} /></pre>`}

@@ -16,6 +16,7 @@ export async function warmUp() {
   const signed = await sample("ES256");
   const token = decode(findTokens(signed.token)[0].token), now = Date.now() / 1000;
   const verdict = judge(token, await verify(token, { key: signed.verifier?.jwks }), example, now);
+  if (document.querySelector(".members")) return; // the user was quicker
   const stage = document.body.appendChild(document.createElement("div"));
   try {
     render(html`<${Verdict} ...${verdict} /><${Decoded} token=${token} now=${now} />`, stage);

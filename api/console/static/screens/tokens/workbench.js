@@ -21,6 +21,7 @@ import { Verdict } from "./verdict.js";
 import { warmUp } from "./warmup.js";
 
 const blank = { secret: "", key: "", issuer: "", audience: "" };
+let warm; // once for each document
 
 // Holds the key and the expectations. Those of a sample go away with it, or the next token would fail for no reason of its own.
 function useGiven(token) {
@@ -78,7 +79,7 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
   const found = useMemo(() => findTokens(text), [text]);
   const chosen = found.find((one) => one.token === preferred) ?? found[0], compact = chosen?.token ?? "";
   const token = useMemo(() => compact ? decode(compact) : undefined, [compact]);
-  useEffect(() => void (text || warmUp()), []);
+  useEffect(() => void (text || (warm ??= warmUp())), []);
 
   const keys = useGiven(token), given = side ? blank : keys.given;
   const key = keys.kind === "secret" ? { secret: given.secret } : { key: given.key };
