@@ -56,7 +56,8 @@ type Options struct {
 	// higher level is rejected with ErrLevel.
 	Level uint64
 
-	// Dev shortens raft's heartbeat and election timeouts from 500 ms to 50 ms.
+	// Dev shortens the heartbeat and election timeouts from 500 ms to 50 ms, for tests. It triples the CPU
+	// time of an idle node, and a sole voter does not need it to elect itself at once.
 	Dev bool
 
 	// Logger receives messages for the operator. The store keeps the logger's name as it is. If

@@ -285,7 +285,7 @@ func isLoopback(address string) bool {
 // serviceConfig returns the configuration for kms.Open.
 func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 	return kms.Config{
-		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Dev: c.dev, Logger: logger.Named("raftstore"), Now: clock.Now},
+		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Logger: logger.Named("raftstore"), Now: clock.Now},
 		Audit:       c.Audit.options(logger),
 		AuditSinks:  c.Audit.sinks,
 		Logger:      logger,
