@@ -12,6 +12,7 @@ type Stats struct {
 	Syncs    uint64        // fdatasync calls
 	LastSync time.Duration // duration of the most recent write and its fdatasync
 	Unsynced uint64        // records acknowledged but not yet synced; only with DurabilityOS
+	Buffered uint64        // bytes of recent records that stay in memory, in case logrotate truncates the file
 
 	Refused     uint64 // Append calls that failed
 	LatePending int    // records that could not be written, and are held in memory until the log is writable again

@@ -27,7 +27,12 @@ import (
 //
 // Above 200 MiB live, the headroom is gcHugeRoom bytes or gcHugeHeap percent, whichever is more. A
 // node with a large state then does not need several times that much memory under load.
+//
+// These targets leave out the audit log's buffer of recent records. It has no pointers, so it adds
+// nothing to the cost of a collection, but multiplied by the target it would double a busy node's memory.
 const (
+	minHeap = 4 << 20 // the runtime treats a smaller heap as one of this size
+
 	smallHeap    = 48 << 20 // live bytes up to which a heap counts as small
 	gcSmallHeap  = 300
 	gcLargeHeap  = 150
@@ -44,8 +49,8 @@ const (
 )
 
 // tuneGC adjusts the GC target as the heap grows and shrinks, until stop is called. It does
-// nothing if GOGC is set.
-func tuneGC() (stop func()) {
+// nothing if GOGC is set. buffered returns the size of the audit log's buffer.
+func tuneGC(buffered func() uint64) (stop func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
@@ -56,7 +61,8 @@ func tuneGC() (stop func()) {
 		tick := time.NewTicker(gcInterval)
 		defer tick.Stop()
 		last := time.Now()
-		for percent, before := gcSmallHeap, uint64(0); ; {
+		var before, buffer uint64
+		for percent, applied := gcSmallHeap, gcSmallHeap; ; {
 			ticked := false
 			select {
 			case <-tick.C:
@@ -67,25 +73,32 @@ func tuneGC() (stop func()) {
 				return
 			}
 			live, cycles := heapStats()
-			count := cycles - before
+			count, judge := cycles-before, true
 			if ticked {
 				before = cycles
 			} else {
 				// A collection has just finished. If it closely followed the previous collection,
 				// treat the node as busy now instead of waiting for the next tick.
-				soon := time.Since(last) < gcInterval/gcBusy
-				if last = time.Now(); !soon {
-					continue
-				}
-				count = max(count, gcBusy)
+				judge, count = time.Since(last) < gcInterval/gcBusy, max(count, gcBusy)
+				last, buffer = time.Now(), buffered()
 			}
-			if next := gcPercent(percent, live, count); next != percent {
-				percent = next
-				debug.SetGCPercent(percent)
+			live = max(live, minHeap)
+			own := max(live-min(buffer, live), minHeap)
+			if judge {
+				percent = gcPercent(percent, own, count)
+			}
+			if next := scalePercent(percent, own, live); next != applied {
+				applied = next
+				debug.SetGCPercent(applied)
 			}
 		}
 	}()
 	return func() { close(done) }
+}
+
+// scalePercent returns the GC target that gives a heap of live bytes a headroom of percent of own bytes.
+func scalePercent(percent int, own, live uint64) int {
+	return max(int(uint64(percent)*own/live), gcHugeHeap)
 }
 
 // watchCollections signals the given channel after each garbage collection, without blocking. To

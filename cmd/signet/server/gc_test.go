@@ -33,6 +33,18 @@ func TestGCPercentFollowsTheHeap(t *testing.T) {
 	}
 }
 
+func TestAuditBufferGetsNoHeadroom(t *testing.T) {
+	for _, c := range []struct {
+		percent   int
+		own, live uint64
+		want      int
+	}{{gcBusyHeap, 4, 20, 200}, {gcSmallHeap, 4, 20, 60}, {gcSmallHeap, 4, 4, gcSmallHeap}, {gcLargeHeap, 84, 100, 126}, {gcHugeHeap, 4080, 4096, gcHugeHeap}} {
+		if got := scalePercent(c.percent, c.own<<20, c.live<<20); got != c.want {
+			t.Errorf("%d %% of %d MiB is %d %% of %d MiB, want %d %%", c.percent, c.own, got, c.live, c.want)
+		}
+	}
+}
+
 func TestEveryGCCycleIsReported(t *testing.T) {
 	collected := make(chan struct{}, 1)
 	watched := watchCollections(collected)
