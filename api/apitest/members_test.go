@@ -130,7 +130,9 @@ func TestNodesAreRemoved(t *testing.T) {
 	leader.Start() // the removed node starts sealed
 	eventually(t, "a removed node that was started again says why it serves nothing", func() bool {
 		h := leader.Get("sys/health", "")
-		return h.Status == 503 && strings.Contains(h.Text("why"), "was removed from the cluster")
+		// The new leader may stop replicating to it before the entry arrives. It then knows only that it is refused.
+		why := h.Text("why")
+		return h.Status == 503 && (strings.Contains(why, "was removed from the cluster") || strings.Contains(why, "refuse this node's certificate: it was removed"))
 	})
 	leader.Stop()
 	now := c.Leader()
