@@ -32,6 +32,9 @@ func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 
 	n.Must("transit/keys/before", nil)
 	wantStatus(t, n.Post("sys/audit/file", n.Root(), fileDevice(relative)), 204)
+	if _, err := os.Stat(file); err != nil {
+		t.Errorf("the file is not there at once: %v", err)
+	}
 	if got := n.Get("sys/audit", n.Root()).Text("data", "file/", "options", "file_path"); got != relative || n.Get("sys/audit", n.Root()).Text("data", "file/", "path") != "file/" {
 		t.Errorf("the list shows the file %q", got)
 	}

@@ -61,6 +61,12 @@ func (s *Service) enableDevice(c *node.Call, name string, req *wire.EnableMountR
 	switch {
 	case err == nil:
 		d.byName[name] = device
+		// The caller's next command may be "tail -f". The sink reports it if the file cannot be created.
+		if device.target != "" {
+			if f, err := os.OpenFile(device.target, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
+				_ = f.Close()
+			}
+		}
 		device.shipper.Start()
 	case device != nil:
 		device.shipper.Close()
