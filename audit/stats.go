@@ -46,6 +46,9 @@ func (l *Log) Stats() Stats {
 	j.mu.Unlock()
 	l.archive.mu.Lock()
 	closed := l.archive.totals
+	for _, f := range l.archive.fresh {
+		s.Buffered += uint64(f.lines.size)
+	}
 	l.archive.mu.Unlock()
 	if !closed.oldest.IsZero() {
 		s.Oldest = closed.oldest

@@ -87,7 +87,7 @@ func tuneGC(buffered func() uint64) (stop func()) {
 			if judge {
 				percent = gcPercent(percent, own, count)
 			}
-			if next := scalePercent(percent, own, live); next != applied {
+			if next := scalePercent(percent, own, live); max(next-applied, applied-next) > applied/16 { // each change stops the world
 				applied = next
 				debug.SetGCPercent(applied)
 			}
