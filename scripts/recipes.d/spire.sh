@@ -72,8 +72,8 @@ issues() {
 	spire x509 mint -spiffeID spiffe://example.org/web -write . >/dev/null
 	shows OK openssl verify -CAfile bundle.pem svid.pem
 	shows "Signature Algorithm: $1" openssl x509 -in svid.pem -noout -text
-	spire jwt mint -spiffeID spiffe://example.org/web -audience api >jwt
-	prints "$2" jq -Rr 'split(".")[0] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson | .alg' jwt
+	spire jwt mint -spiffeID spiffe://example.org/web -audience api >token.jwt
+	prints "$2" jq -Rr 'split(".")[0] | gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson | .alg' token.jwt
 }
 
 rotate() {
@@ -107,6 +107,6 @@ issues sha256WithRSAEncryption ES384
 # The next rotation replaces the first keys, which SPIRE deletes.
 rotate
 issues sha256WithRSAEncryption ES384
-for _ in {1..100}; do [[ $(json length vault list transit/keys) == 4 ]] && break || sleep 0.2; done
+for _ in {1..20}; do [[ $(json length vault list transit/keys) == 4 ]] || sleep 0.2; done
 prints 4 json length vault list transit/keys
 ! grep -E 'level=(error|fatal)' spire.log || wrong 'SPIRE has logged an error'
