@@ -31,7 +31,7 @@ type journal struct {
 	pending *commitGroup // the group that will be written next; nil until an appender joins it
 	freed   *commitGroup // a finished group, kept for reuse
 	spare   []byte       // buffer that replaces buf when a write starts; owned by the writing goroutine
-	crowd   int64        // appenders that were in the last group or waited for it
+	crowd   int64        // appenders that were in the last group or waited for it, except writes
 	company int          // groups for which other appenders are still expected
 	missed  time.Time    // when a leader last waited in vain for the crowd
 	stamp   jsonl.Stamper
@@ -61,6 +61,7 @@ type commitGroup struct {
 	err        error
 	first      uint64    // seq of the first record; valid after a successful commit
 	requests   int64     // number of Append calls in the group
+	writes     int64     // those of them with an intent or an outcome
 	rotation   *rotation // rotation to perform after this group is written, or nil
 }
 
@@ -91,7 +92,11 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	for i := range p.ends {
 		j.addLine(p.body(i), now)
 	}
-	first, err := j.await(j.join(requests))
+	t := j.join(requests)
+	if len(recs) > 0 && (recs[0].Type == TypeIntent || recs[0].Type == TypeOutcome) {
+		t.writes += requests
+	}
+	first, err := j.await(t)
 	if err != nil {
 		return err
 	}

@@ -59,11 +59,12 @@ func (j *journal) joined() {
 
 // countCrowd notes how many appenders there were during the write of group t. The caller must hold mu.
 func (j *journal) countCrowd(t *commitGroup) {
-	j.crowd = t.requests
+	all, writes := t.requests, t.writes
 	if j.pending != nil {
-		j.crowd += j.pending.requests
+		all, writes = all+j.pending.requests, writes+j.pending.writes
 	}
-	if j.company = max(j.company-1, 0); j.crowd > 1 {
+	j.crowd = all - writes // a write spends its next milliseconds in raft, so nobody waits for it
+	if j.company = max(j.company-1, 0); all > 1 {
 		j.company = companyLasts
 	}
 }

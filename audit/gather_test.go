@@ -48,6 +48,24 @@ func TestCrowdThatDoesNotComeBack(t *testing.T) {
 	}
 }
 
+func TestNobodyWaitsForWrites(t *testing.T) {
+	l, err := Open(Options{Dir: t.TempDir(), Node: "n1", Durability: DurabilitySync})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	for kind, want := range map[string]int64{TypeRequest: 1, TypeIntent: 0, TypeOutcome: 0} {
+		if err := l.Append(&Record{Type: kind, Outcome: OutcomeOK}); err != nil {
+			t.Fatal(err)
+		}
+		l.journal.mu.Lock()
+		if l.journal.crowd != want {
+			t.Errorf("after a record of type %s the next leader expects %d appenders", kind, l.journal.crowd)
+		}
+		l.journal.mu.Unlock()
+	}
+}
+
 func TestLoneClientStopsYielding(t *testing.T) {
 	j := &journal{pending: &commitGroup{requests: 1}}
 	j.countCrowd(&commitGroup{requests: 1})
