@@ -153,9 +153,9 @@ func (rq *request) send(status int, out []byte) {
 		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
 		rq.doneWorking()
 	}
-	if rq.needsDrain { // the unread request body must still be drained; with a length, the client need not wait for that
-		rq.w.Header().Set("Content-Length", strconv.Itoa(len(out)+1))
-	}
+	// With a length, a client need not wait while its unread body is drained, and the fast path can take the connection.
+	rq.length[0] = strconv.Itoa(len(out) + 1)
+	rq.w.Header()["Content-Length"] = rq.length[:]
 	rq.writeHeader(status)
 	if rq.r.Method == http.MethodHead {
 		return

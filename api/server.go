@@ -109,7 +109,7 @@ type request struct {
 	oauth         *oauthRequest // nil unless the path is one of issuerRoutes
 	consistency   kms.BeginOptions
 	held          *body        // the request body, if it is kept so that the operation can be retried
-	index         [1]string    // storage for the X-Signet-Index header's value, to avoid an allocation
+	index, length [1]string    // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
 	warned        []string     // warnings for the client, such as about ignored fields
 	empty         *emptyFields // nil unless the route tells empty fields from absent ones
 	reservation                // resources reserved for this request until the response is sent
@@ -123,7 +123,10 @@ type request struct {
 }
 
 // ServeHTTP implements http.Handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serve(w, r) }
+
+// serve serves a request. It reports whether a caller with a credential got a result, and its body was read to the end.
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) (succeeded bool) {
 	defer s.recoverPanic()
 	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r), Remote: remoteIP(r)}}
 	defer rq.drain()
@@ -134,7 +137,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if rq.isForConsole() {
 		s.cfg.Console.ServeHTTP(w, r)
-		return
+		return false
 	}
 	err := s.normalize(rq)
 	if limited := s.limitSource(rq); limited != nil {
@@ -145,27 +148,28 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		rq.refuse(err)
-		return
+		return false
 	}
 	pattern, vars := s.router.findCached(r)
 	if pattern == nil {
 		rq.refuse(noRoute(r.URL.Path))
-		return
+		return false
 	}
 	endpoint, ok := pattern.methods[rq.origin.Method]
 	if !ok {
 		h.Set("Allow", pattern.allowed)
 		rq.refuse(errMethod)
-		return
+		return false
 	}
 	for name, value := range vars {
 		if name != "policy" && !validNames(value) { // policy names have rules of their own
 			rq.refuse(errName)
-			return
+			return false
 		}
 	}
 	rq.route, rq.vars = endpoint.route, vars
 	s.run(rq, endpoint.observe)
+	return rq.outcome == "" && !rq.anonymous() && (rq.bodyRead || r.Body == http.NoBody)
 }
 
 // recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial

@@ -27,8 +27,9 @@ var allowedImports = map[string]string{
 	"cmd/signet/transitcmd": "$sdk cmd/signet/cli cmd/signet/keyfile",
 
 	// The HTTP layer.
-	"api":                      "$areas client/mountpath client/savedtext client/wire kms kms/errs api/internal/connlog api/internal/formbody api/internal/halves api/internal/jsonbody api/internal/lazytimeout api/internal/pasted",
+	"api":                      "$areas client/mountpath client/savedtext client/wire kms kms/errs api/internal/connlog api/internal/fastpath api/internal/formbody api/internal/halves api/internal/jsonbody api/internal/lazytimeout api/internal/pasted",
 	"api/internal/connlog":     "",
+	"api/internal/fastpath":    "",
 	"api/internal/formbody":    "api/internal/jsonbody client/mountpath client/wire kms/errs",
 	"api/console":              "",
 	"api/internal/halves":      "client/wire",

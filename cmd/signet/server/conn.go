@@ -4,7 +4,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"net"
 	"net/http"
 	"net/netip"
@@ -39,8 +38,8 @@ func (c *limitedConn) CloseWrite() error {
 }
 
 // trackConnections makes the HTTP server record when connections become idle. It also restricts
-// connections that were accepted over the limit to health checks.
-func trackConnections(web *http.Server) {
+// connections that were accepted over the limit to health checks. It returns web.
+func trackConnections(web *http.Server) *http.Server {
 	web.ConnState = func(conn net.Conn, state http.ConnState) {
 		c := asLimitedConn(conn)
 		switch {
@@ -57,11 +56,13 @@ func trackConnections(web *http.Server) {
 		}
 		return ctx
 	}
+	return web
 }
 
+// asLimitedConn looks below the wrappers of TLS and the fast path.
 func asLimitedConn(conn net.Conn) *limitedConn {
-	if t, ok := conn.(*tls.Conn); ok {
-		conn = t.NetConn()
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return asLimitedConn(wrapper.NetConn())
 	}
 	c, _ := conn.(*limitedConn)
 	return c

@@ -3,8 +3,10 @@
 package server
 
 import (
+	"crypto/tls"
 	"errors"
 	"net"
+	"net/http"
 	"net/netip"
 	"sync/atomic"
 	"testing"
@@ -161,6 +163,25 @@ func TestHealthCheckReserveAlwaysAccepts(t *testing.T) {
 	defer l.mu.Unlock()
 	if len(l.reserve.all) != reservePerSource || len(l.open.all) != 2 {
 		t.Errorf("%d in the reserve, want %d; %d others, want 2", len(l.reserve.all), reservePerSource, len(l.open.all))
+	}
+}
+
+// handedBack wraps a connection as the fast path does when it returns one to net/http.
+type handedBack struct{ net.Conn }
+
+func (h handedBack) NetConn() net.Conn { return h.Conn }
+
+func TestWrappedConnectionsAreTracked(t *testing.T) {
+	_, _, dial := limited(t, 4, 4)
+	_, c := dial("127.0.0.1")
+	report := trackConnections(new(http.Server)).ConnState
+	for _, wrapped := range []net.Conn{c, tls.Server(c, nil), handedBack{c}, handedBack{tls.Server(c, nil)}} {
+		if report(wrapped, http.StateIdle); c.idle.Load() == 0 {
+			t.Errorf("an idle %T cannot be evicted", wrapped)
+		}
+		if report(wrapped, http.StateActive); c.idle.Load() != 0 {
+			t.Errorf("a busy %T can be evicted", wrapped)
+		}
 	}
 }
 
