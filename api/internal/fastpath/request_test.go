@@ -118,7 +118,7 @@ func TestARequestInheritsNothing(t *testing.T) {
 	compareWithNetHTTP(t, text, r, size)
 }
 
-func FuzzParse(f *testing.F) {
+func FuzzParseRequest(f *testing.F) {
 	for _, list := range []map[string]string{accepted, leftToNetHTTP} {
 		for _, text := range list {
 			f.Add([]byte(text))
