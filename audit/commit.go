@@ -92,11 +92,11 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	for i := range p.ends {
 		j.addLine(p.body(i), now)
 	}
-	t := j.join(requests)
+	var writes int64
 	if len(recs) > 0 && (recs[0].Type == TypeIntent || recs[0].Type == TypeOutcome) {
-		t.writes += requests
+		writes = requests
 	}
-	first, err := j.await(t)
+	first, err := j.await(j.join(requests, writes))
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 		j.mu.Unlock()
 		return 0, err
 	}
-	t := j.join(0)
+	t := j.join(0, 0)
 	if t.rotation == nil {
 		t.rotation = &rotation{reason: reason}
 	}
@@ -167,7 +167,7 @@ func (j *journal) addLine(body []byte, at time.Time) {
 }
 
 // join returns the pending group, creating it if necessary. The caller must hold mu.
-func (j *journal) join(requests int64) *commitGroup {
+func (j *journal) join(requests, writes int64) *commitGroup {
 	if j.pending == nil {
 		j.pending, j.freed = j.freed, nil
 		if j.pending == nil {
@@ -175,6 +175,7 @@ func (j *journal) join(requests int64) *commitGroup {
 		}
 	}
 	j.pending.requests += requests
+	j.pending.writes += writes
 	j.joined()
 	return j.pending
 }

@@ -22,7 +22,7 @@ const (
 // which gather releases meanwhile.
 func (j *journal) gather(t *commitGroup) {
 	switch {
-	case j.sync && j.crowd >= minCrowd && t.requests < j.crowd && j.stats.LastSync >= minSlowSync && time.Since(j.missed) > restFor:
+	case j.sync && j.crowd >= minCrowd && t.requests-t.writes < j.crowd && j.stats.LastSync >= minSlowSync && time.Since(j.missed) > restFor:
 		j.awaitCrowd(t, maxGatherFor)
 	case j.company > 0:
 		j.mu.Unlock()
@@ -33,7 +33,7 @@ func (j *journal) gather(t *commitGroup) {
 	}
 }
 
-// awaitCrowd waits until t has j.crowd appenders, for at most limit.
+// awaitCrowd waits until t has j.crowd appenders other than writes, for at most limit.
 func (j *journal) awaitCrowd(t *commitGroup, limit time.Duration) {
 	gathered, timer := make(chan struct{}), time.NewTimer(limit)
 	t.gathered = gathered
@@ -51,7 +51,7 @@ func (j *journal) awaitCrowd(t *commitGroup, limit time.Duration) {
 
 // joined ends the leader's wait if the pending group is now large enough. The caller must hold mu.
 func (j *journal) joined() {
-	if t := j.pending; t.gathered != nil && t.requests >= j.crowd {
+	if t := j.pending; t.gathered != nil && t.requests-t.writes >= j.crowd {
 		close(t.gathered)
 		t.gathered = nil
 	}

@@ -10,13 +10,13 @@ import (
 func TestLeaderWaitsForTheCrowd(t *testing.T) {
 	j := &journal{crowd: 5}
 	j.mu.Lock()
-	group := j.join(1)
+	group := j.join(1, 0)
 	var others sync.WaitGroup
 	for range 4 {
 		others.Go(func() {
 			j.mu.Lock()
 			defer j.mu.Unlock()
-			j.join(1)
+			j.join(1, 0)
 		})
 	}
 	j.awaitCrowd(group, time.Hour)
@@ -25,6 +25,18 @@ func TestLeaderWaitsForTheCrowd(t *testing.T) {
 	}
 	j.mu.Unlock()
 	others.Wait()
+}
+
+func TestAWriteTakesNobodysPlaceInTheCrowd(t *testing.T) {
+	j := &journal{crowd: 2}
+	group := j.join(1, 0)
+	group.gathered = make(chan struct{})
+	if j.join(1, 1); group.gathered == nil {
+		t.Error("a write has ended the wait")
+	}
+	if j.join(1, 0); group.gathered != nil {
+		t.Error("the leader still waits for a complete crowd")
+	}
 }
 
 // A crowd that has left holds up one appender, briefly.
