@@ -22,11 +22,11 @@ const (
 // States of a connection.
 const (
 	idle     int32 = iota
-	busy           // a request is being served
+	busy           // a request is being read or served
 	stopping       // the server is shutting down, so no further request may begin
 )
 
-// conn is a connection on the fast path. Only close and closeWhenIdle may be called by other goroutines.
+// conn is a connection on the fast path. Only abort and closeWhenIdle may be called by other goroutines.
 type conn struct {
 	s      *Server
 	raw    net.Conn
@@ -66,15 +66,13 @@ func (c *conn) serve(method string) {
 	}()
 	for {
 		c.report(http.StateIdle)
-		if !c.awaitRequest(method) {
+		// Busy from the first bytes on, or a shutdown could close a connection that net/http has got back.
+		if !c.awaitRequest(method) || !c.state.CompareAndSwap(idle, busy) {
 			return
 		}
 		r, size := c.readRequest()
 		if r == nil || !c.s.handler.Suits(r) {
 			handedBack = c.handBack()
-			return
-		}
-		if !c.state.CompareAndSwap(idle, busy) {
 			return
 		}
 		c.report(http.StateActive)
@@ -83,6 +81,7 @@ func (c *conn) serve(method string) {
 			return
 		}
 		c.discard(size)
+		c.request.forget()
 	}
 }
 
@@ -176,6 +175,16 @@ func (c *conn) close() { _ = c.raw.Close() }
 // closeWhenIdle closes the connection now, or after the response to the current request.
 func (c *conn) closeWhenIdle() {
 	if c.state.Swap(stopping) == idle {
+		go c.close() // over TLS this writes, and so may block
+	}
+}
+
+// abort closes the connection at once. It bypasses TLS, whose farewell may block.
+func (c *conn) abort() {
+	c.state.Store(stopping)
+	if secure, ok := c.raw.(*tls.Conn); ok {
+		_ = secure.NetConn().Close()
+	} else {
 		c.close()
 	}
 }

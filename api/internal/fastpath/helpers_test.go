@@ -20,11 +20,17 @@ const testTimeout = 20 * time.Second
 
 // site is a Handler. Paths without a function in special echo the request.
 type site struct {
-	special map[string]http.HandlerFunc
-	fast    atomic.Int64 // requests that began on the fast path
+	special  map[string]http.HandlerFunc
+	unsuited func()       // called when Suits is asked about /unsuited; may be nil
+	fast     atomic.Int64 // requests that began on the fast path
 }
 
-func (s *site) Suits(r *http.Request) bool { return r.URL.Path != "/unsuited" }
+func (s *site) Suits(r *http.Request) bool {
+	if r.URL.Path == "/unsuited" && s.unsuited != nil {
+		s.unsuited()
+	}
+	return r.URL.Path != "/unsuited"
+}
 
 func (s *site) Serve(w http.ResponseWriter, r *http.Request) bool {
 	if _, fast := w.(*response); fast {

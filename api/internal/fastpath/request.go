@@ -59,6 +59,13 @@ func (q *request) parse(b []byte) (r *http.Request, size int) {
 	return &q.r, size
 }
 
+// forget drops the last request, so that an idle connection does not keep its token alive.
+func (q *request) forget() {
+	clear(q.header)
+	clear(q.values[:])
+	q.r = http.Request{}
+}
+
 // parseLine parses the request line.
 func (q *request) parseLine(line string) bool {
 	method, target, _ := strings.Cut(line, " ")
@@ -82,7 +89,6 @@ func (q *request) parseLine(line string) bool {
 // parseFields parses the header section, in which every line ends in CRLF.
 func (q *request) parseFields(fields string) bool {
 	clear(q.header)
-	clear(q.values[:])
 	sized := false
 	for i := 0; fields != ""; i++ {
 		var line string

@@ -1,6 +1,7 @@
 package fastpath
 
 import (
+	"bufio"
 	"context"
 	"net"
 	"net/http"
@@ -63,11 +64,11 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Close is like [http.Server.Close].
 func (s *Server) Close() error {
-	s.stop((*conn).close)
+	s.stop((*conn).abort)
 	return s.web.Close()
 }
 
-// stop ends the taking of connections, and calls end for those already taken.
+// stop ends the taking of connections, and calls end, which must not block, for those already taken.
 func (s *Server) stop(end func(*conn)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,12 +97,30 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	unread, _ := buffers.Peek(buffers.Reader.Buffered()) // cannot fail: the bytes are there
 	c := newConn(s, r, raw, unread)
+	forgetFirst(r, buffers)
 	if !s.add(c) {
 		c.close()
 		return
 	}
 	defer s.remove(c)
 	c.serve(r.Method)
+}
+
+// forgetFirst drops the request that net/http has served, and zeroes net/http's buffers. They live as long as the
+// connection is on the fast path, and no later traffic overwrites them.
+func forgetFirst(r *http.Request, buffers *bufio.ReadWriter) {
+	clear(r.Header)
+	out := buffers.AvailableBuffer()
+	clear(out[:cap(out)])
+	buffers.Reader.Reset(zeros{})
+	_, _ = buffers.Peek(buffers.Reader.Size())
+}
+
+type zeros struct{}
+
+func (zeros) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
 }
 
 // keepsAlive reports whether r is a small POST or PUT over HTTP/1.1, after which its client may send another.

@@ -1,8 +1,10 @@
 package fastpath
 
 import (
+	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -104,6 +106,26 @@ func TestShutdownFinishesRequestsAndClosesIdleConnections(t *testing.T) {
 	}
 }
 
+// A connection that is being read or handed back is not idle.
+func TestShutdownSparesARequestThatHasBegun(t *testing.T) {
+	s := start(t, options{})
+	asked, release := make(chan struct{}), make(chan struct{})
+	s.unsuited = func() {
+		close(asked)
+		<-release
+	}
+	p := s.dialFast(t)
+	p.send(post("/unsuited", ""))
+	await(t, asked, "the request")
+	s.stop((*conn).closeWhenIdle)
+	time.Sleep(10 * time.Millisecond)
+	s.unsuited = nil
+	close(release)
+	if got := p.do(""); !strings.Contains(got, "200 OK") {
+		t.Error(got)
+	}
+}
+
 func TestNoConnectionIsTakenDuringShutdown(t *testing.T) {
 	special, began, release := hold()
 	s := start(t, options{special: special})
@@ -117,14 +139,19 @@ func TestNoConnectionIsTakenDuringShutdown(t *testing.T) {
 }
 
 func TestCloseSendsNoMoreResponses(t *testing.T) {
-	special, began, release := hold()
-	s := start(t, options{special: special})
-	p := s.dialFast(t)
-	p.send(post("/held", ""))
-	await(t, began, "the request")
-	_ = s.Close()
-	close(release)
-	p.wantClosed()
+	bothWays(t, func(t *testing.T, secure bool) {
+		special, began, release := hold()
+		s := start(t, options{tls: secure, special: special})
+		p := s.dialFast(t)
+		p.send(post("/held", "") + plainRequest)
+		await(t, began, "the request")
+		_ = s.Close()
+		close(release)
+		p.wantClosed()
+		if s.ended.Wait(); s.fast.Load() != 2 {
+			t.Error("a request began after Close")
+		}
+	})
 }
 
 func TestConnectionsThatEnd(t *testing.T) {
@@ -238,5 +265,18 @@ func TestBuffersAreWiped(t *testing.T) {
 	p.do(post("/a", strings.Repeat("plaintext ", 100)))
 	if p.do(post("/look", "")); strings.Contains(<-left, "plaintext") {
 		t.Error("the buffers hold an earlier request or response")
+	}
+}
+
+func TestTheFirstRequestIsForgotten(t *testing.T) {
+	buffers := bufio.NewReadWriter(bufio.NewReader(strings.NewReader("secret")), bufio.NewWriter(io.Discard))
+	in, _ := buffers.Peek(6)
+	out := buffers.AvailableBuffer()[:6]
+	_, _ = buffers.WriteString("secret")
+	_ = buffers.Flush()
+	r := &http.Request{Header: http.Header{"X-Vault-Token": {"secret"}}}
+	forgetFirst(r, buffers)
+	if left := fmt.Sprintf("%s %s %s", in, out, r.Header); strings.Contains(left, "secret") {
+		t.Errorf("%q", left)
 	}
 }
