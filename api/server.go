@@ -75,7 +75,8 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// writeTimeout is how long a client may take to read a response.
+// writeTimeout is how long a client may take to read a response. On the fast path, small responses have the
+// idle timeout instead.
 const writeTimeout = 60 * time.Second
 
 // HTTPServer returns an http.Server for s, with timeouts and limits against slow, idle or excessive
