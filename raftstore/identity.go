@@ -80,9 +80,9 @@ func loadIdentity(d *dataDir, wantID string) (Identity, error) {
 // check rejects a malformed id or incarnation, and a wantID that differs from the stored id.
 func (i Identity) check(d *dataDir, wantID string) error {
 	switch {
-	case !nodeIDPattern.MatchString(i.NodeID):
+	case !validID(i.NodeID):
 		return fmt.Errorf("%w: %s holds no node id", ErrIdentity, d.file(nodeIDFile))
-	case !nodeIDPattern.MatchString(i.Incarnation):
+	case !validID(i.Incarnation):
 		return fmt.Errorf("%w: %s holds no incarnation", ErrIdentity, d.file(incarnationFile))
 	case wantID != "" && wantID != i.NodeID:
 		return fmt.Errorf("%w: the configured id is %q, the data directory %s belongs to %q: set that id, or none, or use another directory",

@@ -87,7 +87,7 @@ func (r *MemberList) check() error {
 	seen := map[string]bool{}
 	for _, m := range r.Members {
 		switch {
-		case !nodeIDPattern.MatchString(m.NodeID):
+		case !validID(m.NodeID):
 			return fmt.Errorf("member list: %q is not a valid node id", m.NodeID)
 		case seen[m.NodeID]:
 			return fmt.Errorf("member list: node %s is listed twice", m.NodeID)

@@ -85,21 +85,29 @@ type Options struct {
 	Now func() time.Time
 }
 
-var nodeIDPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+// The patterns leave lengths to their callers, because compiling a count costs every start milliseconds.
+var (
+	nodeIDPattern  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+	addressPattern = regexp.MustCompile(`^[!-~]*$`)
+)
 
-// addressPattern restricts addresses to characters that survive a round trip through a snapshot's
+func validID(id string) bool { return len(id) <= 128 && nodeIDPattern.MatchString(id) }
+
+// validAddress restricts addresses to characters that survive a round trip through a snapshot's
 // JSON metadata.
-var addressPattern = regexp.MustCompile(`^[!-~]{0,255}$`)
+func validAddress(address string) bool {
+	return len(address) <= 255 && addressPattern.MatchString(address)
+}
 
 // withDefaults validates o and fills in all defaults except the node id.
 func (o Options) withDefaults() (Options, error) {
 	if o.Dir == "" {
 		return o, errors.New("no data directory: set one")
 	}
-	if o.NodeID != "" && !nodeIDPattern.MatchString(o.NodeID) {
+	if o.NodeID != "" && !validID(o.NodeID) {
 		return o, fmt.Errorf("%w %q: use up to 128 letters, digits, '.', '_', '-', the first a letter or digit", ErrNodeID, o.NodeID)
 	}
-	if !addressPattern.MatchString(o.Address) {
+	if !validAddress(o.Address) {
 		return o, fmt.Errorf("bad address %q: use host:port", o.Address)
 	}
 	if o.SnapshotThreshold == 0 {

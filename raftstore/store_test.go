@@ -319,6 +319,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	for name, o := range map[string]Options{
 		"no directory":   {},
 		"id with slash":  {Dir: t.TempDir(), NodeID: "a/b"},
+		"long address":   {Dir: t.TempDir(), Address: strings.Repeat("a", 251) + ":8201"},
 		"id too long":    {Dir: t.TempDir(), NodeID: strings.Repeat("a", 129)},
 		"address spaces": {Dir: t.TempDir(), Address: "a b"},
 	} {
