@@ -193,11 +193,11 @@ func TestTimeouts(t *testing.T) {
 	const short = 300 * time.Millisecond
 	t.Run("idle", func(t *testing.T) {
 		t.Parallel()
-		start(t, options{change: func(s *http.Server) { s.IdleTimeout = time.Second }}).dialFast(t).wantClosed()
+		start(t, options{change: func(s *http.Server) { s.IdleTimeout = 3 * time.Second }}).dialFast(t).wantClosed()
 	})
 	t.Run("header", func(t *testing.T) {
 		t.Parallel()
-		p := start(t, options{change: func(s *http.Server) { s.ReadHeaderTimeout = time.Second }}).dialFast(t)
+		p := start(t, options{change: func(s *http.Server) { s.ReadHeaderTimeout = 3 * time.Second }}).dialFast(t)
 		p.send("POST /a HTTP/1.1\r\n")
 		p.wantClosed()
 	})
