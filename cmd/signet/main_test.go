@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -22,6 +21,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 func TestMain(m *testing.M) {
@@ -99,10 +99,9 @@ func answerCommand(ts *testscript.TestScript, neg bool, args []string) {
 
 // closedPortCommand sets SIGNET_ADDR to an address where nothing listens.
 func closedPortCommand(ts *testscript.TestScript, _ bool, _ []string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := daemon.ReserveAddress() // a port that was merely closed could go to another script's server
 	ts.Check(err)
-	ts.Check(l.Close())
-	ts.Setenv("SIGNET_ADDR", "https://"+l.Addr().String())
+	ts.Setenv("SIGNET_ADDR", "https://"+address)
 	ts.Setenv("SIGNET_TOKEN", "sgt.none")
 }
 
