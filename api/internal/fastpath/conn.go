@@ -66,7 +66,7 @@ func (c *conn) serve(method string) {
 	}()
 	for {
 		c.report(http.StateIdle)
-		// Busy from the first bytes on, or a shutdown could close a connection that net/http has got back.
+		// The connection is busy from the first bytes on. Otherwise a shutdown could close it after a hand-back.
 		if !c.awaitRequest(method) || !c.state.CompareAndSwap(idle, busy) {
 			return
 		}
@@ -179,7 +179,7 @@ func (c *conn) closeWhenIdle() {
 	}
 }
 
-// abort closes the connection at once. It bypasses TLS, whose farewell may block.
+// abort closes the connection at once. It bypasses TLS, because sending close_notify may block.
 func (c *conn) abort() {
 	c.state.Store(stopping)
 	if secure, ok := c.raw.(*tls.Conn); ok {
