@@ -3,6 +3,7 @@ package fastpath
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -278,5 +279,39 @@ func TestTheFirstRequestIsForgotten(t *testing.T) {
 	forgetFirst(r, buffers)
 	if left := fmt.Sprintf("%s %s %s", in, out, r.Header); strings.Contains(left, "secret") {
 		t.Errorf("%q", left)
+	}
+}
+
+func TestAnIdleConnectionKeepsNoHeader(t *testing.T) {
+	var served []http.Header // used only by the connection's goroutine
+	kept := make(chan string, 2)
+	s := start(t, options{
+		special: map[string]http.HandlerFunc{"/v1/a": func(w http.ResponseWriter, r *http.Request) {
+			served = append(served, r.Header)
+			sized(w, http.StatusOK, "")
+		}},
+		change: func(s *http.Server) {
+			s.ConnState = func(_ net.Conn, state http.ConnState) {
+				if state == http.StateIdle {
+					kept <- fmt.Sprint(served)
+				}
+			}
+		},
+	})
+	s.dialFast(t)
+	for _, after := range []string{"net/http's request", "a fast request"} {
+		if headers := await(t, kept, "an idle connection"); strings.Contains(headers, "Token") {
+			t.Errorf("after %s: %s", after, headers)
+		}
+	}
+}
+
+// Sending close_notify would block if the client has stopped reading.
+func TestCloseWritesNothingOverTLS(t *testing.T) {
+	s := start(t, options{tls: true})
+	p := s.dialFast(t)
+	_ = s.Close()
+	if rest, _ := io.ReadAll(p.Conn.(*tls.Conn).NetConn()); len(rest) > 0 {
+		t.Errorf("Close sent %d bytes", len(rest))
 	}
 }
