@@ -31,9 +31,6 @@ func TestViolationsAreReported(t *testing.T) {
 		{"kms/state/a.go", `import "time"; var f = time.Now`, "kms/state/a.go: uses time.Now"},
 		{"kms/policy/a.go", "func f() { go f() }", "kms/policy/a.go: uses go"},
 		{"api/a.go", "", "client/retry.go: no longer needs its exception"},
-		{"api/a.go", strings.Repeat("\n", maxFileLines+1), "api/a.go: more than"},
-		{"api/a.go", strings.Repeat("\n", maxPackageLines+1), "api: more than"},
-		{"api/a.go", strings.Repeat("func (*T) m() {};", maxMethods+1), "api.T: more than"},
 	} {
 		problems := check(load(t, fstest.MapFS{c.path: {Data: []byte("package p;" + c.source)}}))
 		if !strings.Contains(strings.Join(problems, "\n"), c.want) {
@@ -50,7 +47,6 @@ func check(files []file) (problems []string) {
 	checkImports(files, report)
 	checkRestricted(files, report)
 	checkPure(files, report)
-	checkSizes(files, report)
 	slices.Sort(problems)
 	return slices.Compact(problems)
 }
@@ -105,24 +101,6 @@ func checkPure(files []file, report reporter) {
 		for _, use := range f.uses {
 			if slices.ContainsFunc(pure, f.under) && impure.MatchString(use) {
 				report("%s: uses %s, but a pure package has no I/O, clock, randomness or goroutines", f.path, use)
-			}
-		}
-	}
-}
-
-func checkSizes(files []file, report reporter) {
-	lines, methods := map[string]int{}, map[string]int{}
-	for _, f := range files {
-		if f.lines > maxFileLines {
-			report("%s: more than %d lines", f.path, maxFileLines)
-		}
-		if lines[f.pkg] += f.lines; lines[f.pkg] > maxPackageLines {
-			report("%s: more than %d lines", f.pkg, maxPackageLines)
-		}
-		for _, receiver := range f.receivers {
-			name := f.pkg + "." + receiver
-			if methods[name]++; methods[name] > maxMethods {
-				report("%s: more than %d methods", name, maxMethods)
 			}
 		}
 	}

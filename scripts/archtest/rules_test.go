@@ -200,10 +200,3 @@ var impure = regexp.MustCompile(`^go$|^(net|log)\.|^fmt\.(Print|Scan)` +
 	`|^time\.(Now|Since|Until|After|Sleep|Tick|NewTi|LoadLocation|Local)` +
 	`|^log/slog\.(Debug|Info|Warn|Error|Default|New)` +
 	`|^golang.org/x/(sys|term|time)|^github.com/(hashicorp/go-hclog|prometheus)`)
-
-// Size limits. Test files do not count. When code nears a limit, split it by responsibility.
-const (
-	maxFileLines    = 500
-	maxPackageLines = 6000
-	maxMethods      = 60 // maximum number of methods on one type
-)

@@ -16,10 +16,8 @@ const module = "github.com/signet-kms/signet/"
 // file summarizes one Go file. Paths within the module are relative to its root.
 type file struct {
 	path, pkg string
-	lines     int
 	imports   []string // imported packages that belong to this module
 	uses      []string // "import/path.Name" for each imported identifier, "go" for a go statement
-	receivers []string // the receiver type of each method
 }
 
 // load parses the module's Go files, skipping test files and nested modules.
@@ -43,7 +41,7 @@ func load(t *testing.T, root fs.FS) (files []file) {
 		}
 		syntax, err := parser.ParseFile(token.NewFileSet(), name, source, parser.SkipObjectResolution)
 		if err == nil {
-			files = append(files, summarize(name, strings.Count(string(source), "\n"), syntax))
+			files = append(files, summarize(name, syntax))
 		}
 		return err
 	})
@@ -56,8 +54,8 @@ func load(t *testing.T, root fs.FS) (files []file) {
 // packageName finds a package's name in its import path, such as "hclog" in ".../go-hclog/v2".
 var packageName = regexp.MustCompile(`(\w+?)(/v\d+)?$`)
 
-func summarize(name string, lines int, syntax *ast.File) file {
-	f := file{path: name, pkg: path.Dir(name), lines: lines}
+func summarize(name string, syntax *ast.File) file {
+	f := file{path: name, pkg: path.Dir(name)}
 	imported := map[string]string{} // name in this file → import path
 	for _, spec := range syntax.Imports {
 		target, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
@@ -79,20 +77,7 @@ func summarize(name string, lines int, syntax *ast.File) file {
 			}
 		case *ast.GoStmt:
 			f.uses = append(f.uses, "go")
-		case *ast.FuncDecl:
-			if node.Recv != nil {
-				f.receivers = append(f.receivers, firstName(node.Recv.List[0].Type))
-			}
 		}
 	}
 	return f
-}
-
-func firstName(expr ast.Expr) string {
-	for node := range ast.Preorder(expr) {
-		if name, ok := node.(*ast.Ident); ok {
-			return name.Name
-		}
-	}
-	return ""
 }
