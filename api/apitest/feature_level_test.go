@@ -10,7 +10,7 @@ import (
 
 // Feature levels of this build and of nextRelease.
 const (
-	currentLevel = 6
+	currentLevel = 7
 	nextLevel    = currentLevel + 1
 )
 

@@ -16,7 +16,9 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //	5  OAuth clients, grants and refresh tokens
 //	6  mounts, derived keys, restored and public keys, certificates, ML-DSA, response wrapping,
 //	   batch tokens
-const Level uint64 = 6
+//	7  sessions end with an orphaning revocation, mounts as part of the caller's rights, lost keys,
+//	   shares of wrapped responses, rate limits that count items
+const Level uint64 = 7
 
 // VaultLevel is the feature level that introduced mounts and the remaining features of Vault's
 // transit engine.
