@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -119,11 +118,11 @@ func (a *ACL) Decide(path string) Decision {
 // DecideList finds the rule for listing a path such as "a/b". It considers both "a/b/" and "a/b".
 // An exact rule always wins, and one for "a/b/" comes first.
 //
-// Among wildcard rules, two can refuse the listing: the best match overall, and the best match for
-// "a/b/". The second counts because a listing reveals the path's children.
+// Among wildcard rules, the best match overall must allow the listing, and the best match for "a/b/"
+// must not deny it. The second counts because a listing reveals the path's children.
 //
 // For example, a deny on "a/b/*" blocks listing "a/b" even if "a/*" allows it. A deny on "a/*"
-// blocks it even if "a/+" allows it.
+// blocks it even if "a/+" allows it, but a rule on "a/*" that only lacks list does not.
 func (a *ACL) DecideList(path string) Decision {
 	if a != nil && a.root {
 		return rootGrant()
@@ -150,14 +149,20 @@ func (a *ACL) Allow(path string, need Capability) bool {
 	if a.root {
 		return rootAll.Has(need)
 	}
-	g := (*grant)(nil)
-	if need&List != 0 {
-		g = a.findList(path, need)
-	} else {
-		g = a.find(path)
-	}
-	return g != nil && g.caps.Has(need)
+	return a.findFor(path, need).allows(need)
 }
+
+// findFor returns the rule that decides a request for the given capabilities, or nil.
+func (a *ACL) findFor(path string, need Capability) *grant {
+	if need&List != 0 {
+		return a.findList(path, need)
+	}
+	return a.find(path)
+}
+
+func (g *grant) allows(need Capability) bool { return g != nil && g.caps.Has(need) }
+
+func (g *grant) denies() bool { return g != nil && g.caps&Deny != 0 }
 
 func (a *ACL) find(path string) *grant {
 	if a == nil || !canonicalPath(path) {
@@ -185,10 +190,13 @@ func (a *ACL) findList(path string, need Capability) *grant {
 		return g
 	}
 	first := a.findWild(slashed, bare)
-	if first == nil || !first.caps.Has(need) {
+	if !first.allows(need) {
 		return first
 	}
-	return cmp.Or(a.findWild(slashed, slashed), first)
+	if below := a.findWild(slashed, slashed); below.denies() || below.allows(need) {
+		return below
+	}
+	return first
 }
 
 func (g *grant) decision() Decision {

@@ -79,7 +79,7 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	if need&List != 0 || need == 0 && strings.HasSuffix(path, "/") {
 		bare := strings.TrimSuffix(path, "/")
 		x.spellings = []string{bare + "/", bare}
-		decided = x.acl.DecideList(path)
+		decided = x.acl.findList(path, need|List).decision()
 	}
 	x.Rule = Rule{decided.Policy, decided.Pattern, decided.Capabilities}
 	x.Capabilities = decided.Capabilities

@@ -170,6 +170,9 @@ func checkExplanation(tb interface{ Fatalf(string, ...any) }, ps []*Policy, path
 		decide, spellings = a.DecideList, []string{strings.TrimSuffix(path, "/") + "/", strings.TrimSuffix(path, "/")}
 	}
 	d := decide(path)
+	if need&List != 0 {
+		d = a.findList(path, need).decision()
+	}
 	switch caps := a.Capabilities(path); {
 	case need != 0 && e.Allowed != a.Allow(path, need):
 		tb.Fatalf("%q needs %v: explained as %v, decided as %v", path, need, e.Allowed, !e.Allowed)

@@ -64,15 +64,18 @@ func refDecide(patterns []string, spellings ...string) string {
 }
 
 // refDecideList is the reference implementation of ACL.DecideList. The best rule that matches
-// either "path" or "path/" wins. As in Vault, there is one exception: a wildcard rule that allows
-// listing gives way to the best match for "path/", if there is one.
+// either "path" or "path/" wins. There is one exception: a wildcard rule that allows listing gives
+// way to the best match for "path/", if that denies or allows listing too.
 func refDecideList(patterns []string, caps map[string]Capability, path string) string {
 	bare := strings.TrimSuffix(path, "/")
 	first := refDecide(patterns, bare+"/", bare)
 	if caps[first]&List == 0 || first == bare+"/" || first == bare {
 		return first
 	}
-	return cmp.Or(refDecide(patterns, bare+"/"), first)
+	if below := refDecide(patterns, bare+"/"); caps[below]&(Deny|List) != 0 {
+		return below
+	}
+	return first
 }
 
 func refRules(ps []*Policy) (patterns []string, caps map[string]Capability) {

@@ -62,11 +62,7 @@ func (c Caller) UnmetWrapping(path string, need Capability, ttl time.Duration) (
 		return Wrapping{}, false
 	}
 	for ; path != ""; path, need = originalPath(path, need) {
-		g := c.ACL.find(path)
-		if need&List != 0 {
-			g = c.ACL.findList(path, need)
-		}
-		if g != nil && !g.wrapping.Allows(ttl) {
+		if g := c.ACL.findFor(path, need); g != nil && !g.wrapping.Allows(ttl) {
 			return g.wrapping, true
 		}
 	}
