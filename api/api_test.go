@@ -64,7 +64,7 @@ func newServerIn(t testing.TB, dir string) *Server {
 
 func do(s *Server, method, target, token, body string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
-	r.RemoteAddr = loopback
+	r.RemoteAddr, r.Host = loopback, "127.0.0.1:8200"
 	if token != "" {
 		r.Header.Set(wire.HeaderToken, token)
 	}

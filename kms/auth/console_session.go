@@ -92,9 +92,10 @@ func (s *Service) RenewSession(ctx context.Context, c *node.Call) (*wire.Console
 	return sessionOf(c, t), nil
 }
 
-// CloseSession revokes the caller, which must be a console session. Its parent stays valid.
+// CloseSession revokes the caller, which must be a console session. Its parent stays valid. No rule
+// can forbid this.
 func (s *Service) CloseSession(ctx context.Context, c *node.Call) error {
-	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/console/session/close", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
+	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/console/session/close", Need: policy.Delete}, func(*gate.Admission) (state.Command, error) {
 		if !c.Token.IsSession() {
 			return nil, errNoSession
 		}

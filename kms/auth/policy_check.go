@@ -293,7 +293,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 				return err
 			}
 			a.Record.Fields = map[string]string{"accessor": t.Accessor, "paths": strconv.Itoa(len(paths))}
-			of = policy.Caller{Root: t.Root(), ACL: access.TokenACL(c.View, t)}
+			of = policy.Caller{Root: t.Root(), TokenID: t.ID(), ACL: access.TokenACL(c.View, t)}
 		}
 		for _, p := range paths {
 			out[p] = of.Capabilities(PolicyPath(strings.TrimPrefix(p, "/"))).Strings()

@@ -82,6 +82,9 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 			return nil, err
 		}
 		a.Record.Fields = map[string]string{"accessor": t.Accessor}
+		if t.IsSession() && t.ID() == c.Token.ID() && !c.Caller.MayRenewSession() {
+			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a rule denies console sessions, so this one cannot renew itself")
+		}
 		return renewal(c, t, increment)
 	})
 	if err != nil {

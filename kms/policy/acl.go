@@ -28,6 +28,7 @@ type ACL struct {
 	wild  *node             // the rules with wildcards, nil if there are none
 
 	wrapping bool // some rule may have wrapping limits
+	anyDeny  bool // some rule denies
 }
 
 // grant is the rule for one path pattern, merged from all policies that contain the pattern.
@@ -82,6 +83,7 @@ func Compile(ps ...*Policy) *ACL {
 	}
 	var wild []*grant
 	for _, g := range merged {
+		a.anyDeny = a.anyDeny || g.denies()
 		if g.wild = newWildcard(g.pattern); g.wild.exact() {
 			a.exact[g.pattern] = g
 			continue

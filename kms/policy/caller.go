@@ -1,7 +1,5 @@
 package policy
 
-import "strings"
-
 // Caller is the identity behind a request. It is built once during authentication and passed by
 // value to every domain method. The zero value has no permissions.
 type Caller struct {
@@ -28,82 +26,51 @@ type Caller struct {
 	Public bool
 }
 
-// Allow reports whether the caller has all the needed capabilities on path; see ACL.Allow.
+// Allow reports whether the caller has all the needed capabilities on path; see ACL.Allow. The rules
+// for other paths of the same endpoint can refuse the request too.
 func (c Caller) Allow(path string, need Capability) bool {
 	if c.Root {
 		return rootAll.Has(need)
 	}
-	if need == Update && c.isEndpoint(path) {
+	if c.withoutRule(path).Has(need) {
 		return true
 	}
-	return c.ACL.Allow(path, need) && c.ACL.allowOriginal(path, need)
+	if !c.ACL.Allow(path, need) {
+		return false
+	}
+	other, _ := c.ACL.refusedAt(path, need)
+	return other == ""
 }
 
-// Capabilities returns the caller's capabilities on path; see ACL.Capabilities.
+// Capabilities returns the caller's capabilities on path; see ACL.Capabilities. A denied path is
+// reported as such, even though a console session can always log out.
 func (c Caller) Capabilities(path string) Capability {
 	if c.Root {
 		return rootAll
 	}
-	caps := c.ACL.limitByOriginal(path, c.ACL.Capabilities(path))
-	if c.isEndpoint(path) {
+	return c.ACL.limitByAliases(path, c.ACL.Capabilities(path)) | c.withoutRule(path)&^Delete
+}
+
+// The paths of a console session. Opening and renewing one need update, and logging out needs delete.
+const (
+	sessionPath = "sys/console/session"
+	renewPath   = sessionPath + "/renew"
+)
+
+// withoutRule returns the capabilities that the caller has on path without a rule that grants them.
+func (c Caller) withoutRule(path string) (caps Capability) {
+	session := c.TokenID != "" && (path == sessionPath || path == renewPath)
+	if !session && (c.Endpoint == "" || path != c.Endpoint) {
+		return 0
+	}
+	if session && path == sessionPath {
+		caps = Delete // a deny must not keep a session alive
+	}
+	if other, _ := c.ACL.refusedAt(path, Update); other == "" && c.ACL.Capabilities(path)&Deny == 0 {
 		caps |= Update
 	}
 	return caps
 }
 
-// sessionPath is where a token opens a console session, which needs no rule.
-const sessionPath = "sys/console/session"
-
-// isEndpoint reports whether the caller may update path without a rule.
-func (c Caller) isEndpoint(path string) bool {
-	own := c.Endpoint != "" && path == c.Endpoint || c.TokenID != "" && (path == sessionPath || path == sessionPath+"/renew")
-	return own && c.ACL.Capabilities(path)&Deny == 0
-}
-
-// limitByOriginal keeps an alias (a second path for an endpoint) from bypassing the rules for the
-// original path. It removes the capabilities that those rules disallow. Other paths are unaffected.
-func (a *ACL) limitByOriginal(path string, caps Capability) Capability {
-	if other, _ := originalPath(path, 0); other == "" {
-		return caps
-	}
-	for rest := caps & grantable; rest != 0; rest &= rest - 1 {
-		if one := rest & -rest; !a.allowOriginal(path, one) {
-			caps &^= one
-		}
-	}
-	return caps
-}
-
-// allowOriginal reports whether a request to an alias would also be allowed on the endpoint's
-// original path. It returns true if path is not an alias or no rule matches the original path.
-func (a *ACL) allowOriginal(path string, need Capability) bool {
-	path, need = originalPath(path, need)
-	if path == "" {
-		return true
-	}
-	d := a.Decide(path)
-	if need&List != 0 {
-		d = a.DecideList(path)
-	}
-	return d.Pattern == "" || d.Capabilities.Has(need)
-}
-
-// originalPath maps an alias to its endpoint's original path and the capability needed there. An
-// alias is a second path that the endpoint gained in a later release. The result is "" if path is
-// not an alias.
-//
-// An older policy may allow sys/* and restrict only the original path. The rules for that path also
-// apply to the alias, so that the alias cannot bypass the restriction.
-func originalPath(path string, need Capability) (string, Capability) {
-	rest, ok := strings.CutPrefix(path, "sys/")
-	switch {
-	case !ok:
-	case rest == "rotate/keyring":
-		return "sys/rotate", need
-	case rest == "policy", rest == "policy/": // as in Vault, reading this path lists the policies
-		return "sys/policies/acl", List
-	case strings.HasPrefix(rest, "policy/"):
-		return "sys/policies/acl/" + rest[len("policy/"):], need
-	}
-	return "", need
-}
+// MayRenewSession reports whether the caller, a console session, may extend its own life.
+func (c Caller) MayRenewSession() bool { return c.Allow(renewPath, Update) }

@@ -63,7 +63,7 @@ func ExplainRoot(path string, need Capability) Explanation {
 	}
 }
 
-// Explain decides whether the policies allow access to a path, and explains the result. Nil
+// Explain decides whether a token with the policies may access a path, and explains the result. Nil
 // policies are skipped.
 //
 // Asking for the List capability makes this a list request. As in ACL.Capabilities, a path with a
@@ -87,12 +87,21 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	if need == 0 {
 		x.Allowed = x.satisfies(decided.Capabilities)
 	}
-	x.Capabilities = x.acl.limitByOriginal(path, x.Capabilities)
-	if other, otherNeed := originalPath(path, need); other != "" && x.Allowed && !x.satisfies(x.Capabilities) {
-		e := Explain(ps, other, otherNeed)
-		e.Path, e.Need, e.Allowed, e.Capabilities = path, need, false, x.Capabilities
-		e.Reason = "the rules for " + other + " also apply here: " + e.Reason
-		return e
+	token := Caller{TokenID: "any", ACL: x.acl}
+	free := token.withoutRule(path)
+	x.Capabilities = x.acl.limitByAliases(path, x.Capabilities) | free&^Delete
+	switch {
+	case !x.Allowed && (free.Has(need) || need == 0 && x.satisfies(x.Capabilities)):
+		x.Allowed, x.Reason = true, "a console session needs no rule: a deny stops its opening and renewal, and nothing stops its logout"
+		return x.Explanation
+	case x.Allowed && !x.satisfies(x.Capabilities) && !free.Has(need), path == renewPath && x.Rule.Pattern == "":
+		granted := x.Rule.Capabilities
+		if other, otherNeed := x.acl.refusedAt(path, cmp.Or(need, granted&-granted, Update)); other != "" {
+			e := Explain(ps, other, otherNeed)
+			e.Path, e.Need, e.Allowed, e.Capabilities = path, need, false, x.Capabilities
+			e.Reason = "the rules for " + other + " also apply here: " + e.Reason
+			return e
+		}
 	}
 	runnerUp := x.findOthers()
 	x.Reason = x.reason(runnerUp)

@@ -56,9 +56,10 @@ func (w Wrapping) attributes() (lines string) {
 func (p *Policy) UsesWrapping() bool { return p.wrapping != nil }
 
 // UnmetWrapping returns the limits that refuse a request for path with the given wrapping TTL. ok is
-// false if none do. The limits on an alias's original path count too; see originalPath.
+// false if none do. The limits on an alias's original path count too; see originalPath. None apply
+// to the logout of a console session.
 func (c Caller) UnmetWrapping(path string, need Capability, ttl time.Duration) (w Wrapping, ok bool) {
-	if c.Root || c.ACL == nil || !c.ACL.wrapping {
+	if c.Root || c.ACL == nil || !c.ACL.wrapping || path == sessionPath && need == Delete {
 		return Wrapping{}, false
 	}
 	for ; path != ""; path, need = originalPath(path, need) {
