@@ -5,7 +5,9 @@ import (
 	"errors"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -79,7 +81,11 @@ func ceremonyRead[Resp any](method func(context.Context, *kms.Call) (Resp, error
 	return ceremonyStep(func(ctx context.Context, c *kms.Call, _ nothing) (Resp, error) { return method(ctx, c) })
 }
 
-var errCeremonyNeedsToken = errs.Errorf(errs.InvalidToken, "permission denied: from this address, a ceremony needs a valid token with sudo; without a token, run it on the node's own machine, directly against 127.0.0.1 or the one address that it listens on")
+// Refusals of a ceremony's caller without a valid token. Unlike other such errors, they keep their text.
+var (
+	errCeremonyNeedsToken       = errs.Errorf(errs.InvalidToken, "permission denied: from this address, a ceremony needs a valid token with sudo; without a token, run it on the node's own machine, without a proxy, and give 127.0.0.1 or the one address that it listens on")
+	errCeremonyAlwaysNeedsToken = errs.Errorf(errs.InvalidToken, "permission denied: at this node, a ceremony needs a valid token with sudo; if none is left, restart the node with unauthenticated_local_ceremonies = true")
+)
 
 // authenticateHolder identifies the caller of a ceremony. Where shares alone are enough, an
 // insufficient token is ignored, because an operator's shell often still holds a revoked one.
@@ -88,16 +94,18 @@ func (rq *request) authenticateHolder() error {
 	if errs.IsStale(err) || errors.Is(err, errs.RateLimited) {
 		return err
 	}
-	if rq.s.atNode(rq.r) || slices.Contains(rq.s.cfg.OpenCeremonies, vaultCeremony(rq.route.pattern)) {
+	if !rq.s.cfg.NoLocalCeremonies && rq.s.atNode(rq.r) || slices.Contains(rq.s.cfg.OpenCeremonies, vaultCeremony(rq.route.pattern)) {
 		if err != nil || !ceremony.TokenSuffices(rq.call) {
 			ceremony.AllowWithoutToken(rq.call)
 		}
 		err = nil
 	}
-	if errors.Is(err, errs.InvalidToken) {
+	switch {
+	case errors.Is(err, errs.InvalidToken) && rq.s.cfg.NoLocalCeremonies:
+		return errCeremonyAlwaysNeedsToken
+	case errors.Is(err, errs.InvalidToken):
 		return errCeremonyNeedsToken
-	}
-	if err != nil {
+	case err != nil:
 		return err
 	}
 	// A follower must know of every finished rekey before it judges a share.
@@ -109,11 +117,41 @@ var relayHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", 
 
 // atNode reports whether a request comes from a loopback address and shows no sign of a relay. A
 // listener on one particular IP address cannot be reached over loopback, so that address counts too.
+//
+// A proxy that leaves no trace cannot be told from an operator; see Config.NoLocalCeremonies.
 func (s *Server) atNode(r *http.Request) bool {
 	from, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil || slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil }) {
 		return false
 	}
+	if !r.ProtoAtLeast(1, 1) { // nginx relays in HTTP/1.0 unless told otherwise, and an operator's tools do not speak it
+		return false
+	}
 	addr := from.Addr().Unmap()
-	return addr.IsLoopback() || addr == s.cfg.ListenIP.Unmap()
+	return (addr.IsLoopback() || addr == s.cfg.Listener.Addr().Unmap()) && s.addressedDirectly(r)
+}
+
+// addressedDirectly reports whether a request's Host names this listener. HAProxy and TCP proxies pass
+// on the Host under which their client reached them.
+func (s *Server) addressedDirectly(r *http.Request) bool {
+	if loopbackHost(r.Host) {
+		return true // at any port, for an operator's ssh tunnel
+	}
+	host := url.URL{Host: r.Host}
+	port := host.Port()
+	switch {
+	case port != "":
+	case r.TLS != nil:
+		port = "443"
+	default:
+		port = "80"
+	}
+	if port != strconv.Itoa(int(s.cfg.Listener.Port())) {
+		return false
+	}
+	if addr, err := netip.ParseAddr(host.Hostname()); err == nil {
+		return addr.IsUnspecified() || addr.Unmap().WithZone("") == s.cfg.Listener.Addr().Unmap().WithZone("")
+	}
+	// A client that connects to a name sends it in the handshake. A proxy that connects again does not by default.
+	return r.TLS != nil && r.TLS.ServerName != ""
 }

@@ -41,7 +41,8 @@ func TestOnlyTheNodeItselfNeedsNoToken(t *testing.T) {
 		{"", elsewhere, 403}, {"", "[2001:db8::1]:1", 403}, {"", "", 403}, {"0.0.0.0", elsewhere, 403}, {"::", elsewhere, 403},
 		{"192.0.2.7", elsewhere, 200}, {"::ffff:192.0.2.7", elsewhere, 200}, {"192.0.2.8", elsewhere, 403},
 	} {
-		s.cfg.ListenIP, _ = netip.ParseAddr(c.listen)
+		ip, _ := netip.ParseAddr(c.listen)
+		s.cfg.Listener = netip.AddrPortFrom(ip, 8200)
 		if w := from(s, c.remote, "GET", rootAttempt, ""); w.Code != c.want {
 			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
 		}

@@ -48,7 +48,7 @@ func describeError(err error) (status int, code wire.Code, texts []string) {
 		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
 	case code == wire.TokenNotFound && err.Error() == errs.TokenNotFound.Error():
 		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
-	case errors.Is(err, errCeremonyNeedsToken):
+	case errors.Is(err, errCeremonyNeedsToken), errors.Is(err, errCeremonyAlwaysNeedsToken):
 		return status, code, []string{err.Error()}
 	case code == wire.InvalidToken:
 		return status, code, []string{"permission denied", "invalid token"}

@@ -105,7 +105,7 @@ func formParameters(action string) []member {
 
 // ceremonyHead introduces the routes with the auth kind shares, and lists their aliases.
 func ceremonyHead(aliases [][]string) string {
-	text := "\nA ceremony lives in one node's memory, so send all of its requests to that node. They need a token with sudo, except from the node itself: a loopback address or the listener's own, without proxy or browser headers.\n\n| prefix | aliases |\n|---|---|\n"
+	text := "\nA ceremony lives in one node's memory, so send all of its requests to that node. They need a token with sudo, except from the node itself: a loopback address or the listener's own, with [no sign of a proxy or browser](shares-and-root-token.md#where-a-ceremony-runs).\n\n| prefix | aliases |\n|---|---|\n"
 	for _, prefixes := range aliases {
 		text += fmt.Sprintf("| `%s` | `%s` |\n", prefixes[0], strings.Join(prefixes[1:], "`, `"))
 	}

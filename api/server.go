@@ -35,10 +35,13 @@ type Config struct {
 	// OpenCeremonies lists the ceremonies, "generate-root" and "rekey", that need no token on Vault's
 	// paths from any address.
 	OpenCeremonies []string
+	// NoLocalCeremonies makes callers on the node's own machine need a token for ceremonies, like all
+	// others. It is for a node behind a proxy on that machine.
+	NoLocalCeremonies bool
 	// Console serves /ui. If it is nil, the node has no console and opens no sessions.
 	Console http.Handler
-	// ListenIP is the IP address that the listener is bound to. It may be unspecified or zero.
-	ListenIP netip.Addr
+	// Listener is the address that the listener is bound to. Its IP address may be unspecified or zero.
+	Listener netip.AddrPort
 	// Admit asks a cluster to admit this node. If Admit is nil, the node cannot join a cluster.
 	Admit Admitter
 	// RefusedConnections returns the number of connections that the listener refused, for metrics.

@@ -84,14 +84,21 @@ func (x *gatewayFixture) run(cmd *exec.Cmd) {
 
 func startNginx(t *testing.T, n *apitest.Node, gateway string) *gatewayFixture {
 	t.Helper()
-	binary := tool(t, "nginx")
 	x, dir := newGatewayFixture(t), t.TempDir()
 	writeFile(t, filepath.Join(dir, "signet-token.conf"), fmt.Appendf(nil, "proxy_set_header X-Vault-Token %q;\n", gateway))
-	writeFile(t, filepath.Join(dir, "site.conf"), x.committed("nginx.conf", n))
+	x.runNginx(dir, x.committed("nginx.conf", n))
+	return x
+}
+
+// runNginx starts nginx in dir, with site as the content of its http block.
+func (x *gatewayFixture) runNginx(dir string, site []byte) {
+	t := x.t
+	t.Helper()
+	binary := tool(t, "nginx")
+	writeFile(t, filepath.Join(dir, "site.conf"), site)
 	writeFile(t, filepath.Join(dir, "nginx.conf"), []byte("pid nginx.pid;\nerror_log stderr;\nevents {}\nhttp {\n  access_log off;\n"+
 		"  client_body_temp_path body;\n  proxy_temp_path proxy;\n  fastcgi_temp_path fastcgi;\n  uwsgi_temp_path uwsgi;\n  scgi_temp_path scgi;\n  include site.conf;\n}\n"))
 	x.run(exec.Command(binary, "-p", dir, "-c", filepath.Join(dir, "nginx.conf"), "-e", "stderr", "-g", "daemon off; master_process off;"))
-	return x
 }
 
 // freeAddress returns a loopback address that was unused a moment ago.

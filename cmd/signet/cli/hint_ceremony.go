@@ -32,7 +32,7 @@ func ceremonyHints(err *client.Error) []string {
 		}
 		return []string{"SIGNET_ADDR is " + AddressInUse()}
 	case wire.PermissionDenied:
-		return []string{fmt.Sprintf("this needs read, update, delete and sudo on %q; on the node's own machine, shares alone are enough", err.Path)}
+		return []string{fmt.Sprintf("this needs read, update, delete and sudo on %q; on the node's own machine, shares alone are enough by default", err.Path)}
 	case wire.CeremonyRunning:
 		return []string{"see its progress and the next step with: " + command + " --status", "if it is abandoned, end it with: " + command + " --cancel"}
 	case wire.CeremonyNonce, wire.OutcomeUnknown, wire.RateLimited:

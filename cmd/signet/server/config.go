@@ -35,22 +35,23 @@ import (
 // serverConfig is the decoded configuration file, or the equivalent for a development node. Every
 // field has a default.
 type serverConfig struct {
-	NodeID         string           `hcl:"node_id,optional"`
-	DataDir        string           `hcl:"data_dir,optional"`
-	APIAddr        string           `hcl:"api_addr,optional"`
-	ClusterAddr    string           `hcl:"cluster_addr,optional"`
-	ClusterName    string           `hcl:"cluster_name,optional"`
-	LogLevel       string           `hcl:"log_level,optional"`
-	LogFormat      string           `hcl:"log_format,optional"`
-	PublicMetrics  bool             `hcl:"unauthenticated_metrics,optional"`
-	UI             *bool            `hcl:"ui,optional"`
-	OpenCeremonies []string         `hcl:"enable_unauthenticated_access,optional"`
-	Listeners      []listenerConfig `hcl:"listener,block"`
-	Seals          []*sealConfig    `hcl:"seal,block"`
-	Audit          *auditConfig     `hcl:"audit,block"`
-	Raft           *raftConfig      `hcl:"raft,block"`
-	Snapshots      *snapshotsConfig `hcl:"snapshots,block"`
-	Alarms         *alarmsConfig    `hcl:"alarms,block"`
+	NodeID          string           `hcl:"node_id,optional"`
+	DataDir         string           `hcl:"data_dir,optional"`
+	APIAddr         string           `hcl:"api_addr,optional"`
+	ClusterAddr     string           `hcl:"cluster_addr,optional"`
+	ClusterName     string           `hcl:"cluster_name,optional"`
+	LogLevel        string           `hcl:"log_level,optional"`
+	LogFormat       string           `hcl:"log_format,optional"`
+	PublicMetrics   bool             `hcl:"unauthenticated_metrics,optional"`
+	UI              *bool            `hcl:"ui,optional"`
+	OpenCeremonies  []string         `hcl:"enable_unauthenticated_access,optional"`
+	LocalCeremonies *bool            `hcl:"unauthenticated_local_ceremonies,optional"`
+	Listeners       []listenerConfig `hcl:"listener,block"`
+	Seals           []*sealConfig    `hcl:"seal,block"`
+	Audit           *auditConfig     `hcl:"audit,block"`
+	Raft            *raftConfig      `hcl:"raft,block"`
+	Snapshots       *snapshotsConfig `hcl:"snapshots,block"`
+	Alarms          *alarmsConfig    `hcl:"alarms,block"`
 
 	file       string          // path of the configuration file; "" for a development node
 	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
