@@ -44,7 +44,7 @@ func appendOf(term, prev, prevTerm, commit uint64, entries ...string) *raft.Appe
 func TestStaleFollowerEntriesAreNotCommitted(t *testing.T) {
 	t.Parallel()
 	for name, send := range map[string]func(*transport) appendFunc{
-		"by a leader of this release":     func(l *transport) appendFunc { return l.AppendEntries },
+		"by a leader of this release":     func(l *transport) appendFunc { return l.sendAppend },
 		"by a leader of earlier releases": func(l *transport) appendFunc { return l.NetworkTransport.AppendEntries },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestNodeRestartsAfterApplyingUncommittedEntry(t *testing.T) {
 	c.admit(1)
 	c.publishMemberList()
 	var answer raft.AppendEntriesResponse
-	if err := leader.AppendEntries("node1", "node1", committed, &answer); err != nil || !answer.Success {
+	if err := leader.sendAppend("node1", "node1", committed, &answer); err != nil || !answer.Success {
 		t.Fatalf("%+v, %v; the node says %v", answer, err, c.stores[1].Err())
 	}
 	waitFor(t, "the follower applies the committed entries", func() bool { return slices.Equal(c.machines[1].read(), []string{"one", "two", "three"}) })
@@ -130,7 +130,7 @@ func TestAppendCapsCommitIndexAtLastEntry(t *testing.T) {
 		{appendOf(6, 7, 5, 3), 3},
 	} {
 		answered := make(chan error, 1)
-		go func() { answered <- leader.AppendEntries("node1", "node1", at.sent, new(raft.AppendEntriesResponse)) }()
+		go func() { answered <- leader.sendAppend("node1", "node1", at.sent, new(raft.AppendEntriesResponse)) }()
 		select {
 		case rpc := <-earlier.Consumer():
 			if got := rpc.Command.(*raft.AppendEntriesRequest); got.LeaderCommitIndex != at.want {

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -206,8 +207,22 @@ func cappedCommitIndex(a *raft.AppendEntriesRequest) uint64 {
 // Consumer implements raft.Transport.
 func (t *transport) Consumer() <-chan raft.RPC { return t.incoming }
 
-// AppendEntries implements raft.Transport.
+var errTermOver = errors.New("this node's term as the leader is over")
+
+// AppendEntries implements raft.Transport. It sends nothing in a term that this node has left.
+//
+// Raft 1.7.3 reads a request's entries one by one, on a goroutine that outlives the leadership. If a new leader overwrites
+// the log between two reads, the request mixes two logs. The term rises before any overwrite, so a request that passes this
+// check after its reads comes from one log.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if r := t.store.raft.Load(); r == nil || r.CurrentTerm() != args.Term {
+		return errTermOver
+	}
+	return t.sendAppend(id, target, args, resp)
+}
+
+// sendAppend sends a request with its commit index capped.
+func (t *transport) sendAppend(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	request := *args
 	request.LeaderCommitIndex = cappedCommitIndex(args)
 	err := t.NetworkTransport.AppendEntries(id, target, &request, resp)
