@@ -99,8 +99,9 @@ var (
 	ErrBehind  = lease.ErrBehind
 )
 
-// Valid returns nil if a request may start now on the state at index. Errors: ErrNoLease,
-// ErrBehind.
+// Valid returns nil if a request may be served now from the state at index, which the caller must have
+// loaded just before: a state that was kept from earlier may pass although it lacks a revocation.
+// Errors: ErrNoLease, ErrBehind.
 func (l *Leases) Valid(index uint64) error {
 	if l.sole.Load() && l.store.Leading() {
 		return nil
@@ -210,8 +211,7 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 		return 0, ErrNoLease
 	}
 	asked := bootTime()
-	request := l.holder.Request(lease.At{Index: l.index()}, asked, l.store.opts.Now().UnixNano())
-	l.publish()
+	request := l.holder.Request(l.index(), asked, l.store.opts.Now().UnixNano())
 	l.mu.Unlock()
 	var answer leaseResponse
 	var err error
@@ -330,9 +330,7 @@ func (l *Leases) report(ctx context.Context, body []byte) (lease.Report, error) 
 	if l.life != life {
 		return lease.Report{}, &PeerError{"no_lease", ErrNoLease.Error()}
 	}
-	report := l.holder.Report(lease.At{Index: l.index()})
-	l.publish()
-	return report, nil
+	return l.holder.Report(l.index()), nil
 }
 
 // MinIndex returns the raft index that this node must have applied to serve under its lease.

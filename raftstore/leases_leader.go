@@ -236,8 +236,7 @@ func (l *Leases) Barrier(ctx context.Context, index uint64) (time.Duration, erro
 	l.mu.Lock()
 	own := lease.Report{}
 	if l.life != 0 {
-		own = l.holder.Report(lease.At{Index: l.index()})
-		l.publish()
+		own = l.holder.Report(l.index())
 	}
 	l.mu.Unlock()
 	g.mu.Lock()

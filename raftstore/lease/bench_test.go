@@ -4,7 +4,7 @@ import "testing"
 
 func BenchmarkValid(b *testing.B) {
 	h := NewHolder(1)
-	r := h.Request(At{}, at(0), 0)
+	r := h.Request(0, at(0), 0)
 	if err := h.Grant(Grant{"a", r.Nonce, 1, 5}, at(1)); err != nil {
 		b.Fatal(err)
 	}

@@ -12,9 +12,9 @@
 // the meaning of commands. Callers must guard Holder and Grantor with a lock; only Cell and the
 // immutable Lease are safe for concurrent use.
 //
-// Invariant: once Barrier has reported a command as done, Lease.Valid rejects every state older
-// than that command, on every node. This assumes that no clock runs more than 10% faster than
-// another.
+// Invariant: once Barrier has reported a command as done, any state that a node loads includes the
+// command or is rejected by Lease.Valid. A state that was loaded earlier has no such guarantee. This
+// assumes that no clock runs more than 10% faster than another.
 //
 // Start with Lease, then Holder, then Grantor. DESIGN.md has the protocol, its assumptions, the
 // safety proof and its limits. explore_test.go checks every order of events within fixed bounds.

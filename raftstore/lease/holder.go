@@ -10,7 +10,7 @@ type Holder struct {
 	life  Life
 	seq   uint64 // sequence number of the last lease request sent to the leader
 	term  uint64 // highest raft term in which a leader granted this node a lease; never decreases
-	floor uint64 // lowest state index that the node may serve from; raised by Grant and Report
+	floor uint64 // lowest state index that the node may serve from; raised by Grant
 	lease Lease
 	sent  []sent // unanswered requests, oldest first
 }
@@ -26,25 +26,19 @@ func NewHolder(life Life) Holder { return Holder{life: life} }
 // Request returns the next lease request to send to the leader.
 //
 // The request doubles as a [Report], so the node must already be serving from the given log
-// position. The lease is counted from the now argument, so read the clock before sending the
+// index. The lease is counted from the now argument, so read the clock before sending the
 // request. The wall argument is the node's wall clock in Unix nanoseconds.
-func (h *Holder) Request(at At, now Instant, wall int64) Request {
+func (h *Holder) Request(index uint64, now Instant, wall int64) Request {
 	if len(h.sent) == maxSent {
 		h.sent = h.sent[1:]
 	}
 	h.seq++
 	h.sent = append(h.sent[:len(h.sent):len(h.sent)], sent{h.seq, now})
-	r := h.Report(at)
-	return Request{Nonce: Nonce{h.life, h.seq}, Index: r.Index, Wall: wall}
+	return Request{Nonce: Nonce{h.life, h.seq}, Index: index, Wall: wall}
 }
 
-// Report returns a message telling the leader that the state has reached the given position. From
-// then on, Valid rejects any state older than at.Barrier, even for client requests already in
-// progress. The leader relies on this promise when it finishes a revocation barrier.
-func (h *Holder) Report(at At) Report {
-	h.floor = max(h.floor, min(at.Barrier, at.Index))
-	return Report{Life: h.life, Index: at.Index}
-}
+// Report returns a message telling the leader that the node already serves from the given log index.
+func (h *Holder) Report(index uint64) Report { return Report{Life: h.life, Index: index} }
 
 // Grant accepts a lease from the leader. The lease's duration is counted from when it was
 // requested. Errors: ErrUnknownNonce, ErrLowerTerm, ErrLate.

@@ -15,7 +15,7 @@ func at(d time.Duration) Instant { return Instant(100*time.Second + d) }
 func leased(t *testing.T) Holder {
 	t.Helper()
 	h := NewHolder(7)
-	r := h.Request(At{12, 10}, at(0), 0)
+	r := h.Request(12, at(0), 0)
 	if err := h.Grant(Grant{"a", r.Nonce, 3, 10}, at(time.Second)); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestHolderIgnoresInvalidGrants(t *testing.T) {
 		{"a lower term after a drop", ErrLowerTerm, func(h *Holder, first, _ Request) error {
 			_ = h.Grant(Grant{"a", first.Nonce, 3, 1}, at(0))
 			h.Drop()
-			r := h.Request(At{}, at(0), 0)
+			r := h.Request(0, at(0), 0)
 			return h.Grant(Grant{"b", r.Nonce, 2, 1}, at(0))
 		}},
 		{"asked before a drop", ErrUnknownNonce, func(h *Holder, first, _ Request) error {
@@ -127,15 +127,15 @@ func TestHolderIgnoresInvalidGrants(t *testing.T) {
 		}},
 		{"forgotten among many", ErrUnknownNonce, func(h *Holder, first, _ Request) error {
 			for range maxSent {
-				h.Request(At{}, at(0), 0)
+				h.Request(0, at(0), 0)
 			}
 			return h.Grant(Grant{"a", first.Nonce, 3, 1}, at(0))
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := NewHolder(7)
-			first := h.Request(At{}, at(0), 0)
-			second := h.Request(At{}, at(1), 0)
+			first := h.Request(0, at(0), 0)
+			second := h.Request(0, at(1), 0)
 			before := h
 			if err := c.do(&h, first, second); !errors.Is(err, c.want) {
 				t.Errorf("%v, want %v", err, c.want)
@@ -147,27 +147,16 @@ func TestHolderIgnoresInvalidGrants(t *testing.T) {
 	}
 }
 
-func TestReportedIndexAppliesToInFlightRequests(t *testing.T) {
+func TestMinimumIndexNeverFalls(t *testing.T) {
 	t.Parallel()
 	h := leased(t)
-	before := h.Lease()
-	if r := h.Report(At{Index: 20, Barrier: 15}); r != (Report{7, 20}) {
-		t.Errorf("report %+v", r)
-	}
-	after := h.Lease()
-	if before.Valid(at(1), 12) != nil {
-		t.Error("a published lease changed")
-	}
-	if after.Valid(at(1), 14) != ErrBehind || after.Valid(at(1), 15) != nil {
-		t.Error("a view from before the reported command still passes, or one from after it does not")
-	}
 	h.Drop()
-	r := h.Request(At{20, 15}, at(2), 0)
-	if err := h.Grant(Grant{"a", r.Nonce, 3, 10}, at(2)); err != nil {
+	r := h.Request(12, at(2), 0)
+	if err := h.Grant(Grant{"a", r.Nonce, 3, 5}, at(2)); err != nil {
 		t.Fatal(err)
 	}
-	if again := h.Lease(); again.Valid(at(2), 14) != ErrBehind {
-		t.Error("Drop reset the reported floor")
+	if l := h.Lease(); l.Valid(at(2), 9) != ErrBehind || l.Valid(at(2), 10) != nil {
+		t.Errorf("the minimum index is %d, want 10 as in the first grant", l.MinIndex())
 	}
 }
 
@@ -183,16 +172,12 @@ func TestHolderProperty(t *testing.T) {
 		var term, least uint64
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			now += Instant(rapid.Int64Range(0, int64(time.Second)).Draw(t, "passed"))
-			switch rapid.IntRange(0, 5).Draw(t, "step") {
+			switch rapid.IntRange(0, 4).Draw(t, "step") {
 			case 0, 1:
-				asked[h.Request(At{}, now, 0).Nonce.Seq] = now
+				asked[h.Request(0, now, 0).Nonce.Seq] = now
 			case 2:
 				h.Drop()
 				until = 0
-			case 3:
-				b := rapid.Uint64Range(0, 50).Draw(t, "barrier")
-				h.Report(At{b + 1, b})
-				least = max(least, b)
 			default:
 				g := Grant{"a", Nonce{1, rapid.Uint64Range(0, h.seq+1).Draw(t, "seq")},
 					rapid.Uint64Range(1, 5).Draw(t, "term"), rapid.Uint64Range(0, 50).Draw(t, "min")}

@@ -11,8 +11,8 @@ type Lease struct {
 	until Instant
 }
 
-// Valid returns nil if the node may respond from the state at index. The caller must load the lease
-// first and read the time afterwards. Errors: ErrNoLease, ErrBehind.
+// Valid returns nil if the node may respond from the state at index. The caller must load that state
+// first, then the lease, and then read the time. Errors: ErrNoLease, ErrBehind.
 func (l *Lease) Valid(now Instant, index uint64) error {
 	// A time before the lease's start means that the clock went backwards and cannot be trusted.
 	if l == nil || now < l.from || now >= l.until {
@@ -36,9 +36,7 @@ func (l *Lease) Until() Instant { return l.until }
 // Cell publishes a Holder's lease to request goroutines. The zero Cell holds no lease.
 type Cell struct{ p atomic.Pointer[Lease] }
 
-// Publish makes l the current lease. Call it after every Holder method that can change the lease,
-// and before sending the resulting Request or Report. Those messages tell the leader that this node
-// already enforces the lease's new minimum index.
+// Publish makes l the current lease. Call it after Holder.Grant and Holder.Drop.
 func (c *Cell) Publish(l Lease) { c.p.Store(&l) }
 
 // Load returns the last published lease, or the zero Lease. It never returns nil.

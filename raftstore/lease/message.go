@@ -11,13 +11,6 @@ type Nonce struct {
 	Seq  uint64
 }
 
-// At is a state's position in the raft log. Both fields must be read from the same version of the
-// state.
-type At struct {
-	Index   uint64 // index of the last applied command
-	Barrier uint64 // index of the last applied command that needs a revocation barrier; at most Index
-}
-
 // Request asks the leader for a lease. Like Report, it also carries the holder's state index.
 type Request struct {
 	Nonce Nonce
@@ -25,11 +18,9 @@ type Request struct {
 	Wall  int64 // the holder's wall clock in Unix nanoseconds
 }
 
-// Report tells the leader that a lease holder has applied the log up to Index. The holder makes two
-// promises, which last until it restarts or is unsealed again (see [Life]). New client requests see
-// the state at Index or later. And every request is served from a state that includes all
-// revocations up to Index, because Lease.Valid rejects older states. A revocation here is any
-// command that needs a revocation barrier.
+// Report tells the leader that a lease holder has applied the log up to Index. The holder promises
+// that every view of the state that it loads from now on is at Index or later, until it restarts or is
+// unsealed again (see [Life]).
 type Report struct {
 	Life  Life
 	Index uint64

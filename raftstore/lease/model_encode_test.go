@@ -55,7 +55,7 @@ func (e *encoder) node(n *node) {
 	for _, c := range n.log {
 		e.put(c.term, c.voters)
 	}
-	e.put(uint64(n.commit), uint64(n.applied), uint64(n.lives), uint64(n.told), n.peak, uint64(n.asked), uint64(n.slot+1), n.views)
+	e.put(uint64(n.commit), uint64(n.applied), uint64(n.lives), uint64(n.told), n.peak, uint64(n.asked), uint64(n.slot+1), uint64(n.stale))
 	h := &n.holder
 	e.put(h.seq, h.term, h.floor, uint64(len(h.sent)))
 	if h.lease.until > n.clock {

@@ -21,7 +21,7 @@ const (
 	doCrash                 // node a restarts from a snapshot at index b
 	doReport                // node a reports its applied index to leader b
 	doTake                  // node a starts a client request: checks the lease, reads the state
-	doAnswer                // node a rechecks the lease and responds to the client
+	doAnswer                // node a checks the result on its newest view, rechecks the lease and responds to the client
 	doTick                  // time advances by steps[a] (to the next expiry if a is -1), with clock rates rates[b]
 	doDrop                  // node a drops its lease (only in random walks)
 	doRepeat                // message number a arrives and may arrive again (only in random walks)
@@ -196,7 +196,6 @@ func (w *world) do(a action) {
 	case doApply:
 		n := &w.nodes[i]
 		n.applied = n.commit
-		n.views |= 1 << n.applied
 		if n.leads && n.applied >= n.epoch && n.log[n.epoch-1].term == n.grantor.leadership.Term {
 			n.grantor.Open(uint64(n.epoch), w.alone || w.noWait)
 		}
@@ -264,18 +263,14 @@ func (w *world) settle() {
 func (w *world) ask(i int, leader int8) {
 	n := &w.nodes[i]
 	n.asked++
-	floor := n.holder.floor
-	r := n.holder.Request(w.at(n), n.clock, 0)
-	w.unfloor(n, floor)
+	r := n.holder.Request(uint64(n.applied), n.clock, 0)
 	w.send(msg{kind: msgAsk, from: int8(i), to: leader, nonce: r.Nonce, index: r.Index})
 }
 
 func (w *world) report(i int, leader int8) {
 	n := &w.nodes[i]
 	n.told = n.applied
-	floor := n.holder.floor
-	r := n.holder.Report(w.at(n))
-	w.unfloor(n, floor)
+	r := n.holder.Report(uint64(n.applied))
 	w.send(msg{kind: msgReport, from: int8(i), to: leader, nonce: Nonce{Life: r.Life}, index: r.Index})
 }
 
@@ -294,22 +289,18 @@ func (w *world) startRequest(i int) {
 	}
 }
 
+// answer finishes a client request. As in the server, the result is checked again on the newest view,
+// so that is the view which it rests on.
 func (w *world) answer(i int) {
 	n := &w.nodes[i]
+	if !w.keptView {
+		n.slot = n.applied
+	}
 	l := n.holder.Lease()
 	if (w.once || l.Valid(n.clock, uint64(n.slot)) == nil) && n.slot < w.returned {
 		w.bad = fmt.Sprintf("node %s answers from index %d after the barrier of %d was done", ids(w.scope.nodes)[i], n.slot, w.returned)
 	}
 	n.slot = -1
-}
-
-// at returns a node's log position. Every command in the model needs a revocation barrier.
-func (w *world) at(n *node) At { return At{uint64(n.applied), uint64(n.applied)} }
-
-func (w *world) unfloor(n *node, floor uint64) {
-	if w.noFloor {
-		n.holder.floor = floor
-	}
 }
 
 func (w *world) send(m msg) { w.msgs = append(w.msgs, m) }
@@ -342,7 +333,7 @@ func (w *world) crash(i, snapshot int) {
 	n := &w.nodes[i]
 	n.lives++
 	*n = node{clock: n.clock, term: n.term, log: n.log, commit: snapshot, applied: snapshot, told: snapshot, lives: n.lives,
-		asked: n.asked, slot: -1, views: 1 << snapshot, holder: NewHolder(life0(i, n.lives))}
+		asked: n.asked, slot: -1, holder: NewHolder(life0(i, n.lives))}
 }
 
 // tick advances true time by steps[s], or to the next expiry if s is negative. Each clock advances
@@ -412,16 +403,18 @@ func (w *world) barriers() {
 	}
 }
 
-// check verifies the invariants. Once a command's revocation barrier has finished, Valid must
-// reject every state that lacks the command. This includes a node's earlier states, which a request
-// in progress may still hold.
+// check verifies the invariants. A view that a node loads after a command's revocation barrier has
+// finished, and that lacks the command, must never pass Valid, however long the node pauses between the
+// load and the check.
 func (w *world) check() {
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		l := n.holder.Lease()
-		old := n.views & (1<<w.returned - 1)
-		if view := bits.Len64(old) - 1; old != 0 && l.Valid(n.clock, uint64(view)) == nil {
-			w.bad = fmt.Sprintf("node %s may serve from index %d after the barrier of %d was done", ids(w.scope.nodes)[i], view, w.returned)
+		if n.applied < w.returned {
+			n.stale = n.applied
+		}
+		if n.stale != 0 && l.Valid(n.clock, uint64(n.stale)) == nil {
+			w.bad = fmt.Sprintf("node %s may serve from index %d after the barrier of %d was done", ids(w.scope.nodes)[i], n.stale, w.returned)
 		}
 		if l.term < n.peak && l.until > n.clock {
 			w.bad = fmt.Sprintf("node %s went back from term %d to a lease of term %d", ids(w.scope.nodes)[i], n.peak, l.term)

@@ -17,11 +17,10 @@ type rules struct {
 	staleMin   bool // a lease requires its holder to have applied only the term's first command, not the latest one
 	selfEcho   bool // the leader counts itself toward the majority without rechecking its term
 	anyLife    bool // a node's reported index still counts after the node restarts
-	noFloor    bool // after reporting an index to the leader, a node still answers client requests from an older state
+	keptView   bool // the recheck before responding uses the view that the request began with, not the newest
 	laterTerm  bool // a deposed leader finishes revocation barriers for its successor's commands
 	noEpoch    bool // a leader grants before its term's first command is applied
 	anyEcho    bool // voters' answers to earlier rounds count for the current round
-	keepLease  bool // a sole member keeps the lease from its previous term
 	oldVoters  bool // confirmation rounds ignore changes to the set of voters since the election
 }
 
@@ -90,8 +89,8 @@ type node struct {
 	grantor Grantor
 	match   []int // as leader: each follower's match index
 	asked   int
-	slot    int    // state index seen by the client request in progress, or -1
-	views   uint64 // bit i is set if the node's state has been at index i since the last restart
+	slot    int // state index seen by the client request in progress, or -1
+	stale   int // highest index at which the node has been while it lacked a command whose barrier was done; 0 if none
 }
 
 // entry is a raft log entry. It includes the set of voters as of that entry.
@@ -121,7 +120,7 @@ func number(id string) int { return int(id[0] - 'a') }
 func newWorld(s *scope, r rules) *world {
 	w := &world{scope: s, rules: r, returned: 1}
 	for i := range s.nodes {
-		n := node{clock: 100_000_000_000, term: 1, log: []entry{{1, 1<<s.voters - 1}}, commit: 1, applied: 1, told: 1, slot: -1, views: 1 << 1}
+		n := node{clock: 100_000_000_000, term: 1, log: []entry{{1, 1<<s.voters - 1}}, commit: 1, applied: 1, told: 1, slot: -1}
 		n.holder = NewHolder(life0(i, 0))
 		w.nodes = append(w.nodes, n)
 	}
@@ -144,7 +143,7 @@ func (w *world) lead(i int, term uint64) {
 	n.voters = last(n.log).voters
 	n.match = make([]int, w.scope.nodes)
 	n.match[i] = len(n.log)
-	if w.alone && !w.keepLease {
+	if w.alone {
 		n.holder.Drop()
 	}
 	if w.noWait {

@@ -23,7 +23,6 @@ func TestModelCheckerCatchesMutants(t *testing.T) {
 	lower := again
 	lower.early, lower.ticks, lower.targets = true, 0, []int{0, 1}
 	grows := scope{voters: 1, nodes: 3, asks: 1, elections: 1, changes: 2, ticks: 1, only: []int{2}, targets: []int{0}, elects: []int{1}}
-	alone := scope{voters: 1, nodes: 1, asks: 1, elections: 1, alone: true}
 	for _, c := range []struct {
 		name  string
 		rules rules
@@ -39,10 +38,9 @@ func TestModelCheckerCatchesMutants(t *testing.T) {
 		{"a sole voter with a replica does not wait", rules{noWait: true}, sole, []int{slow, slow}},
 		{"grants before the epoch command", rules{noEpoch: true}, epoch, []int{slow, slow, slow}},
 		{"rounds ask the voters of long ago", rules{oldVoters: true}, grows, []int{slow, slow, slow}},
-		{"a leader that is alone keeps its lease", rules{keepLease: true}, alone, []int{slow}},
 		{"lower terms are accepted", rules{lowerTerms: true}, lower, []int{slow, slow, slow}},
 		{"the lease is looked at once", rules{once: true}, client, []int{slow, slow}},
-		{"reports do not bind requests already begun", rules{noFloor: true}, client, []int{slow, slow}},
+		{"the second look is at the view that the request began with", rules{keptView: true}, client, []int{slow, slow}},
 		{"grants carry an old index", rules{staleMin: true}, replica, []int{slow, slow}},
 		{"a report counts for the next life", rules{anyLife: true}, killed, []int{slow, slow}},
 		{"a replaced leader ends its successor's barriers", rules{laterTerm: true}, later, []int{slow, slow, slow}},

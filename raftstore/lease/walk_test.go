@@ -142,7 +142,7 @@ func TestRandomWalksCatchMutants(t *testing.T) {
 		"no wait":     {noWait: true},
 		"stale index": {staleMin: true},
 		"once":        {once: true},
-		"no floor":    {noFloor: true},
+		"kept view":   {keptView: true},
 	} {
 		k, bad := walks(r, 2000)
 		if bad == "" {

@@ -99,8 +99,8 @@ func (n *Node) Begin(o Origin) (*Call, error) {
 // BeginUnaudited is like Begin but succeeds while the audit log is unwritable, so that a node can
 // always be sealed. The call's audit records are then written once the log recovers.
 func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
-	serving, v := n.Replica.ServingPeriod.Load(), n.Replica.View()
-	if v == nil {
+	serving := n.Replica.ServingPeriod.Load()
+	if n.Replica.View() == nil {
 		if err := n.Replica.CheckInitialized(); err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func (n *Node) BeginUnaudited(o Origin) (*Call, error) {
 	if serving == 0 || n.Replica.Sealing.Load() {
 		return nil, errs.Sealed
 	}
-	v, err := n.Replica.LeasedView(v)
+	v, err := n.Replica.LeasedView()
 	if err != nil {
 		return nil, err
 	}

@@ -105,11 +105,10 @@ func (n *Node) Reauthenticate(c *Call) error {
 // servingView returns the latest view that this node may serve from. Errors: errs.NoLease,
 // errs.NoLeader, and errs.Sealed if the node was sealed at any time since the request began.
 func (n *Node) servingView(c *Call) (*replica.View, error) {
-	v := n.Replica.View()
-	if v == nil || n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.servingPeriod {
+	if n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.servingPeriod {
 		return nil, errs.Sealed
 	}
-	return n.Replica.LeasedView(v)
+	return n.Replica.LeasedView()
 }
 
 // expired reports whether the caller's token has expired. This depends on the clock, so the result

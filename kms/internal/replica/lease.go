@@ -22,10 +22,12 @@ func (r *Replica) mayServe(v *View) error {
 // lagTimeout is how long a request waits for the local state to reach a required index.
 const lagTimeout = 250 * time.Millisecond
 
-// LeasedView returns a view of the state that is recent enough for the node's serving lease. It
-// normally returns its argument. If that view is too old, it waits briefly for a newer one. Errors:
-// errs.Sealed, errs.NoLease, errs.NoLeader.
-func (r *Replica) LeasedView(v *View) (*View, error) {
+// LeasedView returns the newest view of the state, if the node's serving lease allows serving from it.
+// If the view is too old, it waits briefly for a newer one. It takes no view from its caller, because
+// the lease vouches only for one that is loaded now; see raftstore/lease. Errors: errs.Sealed,
+// errs.NoLease, errs.NoLeader.
+func (r *Replica) LeasedView() (*View, error) {
+	v := r.View()
 	err := r.mayServe(v)
 	if errors.Is(err, raftstore.ErrNoLease) && r.store.Leading() {
 		r.awaitOwnLease()
