@@ -33,7 +33,11 @@ func (s *State) recovered() int64 {
 // BatchAlive reports whether a batch token is valid at the given time, in Unix nanoseconds. As for a
 // stored token, the caller must also check that its application is not blocked.
 func (s *State) BatchAlive(b *stored.Batch, now int64) bool {
-	return batchAlive(s, s.Mounts(), s.Trees.Tokens.ByHash.Get, s.Trees.Applications.Get, b, now)
+	token := func(hash []byte) (*stored.Token, bool) {
+		t := s.Token(hash)
+		return t, t != nil && !t.IsOrphanedSession()
+	}
+	return batchAlive(s, s.Mounts(), token, s.Trees.Applications.Get, b, now)
 }
 
 // batchAlive holds every check of a batch token against the state, for requests and for Apply alike.

@@ -112,18 +112,22 @@ const (
 )
 
 // RevokeToken removes a token and its descendants. If Orphan is set, its children become orphans
-// instead. Result: int, the number of tokens removed.
+// instead, except its console sessions. Result: int, the number of tokens removed.
 type RevokeToken struct {
 	Hash   []byte `codec:"h"`
 	Orphan bool   `codec:"o"`
 }
+
+// sessionEndLevel is the first feature level that removes console sessions with their token. Below it they
+// become orphans, which only requests refuse; see stored.Token.IsOrphanedSession.
+const sessionEndLevel uint64 = 7
 
 func (c *RevokeToken) apply(tx *txn) error {
 	if _, ok := tx.tokens.ByHash.Get(c.Hash); !ok {
 		return stateerr.ErrTokenMissing
 	}
 	if c.Orphan {
-		tx.tokens.OrphanChildren(c.Hash)
+		tx.tokens.OrphanChildren(c.Hash, func(t *stored.Token) bool { return !t.IsSession() || !tx.atLevel(sessionEndLevel) })
 	}
 	tx.result = tx.tokens.RemoveTree(c.Hash)
 	return nil

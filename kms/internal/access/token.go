@@ -45,7 +45,7 @@ func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 			return false
 		}
 		if len(t.Parent) == 0 {
-			return !t.IsSession() // a console session ends with its token, even after revoke-orphan
+			return !t.IsOrphanedSession()
 		}
 	}
 	return false

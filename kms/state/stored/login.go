@@ -22,6 +22,10 @@ const SessionParent = "session_of"
 // IsSession reports whether t is a console session.
 func (t *Token) IsSession() bool { return t.Path == SessionPath }
 
+// IsOrphanedSession reports whether t is a console session whose token was revoked without its children.
+// Such a session has ended, and so has every token below it.
+func (t *Token) IsOrphanedSession() bool { return t.IsSession() && len(t.Parent) == 0 }
+
 // LoginRole is the key in Token.Meta that names the AppRole used to log in.
 const LoginRole = "role_name"
 

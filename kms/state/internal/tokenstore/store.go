@@ -73,13 +73,13 @@ func (tx *Txn) Insert(t *stored.Token) {
 	}
 }
 
-// OrphanChildren detaches a token's children from it.
-func (tx *Txn) OrphanChildren(hash []byte) {
+// OrphanChildren detaches the selected children of a token from it.
+func (tx *Txn) OrphanChildren(hash []byte, selected func(*stored.Token) bool) {
 	for _, child := range tx.childrenOf(hash) {
-		tx.Children.Delete(childPath(hash, child))
-		if old, ok := tx.ByHash.Get(child); ok {
+		if old, ok := tx.ByHash.Get(child); ok && selected(old) {
 			t := *old
 			t.Parent = nil
+			tx.Children.Delete(childPath(hash, child))
 			tx.ByHash.Insert(child, &t)
 		}
 	}
