@@ -47,7 +47,8 @@ func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*stor
 		return nil, err
 	}
 	hash := credential.TokenHash(token)
-	if t := stored.BatchToken(content, hash[:]); access.TokenAlive(c.View, t, now) {
+	// No node makes a batch token with the root policy, but whoever has opened a backup could forge one.
+	if t := stored.BatchToken(content, hash[:]); access.TokenAlive(c.View, t, now) && !t.Root() {
 		return t, nil
 	}
 	return nil, nil
