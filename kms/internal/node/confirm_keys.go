@@ -17,7 +17,8 @@ import (
 const retirementGrace = 3 * time.Second
 
 // ProducesWith notes that a key version signed or encrypted part of the response. Confirm withholds
-// the response if that version is suspended, compromised or deleted during the call.
+// the response if that version is suspended, compromised or deleted during the call, or falls below
+// the key's minimum versions.
 func (c *Call) ProducesWith(v *stored.KeyVersion) {
 	if n := len(c.produced); n == 0 || c.produced[n-1] != v {
 		c.produced = append(c.produced, v)
@@ -77,6 +78,8 @@ func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
+	case u.Number < max(k.MinEncryption, k.MinDecryption) && u.Number != k.SignerNumber():
+		return errs.ChangedMeanwhile("minimum version of the key", u.Name)
 	case now.State == stored.Retired && now.RemoveAt != 0:
 		// A rotation retired the key version during the request. Its public key stays published for
 		// a while, so the token may still be sent within retirementGrace.

@@ -130,14 +130,14 @@ func TestResultIsWithheldIfKeyVersionBecomesUnusable(t *testing.T) {
 				do = n.Transit.Encrypt
 			}
 			want := tc.want
-			// Raising min_decryption_version does not affect an encryption in progress.
+			// Nobody could decrypt the result, but a retry may get a newer version.
 			if want == errs.VersionTooOld && op == "encrypt" {
-				want = nil
+				want = errs.Busy
 			}
 			if _, err := do(c, ref, items, true); !errors.Is(err, want) {
 				t.Errorf("%s under a version that became %s meanwhile: %v", op, name, err)
 			}
-			if records := n.RecordsOf(c); len(records) == 0 || (records[len(records)-1].Outcome == audit.OutcomeWithheld) != (want != nil) {
+			if records := n.RecordsOf(c); len(records) == 0 || records[len(records)-1].Outcome != audit.OutcomeWithheld {
 				t.Errorf("%s, %s: the last record is wrong: %+v", op, name, records)
 			}
 		}
