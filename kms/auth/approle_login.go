@@ -193,7 +193,7 @@ func (s *Service) commitWithCredentials(ctx context.Context, c *node.Call, rec *
 	var done machine.Applied
 	err := s.confirmAddress(c, found.role.Name)
 	if err == nil {
-		done, err = s.proposer.Propose(ctx, id, cmd)
+		done, err = s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Mount: c.MountBasis(), Command: cmd})
 	}
 	if errors.Is(err, errs.InvalidCredentials) {
 		err = errs.InvalidCredentials // drop the error's details, so that all failed logins look the same

@@ -19,6 +19,7 @@ import (
 func appRoleMount(c *node.Call) (*stored.Mount, error) {
 	path, _, _ := mountpath.CutAppRole(c.Path)
 	if m := c.View.Mounts().At(path + "/"); m != nil && m.Type == stored.AppRoleMount {
+		c.UsesMount(m)
 		return m, nil
 	}
 	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method is enabled at %s/, and approle is the only type that can be", gate.ScrubPath(path))

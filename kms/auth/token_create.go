@@ -234,6 +234,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 // lifetime returns the TTL, period and explicit max TTL to store for a new token. The TTL is 0 for
 // a root token that never expires.
 func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit time.Duration, err error) {
+	c.UsesMount(tokenMount(c))
 	ttl, period, explicit = wholeSeconds(req.TTL), min(wholeSeconds(req.Period), longestTTL(tokenMount(c))), wholeSeconds(req.ExplicitMax)
 	switch {
 	case ttl != 0 || period != 0:

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/signet-kms/signet/kms/state/btree"
@@ -55,7 +56,7 @@ func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	err := tx.checkDuplicate(n)
 	if err == nil && !tx.replayed {
 		// There is no rollback: a command must finish its checks before it changes anything.
-		if err = tx.checkCaller(n); err == nil {
+		if err = cmp.Or(tx.checkCaller(n), tx.checkMount(n)); err == nil {
 			err = n.Command.apply(tx)
 		}
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // basisLevel is the feature level that introduced Basis.
@@ -54,3 +55,20 @@ func (b Basis) minLevel() uint64 {
 
 // mountBasisLevel is the first feature level at which a command's Basis can refer to a mount.
 const mountBasisLevel uint64 = 3
+
+// MountCheckLevel is the feature level that introduced Numbered.Mount.
+const MountCheckLevel uint64 = 7
+
+// MountBasis returns the value of Numbered.Mount for a request that resolved m: the record's hash,
+// followed by its UUID.
+func MountBasis(m *stored.Mount) []byte { return append(BasedOn(m).Sum, m.UUID...) }
+
+// checkMount returns ErrStale if a command's mount was moved, disabled or tuned after the request resolved it.
+// Policy allowed a path and the command names a UUID, so after a move it would act where its caller has no right.
+func (tx *txn) checkMount(n *Numbered) error {
+	if len(n.Mount) == 0 {
+		return nil
+	}
+	sum, uuid := n.Mount[:sha256.Size], n.Mount[sha256.Size:]
+	return checkBasis(Basis{sum}, tx.mounts.Read().Find(string(uuid)))
+}

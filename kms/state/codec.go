@@ -1,6 +1,8 @@
 package state
 
 import (
+	"crypto/sha256"
+
 	"github.com/signet-kms/signet/kms/state/internal/dedup"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -18,6 +20,7 @@ type Numbered struct {
 	Once     *stored.Once // idempotency key; nil if the request had none
 	Caller   []byte       // hash of the authorising token, an encoded stored.Batch, or nil; see checkCaller
 	Rights   uint64       // revision of the caller's policies (State.Rights) when authorised; 0 skips the check for changes
+	Mount    []byte       // the mount that the request resolved (MountBasis); nil skips the check for changes
 	Command  Command
 }
 
@@ -33,6 +36,7 @@ type envelope struct {
 	Again    bool         `codec:"a,omitempty"`
 	Caller   []byte       `codec:"c,omitempty"` // since feature level 1
 	Rights   uint64       `codec:"r,omitempty"` // since feature level 2
+	Mount    []byte       `codec:"m,omitempty"` // since feature level 7
 }
 
 // Encode serializes n. The result must be encrypted before it is proposed to raft.
@@ -41,7 +45,7 @@ func Encode(n *Numbered) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return msgpack.Encode(&envelope{Kind: KindOf(n.Command), Epoch: n.Epoch, Seq: n.Seq, At: n.At, Proposal: n.Proposal, Body: body, Once: n.Once, Again: n.Again, Caller: n.Caller, Rights: n.Rights})
+	return msgpack.Encode(&envelope{Kind: KindOf(n.Command), Epoch: n.Epoch, Seq: n.Seq, At: n.At, Proposal: n.Proposal, Body: body, Once: n.Once, Again: n.Again, Caller: n.Caller, Rights: n.Rights, Mount: n.Mount})
 }
 
 // Decode is the inverse of Encode. Every error is a *stateerr.Corruption, because a leader checks
@@ -56,6 +60,9 @@ func Decode(b []byte) (*Numbered, error) {
 	}
 	if len(e.Caller) != 0 && len(e.Caller) != 32 && stored.DecodeBatch(e.Caller) == nil {
 		return nil, stateerr.Corruptf("caller's token hash has %d bytes, want 32", len(e.Caller))
+	}
+	if len(e.Mount) != 0 && len(e.Mount) <= sha256.Size {
+		return nil, stateerr.Corruptf("the basis of a mount has only %d bytes", len(e.Mount))
 	}
 	c, known := newCommand(e.Kind)
 	if !known {
@@ -72,5 +79,5 @@ func Decode(b []byte) (*Numbered, error) {
 	if err := e.Once.Validate(); err != nil {
 		return nil, err
 	}
-	return &Numbered{Epoch: e.Epoch, Seq: e.Seq, At: e.At, Proposal: e.Proposal, Again: e.Again, Once: e.Once, Caller: e.Caller, Rights: e.Rights, Command: c}, nil
+	return &Numbered{Epoch: e.Epoch, Seq: e.Seq, At: e.At, Proposal: e.Proposal, Again: e.Again, Once: e.Once, Caller: e.Caller, Rights: e.Rights, Mount: e.Mount, Command: c}, nil
 }

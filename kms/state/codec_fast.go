@@ -12,6 +12,7 @@ func (e *envelope) AppendTo(b []byte) []byte {
 	r.BytesIf('c', e.Caller)
 	r.Unsigned('e', e.Epoch)
 	r.Unsigned('k', uint64(e.Kind))
+	r.BytesIf('m', e.Mount)
 	if o := e.Once; o != nil {
 		r.Name('o')
 		once := msgpack.NewMap(r.Buf)
@@ -43,6 +44,8 @@ func (e *envelope) DecodeFrom(b []byte) bool {
 			out.Epoch = r.Unsigned()
 		case 'k':
 			out.Kind = Kind(r.Unsigned16())
+		case 'm':
+			out.Mount = r.BytesIf()
 		case 'o':
 			out.Once = &stored.Once{}
 			out.Once.Decode(&r)

@@ -18,9 +18,11 @@ type KeyRef struct {
 	Name  string
 }
 
-// FindMount returns the mount that ref names, or errs.NoMount.
+// FindMount returns the mount that ref names, or errs.NoMount. It ties the call to that mount; see
+// node.Call.UsesMount.
 func FindMount(c *node.Call, ref KeyRef) (*stored.Mount, error) {
 	if m := c.View.Mount(ref.Mount + "/"); m != nil {
+		c.UsesMount(m)
 		return m, nil
 	}
 	return nil, errs.Errorf(errs.NoMount, "no handler for route: no engine is mounted at %s/", gate.ScrubPath(ref.Mount))

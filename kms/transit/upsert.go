@@ -157,6 +157,7 @@ func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (
 func (s *Service) catchUp(ctx context.Context, c *node.Call) error {
 	fenced := c.Fenced
 	c.Fenced = false
+	c.ForgetMount()
 	s.node.Refresh(c)
 	err := s.node.Fence(ctx, c)
 	c.Fenced = c.Fenced || fenced

@@ -66,6 +66,7 @@ type Call struct {
 	Profile    *stored.Profile      // the profile used to issue JWTs, or nil
 	Accepted   []*stored.KeyVersion // key versions that decrypted or verified the request's input
 	produced   []*stored.KeyVersion // key versions that signed or encrypted part of the response
+	mount      *stored.Mount        // see UsesMount
 	needs      policy.Capability    // capabilities required on Path
 	conditions []condition          // extra checks registered with Require
 

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // condition is an extra check that Confirm runs before a response is sent. It receives a copy of
@@ -18,7 +21,7 @@ func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, ho
 
 // Confirm checks that a result may still be sent. The node must hold a serving lease and must not
 // have been sealed since Begin. The caller must still be authorized, and the call's key versions
-// must still be usable. On error the result must be withheld.
+// and mount must still be usable. On error the result must be withheld.
 //
 // Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
 // errs.VersionTooOld, errs.Busy, and those of stillAllowed.
@@ -31,7 +34,7 @@ func (n *Node) Confirm(c *Call) error {
 	if err := n.stillAllowed(v, c); err != nil {
 		return err
 	}
-	return c.stillUsable(v)
+	return errs.First(c.stillUsable(v), c.stillMounted(v))
 }
 
 // stillAllowed rechecks the caller, its policies and the call's conditions against the given view.
@@ -58,13 +61,24 @@ func (n *Node) stillAllowed(v *replica.View, c *Call) error {
 	return nil
 }
 
-// confirmCredentials rechecks a caller that sent a role id and secret id instead of a token. It
-// runs just before a write is proposed, because the state machine can recheck only tokens.
-func (n *Node) confirmCredentials(c *Call) error {
-	if c.Login == nil {
+// confirmWrite runs just before a write is proposed, and rechecks what the state machine cannot: a
+// role id and secret id in place of a token and, below state.MountCheckLevel, the mount and a console
+// session whose token is gone. An error for the mount satisfies errs.IsStale.
+func (n *Node) confirmWrite(c *Call) error {
+	if c.Login != nil {
+		return n.Confirm(c)
+	}
+	v := n.Replica.View()
+	if v == nil || v.Membership.Level >= state.MountCheckLevel && c.View.Membership.Level >= state.MountCheckLevel {
 		return nil
 	}
-	return n.Confirm(c)
+	if c.Token != nil && !access.TokenAlive(v, cmp.Or(v.Token(c.Token.Hash), c.Token), c.Now()) {
+		return errs.InvalidToken
+	}
+	if err := c.stillMounted(v); err != nil {
+		return errs.Stale(err)
+	}
+	return nil
 }
 
 // ConfirmSecret is like Confirm, for a response that contains a newly created secret. During a

@@ -31,7 +31,7 @@
 //   - Fail early, but after the policy check: [Node.Refuse].
 //   - Lock a record for read-modify-write: [Node.LockToWrite].
 //   - Declare preconditions to recheck before responding: [Call.ProducesWith], [Call.AcceptsWith],
-//     [Call.Require].
+//     [Call.UsesMount], [Call.Require].
 //   - Report missing records correctly on a follower (see stale.go): [Call.NoteMissing],
 //     [Call.NoteItemError], [Node.NeedsLatest].
 //   - Revoke something that is already gone: [Node.AwaitBarrier], [Node.AfterBarrier].
@@ -47,7 +47,7 @@
 //   - Change the view: [Node.Fence], [Node.Refresh], [Node.MoveTo], [Call.ReleaseState].
 //   - Authorize: [Node.Admit], [Node.Confirm], [Node.ConfirmWaiting].
 //   - Detect a repeated request: [Call.Repeated], [Call.EarlierResult].
-//   - Commit through n.Proposer: [Call.Authority], [Call.Rights], [Call.Committed].
+//   - Commit through n.Proposer: [Call.Authority], [Call.Rights], [Call.MountBasis], [Call.Committed].
 //   - Audit: [Node.Finish], [Node.Record], [Node.NewRecord], [Node.Withhold], [Call.WarnUnrecorded].
 //
 // # For the transport, in request order

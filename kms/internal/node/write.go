@@ -84,12 +84,12 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
 		return nil, err
 	}
-	if err := errs.First(checkAbandoned(ctx, began), n.confirmCredentials(c)); err != nil {
+	if err := errs.First(checkAbandoned(ctx, began), n.confirmWrite(c)); err != nil {
 		return nil, errs.First(n.Record(a, err), err)
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
-	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(), Command: cmd})
+	done, err := n.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Once: c.Once, Caller: c.Authority(), Rights: c.Rights(), Mount: c.MountBasis(), Command: cmd})
 	if c.Replayed = done.Replayed; c.Replayed || errors.Is(err, errs.IdempotencyMismatch) || errors.Is(err, errs.IdempotencySpent) {
 		a.Note("idempotent", "repeated") // a concurrent request used the idempotency key first
 	}
