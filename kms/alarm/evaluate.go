@@ -25,7 +25,7 @@ type finding struct {
 // the changes.
 func (s *Service) evaluate(now time.Time, found map[key]finding) (changes []*audit.Record) {
 	counts, elsewhere := s.peerTotals(now)
-	own := s.events.snapshot()
+	own := s.events.nextRound()
 	for k, c := range own {
 		counts[k] += c.sum
 	}
@@ -35,6 +35,9 @@ func (s *Service) evaluate(now time.Time, found map[key]finding) (changes []*aud
 		if threshold := s.threshold(k); threshold > 0 && count > threshold/2 {
 			// Only a node that saw an event raises the alarm, because it can name a request.
 			found[k] = finding{count >= threshold && own[k].sum > 0 && !elsewhere[k], countFields(count, threshold, own[k].sample)}
+			if count >= threshold && s.enabled(k.Alarm) {
+				changes = append(changes, s.raiseNewcomers(now, k, own[k], count, threshold)...)
+			}
 		}
 	}
 	for k, f := range found {
@@ -60,6 +63,24 @@ func (s *Service) evaluate(now time.Time, found map[key]finding) (changes []*aud
 		k := key{tokenSpike, subject}
 		_, active := s.active[k]
 		b.learn(now, counts[k], active || elsewhere[k])
+	}
+	return changes
+}
+
+// raiseNewcomers raises an alarm with subjectOthers once for each newcomer, even if it is raised already.
+// The caller holds mu.
+func (s *Service) raiseNewcomers(now time.Time, k key, c counter, count, threshold int64) (changes []*audit.Record) {
+	for i, one := range c.newcomers {
+		fields := countFields(count, threshold, one.request)
+		fields["other_subject"] = one.subject
+		if i == len(c.newcomers)-1 && c.unnamed > 0 {
+			fields["unnamed_events"] = strconv.Itoa(c.unnamed)
+		}
+		if _, active := s.active[k]; !active {
+			s.active[k] = now
+		}
+		s.raised[k.Alarm]++
+		changes = append(changes, record(opRaised, k, fields))
 	}
 	return changes
 }

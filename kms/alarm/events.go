@@ -9,6 +9,11 @@ const (
 	window      = 5 * time.Minute // time over which events are counted
 	buckets     = 30              // steps in which the window slides
 	maxSubjects = 64              // subjects of one alarm that are counted separately
+
+	// Limits on naming the subjects beyond maxSubjects.
+	maxNamed          = 32   // of one alarm in one round
+	maxNamedPerRemote = 8    // of those, from one address
+	maxRemembered     = 4096 // beyond this, a subject may be named twice
 )
 
 // events counts this node's events in a sliding window.
@@ -26,6 +31,38 @@ type counter struct {
 	sum     int64
 	sample  sample
 	votes   int64 // lead of the sample's caller in a Boyer-Moore majority vote
+
+	// For subjectOthers only.
+	named     map[string]bool // subjects that have been among the newcomers
+	newcomers []newcomer      // since the last round
+	unnamed   int             // events of further new subjects since the last round
+}
+
+// newcomer is the first event of a subject that is counted under subjectOthers. Each raises that alarm
+// again, or a caller who fills all places could hide the subjects that come after it.
+type newcomer struct {
+	subject string
+	request sample
+}
+
+func (c *counter) noteNewcomer(subject string, request sample) {
+	if c.named[subject] {
+		return
+	}
+	sameRemote := 0
+	for _, other := range c.newcomers {
+		if other.request.remote == request.remote {
+			sameRemote++
+		}
+	}
+	if len(c.newcomers) >= maxNamed || sameRemote >= maxNamedPerRemote {
+		c.unnamed++
+		return
+	}
+	if c.named == nil || len(c.named) >= maxRemembered {
+		c.named = map[string]bool{}
+	}
+	c.named[subject], c.newcomers = true, append(c.newcomers, newcomer{subject, request})
 }
 
 func newEvents(now time.Time) *events {
@@ -36,7 +73,7 @@ func newEvents(now time.Time) *events {
 func (e *events) add(k key, n int64, request sample) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	c := e.counters[k]
+	c, subject := e.counters[k], k.Subject
 	if c == nil && e.subjects[k.Alarm] >= maxSubjects {
 		k.Subject = subjectOthers
 		c = e.counters[k]
@@ -45,6 +82,9 @@ func (e *events) add(k key, n int64, request sample) {
 		c = &counter{}
 		e.counters[k] = c
 		e.subjects[k.Alarm]++
+	}
+	if k.Subject != subject {
+		c.noteNewcomer(subject, request)
 	}
 	e.totals[k.Alarm] += n
 	c.buckets[e.bucket] += n
@@ -75,12 +115,19 @@ func (e *events) advance(now time.Time) {
 	}
 }
 
-func (e *events) snapshot() map[key]counter {
+func (e *events) snapshot() map[key]counter { return e.copyCounters(false) }
+
+// nextRound is like snapshot, but returns each newcomer only once.
+func (e *events) nextRound() map[key]counter { return e.copyCounters(true) }
+
+func (e *events) copyCounters(endRound bool) map[key]counter {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	out := make(map[key]counter, len(e.counters))
 	for k, c := range e.counters {
-		out[k] = *c
+		if out[k] = *c; endRound {
+			c.newcomers, c.unnamed = nil, 0
+		}
 	}
 	return out
 }

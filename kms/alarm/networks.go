@@ -13,8 +13,8 @@ import (
 
 const (
 	maxOrigins        = 20_000 // known pairs of application and network
-	maxPerApplication = 256
-	maxPending        = 4096 // unknown pairs in one round
+	maxPerApplication = 256    // known networks of one application, and its unknown ones in one round
+	maxPending        = 4096   // unknown pairs in one round
 	forgetAfterDays   = 90
 )
 
@@ -49,6 +49,7 @@ type networks struct {
 	known        map[origin]*sighting
 	applications map[string]application
 	pending      map[origin]sample // unknown here; settled after the peers were asked
+	pendingOf    map[string]int    // application → its origins in pending
 	at           cursor
 	today        int64
 	dropped      uint64 // sightings that exceeded a limit
@@ -59,7 +60,7 @@ func dayOf(t time.Time) int64 { return t.Unix() / (24 * 60 * 60) }
 func newNetworks(now time.Time) *networks {
 	return &networks{
 		known: map[origin]*sighting{}, applications: map[string]application{}, pending: map[origin]sample{},
-		at: cursor{Run: random.UUID()}, today: dayOf(now),
+		pendingOf: map[string]int{}, at: cursor{Run: random.UUID()}, today: dayOf(now),
 	}
 }
 
@@ -69,8 +70,11 @@ func (n *networks) see(at origin, r *audit.Record) {
 	defer n.mu.Unlock()
 	if known := n.known[at]; known != nil {
 		n.touch(known, n.today)
-	} else if len(n.pending) < maxPending {
+	} else if _, waits := n.pending[at]; waits {
 		n.pending[at] = sampleOf(r)
+	} else if len(n.pending) < maxPending && n.pendingOf[at.Application] < maxPerApplication {
+		n.pending[at] = sampleOf(r)
+		n.pendingOf[at.Application]++
 	} else {
 		n.dropped++
 	}
@@ -124,7 +128,7 @@ func (n *networks) settle(now time.Time, learnFor time.Duration) map[origin]samp
 		n.forget()
 	}
 	found := n.pending
-	n.pending = map[origin]sample{}
+	n.pending, n.pendingOf = map[origin]sample{}, map[string]int{}
 	for at := range found {
 		// Abs ends a learning time that began under a clock far ahead.
 		if app, ok := n.applications[at.Application]; !ok || now.Sub(app.first).Abs() < learnFor || n.known[at] != nil || !at.Network.IsValid() {

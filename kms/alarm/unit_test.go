@@ -48,6 +48,21 @@ func TestNetworksAreBoundedAndCopiedInPages(t *testing.T) {
 	}
 }
 
+func TestOneApplicationCannotHideTheNewNetworkOfAnother(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	n := newNetworks(now)
+	n.see(origin{"shop", netip.MustParsePrefix("192.0.2.0/24")}, &audit.Record{})
+	n.settle(now, time.Hour)
+	for i := range maxPending {
+		n.see(origin{"noisy", netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i)}), 24)}, &audit.Record{})
+	}
+	n.see(origin{"shop", netip.MustParsePrefix("198.51.100.0/24")}, &audit.Record{})
+	if found := n.settle(now.Add(2*time.Hour), time.Hour); len(found) != 1 {
+		t.Errorf("%d new networks", len(found))
+	}
+}
+
 func TestAClockStepForgetsNoNetwork(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
