@@ -13,9 +13,13 @@ import (
 // maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
 const maxIdempotencyKey = 255
 
+// sessionOnceLevel is the feature level from which every node looks for a console session's
+// idempotency records among those of its token.
+const sessionOnceLevel = 7
+
 // Idempotent makes the call's write take effect at most once. If the same caller repeats the
 // request with the same key, it gets the original result. Results are kept for a day, up to 10,000
-// per caller. Refused writes are not kept and may be retried under the same key. Reads are
+// per token, including those of its console sessions. Refused writes are not kept and may be retried under the same key. Reads are
 // unaffected.
 //
 // key must be 1 to 255 printable ASCII characters, or the error is errs.BadRequest. The remaining
@@ -39,6 +43,12 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 	}
 	hashed := sha256.Sum256([]byte("signet idempotency key v1\x00" + key))
 	c.Once = &stored.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
+	// A record outlives its session, so each new session would add room for more. A record from before
+	// sessionOnceLevel is still under the session's own accessor.
+	if t := c.Token; t != nil && t.IsSession() && c.View.Membership.Level >= sessionOnceLevel && c.EarlierResult() == nil {
+		own := sha256.Sum256(append(hashed[:], t.Accessor...)) // the keys of two sessions must not collide
+		c.Once.Caller, c.Once.Key = t.Meta[stored.SessionParent], own[:]
+	}
 	return nil
 }
 
