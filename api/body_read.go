@@ -38,6 +38,7 @@ type body struct {
 	reserved int64
 	from     *pool // memory pool that the reserved bytes are charged to
 	by       holders
+	counted  bool // rate limits have counted its items, so a retry of the request must not
 }
 
 // readBody reads the body within the route's limit. The caller must call drop on the result.
@@ -183,6 +184,7 @@ func (rq *request) body(from *budget) (*body, error) {
 	if err != nil {
 		return nil, err
 	}
+	b.counted = false // bodies are pooled
 	if rq.route.timeout != quick || rq.s.kms.Core.Replica.MayBeStale() && !rq.consistency.Latest {
 		rq.held = b
 	}

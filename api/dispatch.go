@@ -121,7 +121,7 @@ func (s *Server) authenticate(rq *request) error {
 	case gateway:
 		return rq.authenticateGateway()
 	}
-	return rq.authenticateToken()
+	return rq.authenticateCoalescing()
 }
 
 // begin starts a kms.Call once this node is as up to date as the request's consistency headers

@@ -70,6 +70,9 @@ func (rq *request) decode(in any) error {
 	if err == nil {
 		rq.empty, err = findEmptyFields(text, in)
 	}
+	if err == nil {
+		err = rq.limitItems(b, in)
+	}
 	return err
 }
 

@@ -43,6 +43,7 @@ type call struct {
 	neverWrapped bool          // true if an enclosing Wrap does not apply to the call
 
 	batchable *batchable // if set, the first attempt may share a batch request with concurrent calls
+	coalesce  string     // value of wire.HeaderCoalesce, or ""
 
 	// accept reports whether a response with a status above 299 is a result rather than an error.
 	accept func(status int, body []byte) bool
@@ -54,6 +55,8 @@ type response struct {
 	retryAfter time.Duration
 	warnings   []string // warnings sent in the response headers
 	body       []byte
+
+	mayCoalesce bool // the node answered wire.CoalesceAllowed
 }
 
 // exchange performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
@@ -209,6 +212,9 @@ func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secr
 	if idemKey != "" {
 		req.Header.Set(wire.HeaderIdempotencyKey, idemKey)
 	}
+	if cl.coalesce != "" {
+		req.Header.Set(wire.HeaderCoalesce, cl.coalesce)
+	}
 	c.setIndexHeader(cl, req.Header)
 	cl.setWrapHeader(req.Header)
 	resp, err := c.http.Do(req)
@@ -227,7 +233,10 @@ func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secr
 	if resp.StatusCode >= 300 && resp.StatusCode < 400 {
 		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
 	}
-	return &response{status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content}, true, nil
+	return &response{
+		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,
+		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed,
+	}, true, nil
 }
 
 func (cl call) urlPath() string {
@@ -305,20 +314,23 @@ func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 
 // run sends a call that returns no data, and reports any warnings.
 func (c *Client) run(ctx context.Context, cl call) error {
+	_, err := c.runForWarnings(ctx, cl)
+	return err
+}
+
+// runForWarnings is like run, but also returns the warnings.
+func (c *Client) runForWarnings(ctx context.Context, cl call) ([]string, error) {
 	got, err := c.send(ctx, cl)
 	if err != nil {
-		return err
-	}
-	c.warnAll(got.warnings)
-	if len(got.body) == 0 {
-		return nil
+		return nil, err
 	}
 	var env wire.Envelope[jsontext.Value]
-	if err := cl.decode(got, &env); err != nil {
-		return err
+	if len(got.body) != 0 {
+		err = cl.decode(got, &env)
 	}
-	c.warnAll(env.Warnings)
-	return nil
+	warnings := append(got.warnings, env.Warnings...)
+	c.warnAll(warnings)
+	return warnings, err
 }
 
 func (c *Client) warnAll(warnings []string) {

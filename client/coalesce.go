@@ -48,11 +48,15 @@ type share struct {
 // attemptCoalesced is like attempt, but may share a batch request with concurrent calls. It replaces
 // the first attempt only, so each call keeps its own token, deadline, retries and failover.
 func (c *Client) attemptCoalesced(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, body []byte) (*response, bool, error) {
-	if common, item, ok := c.splitForBatch(ctx, cl, body); ok {
-		path := cl.path // the batch may outlive this call, so it must not refer to cl.body
-		key := laneKey{node: base, path: path, common: string(common), token: sha256.Sum256([]byte(token.Reveal()))}
-		m := c.coalescer.join(ctx, key, item, cl.batchable.limit, func(ctx context.Context, items [][]byte) []share {
-			return c.sendBatch(ctx, path, base, token, batchBody(common, items), len(items))
+	common, item, ok := c.splitForBatch(ctx, cl, body)
+	if !ok {
+		return c.attempt(ctx, cl, base, token, idemKey, body)
+	}
+	to := destination{node: base, path: cl.path, token: sha256.Sum256([]byte(token.Reveal()))}
+	if c.coalescer.permits.has(to) {
+		// The batch may outlive this call, so it must not refer to cl.body.
+		m := c.coalescer.join(ctx, laneKey{to, string(common)}, item, cl.batchable.limit, func(ctx context.Context, items [][]byte) []share {
+			return c.sendBatch(ctx, to, token, batchBody(common, items), len(items))
 		})
 		defer c.coalescer.leave(m)
 		select {
@@ -64,7 +68,10 @@ func (c *Client) attemptCoalesced(ctx context.Context, cl call, base *url.URL, t
 			}
 		}
 	}
-	return c.attempt(ctx, cl, base, token, idemKey, body)
+	cl.coalesce = wire.CoalesceAsk
+	got, reached, err := c.attempt(ctx, cl, base, token, idemKey, body)
+	c.coalescer.permits.learn(to, got)
+	return got, reached, err
 }
 
 // whyEnded returns an error that matches both the error of ctx and its cause. A single request fails with
@@ -105,11 +112,13 @@ func batchBody(common []byte, items [][]byte) []byte {
 
 // sendBatch sends a batch of n items once, and returns a share for each.
 //
-// Only a failure of the node or a rate limit is passed on. Any other may be the fault of one item, so
-// the calls then send their own requests, which gives each its own error and audit record.
-func (c *Client) sendBatch(ctx context.Context, path string, base *url.URL, token Secret, body []byte, n int) []share {
-	cl := call{method: http.MethodPost, path: path}
-	got, _, err := c.attempt(ctx, cl, base, token, "", body)
+// Only a failure of the node or a rate limit is passed on. Any other may be the fault of one item, or
+// the node's refusal to count the calls as one. The calls then send their own requests, which gives each
+// its own error and audit record.
+func (c *Client) sendBatch(ctx context.Context, to destination, token Secret, body []byte, n int) []share {
+	cl := call{method: http.MethodPost, path: to.path, coalesce: wire.CoalesceBatch}
+	got, _, err := c.attempt(ctx, cl, to.node, token, "", body)
+	c.coalescer.permits.learn(to, got)
 	shares := make([]share, n)
 	var refused *Error
 	switch {

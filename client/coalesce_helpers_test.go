@@ -25,6 +25,8 @@ type gate struct {
 	t *testing.T
 	c *Client
 
+	forbids bool // responses do not allow coalescing
+
 	mu      sync.Mutex
 	arrived []*heldRequest
 }
@@ -51,6 +53,9 @@ func gated(t *testing.T, cfg Config, test func(t *testing.T, g *gate)) {
 		}
 		g := &gate{t: t, c: c}
 		c.http.Transport = g
+		if c.coalescer != nil {
+			c.coalescer.permits.assumed = true
+		}
 		test(t, g)
 		time.Sleep(time.Hour) // unanswered calls time out
 		synctest.Wait()
@@ -91,6 +96,9 @@ func (g *gate) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, io.ErrUnexpectedEOF
 		}
 		w := httptest.NewRecorder()
+		if !g.forbids && r.Header.Get(wire.HeaderCoalesce) != "" {
+			w.Header().Set(wire.HeaderCoalesce, wire.CoalesceAllowed)
+		}
 		handler(w, r)
 		return w.Result(), nil
 	}

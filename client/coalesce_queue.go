@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"crypto/sha256"
-	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -19,6 +17,7 @@ const (
 // its own, except one for each batch in flight.
 type coalescer struct {
 	maxWait time.Duration
+	permits permits
 
 	mu    sync.Mutex        // guards lanes, and all that they and their members refer to
 	lanes map[laneKey]*lane // only lanes that have a call
@@ -30,9 +29,8 @@ func newCoalescer() *coalescer {
 
 // laneKey holds everything that the calls of a batch must have in common.
 type laneKey struct {
-	node         *url.URL
-	path, common string
-	token        [sha256.Size]byte // a hash, so that printing a Client cannot show the token
+	destination
+	common string
 }
 
 // batchSender sends one batch, and returns a share for each item.

@@ -66,7 +66,7 @@ type Config struct {
 	Warn func(warning string)
 	// NoCoalescing gives every call of [Signer.Sign] and [JWT.Sign] a request of its own. By default,
 	// concurrent calls share batch requests, which costs the server much less. A batch has one
-	// request ID, and counts as one request for rate limits and for a token's num_uses.
+	// request ID. Calls that a rate limit or a token's num_uses counts never share one.
 	NoCoalescing bool
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -31,6 +33,8 @@ type Quota struct {
 	// Block is the penalty for exceeding the limit: for this long, the quota rejects all of the
 	// caller's requests that Path covers.
 	Block time.Duration
+	// CountItems counts each item of a batch as a request. By default a batch counts once.
+	CountItems bool
 }
 
 // ListQuotas returns the names of all rate limits.
@@ -69,7 +73,14 @@ func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	if q.Block != 0 {
 		body.BlockInterval = wire.DurationOf(q.Block)
 	}
-	return s.c.run(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body})
+	if q.CountItems {
+		body.CountItems = wire.BoolOf(true)
+	}
+	warnings, err := s.c.runForWarnings(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body})
+	if q.CountItems && slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "count_items") }) {
+		return errors.New("the rate limit was written, but counts a batch once: the node is too old to count items; upgrade it and write the limit again")
+	}
+	return err
 }
 
 // DeleteQuota removes a rate limit if it exists.

@@ -34,9 +34,10 @@ type batchProxy struct {
 	t      *testing.T
 	client *client.Client
 
-	hold            atomic.Bool // whether arriving requests are held until their caller leaves
-	held            chan struct{}
-	served, batches atomic.Int64
+	hold    atomic.Bool // whether arriving requests are held until their caller leaves
+	vouch   atomic.Bool // whether refusals allow coalescing too, so that a later round can still form a batch
+	held    chan struct{}
+	batches atomic.Int64
 }
 
 func newBatchProxy(t *testing.T, n *apitest.Node, token string) *batchProxy {
@@ -46,12 +47,6 @@ func newBatchProxy(t *testing.T, n *apitest.Node, token string) *batchProxy {
 	p, node := &batchProxy{t: t, held: make(chan struct{})}, httputil.NewSingleHostReverseProxy(target)
 	transport := n.Transport()
 	node.Transport = transport
-	node.ModifyResponse = func(r *http.Response) error {
-		if r.StatusCode == http.StatusOK {
-			p.served.Add(1)
-		}
-		return nil
-	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if p.hold.Load() {
@@ -63,6 +58,9 @@ func newBatchProxy(t *testing.T, n *apitest.Node, token string) *batchProxy {
 			p.batches.Add(1)
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
+		if p.vouch.Load() {
+			w.Header().Set(wire.HeaderCoalesce, wire.CoalesceAllowed)
+		}
 		node.ServeHTTP(w, r)
 	}))
 	p.client, err = client.New(client.Config{Addresses: []string{server.URL}, Token: client.StaticToken(wire.SecretOf(token)), Timeout: 5 * time.Minute})
@@ -73,7 +71,7 @@ func newBatchProxy(t *testing.T, n *apitest.Node, token string) *batchProxy {
 
 // together makes the calls 0 to 7 concurrently, behind four calls that never reach the node. A stalled
 // machine may still send each by itself, so it repeats them until some have shared a batch. It returns
-// the errors of the last round.
+// the errors of the last round. The node must have allowed coalescing in an earlier response.
 func (p *batchProxy) together(call func(ctx context.Context, i int) error) (errs [8]error) {
 	p.t.Helper()
 	ctx, cancel := context.WithCancel(p.t.Context())
@@ -153,47 +151,71 @@ func TestCoalescedCallsOnARealNode(t *testing.T) {
 	// The contexts of a derived key share a batch.
 	n.Must("transit/keys/derived", object{"type": "ed25519", "derived": true})
 	p := newBatchProxy(t, n, n.Root())
-	errs := p.together(signAndVerify(p.signer("derived", client.SignerOptions{Context: "a"}), p.signer("derived", client.SignerOptions{Context: "b"})))
+	derived := signAndVerify(p.signer("derived", client.SignerOptions{Context: "a"}), p.signer("derived", client.SignerOptions{Context: "b"}))
+	must(t, derived(t.Context(), 0))
+	errs := p.together(derived)
 	must(t, errs[:]...)
-
-	// Each request takes one use of a token, whether it is a batch or not.
-	const uses = 1000
-	n.Policy("signer", `path "transit/*" { capabilities = ["read", "update"] }`)
-	token := n.Must("auth/token/create", object{"policies": []string{"signer"}, "num_uses": uses}).Text("auth", "client_token")
-	p = newBatchProxy(t, n, token)
-	sign := signAndVerify(p.signer("p256", client.SignerOptions{}))
-	errs = p.together(sign)
-	must(t, errs[:]...)
-	if left := number(t, n.Must("auth/token/lookup", object{"token": token}), "data", "num_uses"); left != uses-p.served.Load() {
-		t.Errorf("%d uses are left after %d requests", left, p.served.Load())
-	}
 
 	// After a revocation, every call is refused in a request of its own.
+	n.Policy("signer", `path "transit/*" { capabilities = ["read", "update"] }`)
+	token := n.NewToken("signer")
+	p = newBatchProxy(t, n, token)
+	sign := signAndVerify(p.signer("p256", client.SignerOptions{}))
+	must(t, sign(t.Context(), 0))
 	n.Must("auth/token/revoke", object{"token": token})
-	alone, ids := sign(t.Context(), 0), map[string]bool{}
-	for _, err := range p.together(sign) {
+	p.vouch.Store(true)
+	errs, ids := p.together(sign), map[string]bool{}
+	alone := sign(t.Context(), 0)
+	for _, err := range errs {
 		ids[wantSameRefusal(t, err, alone)] = true
 	}
 	if !errors.Is(alone, client.ErrInvalidToken) || len(ids) != len(errs) {
 		t.Errorf("%v, in %d requests", alone, len(ids))
 	}
 
-	// A rate limit refuses a batch like any request.
-	p = newBatchProxy(t, n, n.NewToken("signer"))
-	sign = signAndVerify(p.signer("p256", client.SignerOptions{}))
-	n.Must("sys/quotas/rate-limit/daily", object{"rate": 1, "interval": "24h", "path": "transit/sign"})
-	must(t, sign(t.Context(), 0))
-	for _, err := range p.together(sign) {
-		if refused := (*client.Error)(nil); !errors.As(err, &refused) || refused.Code != wire.RateLimited || refused.RetryAfter == 0 {
-			t.Errorf("over the limit: %v", err)
-		}
-	}
+	everyCallIsCounted(t, n)
 }
 
+// The last release cannot tell the SDK whether a batch would change a count.
 func TestCoalescedCallsOnTheLastRelease(t *testing.T) {
 	skipIfShort(t, "builds the last release")
 	t.Parallel()
-	coalescedCallsGetTheirOwnOutcomes(t, apitest.New(t, apitest.Durability("os"), apitest.Runs(released.Path(t))))
+	everyCallIsCounted(t, apitest.New(t, apitest.Durability("os"), apitest.Runs(released.Path(t))))
+}
+
+// everyCallIsCounted makes 100 concurrent calls where a token's uses, or a new rate limit, allow 10.
+func everyCallIsCounted(t *testing.T, n *apitest.Node) {
+	n.Must("transit/keys/counted", object{"type": "ed25519"})
+	n.Policy("signer", `path "transit/*" { capabilities = ["read", "update"] }`)
+	for _, per := range []string{"", "token", "source"} {
+		uses, want := 0, wire.RateLimited
+		if per == "" {
+			uses, want = 12, wire.InvalidToken // one for the public key, and one for the first call
+		}
+		p := newBatchProxy(t, n, n.Must("auth/token/create", object{"policies": []string{"signer"}, "num_uses": uses}).Text("auth", "client_token"))
+		sign := signAndVerify(p.signer("counted", client.SignerOptions{}))
+		must(t, sign(t.Context(), 0))
+		if per != "" {
+			n.Must("sys/quotas/rate-limit/daily", object{"rate": 10, "interval": "24h", "per": per, "path": "transit/sign/counted"})
+		}
+		var calls sync.WaitGroup
+		var signed atomic.Int32
+		for i := range 100 {
+			calls.Go(func() {
+				if err, refused := sign(t.Context(), i), (*client.Error)(nil); err == nil {
+					signed.Add(1)
+				} else if !errors.As(err, &refused) || refused.Code != want {
+					t.Errorf("per %q: %v", per, err)
+				}
+			})
+		}
+		if calls.Wait(); signed.Load() != 10 {
+			t.Errorf("per %q: %d signatures", per, signed.Load())
+		}
+		if per != "" {
+			wantStatus(t, n.Do("DELETE", "sys/quotas/rate-limit/daily", n.Root(), nil), 204)
+		}
+	}
 }
 
 // coalescedCallsGetTheirOwnOutcomes signs and issues tokens in batches. It returns the jti of a token
@@ -204,6 +226,7 @@ func coalescedCallsGetTheirOwnOutcomes(t *testing.T, n *apitest.Node) (jti strin
 		n.Must("transit/keys/"+key, object{"type": keyType})
 		sign := signAndVerify(p.signer(key, client.SignerOptions{}))
 		n.Must("transit/keys/"+key+"/rotate", nil) // the signer stays on version 1
+		must(t, sign(t.Context(), 0))
 		errs := p.together(sign)
 		must(t, errs[:]...)
 
@@ -239,6 +262,7 @@ func coalescedCallsGetTheirOwnOutcomes(t *testing.T, n *apitest.Node) (jti strin
 			}
 			return err
 		}
+		must(t, issue(t.Context(), 0))
 		errs := p.together(issue)
 		wantSameRefusal(t, errs[3], issue(t.Context(), 3))
 		errs[3] = nil

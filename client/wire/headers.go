@@ -28,6 +28,9 @@ const (
 	// HeaderConsistency, with the value "strict", asks for a linearizable read: the response
 	// reflects all writes acknowledged earlier, by any node.
 	HeaderConsistency = "X-Signet-Consistency"
+	// HeaderCoalesce lets the SDK merge calls into a batch only where that changes no count. See
+	// [CoalesceAsk].
+	HeaderCoalesce = "X-Signet-Coalesce"
 	// HeaderEffective confirms that a revocation or restriction is in force: every node applies it
 	// to requests that start after this response. The header's value is "everywhere".
 	HeaderEffective = "X-Signet-Effective"
@@ -39,4 +42,16 @@ const (
 	HeaderWarning = "X-Signet-Warning"
 	// HeaderRetryAfter is the number of seconds to wait before retrying after a 429 or 503.
 	HeaderRetryAfter = "Retry-After"
+)
+
+// Values of [HeaderCoalesce].
+const (
+	// CoalesceAsk, in a request, asks whether calls like this one may share a batch.
+	CoalesceAsk = "ask"
+	// CoalesceBatch, in a request, says that the batch's items are separate calls. If a rate limit or
+	// the token's num_uses would count them, the node answers 400 and counts nothing.
+	CoalesceBatch = "batch"
+	// CoalesceAllowed, in the response to either, says that nothing counts this token's requests on
+	// this path.
+	CoalesceAllowed = "allowed"
 )

@@ -12,7 +12,7 @@ const (
 )
 
 // QuotaRequest is the body of PUT sys/quotas/rate-limit/:name, which replaces the whole quota. Rate
-// is required. The fields after Per exist for Vault compatibility. Values that Signet cannot honour
+// is required. The fields after CountItems exist for Vault compatibility. Values that Signet cannot honour
 // are rejected, because ignoring them would enforce a different limit than the caller intended.
 type QuotaRequest struct {
 	Path          String   `json:"path,omitzero"`           // mount or path to limit, including everything below it. "" covers all requests, and a trailing "*" matches any suffix
@@ -20,6 +20,7 @@ type QuotaRequest struct {
 	Interval      Duration `json:"interval,omitzero"`       // period that the rate refers to; default 1 s
 	BlockInterval Duration `json:"block_interval,omitzero"` // how long a caller is blocked after exceeding the rate; default 0
 	Per           String   `json:"per,omitzero"`            // how requests are grouped for counting: "source" (default), "token" or "application"
+	CountItems    Bool     `json:"count_items,omitzero"`    // each item of a batch counts as a request; by default a batch counts once
 
 	Name          String `json:"name,omitzero"`
 	Type          String `json:"type,omitzero"`
@@ -51,8 +52,9 @@ type QuotaData struct {
 	Path          string   `json:"path"`
 	Per           string   `json:"per"`
 	Rate          float64  `json:"rate"`
-	Interval      Duration `json:"interval"`       // period that the rate refers to: a number if it is whole seconds, otherwise a duration string
-	BlockInterval Duration `json:"block_interval"` // how long a caller is blocked after exceeding the rate, in the same format as interval
-	Role          string   `json:"role"`           // always ""; present for compatibility with Vault
-	Inheritable   bool     `json:"inheritable"`    // true for a global quota
+	Interval      Duration `json:"interval"`             // period that the rate refers to: a number if it is whole seconds, otherwise a duration string
+	BlockInterval Duration `json:"block_interval"`       // how long a caller is blocked after exceeding the rate, in the same format as interval
+	Role          string   `json:"role"`                 // always ""; present for compatibility with Vault
+	Inheritable   bool     `json:"inheritable"`          // true for a global quota
+	CountItems    bool     `json:"count_items,omitzero"` // each item of a batch counts as a request
 }

@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,6 +23,19 @@ type quotaSet struct {
 	source      []*limiter
 	token       []*limiter
 	application []*limiter
+
+	items *quotaSet // the same limiters, but only those that count items; nil if none does
+}
+
+func (q *quotaSet) add(l *limiter) {
+	switch l.quota.Per {
+	case stored.QuotaPerToken:
+		q.token = append(q.token, l)
+	case stored.QuotaPerApplication:
+		q.application = append(q.application, l)
+	default:
+		q.source = append(q.source, l)
+	}
 }
 
 func (q *quotaSet) all() []*limiter { return slices.Concat(q.source, q.token, q.application) }
@@ -60,13 +74,10 @@ func compileQuotas(st *state.State, old *quotaSet) *quotaSet {
 		if l == nil || l.quota != *q {
 			l = newLimiter(*q, maxBuckets)
 		}
-		switch q.Per {
-		case stored.QuotaPerToken:
-			set.token = append(set.token, l)
-		case stored.QuotaPerApplication:
-			set.application = append(set.application, l)
-		default:
-			set.source = append(set.source, l)
+		set.add(l)
+		if q.Items {
+			set.items = cmp.Or(set.items, &quotaSet{})
+			set.items.add(l)
 		}
 	})
 	if set.source == nil && set.token == nil && set.application == nil {
@@ -86,7 +97,7 @@ func (s *Service) LimitSource(o node.Origin) error {
 	if neverLimited(o.Path) || isQuotaAdminPath(o.Path) {
 		return nil
 	}
-	return admit(o.Path, s.elapsed(), scope{quotasOf(v).source, o.Source(), "from this address"})
+	return admit(o.Path, s.elapsed(), quotasOf(v).sourceScope(&o))
 }
 
 // LimitToken counts an authenticated request against the per-token and per-application quotas.
@@ -102,10 +113,7 @@ func (s *Service) LimitToken(c *node.Call, caller policy.Caller) error {
 	if caller.Public { // it has no credential, so a per-token limit would be shared by all users
 		return s.LimitLogin(c, caller.Application)
 	}
-	if c.Token != nil && c.Token.IsSession() { // or any token could multiply its limit by opening sessions
-		caller.Accessor = c.Token.Meta[stored.SessionParent]
-	}
-	return admit(c.Path, s.elapsed(), scope{quotas.token, caller.Accessor, "with this token"}, quotas.applicationScope(caller.Application))
+	return admit(c.Path, s.elapsed(), quotas.tokenScope(c, caller.Accessor), quotas.applicationScope(caller.Application))
 }
 
 // LimitLogin counts a login with valid credentials against the per-application quotas. Error:
@@ -116,6 +124,17 @@ func (s *Service) LimitLogin(c *node.Call, application string) error {
 		return nil
 	}
 	return admit(c.Path, s.elapsed(), quotas.applicationScope(application))
+}
+
+func (q *quotaSet) sourceScope(o *node.Origin) scope {
+	return scope{q.source, o.Source(), "from this address"}
+}
+
+func (q *quotaSet) tokenScope(c *node.Call, accessor string) scope {
+	if c.Token != nil && c.Token.IsSession() { // or any token could multiply its limit by opening sessions
+		accessor = c.Token.Meta[stored.SessionParent]
+	}
+	return scope{q.token, accessor, "with this token"}
 }
 
 // applicationScope returns the scope for an application, or an empty scope if name is empty.
@@ -156,6 +175,13 @@ type scope struct {
 // counts against none of them. All matching limiters are locked together to make the check and the
 // update atomic.
 func admit(path string, now int64, scopes ...scope) error {
+	return admitMany(path, now, 1, 0, scopes...)
+}
+
+// admitMany is admit for n requests at once, of which paid are counted already. n must not exceed the
+// burst of a quota that covers path. A refusal gives the time until all n fit, because a retry is
+// counted from the start.
+func admitMany(path string, now, n, paid int64, scopes ...scope) error {
 	type hold struct {
 		l *limiter
 		b *bucket
@@ -175,17 +201,18 @@ func admit(path string, now int64, scopes ...scope) error {
 			l.mu.Lock()
 			b := l.bucket(c.key, now)
 			holds = append(holds, hold{l, b})
-			if l.wait(b, now) == 0 {
+			if l.wait(b, now, n-paid) == 0 {
 				continue
 			}
-			if w := l.startBlock(b, now); w > wait {
+			l.startBlock(b, now)
+			if w := l.wait(b, now, n); w > wait {
 				strictest, label, wait = l, c.label, w
 			}
 		}
 	}
 	for _, h := range holds {
 		if strictest == nil {
-			h.l.consume(h.b, now)
+			h.l.consume(h.b, now, n-paid)
 		}
 		h.l.mu.Unlock()
 	}

@@ -91,22 +91,21 @@ func (l *limiter) sweep(now int64) {
 	}
 }
 
-// wait returns the time until b has capacity for one request, or 0 if it has capacity now. l.mu
+// wait returns the time until b has capacity for n requests, or 0 if it has capacity now. l.mu
 // must be held.
-func (l *limiter) wait(b *bucket, now int64) int64 {
-	return max(max(b.fullAt, now)+l.cost-l.capacity-now, b.blockedUntil-now, 0)
+func (l *limiter) wait(b *bucket, now, n int64) int64 {
+	return max(max(b.fullAt, now)+n*l.cost-l.capacity-now, b.blockedUntil-now, 0)
 }
 
-// consume charges one request to b. Call it only if l.wait returned 0. l.mu must be held.
-func (l *limiter) consume(b *bucket, now int64) { b.fullAt = max(b.fullAt, now) + l.cost }
+// consume charges n requests to b. Call it only if l.wait returned 0. l.mu must be held.
+func (l *limiter) consume(b *bucket, now, n int64) { b.fullAt = max(b.fullAt, now) + n*l.cost }
 
-// startBlock blocks a client that exceeded the limit for the quota's block_interval, and returns
-// how long the client must wait. An existing block is not extended. l.mu must be held.
+// startBlock blocks a client that exceeded the limit for the quota's block_interval. An existing
+// block is not extended. l.mu must be held.
 //
 // The overflow bucket is never blocked, because one client could then lock out all who share it.
-func (l *limiter) startBlock(b *bucket, now int64) int64 {
+func (l *limiter) startBlock(b *bucket, now int64) {
 	if b != &l.overflow && b.blockedUntil <= now && l.block > 0 {
 		b.blockedUntil = now + l.block
 	}
-	return l.wait(b, now)
 }

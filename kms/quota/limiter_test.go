@@ -276,16 +276,18 @@ func TestTheSharedBucketIsNeverBlocked(t *testing.T) {
 	l := newLimiter(stored.Quota{Name: "q", Per: stored.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)
 	now := int64(time.Hour)
 	own := l.bucket("first", now)
-	l.consume(own, now)
+	l.consume(own, now, 1)
 	shared := l.bucket("second", now)
 	if shared == own || shared != &l.overflow {
 		t.Fatal("the table is not full")
 	}
-	l.consume(shared, now)
-	if wait := l.startBlock(shared, now); wait > int64(time.Second) {
+	l.consume(shared, now, 1)
+	l.startBlock(shared, now)
+	if wait := l.wait(shared, now, 1); wait > int64(time.Second) {
 		t.Errorf("the shared bucket waits %s", time.Duration(wait))
 	}
-	if wait := l.startBlock(own, now); wait != int64(time.Hour) {
+	l.startBlock(own, now)
+	if wait := l.wait(own, now, 1); wait != int64(time.Hour) {
 		t.Errorf("the dedicated bucket waits %s", time.Duration(wait))
 	}
 }

@@ -27,7 +27,8 @@ const (
 // Write creates or replaces a rate limit, effective from the next request. A request must pass
 // every quota that covers its path, so one path can have both a per-second and a per-hour limit.
 //
-// It requires the update and sudo capabilities. Errors: errs.BadRequest, errs.Unsupported.
+// It requires the update and sudo capabilities. Errors: errs.BadRequest, errs.Unsupported,
+// errs.ClusterLevel.
 func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire.QuotaRequest) error {
 	if err := checkSupported(name, &req); err != nil {
 		s.node.Reject(c.Origin, c, err)
@@ -35,7 +36,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 	}
 	q := stored.Quota{
 		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, stored.QuotaPerSource), Rate: req.Rate.Value,
-		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value),
+		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value), Items: req.CountItems.Value,
 	}
 	v := node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}
 	// Serialize quota writes, so that concurrent ones cannot exceed maxQuotas.
@@ -55,6 +56,9 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		a.Record.Fields = map[string]string{
 			"quota": q.Name, "quota_path": q.Path, "per": q.Per, "rate": strconv.FormatFloat(q.Rate, 'g', -1, 64),
 			"interval": time.Duration(q.Interval).String(), "block_interval": time.Duration(q.Block).String(),
+		}
+		if q.Items {
+			a.Note("count_items", "true")
 		}
 		return &state.PutQuota{Quota: q}, nil
 	})
@@ -119,7 +123,7 @@ func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 			return errs.NotFound
 		}
 		out = wire.QuotaData{
-			Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Inheritable: q.Path == "",
+			Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Inheritable: q.Path == "", CountItems: q.Items,
 			Interval: wire.DurationOf(time.Duration(q.Interval)), BlockInterval: wire.DurationOf(time.Duration(q.Block)),
 		}
 		return nil

@@ -83,6 +83,14 @@ type PutQuota struct {
 	Quota stored.Quota `codec:"q"`
 }
 
+// itemQuotaLevel is the feature level that introduced stored.Quota.Items.
+const itemQuotaLevel = 7
+
+func (c *PutQuota) minLevel() uint64 { return levelIf(c.Quota.Items, itemQuotaLevel) }
+
+// downgrade keeps Items, so that the write is refused: without it the limit would allow more.
+func (c *PutQuota) downgrade(uint64) Command { return c }
+
 func (c *PutQuota) apply(tx *txn) error {
 	q := c.Quota
 	if q.Name == "" || q.Interval <= 0 || q.Rate <= 0 {

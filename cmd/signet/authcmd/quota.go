@@ -21,6 +21,7 @@ func newQuotaCommand(c *cli.Env) *cobra.Command {
 func newQuotaWriteCommand(c *cli.Env) *cobra.Command {
 	var rate, interval, block = wire.Float{}, wire.DurationOf(time.Second), wire.Duration{}
 	var path string
+	var countItems bool
 	per := wire.QuotaPerSource
 	cmd := &cobra.Command{
 		Use: "write NAME --rate N", Short: "create or replace a rate limit", Args: cli.ExactArgs("NAME"),
@@ -32,7 +33,7 @@ interval can admit almost twice as many requests.
 A request must pass every limit that covers its path, so two limits on one path give
 two windows. A path covers itself and everything below it. A trailing "*" matches any
 suffix, and an empty path covers everything. Requests over a limit get status 429 and
-the time to retry.
+the time to retry. A batch is one request, unless --count-items is given.
 
 Unseal, seal and status requests are never limited. Tokens that may write limits can
 always manage them.`,
@@ -46,6 +47,7 @@ always manage them.`,
 	f.StringVar(&path, "path", "", "path to limit, such as transit or transit/sign/web* (default: everything)")
 	f.Var(cli.ChoiceFlag{To: &per, Choices: []string{wire.QuotaPerSource, wire.QuotaPerToken, wire.QuotaPerApplication}}, "per", "count requests per source (address), token or application")
 	f.Var(cli.DurationFlag{To: &block}, "block", "block a client for this long once it exceeds the limit")
+	f.BoolVar(&countItems, "count-items", false, "count each item of a batch as a request")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		if !rate.Set {
 			return cli.Usage(cmd, "--rate is missing")
@@ -56,6 +58,7 @@ always manage them.`,
 		}
 		err = cl.Sys().WriteQuota(ctx, args[0], client.Quota{
 			Path: path, PerToken: per == wire.QuotaPerToken, PerApplication: per == wire.QuotaPerApplication, Rate: rate.Value, Interval: interval.Value, Block: block.Value,
+			CountItems: countItems,
 		})
 		if err != nil {
 			return err
@@ -80,7 +83,10 @@ func newQuotaReadCommand(c *cli.Env) *cobra.Command {
 }
 
 func quotaTable(q wire.QuotaData) func(io.Writer) error {
-	path, block := q.Path, "no"
+	path, block, counted := q.Path, "no", "requests"
+	if q.CountItems {
+		counted = "items"
+	}
 	if path == "" {
 		path = "everything"
 	}
@@ -91,7 +97,7 @@ func quotaTable(q wire.QuotaData) func(io.Writer) error {
 		cli.Row{"name", q.Name},
 		cli.Row{"path", path},
 		cli.Row{"for each", q.Per},
-		cli.Row{"requests", strconv.FormatFloat(q.Rate, 'g', -1, 64)},
+		cli.Row{counted, strconv.FormatFloat(q.Rate, 'g', -1, 64)},
 		cli.Row{"in", q.Interval.Value.String()},
 		cli.Row{"blocks for", block},
 	)

@@ -37,6 +37,7 @@ type Quota struct {
 	Rate     float64 `codec:"r"`           // requests per Interval
 	Interval int64   `codec:"i"`           // period that Rate refers to, in nanoseconds
 	Block    int64   `codec:"b,omitempty"` // how long a client that exceeds Rate is blocked, in nanoseconds
+	Items    bool    `codec:"c,omitempty"` // each item of a batch counts as a request
 }
 
 // Values of Quota.Per.
