@@ -216,6 +216,8 @@ func (s *Server) routes() []*route {
 		{"POST PUT", "sys/wrapping/unwrap", publicBody, commit, public, vaultAPI, "sys/wrapping/unwrap", "Exchange a wrapping token for its response, once. Send it as the client token, or in the body along with any valid client token.", handle(unwrapResponse)},
 		{"GET POST PUT", "sys/wrapping/lookup", publicBody, quick, public, vaultAPI, "sys/wrapping/lookup", "Describe a wrapping token without using it.", handle(lookupWrapping)},
 		{"POST PUT", "sys/wrapping/rewrap", controlBody, commit, token, vaultAPI, "sys/wrapping/rewrap", "Replace a wrapping token with a new one for the same response.", handle(rewrapResponse)},
+		{"GET", "sys/wrapping/owners", noBody, quick, token, signetAPI, "sys/wrapping/owners", "List the owners of wrapped responses, with their bytes. Needs sudo.", read(k.Wrapping.Owners)},
+		{"DELETE", "sys/wrapping/owners/{name}", noBody, commit, token, signetAPI, "sys/wrapping/owners/revoke", "Revoke all wrapping tokens of the owner with this id. Needs sudo.", remove(k.Wrapping.RevokeOwner)},
 
 		// Service tokens and token roles.
 		{"POST PUT", "auth/token/create", controlBody, commit, token, vaultAPI, "auth/token/create", "Create a token.", handle(createToken)},

@@ -174,6 +174,21 @@ func (w Wrapping) Unwrap(ctx context.Context, token Secret, data any) (*wire.Aut
 	return env.Auth, err
 }
 
+// Owners lists who holds the cluster's room for wrapped responses. It needs sudo.
+func (w Wrapping) Owners(ctx context.Context) (wire.WrappingOwners, error) {
+	return fetch[wire.WrappingOwners](ctx, w.c, call{method: http.MethodGet, path: "sys/wrapping/owners", neverWrapped: true})
+}
+
+// RevokeOwner revokes all wrapping tokens of the owner with an ID from Owners. It needs sudo. If that
+// owner has none, the error matches [ErrNotFound].
+func (w Wrapping) RevokeOwner(ctx context.Context, id string) error {
+	path, err := join("sys/wrapping/owners", id)
+	if err != nil {
+		return err
+	}
+	return w.c.run(ctx, call{method: http.MethodDelete, path: path, mutates: true, neverWrapped: true})
+}
+
 var secretIDPath = regexp.MustCompile(`^auth/.+/role/[^/]+/(custom-)?secret-id$`)
 
 // LoginWrapped is like Login, for a secret ID that arrives in a wrapping token. It uses that token

@@ -50,6 +50,11 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 		w.body, w.headers, w.spends = object{"a": "b"}, []string{wrapHeader, "60"}, true
 	case "sys/wrapping/rewrap":
 		w.body, w.spends = object{"token": wrappingToken(t, n)}, true
+	case "sys/wrapping/owners/{name}":
+		wrappingToken(t, n)
+		owners, err := n.Client(n.Root()).Wrapping().Owners(t.Context())
+		must(t, err)
+		w.path = r.fill("{name}", owners.Owners[0].ID)
 	case "auth/token/roles/{role}":
 		if w.body = (object{"allowed_policies": "default"}); deleting {
 			n.Must(w.path, w.body)

@@ -39,3 +39,23 @@ type WrappingData struct {
 	CreationTime time.Time `json:"creation_time"`
 	CreationTTL  int64     `json:"creation_ttl"` // seconds from CreationTime
 }
+
+// WrappingOwners is the response data of GET sys/wrapping/owners.
+type WrappingOwners struct {
+	Owners   []WrappingOwner `json:"owners"`    // the 1,000 with the most bytes, largest first
+	Omitted  int             `json:"omitted"`   // number of further owners
+	Bytes    int             `json:"bytes"`     // of all owners
+	MaxBytes int             `json:"max_bytes"` // the cluster's limit
+}
+
+// WrappingOwner describes the wrapped responses of an application, a role, or a token with its
+// descendants.
+type WrappingOwner struct {
+	ID        string `json:"id"` // for DELETE sys/wrapping/owners/:name
+	Name      string `json:"name"`
+	Responses int    `json:"responses"`
+	Bytes     int    `json:"bytes"`
+	// TokenAccessor names the owner's service token that holds the most bytes, if one is left.
+	TokenAccessor string `json:"token_accessor,omitzero"`
+	TokenBytes    int    `json:"token_bytes,omitzero"`
+}

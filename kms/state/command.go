@@ -104,6 +104,7 @@ const (
 	KindPutMount            Kind = 76
 	KindMoveMount           Kind = 77
 	KindDeleteMount         Kind = 78
+	KindRevokeWrappedOwner  Kind = 79
 )
 
 // kindInfo describes one kind of command.
@@ -191,6 +192,7 @@ var kinds = [...]kindInfo{
 	KindPutMount:            {empty[PutMount], VaultLevel, withBarrier},
 	KindMoveMount:           {empty[MoveMount], VaultLevel, withBarrier},
 	KindDeleteMount:         {empty[DeleteMount], VaultLevel, withBarrier},
+	KindRevokeWrappedOwner:  {empty[RevokeWrappedOwner], wrappedShareLevel, withBarrier},
 }
 
 // kindByType is the inverse of kinds.

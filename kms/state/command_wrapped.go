@@ -1,18 +1,56 @@
 package state
 
 import (
+	"errors"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
-// PutWrapped stores a wrapped response. Result: nil.
+// wrappedShareLevel is the feature level from which each token has a share of its owner's wrapped
+// responses, and those of ended tokens give way.
+const wrappedShareLevel = 7
+
+// PutWrapped stores a wrapped response. Result: the []*wrapped.Entry that were dropped to make room, or
+// nil.
 type PutWrapped struct {
 	Entry    wrapped.Entry `codec:"e"`
 	Replaces []byte        `codec:"r,omitempty"` // for a rewrap, the hash of the token that this uses up
 }
 
 func (c *PutWrapped) apply(tx *txn) error {
-	return tx.wrapped.Put(new(c.Entry), c.Replaces, tx.next.Time)
+	var ended wrapped.Ended
+	if tx.atLevel(wrappedShareLevel) {
+		ended = tx.callerEnded
+	}
+	dropped, err := tx.wrapped.Put(new(c.Entry), c.Replaces, tx.next.Time, ended)
+	if len(dropped) != 0 {
+		tx.result = dropped
+	}
+	return err
+}
+
+func (tx *txn) callerEnded(caller []byte) bool {
+	return errors.Is(tx.checkCaller(&Numbered{Caller: caller}), stateerr.ErrCallerGone)
+}
+
+// CheckWrappedRoom returns the refusal that PutWrapped would get for a new entry of this owner and maker:
+// stateerr.ErrWrappedByCaller or stateerr.ErrWrappedFull.
+func (s *State) CheckWrappedRoom(owner string, maker []byte) error {
+	var ended wrapped.Ended
+	if s.Membership.Level >= wrappedShareLevel {
+		ended = newTxn(s).callerEnded
+	}
+	return s.Wrapped.CheckRoom(owner, maker, ended)
+}
+
+func (c *PutWrapped) minLevel() uint64 { return levelIf(len(c.Entry.Maker) != 0, wrappedShareLevel) }
+
+func (c *PutWrapped) downgrade(uint64) Command {
+	older := *c
+	older.Entry.Maker = nil
+	return &older
 }
 
 func (c *PutWrapped) recordOnce(r *stored.OnceRecord) { r.Accessor = c.Entry.Accessor() }
@@ -36,3 +74,13 @@ func (c *TakeWrapped) validate() error { return wrapped.ValidateHash(c.Hash) }
 
 // RevokeWrapped is TakeWrapped with the revocation barrier. Result: nil.
 type RevokeWrapped struct{ TakeWrapped }
+
+// RevokeWrappedOwner removes all wrapped responses of an owner. Result: nil.
+type RevokeWrappedOwner struct {
+	Owner string `codec:"o"`
+}
+
+func (c *RevokeWrappedOwner) apply(tx *txn) error {
+	tx.wrapped.RemoveOwner(c.Owner)
+	return nil
+}

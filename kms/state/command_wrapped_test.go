@@ -81,7 +81,8 @@ func TestLimitsOfWrappedResponses(t *testing.T) {
 	put := func(name, owner string, replaces []byte) error {
 		e := entry
 		e.Hash, e.Owner = wrappedHash(name), owner
-		return x.Put(&e, replaces, m.now)
+		_, err := x.Put(&e, replaces, m.now, nil)
+		return err
 	}
 	const perOwner = wrapped.MaxPerOwner / wrapped.MaxResponse
 	for i := range wrapped.MaxTotal / wrapped.MaxResponse {

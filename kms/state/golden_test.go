@@ -126,9 +126,12 @@ func goldenCommands() map[string]Command {
 		"amend-version": &AmendVersion{Mount: testMount, Name: "web", Number: 2, Public: []byte{1, 2}, Sealed: []byte{3, 4}, Certificates: [][]byte{{5}, {6}}},
 		"put-wrapped":   &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
 		"take-wrapped":  &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},
-		"turn-refresh":        &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Refresh: true}},
-		"create-issuer-login": &CreateIssuer{withLogin, key, v},
-		"config-issuer-login": &ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
+		"put-wrapped-maker":    &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Maker: hash("m"), Path: "p", Created: 1, TTL: 2, Sealed: []byte{3}}},
+		"revoke-wrapped-owner": &RevokeWrappedOwner{Owner: "o"},
+		"put-quota-items":      &PutQuota{stored.Quota{Name: "q", Per: stored.QuotaPerToken, Rate: 1, Interval: 1, Items: true}},
+		"turn-refresh":         &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Refresh: true}},
+		"create-issuer-login":  &CreateIssuer{withLogin, key, v},
+		"config-issuer-login":  &ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
 		"revoke-issued-family": &RevokeIssued{Issuer: "acme", UUID: "u", Entries: []Revocation{
 			{ID: bytesOf(issued.ID(hash("i")[:16]).WithKind(issued.KindSubject)), CutOff: true, Grant: hash("g")[16:], Family: hash("f")[24:]}}},
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -32,7 +31,7 @@ func (s *Service) Check(ctx context.Context, c *node.Call) error {
 		if err := s.node.Replica.AwaitLevel(ctx, &state.PutWrapped{}); err != nil {
 			return err
 		}
-		return translate.Error(c.View.Wrapped.CheckRoom(ownerOf(c)))
+		return withRemedy(c.View.CheckWrappedRoom(ownerOf(c), makerOf(c)))
 	}
 	v := s.node.Replica.View()
 	switch {
@@ -41,7 +40,24 @@ func (s *Service) Check(ctx context.Context, c *node.Call) error {
 	case v.Membership.Level < state.VaultLevel: // AwaitLevel would ask and name the nodes for an unauthenticated client
 		return errs.ClusterLevel
 	}
-	return translate.Error(v.Wrapped.CheckRoom(""))
+	return withRemedy(v.CheckWrappedRoom("", nil))
+}
+
+// withRemedy translates a refusal for lack of room, and names the endpoint that frees some.
+func withRemedy(refusal error) error {
+	if refusal == nil {
+		return nil
+	}
+	return errs.Errorf(errs.CannotWrap, "%v; an operator can list and revoke them at sys/wrapping/owners", refusal)
+}
+
+// makerOf returns the wrapped.Entry.Maker for the caller's entries. A console session counts as its
+// token, or any token could multiply its share by opening sessions.
+func makerOf(c *node.Call) []byte {
+	if c.Token.IsSession() {
+		return c.Token.Parent
+	}
+	return c.Authority()
 }
 
 // ownerOf returns whose share of the table the caller's entries use. A caller must not get another
@@ -65,8 +81,11 @@ func ownerOf(c *node.Call) string {
 	case t.Role != "" && len(t.Parent) == 0:
 		return "token role " + t.Role
 	}
-	return "token " + t.ID()
+	return tokenOwner + t.ID()
 }
+
+// tokenOwner starts the name of an owner that is a token. Its hash follows, in hex.
+const tokenOwner = "token "
 
 func loginOwner(path, role string) string { return path + " " + role }
 

@@ -125,7 +125,7 @@ func (s *Service) move(ctx context.Context, c *node.Call, operation string, toke
 		defer clear(r.Body)
 		next := *old
 		if operation == opUnwrap { // the new creation path shows the final recipient that somebody unwrapped it
-			next = requested(c, old.Owner)
+			next = requested(c, old.Owner, old.Maker)
 		}
 		cmd, made, err := seal(c, r, next)
 		if err != nil {

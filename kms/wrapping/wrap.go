@@ -45,7 +45,7 @@ type Response struct {
 	Wrote bool       // the operation may have changed the state, so it must not be repeated
 }
 
-// seal encrypts a response under a new token. e gives the entry's owner, path and TTL.
+// seal encrypts a response under a new token. e gives the entry's owner, maker, path and TTL.
 func seal(c *node.Call, r *Response, e wrapped.Entry) (*state.PutWrapped, *wire.WrapInfo, error) {
 	if len(r.Body) > wrapped.MaxResponse {
 		return nil, nil, errTooLarge
@@ -77,12 +77,12 @@ func open(token credential.Token, e *wrapped.Entry) (*Response, error) {
 }
 
 // requested returns the entry that the call asks for, without its response.
-func requested(c *node.Call, owner string) wrapped.Entry {
+func requested(c *node.Call, owner string, maker []byte) wrapped.Entry {
 	path := gate.Scrub(c.Path)
 	if c.Method == "LIST" {
 		path += "/" // as in Vault
 	}
-	return wrapped.Entry{Owner: owner, Path: path, TTL: int64(c.WrapTTL / time.Second)}
+	return wrapped.Entry{Owner: owner, Maker: maker, Path: path, TTL: int64(c.WrapTTL / time.Second)}
 }
 
 // noteNew describes a new wrapping token in an audit record.
@@ -107,11 +107,11 @@ func note(rec *audit.Record, name, value string) {
 // Errors: errs.BadRequest without a TTL, errs.CannotWrap.
 func (s *Service) Wrap(ctx context.Context, c *node.Call, r *Response) (*wire.WrapInfo, error) {
 	var info *wire.WrapInfo
-	_, err := s.node.Write(ctx, c, update(opWrap), func(a *gate.Admission) (state.Command, error) {
+	result, err := s.node.Write(ctx, c, update(opWrap), func(a *gate.Admission) (state.Command, error) {
 		if c.WrapTTL == 0 {
 			return nil, errNoTTL
 		}
-		cmd, made, err := seal(c, r, requested(c, ownerOf(c)))
+		cmd, made, err := seal(c, r, requested(c, ownerOf(c), makerOf(c)))
 		if err != nil {
 			return nil, err
 		}
@@ -119,6 +119,7 @@ func (s *Service) Wrap(ctx context.Context, c *node.Call, r *Response) (*wire.Wr
 		noteNew(&a.Record, &cmd.Entry)
 		return cmd, nil
 	})
+	s.recordDropped(c, result)
 	if err == nil {
 		err = s.node.ConfirmSecret(c, "wrapping token")
 	}
@@ -145,13 +146,13 @@ func ExplainDenial(c *node.Call, err error) error {
 // Errors: errs.CannotWrap, those of Confirm, and those of a write. If r.Wrote is set, all but the
 // first become errs.OutcomeUnknown.
 func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (*wire.WrapInfo, error) {
-	var owner string
+	var entry wrapped.Entry
 	if r.Login != nil {
-		owner = loginOwner(c.Path, r.Login.Metadata[stored.LoginRole])
+		entry = requested(c, loginOwner(c.Path, r.Login.Metadata[stored.LoginRole]), nil)
 	} else {
-		owner = ownerOf(c)
+		entry = requested(c, ownerOf(c), makerOf(c))
 	}
-	cmd, info, err := seal(c, r, requested(c, owner))
+	cmd, info, err := seal(c, r, entry)
 	if err == nil {
 		err = s.node.ConfirmWaiting(c)
 	}
@@ -188,7 +189,7 @@ func (s *Service) commit(ctx context.Context, c *node.Call, cmd *state.PutWrappe
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
-	done, err := s.node.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Caller: c.Authority(), Command: cmd})
+	done, err := s.node.Proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Caller: c.Authority(), Command: state.At(cmd, c.View.Membership.Level)})
 	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
 	if auditErr := s.node.Audit.Append(&rec); auditErr != nil {
 		kept := s.node.Audit.AppendLate(&rec)
@@ -199,6 +200,7 @@ func (s *Service) commit(ctx context.Context, c *node.Call, cmd *state.PutWrappe
 			err = c.WarnUnrecorded("the wrapping", auditErr)
 		}
 	}
+	s.recordDropped(c, done.Result)
 	if err == nil {
 		err = s.node.ConfirmWaiting(c) // compares with the view that the operation used, so that view is replaced afterwards
 	}
@@ -206,4 +208,18 @@ func (s *Service) commit(ctx context.Context, c *node.Call, cmd *state.PutWrappe
 		c.View = c.View.WithState(done.State)
 	}
 	return err
+}
+
+// recordDropped audits each entry that a state.PutWrapped dropped to make room, so that a search for
+// its accessor shows why its recipient was refused.
+func (s *Service) recordDropped(c *node.Call, result any) {
+	dropped, _ := result.([]*wrapped.Entry)
+	for _, e := range dropped {
+		rec := &audit.Record{Type: audit.TypeNode, Operation: "sys/wrapping/drop", Outcome: audit.OutcomeOK, Detail: "room was needed, and the token that wrapped this response has ended"}
+		note(rec, "wrapping_accessor", e.Accessor())
+		note(rec, "creation_path", e.Path)
+		note(rec, "wrapped_accessor", e.Inner)
+		note(rec, "for_request_id", c.RequestID)
+		s.node.Audit.AppendLate(rec)
+	}
 }

@@ -89,8 +89,8 @@ func fieldText(value jsontext.Value) string {
 }
 
 func newWrappingCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("wrapping", "wrap your own data, and look up or replace wrapping tokens",
-		newWrappingWrapCommand(c), newWrappingLookupCommand(c), newWrappingRewrapCommand(c))
+	return cli.Group("wrapping", "wrap your own data, and look up, replace or revoke wrapping tokens",
+		newWrappingWrapCommand(c), newWrappingLookupCommand(c), newWrappingRewrapCommand(c), newWrappingOwnersCommand(c), newWrappingRevokeOwnerCommand(c))
 }
 
 func newWrappingWrapCommand(c *cli.Env) *cobra.Command {
@@ -158,6 +158,51 @@ same response, with a full lifetime.`,
 			return withWrappingHints(err)
 		}
 		return c.PrintWrapInfo(info)
+	})
+}
+
+func newWrappingOwnersCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "owners", Short: "list who holds the room for wrapped responses", Args: cli.ExactArgs(),
+		Long: `Lists the owners of the responses that wait to be unwrapped, largest first. An owner is an
+application, a role, or a token with its descendants. The last columns show which of its
+tokens holds the most. Needs sudo.`,
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		all, err := cl.Wrapping().Owners(ctx)
+		if err != nil {
+			return err
+		}
+		rows := []cli.Row{{"ID", "OWNER", "RESPONSES", "BYTES", "LARGEST TOKEN", "ITS BYTES"}}
+		for _, o := range all.Owners {
+			rows = append(rows, cli.Row{o.ID, o.Name, o.Responses, o.Bytes, cmp.Or(o.TokenAccessor, "-"), o.TokenBytes})
+		}
+		if all.Omitted > 0 {
+			c.Note(fmt.Sprintf("%d smaller owners are not listed; all owners hold %d of %d bytes", all.Omitted, all.Bytes, all.MaxBytes))
+		}
+		return c.Print(all, cli.Columns(rows...))
+	})
+}
+
+func newWrappingRevokeOwnerCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke-owner ID", Short: "revoke all wrapping tokens of an owner", Args: cli.ExactArgs("ID"),
+		Long: `Revokes all wrapping tokens of the owner with an id from "signet wrapping owners". Their
+responses are lost, also those that a recipient still expects. Needs sudo.`,
+	}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Wrapping().RevokeOwner(ctx, args[0]); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"revoked": args[0]}, cli.Line("revoked the wrapping tokens of "+cli.Printable(args[0])))
 	})
 }
 

@@ -12,8 +12,11 @@ import (
 const (
 	MaxResponse = 256 << 10         // bytes of one response; a raft entry holds twice as much
 	MaxTTL      = 32 * 24 * 60 * 60 // seconds
-	MaxPerOwner = 4 << 20           // bytes charged to one owner
+	MaxPerOwner = 4 << 20           // bytes charged to one owner, which any of its makers may use up
 	MaxTotal    = 64 << 20          // bytes charged to all owners
+
+	MakerShare    = 256 << 10 // bytes that each maker may hold even if its owner is at MaxPerOwner,
+	MaxWithShares = 8 << 20   // until the owner holds this many
 
 	maxSealed = MaxResponse + 512 // leaves room for the status, request id, nonce and tag
 	overhead  = 512               // bytes charged for an entry's hash and indexes, which also bounds the number of entries
@@ -28,6 +31,11 @@ type Entry struct {
 	TTL     int64  `codec:"t"`           // seconds
 	Inner   string `codec:"i,omitempty"` // accessor of the token or secret id in the response
 	Sealed  []byte `codec:"s"`           // the response, under a key that only the token yields
+
+	// Maker is the token that asked for the entry, in the form of a command's caller. It is empty for
+	// a login, and below feature level 7. Such entries of an owner count as those of one maker that
+	// never ends.
+	Maker []byte `codec:"m,omitempty"`
 }
 
 // Expire returns when the entry expires, in Unix nanoseconds.
@@ -36,8 +44,9 @@ func (e *Entry) Expire() int64 { return e.Created + e.TTL*1e9 }
 // Accessor returns the accessor of the entry's wrapping token.
 func (e *Entry) Accessor() string { return AccessorOf(e.Hash) }
 
-func (e *Entry) size() int {
-	return overhead + len(e.Owner) + len(e.Path) + len(e.Inner) + len(e.Sealed)
+// Size returns the bytes that the entry is charged with.
+func (e *Entry) Size() int {
+	return overhead + len(e.Owner) + len(e.Maker) + len(e.Path) + len(e.Inner) + len(e.Sealed)
 }
 
 // Validate returns a *stateerr.Corruption if e is malformed.

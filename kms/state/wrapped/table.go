@@ -2,11 +2,11 @@ package wrapped
 
 import (
 	"bytes"
+	"encoding/binary"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -14,13 +14,14 @@ import (
 type Table struct {
 	entries  *btree.Tree[*Entry]   // accessor → entry
 	expiries *btree.Tree[struct{}] // index of accessors, ordered by expiry
+	owned    *btree.Tree[*Entry]   // owner and accessor → entry; see ownedPath
 	charged  *btree.Tree[int]      // owner → bytes
 	total    int                   // sum of charged
 }
 
 // NewTable returns an empty table.
 func NewTable() Table {
-	return Table{entries: btree.New[*Entry](), expiries: btree.New[struct{}](), charged: btree.New[int]()}
+	return Table{entries: btree.New[*Entry](), expiries: btree.New[struct{}](), owned: btree.New[*Entry](), charged: btree.New[int]()}
 }
 
 // Len returns the number of entries.
@@ -42,19 +43,35 @@ func byHash(entries *btree.Node[*Entry], hash []byte) *Entry {
 	return nil
 }
 
-// CheckRoom returns the refusal that a new entry of the owner would get: stateerr.ErrWrappedByCaller
-// or stateerr.ErrWrappedFull. The entry's own size does not count, so that this can be asked before
-// the response exists. A limit can therefore be exceeded by one entry.
-func (t Table) CheckRoom(owner string) error { return checkRoom(t.charged.Root(), t.total, owner) }
+// Bytes returns the bytes charged to all owners.
+func (t Table) Bytes() int { return t.total }
 
-func checkRoom(charged *btree.Node[int], total int, owner string) error {
-	switch own, _ := charged.Get([]byte(owner)); {
-	case own >= MaxPerOwner:
-		return stateerr.ErrWrappedByCaller
-	case total >= MaxTotal:
-		return stateerr.ErrWrappedFull
-	}
-	return nil
+// Owners calls visit with each owner that has entries, and the bytes charged to it.
+func (t Table) Owners(visit func(owner string, bytes int)) {
+	t.charged.Root().Walk(func(owner []byte, bytes int) bool {
+		visit(string(owner), bytes)
+		return false
+	})
+}
+
+// OwnedBy returns the entries of an owner.
+func (t Table) OwnedBy(owner string) []*Entry { return ownedBy(t.owned.Root(), owner) }
+
+// ownedPath returns the key of an entry in Table.owned, or with an empty accessor the owner's prefix.
+func ownedPath(owner, accessor string) []byte {
+	return append(binary.AppendUvarint(nil, uint64(len(owner))), owner+accessor...)
+}
+
+func ownedBy(owned *btree.Node[*Entry], owner string) []*Entry {
+	return below(owned, ownedPath(owner, ""))
+}
+
+func below(tree *btree.Node[*Entry], prefix []byte) (entries []*Entry) {
+	tree.WalkPrefix(prefix, func(_ []byte, e *Entry) bool {
+		entries = append(entries, e)
+		return false
+	})
+	return entries
 }
 
 // NextExpiry returns when the next entry expires, in Unix nanoseconds. ok is false if t is empty.

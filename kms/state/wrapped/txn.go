@@ -13,34 +13,49 @@ import (
 type Txn struct {
 	entries  *btree.Txn[*Entry]
 	expiries *btree.Txn[struct{}]
+	owned    *btree.Txn[*Entry]
 	charged  *btree.Txn[int]
 	total    int
 }
 
 // Txn starts a transaction that leaves t unchanged.
-func (t Table) Txn() Txn { return Txn{t.entries.Txn(), t.expiries.Txn(), t.charged.Txn(), t.total} }
+func (t Table) Txn() Txn {
+	return Txn{t.entries.Txn(), t.expiries.Txn(), t.owned.Txn(), t.charged.Txn(), t.total}
+}
 
 // Commit returns the table with the changes so far.
 func (x *Txn) Commit() Table {
-	return Table{x.entries.Commit(), x.expiries.Commit(), x.charged.Commit(), x.total}
+	return Table{x.entries.Commit(), x.expiries.Commit(), x.owned.Commit(), x.charged.Commit(), x.total}
 }
 
-// Put adds an entry. If replaces is the hash of a token, Put takes that token's entry in the same
-// step; the new entry must then hold the same response for the same owner, and needs no room.
+// Put adds an entry, and returns the entries of ended makers that it dropped to make room. If replaces
+// is the hash of a token, Put takes that token's entry in the same step; the new entry must then hold
+// the same response for the same owner, and needs no room.
 // Errors: stateerr.ErrTokenExists, and those of Take or of Table.CheckRoom.
-func (x *Txn) Put(e *Entry, replaces []byte, now int64) (err error) {
+func (x *Txn) Put(e *Entry, replaces []byte, now int64, ended Ended) (dropped []*Entry, err error) {
 	if _, exists := x.entries.Get([]byte(e.Accessor())); exists {
-		return stateerr.ErrTokenExists
+		return nil, stateerr.ErrTokenExists
 	}
 	if len(replaces) != 0 {
 		err = x.Take(replaces, now)
 	} else {
-		err = checkRoom(x.charged.Root(), x.total, e.Owner)
+		dropped, err = usage{x.owned.Root(), x.charged.Root(), x.total}.findRoom(e.Owner, e.Maker, ended)
 	}
-	if err == nil {
-		x.insert(e)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	for _, old := range dropped {
+		x.remove(old)
+	}
+	x.insert(e)
+	return dropped, nil
+}
+
+// RemoveOwner removes all entries of an owner.
+func (x *Txn) RemoveOwner(owner string) {
+	for _, e := range ownedBy(x.owned.Root(), owner) {
+		x.remove(e)
+	}
 }
 
 // Take removes the entry of a token. Error: stateerr.ErrTokenMissing if it is gone or has expired.
@@ -99,7 +114,8 @@ func (x *Txn) insert(e *Entry) (repeated bool) {
 	accessor := []byte(e.Accessor())
 	_, repeated = x.entries.Insert(accessor, e)
 	x.expiries.Insert(stored.TimePath(e.Expire(), accessor), struct{}{})
-	x.charge(e.Owner, e.size())
+	x.owned.Insert(ownedPath(e.Owner, string(accessor)), e)
+	x.charge(e.Owner, e.Size())
 	return repeated
 }
 
@@ -107,7 +123,8 @@ func (x *Txn) remove(e *Entry) {
 	accessor := []byte(e.Accessor())
 	x.entries.Delete(accessor)
 	x.expiries.Delete(stored.TimePath(e.Expire(), accessor))
-	x.charge(e.Owner, -e.size())
+	x.owned.Delete(ownedPath(e.Owner, string(accessor)))
+	x.charge(e.Owner, -e.Size())
 }
 
 func (x *Txn) charge(owner string, size int) {
