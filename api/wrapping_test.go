@@ -178,7 +178,7 @@ func TestResponseWrapping(t *testing.T) {
 		t.policy("maker", `path "auth/token/create" { capabilities = ["update"] }`)
 		parent := t.token(rootToken, `{"policies":["maker"]}`)
 		var last wrapReply
-		for range 16 {
+		for range 32 { // each new token has a share of its own, up to twice the owner's
 			last = t.want(200, "", "POST sys/wrapping/wrap", t.token(parent, ""), "600", `{"a":"`+strings.Repeat("A", 256<<10-300)+`"}`)
 		}
 		_, _, before, _ := s.kms.Core.Replica.View().Counts()
