@@ -29,8 +29,8 @@ func TestAuditRecordsOfALogin(t *testing.T) {
 	exchange := p.form("token", exchangeOf(consent.text("data.code"))).ok().notes("grant_type", "authorization_code", "generation", "0")
 	refresh := p.refresh(exchange.text("refresh_token")).ok().notes("grant_type", "refresh_token", "generation", "1")
 	jti := p.verify(refresh.text("access_token")).text("data.claims.jti")
-	replace := p.must("jwt/grant/acme", loginOf(sub).with(fields{"claims": fields{"role": role}})).notes("rights", consent.record().Fields["rights"], "client_id", "shop")
-	list := p.grants(sub)
+	p.must("jwt/grant/acme", loginOf(sub).with(fields{"claims": fields{"role": role}})).notes("rights", consent.record().Fields["rights"], "client_id", "shop")
+	p.grants(sub)
 	revoke := p.form("revoke", fields{"client_id": "shop", "token": refresh.text("refresh_token")}).ok().notes("generation", "2")
 
 	first := consent.record()
@@ -50,7 +50,7 @@ func TestAuditRecordsOfALogin(t *testing.T) {
 			t.Errorf("%s is recorded as %+v", c.operation, c.records)
 		}
 	}
-	for _, a := range []answer{exchange, refresh, replace, list, revoke} {
+	for _, a := range []answer{exchange, refresh, revoke} {
 		if r := a.record(); !strings.Contains(string(mustMarshal(t, r.Claims)), first.Claims[0].Value) {
 			t.Errorf("%s does not name the user: %+v", r.Operation, r.Claims)
 		}

@@ -95,6 +95,9 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 	if err != nil {
 		return credential.SecretIDText{}, SecretIDInfo{}, err
 	}
+	if req.Custom != nil && record.Role != "" && c.View.Grants.HasSecretsOf(record.Role) {
+		c.Warnings = append(c.Warnings, "this secret id is also the secret of an OAuth client, whose name is public, and only a rate limit by address bounds guesses at it: use a generated secret id, unless this one is as random")
+	}
 	return text, secretInfo(&record), nil
 }
 

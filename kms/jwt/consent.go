@@ -99,7 +99,7 @@ func (w *session) consent(a *gate.Admission, profile string, r *wire.ConsentRequ
 	}
 	hash := w.token.FamilyHash()
 	return &state.AddConsent{IssuerRef: w.issuer.ref(), Consent: grant.Consent{
-		Terms: grant.Terms{Ref: w.ref(), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(stored.RefreshToken),
+		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(stored.RefreshToken),
 	}}, nil
 }
 

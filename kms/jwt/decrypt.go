@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -87,16 +88,19 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 // request, because a gate.Admission authorizes only one use of that key.
 //
 // An invalid JWE gives ReasonUnknownKey or ReasonBadSignature. Errors are reserved for internal
-// failures.
+// failures, and errs.RateLimited for a public client whose request could not be recorded.
 func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *jose.Encrypted) (string, jose.Reason, error) {
-	from, err := i.findDecryptionVersion(c.View, e.Header.KID)
+	from, err := i.findDecryptionVersion(c, e.Header.KID)
 	if err != nil || from == nil {
 		c.NoteMissing()
 		return "", jose.ReasonUnknownKey, err
 	}
+	if !a.EnsureRecord() {
+		return "", jose.ReasonNone, &errs.Limited{After: time.Second, Text: "too many requests without a credential have failed: try again later, or revoke the refresh token"}
+	}
 	v := from.version
 	c.AcceptsWith(v)
-	c.Require(func(now *node.Call) error { return stillDecrypts(now.View, i.Name, decryptionKey{v.Name, from.alg}) })
+	c.Require(func(now *node.Call) error { return stillDecrypts(now, i.Name, decryptionKey{v.Name, from.alg}) })
 	a.Note("encrypted_key", v.Name)
 	a.Note("encrypted_kid", v.KID)
 	a.Note("encrypted_version", fmt.Sprint(v.Number))
@@ -132,10 +136,14 @@ type decryptionKey struct {
 	alg jose.KeyAlg
 }
 
-// listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted.
-func listDecryptionKeys(i *issuerView) ([]decryptionKey, error) {
+// listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted. If client
+// is not nil, only its profiles count.
+func listDecryptionKeys(i *issuerView, client *stored.Client) ([]decryptionKey, error) {
 	var out []decryptionKey
-	for _, p := range i.profiles {
+	for name, p := range i.profiles {
+		if client != nil && !slices.Contains(client.Profiles, name) {
+			continue
+		}
 		rules, err := p.rules()
 		if err != nil {
 			return nil, err
@@ -150,14 +158,27 @@ func listDecryptionKeys(i *issuerView) ([]decryptionKey, error) {
 	return slices.Compact(out), nil
 }
 
-// decryptRights lists the transit keys that a request may need for decryption: all those named by
-// the issuer's profiles. The request uses at most one of them, selected by the token's kid.
+// callersKeys returns the transit keys that may decrypt for the caller: those named by the issuer's
+// profiles. Anybody can give a public client's name, so it gets only the keys of its own profiles.
+func (i *issuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
+	if !c.Caller.Public {
+		return i.decryptionKeys()
+	}
+	client := c.View.Grants.Client(i.Name, c.Caller.Application)
+	if client == nil {
+		return nil, nil
+	}
+	return listDecryptionKeys(i, client)
+}
+
+// decryptRights lists the transit keys that a request may need for decryption. It uses at most one of
+// them, selected by the token's kid.
 func decryptRights(c *node.Call, issuer string) []gate.Right {
 	i, err := findIssuer(c.View, issuer)
 	if err != nil {
 		return nil
 	}
-	keys, err := i.decryptionKeys()
+	keys, err := i.callersKeys(c)
 	if err != nil {
 		return nil // findDecryptionVersion gets the same error later and reports it
 	}
@@ -171,12 +192,12 @@ func decryptRights(c *node.Call, issuer string) []gate.Right {
 // stillDecrypts checks that one of the issuer's profiles still names the transit key. Callers need
 // no capability on that key, so the profile is their only authorization to use it.
 // Errors: errs.Busy, errs.IssuerNotFound, errs.KeyDeleted.
-func stillDecrypts(v *replica.View, issuer string, with decryptionKey) error {
-	i, err := findIssuer(v, issuer)
+func stillDecrypts(now *node.Call, issuer string, with decryptionKey) error {
+	i, err := findIssuer(now.View, issuer)
 	if err != nil {
 		return err
 	}
-	keys, err := i.decryptionKeys()
+	keys, err := i.callersKeys(now)
 	if err == nil && !slices.Contains(keys, with) {
 		return errs.ChangedMeanwhile("profiles of the issuer", issuer)
 	}
@@ -189,10 +210,11 @@ type decryptionVersion struct {
 	alg     jose.KeyAlg
 }
 
-// findDecryptionVersion looks up kid among the transit keys named by the issuer's profiles. It
+// findDecryptionVersion looks up kid among the transit keys that may decrypt for the caller. It
 // returns nil if no version matches, or if the matching version may not decrypt or has no private key.
-func (i *issuerView) findDecryptionVersion(v *replica.View, kid string) (*decryptionVersion, error) {
-	keys, err := i.decryptionKeys()
+func (i *issuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptionVersion, error) {
+	v := c.View
+	keys, err := i.callersKeys(c)
 	if err != nil || kid == "" {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func (s *Service) ListGrants(c *node.Call, issuer string, req wire.GrantsRequest
 		if err := errs.First(err, checkSubject(req.Subject)); err != nil {
 			return err
 		}
-		a.Record.Claims = s.auditSubject(i, req.Subject)
+		a.Record.Claims = s.auditSubject(gate.HashListedSubject, i, req.Subject)
 		c.NoteMissing() // a consent does not wait for all nodes
 		for _, g := range c.View.Grants.GrantsOf(issuer, &i.issued, req.Subject, grant.Seconds(c.Now())) {
 			out.Grants = append(out.Grants, describeGrant(g, c.View.Grants.Client(issuer, g.Client)))
@@ -83,7 +83,7 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 			noteClaim(a, err)
 			return nil, err
 		}
-		a.Record.Claims = s.auditSubject(i, req.Subject)
+		a.Record.Claims = s.auditSubject(gate.HashReplacedSubject, i, req.Subject)
 		a.Note("client_id", client.Name)
 		s.noteTerms(a, i, terms.Scope, terms.Rights)
 		if grantOf(c, i, client, req.Subject) == nil {
@@ -140,5 +140,5 @@ func termsOf(i *issuerView, client *stored.Client, r *wire.GrantRequest) (t gran
 		return t, notAllowed(refused, &SignRequest{})
 	}
 	scope, err := grantScope(*r.Scope, profiles...)
-	return grant.Terms{Ref: grant.Ref{Subject: r.Subject, Client: client.Name}, Scope: scope, Rights: rights}, err
+	return grant.Terms{Ref: grantRef(client, r.Subject), Scope: scope, Rights: rights}, err
 }

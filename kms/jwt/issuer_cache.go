@@ -123,7 +123,7 @@ func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
 		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
 	})
-	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out) })
+	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out, nil) })
 	offered := offerOf(st, i.Name)
 	out.documents = sync.OnceValue(func() *documents { return newDocuments(out, offered) })
 	return out

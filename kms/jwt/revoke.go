@@ -210,7 +210,7 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		f.findJTI(r, it)
 	case it.Subject != "":
 		f.id = r.issuer.issued.Subject(it.Subject)
-		f.audited.Claims = []audit.Claim{{Name: "sub", Value: r.s.hashOfClaim(r.issuer.UUID, "sub", quoted(it.Subject))}}
+		f.audited.Claims = r.s.auditSubject(gate.HashClaim, r.issuer, it.Subject)
 	default:
 		f.id = r.issuer.issued.Application(it.ClientID)
 		r.named = append(r.named, it.ClientID)

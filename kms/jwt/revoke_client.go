@@ -24,7 +24,7 @@ import (
 // Tokens of a suspended version are revoked normally, because the version may be reactivated.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err, errs.WrongClient,
-// errs.Unsupported if the decryption key is not available; errors from [node.Node.Write].
+// errs.Unsupported if the decryption key is not available, errs.RateLimited; errors from [node.Node.Write].
 func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer string, f Form) error {
 	op := node.Operation{Name: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
 	var i *issuerView
@@ -64,7 +64,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 			err = rejectOtherIssuer(c, i, t.claims)
 		}
 		if err == nil && t == nil {
-			return nil, ignoreInvalid(c, a)
+			return nil, ignoreInvalid(c, a, "unknown")
 		}
 		// A token whose kid names a compromised key version can never verify, so it needs no
 		// revocation. A token without a kid still does: the same secret may have been imported as
@@ -86,15 +86,15 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil
 		}
-		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, s.node.LimitToken(c)
+		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, s.limitUser(c, i, t.claims.Subject)
 	})
 	return err
 }
 
 // ignoreInvalid lets the revocation of a text that is no token of the issuer succeed (RFC 7009, section
 // 2.2). Anybody can send one in a public client's name, which must not make all nodes catch up.
-func ignoreInvalid(c *node.Call, a *gate.Admission) error {
-	a.Note("reason", "unknown")
+func ignoreInvalid(c *node.Call, a *gate.Admission, reason string) error {
+	a.Note("reason", reason)
 	c.SkipsBarrier = c.Caller.Public
 	return nil
 }

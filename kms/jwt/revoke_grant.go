@@ -18,17 +18,17 @@ func (i *issuerView) grantEntry(subject, client string) state.Revocation {
 	return state.Revocation{ID: id[:], CutOff: true, Grant: key[:]}
 }
 
-// familyEntry is like grantEntry, but keeps the grant and ends only the token's family. ok is false if
-// that has ended already: an old token must not keep revoking the user's other logins.
-func (i *issuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e state.Revocation, ok bool) {
+// familyEntry is like grantEntry, but keeps the grant and ends only the token's family. That is nil if
+// it has ended already: an old token must not keep revoking the user's other logins.
+func (i *issuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e state.Revocation, family *grant.Family) {
 	hash := t.FamilyHash()
-	if grantOf(c, i, c.View.Grants.Client(i.Name, t.Client), t.Subject).Family(hash) == nil {
+	if family = grantOf(c, i, c.View.Grants.Client(i.Name, t.Client), t.Subject).Family(hash); family == nil {
 		c.NoteMissing()
-		return e, false
+		return e, nil
 	}
 	e = i.grantEntry(t.Subject, t.Client)
 	e.Family = hash[:]
-	return e, true
+	return e, family
 }
 
 func (i *issuerView) openGrantToken(c *node.Call, text string) *credential.GrantToken {
@@ -36,7 +36,7 @@ func (i *issuerView) openGrantToken(c *node.Call, text string) *credential.Grant
 }
 
 func (s *Service) auditGrant(i *issuerView, subject, client string) []audit.Claim {
-	return append(s.auditSubject(i, subject), audit.Claim{Name: "client_id", Value: gate.Scrub(client)})
+	return append(s.auditSubject(gate.HashClaim, i, subject), audit.Claim{Name: "client_id", Value: gate.Scrub(client)})
 }
 
 func (f *revocation) findGrant(r *revoker, it *RevokeRequest) {
@@ -52,8 +52,8 @@ func (f *revocation) findFamily(r *revoker, text string) error {
 		return errs.Errorf(errs.BadRequest, "this is not a code or a refresh token of the issuer %s, or it is damaged", r.issuer.Name)
 	}
 	f.audited.Claims = r.s.auditGrant(r.issuer, t.Subject, t.Client)
-	entry, alive := r.issuer.familyEntry(r.c, t)
-	if f.out.Expired = !alive; alive {
+	entry, family := r.issuer.familyEntry(r.c, t)
+	if f.out.Expired = family == nil; family != nil {
 		f.entry, f.id = entry, issued.ID(entry.ID)
 	}
 	return nil
@@ -64,16 +64,20 @@ func (f *revocation) findFamily(r *revoker, text string) error {
 func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *issuerView, text string) (state.Command, error) {
 	t := i.openGrantToken(c, text)
 	if t == nil {
-		return nil, ignoreInvalid(c, a)
+		return nil, ignoreInvalid(c, a, "unknown")
 	}
 	s.noteFamily(a, i, t)
 	if err := mayRevoke(c, i.Name, t.Client); err != nil {
 		return nil, err
 	}
 	c.Require(func(now *node.Call) error { return mayRevoke(now, i.Name, t.Client) })
-	entry, alive := i.familyEntry(c, t)
-	if !alive {
+	entry, family := i.familyEntry(c, t)
+	if family == nil {
 		return nil, nil
 	}
-	return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{entry}}, s.node.LimitToken(c) // a public client counts only now
+	if c.Caller.Public && t.Generation == 0 && family.Generation != 0 {
+		// Codes stand in URLs, and so in histories and logs. Without its verifier, a used one proves nothing.
+		return nil, ignoreInvalid(c, a, "used_code")
+	}
+	return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{entry}}, s.limitUser(c, i, t.Subject)
 }

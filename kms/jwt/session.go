@@ -3,11 +3,13 @@ package jwt
 import (
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -49,7 +51,10 @@ func (w *session) close() {
 	}
 }
 
-func (w *session) ref() grant.Ref { return grant.Ref{Subject: w.token.Subject, Client: w.token.Client} }
+// grantRef names a user's grant in a command that holds only while the client stays as it is.
+func grantRef(client *stored.Client, subject string) grant.Ref {
+	return grant.Ref{Subject: subject, Client: client.Name, ClientUpdated: client.Updated}
+}
 
 // prepare checks that an access token can be issued under a grant with this scope and these rights,
 // and describes the family in the audit record. It waits if the user's tokens were revoked in the
@@ -73,14 +78,15 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 // noteFamily names a token's user and family in the audit record.
 func (s *Service) noteFamily(a *gate.Admission, i *issuerView, t *credential.GrantToken) {
 	hash := t.FamilyHash()
-	a.Record.Profile, a.Record.Claims = t.Profile, s.auditSubject(i, t.Subject)
+	a.Record.Profile, a.Record.Claims = t.Profile, s.auditSubject(gate.HashClaim, i, t.Subject)
 	a.Note("client_id", t.Client)
 	a.Note("family", hex.EncodeToString(hash[:]))
 	a.Note("generation", fmt.Sprint(t.Generation))
 }
 
-func (s *Service) auditSubject(i *issuerView, subject string) []audit.Claim {
-	return []audit.Claim{{Name: "sub", Value: s.hashOfClaim(i.UUID, "sub", quoted(subject))}}
+// auditSubject returns the claim sub as a keyed hash of the given kind.
+func (s *Service) auditSubject(kind string, i *issuerView, subject string) []audit.Claim {
+	return []audit.Claim{{Name: "sub", Value: s.node.Gate.Hash(audit.Domain{Kind: kind, Key: i.UUID, Name: "sub"}, quoted(subject))}}
 }
 
 // claims builds the access token's claims. Its scope is what the family, the grant and the profile
@@ -144,12 +150,19 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	return nil
 }
 
-// stillGranted withholds the response if its tokens were revoked, or the client was changed, after
-// the commit.
+// stillGranted withholds the response if its tokens were revoked, or if the client or its application
+// was changed or blocked. Node.Confirm checks only the caller's application, which for a login is
+// another one, and only for changes after the commit.
 func (w *session) stillGranted(now *node.Call) error {
 	client := now.View.Grants.Client(w.client.Issuer, w.client.Name)
 	if client == nil || client.Updated != w.client.Updated {
 		return errs.ChangedMeanwhile("client", w.client.Name)
+	}
+	if err := access.CheckApplication(now.View, client.Name); err != nil {
+		return err
+	}
+	if app, was := now.View.Application(client.Name), w.minter.facts; app.Owner != was.Owner || !maps.Equal(app.Metadata, was.Metadata) {
+		return errs.ChangedMeanwhile("application", client.Name)
 	}
 	if w.issued < w.issuer.revokedBefore(now.View, w.token.Subject, w.client.Name) {
 		return errs.InvalidGrant

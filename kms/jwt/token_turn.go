@@ -92,11 +92,16 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if family == nil {
 		return nil, refuseGrant(a, "ended")
 	}
-	w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time))
+	cmd = &state.TurnRefresh{IssuerRef: w.issuer.ref(), Turn: grant.Turn{
+		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(stored.RefreshToken),
+	}}
+	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time)); w.reused {
+		return cmd, nil // no other fault of the request, and no rate limit, may hide a reuse
+	}
 	if !slices.Contains(w.client.Profiles, w.token.Profile) || w.issuer.profiles[w.token.Profile] == nil {
 		return nil, refuseGrant(a, "profile_removed")
 	}
-	if err := w.s.node.LimitToken(w.c); err != nil { // a public client counts only once it has shown a token
+	if err := w.s.limitUser(w.c, w.issuer, w.token.Subject); err != nil {
 		return nil, err
 	}
 	if w.audience = w.token.Audience; req.Resource != "" {
@@ -114,9 +119,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if w.minter.now >= int64(family.Ends()) { // the state's time stands still while nothing is written
 		return nil, refuseGrant(a, "ended")
 	}
-	return &state.TurnRefresh{IssuerRef: w.issuer.ref(), Turn: grant.Turn{
-		Ref: w.ref(), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(stored.RefreshToken),
-	}}, nil
+	return cmd, nil
 }
 
 func (req *TokenRequest) checkTurnParameters() error {
@@ -168,7 +171,7 @@ func (w *session) turned(a *gate.Admission, result any) error {
 		return errs.OutcomeUnknown
 	}
 	switch {
-	case r.Outcome == grant.Reuse, r.Outcome == grant.Ended && w.reused: // a resent proposal no longer tells why its family ended
+	case r.Outcome == grant.Reuse, w.reused: // a resent proposal no longer tells why its family ended
 		return refuseGrant(a, "reuse")
 	case r.Outcome == grant.Ended:
 		return refuseGrant(a, "ended")

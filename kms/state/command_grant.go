@@ -10,6 +10,11 @@ import (
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 
+// clientBasisLevel is the feature level that introduced grant.Ref.ClientUpdated.
+const clientBasisLevel uint64 = 7
+
+func refLevel(r *grant.Ref) uint64 { return levelIf(r.ClientUpdated != 0, clientBasisLevel) }
+
 // IssuerRef names an issuer, and not a later one of the same name.
 type IssuerRef struct {
 	Issuer string `codec:"i"`
@@ -69,6 +74,10 @@ func (c *AddConsent) replayResult(tx *txn) any { return c.replaying(tx).ConsentA
 
 func (c *AddConsent) validate() error { return c.Validate() }
 
+func (c *AddConsent) minLevel() uint64 { return refLevel(&c.Ref) }
+
+func (c *AddConsent) downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
+
 // ReplaceGrant sets a grant's scope and rights. Result: nil.
 type ReplaceGrant struct {
 	IssuerRef
@@ -84,6 +93,10 @@ func (c *ReplaceGrant) apply(tx *txn) error {
 }
 
 func (c *ReplaceGrant) validate() error { return c.Validate() }
+
+func (c *ReplaceGrant) minLevel() uint64 { return refLevel(&c.Ref) }
+
+func (c *ReplaceGrant) downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
 
 // TurnRefresh uses an authorization code or a refresh token. Result: *grant.Result. Reuse is a result
 // and not a refusal, because it changes the state.
@@ -108,6 +121,10 @@ func (c *TurnRefresh) apply(tx *txn) error {
 func (c *TurnRefresh) replayResult(tx *txn) any { return c.replaying(tx).TurnAgain(&c.Turn) }
 
 func (c *TurnRefresh) validate() error { return c.Validate() }
+
+func (c *TurnRefresh) minLevel() uint64 { return refLevel(&c.Ref) }
+
+func (c *TurnRefresh) downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
 
 // serving returns the issuer, if it may issue tokens to the application.
 func (r *IssuerRef) serving(tx *txn, application string) (*stored.Issuer, error) {

@@ -62,6 +62,7 @@ type Admission struct {
 	intent     bool
 	deferAudit bool
 	source     string
+	durable    bool // the record is durable although source is set
 }
 
 // Admit checks policy and returns an Admission with a Pass for each requested key use. Errors:
@@ -149,7 +150,17 @@ func (a *Admission) Close(outcome, code string) error {
 	return err
 }
 
+// EnsureRecord makes the record durable even if the caller has proved no identity. It returns false if
+// that caller's source has had too many records; the request must then use no private key.
+func (a *Admission) EnsureRecord() bool {
+	a.durable = a.source == "" || a.gate.log.HasRoom(a.source)
+	return a.durable
+}
+
 func (a *Admission) append() error {
+	if a.source != "" && a.durable {
+		return a.gate.log.AppendFrom(&a.Record, a.source)
+	}
 	if a.source != "" {
 		a.gate.log.Refuse(&a.Record, a.source)
 		return nil

@@ -29,6 +29,11 @@ const (
 	// subject.
 	HashClaim = "claim"
 
+	// Listing a user's grants and replacing one need neither permission, so each has its own kind for
+	// the subject.
+	HashListedSubject   = "listed subject"
+	HashReplacedSubject = "replaced subject"
+
 	// These kinds are for the contents of policies and JWT profiles. Testing a guess at the
 	// contents requires permission to write the policy or profile.
 	HashPolicy  = "policy"

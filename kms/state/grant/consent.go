@@ -23,7 +23,7 @@ func (t *Terms) Validate() error {
 }
 
 // Replace sets the scope and the rights of an existing grant. Errors: ErrClientMissing,
-// ErrGrantMissing.
+// ErrGrantMissing, ErrStale.
 func (i *Issuer) Replace(t *Terms) error {
 	path, g, err := i.find(&t.Ref)
 	if err != nil {

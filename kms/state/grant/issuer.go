@@ -51,17 +51,24 @@ func (i *Issuer) DeleteClient(name string) {
 type Ref struct {
 	Subject string `codec:"s"`
 	Client  string `codec:"c"`
+
+	// ClientUpdated is Client.Updated as the request read it. If the client was written since, the
+	// command is refused as stale. 0 skips the check.
+	ClientUpdated int64 `codec:"v,omitempty"`
 }
 
 func (r *Ref) valid() bool {
 	return r.Subject != "" && r.Client != "" && len(r.Subject) <= maxName && len(r.Client) <= maxName
 }
 
-// find returns a grant's path, and the grant or nil. Error: ErrClientMissing.
+// find returns a grant's path, and the grant or nil. Errors: ErrClientMissing, ErrStale.
 func (i *Issuer) find(r *Ref) ([]byte, *Grant, error) {
 	c, ok := i.clients.Get(pathOf(i.Name, r.Client))
 	if !ok {
 		return nil, nil, stateerr.ErrClientMissing
+	}
+	if r.ClientUpdated != 0 && r.ClientUpdated != c.Updated {
+		return nil, nil, stateerr.ErrStale
 	}
 	key := KeyOf(&i.Key, r.Subject, r.Client)
 	path := pathOf(i.Name, key[:])

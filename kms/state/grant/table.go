@@ -56,6 +56,15 @@ func (t Table) Clients(issuer string) []*stored.Client {
 	return valuesUnder(t.clients.Root(), pathOf(issuer, ""))
 }
 
+// HasSecretsOf reports whether the secret IDs of a role are the secrets of a client, at any issuer.
+func (t Table) HasSecretsOf(role string) (found bool) {
+	t.clients.Root().Walk(func(_ []byte, c *stored.Client) bool {
+		found = c.AppRole == role
+		return found
+	})
+	return found
+}
+
 func valuesUnder[T any](root *btree.Node[T], prefix []byte) (all []T) {
 	root.WalkPrefix(prefix, func(_ []byte, v T) bool { all = append(all, v); return false })
 	return all

@@ -126,7 +126,7 @@ func (i *Issuer) TurnAgain(t *Turn) *Result {
 }
 
 func (i *Issuer) resultAgain(r *Ref, hash FamilyHash, generation uint32) *Result {
-	_, g, _ := i.find(r)
+	_, g, _ := i.find(&Ref{Subject: r.Subject, Client: r.Client}) // the command has been applied, however the client has changed since
 	f := g.Family(hash)
 	if f == nil {
 		return &Result{Outcome: Ended}
