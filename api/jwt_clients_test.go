@@ -72,7 +72,7 @@ func TestClientLifecycle(t *testing.T) {
 	_, token := p.login(loginOf("ann"))
 	native := []string{"com.example.shop:/cb", "http://[::1]/cb", "https://shop.example/cb?a=b"}
 	p.must(clientsAt+"web", fields{"profiles": []string{"stock"}, "redirect_uris": native}).
-		has("data.grant_types", "[authorization_code]", "data.profiles", "[stock]", "data.creation_time", first.text("data.creation_time"), "warnings", "").
+		has("data.grant_types", "[authorization_code]", "data.profiles", "[stock]", "data.creation_time", first.text("data.creation_time")).says("warnings", "grant_types, profiles, redirect_uris]").
 		notes("client_id", "web", "grant_types", "authorization_code", "profiles", "stock", "auth_method", "client_secret_basic", "approle", "web", "redirect_uris", strings.Join(native, " "))
 	p.must(clientsAt+"shop", publicClient())
 	token = p.refresh(token).ok().text("refresh_token")

@@ -10,14 +10,22 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-func writeProfile(rq *request, in *wire.Profile) (wire.ProfileData, error) {
-	definition, err := definitionOf(in)
+var errClearWithoutMerge = errs.New(http.StatusBadRequest, wire.BadRequest, "'clear' needs 'merge': without it, the request replaces the whole profile")
+
+func writeProfile(rq *request, in *wire.ProfileRequest) (wire.ProfileData, error) {
+	definition, err := definitionOf(&in.Profile)
+	if len(in.Clear) != 0 && !in.Merge.Value {
+		err = errClearWithoutMerge
+	}
 	if err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return wire.ProfileData{}, err
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
+	if in.Merge.Value {
+		return rq.s.kms.JWT.UpdateProfile(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], definition, in.Clear)
+	}
 	return rq.s.kms.JWT.WriteProfile(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], definition)
 }
 

@@ -7,9 +7,19 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// WriteProfile creates or completely replaces one of an issuer's profiles.
+// WriteProfile creates or completely replaces one of an issuer's profiles. [Config.Warn] learns
+// which fields that widens or resets.
 func (j JWT) WriteProfile(ctx context.Context, issuer, name string, profile wire.Profile) (wire.ProfileData, error) {
 	return j.profile(ctx, call{method: http.MethodPut, mutates: true, body: profile}, issuer, name)
+}
+
+// UpdateProfile changes the fields that are set in changes, and sets those named in clear, such as
+// "subject" or "claims.allowed", to their defaults. All others stay, even if another caller has just
+// changed them; see [wire.ProfileRequest]. If there is no such profile, the error has the code
+// [wire.ProfileNotFound].
+func (j JWT) UpdateProfile(ctx context.Context, issuer, name string, changes wire.Profile, clear ...string) (wire.ProfileData, error) {
+	body := wire.ProfileRequest{Profile: changes, Merge: wire.BoolOf(true), Clear: clear}
+	return j.profile(ctx, call{method: http.MethodPut, mutates: true, body: body}, issuer, name)
 }
 
 // ReadProfile returns a profile with its defaults filled in, or an error that

@@ -109,6 +109,15 @@ type Profile struct {
 	AuditClaims   []string        `json:"audit_claims,omitzero"`    // claims audited in plaintext; all others are recorded as keyed hashes
 }
 
+// ProfileRequest is the whole body of PUT jwt/issuers/:issuer/profiles/:profile. With Merge, an existing
+// profile keeps the fields that are absent or null. A list, claims.forced, claims.schema and encrypt are
+// each replaced as a whole. A server that cannot merge refuses the request with [UnknownField].
+type ProfileRequest struct {
+	Profile
+	Merge Bool     `json:"merge,omitzero"` // change only the given fields
+	Clear []string `json:"clear,omitzero"` // with merge: fields to set to their defaults, such as subject or claims.allowed
+}
+
 // ProfileClaims holds a profile's claim rules.
 type ProfileClaims struct {
 	Forced    map[string]jsontext.Value `json:"forced,omitzero"` // claims the server sets; strings may contain templates

@@ -15,12 +15,14 @@ import (
 )
 
 // WriteClient creates an OAuth client or replaces it entirely. name is that of its application. The
-// client's grants and refresh tokens stay. The caller needs the update capability.
+// client's grants and refresh tokens stay. The caller needs the update capability. A warning names the
+// fields in which a setting is dropped or replaced.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.Unsupported, errs.BadRequest naming the invalid
 // field; errors from [node.Node.Write].
 func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name string, req wire.OAuthClient) (wire.OAuthClientData, error) {
 	client := withDefaults(issuer, name, &req)
+	var replaced []string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/clients/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		noteClient(a, issuer, name)
 		i, err := findIssuer(c.View, issuer)
@@ -30,7 +32,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		if err := checkClient(c, i, client, req.DPoPBound); err != nil {
 			return nil, err
 		}
-		if c.View.Grants.Client(issuer, name) == nil && len(c.View.Grants.Clients(issuer)) >= grant.MaxClients {
+		if old := c.View.Grants.Client(issuer, name); old != nil {
+			replaced = req.Replaces(describeStoredClient(c, old))
+		} else if len(c.View.Grants.Clients(issuer)) >= grant.MaxClients {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d clients already, which is the limit", issuer, grant.MaxClients)
 		}
 		a.Note("grant_types", strings.Join(client.GrantTypes, " "))
@@ -46,6 +50,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	})
 	if err != nil {
 		return wire.OAuthClientData{}, err
+	}
+	if replaced != nil {
+		c.Warnings = append(c.Warnings, "the write has replaced the whole client, which drops or changes what it had in "+strings.Join(replaced, ", "))
 	}
 	warnOfClient(c, client)
 	// The response to a retry repeats the request, because the stored client may be newer.
@@ -77,6 +84,15 @@ func describeClient(c *stored.Client) wire.OAuthClientData {
 	}
 }
 
+// describeStoredClient is describeClient for a record of the state, whose role has its stored name.
+func describeStoredClient(c *node.Call, client *stored.Client) wire.OAuthClientData {
+	out := describeClient(client)
+	if !client.Public() {
+		out.AppRole = c.View.Mounts().RoleLabel(client.AppRole)
+	}
+	return out
+}
+
 // ReadClient describes a client. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadClient(c *node.Call, issuer, name string) (out wire.OAuthClientData, err error) {
 	err = s.node.Read(c, node.Operation{Name: "jwt/clients/read", Need: policy.Read}, func(a *gate.Admission) error {
@@ -85,9 +101,7 @@ func (s *Service) ReadClient(c *node.Call, issuer, name string) (out wire.OAuthC
 		if client == nil {
 			return errs.NotFound
 		}
-		if out = describeClient(client); !client.Public() {
-			out.AppRole = c.View.Mounts().RoleLabel(client.AppRole)
-		}
+		out = describeStoredClient(c, client)
 		return nil
 	})
 	return out, err

@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -27,7 +28,8 @@ var errConsentSpent = errs.Errorf(errs.IdempotencySpent, "this login was recorde
 
 // Consent records that a user has logged in and allowed a client a scope. It returns an authorization
 // code, or the tokens themselves if the request has no redirect URI. The caller needs the update
-// capability, with which it can log anybody in.
+// capability, with which it can log anybody in. A warning names the claims that change for the user's
+// other logins at the client.
 //
 // Errors: those of [Service.Sign], errs.ApplicationBlocked, errs.IdempotencySpent; errors from
 // [node.Node.Write].
@@ -49,6 +51,7 @@ func (s *Service) Consent(ctx context.Context, c *node.Call, issuer, profile str
 			if err := w.issue(a, r); err != nil {
 				return withheld(translate.Error(err))
 			}
+			w.warnOfRights(a, r)
 			return nil
 		},
 	}
@@ -98,9 +101,27 @@ func (w *session) consent(a *gate.Admission, profile string, r *wire.ConsentRequ
 		return nil, err
 	}
 	hash := w.token.FamilyHash()
+	w.former = grantOf(w.c, w.issuer, w.client, r.Subject).RightsInUse(w.client.May(stored.RefreshToken))
 	return &state.AddConsent{IssuerRef: w.issuer.ref(), Consent: grant.Consent{
 		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(stored.RefreshToken),
 	}}, nil
+}
+
+// warnOfRights names the claims that a login has changed for the user's other logins. Their values may
+// be personal.
+func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
+	if r.Former != nil { // the log knows of concurrent logins, but not if the proposal was sent twice
+		w.former = r.Former
+	}
+	if w.former == nil {
+		return
+	}
+	if names := jose.ChangedRights(w.former, r.Rights); len(names) != 0 {
+		list := gate.Scrub(strings.Join(names, ", "))
+		a.Note("changed_rights", list)
+		w.c.Warnings = append(w.c.Warnings, "all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: "+list+
+			"; logins that must differ need another 'sub' or another client")
+	}
 }
 
 // awaitGrantLevel returns errs.ClusterLevel during an upgrade, when a missing client is not the cause

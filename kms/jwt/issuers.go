@@ -80,6 +80,8 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 		if info, err = asCreated(&req, info, first.Time); err != nil {
 			s.node.Withhold(c, err)
 		}
+	} else if req.Rotation.Period.Value != 0 {
+		warnOfImportedKey(c, name)
 	}
 	return info, err
 }

@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -22,13 +23,15 @@ const (
 	maxProfile  = 128 << 10 // maximum size of a profile's JSON definition, in bytes
 )
 
+const writeProfileOperation = "jwt/profiles/write"
+
 // WriteProfile creates a profile or replaces it entirely. definition is a [jose.Profile] in JSON.
-// The caller needs the update capability; create is enough for a new profile.
+// The caller needs the update capability; create is enough for a new profile. A warning names the
+// fields that the replacement widens or resets.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid field.
 func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (wire.ProfileData, error) {
-	const operation = "jwt/profiles/write"
-	mount, unlock, err := s.lockIssuer(ctx, c, issuer, operation)
+	_, unlock, err := s.lockIssuer(ctx, c, issuer, writeProfileOperation)
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
@@ -37,7 +40,8 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: need}, func(a *gate.Admission) (state.Command, error) {
+	var change jose.ProfileChange
+	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: need}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		i, err := findIssuer(c.View, issuer)
 		if err != nil {
@@ -49,16 +53,14 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
 		}
-		p, err := newProfile(definition, func(e *jose.Encrypt) error { return checkEncrypt(c, mount, e) })
-		if err != nil {
-			return nil, err
-		}
-		p.Issuer, p.Name = issuer, name
-		a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
-		return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, nil
+		cmd, change, err = s.putProfile(c, a, i, name, old, definition)
+		return cmd, err
 	})
 	if err != nil {
 		return wire.ProfileData{}, err
+	}
+	if text := change.String(); text != "" {
+		c.Warnings = append(c.Warnings, "the write has replaced the whole profile, which "+text+"; to change only the given fields, send 'merge' (signet profile update)")
 	}
 	p := c.View.Profile(issuer, name)
 	if p == nil { // this is a retry, and the profile has since been deleted
@@ -68,6 +70,68 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return repeatedProfile(p, definition, first.Time)
 	}
 	return describeProfile(p)
+}
+
+// UpdateProfile changes the members of a profile that changes has, and resets those named in clear; see
+// [jose.MergeProfile]. If the profile changes through another node meanwhile, the error satisfies
+// errs.IsStale. The caller needs the update capability. A warning names the fields that are widened.
+//
+// Errors: those of [Service.WriteProfile], errs.ProfileNotFound, errs.ClusterLevel.
+func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name string, changes []byte, clear []string) (wire.ProfileData, error) {
+	_, unlock, err := s.lockIssuer(ctx, c, issuer, writeProfileOperation)
+	if err != nil {
+		return wire.ProfileData{}, err
+	}
+	defer unlock()
+	var change jose.ProfileChange
+	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update}, func(a *gate.Admission) (cmd state.Command, err error) {
+		noteProfile(a, issuer, name)
+		a.Note("merge", "true")
+		i, err := findIssuer(c.View, issuer)
+		if err != nil {
+			return nil, err
+		}
+		old, err := i.profile(name)
+		if err != nil {
+			return nil, err
+		}
+		definition, err := jose.MergeProfile(old.Definition, changes, clear)
+		if err != nil {
+			return nil, badProfile(err)
+		}
+		if cmd, change, err = s.putProfile(c, a, i, name, old.Profile, definition); err != nil {
+			return nil, err
+		}
+		return cmd, s.replica.AwaitLevel(ctx, cmd) // without its basis, the command could undo a concurrent change
+	})
+	if err != nil {
+		return wire.ProfileData{}, err
+	}
+	if change.Reset = nil; change.Widened != nil {
+		c.Warnings = append(c.Warnings, "the update "+change.String())
+	}
+	if p := c.View.Profile(issuer, name); p != nil {
+		return describeProfile(p)
+	}
+	return wire.ProfileData{}, errs.ProfileNotFound // this is a retry, and the profile has since been deleted
+}
+
+// putProfile validates a definition, and returns the command that stores it in place of old, which may
+// be nil.
+func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *issuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change jose.ProfileChange, _ error) {
+	p, err := newProfile(definition, func(e *jose.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
+	if err != nil {
+		return nil, change, err
+	}
+	p.Issuer, p.Name = i.Name, name
+	a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
+	if old != nil {
+		change, _ = jose.CompareProfiles(old.Definition, definition) // a stored profile that does not compile must stay replaceable
+	}
+	if change.Widened != nil {
+		a.Note("widened", strings.Join(change.Widened, " "))
+	}
+	return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, change, nil
 }
 
 // repeatedProfile rebuilds the original response for a retried write. It uses the definition from

@@ -2,6 +2,7 @@ package jwt
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
@@ -11,13 +12,15 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
 // RotateIssuer publishes the next version of an issuer's key. The key material comes from
 // req.Import if that is set, and is generated otherwise. The version starts signing after the lead
 // time, which gives verifiers time to refresh their cached JWKS. The caller needs the update
-// capability.
+// capability. It is warned if an imported key will stop signing.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted; errs.BadTransition if a version is already pending.
 // For an import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
@@ -25,9 +28,9 @@ func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, r
 	return s.RotateFrom(ctx, c, name, 0, req.Import)
 }
 
-// RotateFrom is a conditional RotateIssuer. The from argument is the version that the caller
-// expects to be signing. If another version is signing, or one is pending, the call succeeds
-// without effect. Pass 0 to behave exactly like RotateIssuer.
+// RotateFrom is RotateIssuer for the scheduler. The from argument is the version that the caller
+// expects to be signing. If another version is signing, or no automatic rotation is due any longer,
+// the call succeeds without effect. Pass 0 to behave exactly like RotateIssuer.
 func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
 	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
@@ -41,8 +44,8 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		switch {
 		case err != nil:
 			return nil, err
-		case from != 0 && (iv.key.SignerNumber() != from || iv.pending != nil):
-			return nil, nil // the caller asked to replace version "from", and another request has done so or started to
+		case from != 0 && (iv.key.SignerNumber() != from || !rotationDue(c, iv)):
+			return nil, nil // another request has replaced version "from", has started to, or has changed the period
 		case iv.pending != nil:
 			p := iv.pending
 			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to start again", name, p.Number, clock.Format(p.ActiveAt))
@@ -51,13 +54,62 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		if err != nil {
 			return nil, err
 		}
+		if old := iv.importedSigner(); old != nil {
+			a.Note("replaces_imported", old.KID)
+		}
 		cmd := &state.RotateIssuer{Issuer: name, Version: *v}
 		if v.Imported {
 			cmd.KeySize = uint32(size)
 		}
 		return cmd, nil
 	})
+	if err == nil {
+		warnOfImportedKey(c, name)
+	}
 	return s.finishScheduleChange(c, name, err)
+}
+
+// rotationDue reports whether it is time for an automatic rotation.
+func rotationDue(c *node.Call, iv *issuerView) bool {
+	publish, _ := schedule.NextRotation(c.View, iv.Issuer)
+	return publish != 0 && publish <= c.Now()
+}
+
+// importedSigner returns the version that signs, or would if it were not suspended, if it was imported.
+func (i *issuerView) importedSigner() *stored.KeyVersion {
+	for _, v := range i.imported {
+		if v.Number == i.key.SignerNumber() && (v.State == stored.Active || v.State == stored.Suspended) {
+			return v
+		}
+	}
+	return nil
+}
+
+// warnOfImportedKey warns if a pending or an automatic rotation will retire an imported key. A partner
+// may know such a key by registration, and not from the JWKS.
+func warnOfImportedKey(c *node.Call, issuer string) {
+	iv, err := findIssuer(c.View, issuer)
+	if err != nil {
+		return
+	}
+	warn := func(when string, v *stored.KeyVersion, remedy string) {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%s replaces the imported key %s, which can then never sign again; "+
+			"whoever has it on record, and does not fetch the published keys, will refuse the new tokens; to keep it, %s", when, v.KID, remedy))
+	}
+	last := iv.importedSigner()
+	if p := iv.pending; p != nil {
+		if last != nil {
+			warn(fmt.Sprintf("at %s, version %d", clock.Format(p.ActiveAt), p.Number), last, "cancel the rotation before then")
+		}
+		last = p
+	}
+	if last != nil && last.Imported && iv.Period != 0 {
+		when := "the next automatic rotation"
+		if _, activate := schedule.NextRotation(c.View, iv.Issuer); activate != 0 {
+			when = "at " + clock.Format(max(activate, c.Now()+iv.LeadTime(c.Now()))) + ", automatic rotation"
+		}
+		warn(when, last, "set the rotation period to 0, and cancel a rotation that has begun")
+	}
 }
 
 // CancelRotation removes an issuer's pending version from the JWKS and erases it. A pending version

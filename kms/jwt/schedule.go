@@ -24,6 +24,7 @@ func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error)
 			return err
 		}
 		out = scheduleOf(c.View, iv)
+		warnOfImportedKey(c, name)
 		return nil
 	})
 	return out, err

@@ -34,6 +34,8 @@ type session struct {
 	login  bool // the request is the login itself, and not a turn
 	reused bool // the presented token was outdated already before the command was proposed
 
+	former []byte // rights of the user's other logins, which this login replaces; nil if there is none
+
 	scope    string   // scope that the request narrows the access token to; empty for all
 	audience []string // audiences of the access token
 

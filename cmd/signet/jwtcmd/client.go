@@ -25,7 +25,8 @@ func newClientWriteCommand(c *cli.Env) *cobra.Command {
 		Long: `Lets the application NAME use the issuer's token endpoint, with NAME as its client_id.
 Register the application first: signet application write NAME
 
-The command replaces all settings of an existing client, and keeps its grants.
+The command replaces all settings of an existing client, and keeps its grants. If that
+drops or changes a setting, it asks first at a terminal, and warns otherwise.
 
 The client's secrets are the secret ids of one of the application's roles. A page or a
 phone app cannot keep a secret: give it --auth-method none and --allow-unbound-tokens.
@@ -43,6 +44,7 @@ Whoever steals its tokens can use them.`,
 		"auth-method", "client_secret_basic (default), client_secret_post or none")
 	f.StringVar(&req.AppRole, "approle", "", "`role` whose secret ids are the client's secrets (default: NAME)")
 	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; required with --auth-method none")
+	confirm := newConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		req.Profiles, req.GrantTypes = splitWords(req.Profiles), splitWords(req.GrantTypes)
 		switch {
@@ -54,6 +56,9 @@ Whoever steals its tokens can use them.`,
 			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "accept that with --allow-unbound-tokens")
 		}
 		cli.SetIfChanged(*unbound, &req.DPoPBound, wire.BoolOf(false))
+		if err := confirm.ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
+			return err
+		}
 		out, err := j.WriteClient(ctx, args[0], args[1], req)
 		if err != nil {
 			return err

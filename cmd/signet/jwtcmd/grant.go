@@ -44,7 +44,9 @@ Prints an access token and a refresh token, once. With --redirect-uri and
 Requires update on jwt/grant/ISSUER/PROFILE, with which one can log anybody in.
 
 The scope is added to the user's grant. Identity claims, such as email and auth_time,
-stay with this login. All other claims are rights, and replace those of the grant.`,
+stay with this login. All other claims are rights, and replace those of the grant. If
+that changes the user's other logins, the command asks first at a terminal, and warns
+otherwise.`,
 		Example: "  signet grant create acme access --sub user:1 --client-id shop --scope orders:read --claim role=clerk",
 	}
 	var req wire.ConsentRequest
@@ -58,6 +60,7 @@ stay with this login. All other claims are rights, and replace those of the gran
 	f.StringVar(&req.CodeChallenge, "code-challenge", "", "the client's PKCE `challenge`, with the method S256")
 	claims.add(cmd)
 	addContextFlag(cmd, &pairs)
+	confirm := newConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) (err error) {
 		if err = requireFlags(cmd, "sub", "client-id"); err != nil {
 			return err
@@ -72,6 +75,9 @@ stay with this login. All other claims are rights, and replace those of the gran
 			return err
 		}
 		if req.Claims, err = claims.claimsJSON(c); err != nil {
+			return err
+		}
+		if err = confirm.ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], req) }); err != nil {
 			return err
 		}
 		out, err := j.Grant(ctx, args[0], args[1], req)

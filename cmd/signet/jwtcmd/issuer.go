@@ -115,18 +115,26 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 func newIssuerConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config NAME", Short: "change the settings of an issuer",
-		Long:    "Changes the given settings. The issuer URL, algorithm and key type cannot be changed.",
+		Long: `Changes the given settings. The issuer URL, algorithm and key type cannot be changed.
+
+Automatic rotation replaces an imported key with a generated one. If --rotation-period
+would do that, the command asks first at a terminal, and warns otherwise.`,
 		Example: "  signet issuer config acme --rotation-period 30d --lead-time 1h\n  signet issuer config acme --deletion-allowed",
 	}
 	var req wire.IssuerRequest
 	addIssuerFlags(cmd, &req)
+	confirm := newConfirmer(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		if req == (wire.IssuerRequest{}) {
 			return wire.IssuerData{}, cli.Usage(cmd, "give at least one setting to change")
 		}
 		// Check that the issuer exists. The same request both creates and updates, so a mistyped
 		// name would otherwise try to create a new issuer.
-		if _, err := j.ReadIssuer(ctx, name); err != nil {
+		old, err := j.ReadIssuer(ctx, name)
+		if period := req.Rotation.Period.Value; err == nil && period != 0 && period != old.Rotation.Period.Value {
+			err = confirm.ask(ctx, name, func() string { return rotationEffect("automatic rotation", old) })
+		}
+		if err != nil {
 			return wire.IssuerData{}, err
 		}
 		return j.WriteIssuer(ctx, name, req)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,10 +38,15 @@ last token expires, so no request fails.
 With --import, the next key is read from a file and wrapped on this machine. Destroy
 the file after the import.
 
+An imported key that is replaced can never sign again, and whoever has it on record
+must get the next one in time. Without --import, the command then asks first at a
+terminal. It warns in any case.
+
 To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 	}
 	var from importFlags
 	from.add(c, cmd)
+	confirm := newConfirmer(c, cmd)
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
 		key, err := from.wrapped(ctx, cmd, j, func() (bool, error) {
 			old, err := j.ReadIssuer(ctx, issuer)
@@ -50,6 +56,15 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 		case err != nil:
 			return wire.RotationData{}, err
 		case key == nil:
+			if err := confirm.ask(ctx, issuer, func() string {
+				old, _ := j.ReadIssuer(ctx, issuer)
+				if slices.ContainsFunc(old.Versions, func(v wire.IssuerVersion) bool { return v.State == wire.StatePending }) {
+					return "" // the server refuses a second rotation
+				}
+				return rotationEffect("this", old)
+			}); err != nil {
+				return wire.RotationData{}, err
+			}
 			return j.Rotate(ctx, issuer)
 		}
 		data, err := j.RotateTo(ctx, issuer, *key)

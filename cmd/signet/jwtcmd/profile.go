@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
@@ -22,8 +24,8 @@ import (
 
 // NewProfileCommand returns "signet profile".
 func NewProfileCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("profile", "write, read, list and delete an issuer's token profiles",
-		newProfileWriteCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
+	return cli.Group("profile", "write, update, read, list and delete an issuer's token profiles",
+		newProfileWriteCommand(c), newProfileUpdateCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
 }
 
 // maxProfile is the size limit for a profile file, in bytes. It is higher than the server's limit,
@@ -36,6 +38,10 @@ func newProfileWriteCommand(c *cli.Env) *cobra.Command {
 		Long: `Creates or replaces a profile, which defines the allowed content of one kind of token.
 Using the profile requires update on jwt/sign/ISSUER/NAME.
 
+Settings that are not given return to their defaults. If that widens or resets an
+existing profile, the command asks first at a terminal, and warns otherwise. To change
+single settings, use signet profile update.
+
 The flags cover the common settings. For the rest, use a JSON file (- for stdin) in
 the format of the profile field of "signet profile read -o json".
 
@@ -46,30 +52,15 @@ claim that is not reserved. With --no-claims, they may add none.`,
   signet profile write acme sealed --encrypt-to recipient.jwk --encrypt-alg ECDH-ES+A256KW
   signet profile write acme id -f profile.json`,
 	}
-	var p wire.Profile
-	f := cmd.Flags()
-	file := f.StringP("file", "f", "", "read the profile from a JSON `file`; - is stdin")
-	addProfileFlags(cmd, &p)
-	enc := addEncryptFlags(cmd)
-	none := f.Bool("no-claims", false, "do not let callers add claims")
+	given := addProfileInput(c, cmd, "the whole profile")
+	confirm := newConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		if *file != "" {
-			if others := changedProfileFlag(cmd); others != "" {
-				return cli.Usage(cmd, "-f defines the whole profile, so --"+others+" cannot be used with it")
-			}
-			if err := readProfile(c, *file, &p); err != nil {
-				return err
-			}
-		}
-		warnOfCommas(c, cmd, "scope", "audience", "require", "allow", "forbid", "audit-claim")
-		if err := applyEncryptFlags(c, cmd, enc, &p); err != nil {
+		p, err := given()
+		if err != nil {
 			return err
 		}
-		if *none {
-			if p.Claims.Allowed != nil {
-				return cli.Usage(cmd, "either --allow or --no-claims")
-			}
-			p.Claims.Allowed = []string{}
+		if err := confirm.ask(ctx, args[1], func() string { return profileEffect(ctx, j, args[0], args[1], p) }); err != nil {
+			return err
 		}
 		out, err := j.WriteProfile(ctx, args[0], args[1], p)
 		if err != nil {
@@ -77,6 +68,76 @@ claim that is not reserved. With --no-claims, they may add none.`,
 		}
 		return c.Print(out, profileTable(out))
 	})
+}
+
+func newProfileUpdateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "update ISSUER NAME", Short: "change the given settings of a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
+		Long: `Changes the given settings of an existing profile, and keeps all others. A repeatable
+flag replaces its whole list, so repeat the values that are to stay. A JSON file has
+only the fields to change.
+
+--clear returns a field to its default, which for most limits allows anything. The
+fields are typ, ttl, max_ttl, max_nbf, max_token_bytes, audience, subject, scopes,
+claims.forced, claims.required, claims.allowed, claims.forbidden, claims.schema,
+encrypt and audit_claims.`,
+		Example: `  signet profile update acme access --ttl 5m
+  signet profile update acme access --scope orders:read --scope orders:write --clear claims.required`,
+	}
+	given := addProfileInput(c, cmd, "the changes")
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Usage, _, _ = strings.Cut(f.Usage, " (default") }) // an absent flag changes nothing
+	clear := cmd.Flags().StringSlice("clear", nil, "`field` to return to its default (repeatable)")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		if err := refuseEmpty(cmd, "file", "typ", "subject", "encrypt-to", "encrypt-key"); err != nil {
+			return err
+		}
+		if changedProfileFlag(cmd) == "" && !cmd.Flags().Changed("file") && len(*clear) == 0 {
+			return cli.Usage(cmd, "give at least one setting to change")
+		}
+		p, err := given()
+		if err != nil {
+			return err
+		}
+		out, err := j.UpdateProfile(ctx, args[0], args[1], p, *clear...)
+		if refused := (*client.Error)(nil); errors.As(err, &refused) && refused.Code == wire.UnknownField {
+			return fmt.Errorf("this node cannot update a profile, and changed nothing: upgrade it, or use signet profile write: %w", err)
+		} else if err != nil {
+			return err
+		}
+		return c.Print(out, profileTable(out))
+	})
+}
+
+// addProfileInput adds the flags that give a profile's settings, and returns the function that reads
+// them. content says what a file holds.
+func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func() (wire.Profile, error) {
+	var p wire.Profile
+	f := cmd.Flags()
+	file := f.StringP("file", "f", "", "read "+content+" from a JSON `file`; - is stdin")
+	addProfileFlags(cmd, &p)
+	enc := addEncryptFlags(cmd)
+	none := f.Bool("no-claims", false, "do not let callers add claims")
+	return func() (wire.Profile, error) {
+		if *file != "" {
+			if others := changedProfileFlag(cmd); others != "" {
+				return p, cli.Usage(cmd, "-f defines "+content+", so --"+others+" cannot be used with it")
+			}
+			if err := readProfile(c, *file, &p); err != nil {
+				return p, err
+			}
+		}
+		warnOfCommas(c, cmd, "scope", "audience", "require", "allow", "forbid", "audit-claim")
+		if err := applyEncryptFlags(c, cmd, enc, &p); err != nil {
+			return p, err
+		}
+		if *none {
+			if p.Claims.Allowed != nil {
+				return p, cli.Usage(cmd, "either --allow or --no-claims")
+			}
+			p.Claims.Allowed = []string{}
+		}
+		return p, nil
+	}
 }
 
 func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {

@@ -82,10 +82,25 @@ func (i *Issuer) Consent(c *Consent) (*Result, error) {
 	if !c.Code && c.Refresh {
 		f.Until = now + FamilyLifetime
 	}
+	former := g.RightsInUse(c.Refresh)
 	g.Rights, g.Used = c.Rights, now
 	g.Families = append(g.Families[max(0, len(g.Families)+1-MaxFamilies):], f)
 	i.save(path, g, now)
-	return i.result(Next, g, &f, f.Generation), nil
+	result := i.result(Next, g, &f, f.Generation)
+	result.Former = former
+	return result, nil
+}
+
+// RightsInUse returns the rights as a JSON object, if a login can still get a token with them, and
+// otherwise nil. refresh is whether the client gets refresh tokens. g may be nil.
+func (g *Grant) RightsInUse(refresh bool) []byte {
+	switch {
+	case g == nil || !slices.ContainsFunc(g.Families, func(f Family) bool { return refresh || f.Generation == 0 }):
+		return nil
+	case len(g.Rights) == 0:
+		return []byte("{}")
+	}
+	return g.Rights
 }
 
 // ConsentAgain returns the result for a Consent whose proposal was sent twice.

@@ -43,6 +43,10 @@ type Result struct {
 	Shared     int    // after Repeat: how many tokens in a row were given out twice
 	Scope      string // the grant's
 	Rights     []byte // the grant's; must not be modified
+
+	// Former is set by a Consent that replaces the rights of other logins. It holds those rights, as a JSON
+	// object.
+	Former []byte
 }
 
 // Ends reports whether a command's result is a *Result whose family has ended.

@@ -61,6 +61,8 @@ function Details({ issuer, stale, reload }) {
       <${ActionDialog} title="Rotate the key of ${name}" confirm="Rotate" command=${command`signet issuer rotate ${name}`}
         ...${change.dialog(at.rotate, {}, "The rotation was started.")}>
         <p><${IfRotated} issuer=${issuer} /> You can cancel the rotation until the new version signs.</p>
+        ${signer?.imported && html`<${Notice} tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
+          Whoever has it on record, and does not fetch the published keys, will refuse the new tokens.<//>`}
       <//>`}
     ${open?.cancel && html`
       <${ActionDialog} title="Cancel the rotation of ${name}" confirm="Erase version ${open.cancel}" command=${command`signet issuer cancel-rotation ${name}`}
