@@ -135,7 +135,7 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 		{"rewrap box -", "Key  Value\n---  -----\nciphertext  vault:v1:a+/A\nkey_version  1\n", 0, "vault:v2:"},
 		{"decrypt box -", `["vault:v1:a+/A","vault:v1:AAAA"]`, 1, "more than one ciphertext"},
 		{"decrypt box -", "\x80\x81", 1, "a ciphertext is text"},
-		{"verify web - --signature INPUT", "{\n\"signature\": \"vault:v1:a+/A\"\n}", 0, "valid"},
+		{"verify web - --signature-file INPUT", "{\n\"signature\": \"vault:v1:a+/A\"\n}", 0, "valid"},
 
 		// The wrong file.
 		{"key import web - --type ed25519", "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 2, "--public"},

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -19,7 +20,13 @@ type Env struct {
 	Stdin          *os.File
 	Stdout, Stderr io.Writer
 	output         string // output format from -o; if empty, $SIGNET_FORMAT applies
+	hasDashes      bool   // whether the user wrote "--", which WithDashValues may also insert
+	dashesAt       int    // number of arguments before "--", or -1
 }
+
+// IsLiteral reports whether the argument at index i came after the user's "--". An argument that
+// may be a value or a file is then the value itself, so that scripts can pass untrusted text.
+func (c *Env) IsLiteral(i int) bool { return c.hasDashes && 0 <= c.dashesAt && c.dashesAt <= i }
 
 // Connect returns a client configured from the environment. It retries less than the SDK's
 // default, because a person is waiting.
@@ -52,6 +59,7 @@ func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []str
 		if _, err := c.Format(); err != nil {
 			return Usage(cmd, err.Error())
 		}
+		c.dashesAt = cmd.ArgsLenAtDash()
 		return c.runWrapped(ctx, cmd, func(ctx context.Context) error { return do(ctx, args) })
 	}
 	return cmd
@@ -125,6 +133,7 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	if err != nil {
 		return report(c.Stderr, err)
 	}
+	c.hasDashes = slices.Contains(args, "--")
 	args = WithDashValues(root, args)
 	if err := c.checkRepeats(root, args); err != nil {
 		return report(c.Stderr, err)

@@ -87,8 +87,8 @@ func OpenToOthers(info os.FileInfo) bool {
 	return runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0
 }
 
-// IsFile reports whether text is the name of an existing file, rather than a literal token or
-// signature.
+// IsFile reports whether text is the name of an existing file, rather than a literal value. Use it
+// to choose between the two only where the command has another form for untrusted text.
 func IsFile(text string) bool {
 	info, err := os.Stat(savedtext.ExpandHome(text))
 	return err == nil && !info.IsDir()

@@ -35,33 +35,49 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 	}
 }
 
+// UntrustedTokenHelp ends the help of each command that calls [ReadToken].
+const UntrustedTokenHelp = `
+
+After --, the argument is the token itself, never a file or stdin. Scripts must pass
+an untrusted token that way.`
+
 // ReadToken returns the JWT that args[at] refers to, without surrounding whitespace. The argument
 // is the token itself, a file name, or "-" for stdin. An omitted argument also means stdin. If the
 // input has no JWT but a refresh token or a code, ReadToken returns that: see [DescribeGrantToken].
+//
+// After "--" the argument is the token, whole. Otherwise whoever supplies it could name a local
+// token file, or put forged claims beside a valid token.
 func ReadToken(c *cli.Env, args []string, at int) (string, error) {
-	text, err := readTokenText(c, args, at)
-	if err != nil {
-		return "", err
-	}
-	return tokenIn(text)
+	token, _, err := readTokenText(c, args, at)
+	return token, err
 }
 
-// readTokenText returns the whole input that args[at] refers to.
-func readTokenText(c *cli.Env, args []string, at int) (string, error) {
-	text := "-"
+// readTokenText is like ReadToken, but also returns the whole input.
+func readTokenText(c *cli.Env, args []string, at int) (token, text string, err error) {
+	text = "-"
+	literal := len(args) > at && c.IsLiteral(at)
 	if len(args) > at {
 		text = args[at]
 	}
 	switch {
-	case text == "-" || cli.IsFile(text):
+	case !literal && (text == "-" || cli.IsFile(text)):
 		raw, err := c.ReadText(text, maxTokenInput)
-		return string(raw), err
-	case looksLikeFile(text):
-		return "", cli.UsageError("there is no file "+cli.Printable(text)+", and it is not a token either", "")
+		if err != nil {
+			return "", "", err
+		}
+		text = string(raw)
+	case !literal && looksLikeFile(text):
+		return "", "", cli.UsageError("there is no file "+cli.Printable(text)+", and it is not a token either", "")
 	case savedtext.GrantTokens(text) != nil:
-		return "", errGrantTokenArgument
+		return "", "", errGrantTokenArgument
+	case literal && strings.TrimSpace(text) != "":
+		if token = strings.TrimSpace(text); token == "-" || looksLikeFile(token) || savedtext.JWT(token) != token {
+			c.Note("after --, the whole argument is the token; to read a file or saved output, pipe it in and leave the argument out")
+		}
+		return token, text, nil
 	}
-	return text, nil
+	token, err = tokenIn(text)
+	return token, text, err
 }
 
 var errGrantTokenArgument = cli.UsageError("a refresh token or a code is not taken from the command line", "pipe it in")

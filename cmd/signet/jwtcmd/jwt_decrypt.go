@@ -19,7 +19,7 @@ func newJWTDecryptCommand(c *cli.Env) *cobra.Command {
 		Long: `Decrypts a token with a key named in one of the issuer's profiles, and verifies the
 signed token inside. The content is shown only if that token is valid, because anyone
 can encrypt to a public key. Exits with 4 if it is not valid. Without TOKEN, reads
-from stdin.`,
+from stdin.` + UntrustedTokenHelp,
 		Example: "  signet jwt sign acme sealed --sub user:1 --aud a | signet jwt decrypt acme --aud a",
 	}
 	var req wire.JWTVerifyRequest

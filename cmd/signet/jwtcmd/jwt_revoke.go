@@ -26,8 +26,8 @@ refresh and access tokens.
 
 A refresh token, in FILE or on stdin, ends its login and revokes the user's access
 tokens at that client. The grant stays. The input may be the whole response of the
-token endpoint, or the output of signet grant create or refresh.`,
-		Example: "  signet jwt revoke acme eyJhbGciOi…\n  signet jwt revoke acme --sub user:1\n  signet jwt revoke acme --sub user:1 --client-id shop\n  signet jwt revoke acme < tokens.json",
+token endpoint, or the output of signet grant create or refresh.` + UntrustedTokenHelp,
+		Example: "  signet jwt revoke acme -- \"$token\"\n  signet jwt revoke acme --sub user:1\n  signet jwt revoke acme --sub user:1 --client-id shop\n  signet jwt revoke acme < tokens.json",
 	}
 	var req wire.JWTRevokeRequest
 	flags := cmd.Flags()
@@ -79,11 +79,7 @@ func checkEmptySelectors(ctx context.Context, c *cli.Env, cmd *cobra.Command, j 
 // revokeInput revokes the token that args[1] refers to. If the input has both a refresh token and an
 // access token, it revokes both: the access token may outlive the login, as when its client is deleted.
 func revokeInput(ctx context.Context, c *cli.Env, j client.JWT, args []string, req wire.JWTRevokeRequest) (out wire.JWTRevokeData, err error) {
-	text, err := readTokenText(c, args, 1)
-	if err != nil {
-		return out, err
-	}
-	token, err := tokenIn(text)
+	token, text, err := readTokenText(c, args, 1)
 	if err != nil {
 		return out, err
 	}
@@ -135,7 +131,7 @@ func newJWTIntrospectCommand(c *cli.Env) *cobra.Command {
 		Use: "introspect ISSUER [TOKEN|FILE|-]", Short: "ask about a token as a resource server does (RFC 7662)", Args: TokenArgs("ISSUER"),
 		Long: `Asks the server whether a token is active, and shows the response a resource server
 would get. Exits with 4 if it is not active; signet jwt verify shows the reason.
-Without TOKEN, reads from stdin.`,
+Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
 	}
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
 		token, err := ReadToken(c, args, 1)

@@ -17,8 +17,8 @@ func newJWTVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify ISSUER [TOKEN|FILE|-]", Short: "verify a token", Args: TokenArgs("ISSUER"),
 		Long: `Asks the server whether a token is from this issuer and currently valid, and shows its
-content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.`,
-		Example: "  signet jwt verify acme --aud api://orders eyJhbGciOi…\n  signet jwt sign acme access --sub user:1 --aud a | signet jwt verify acme",
+content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
+		Example: "  signet jwt verify acme --aud api://orders -- \"$token\"\n  signet jwt sign acme access --sub user:1 --aud a | signet jwt verify acme",
 	}
 	var req wire.JWTVerifyRequest
 	requirementFlags(c, cmd, &req)

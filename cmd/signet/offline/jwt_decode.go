@@ -30,8 +30,8 @@ func NewJWTDecodeCommand(c *cli.Env) *cobra.Command {
 		Use: "decode [TOKEN|FILE|-]", Short: "show a token's content without verifying it", Args: jwtcmd.TokenArgs(),
 		Long: `Shows a token's header and claims, and any format rules it violates. It does not
 contact a server and verifies nothing: anyone can create a token with any content.
-Exits with 2 if the input is not a token. Without TOKEN, reads from stdin.`,
-		Example: "  signet jwt decode eyJhbGciOi…",
+Exits with 2 if the input is not a token. Without TOKEN, reads from stdin.` + jwtcmd.UntrustedTokenHelp,
+		Example: "  signet jwt decode -- \"$token\"",
 	}
 	return c.Action(cmd, func(_ context.Context, args []string) error {
 		token, err := jwtcmd.ReadToken(c, args, 0)

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -34,39 +33,40 @@ func newVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify KEY {--signature S|--hmac H} FILE|-", Short: "verify the signature or hmac of a file or stdin",
 		Long: `Verifies a signature or an HMAC and prints valid or invalid. Exits with 4 if it is
-invalid. For an HMAC, the only other option needed is the --hash it was computed with.`,
-		Example: "  signet verify web --signature vault:v1:MEUC… release.tar",
+invalid. For an HMAC, the only other option needed is the --hash it was computed with.
+
+--signature and --hmac take the value itself, which may be untrusted. To read it from
+a file, use --signature-file or --hmac-file.`,
+		Example: "  signet verify web --signature vault:v1:MEUC… release.tar\n  signet verify web --signature-file release.sig release.tar",
 	}
 	var req wire.VerifyRequest
 	signFlags(cmd, &req.SignOptions)
 	contextFlag(cmd, &req.Context)
-	cmd.Flags().StringVar(&req.Signature, "signature", "", "the `signature` printed by signet sign, or a file containing it")
-	cmd.Flags().StringVar(&req.HMAC, "hmac", "", "the `hmac` printed by signet hmac, or a file containing it")
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		for _, value := range []*string{&req.Signature, &req.HMAC} {
-			if *value != "" && cli.IsFile(*value) {
-				text, err := c.ReadText(*value, cli.MaxInput)
-				if err != nil {
-					return err
-				}
-				*value = string(text)
-			}
-			var err error
-			if *value, err = soleValue(savedtext.Secret(*value), "signature or HMAC"); err != nil {
-				return err
-			}
+	signature, mac := proofFlags(cmd, &req.Signature, "signature", "sign"), proofFlags(cmd, &req.HMAC, "hmac", "hmac")
+	proof := signature
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if mac.given() {
+			proof = mac
 		}
 		switch {
-		case req.Signature == "" && req.HMAC == "":
+		case !proof.given():
 			return cli.Usage(cmd, "--signature or --hmac is missing")
-		case req.Signature != "" && req.HMAC != "":
+		case signature.given() && mac.given():
 			return cli.Usage(cmd, "--signature and --hmac are mutually exclusive")
 		}
-		return nil
+		return proof.check(cmd, args[1])
 	}
 	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
+		// The input is read first. If the file is another name for the same pipe, it is empty now. The
+		// other order would verify an empty input in place of the real one.
+		if err := proof.readFile(c); err != nil {
+			return result{}, err
+		}
 		req.Input = wire.BytesOf(input)
 		valid, err := t.Verify(ctx, key, req)
+		if err != nil && !strings.HasPrefix(*proof.value, "vault:") {
+			return result{}, cli.WithHints(err, "--"+proof.name+" takes the value itself; to read a file, use --"+proof.name+"-file")
+		}
 		if cli.CodeOf(err) == wire.BadSignatureFormat && req.MarshalingAlgorithm != wire.MarshalingJWS && looksJWS(req.Signature) {
 			err = cli.WithHints(err, "if the signature was made with --marshaling jws, pass that flag here too")
 		}

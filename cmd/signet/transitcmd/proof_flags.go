@@ -1,0 +1,64 @@
+package transitcmd
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// A proof is the signature or HMAC to verify: the value of --NAME, or the content of --NAME-file.
+// --NAME never reads a file, because whoever supplies the value could name a stored one.
+type proof struct {
+	name  string
+	value *string
+	file  string
+}
+
+// proofFlags adds --NAME and --NAME-file to cmd, for the output of the command madeBy.
+func proofFlags(cmd *cobra.Command, value *string, name, madeBy string) *proof {
+	p := &proof{name: name, value: value}
+	cmd.Flags().StringVar(value, name, "", "the `"+name+"` printed by signet "+madeBy)
+	cmd.Flags().StringVar(&p.file, name+"-file", "", "`file` with the output of signet "+madeBy+", or - for stdin")
+	cli.Single(cmd, name+"-file")
+	return p
+}
+
+func (p *proof) given() bool { return savedtext.Secret(*p.value) != "" || p.file != "" }
+
+// check refuses flags that conflict with each other or with the input's file name, and reduces a
+// command's saved output to the value in it.
+func (p *proof) check(cmd *cobra.Command, input string) error {
+	switch {
+	case p.file == "":
+		return p.set(*p.value)
+	case *p.value != "":
+		return cli.Usage(cmd, "--"+p.name+" and --"+p.name+"-file are mutually exclusive")
+	case p.file == "-" && input == "-":
+		return cli.Usage(cmd, "--"+p.name+"-file and the input cannot both be stdin")
+	}
+	return nil
+}
+
+// readFile sets the value from the file, if there is one. A file with anything else is refused, so
+// that it is not sent to the server.
+func (p *proof) readFile(c *cli.Env) error {
+	if p.file == "" {
+		return nil
+	}
+	text, err := c.ReadText(p.file, cli.MaxInput)
+	if err != nil {
+		return err
+	}
+	if err := p.set(string(text)); err != nil || strings.HasPrefix(*p.value, "vault:v") {
+		return err
+	}
+	return cli.UsageError("there is no "+p.name+" in "+cli.Printable(cli.InputName(p.file)), "it begins with vault:v")
+}
+
+func (p *proof) set(text string) (err error) {
+	*p.value, err = soleValue(savedtext.Secret(text), "signature or HMAC")
+	return err
+}
