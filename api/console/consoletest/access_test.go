@@ -201,7 +201,7 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	p.checkDialog("access-block", "Block…")
 	p.Click("Block…")
 	p.Fill("Reason", "it's leaked")
-	p.Await(`signet application block shop --reason 'it'\''s leaked'`)
+	p.Await(`signet application block shop --reason "it's leaked"`)
 	p.Press("Enter")
 	p.Await("Blocked: its tokens", "1 blocked")
 	p.check("access-application")

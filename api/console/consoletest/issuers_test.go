@@ -108,8 +108,10 @@ func TestIssuerRotation(t *testing.T) {
 
 	p.checkDialog("issuers-suspend", "Suspend version 1")
 	p.Press("Enter")
+	p.Fill("Reason", "it's <img src=x>")
+	p.Await(`--reason "it's <img src=x>"`)
 	p.Fill("Reason", "it's "+markup)
-	p.showsMarkupAsText()
+	p.Await(noCommand)
 	p.Press("Enter")
 	p.Await("This issuer issues no tokens now: version 1 is suspended")
 	wantIssuerLanes(p, "signs, suspended", "1, no key")
@@ -128,6 +130,7 @@ func TestIssuerRotation(t *testing.T) {
 		p.Press("Enter")
 		p.Until(`document.querySelector("dialog [type=submit]").ariaDisabled === "true"`)
 	}
+	p.Fill("Reason", "it's lost")
 	runIssuersCommand(p, n, "signet issuer compromise web", "--dry-run")
 	p.Fill("Type web to confirm", "web")
 	p.Fill("Reason", strings.Repeat("x", 257))

@@ -1,11 +1,9 @@
 package consoletest
 
 import (
-	"os/exec"
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/api/apitest/browser"
 )
 
 func TestSharedParts(t *testing.T) {
@@ -14,11 +12,6 @@ func TestSharedParts(t *testing.T) {
 	p.Await("Your token")
 	p.Eval(`window.part = (name) => import(new URL("parts/" + name + ".js", document.querySelector("script").src)), true`)
 
-	const value = "a b'c\\d\x1b[201~\x03$x"
-	line := p.Eval("part('actions').then(({command}) => command`printf %s ${" + browser.JS(value) + "}`)")
-	if out, err := exec.Command("bash", "-c", line).Output(); err != nil || string(out) != value || p.Eval(`/\p{Cc}/u.test(`+browser.JS(line)+`)`) != "false" {
-		t.Errorf("%q prints %q (%v)", line, out, err)
-	}
 	if got := p.Eval("part('api').then(({path}) => path`a/${'..'}/${'b/c?'}`)"); got != "a/%00/b%2Fc%3F" {
 		t.Errorf("a name can lead to another endpoint: %s", got)
 	}

@@ -46,6 +46,7 @@ func serverCommand(p *page, n *apitest.Node, token string) string {
 	cmd := exec.Command("sh", "-c", `signet() { "$0" "$@"; }; `+line, apitest.Binary(p.t))
 	cmd.Dir, cmd.Env = p.t.TempDir(), []string{"SIGNET_ADDR=" + n.URL(), "SIGNET_TOKEN=" + n.Root()}
 	must(p.t, os.WriteFile(filepath.Join(cmd.Dir, "token.jwt"), []byte(token), 0o600))
+	must(p.t, os.WriteFile(filepath.Join(cmd.Dir, "claims.json"), []byte(`{"id": 1}`), 0o600))
 	out, _ := cmd.CombinedOutput() // a refused token gives an exit code; the caller checks the text
 	return string(out)
 }
@@ -66,10 +67,11 @@ func TestServerIssuesVerifiesAndRevokes(t *testing.T) {
 	p.Press("Escape")
 	p.checkDialog("server-issue", "Issue…")
 	p.Click("Issue…")
-	p.Fill("Subject", "user:"+markup)
+	p.Fill("Subject", "user:o'neil & co")
 	if out := serverCommand(p, n, ""); !strings.HasPrefix(out, "eyJ") {
 		t.Errorf("the copied command printed: %s", out)
 	}
+	p.Fill("Subject", "user:"+markup)
 	p.Click("Issue")
 	p.Await("Active, but its audience was not checked", "9007199254740993")
 	p.showsMarkupAsText()
@@ -176,7 +178,7 @@ func TestServerDecryptsAndHandsOver(t *testing.T) {
 	p.Await("Found by the token's kid")
 	p.Click("Revoke…")
 	p.Click("By subject")
-	p.Await("# No command, because the name has control characters")
+	p.Await("# No command")
 	p.Press("Escape")
 
 	sealed := serverToken(n, "acme/sealed", "user:2")

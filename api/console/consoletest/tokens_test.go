@@ -55,7 +55,7 @@ func TestTokensSendNothing(t *testing.T) {
 	p.Await("Invalid: this token expired", "15 minutes after it was issued", "Found in a cURL command")
 	p.awaitTokenChecks("Form good", "Signature unknown", "Issuer unknown", "Time bad", "Revoked unknown")
 	p.Click("Issuer")
-	p.Await("curl -fsS https://login.acme.example/issuers/web/jwks.json", "signet jwt verify web < token.jwt")
+	p.Await("curl -fsS https://login.acme.example/issuers/web/jwks.json", "signet jwt verify web token.jwt")
 	p.pasteOnPage(jwtJWKS(jwtJWK(key.Public(), "k1")))
 	p.Fill("Expected issuer", "https://login.acme.example/issuers/web/")
 	p.Fill("Expected audience", "api://orders")

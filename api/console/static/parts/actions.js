@@ -48,16 +48,33 @@ export const Action = ({ lacks, ...rest }) => !lacks ? html`<${Button} ...${rest
     <span class="small muted">Needs ${lacks.capability} on <code><${Text} value=${lacks.path} /></code>. <${Why} params=${{ ...lacks, token: "self" }} /></span>
   </span>`;
 
-/** Builds a shell command: command`signet key rotate ${name}`. Values are quoted; a list gives several words. */
-export const command = (parts, ...values) => String.raw(parts, ...values.map((value) => [value].flat().map(quote).join(" "))).trim();
+/** Stands in for a command that cannot be written safely. */
+export const noCommand = "# No command: a shell or signet would misread one of the values.";
 
-// A terminal obeys a pasted control character even between quotes, and fish reads a backslash there.
-const outside = (c) => c === "'" || c === "\\" ? `\\${c}` : `$'\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}'`;
-const quote = (word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${String(word).replace(/['\\]|(?!\n)\p{Cc}/gu, (c) => `'${outside(c)}'`)}'`;
+// Double quotes are the only quoting that sh, fish, PowerShell and cmd.exe share. No escape for these characters
+// works in all of them, and a terminal obeys a pasted control character even between quotes.
+const unquotable = /["$`%!\u201c-\u201e\p{C}\p{Zl}\p{Zp}]|\\(?:\\|$)/u;
+const quote = (word) => /^(?:\w[\w@+=:./-]*|--[a-z][a-z-]*)$/.test(word) ? word : `"${word}"`;
+
+// signet takes a generated kid for an argument even if it begins with a dash.
+const passesForFlag = (value, before) => /^-(?![\w-]{42}$)/.test(value) && !/ --[a-z-]* $/.test(before);
+
+/**
+ * Builds a command that means the same in every shell, or returns noCommand: command`signet key rotate ${name}`.
+ * Values may be untrusted. A list gives flags with their values, and must hold no argument.
+ */
+export function command(parts, ...values) {
+  const words = values.map((value) => [value].flat().map(String));
+  if (words.flat().some((word) => unquotable.test(word)) || values.some((value, i) => !Array.isArray(value) && passesForFlag(value, parts[i]))) return noCommand;
+  return String.raw(parts, ...words.map((list) => list.map(quote).join(" "))).trim();
+}
 
 /** Shows a command, which must hold no secret. */
 export const Command = ({ text }) => html`
-  <div class="row command"><code class="spacer"><${Text} value=${text} lines fold=${2000} /></code><${CopyButton} kind="small" text=${text}>Copy as command<//></div>`;
+  <div class="row command">
+    <code class="spacer"><${Text} value=${text} lines fold=${2000} /></code>
+    ${text !== noCommand && html`<${CopyButton} kind="small" text=${text}>Copy as command<//>`}
+  </div>`;
 
 /**
  * Asks before a change. `children` explain it and hold its fields, `act` makes it, and `onDone` gets the

@@ -92,7 +92,7 @@ function Application({ params, onChange }) {
       </div>
       ${verb && html`
         <${ActionDialog} title=${blocks ? "Block the application?" : "Unblock the application?"} confirm=${blocks ? "Block" : "Unblock"} danger=${blocks}
-          ready=${!blocks || !!reason.trim()} command=${command`signet application ${[verb, name]} ${blocks ? ["--reason", reason] : []}`}
+          ready=${!blocks || !!reason.trim()} command=${command`signet application ${verb} ${name} ${blocks ? ["--reason", reason] : []}`}
           act=${() => post(path`identity/applications/${name}/${verb}`, blocks ? { reason } : {})}
           onDone=${() => (setDone(verb), setVerb(), loaded.reload(), onChange())} onClose=${() => setVerb()}>
           ${blocks ? html`

@@ -1,6 +1,6 @@
 // The question, and the controls that ask it. A question is an object with the fragment's parameters: the API's
 // filters, `text` and `exclude` as lists, and `time`, `reads`, `by`, `record` and `around`.
-import { Action, Problem, command } from "../../parts/actions.js";
+import { Action, Problem, command, noCommand } from "../../parts/actions.js";
 import { request, useAction } from "../../parts/api.js";
 import { Button, Checkbox, Field, verbatim } from "../../parts/controls.js";
 import { html, useEffect, useRef, useState } from "../../parts/html.js";
@@ -81,8 +81,11 @@ export function queryFor(q, { from, to }) {
 
 const flags = { address: "remote", from: "since", to: "until" };
 
+// signet audit trims and unquotes a value, and reads stdin for --jti -.
+const misread = (query) => query.jti === "-" || Object.values(query).flat().some((value) => /^\s|\s$|^'.+'$/.test(value));
+
 /** Returns the command that asks the same as a query. */
-export const commandFor = (verb, query) => command`signet audit ${verb} ${Object.entries(query).flatMap(([name, values]) => {
+export const commandFor = (verb, query) => misread(query) ? noCommand : command`signet audit ${verb} ${Object.entries(query).flatMap(([name, values]) => {
   const flag = "--" + (flags[name] ?? name.replace("_", "-"));
   return [values].flat().flatMap((value) => value === true ? [flag] : value ? [flag, value] : []);
 })}`;

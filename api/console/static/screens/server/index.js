@@ -90,7 +90,7 @@ function Panels({ token, header, claims, encrypted, params, whole, onVerdict, on
             <${Field} label="Required scopes" mono value=${scope} onChange=${setScope} />
             <div><${Action} type="submit" kind="primary" shortcut="v" aria-disabled=${!issuer} lacks=${lacks(`jwt/${verb}/${issuer}`, "update")}>${label}<//></div>
             <${Problem} error=${error} />
-            ${issuer && html`<${Command} text=${command`signet jwt ${verb} ${[issuer, ...flags({ aud: audience, scope })]} --explain < token.jwt`} />`}`}
+            ${issuer && html`<${Command} text=${command`signet jwt ${verb} ${issuer} token.jwt --explain ${flags({ aud: audience, scope })}`} />`}`}
         </form>
       <//>
       ${answer && encrypted && answer.data.active && html`<${Decrypted} text=${answer.text} />`}

@@ -42,11 +42,11 @@ function IssueDialog({ issuer, profile, form, setForm, ...rest }) {
   const field = (name) => ({ value: form[name], onChange: (value) => setForm((old) => ({ ...old, [name]: value })), mono: true });
   const fields = { sub: form.sub, aud: form.aud.split(" ").filter(Boolean), scope: form.scope.trim(), ttl: form.ttl.trim() };
   const claims = form.claims.trim();
-  const sign = command`signet jwt sign ${[issuer, profile, ...flags(fields)]}`;
+  const sign = command`signet jwt sign ${issuer} ${profile} ${flags({ ...fields, "claims-file": claims && "claims.json" })}`;
   const { required, allowed, forbidden } = rules?.claims ?? {};
   return html`
     <${ActionDialog} title="Issue a token" confirm="Issue" ...${rest} act=${() => post(path`jwt/sign/${issuer}/${profile}`, bodyOf(fields, claims))}
-      command=${claims ? `${command`printf %s ${claims}`} | ${sign} --claims-file -` : sign}>
+      command=${sign}>
       <p>This is a real token of <b><${Text} value=${issuer} /></b> by the profile <b><${Text} value=${profile} /></b>. It replaces the token on this screen.</p>
       <${Field} label="Subject" ...${field("sub")} hint=${rule("Must match", rules?.subject)} />
       <${Field} label="Audience" ...${field("aud")} hint=${rule("Allowed:", rules?.audience) || "Separate several by spaces."} />
@@ -54,6 +54,6 @@ function IssueDialog({ issuer, profile, form, setForm, ...rest }) {
       <${Field} label="Lifetime" ...${field("ttl")}
         hint=${`Such as 10m.${rules?.ttl ? ` The default is ${duration(rules.ttl)}, the limit ${duration(rules.max_ttl)}.` : ""}`} />
       <${Field} label="Other claims, as a JSON object" rows="3" ...${field("claims")}
-        hint=${html`Sent as typed. ${rule("Required:", required)}${rule("Allowed:", allowed)}${rule("Forbidden:", forbidden)}`} />
+        hint=${html`Sent as typed. For the command, save them as claims.json. ${rule("Required:", required)}${rule("Allowed:", allowed)}${rule("Forbidden:", forbidden)}`} />
     <//>`;
 }

@@ -13,12 +13,10 @@ const textOf = (claim) => typeof claim === "string" && claim;
 // jwt/revoke does not take an encrypted token, so that one is named by the jti inside it.
 function targetsOf(issuer, token, claims) {
   const [jti, sub, client] = [claims?.jti, claims?.sub, claims?.client_id].map(textOf);
-  // Anybody may have written the claims, and a terminal obeys a pasted control character even between quotes.
-  const line = (values) => /\p{Cc}/u.test(Object.values(values).join("")) ? "# No command, because the name has control characters."
-    : command`signet jwt revoke ${[issuer, ...flags(values)]}`;
+  const line = (values) => command`signet jwt revoke ${issuer} ${flags(values)}`;
   const all = (whose, name) => html`every token that it has issued so far ${whose} <b><${Text} value=${name} /></b>, refresh tokens included`;
   const exp = Math.ceil(claims?.exp) || undefined;
-  const one = token ? { body: { token }, line: line({}) + " < token.jwt" } : jti && { body: { jti, exp }, line: line({ jti, expires: exp }) };
+  const one = token ? { body: { token }, line: command`signet jwt revoke ${issuer} token.jwt` } : jti && { body: { jti, exp }, line: line({ jti, expires: exp }) };
   return Object.fromEntries([
     ["This token", one && { ...one, what: "this token" }],
     ["By subject", sub && { body: { sub }, line: line({ sub }), what: all("for the subject", sub) }],

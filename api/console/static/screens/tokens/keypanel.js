@@ -9,8 +9,8 @@ const Command = ({ text, children }) => html`
   <pre class="command"><${Text} value=${text} /></pre>
   <div class="row"><${CopyButton} kind="small" text=${text}>Copy as command<//>${children}</div>`;
 
-// iss is untrusted, so it enters a command only if no character of it means anything to a shell.
-const issuerURL = (iss) => typeof iss === "string" && /^https?:\/\/[\w.:/~%-]{1,200}$/.test(iss) ? iss.replace(/\/$/, "") : "";
+// iss is untrusted, so it enters a command only if no character of it means anything to a shell. In cmd.exe, % does.
+const issuerURL = (iss) => typeof iss === "string" && /^https?:\/\/[\w.:/~-]{1,200}$/.test(iss) ? iss.replace(/\/$/, "") : "";
 const issuerName = (iss) => /\/issuers\/(\w[\w.-]*)$/.exec(issuerURL(iss))?.[1];
 
 function IssuerKeys({ iss }) {
@@ -47,7 +47,7 @@ export function ServerPanel({ token, onServer }) {
       <div class="pad stack">
         <p>The server has its issuers' keys and knows what was revoked. It can also issue, decrypt and revoke tokens.</p>
         <p><${Button} onClick=${() => onServer(token?.compact)}>Continue with the server<//></p>
-        ${name && html`<${Command} text=${`signet jwt verify ${name} < token.jwt`} />`}
+        ${name && html`<${Command} text=${`signet jwt verify ${name} token.jwt`} />`}
       </div>
     <//>`;
 }
