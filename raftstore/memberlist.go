@@ -29,6 +29,10 @@ type Member struct {
 	APIAddress  string `json:"api_address,omitempty"`
 	Suffrage    string `json:"suffrage"` // the role last requested for the node: Voter or Replica
 	Removed     bool   `json:"removed"`  // if true, the node may not connect until it is wiped and joins again
+
+	// Rejoined is when the node took the place of a removed one with its id, in Unix nanoseconds, or 0.
+	// It needs feature level 7.
+	Rejoined int64 `json:"rejoined,omitempty"`
 }
 
 // MemberList is the cluster's member list. It is committed to the log and also stored in a file,

@@ -146,6 +146,7 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 				return nil, err
 			}
 		}
+		m.Rejoined = rejoined(membership, req.NodeID, clock.Now().UnixNano())
 		next = membership.With(m)
 		return s.membershipCommand(next, state.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation})
 	})
@@ -168,6 +169,20 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 	out := &AdmitResponse{Certificate: cert, Roster: body}
 	out.Proof = out.proof(t.Hash, req)
 	return out, err
+}
+
+// rejoinedLevel is the feature level from which a member list may have Member.Rejoined.
+const rejoinedLevel = 7
+
+// rejoined returns the Member.Rejoined of a node that is admitted now.
+func rejoined(list *raftstore.MemberList, nodeID string, now int64) int64 {
+	switch old := list.Member(nodeID); {
+	case old == nil || list.Level < rejoinedLevel:
+		return 0
+	case !old.Removed:
+		return old.Rejoined // a repeated join
+	}
+	return now
 }
 
 // addReplica starts raft replication to an admitted node, unless it has since been removed.
