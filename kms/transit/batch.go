@@ -93,13 +93,17 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 		}
 		defer use.Close()
 		if t.batch {
-			return runBatch(c, a, t.items, results, func(it *Item) (Result, audit.ItemHash, error) {
+			err := runBatch(c, a, t.items, results, func(it *Item) (Result, audit.ItemHash, error) {
 				r, audited, err := t.process(use, k, it)
 				return r, audit.ItemHash{
 					Input: s.node.Hash(t.hashKinds[0], t.op.Key, audited[0]), Output: s.node.Hash(t.hashKinds[1], t.op.Key, audited[1]),
 					Claims: s.auditContext(t, k, it),
 				}, err
 			})
+			if v := c.View.Version(k.Mount, k.Name, onlyVersion(results)); v != nil {
+				a.Record.KID = v.KID // unlike the key's name and path, it survives a move of the mount
+			}
+			return err
 		}
 		var audited [2][]byte
 		results[0], audited, err = t.process(use, k, &t.items[0])
@@ -114,6 +118,18 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 		return nil, err
 	}
 	return results, nil
+}
+
+// onlyVersion returns the key version of all successful results, or 0 if they have none or several.
+func onlyVersion(results []Result) (only uint32) {
+	for i := range results {
+		if v := results[i].Version; only == 0 {
+			only = v
+		} else if v != 0 && v != only {
+			return 0
+		}
+	}
+	return only
 }
 
 func checkBatch(items []Item, batch bool) error {
