@@ -73,6 +73,14 @@ func (k *hashKey) hash(d Domain, b []byte) string {
 	return out
 }
 
+// LegacyHash returns the hash that release 0.4 and earlier ones recorded for a value, under the
+// cluster's audit key. It has no domain, so use it only to search their records.
+func LegacyHash(key, b []byte) string {
+	mac := hmac.New(sha256.New, key)
+	mac.Write(b)
+	return HashPrefix + hex.EncodeToString(mac.Sum(nil))
+}
+
 // SetHashKey sets the key for Hash. Every node of a cluster uses the same key. The Log does not
 // retain the slice. When the node seals, pass an empty slice to remove the key.
 func (l *Log) SetHashKey(key []byte) {

@@ -112,24 +112,43 @@ func (s Sys) FollowAudit(ctx context.Context, f AuditFilter, tail string) (wire.
 // every is 0, by time. It makes as many calls as the count needs. A missing node is not an error:
 // check Incomplete. It requires read and sudo on sys/audit/count.
 func (s Sys) CountAudit(ctx context.Context, f AuditFilter, by []string, every time.Duration) (wire.AuditCounts, error) {
-	var sum wire.AuditCounts
+	var sum, rest wire.AuditCounts // rest has everything but the groups
+	var pending []wire.AuditGroup
 	for {
-		q := f.query(map[string]string{"by": strings.Join(by, ","), "every": textUnlessZero(every), "after": sum.Next})
-		page, err := fetch[wire.AuditCounts](ctx, s.c, call{method: http.MethodGet, path: "sys/audit/count", query: q})
+		page, err := s.CountAuditPage(ctx, f, by, every, rest.Next)
 		if err != nil {
 			return wire.AuditCounts{}, err
 		}
-		if sum.Add(page); sum.Next == "" {
+		pending, page.Groups = append(pending, page.Groups...), nil
+		if rest.Add(page); rest.Next == "" {
+			rest.Groups = pending
+			sum.Add(rest)
 			return sum, nil
 		}
+		if len(pending) >= len(sum.Groups) { // Add takes time for every group that sum has
+			sum.Add(wire.AuditCounts{Groups: pending})
+			pending = nil
+		}
 	}
+}
+
+// CountAuditPage returns one page of a count, for a caller that adds up more groups than the 100,000
+// of [Sys.CountAudit]. after is the Next of the previous page, or "".
+func (s Sys) CountAuditPage(ctx context.Context, f AuditFilter, by []string, every time.Duration, after string) (wire.AuditCounts, error) {
+	q := f.query(map[string]string{"by": strings.Join(by, ","), "every": textUnlessZero(every), "after": after})
+	return fetch[wire.AuditCounts](ctx, s.c, call{method: http.MethodGet, path: "sys/audit/count", query: q})
 }
 
 // AuditHash returns the keyed hashes that stand for a value in audit records. It requires update
 // and sudo on sys/audit-hash, and is rate-limited.
 func (s Sys) AuditHash(ctx context.Context, req wire.AuditHashRequest) ([]string, error) {
-	out, err := fetch[wire.AuditHashes](ctx, s.c, call{method: http.MethodPost, path: "sys/audit-hash", body: req})
+	out, err := s.AuditHashes(ctx, req)
 	return out.Hashes, err
+}
+
+// AuditHashes is like [Sys.AuditHash], but also reports whether the hashes miss records.
+func (s Sys) AuditHashes(ctx context.Context, req wire.AuditHashRequest) (wire.AuditHashes, error) {
+	return fetch[wire.AuditHashes](ctx, s.c, call{method: http.MethodPost, path: "sys/audit-hash", body: req})
 }
 
 // AuditInventory lists all keys, late rotations and root tokens. It requires read and sudo on

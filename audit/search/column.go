@@ -30,7 +30,7 @@ func columnOf(name string) column {
 		"mount":        func(r *audit.Record, _ *event) string { return mountOf(r) },
 		"key":          func(r *audit.Record, e *event) string { return cmp.Or(e.key, r.KeyName()) },
 		"key_version":  func(_ *audit.Record, e *event) string { return versionText(e.version) },
-		"kid":          func(r *audit.Record, e *event) string { return cmp.Or(e.kid, r.KID) },
+		"kid":          func(r *audit.Record, e *event) string { return cmp.Or(e.kid, kidOf(r, e)) },
 		"issuer":       func(r *audit.Record, _ *event) string { return r.Issuer },
 		"profile":      func(r *audit.Record, _ *event) string { return r.Profile },
 		"outcome":      func(_ *audit.Record, e *event) string { return e.outcome },

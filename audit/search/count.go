@@ -26,7 +26,8 @@ type CountQuery struct {
 	Every  time.Duration `json:"every_ns,omitzero"` // width of the time buckets, which are aligned to UTC; 0 for none
 	After  uint64        `json:"after,omitzero"`    // only greater seqs
 	Before uint64        `json:"before,omitzero"`   // only smaller seqs; 0 for no bound
-	Groups int           `json:"groups,omitzero"`   // most groups
+	Groups int           `json:"groups,omitzero"`   // the count stops once it has this many groups
+	Bytes  int           `json:"bytes,omitzero"`    // or once they would take about this much room, compressed; 0 for 8 MiB
 }
 
 // Tally is the size of a set of requests.
@@ -60,8 +61,7 @@ type Group struct {
 // Counts is the answer to a CountQuery. The Counts of a stopped count and of its continuation add up.
 type Counts struct {
 	Total  Tally   `json:"total"`
-	Groups []Group `json:"groups"`         // by Start, then most requests first; empty without By and Every
-	Other  Tally   `json:"other,omitzero"` // requests that found no room in Groups
+	Groups []Group `json:"groups"` // by Start, then most requests first; empty without By and Every
 
 	// Unpaired is the number of intents that were left out because there was no time or room to
 	// look for their outcomes. Total is too low by those that have none.
@@ -92,13 +92,14 @@ func (q *CountQuery) Validate() error {
 		return invalid("counts can be grouped by at most %d fields", MaxBy)
 	case q.Every != 0 && q.Every < time.Second:
 		return invalid("a time bucket must be at least one second")
-	case q.Groups < 0:
+	case q.Groups < 0 || q.Bytes < 0:
 		return invalid("a limit cannot be negative")
 	}
 	return q.Filter.Validate()
 }
 
-// Count counts the requests that match q, oldest first. Deadline and errors are as for Find.
+// Count counts the requests that match q, oldest first. Deadline and errors are as for Find. The
+// last batch and the writes without an outcome can add groups beyond the limits of q.
 func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	if err := q.Validate(); err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups))
+	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups), min(cmp.Or(q.Bytes, maxGroupBytes), maxGroupBytes))
 	err = w.run(ctx, m, func(batch []audit.Entry) {
 		r := &batch[0].Record.Record
 		if open.close(r); !w.includes(r.Seq) || !m.counts(r) {
@@ -121,6 +122,10 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 			g.add(r.WithSample(), events)
 		case !open.add(r):
 			c.Unpaired++
+		}
+		if g.full() {
+			w.passed(r.Seq, r.Time)
+			c.Stopped = StoppedGroups
 		}
 	})
 	if err != nil {

@@ -48,10 +48,16 @@ type Filter struct {
 	ToSeq   uint64 `json:"to_seq,omitzero"`
 
 	// KIDKey and KIDVersion name the key version that has KID. Batch items record a version but no
-	// kid, so KID alone finds only the batches whose request record has it.
+	// kid, so KID alone finds only the batches whose request record has it. The other KID fields
+	// apply only to the remaining batches.
 	KIDKey     string `json:"kid_key,omitempty"`
 	KIDVersion uint32 `json:"kid_version,omitzero"`
-	KIDMount   string `json:"kid_mount,omitempty"` // set if other mounts have a key of that name
+	KIDMount   string `json:"kid_mount,omitempty"` // set if other mounts have had a key of that name
+
+	// KIDSince is when the key's mount came to the path KIDMount. Earlier batches are another key's,
+	// unless KIDMoved is set: then those on any mount may be this key's, which is DoubtMoved.
+	KIDSince time.Time `json:"kid_since,omitzero"`
+	KIDMoved bool      `json:"kid_moved,omitzero"`
 
 	From time.Time `json:"from,omitzero"` // inclusive
 	To   time.Time `json:"to,omitzero"`   // exclusive

@@ -10,18 +10,20 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// maxGroupBytes bounds the values of all groups together, because clients choose some of them.
-const maxGroupBytes = 8 << 20
+const (
+	maxGroupBytes = 8 << 20 // bounds all groups together, because clients choose some of their values
+	tallyBytes    = 40      // about the compressed size of a group without its values
+)
 
-// grouper adds events to Counts. The first groups to appear get the room, so each one is exact.
+// grouper adds events to Counts.
 type grouper struct {
-	counts       *Counts
-	columns      []column
-	every        time.Duration
-	limit, room  int
-	groups       map[string]*counter // bucket and values → their counter
-	total, other counter
-	key          []byte
+	counts      *Counts
+	columns     []column
+	every       time.Duration
+	limit, room int
+	groups      map[string]*counter // bucket and values → their counter
+	total       counter
+	key         []byte
 }
 
 type counter struct {
@@ -40,8 +42,8 @@ func (c *counter) add(r *audit.Record, e *event) {
 	c.Add(t)
 }
 
-func newGrouper(c *Counts, by []string, every time.Duration, limit int) *grouper {
-	g := &grouper{counts: c, every: every, limit: limit, room: maxGroupBytes, groups: map[string]*counter{}}
+func newGrouper(c *Counts, by []string, every time.Duration, limit, room int) *grouper {
+	g := &grouper{counts: c, every: every, limit: limit, room: room, groups: map[string]*counter{}}
 	for _, name := range by {
 		g.columns = append(g.columns, columnOf(name))
 	}
@@ -69,20 +71,19 @@ func (g *grouper) counterOf(r *audit.Record, e *event) *counter {
 	if c := g.groups[string(g.key)]; c != nil {
 		return c
 	}
-	if len(g.groups) == g.limit || len(g.key) > g.room {
-		return &g.other
-	}
 	c := &counter{Group: Group{Start: start}}
 	for _, value := range g.columns {
 		c.Values = append(c.Values, strings.Clone(value(r, e))) // or it would keep the whole line alive
 	}
-	g.groups[string(g.key)], g.room = c, g.room-len(g.key)
+	g.groups[string(g.key)], g.room = c, g.room-len(g.key)-tallyBytes
 	return c
 }
 
+func (g *grouper) full() bool { return len(g.groups) >= g.limit || g.room <= 0 }
+
 func (g *grouper) finish() {
 	c := g.counts
-	c.Total, c.Other, c.Groups = g.total.Tally, g.other.Tally, make([]Group, 0, len(g.groups))
+	c.Total, c.Groups = g.total.Tally, make([]Group, 0, len(g.groups))
 	for _, one := range g.groups {
 		c.Groups = append(c.Groups, one.Group)
 	}

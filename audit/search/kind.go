@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-// Values of Filter.Kind. Every record has exactly one, whatever its outcome.
+// Values of Filter.Kind. They do not depend on a record's outcome.
 const (
 	KindUse    = "use"    // a cryptographic operation with a key
 	KindLogin  = "login"  // getting, renewing or using up the caller's own credential
@@ -18,12 +18,18 @@ const (
 // Kinds returns the values of Filter.Kind.
 func Kinds() []string { return []string{KindUse, KindChange, KindLogin, KindRead, KindNode} }
 
+// hasKind reports whether r is of the given kind. A revocation that had to decrypt its JWT is both a
+// change and a use. Any other record has one kind.
+func hasKind(r *audit.Record, kind string) bool {
+	return kind == kindOf(r) || kind == KindUse && r.Fields["encrypted_key"] != ""
+}
+
 // kindOf classifies a record. An operation that it does not know is a change unless its method only
 // reads, so that a new write is never hidden among the reads.
 func kindOf(r *audit.Record) string {
 	switch operation := r.OperationName(); operation {
 	case "transit/sign", "transit/verify", "transit/hmac", "transit/encrypt", "transit/decrypt", "transit/rewrap", "transit/datakey",
-		"jwt/sign", "jwt/token", "jwt/grant", "jwt/grant/replace", "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect",
+		"transit/keys/csr", "jwt/sign", "jwt/token", "jwt/grant", "jwt/grant/replace", "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect",
 		"jwt/spend", "transit/reserve-encryptions":
 		return KindUse
 	case "auth/approle/login", "auth/approle/use", "auth/token/renew-self", "auth/token/use",

@@ -19,6 +19,16 @@ type event struct {
 	key, kid      string // set if the filter selected the key that encrypts a JWT
 	version       uint32
 	items         int64
+	doubt         string // a Doubt constant, if it is unknown whether the filter's key version was used
+}
+
+// kidOf returns the kid of e's own key. An item that failed before it had a version does not share
+// the kid of its batch.
+func kidOf(r *audit.Record, e *event) string {
+	if r.Items > 0 && e.version == 0 && e.code != "" {
+		return ""
+	}
+	return r.KID
 }
 
 func eventOf(r *audit.Record) event {
@@ -35,6 +45,7 @@ type matcher struct {
 	network  netip.Prefix
 	lowered  []string // Texts in lower case
 	excluded []*matcher
+	doubts   []string // of the events that were left out
 
 	// The result for the current batch.
 	events  []event
@@ -99,7 +110,7 @@ func (m *matcher) match(batch []audit.Entry) []event {
 	if !m.matchesRequest(r) || !is(m.Type, r.Type) && m.Type != batch[len(batch)-1].Record.Type {
 		return nil
 	}
-	own := eventOf(r)
+	own, succeeded := eventOf(r), false
 	for i := range batch {
 		items := batch[i].Record.Hashes
 		for k := range items {
@@ -109,8 +120,11 @@ func (m *matcher) match(batch []audit.Entry) []event {
 				e.outcome = audit.OutcomeRefused
 			}
 			m.offer(r, e, it)
-			own.items = 0
+			own.items, succeeded = 0, succeeded || it.Code == ""
 		}
+	}
+	if own.items == 0 && !succeeded && r.Type != audit.TypeSummary && r.Outcome == audit.OutcomeOK {
+		own.outcome = audit.OutcomeRefused // as all its items are
 	}
 	values := &audit.ItemHash{Input: r.Input, Output: r.Output, JTI: r.JTI, Claims: r.Claims}
 	if r.Type == audit.TypeSummary && r.Outcome == audit.OutcomeRefused {
@@ -138,7 +152,7 @@ func (m *matcher) matchesRequest(r *audit.Record) bool {
 		m.matchesOperation(r) && m.matchesMount(r) &&
 		(m.From.IsZero() || !r.Time.Before(m.From)) && (m.To.IsZero() || r.Time.Before(m.To)) &&
 		(m.Address == "" || m.network.Contains(r.Address())) &&
-		(m.Kind == "" || m.Kind == kindOf(r)) && !(m.SkipReads && isRoutine(r))
+		(m.Kind == "" || hasKind(r, m.Kind)) && !(m.SkipReads && isRoutine(r))
 }
 
 // wantsType reports whether a matching batch's records of this type are hits.
@@ -172,12 +186,36 @@ func inMount(r *audit.Record, mount string) bool {
 // matchesKey reports whether the filter's key, version and kid all describe e's own key, or all the
 // key that encrypts its JWT. In that case e becomes an event of the latter.
 func (m *matcher) matchesKey(r *audit.Record, e *event) bool {
-	if namesKey(r, m.Key) && is(m.KeyVersion, e.version) &&
-		(is(m.KID, r.KID) || r.KID == "" && m.KIDKey != "" && m.KIDVersion == e.version && namesKey(r, m.KIDKey) && inMount(r, m.KIDMount)) {
+	if namesKey(r, m.Key) && is(m.KeyVersion, e.version) && (is(m.KID, kidOf(r, e)) || m.matchesWithoutKID(r, e)) {
+		return true
+	}
+	if m.mayHaveDecrypted(r, e) {
+		e.doubt = DoubtRewrap
 		return true
 	}
 	e.key, e.kid, e.version = r.Encryption()
 	return (m.Key != "" || m.KID != "") && is(m.Key, e.key) && is(m.KID, e.kid) && is(m.KeyVersion, e.version)
+}
+
+// matchesWithoutKID reports whether r has no kid, and e may belong to the version that has the filter's.
+func (m *matcher) matchesWithoutKID(r *audit.Record, e *event) bool {
+	switch {
+	case r.KID != "" || m.KIDKey == "" || m.KIDVersion != e.version || !namesKey(r, m.KIDKey):
+		return false
+	case r.Time.Before(m.KIDSince):
+		if m.KIDMoved {
+			e.doubt = DoubtMoved
+		}
+		return m.KIDMoved
+	}
+	return inMount(r, m.KIDMount)
+}
+
+// mayHaveDecrypted reports whether e is a rewrap to a later version of the filter's key version.
+func (m *matcher) mayHaveDecrypted(r *audit.Record, e *event) bool {
+	version := cmp.Or(m.KIDVersion, m.KeyVersion)
+	return r.Operation == "transit/rewrap" && version != 0 && version < e.version && is(m.KeyVersion, version) && namesKey(r, m.Key) &&
+		(m.KID == "" || m.KIDKey == r.Key && (m.KIDMoved || inMount(r, m.KIDMount)))
 }
 
 // offer keeps e if it matches and is not excluded.
@@ -187,10 +225,16 @@ func (m *matcher) offer(r *audit.Record, e event, it *audit.ItemHash) {
 		return
 	}
 	for _, x := range m.excluded {
-		if e := own; is(x.Type, r.Type) && x.matchesRequest(r) && x.matchesItem(r, &e, it) {
+		if e := own; is(x.Type, r.Type) && x.matchesRequest(r) && x.matchesItem(r, &e, it) && e.doubt == "" {
 			m.dropped = true
 			return
 		}
+	}
+	if e.doubt != "" {
+		if !slices.Contains(m.doubts, e.doubt) {
+			m.doubts = append(m.doubts, e.doubt)
+		}
+		return
 	}
 	m.events = append(m.events, e)
 }

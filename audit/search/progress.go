@@ -8,6 +8,13 @@ const (
 	StoppedBytes    = "bytes"
 	StoppedDeadline = "deadline"
 	StoppedHoles    = "holes" // MaxHoles was reached
+	StoppedGroups   = "groups"
+)
+
+// Reasons for which a record does not show whether it matches.
+const (
+	DoubtMoved  = "moved"  // see Filter.KIDSince
+	DoubtRewrap = "rewrap" // it names the version that encrypted, but not the earlier one that decrypted
 )
 
 // MaxHoles is the number of holes after which a search stops, so that none goes unreported.
@@ -29,6 +36,9 @@ type Progress struct {
 	// began are a hole only if After points there. A range that is certainly outside of the
 	// filter's times is left out.
 	Holes []Hole `json:"holes,omitempty"`
+
+	// Doubts has a Doubt constant for each reason for which records were left out that may match.
+	Doubts []string `json:"doubts,omitempty"`
 
 	// Stopped is one of the Stopped constants, or "" if the search reached the end of its range.
 	Stopped string `json:"stopped,omitempty"`

@@ -61,6 +61,9 @@ func (d dice) request(id int) (recs []*audit.Record, facts []fact) {
 			}
 			recs = append(recs, chunk)
 		}
+		if !slices.ContainsFunc(facts[1:], func(x fact) bool { return x.Outcome == audit.OutcomeOK }) {
+			facts[0].Outcome = audit.OutcomeRefused
+		}
 		return recs, facts
 	}
 	if kind == 2 {
@@ -201,7 +204,7 @@ func checkQuestion(t *testing.T, log *audit.Log, d dice, facts []fact) uint64 {
 	}
 
 	for {
-		c, err := Count(deadline(), log, CountQuery{Filter: filter, After: after, Before: before, By: []string{"key", "accessor"}, Every: time.Second})
+		c, err := Count(deadline(), log, CountQuery{Filter: filter, After: after, Before: before, By: []string{"key", "accessor"}, Every: time.Second, Groups: d.IntN(2) * 50})
 		must(t, err)
 		to := before - 1
 		if c.Stopped != "" {

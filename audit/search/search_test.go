@@ -107,10 +107,12 @@ func TestLimits(t *testing.T) {
 	if len(r.Hits) != 1 || r.Stopped != StoppedBytes || r.Cursor != 3 || !strings.Contains(r.Hits[0].Request, "shop") {
 		t.Errorf("%+v", r)
 	}
-	c, err := Count(t.Context(), log, CountQuery{By: []string{"code"}, Groups: 2})
-	must(t, err)
-	if len(c.Groups) != 2 || c.Groups[0].Requests != 2 || c.Groups[0].Items != 3 || c.Other.Requests != 13 || !c.Total.Last.Equal(r.Hits[0].Time) {
-		t.Errorf("%+v", c)
+	for _, q := range []CountQuery{{By: []string{"code"}, Groups: 2}, {By: []string{"code"}, Bytes: 2 * tallyBytes}} {
+		c, err := Count(t.Context(), log, q)
+		must(t, err)
+		if len(c.Groups) != 2 || c.Stopped != StoppedGroups {
+			t.Errorf("%+v", c)
+		}
 	}
 	for _, name := range append(Fields(), "fields.since") {
 		_, err := Count(t.Context(), log, CountQuery{By: []string{name}})
@@ -152,7 +154,7 @@ func TestInvalidQuestions(t *testing.T) {
 		}
 	}
 	for _, q := range []CountQuery{
-		{By: []string{"colour"}}, {By: []string{"fields."}}, {By: Fields()}, {Every: time.Millisecond}, {Groups: -1}, {Filter: Filter{Address: "10/8"}},
+		{By: []string{"colour"}}, {By: []string{"fields."}}, {By: Fields()}, {Every: time.Millisecond}, {Groups: -1}, {Bytes: -1}, {Filter: Filter{Address: "10/8"}},
 	} {
 		if _, err := Count(t.Context(), nil, q); !errors.Is(err, ErrInvalid) {
 			t.Errorf("%+v: %v", q, err)

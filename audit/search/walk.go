@@ -64,6 +64,7 @@ func (w *walk) run(ctx context.Context, m *matcher, visit func([]audit.Entry)) e
 			return w.Stopped == ""
 		},
 	})
+	w.Doubts = m.doubts
 	if errors.Is(err, context.DeadlineExceeded) {
 		w.Stopped, err = StoppedDeadline, nil
 	}

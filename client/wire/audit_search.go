@@ -24,10 +24,13 @@ type AuditRecord struct {
 // AuditCoverage describes the logs behind one page of an answer.
 type AuditCoverage struct {
 	Next string `json:"next,omitzero"` // cursor of the next page; empty on the last one
-	// Incomplete is true if this page or an earlier one lacks a node, passed a gap, or has Other or
-	// Unpaired requests.
+	// Incomplete is true if this page or an earlier one lacks a node, passed a gap, or has Caveats,
+	// or Other or Unpaired requests.
 	Incomplete bool        `json:"incomplete"`
 	Nodes      []AuditNode `json:"nodes"`
+	// Caveats has a sentence for each other reason for which the answer may lack records, such as a
+	// move of the mount or a rebuild of the cluster.
+	Caveats []string `json:"caveats,omitzero"`
 }
 
 // AuditNode is one node's part in an answer.
@@ -106,6 +109,8 @@ type AuditHashRequest struct {
 // AuditHashes is the response data for POST sys/audit-hash.
 type AuditHashes struct {
 	Hashes []string `json:"hashes"` // one for each role that the value can have in the operation
+	// Incomplete is true if the hashes miss some records of the value. The response's warnings say which.
+	Incomplete bool `json:"incomplete,omitzero"`
 }
 
 // AuditInventory is the response data for GET sys/audit/inventory. It has the facts of an audit
@@ -115,6 +120,16 @@ type AuditInventory struct {
 	Keys          []AuditKey          `json:"keys"` // without deleted ones
 	LateRotations []AuditLateRotation `json:"late_rotations"`
 	RootTokens    []AuditRootToken    `json:"root_tokens"` // valid ones
+	Searches      []AuditSearcher     `json:"searches"`    // on the node that answered, most places first
+}
+
+// AuditSearcher is a token with searches, counts or followers in progress. Those of a console
+// session belong to the token that opened it.
+type AuditSearcher struct {
+	Accessor    string `json:"accessor"`
+	DisplayName string `json:"display_name"`
+	Family      string `json:"family"` // the application, role or ancestor token whose share it uses
+	Places      int    `json:"places"`
 }
 
 // AuditKey is a transit key or an issuer's key.
@@ -124,6 +139,12 @@ type AuditKey struct {
 	Created time.Time `json:"created"`
 	// FormerName is the name before the key's mount last moved, if it did.
 	FormerName string `json:"former_name,omitzero"`
+	// Moved is when the key's mount was last moved or undeleted, if the key existed then. Earlier
+	// records of the key may have any path.
+	Moved time.Time `json:"moved,omitzero"`
+	// Reused is true if another key of this name, on any mount, was moved, deleted or destroyed. Its
+	// records may have the same path as this key's.
+	Reused bool `json:"reused,omitzero"`
 }
 
 // AuditLateRotation is a key whose own schedule was not kept.

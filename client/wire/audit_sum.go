@@ -35,7 +35,7 @@ func (c *AuditCounts) Add(page AuditCounts) {
 		if i, known := index[id(g)]; known {
 			c.Groups[i].Add(g.AuditTally)
 		} else if len(c.Groups) < maxAuditGroups {
-			c.Groups = append(c.Groups, g)
+			index[id(g)], c.Groups = len(c.Groups), append(c.Groups, g)
 		} else {
 			c.Other.Add(g.AuditTally)
 		}
@@ -47,10 +47,15 @@ func (c *AuditCounts) Add(page AuditCounts) {
 	c.Incomplete = c.Incomplete || c.Other.Requests > 0 || c.Other.Items > 0 || c.Unpaired > 0
 }
 
-// Extend adds the coverage of a later page to c. It keeps all gaps, and a node that failed to
-// answer once remains unanswered.
+// Extend adds the coverage of a later page to c. It keeps all gaps and caveats, and a node that
+// failed to answer once remains unanswered.
 func (c *AuditCoverage) Extend(page AuditCoverage) {
 	c.Next, c.Incomplete = page.Next, c.Incomplete || page.Incomplete
+	for _, text := range page.Caveats {
+		if !slices.Contains(c.Caveats, text) {
+			c.Caveats = append(c.Caveats, text)
+		}
+	}
 	for _, n := range page.Nodes {
 		i := slices.IndexFunc(c.Nodes, func(o AuditNode) bool { return o.Node == n.Node })
 		if i < 0 {

@@ -18,9 +18,13 @@ import (
 
 // Limits of one node's answer.
 const (
-	maxLineBytes = 1 << 20
-	maxGroups    = 20_000
+	maxLineBytes      = 1 << 20
+	maxGroups         = 20_000
+	maxPeerGroupBytes = maxPacked * 3 / 4 // leaves room for the groups that a count adds beyond its limit
 )
+
+// matchRules is raised when a filter changes its meaning. See differsWithoutRules.
+const matchRules = 1
 
 // maxRecorded is the number of follow questions that a node remembers. A forgotten one is recorded
 // again.
@@ -53,6 +57,7 @@ type answer struct {
 	Hits     []search.Hit     `json:"hits,omitempty"`
 	Counts   wire.AuditCounts `json:"counts,omitzero"`
 	Progress search.Progress  `json:"progress"`
+	Rules    int              `json:"rules,omitzero"` // the node's matchRules
 }
 
 // refusal returns the error of a node that does not answer. why is a wire.AuditNode constant.
@@ -60,7 +65,7 @@ func refusal(why string) error { return &raftstore.PeerError{Code: why, Text: wh
 
 // answer records the question and then reads this node's log.
 func (s *Service) answer(ctx context.Context, q *question) (*answer, error) {
-	a := &answer{Time: clock.Now().UTC(), LastSeq: s.node.Audit.Committed()}
+	a := &answer{Time: clock.Now().UTC(), LastSeq: s.node.Audit.Committed(), Rules: matchRules}
 	if q.After > a.LastSeq || q.Before > a.LastSeq+1 {
 		return nil, refusal(wire.AuditNodeReplaced)
 	}
@@ -140,13 +145,16 @@ func isEcho(line, follower string) bool {
 
 func (s *Service) count(ctx context.Context, q *question, a *answer) error {
 	query := q.Terms.countQuery()
-	query.After, query.Before = q.After, q.Before
+	query.After, query.Before, query.Groups = q.After, q.Before, s.maxGroups
+	if q.From != s.self {
+		query.Bytes = maxPeerGroupBytes
+	}
 	counts, err := search.Count(ctx, s.node.Audit, query)
 	if err != nil {
 		return err
 	}
 	a.Progress = counts.Progress
-	a.Counts = wire.AuditCounts{Total: wire.AuditTally(counts.Total), Other: wire.AuditTally(counts.Other), Unpaired: counts.Unpaired}
+	a.Counts = wire.AuditCounts{Total: wire.AuditTally(counts.Total), Unpaired: counts.Unpaired}
 	for _, g := range counts.Groups {
 		a.Counts.Groups = append(a.Counts.Groups, wire.AuditGroup{Values: g.Values, Start: g.Start, AuditTally: wire.AuditTally(g.Tally)})
 	}

@@ -48,11 +48,12 @@ func claimSpellings(text string) [][]byte {
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-// warnOfUnhashedClaim names the tokens that a search by the claim's hash would miss.
-func warnOfUnhashedClaim(c *node.Call, issuer, claim string) {
+// warnOfUnhashedClaim names the tokens that a search by the claim's hash would miss, and reports
+// whether there are any.
+func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 	if slices.Contains([]string{"iss", "iat", "nbf", "exp", "jti", "client_id"}, claim) {
 		c.Warnings = append(c.Warnings, "the claim "+claim+" is never hashed: search by key, time, jti or application")
-		return
+		return true
 	}
 	var names []string
 	c.View.Profiles(issuer, func(p *stored.Profile) {
@@ -67,4 +68,5 @@ func warnOfUnhashedClaim(c *node.Call, issuer, claim string) {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("the hash misses the tokens of profiles that record this claim in clear, such as %q: "+
 			"search by key, and select them by the field claims", names[0]))
 	}
+	return len(names) > 0
 }

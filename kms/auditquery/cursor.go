@@ -17,7 +17,7 @@ import (
 type cursor struct {
 	Terms []byte               `json:"t"` // fingerprint of the terms
 	Began time.Time            `json:"b"`
-	Lost  bool                 `json:"l,omitzero"` // a page passed a gap or had too many groups
+	Lost  bool                 `json:"l,omitzero"` // a page passed a gap, had a caveat or had too many groups
 	Nodes map[string]*position `json:"n"`          // node id → position
 }
 

@@ -5,13 +5,19 @@ import (
 	"context"
 	"strings"
 	"time"
+
+	"github.com/signet-kms/signet/kms/internal/node"
 )
 
 var Inventory = inventory
 
-func (s *Service) Enter(accessor string, follows bool) (func(), error) {
-	return s.enter(activity{accessor, follows})
+// Enter takes a place as a request of c's token would.
+func (s *Service) Enter(c *node.Call, follows bool) (func(), error) {
+	return s.enter(placeOf(c, follows))
 }
+
+// LimitGroups sets the number of groups at which a page of a count ends.
+func (s *Service) LimitGroups(n int) { s.maxGroups = n }
 
 // Occupy takes all readers until free is called, and shortens the wait for one.
 func (s *Service) Occupy() (free func()) {

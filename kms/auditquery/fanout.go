@@ -7,22 +7,22 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // fanout is one request's question to all nodes.
 type fanout struct {
-	service      *Service
-	call         *node.Call
-	query        *query
-	cursor       *cursor
-	parts        []*part            // sorted by node id
-	version      *stored.KeyVersion // the version that has the filter's kid, or nil
-	versionMount string             // its mount, if another one has a key of the same name
+	service *Service
+	call    *node.Call
+	query   *query
+	cursor  *cursor
+	parts   []*part       // sorted by node id
+	filter  search.Filter // the query's, with the key version that has its kid
+	caveats []caveat      // those that the state gives
 }
 
 // part is one node's share of a page.
@@ -43,13 +43,14 @@ func (s *Service) newFanout(c *node.Call, q *query) (*fanout, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &fanout{service: s, call: c, query: q, cursor: cur}
+	f := &fanout{service: s, call: c, query: q, cursor: cur, filter: q.Filter}
 	var ids []string
 	for _, m := range list.Members {
 		ids = append(ids, m.NodeID)
 		wanted := slices.Contains(q.nodes, m.NodeID) || q.nodes == nil && !(m.Removed && q.skipRemoved)
 		if wanted && !slices.Contains(q.notNodes, m.NodeID) {
 			f.parts = append(f.parts, &part{id: m.NodeID, position: f.positionOf(m)})
+			f.checkMember(m)
 		}
 	}
 	for _, id := range slices.Concat(q.nodes, q.notNodes) {
@@ -122,10 +123,7 @@ func (f *fanout) questionFor(p *part) *question {
 		Terms: f.query.terms, After: p.After, Before: p.Before, Limit: f.query.limit, From: f.service.self, To: p.id,
 		RequestID: c.RequestID, Remote: c.Remote, Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
 	}
-	if v := f.version; v != nil {
-		q.Terms.Filter.KIDKey, q.Terms.Filter.KIDVersion = v.Name, v.Number
-		q.Terms.Filter.KIDMount = f.versionMount
-	}
+	q.Terms.Filter = f.filter
 	if p.ByTime && q.Terms.Filter.From.Before(f.cursor.Began) {
 		q.Terms.Filter.From = f.cursor.Began
 	}
@@ -143,6 +141,9 @@ func (f *fanout) advance() (out wire.AuditCoverage) {
 		f.cursor.Lost = f.cursor.Lost || len(gaps) > 0
 		out.Incomplete = out.Incomplete || f.cursor.Lost || p.Why != ""
 		more = more || p.Why == "" && !p.Done
+	}
+	if out.Caveats = f.caveatsOfPage(more); len(out.Caveats) > 0 {
+		f.cursor.Lost, out.Incomplete = true, true
 	}
 	if more {
 		out.Next = f.cursor.String()

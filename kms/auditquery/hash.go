@@ -7,12 +7,14 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -46,7 +48,8 @@ func hashKinds() map[string][]string {
 	}
 }
 
-// Hash returns the keyed hashes that stand for a value in the records of an operation with a key.
+// Hash returns the keyed hashes that stand for a value in the records of an operation with a key,
+// followed by those that release 0.4 would have recorded.
 // Together with Search it tests guesses, so it requires update and sudo and is rate-limited.
 // Errors: errs.BadRequest, errs.IssuerNotFound, errs.RateLimited.
 func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashRequest) (out wire.AuditHashes, err error) {
@@ -58,6 +61,10 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 		if req.Claim != "" && len(value) > maxClaimValue {
 			return badRequest("a claim's value has at most %d bytes", maxClaimValue)
 		}
+		if req.Key == "" || len(req.Key) > maxText || len(req.Mount) > maxText || len(req.Claim) > maxText {
+			return badRequest("key must name a key or an issuer; key and claim have at most %d bytes", maxText)
+		}
+		req.Mount, req.Key = cutMount(req.Mount, req.Key)
 		domains, err := domainsOf(c, req)
 		if err != nil {
 			return err
@@ -70,43 +77,57 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 		if !s.hashes.Allow() {
 			return &errs.Limited{After: time.Second, Text: "this node computes one audit hash a second"}
 		}
+		var legacy []string
+		forms := map[string][][]byte{} // kind → the value's forms
 		for _, d := range domains {
-			for _, form := range hashedForms(d.Kind, value) {
+			if forms[d.Kind] == nil {
+				forms[d.Kind] = hashedForms(d.Kind, value)
+			}
+			for _, form := range forms[d.Kind] {
 				out.Hashes = append(out.Hashes, s.node.Gate.Hash(d, form))
 			}
 		}
+		for _, kind := range slices.Sorted(maps.Keys(forms)) {
+			for _, form := range forms[kind] {
+				if h := audit.LegacyHash(c.View.Cluster.AuditKey, form); !slices.Contains(legacy, h) {
+					legacy = append(legacy, h)
+				}
+			}
+		}
+		if room := search.MaxHashes - len(legacy); len(out.Hashes) > room {
+			out.Hashes, out.Incomplete = out.Hashes[:room], true
+			c.Warnings = append(c.Warnings, "too many mounts have had a key with this name, so the hashes miss the records of some; name the operation")
+		}
+		out.Hashes = append(out.Hashes, legacy...)
+		out.Incomplete = req.Claim != "" && warnOfUnhashedClaim(c, req.Key, req.Claim) || out.Incomplete
 		return nil
 	})
 	return out, err
 }
 
-func domainsOf(c *node.Call, req wire.AuditHashRequest) ([]audit.Domain, error) {
-	if req.Key == "" || len(req.Key) > maxText || len(req.Mount) > maxText || len(req.Claim) > maxText {
-		return nil, badRequest("key must name a key or an issuer; key and claim have at most %d bytes", maxText)
-	}
-	req.Mount, req.Key = cutMount(req.Mount, req.Key)
-	mount, err := mountOfKey(c, req.Mount, req.Key)
+// hashOwner is a key or an issuer under which values were hashed.
+type hashOwner struct {
+	family  string // prefix of its operations
+	id      string // audit.Domain.Key
+	derived bool
+}
+
+func domainsOf(c *node.Call, req wire.AuditHashRequest) (domains []audit.Domain, _ error) {
+	owners, err := ownersOf(c, req.Mount, req.Key)
 	if err != nil {
 		return nil, err
 	}
-	issuer := c.View.Issuer(req.Key)
-	family, owner, derived := "transit/", "", false
+	issuer := slices.IndexFunc(owners, func(o hashOwner) bool { return o.family == "jwt/" })
 	switch {
-	case issuer != nil && mount != nil && mount.UUID == issuer.Mount:
-		family, owner = "jwt/", issuer.UUID
-	case req.Claim != "" || strings.HasPrefix(req.Operation, "jwt/"):
+	case issuer < 0 && (req.Claim != "" || strings.HasPrefix(req.Operation, "jwt/")):
 		return nil, errs.IssuerNotFound
-	case mount == nil:
+	case len(owners) == 0:
 		return nil, errs.NoMount
-	default:
-		owner = mount.UUID + "/" + req.Key
-		if k := c.View.Key(mount.UUID, req.Key); k != nil {
-			derived = k.Derived
-		}
-		warnOfUnknownKey(c, mount.Name(), req.Key)
 	}
 	kinds := hashKinds()
-	maps.DeleteFunc(kinds, func(operation string, _ []string) bool { return !strings.HasPrefix(operation, family) })
+	maps.DeleteFunc(kinds, func(operation string, _ []string) bool {
+		return !slices.ContainsFunc(owners, func(o hashOwner) bool { return strings.HasPrefix(operation, o.family) })
+	})
 	operations := slices.Sorted(maps.Keys(kinds))
 	if req.Operation != "" {
 		if kinds[req.Operation] == nil {
@@ -115,48 +136,76 @@ func domainsOf(c *node.Call, req wire.AuditHashRequest) ([]audit.Domain, error) 
 		operations = []string{req.Operation}
 	}
 	if req.Claim != "" {
-		warnOfUnhashedClaim(c, req.Key, req.Claim)
-		return []audit.Domain{{Kind: gate.HashClaim, Key: owner, Name: req.Claim}}, nil
+		return []audit.Domain{{Kind: gate.HashClaim, Key: owners[issuer].id, Name: req.Claim}}, nil
 	}
-	var domains []audit.Domain
-	for _, operation := range operations {
-		if derived {
-			domains = append(domains, audit.Domain{Kind: gate.HashContext(operation), Key: owner})
-		}
-		for _, kind := range kinds[operation] {
-			if d := (audit.Domain{Kind: kind, Key: owner}); !slices.Contains(domains, d) {
-				domains = append(domains, d)
+	for _, o := range owners {
+		for _, operation := range operations {
+			if !strings.HasPrefix(operation, o.family) || len(domains) > search.MaxHashes {
+				continue
+			}
+			if o.derived {
+				domains = append(domains, audit.Domain{Kind: gate.HashContext(operation), Key: o.id})
+			}
+			for _, kind := range kinds[operation] {
+				if d := (audit.Domain{Kind: kind, Key: o.id}); !slices.Contains(domains, d) {
+					domains = append(domains, d)
+				}
 			}
 		}
 	}
 	return domains, nil
 }
 
-// mountOfKey returns the mount whose hashes are meant, or nil. Records outlive their mount, so a path may
-// be that of a deleted mount, or the one before a mount's latest move. An empty path selects the only
-// mount that has the key.
-func mountOfKey(c *node.Call, path, key string) (*stored.Mount, error) {
-	var with []*stored.Mount
+// ownersOf returns everything that may have hashed values under a key's name, the most likely first.
+func ownersOf(c *node.Call, path, key string) (owners []hashOwner, _ error) {
+	mounts, err := mountsOfKey(c, path, key)
+	issuer := c.View.Issuer(key)
+	for i, m := range mounts {
+		k, destroyed := c.View.Key(m.UUID, key), c.View.Tombstone(m.UUID, key) != nil
+		if issuer != nil && issuer.Mount == m.UUID {
+			if owners = append(owners, hashOwner{family: "jwt/", id: issuer.UUID}); !destroyed {
+				continue
+			}
+		} else if i == 0 {
+			warnOfUnknownKey(c, m.Name(), key)
+		}
+		owners = append(owners, hashOwner{"transit/", m.UUID + "/" + key, destroyed || k != nil && k.Derived})
+	}
+	return owners, err
+}
+
+// mountsOfKey returns the mounts that may have had a key at a path, or else the mount that is there.
+// Records outlive their keys and mounts, and a mount that was moved may have had any path. An empty
+// path stands for all paths, but only one mount may have the key now.
+func mountsOfKey(c *node.Call, path, key string) ([]*stored.Mount, error) {
+	if n := len(mountsWith(c, key)); path == "" && n > 1 {
+		return nil, badRequest("%d mounts have a key with this name, each with other hashes; name the mount", n)
+	}
+	var there, others []*stored.Mount
 	for _, m := range c.View.Mounts().All() {
-		has, there := c.View.Key(m.UUID, key) != nil, m.Path == path+"/" || m.MovedFrom == path+"/"
-		if path == "" && has || there && (has || c.View.Tombstone(m.UUID, key) != nil) {
-			with = append(with, m)
+		switch {
+		case !hasHad(c, m, key):
+		case m.Path == path+"/" || m.MovedFrom == path+"/" || path == "" && c.View.Key(m.UUID, key) != nil:
+			there = append(there, m)
+		case path == "" || m.MovedFrom != "":
+			others = append(others, m)
 		}
 	}
 	current := c.View.Mount(cmp.Or(path, "transit") + "/")
-	switch {
-	case len(with) == 0:
-		return current, nil
-	case len(with) > 1 && path == "":
-		return nil, badRequest("%d mounts have a key with this name, each with other hashes; name the mount", len(with))
-	case len(with) > 1:
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%d mounts at this path have had a key with this name; the hashes are those of the latest", len(with)))
+	if len(there)+len(others) == 0 && current != nil {
+		return []*stored.Mount{current}, nil
 	}
-	if slices.Contains(with, current) {
-		return current, nil
+	if len(there) > 1 {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%d mounts at this path have had a key with this name; the hashes are those of all", len(there)))
 	}
-	left := func(m *stored.Mount) int64 { return cmp.Or(m.Deleted, m.Enabled) }
-	return slices.MaxFunc(with, func(a, b *stored.Mount) int { return cmp.Compare(left(a), left(b)) }), nil
+	left := func(m *stored.Mount) int64 {
+		if m == current {
+			return math.MaxInt64
+		}
+		return cmp.Or(m.Deleted, m.Enabled)
+	}
+	slices.SortStableFunc(there, func(a, b *stored.Mount) int { return cmp.Compare(left(b), left(a)) })
+	return append(there, others...), nil
 }
 
 // hashedForms returns the bytes that operations hash for a value of the given kind.

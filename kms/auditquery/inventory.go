@@ -16,19 +16,22 @@ import (
 // rotationGrace is how long a step may be overdue before it is late. The scheduler needs some time.
 const rotationGrace = 15 * time.Minute
 
-// Inventory lists keys, late rotations and root tokens. It requires read and sudo, and takes no
-// query parameters.
+// Inventory lists keys, late rotations, root tokens and this node's searches. It requires read and
+// sudo, and takes no query parameters.
 func (s *Service) Inventory(_ context.Context, c *node.Call, rawQuery string) (out wire.AuditInventory, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/audit/inventory", Need: needed}, func(*gate.Admission) error {
 		if rawQuery != "" {
 			return badRequest("this path takes no parameters")
 		}
-		leave, err := s.enter(activity{accessor: c.Caller.Accessor})
+		leave, err := s.enter(placeOf(c, false))
 		if err != nil {
 			return err
 		}
 		defer leave()
 		out = inventory(c.View.State, clock.Now().UTC())
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		out.Searches = s.searchers()
 		return nil
 	})
 	return out, err
@@ -41,6 +44,7 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 			out.LateRotations = append(out.LateRotations, wire.AuditLateRotation{Name: name, Kind: kind, Step: string(step), Due: timeOf(due)})
 		}
 	}
+	displaced := displacedNames(st)
 	st.Keys(func(k *stored.Key) {
 		kind, issuer := "transit", st.Issuer(k.Issuer)
 		if issuer != nil {
@@ -48,11 +52,18 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 		}
 		if k.Deleted == 0 && (issuer == nil || issuer.Deleted == 0) {
 			key := wire.AuditKey{Name: st.Mounts().Label(k.Mount, k.Name), Kind: kind, Created: timeOf(k.Created)}
-			if m := st.Mounts().Find(k.Mount); m.MovedFrom != "" && m.MovedFrom != m.Path && m.Enabled >= k.Created {
-				if key.FormerName = k.Name; m.MovedFrom != state.IssuerMount {
+			others := displaced[k.Name]
+			if m := st.Mounts().Find(k.Mount); movedSince(m, k.Created) {
+				key.Moved, others = timeOf(m.Enabled), others-1
+				switch m.MovedFrom {
+				case m.Path:
+				case state.IssuerMount:
+					key.FormerName = k.Name
+				default:
 					key.FormerName = m.MovedFrom + k.Name
 				}
 			}
+			key.Reused = others > 0
 			out.Keys = append(out.Keys, key)
 			step, due := nextStep(st, k, issuer)
 			check(key.Name, kind, step, due)
@@ -69,6 +80,21 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 		}
 	}
 	return out
+}
+
+// displacedNames counts, by name, the keys that were moved, deleted or destroyed.
+func displacedNames(st *state.State) map[string]int {
+	names := map[string]int{}
+	st.Keys(func(k *stored.Key) {
+		if m := st.Mounts().Find(k.Mount); k.Deleted != 0 || m == nil || movedSince(m, k.Created) {
+			names[k.Name]++
+		}
+	})
+	st.Trees.Tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
+		names[t.Name]++
+		return false
+	})
+	return names
 }
 
 // nextStep returns when the signing version should be replaced, in Unix nanoseconds, or 0 if the key

@@ -49,7 +49,7 @@ func (t terms) String() string {
 }
 
 func (t terms) countQuery() search.CountQuery {
-	return search.CountQuery{Filter: t.Filter, By: t.By, Every: time.Duration(t.Seconds) * time.Second, Groups: maxGroups}
+	return search.CountQuery{Filter: t.Filter, By: t.By, Every: time.Duration(t.Seconds) * time.Second}
 }
 
 // query is a parsed query string.

@@ -73,7 +73,7 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		if err != nil {
 			return err
 		}
-		leave, err := s.enter(activity{c.Caller.Accessor, q.Mode == following})
+		leave, err := s.enter(placeOf(c, q.Mode == following))
 		if err != nil {
 			return err
 		}
@@ -81,9 +81,10 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		if q.after == "" {
 			warnOfUnknownKey(c, q.Filter.Mount, q.Filter.Key)
 		}
-		if f.version = versionWithKID(c, q); f.version != nil && len(mountsWith(c, f.version.Name)) > 1 {
-			f.versionMount = c.View.Mounts().Find(f.version.Mount).Name()
-		}
+		f.resolveKID()
+		f.checkMount()
+		f.checkHashes()
+		f.checkRebuild()
 		ask(f)
 		return nil
 	})
@@ -106,6 +107,15 @@ func warnOfUnknownKey(c *node.Call, mount, name string) {
 	if m := c.View.Mounts().At(mount + "/"); m != nil && m.MovedFrom != "" && m.MovedFrom != m.Path {
 		warn("the mount was moved; its earlier records are under %s", m.MovedFrom)
 	}
+	for _, m := range c.View.Mounts().All() {
+		switch {
+		case mount == "" || name != "" && !hasHad(c, m, name):
+		case m.MovedFrom == mount+"/" && m.Path != m.MovedFrom:
+			warn("a mount was moved away from %s; its later records are under %s", m.MovedFrom, m.Path)
+		case m.Path == mount+"/" && m.Deleted != 0 && c.View.Mounts().At(m.Path) != nil && name != "":
+			warn("records before %s may be those of a disabled mount's key of the same name", roundedUp(m.Deleted))
+		}
+	}
 }
 
 // mountsWith returns the paths of the mounts that have a key with the given name.
@@ -118,28 +128,11 @@ func mountsWith(c *node.Call, key string) (paths []string) {
 	return paths
 }
 
-// versionWithKID finds the key version that the query's kid names, because batch items record only
-// a version number. It returns nil, with a warning, unless there is exactly one.
-func versionWithKID(c *node.Call, q *query) *stored.KeyVersion {
-	if q.Filter.KID == "" {
-		return nil
-	}
-	var found []*stored.KeyVersion
-	c.View.Keys(func(k *stored.Key) {
-		if q.Filter.Key != "" && q.Filter.Key != k.Name {
-			return
-		}
-		c.View.EachVersion(k, func(v *stored.KeyVersion) {
-			if v.KID == q.Filter.KID {
-				found = append(found, v)
-			}
-		})
-	})
-	if len(found) == 1 {
-		return found[0]
-	}
-	if q.after == "" {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%d key versions have this kid now, so batches may be missed: search by key and version", len(found)))
-	}
-	return nil
+// hasHad reports whether a mount has a key with the given name, or had one that is destroyed.
+func hasHad(c *node.Call, m *stored.Mount, key string) bool {
+	return c.View.Key(m.UUID, key) != nil || c.View.Tombstone(m.UUID, key) != nil
 }
+
+// movedSince reports whether m was moved or undeleted at or after a time in Unix nanoseconds. The state
+// keeps only the latest of these steps, so before m.Enabled the mount may have had any path.
+func movedSince(m *stored.Mount, nanos int64) bool { return m.MovedFrom != "" && m.Enabled >= nanos }

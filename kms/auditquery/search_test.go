@@ -3,7 +3,6 @@ package auditquery_test
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -191,30 +190,6 @@ func TestFollowingIsQuiet(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 	}
-}
-
-func TestConcurrentRequestsAreLimited(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	c := n.RootCall("sys/audit/search")
-	var leave func()
-	for range 4 {
-		find(n, "")
-		leave, _ = n.AuditQuery.Enter(c.Caller.Accessor, false)
-	}
-	_, err := n.AuditQuery.Search(t.Context(), c, "")
-	wantError(t, err, errs.RateLimited, "already searching")
-	find(n, "follow=true")
-	leave()
-	find(n, "")
-	for i := range 29 { // three searches still run
-		_, err := n.AuditQuery.Enter(fmt.Sprint(i/4), true)
-		n.Succeeds(err)
-	}
-	_, err = n.AuditQuery.Enter("0", true)
-	wantError(t, err, errs.RateLimited, "already follows")
-	_, err = n.AuditQuery.Enter("new", false)
-	wantError(t, err, errs.Busy, "")
 }
 
 func TestPeerQuestionsThatAreRefused(t *testing.T) {

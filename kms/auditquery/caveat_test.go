@@ -1,0 +1,56 @@
+package auditquery
+
+import (
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{
+		"key=web": false, "kind=use": true, "exclude=kind:change": true, "kind=use&operation=transit/sign": false, "kind=login": false,
+		"outcome=ok": true, "outcome=ok&operation=auth/*": false, "outcome=refused": false, "kid=a": true, "kid=a&operation=jwt/*": false,
+	} {
+		for rules := range matchRules + 1 {
+			q, err := parseQuery(text, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			a := &answer{Rules: rules, Counts: wire.AuditCounts{Total: wire.AuditTally{Requests: 1}}}
+			f := &fanout{query: q, filter: q.Filter, cursor: new(cursor), parts: []*part{{position: new(position), answer: a}}}
+			if out := f.advance(); out.Incomplete != (want && rules < matchRules) {
+				t.Errorf("%s, rules %d: %+v", text, rules, out)
+			}
+		}
+	}
+}
+
+// A node of an earlier release refuses a question with a member that it does not know.
+func TestOrdinaryQuestionHasNoNewMembers(t *testing.T) {
+	t.Parallel()
+	f := &fanout{service: new(Service), call: new(node.Call), query: &query{terms: terms{Mode: counting}}, filter: search.Filter{KID: "a", KIDKey: "web"}}
+	if got := f.questionFor(&part{position: new(position)}).Terms.String(); got != `{"mode":"count","filter":{"kid":"a","kid_key":"web"}}` {
+		t.Error(got)
+	}
+}
+
+func TestRejoinedNodeDoesNotHideTheRemovedOne(t *testing.T) {
+	t.Parallel()
+	rejoined := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC).UnixNano()
+	for text, want := range map[string]int{"": 1, "from=2026-02-01T00:00:00Z": 1, "from=2026-03-01T00:00:01Z": 0, "skip_removed=true": 0, "follow=true": 0} {
+		q, err := parseQuery(text, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := &fanout{query: q, filter: q.Filter, cursor: &cursor{Began: time.Unix(0, rejoined+1)}}
+		f.checkMember(raftstore.Member{NodeID: "a"})
+		if f.checkMember(raftstore.Member{NodeID: "b", Rejoined: rejoined}); len(f.caveats) != want {
+			t.Errorf("%s: %v", text, f.caveats)
+		}
+	}
+}

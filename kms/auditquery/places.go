@@ -1,0 +1,104 @@
+package auditquery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// place is a request in progress.
+type place struct {
+	accessor, displayName string // of the token, or of the one that opened the console session
+	family                string
+	follows               bool
+}
+
+func placeOf(c *node.Call, follows bool) place {
+	t := c.Token
+	if t.IsSession() {
+		t = cmp.Or(c.View.Token(t.Parent), t)
+	}
+	return place{t.Accessor, t.DisplayName, familyOf(c, t), follows}
+}
+
+// familyOf names the tokens that the holder of t may be able to make more of: those of its
+// application or role, or the descendants of its first ancestor. Root tokens are no ancestors here,
+// or most tokens would be one family.
+func familyOf(c *node.Call, t *stored.Token) string {
+	for len(t.Parent) > 0 {
+		parent := c.View.Token(t.Parent)
+		if parent == nil || parent.Root() {
+			break
+		}
+		t = parent
+	}
+	switch {
+	case t.Application != "":
+		return "application " + t.Application
+	case t.FromLogin():
+		return "role " + strings.TrimSuffix(t.Path, "login") + t.Meta[stored.LoginRole]
+	case t.Role != "" && len(t.Parent) == 0:
+		return "token role " + t.Role
+	}
+	return "token " + t.Accessor
+}
+
+// enter counts a request against the limits until leave is called. Errors: errs.RateLimited, errs.Busy.
+func (s *Service) enter(p place) (leave func(), err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	same, related := 0, 0
+	for _, other := range s.running {
+		if other == p {
+			same++
+		}
+		if other.family == p.family {
+			related++
+		}
+	}
+	limited := func(format string, args ...any) error {
+		return &errs.Limited{After: time.Second, Text: fmt.Sprintf(format, args...)}
+	}
+	switch {
+	case !p.follows && same >= maxPerCaller:
+		return nil, limited("this token is already searching the audit log %d times; wait for one search to end", same)
+	case same >= maxPerCaller:
+		return nil, limited("this token already follows the audit log %d times; end one of them", same)
+	case related >= maxPerFamily:
+		return nil, limited("the tokens of %s already search or follow the audit log %d times; end one of these requests", p.family, related)
+	case len(s.running) >= maxRequests:
+		var holders []string
+		for _, h := range s.searchers() {
+			holders = append(holders, fmt.Sprintf("%d by %s (%s)", h.Places, h.Accessor, h.Family))
+		}
+		return nil, errs.Errorf(errs.Busy, "all %d places for audit searches on this node are taken; try again, ask another node, "+
+			"or revoke one of these accessors: %s", maxRequests, strings.Join(holders, ", "))
+	}
+	s.running = append(s.running, p)
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		i := slices.Index(s.running, p)
+		s.running = slices.Delete(s.running, i, i+1)
+	}, nil
+}
+
+// searchers lists the tokens that hold places, most places first. The caller holds s.mu.
+func (s *Service) searchers() (all []wire.AuditSearcher) {
+	for _, p := range s.running {
+		i := slices.IndexFunc(all, func(h wire.AuditSearcher) bool { return h.Accessor == p.accessor })
+		if i < 0 {
+			i, all = len(all), append(all, wire.AuditSearcher{Accessor: p.accessor, DisplayName: p.displayName, Family: p.family})
+		}
+		all[i].Places++
+	}
+	slices.SortStableFunc(all, func(a, b wire.AuditSearcher) int { return cmp.Compare(b.Places, a.Places) })
+	return all
+}
