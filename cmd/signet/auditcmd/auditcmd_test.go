@@ -108,7 +108,8 @@ func TestUnusedKeysClaimOnlyWhatTheLogsCover(t *testing.T) {
 	t.Parallel()
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	inventory := wire.AuditInventory{Time: at(9), Keys: []wire.AuditKey{{Name: "acme"}, {Name: "box"}, {Name: "idle", Created: at(5)}}}
-	uses := keysByUse([]wire.AuditGroup{{Values: []string{"jwt/sign", "acme", "box", "jwt"}}, {Values: []string{"transit/keys/read", "idle", "", "transit"}}})
+	uses := keyUses{}
+	uses.add([]wire.AuditGroup{{Values: []string{"jwt/sign", "acme", "box", "jwt"}}, {Values: []string{"jwt/grant/replace", "idle", "", "jwt"}}})
 	for _, tc := range []struct {
 		from, to, oldest    int64
 		incomplete, leftOut bool
@@ -117,9 +118,10 @@ func TestUnusedKeysClaimOnlyWhatTheLogsCover(t *testing.T) {
 		{1, 9, 2, false, false, neverUsed}, {6, 9, 2, false, false, unusedInPeriod}, {1, 8, 2, false, false, unusedInPeriod},
 		{1, 9, 6, false, false, notInLogs}, {1, 9, 2, true, false, notInLogs}, {1, 9, 2, false, true, notInLogs},
 	} {
-		rep := &report{From: at(tc.from), To: at(tc.to), KeysByUse: uses}
+		rep := &report{From: at(tc.from), To: at(tc.to)}
 		rep.Incomplete, rep.Nodes = tc.incomplete, []wire.AuditNode{{Oldest: at(tc.oldest)}}
-		if got := rep.unusedKeys(inventory, tc.leftOut); len(got) != 1 || got[0].Finding != tc.want {
+		rep.addKeys(inventory, uses, tc.leftOut)
+		if got := rep.UnusedKeys; len(got) != 1 || got[0].Finding != tc.want {
 			t.Errorf("%+v: %+v", tc, got)
 		}
 	}

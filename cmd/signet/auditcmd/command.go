@@ -32,6 +32,8 @@ type run struct {
 	sys    client.Sys
 	format string
 	filter client.AuditFilter
+
+	hashesMiss bool // the hashes of --value-file do not find all its records
 }
 
 // action is like cli.Env.Action, but also offers CSV, connects, and resolves the filter flags.

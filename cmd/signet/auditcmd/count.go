@@ -35,7 +35,7 @@ is missing. Requires read and sudo on sys/audit/count.`,
 		if err != nil {
 			return err
 		}
-		if r.format == formatJSON {
+		if r.qualify(&counts.AuditCoverage); r.format == formatJSON {
 			err = r.PrintJSON(counts)
 		} else {
 			err = r.printRows(countRows(counts, *by, timed))
@@ -46,7 +46,7 @@ is missing. Requires read and sudo on sys/audit/count.`,
 		if counts.Total.Requests == 0 {
 			r.noteNoMatch()
 		}
-		r.noteOverflow(counts)
+		r.noteCaveats(overflowOf(counts))
 		return r.finish(counts.AuditCoverage)
 	})
 }

@@ -58,12 +58,27 @@ func (r *run) noteProblems(n wire.AuditNode) {
 	}
 }
 
-func (r *run) noteOverflow(counts wire.AuditCounts) {
+// overflowOf names the requests that a count left out.
+func overflowOf(counts wire.AuditCounts) (caveats []string) {
 	if counts.Unpaired > 0 {
-		r.Note(fmt.Sprintf("INCOMPLETE: up to %d writes without an outcome are not counted; ask for a shorter time", counts.Unpaired))
+		caveats = append(caveats, fmt.Sprintf("up to %d writes without an outcome are not counted; ask for a shorter time", counts.Unpaired))
 	}
 	if counts.Other.Requests > 0 || counts.Other.Items > 0 {
-		r.Note(fmt.Sprintf("INCOMPLETE: too many groups, so %d requests are in none; ask for a shorter time or fewer fields", counts.Other.Requests))
+		caveats = append(caveats, fmt.Sprintf("too many groups, so %d requests are in none; ask for a shorter time or fewer fields", counts.Other.Requests))
+	}
+	return caveats
+}
+
+func (r *run) noteCaveats(caveats []string) {
+	for _, text := range caveats {
+		r.Note("INCOMPLETE: " + cli.Printable(text))
+	}
+}
+
+// qualify adds to c what only this command knows to be missing.
+func (r *run) qualify(c *wire.AuditCoverage) {
+	if r.hashesMiss {
+		c.Incomplete, c.Caveats = true, append(c.Caveats, "the keyed hashes miss some records of this value; the warning says which")
 	}
 }
 
@@ -75,7 +90,7 @@ func (r *run) finish(c wire.AuditCoverage) error {
 			r.Note(fmt.Sprintf("node %s keeps no records before %s", cli.Printable(n.Node), cli.Cell(n.Oldest)))
 		}
 	}
-	if c.Incomplete {
+	if r.noteCaveats(c.Caveats); c.Incomplete {
 		return cli.ErrIncomplete
 	}
 	return nil

@@ -18,7 +18,7 @@ type report struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 	wire.AuditCoverage
-	KeysByUse     []keyUse                 `json:"keys_by_use"`
+	KeysByUse     []*keyUse                `json:"keys_by_use"`
 	UnusedKeys    []unusedKey              `json:"unused_keys"`
 	LateRotations []wire.AuditLateRotation `json:"late_rotations"`
 	RootTokens    []wire.AuditRootToken    `json:"root_tokens"`
@@ -63,6 +63,10 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		return nil, err
 	}
 	rep := &report{From: r.filter.From, To: cmp.Or(r.filter.To, inventory.Time), LateRotations: inventory.LateRotations, RootTokens: inventory.RootTokens}
+	uses := keyUses{}
+	if err := r.countUses(ctx, rep, uses); err != nil {
+		return nil, err
+	}
 	// count does nothing after an error.
 	count := func(outcome, operation string, by ...string) []wire.AuditGroup {
 		f := r.filter
@@ -71,13 +75,11 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		if err == nil {
 			counts, err = r.sys.CountAudit(ctx, f, by, 0)
 		}
-		r.noteOverflow(counts)
-		rep.Extend(counts.AuditCoverage)
+		rep.extend(counts)
 		return counts.Groups
 	}
-	successes := count("ok", "", "operation", "key", "fields.encrypted_key", "mount")
-	for _, g := range successes {
-		if operation := g.Values[0]; operation == "sys/init" || operation == "sys/generate-root/finish" {
+	for _, operation := range []string{"sys/init", "sys/generate-root/finish"} {
+		for _, g := range count("ok", operation, "operation") {
 			rep.TokensMade = append(rep.TokensMade, callerTally{Operation: operation, Policies: "root", AuditTally: g.AuditTally})
 		}
 	}
@@ -89,9 +91,30 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 	for _, g := range byCaller(count("refused", "", "fields.role", "who", "operation", "code")) {
 		rep.Refusals = append(rep.Refusals, callerTally{Who: g.Values[0], Operation: g.Values[1], Code: g.Values[2], AuditTally: g.AuditTally})
 	}
-	rep.KeysByUse = keysByUse(successes)
-	rep.UnusedKeys = rep.unusedKeys(inventory, len(r.filter.Nodes) > 0 || r.filter.SkipRemoved)
+	rep.addKeys(inventory, uses, len(r.filter.Nodes) > 0 || r.filter.SkipRemoved)
 	return rep, err
+}
+
+// countUses adds up the pages itself, because there may be more groups than a sum of counts keeps.
+func (r *run) countUses(ctx context.Context, rep *report, uses keyUses) error {
+	f := r.filter
+	f.Outcome, f.Kind = "ok", "use"
+	for {
+		page, err := r.sys.CountAuditPage(ctx, f, []string{"operation", "key", "fields.encrypted_key", "mount"}, 0, rep.Next)
+		if err != nil {
+			return err
+		}
+		uses.add(page.Groups)
+		if rep.extend(page); rep.Next == "" {
+			return nil
+		}
+	}
+}
+
+// extend adds the coverage of a count. The report has no place for Other and Unpaired but its caveats.
+func (rep *report) extend(counts wire.AuditCounts) {
+	counts.Caveats = append(counts.Caveats, overflowOf(counts)...)
+	rep.Extend(counts.AuditCoverage)
 }
 
 // byCaller joins the first two values of each group, a role and a caller, into one. The role stands

@@ -2,9 +2,12 @@ package auditcmd
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -29,62 +32,106 @@ const (
 	notInLogs      = "no use in the logs that were read"
 )
 
-// usesKey reports whether an operation uses its key, rather than manages or describes it.
-func usesKey(operation string) bool {
-	switch operation {
-	case "transit/sign", "transit/verify", "transit/hmac", "transit/encrypt", "transit/decrypt", "transit/rewrap", "transit/datakey",
-		"jwt/sign", "jwt/token", "jwt/grant", "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect":
-		return true
-	}
-	return false
-}
+// clockSlack is more than the clocks of a working cluster differ.
+const clockSlack = time.Minute
 
-// keysByUse sums groups by key, most used first. Their values are an operation, its two keys and
-// its mount: an encrypted JWT uses the issuer's key and a transit key.
-func keysByUse(groups []wire.AuditGroup) []keyUse {
-	uses := map[string]keyUse{}
+// keyUses maps a key's name, with the path that its records have, to its use.
+type keyUses map[string]*keyUse
+
+// add adds groups of the kind "use". Their values are an operation, its two keys and its mount: an
+// encrypted JWT uses the issuer's key and a transit key.
+func (uses keyUses) add(groups []wire.AuditGroup) {
 	for _, g := range groups {
-		for _, name := range g.Values[1:3] {
-			if name == "" || !usesKey(g.Values[0]) {
-				continue
-			}
-			if mount := g.Values[3]; mount != "transit" && strings.HasPrefix(g.Values[0], "transit/") {
-				name = mount + "/" + name
-			}
-			use, known := uses[name]
-			if !known {
-				use = keyUse{Name: name, Operations: map[string]int64{}}
-			}
-			use.Add(g.AuditTally)
-			use.Operations[g.Values[0]] += g.Items
-			uses[name] = use
-		}
-	}
-	return slices.SortedFunc(maps.Values(uses), func(a, b keyUse) int {
-		return cmp.Or(cmp.Compare(b.Items, a.Items), strings.Compare(a.Name, b.Name))
-	})
-}
-
-// unusedKeys lists the keys that are not in KeysByUse. A key is "never used" only if every node's
-// log covers its whole life: a younger log may have replaced one that had a use.
-func (rep *report) unusedKeys(inventory wire.AuditInventory, nodesLeftOut bool) (unused []unusedKey) {
-	used := map[string]bool{}
-	for _, use := range rep.KeysByUse {
-		used[use.Name] = true
-	}
-	for _, k := range inventory.Keys {
-		if used[k.Name] || used[k.FormerName] || !k.Created.Before(rep.To) && rep.To.Before(inventory.Time) {
+		operation, mount := g.Values[0], g.Values[3]
+		if operation == "jwt/grant/replace" { // signs nothing
 			continue
 		}
+		for _, name := range g.Values[1:3] {
+			if name == "" {
+				continue
+			}
+			if mount != "transit" && strings.HasPrefix(operation, "transit/") {
+				name = mount + "/" + name
+			}
+			use := uses.of(name)
+			use.Add(g.AuditTally)
+			use.Operations[operation] += g.Items
+		}
+	}
+}
+
+func (uses keyUses) of(name string) *keyUse {
+	if uses[name] == nil {
+		uses[name] = &keyUse{Name: name, Operations: map[string]int64{}}
+	}
+	return uses[name]
+}
+
+// atPathSince returns the time from which records with k's name are certainly k's.
+func atPathSince(k wire.AuditKey) time.Time { return cmp.Or(k.Moved, k.Created) }
+
+// followMoves gives each moved key its uses under earlier paths, if no other key can have had them.
+// It returns the uses whose key remains in doubt, by the name without a path.
+func (uses keyUses) followMoves(keys []wire.AuditKey) map[string]wire.AuditTally {
+	holders, heirs := make(map[string]*wire.AuditKey, len(keys)), map[string]string{}
+	for i, k := range keys {
+		if holders[k.Name] = &keys[i]; !k.Moved.IsZero() && !k.Reused {
+			heirs[path.Base(k.Name)] = k.Name
+		}
+	}
+	doubtful := map[string]wire.AuditTally{}
+	for _, name := range slices.Collect(maps.Keys(uses)) {
+		use, holder, base := uses[name], holders[name], path.Base(name)
+		switch {
+		case holder == nil && heirs[base] != "":
+			heir := uses.of(heirs[base])
+			heir.Add(use.AuditTally)
+			for operation, items := range use.Operations {
+				heir.Operations[operation] += items
+			}
+			delete(uses, name)
+		case holder == nil || holder.Reused && use.First.Before(atPathSince(*holder)):
+			sum := doubtful[base]
+			sum.Add(use.AuditTally)
+			doubtful[base] = sum
+		}
+	}
+	return doubtful
+}
+
+// addKeys sets KeysByUse, most used first, and UnusedKeys. A key is "never used" only if every node's
+// log covers its whole life: a younger log may have replaced one that had a use.
+func (rep *report) addKeys(inventory wire.AuditInventory, uses keyUses, nodesLeftOut bool) {
+	for i, k := range inventory.Keys {
+		if k.FormerName != "" && k.Moved.IsZero() { // from a node of an earlier release
+			inventory.Keys[i].Moved, inventory.Keys[i].Reused = inventory.Time, true
+		}
+	}
+	doubtful := uses.followMoves(inventory.Keys)
+	rep.KeysByUse = slices.SortedFunc(maps.Values(uses), func(a, b *keyUse) int {
+		return cmp.Or(cmp.Compare(b.Items, a.Items), strings.Compare(a.Name, b.Name))
+	})
+	var inDoubt []string
+	for _, k := range inventory.Keys {
+		use := uses[k.Name]
+		if use != nil && !(k.Reused && use.Last.Before(atPathSince(k))) || !k.Created.Before(rep.To) && rep.To.Before(inventory.Time) {
+			continue
+		}
+		born := k.Created.Add(-clockSlack)
 		beginsLate := func(n wire.AuditNode) bool { return n.Oldest.After(k.Created) && n.Oldest.After(rep.From) }
 		finding := neverUsed
-		switch {
-		case rep.Incomplete || nodesLeftOut || k.FormerName != "" || slices.ContainsFunc(rep.Nodes, beginsLate):
+		switch d := doubtful[path.Base(k.Name)]; {
+		case d.First.Before(k.Moved) && d.Last.After(born):
+			finding, inDoubt = notInLogs, append(inDoubt, k.Name)
+		case rep.Incomplete || nodesLeftOut || use != nil && use.Last.After(born) || slices.ContainsFunc(rep.Nodes, beginsLate):
 			finding = notInLogs
 		case k.Created.Before(rep.From) || rep.To.Before(inventory.Time):
 			finding = unusedInPeriod
 		}
-		unused = append(unused, unusedKey{k, finding})
+		rep.UnusedKeys = append(rep.UnusedKeys, unusedKey{k, finding})
 	}
-	return unused
+	if len(inDoubt) > 0 {
+		rep.Incomplete, rep.Caveats = true, append(rep.Caveats, fmt.Sprintf("%d of the unused keys, such as %s, may have been used before their mount "+
+			"was moved or undeleted, because other keys have had the same name; search by their kids, or ask for a later time", len(inDoubt), inDoubt[0]))
+	}
 }

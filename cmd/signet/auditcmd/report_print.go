@@ -30,12 +30,16 @@ func (rep *report) sections() []section {
 	if rep.Incomplete {
 		verdict = "INCOMPLETE"
 	}
+	logs := sectionOf("logs", cli.Row{"name", "from", "to", "finding"}, rep.Nodes, func(n wire.AuditNode) cli.Row {
+		return cli.Row{n.Node, timeCell(n.Oldest), timeCell(n.UpTo), cmp.Or(strings.Join(problemsOf(n), ". "), "answered")}
+	})
+	for _, text := range rep.Caveats {
+		logs.rows = append(logs.rows, cli.Row{"", "", "", text})
+	}
 	return []section{
 		{"period", []cli.Row{{"from", "to", "finding"}, {rep.From, rep.To, verdict}}},
-		sectionOf("logs", cli.Row{"name", "from", "to", "finding"}, rep.Nodes, func(n wire.AuditNode) cli.Row {
-			return cli.Row{n.Node, timeCell(n.Oldest), timeCell(n.UpTo), cmp.Or(strings.Join(problemsOf(n), ". "), "answered")}
-		}),
-		sectionOf("keys by use", cli.Row{"name", "requests", "items", "last", "operation"}, rep.KeysByUse, func(k keyUse) cli.Row {
+		logs,
+		sectionOf("keys by use", cli.Row{"name", "requests", "items", "last", "operation"}, rep.KeysByUse, func(k *keyUse) cli.Row {
 			var operations []string
 			for _, name := range slices.Sorted(maps.Keys(k.Operations)) {
 				operations = append(operations, fmt.Sprintf("%s %d", name, k.Operations[name]))

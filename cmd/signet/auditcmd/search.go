@@ -58,6 +58,7 @@ type searched struct {
 
 // search passes up to limit records to use, page by page.
 func (r *run) search(ctx context.Context, limit int64, oldestFirst bool, use func([]wire.AuditRecord) error) (s searched, err error) {
+	r.qualify(&s.AuditCoverage)
 	for s.found < limit {
 		page, err := r.sys.SearchAudit(ctx, r.filter, client.AuditPage{After: s.Next, Limit: int(min(limit-s.found, pageLimit)), OldestFirst: oldestFirst})
 		if err != nil {

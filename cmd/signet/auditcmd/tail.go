@@ -71,6 +71,7 @@ func (r *run) follow(ctx context.Context, printer *recordPrinter, s searched) er
 				r.Note("following again")
 			}
 			r.noteChanges(last.Nodes, page.Nodes)
+			r.noteCaveats(slices.DeleteFunc(slices.Clone(page.Caveats), func(text string) bool { return slices.Contains(last.Caveats, text) }))
 			if err := printer.print(page.Records); err != nil {
 				return err
 			}

@@ -55,6 +55,7 @@ func (f *filterFlags) hashValue(ctx context.Context, r *run) error {
 	if !strings.HasSuffix(r.filter.Operation, "*") {
 		req.Operation = r.filter.Operation
 	}
-	r.filter.Hashes, err = r.sys.AuditHash(ctx, req)
+	out, err := r.sys.AuditHashes(ctx, req)
+	r.filter.Hashes, r.hashesMiss = out.Hashes, out.Incomplete
 	return err
 }
