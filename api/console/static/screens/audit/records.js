@@ -73,6 +73,7 @@ export const lacksOf = (pages) => [...new Set(pages.flatMap((page) => [
     !n.answered && `Node ${n.node} did not answer: ${reasons.get(n.why) ?? "its search failed. See this node's server log"}.`,
     ...(n.gaps ?? []).map((gap) => gapText(n.node, gap)),
   ]),
+  ...(page.caveats ?? []).map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`),
   page.other && "There are too many groups, so some requests are in none. Choose a shorter period.",
   page.unpaired && "Some writes without an outcome are not counted. Choose a shorter period.",
 ]))].filter(Boolean);
