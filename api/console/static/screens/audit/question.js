@@ -174,7 +174,7 @@ export function Search({ q, ask, lacks }) {
 async function hashesOf(key, claim, value) {
   const input = btoa(Array.from(new TextEncoder().encode(value), (byte) => String.fromCharCode(byte)).join(""));
   const { data, warnings } = await request("POST", "sys/audit-hash", { body: { key, claim, input } });
-  if (claim && warnings?.length) throw new Error(warnings[0]); // the hash would miss records
+  if (data.incomplete) throw new Error(warnings.at(-1)); // the hashes would miss records
   return data.hashes.join(",");
 }
 
