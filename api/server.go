@@ -155,7 +155,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (succeeded bool) 
 		return false
 	}
 	pattern, vars := s.router.findCached(r)
-	if pattern == nil {
+	switch {
+	case pattern == nil && isLeasePath(r.URL.Path):
+		rq.refuse(errNoLeases)
+		return false
+	case pattern == nil:
 		rq.refuse(noRoute(r.URL.Path))
 		return false
 	}

@@ -1,7 +1,11 @@
 package api
 
 import (
+	"errors"
 	"net/http"
+	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/api/internal/pasted"
@@ -152,8 +156,31 @@ func revoke(rq *request, in *wire.TokenRequest) (nothing, error) {
 	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
 }
 
+// revokeAccessor answers a success with a warning if the token is gone, because clean-up scripts for
+// Vault revoke twice. The error stays for a text that is no accessor, and for the SDK and the console,
+// which would tell a person "revoked". The audit record says token_not_found in any case.
 func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
-	return revokeToken(rq, byAccessor(in.Accessor), false)
+	ref := byAccessor(in.Accessor)
+	_, err := revokeToken(rq, ref, false)
+	if !errors.Is(err, errs.TokenNotFound) || errs.IsStale(err) || fromSDK(rq.r) || rq.r.Header.Get(wire.HeaderSession) != "" ||
+		!tokenAccessor.MatchString(in.Accessor) && !wrapping.Names(ref) {
+		return nothing{}, err
+	}
+	rq.warned = append(rq.warned, "nothing was revoked: no token has this accessor; it has expired, was revoked, or was mistyped")
+	return nothing{}, nil
+}
+
+// tokenAccessor is the form of a service token's accessor.
+var tokenAccessor = regexp.MustCompile(`^[0-9A-Za-z]{24}$`)
+
+var errNoLeases = errs.New(http.StatusNotFound, wire.UnsupportedPath, "no handler for route: Signet has no leases, and revokes no tokens by prefix or login path; "+
+	"stop an application's tokens at once with signet application block, revoke each token by its accessor (signet token list --detail), "+
+	"or disable the auth method, which also deletes its roles")
+
+// isLeasePath reports whether path is one of Vault's for leases, which revoke tokens by their prefix.
+func isLeasePath(path string) bool {
+	return slices.ContainsFunc([]string{"/v1/sys/leases/", "/v1/sys/revoke/", "/v1/sys/revoke-prefix/", "/v1/sys/revoke-force/", "/v1/sys/renew/"},
+		func(prefix string) bool { return strings.HasPrefix(path+"/", prefix) })
 }
 
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {

@@ -10,6 +10,9 @@ import (
 // vaultVersion is the release of Vault whose API scripts/recipes compares with Signet's.
 const vaultVersion = "2.0.1"
 
+// fromSDK reports whether Signet's own SDK, of any release, sent r. The signet command uses it too.
+func fromSDK(r *http.Request) bool { return r.UserAgent() == "signet-client" }
+
 // versionFor returns the version that the seal status reports to the client of r.
 //
 // Vault's clients choose their requests by this number. Terraform would take Signet's own for a very

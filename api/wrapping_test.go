@@ -141,7 +141,7 @@ func TestResponseWrapping(t *testing.T) {
 		t.want(204, "", "POST auth/token/revoke", rootToken, "", a.inBody())
 		t.want(200, "nothing was revoked", "POST auth/token/revoke", rootToken, "", `{"token":"sgw.cut"}`)
 		t.want(204, "", "POST auth/token/revoke-accessor", rootToken, "", accessor)
-		t.want(400, "invalid accessor", "POST auth/token/revoke-accessor", rootToken, "", accessor)
+		t.want(200, "nothing was revoked", "POST auth/token/revoke-accessor", rootToken, "", accessor)
 		t.want(400, "invalid accessor", "POST auth/token/lookup-accessor", rootToken, "", accessor)
 		t.want(403, "bad token", "POST auth/token/lookup", rootToken, "", a.inBody())
 		t.want(400, invalidWrapping, unwrapRequest, a.Info.Token, "", "")
