@@ -166,7 +166,7 @@ func TestTheStatusOfABatch(t *testing.T) {
 			if w.Code != want || !strings.Contains(w.Body.String(), `"batch_results":[{`) {
 				t.Errorf("%s %s%s: %d %s, want %d", verb, c.items, c.more, w.Code, w.Body, want)
 			}
-			if warned := len(warningsOf(t, w.Body)) > 0; warned != strings.Contains(c.more, "204") {
+			if warned := len(warningsOf(t, w.Body)) > 0; warned != (strings.Contains(c.more, "204") || verb == "rewrap" && c.more == "") {
 				t.Errorf("%s%s: %s", verb, c.more, w.Body)
 			}
 		}

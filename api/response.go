@@ -47,7 +47,11 @@ func (rq *request) reply(out any) {
 		rq.send(v.Status, v.Body)
 	case nothing:
 		rq.mustWrap = false
-		if rq.call != nil {
+		switch {
+		case rq.call == nil:
+		case fromSDK(rq.r): // it takes a 200 as well as a 204, and in 0.4.0 it reads no header
+			rq.warned = append(rq.warned, rq.call.MinorWarnings...)
+		default:
 			for _, warning := range rq.call.MinorWarnings {
 				rq.w.Header().Add(wire.HeaderWarning, warning)
 			}

@@ -170,7 +170,7 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 		const item = `{"plaintext":"aGk=","ciphertext":%q,%q:%q}`
 		c.says(400, "pkcs1v15 is not supported", path+"rsa", item, sealed, field, "pkcs1v15")
 		c.says(400, "unknown padding scheme", path+"rsa", item, sealed, field, "OAEP")
-		c.says(400, "only RSA keys", path+"aes", item, sealed, field, "oaep")
+		c.says(200, "only RSA keys", path+"aes", item, c.post("encrypt/aes", `{"plaintext":"aGk="}`)["ciphertext"], field, "pkcs1v15")
 		c.says(400, "does not support associated_data", path+"rsa", item, sealed, "associated_data", "YQ==")
 		if path != "datakey/wrapped/" {
 			c.says(map[bool]int{true: 200, false: 400}[path == "rewrap/"], "pkcs1v15 is not supported", path+"rsa", `{"batch_input":[`+item+`]}`, sealed, field, "pkcs1v15")

@@ -14,7 +14,9 @@ import (
 var (
 	// ErrInvalidRequest: status 400 or 413; the same request will fail again.
 	ErrInvalidRequest = errors.New("the server rejected the request as invalid")
-	// ErrPermissionDenied: status 403; the token is invalid or its policies deny the request.
+	// ErrPermissionDenied: status 403; the token is invalid or its policies deny the request. Two
+	// refusals with status 400 match too: a token or accessor in the request is gone, and a period or
+	// an orphan needs sudo.
 	ErrPermissionDenied = errors.New("permission denied")
 	// ErrInvalidToken: the token is missing, unknown, expired or revoked.
 	ErrInvalidToken = errors.New("the token is not valid")
@@ -88,7 +90,7 @@ func (e *Error) Is(target error) bool {
 	case ErrInvalidRequest:
 		return e.Status == http.StatusBadRequest || e.Status == http.StatusRequestEntityTooLarge
 	case ErrPermissionDenied:
-		return e.Status == http.StatusForbidden
+		return e.Status == http.StatusForbidden || e.wasForbidden()
 	case ErrInvalidToken:
 		return e.Code == wire.InvalidToken
 	case ErrNotFound:
@@ -107,6 +109,13 @@ func (e *Error) Is(target error) bool {
 		return e.Code == ""
 	}
 	return false
+}
+
+// wasForbidden reports whether e is a refusal that servers of 0.4.0 answer with 403. Programs test for
+// those with ErrPermissionDenied. The text about sudo is Vault's, and is never reworded.
+func (e *Error) wasForbidden() bool {
+	return e.Code == wire.TokenNotFound && !strings.HasPrefix(e.Path, "sys/wrapping/") ||
+		e.Code == wire.BadRequest && len(e.Errors) == 1 && strings.HasPrefix(e.Errors[0], "root or sudo privileges required")
 }
 
 // NetworkError is returned when a call did not get a complete response. It matches

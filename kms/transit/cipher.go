@@ -2,6 +2,7 @@ package transit
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -54,21 +55,27 @@ func (it *Item) checkPlaintext(k *stored.Key) error {
 	return keyring.CheckOAEP(k.Type, len(plain), it.AAD.Bytes)
 }
 
-// checkPadding accepts no padding scheme, or OAEP for an RSA key. DESIGN.md explains why PKCS #1
-// v1.5 is refused.
+// checkPadding accepts no padding scheme or OAEP for an RSA key. DESIGN.md explains why PKCS #1
+// v1.5 is refused. Other keys ignore the field; see warnOfPadding.
 func checkPadding(k *stored.Key, scheme string) error {
 	switch {
-	case scheme == "":
+	case scheme == "", !k.Type.RSA():
 		return nil
 	case scheme != wire.PaddingOAEP && scheme != wire.PaddingPKCS1v15:
 		return errs.Errorf(errs.BadRequest, "unknown padding scheme %s; use oaep", stateerr.Quote(scheme))
-	case !k.Type.RSA():
-		return errs.Errorf(errs.KeyTypeUnsupported, "unsupported key type %s for padding scheme: only RSA keys take one", k.Type)
 	case scheme == wire.PaddingPKCS1v15:
 		return errs.Errorf(errs.Unsupported, "the padding scheme pkcs1v15 is not supported for encryption, because decrypting it lets a caller forge signatures with the key; "+
 			"use oaep, and convert old ciphertexts in Vault: rewrap with decrypt_padding_scheme=pkcs1v15 and encrypt_padding_scheme=oaep")
 	}
 	return nil
+}
+
+// warnOfPadding warns, once a request, of a padding scheme that k has no use for.
+func warnOfPadding(c *node.Call, k *stored.Key, it *Item) {
+	const warning = "Endpoint ignored the padding scheme: only RSA keys take one"
+	if (it.EncryptPadding != "" || it.DecryptPadding != "") && !k.Type.RSA() && !slices.Contains(c.Warnings, warning) {
+		c.Warnings = append(c.Warnings, warning)
+	}
 }
 
 // encryptingVersion returns the version to encrypt an item with, and counts the encryption.

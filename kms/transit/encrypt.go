@@ -35,6 +35,7 @@ func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *I
 	if err := it.checkPlaintext(k); err != nil {
 		return r, audited, err
 	}
+	warnOfPadding(c, k, it)
 	audited[0] = it.Input.Bytes
 	v, err := s.encryptingVersion(c, k, it)
 	if err != nil {
@@ -89,6 +90,7 @@ func parseCiphertext(c *node.Call, k *stored.Key, it *Item, missing string) (*st
 	if err := it.checkCipherOptions(k); err != nil {
 		return nil, nil, err
 	}
+	warnOfPadding(c, k, it)
 	if it.Ciphertext == "" {
 		return nil, nil, errs.Errorf(errs.BadRequest, "%s", missing)
 	}

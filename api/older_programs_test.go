@@ -1,0 +1,95 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	sdk "github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+func sdkFor(t *testing.T, s *Server, token string) *sdk.Client {
+	t.Helper()
+	web := httptest.NewServer(s)
+	t.Cleanup(web.Close)
+	c, err := sdk.New(sdk.Config{Addresses: []string{web.URL}, Token: sdk.StaticToken(wire.SecretOf(token))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func TestRefusalsThatWere403StillMatchPermissionDenied(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	writeRules(t, s, "auth/token/*", "update")
+	c := sdkFor(t, s, createdToken(t, s, `{"policies":["p"]}`))
+	_, period := c.Token().Create(t.Context(), wire.TokenCreateRequest{Period: wire.Duration{Value: 3600e9, Set: true}})
+	_, orphan := c.Token().Create(t.Context(), wire.TokenCreateRequest{NoParent: wire.Bool{Value: true, Set: true}})
+	gone := c.Token().RevokeAccessor(t.Context(), strings.Repeat("a", 24))
+	for _, err := range []error{period, orphan, gone} {
+		if !errors.Is(err, sdk.ErrPermissionDenied) || !errors.Is(err, sdk.ErrInvalidRequest) || errors.Is(err, sdk.ErrNotFound) != (err == gone) {
+			t.Errorf("%v matches the wrong sentinels", err)
+		}
+	}
+	_, policies := c.Token().Create(t.Context(), wire.TokenCreateRequest{Policies: []string{"other"}})
+	_, wrapped := c.Wrapping().Lookup(t.Context(), wire.SecretOf("sgw.gone"))
+	for _, err := range []error{policies, wrapped} {
+		if !errors.Is(err, sdk.ErrInvalidRequest) || errors.Is(err, sdk.ErrPermissionDenied) {
+			t.Errorf("%v matches the wrong sentinels", err)
+		}
+	}
+}
+
+// The SDK of 0.4.0 reads warnings only from the body, and hvac needs a 204.
+func TestTheSDKGetsMinorWarningsInTheBody(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	for path, body := range map[string]string{"auth/token/roles/r": `{"allowed_policies":"typo"}`, "auth/approle/role/r": `{"token_policies":"typo"}`} {
+		w := from(s, loopback, "POST", "/v1/"+path, body, wire.HeaderToken, rootToken, "User-Agent", "signet-client")
+		if wantReply(t, w, 200, "typo"); w.Header().Get(wire.HeaderWarning) != "" {
+			t.Errorf("%s: the SDK would warn twice", path)
+		}
+		if w = do(s, "POST", "/v1/"+path, rootToken, body); w.Code != 204 || !strings.Contains(w.Header().Get(wire.HeaderWarning), "typo") {
+			t.Errorf("%s: %d %v", path, w.Code, w.Header())
+		}
+	}
+}
+
+func TestRewrapWarnsOfItemsThatItsStatusHides(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ask(t, s, "POST", "transit/keys/k", "", 200)
+	good := fmt.Sprintf(`{"ciphertext":%q}`, ask(t, s, "POST", "transit/encrypt/k", `{"plaintext":"aGk="}`, 200)["ciphertext"])
+	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[`+good+`]}`), 200, `"warnings":null`)
+	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[`+good+`,{}]}`), 200, "some items were not rewrapped")
+	wantReply(t, do(s, "POST", "/v1/transit/rewrap/k", rootToken, `{"batch_input":[{}],"partial_failure_response_code":400}`), 400, `"warnings":null`)
+}
+
+func TestRevokingAnAccessorThatIsGone(t *testing.T) {
+	t.Parallel()
+	s := newConsoleServer(t)
+	const path = "auth/token/revoke-accessor"
+	accessor := authFrom(t, s, rootToken, "auth/token/create", `{}`).Accessor
+	body := func(text string) string { return fmt.Sprintf(`{"accessor":%q}`, text) }
+	for _, damaged := range []string{"", accessor[1:], accessor + "\n", `"` + accessor + `"`} {
+		wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(damaged)), 400, "invalid accessor")
+	}
+	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 204, "")
+	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 200, "nothing was revoked")
+	wantReply(t, do(s, "POST", "/v1/"+path, createdToken(t, s, `{"policies":"default"}`), body(accessor)), 403, "permission_denied")
+	console := openTestSession(t, s, rootToken)
+	console.body = body(accessor)
+	console.want(t, 400, "POST", path)
+}
+
+func TestRevokingByPrefixNamesTheWayOut(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	for _, path := range []string{"leases/revoke-prefix/auth/approle/login", "leases/revoke", "revoke-prefix/auth/approle", "revoke"} {
+		wantReply(t, do(s, "PUT", "/v1/sys/"+path, rootToken, ""), 404, "signet application block")
+	}
+}
