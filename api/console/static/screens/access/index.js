@@ -239,7 +239,7 @@ async function allLimits(signal) {
   return { rows: await Promise.all(keys.map(async (id, i) => {
     const q = i < 20 && await get(path`sys/quotas/rate-limit/${id}`, {}, signal).catch(() => {}); // each read is an audit record
     const interval = typeof q?.interval === "number" ? duration(q.interval) : q?.interval;
-    return { id, cells: q ? [q.path ? code(q.path) : "all", `${count(q.rate, "request")} in ${interval}`, q.per] : ["open it to see", "", ""] };
+    return { id, cells: q ? [q.path ? code(q.path) : "all", `${count(q.rate, q.count_items ? "item" : "request")} in ${interval}`, q.per] : ["open it to see", "", ""] };
   })) };
 }
 
