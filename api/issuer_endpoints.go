@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // issuerRoutes returns the OAuth endpoints that an issuer's metadata names. Like its documents, they
@@ -70,6 +71,7 @@ type oauthRequest struct {
 	use    auth.ClientUse
 	bearer bool              // the caller sent a token instead of a client's credentials
 	form   map[string]string // nil until the body is read
+	token  *jwt.TokenRequest // the form's parameters, kept for a further attempt
 }
 
 func servePreflight(rq *request) error {
@@ -139,11 +141,14 @@ func (rq *request) readOAuthForm() (map[string]string, error) {
 	return rq.oauth.form, err
 }
 
-func serveToken(rq *request) error {
-	req, err := tokenRequestOf(rq.oauth.form)
-	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
-		return err
+func serveToken(rq *request) (err error) {
+	req := rq.oauth.token
+	if req == nil {
+		if req, err = tokenRequestOf(rq.oauth.form); err != nil {
+			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
+			return err
+		}
+		rq.oauth.token = req
 	}
 	ctx, cancel := rq.context()
 	defer cancel()

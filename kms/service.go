@@ -60,7 +60,7 @@ func Open(cfg Config) (*Service, error) {
 		n.Stop()
 		return nil, errors.Join(err, n.Store.Close(), n.Audit.Close())
 	}
-	s.JWT = jwt.New(n, s.Transit)
+	s.JWT = jwt.New(n, s.Transit, s.Quota)
 	s.Mounts = mount.New(n)
 	s.Auth = auth.New(n, s.Quota)
 	s.Sealing = sealing.New(n, s.Members)

@@ -21,3 +21,22 @@ func (s *Service) limitUser(c *node.Call, i *issuerView, subject string) error {
 	c.RateChecked = err == nil
 	return err
 }
+
+// limitRevocation counts a revocation at the client's endpoint. That of another client's token uses the
+// permission on jwt/revoke, and counts there too. Error: *errs.Limited.
+func (s *Service) limitRevocation(c *node.Call, i *issuerView, subject, clientID string) error {
+	if !issuedToCaller(c, clientID) {
+		return s.quota.LimitAs(c, revokePath(i.Name))
+	}
+	return s.limitUser(c, i, subject)
+}
+
+// limitSigning counts client_credentials against the limits on jwt/sign, whose permission it uses. It
+// counts a request once, however many attempts that takes. Error: *errs.Limited.
+func (s *Service) limitSigning(c *node.Call, issuer, profile string, req *TokenRequest) error {
+	if req.countedProfile == profile {
+		return nil
+	}
+	req.countedProfile = profile
+	return s.quota.LimitAs(c, signPath(issuer, profile))
+}

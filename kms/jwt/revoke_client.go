@@ -86,7 +86,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil
 		}
-		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, s.limitUser(c, i, t.claims.Subject)
+		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, s.limitRevocation(c, i, t.claims.Subject, t.claims.ClientID)
 	})
 	return err
 }
@@ -117,11 +117,13 @@ func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *issuerView, tex
 // mayRevoke returns errs.WrongClient for another client's token, unless the caller may revoke all
 // of the issuer's tokens.
 func mayRevoke(c *node.Call, issuer, clientID string) error {
-	if !issuedToCaller(c, clientID) && !c.Caller.Allow("jwt/revoke/"+issuer, policy.Update) {
+	if !issuedToCaller(c, clientID) && !c.Caller.Allow(revokePath(issuer), policy.Update) {
 		return errs.WrongClient
 	}
 	return nil
 }
+
+func revokePath(issuer string) string { return "jwt/revoke/" + issuer }
 
 // issuedToCaller reports whether a token's client_id identifies the caller.
 func issuedToCaller(c *node.Call, clientID string) bool {

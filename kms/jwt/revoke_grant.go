@@ -79,5 +79,5 @@ func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *issuerView, t
 		// Codes stand in URLs, and so in histories and logs. Without its verifier, a used one proves nothing.
 		return nil, ignoreInvalid(c, a, "used_code")
 	}
-	return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{entry}}, s.limitUser(c, i, t.Subject)
+	return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{entry}}, s.limitRevocation(c, i, t.Subject, t.Client)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/transit"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -24,10 +25,11 @@ type Service struct {
 	keys     *keyring.Keyring
 	audit    *audit.Log
 	transit  *transit.Service
+	quota    *quota.Service
 }
 
 // New returns the JWT service for n. Call it before the node is unsealed.
-func New(n *node.Node, keys *transit.Service) *Service {
+func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 	s := &Service{
 		node:     n,
 		replica:  n.Replica,
@@ -36,6 +38,7 @@ func New(n *node.Node, keys *transit.Service) *Service {
 		keys:     n.Keys,
 		audit:    n.Audit,
 		transit:  keys,
+		quota:    limits,
 	}
 	n.Replica.OnView(carryIssuers)
 	return s

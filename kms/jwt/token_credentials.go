@@ -2,6 +2,7 @@ package jwt
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -24,9 +25,23 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 	var client *stored.Client
 	var profile string
 	var refused error
-	op := node.Operation{Name: tokenOperation, Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right {
+	choose := func() {
 		if client, refused = callingClient(c, issuer, req.GrantType); refused == nil {
 			profile, refused = chooseProfile(c, client, sign)
+		}
+		if refused == nil {
+			refused = s.limitSigning(c, issuer, profile, req)
+		}
+	}
+	// As with every rate limit, a refusal must cost neither a use of the secret nor a durable record.
+	if choose(); errors.Is(refused, errs.RateLimited) {
+		s.node.Reject(c.Origin, c, refused)
+		return out, refused
+	}
+	view := c.View
+	op := node.Operation{Name: tokenOperation, Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right {
+		if c.View != view {
+			choose()
 		}
 		return encryptRights(c, issuer, profile)
 	}}

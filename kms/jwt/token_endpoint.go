@@ -18,7 +18,8 @@ import (
 // tokenOperation names the token endpoint in audit records.
 const tokenOperation = "jwt/token"
 
-// TokenRequest holds the parameters of a request to the token endpoint. Absent ones are empty.
+// TokenRequest holds the parameters of a request to the token endpoint. Absent ones are empty. Use one
+// value for all attempts at a request.
 type TokenRequest struct {
 	redact.Secret
 	GrantType    string
@@ -28,6 +29,8 @@ type TokenRequest struct {
 	RefreshToken string
 	Scope        string
 	Resource     string // audience of the access token (RFC 8707)
+
+	countedProfile string // see limitSigning
 }
 
 // Token serves an issuer's token endpoint (RFC 6749, section 3.2). The caller must have been
@@ -35,7 +38,7 @@ type TokenRequest struct {
 //
 // Errors: errs.BadRequest, errs.InvalidCredentials, errs.UnsupportedGrantType,
 // errs.UnauthorizedClient, errs.InvalidGrant, errs.InvalidScope, errs.InvalidTarget,
-// errs.NoSigningKey; errors from [node.Node.Write].
+// errs.NoSigningKey, errs.RateLimited; errors from [node.Node.Write].
 func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *TokenRequest) (wire.TokenResponse, error) {
 	var ok bool
 	var err error

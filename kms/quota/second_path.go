@@ -1,0 +1,22 @@
+package quota
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// LimitAs counts an authenticated request that uses the caller's permission on another path against
+// the quotas of that path. Those that cover the request's own path have counted it already.
+// Error: *errs.Limited.
+func (s *Service) LimitAs(c *node.Call, path string) error {
+	quotas := quotasOf(c.View)
+	if quotas == nil {
+		return nil
+	}
+	scopes := quotas.scopes(c)
+	for i := range scopes {
+		scopes[i].limiters = slices.DeleteFunc(slices.Clone(scopes[i].limiters), func(l *limiter) bool { return l.path.covers(c.Path) })
+	}
+	return admit(path, s.elapsed(), scopes...)
+}
