@@ -1,23 +1,18 @@
 package jwt
 
 import (
-	"encoding/hex"
-
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
 // limitUser counts the request of a public client that has shown a live token of the given user. Other
-// callers were counted when they authenticated. For limits per token, the user stands for the token
-// that the client lacks, so that one user need not be able to exhaust the application's limit.
-// Error: *errs.Limited.
+// callers were counted when they authenticated. Error: *errs.Limited.
 func (s *Service) limitUser(c *node.Call, i *issuerView, subject string) error {
 	if c.RateChecked || !c.Caller.Public {
-		return s.node.LimitToken(c)
+		return nil
 	}
 	user := grant.KeyOf(&i.issued, subject, c.Caller.Application)
-	err := s.node.RateLimit(c, policy.Caller{Accessor: "user:" + hex.EncodeToString(user[:]), Application: c.Caller.Application})
+	err := s.quota.LimitUser(c, string(user[:]))
 	c.RateChecked = err == nil
 	return err
 }

@@ -20,3 +20,18 @@ func (s *Service) LimitAs(c *node.Call, path string) error {
 	}
 	return admit(path, s.elapsed(), scopes...)
 }
+
+// LimitUser counts the request of a public OAuth client that has shown a user's token. Where a quota per
+// application applies, the user stands for the token in the quotas per token, which gives each user a
+// share. Error: *errs.Limited.
+func (s *Service) LimitUser(c *node.Call, user string) error {
+	quotas := quotasOf(c.View)
+	if quotas == nil {
+		return nil
+	}
+	shared := quotas.applicationScope(c.Caller.Application)
+	if !shared.covers(c.Path) {
+		return nil
+	}
+	return admit(c.Path, s.elapsed(), scope{quotas.token, "user:" + user, "of this user"}, shared)
+}
