@@ -136,6 +136,7 @@ type KeyData struct {
 // only if a limit applies: for AES-GCM and chacha20-poly1305 keys that are not convergent.
 type KeyVersionInfo struct {
 	State           string `json:"state"`                     // one of the State constants
+	Lost            bool   `json:"lost,omitzero"`             // the state is destroyed because a rebuild of the cluster lost the version; a later backup brings it back
 	Encryptions     Int    `json:"encryptions,omitzero"`      // upper bound on the encryptions made: nodes reserve them in blocks, in advance
 	EncryptionLimit Int    `json:"encryption_limit,omitzero"` // count at which the version stops encrypting, even if it is active
 }

@@ -8,30 +8,42 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// RestoreKey stores a key from a Vault key backup. With Force, it updates an earlier copy of the same key; see
-// KeyBackup.Conflict. It never replaces key material or changes the state of a version. Result: *Key.
+// RestoreKey stores a key from a Vault key backup, or brings back a lost key that came from one. With Force, it updates an
+// earlier copy of the same key; see KeyBackup.Conflict and KeyBackup.Unproven. It never replaces key material or changes the
+// state of a version that is not lost. Result: *Key.
 type RestoreKey struct {
 	Backup stored.KeyBackup `codec:"b"`
 	Force  bool             `codec:"f,omitempty"`
 }
+
+// ProofLevel is the feature level from which RestoreKey checks KeyBackup.Unproven itself.
+const ProofLevel uint64 = 7
 
 func (c *RestoreKey) validate() error { return c.Backup.Validate() }
 
 func (c *RestoreKey) apply(tx *txn) error {
 	b, k := &c.Backup, c.Backup.Key
 	own, err := tx.transitKey(k.Mount, k.Name)
+	version := func(n uint32) *stored.KeyVersion { return tx.version(&k, n) }
+	var lost *stored.LostKey
 	switch {
 	case tx.mount(k.Mount) == nil:
 		return stateerr.ErrMountMissing
 	case err == stateerr.ErrKeyMissing && k.MinAvailable < tx.firstVersion(k.Mount, k.Name):
-		return stateerr.ErrVersionConflict
+		if lost = tx.lostKey(k.Mount, k.Name); lost == nil || b.LostConflict(lost) != "" {
+			return stateerr.ErrVersionConflict
+		}
+		k.Created = tx.next.Time
+		k, version = *lost.Restrict(&k), lost.Version
 	case err == stateerr.ErrKeyMissing:
 		k.Created = tx.next.Time
 	case err != nil:
 		return err
 	case !c.Force:
 		return stateerr.ErrKeyExists
-	case b.Conflict(own, func(n uint32) *stored.KeyVersion { return tx.version(own, n) }) != "":
+	case b.Conflict(own, version) != "":
+		return stateerr.ErrVersionConflict
+	case tx.atLevel(ProofLevel) && b.Unproven(own, version) != "":
 		return stateerr.ErrVersionConflict
 	default:
 		k = *b.Updated(own)
@@ -42,17 +54,30 @@ func (c *RestoreKey) apply(tx *txn) error {
 		if v.Number < k.MinAvailable {
 			continue // trimmed here
 		}
-		old := tx.version(&k, v.Number)
-		if (old == nil || old.PublicOnly() && !v.PublicOnly()) && tx.keyBanned(v) {
+		old := version(v.Number)
+		if (old == nil || old.IsLost() || old.PublicOnly() && !v.PublicOnly()) && tx.keyBanned(v) {
 			return stateerr.ErrKeyCompromised
 		}
-		if old != nil {
+		switch {
+		case old == nil:
+		case old.IsLost():
+			if v = old.Filled(v); v.Type.ShortNonce() {
+				v.Encryptions = stored.MaxEncryptions // the lost cluster's count is unknown
+			}
+			if v.State == stored.Active && v.Number > k.SignerNumber() {
+				k.Signer = v.Number
+			}
+		default:
 			kept := *old
+			kept.Type = k.Type // the placeholders of a lost key have none
 			kept.FillFrom(v)
 			v = &kept
 		}
 		v.Created = cmp.Or(v.Created, tx.next.Time)
 		changed = append(changed, v)
+	}
+	if lost != nil {
+		tx.reopenLost(&k)
 	}
 	for _, v := range changed {
 		tx.putVersion(v)

@@ -105,3 +105,41 @@ func TestPublicOnlyVersionSurvivesRekeyAndDisaster(t *testing.T) {
 		t.Errorf("restored as %+v", v)
 	}
 }
+
+// publicBackup returns a backup without private keys, whose first version is that of publicOnlyKey.
+func publicBackup(name string, latest uint32) stored.KeyBackup {
+	b := keyBackup(name, 1, latest)
+	for i := range b.Versions {
+		b.Versions[i].Sealed, b.Versions[i].Fingerprint = nil, nil
+	}
+	b.Key.Imported, b.Versions[0].Public = true, []byte("public")
+	return b
+}
+
+// Anyone may know a public key, so having it in a backup gives no right to change the key.
+func TestPublicKeyProvesNoRestore(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(b *stored.KeyBackup){
+		"a public version": func(b *stored.KeyBackup) { *b = publicBackup("k", 2) },
+		"a private version": func(b *stored.KeyBackup) {
+			b.Key.Latest, b.Versions = 2, append(b.Versions, keyBackup("k", 2, 2).Versions...)
+		},
+		"a minimum":        func(b *stored.KeyBackup) { b.Key.MinEncryption = 1 },
+		"deletion_allowed": func(b *stored.KeyBackup) { b.Key.DeletionAllowed = false },
+		"certificates":     func(b *stored.KeyBackup) { b.Versions[0].Certificates = [][]byte{[]byte("leaf")} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			create, c := publicOnlyKey("k"), &RestoreKey{Backup: publicBackup("k", 1), Force: true}
+			create.Key.DeletionAllowed = true
+			m, old := raised(t), atLevel(t, VaultLevel)
+			m.ok(create)
+			m.ok(c)
+			change(&c.Backup)
+			m.refused(c, stateerr.ErrVersionConflict)
+			old.ok(create)
+			old.ok(c) // an earlier log replays unchanged
+			c.Backup.Versions[0].Sealed, c.Backup.Versions[0].Fingerprint = []byte("private"), []byte("proof")
+			m.ok(c)
+		})
+	}
+}

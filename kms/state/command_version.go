@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -135,9 +137,10 @@ func (tx *txn) versionsOf(mount, name string) (all []*stored.KeyVersion) {
 	return all
 }
 
-// erase permanently drops v's private key and keeps its metadata.
+// erase permanently drops v's private key and keeps its metadata. A lost version can no longer come back.
 func (tx *txn) erase(v *stored.KeyVersion) {
 	d := *v
 	d.State, d.Sealed, d.Destroyed = stored.Destroyed, nil, tx.next.Time
+	d.KID, d.Lost, d.LostKID = cmp.Or(d.KID, d.LostKID), "", ""
 	tx.putVersion(&d)
 }

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"time"
+
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/internal/dedup"
 	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
@@ -43,8 +45,8 @@ const restoredGrace = 7 * 24 * 60 * 60 * 1e9
 
 // DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty
 // data directory from a backup. It applies the tombstones, suspends every usable key version, and
-// replaces all credentials with r.Root. It does not modify backup. Errors: ErrOlderTombstones,
-// *stateerr.Corruption.
+// replaces all credentials with r.Root. If keys or versions are lost, the state has at least
+// LostLevel. It does not modify backup. Errors: ErrOlderTombstones, *stateerr.Corruption.
 func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.Disaster, error) {
 	known := Position{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
 	if r.Tombstones != nil {
@@ -53,14 +55,18 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.D
 		}
 		known = r.Known
 	}
-	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &report.Disaster{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}}}
+	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &report.Disaster{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}, LostVersionNames: []string{}, DeletedKeys: []string{}}}
 	b.begin(backup, known)
 	b.dropCredentials(backup)
 	if r.Tombstones != nil {
 		b.applyTombstones(r.Tombstones)
 	}
 	b.suspendAll()
+	b.reportDeleted()
 	b.resetIssuers(backup)
+	if err := b.raiseLevel(); err != nil {
+		return nil, nil, err
+	}
 	if err := b.tx.insertToken(r.Root); err != nil {
 		return nil, nil, err
 	}
@@ -143,7 +149,7 @@ func (b *restorer) suspendAll() {
 		default:
 			continue
 		}
-		if v.Type.ShortNonce() {
+		if k, _ := b.tx.key(v.Mount, v.Name); v.Type.ShortNonce() && !k.Convergent { // convergent keys are not counted
 			next.Encryptions = stored.MaxEncryptions
 			b.report.Marked++
 		}
@@ -157,6 +163,31 @@ func (b *restorer) suspendAll() {
 			setDeletion(b.tx, old, old.Deleted, now+restoredGrace)
 		}
 	}
+}
+
+// reportDeleted lists the keys that are on their way to destruction.
+func (b *restorer) reportDeleted() {
+	for _, k := range b.allKeys() {
+		if k.Deleted == 0 {
+			continue
+		}
+		b.report.Deleted++
+		b.report.DeletedKeys = report.AppendName(b.report.DeletedKeys, b.label(k.Mount, k.Name))
+		if at := time.Unix(0, k.DestroyAt).UTC(); b.report.Deleted == 1 || at.Before(b.report.FirstDestroy) {
+			b.report.FirstDestroy = at
+		}
+	}
+}
+
+// raiseLevel raises the feature level if the state needs LostLevel. The new cluster has a single member, which would do so
+// at its first unseal.
+func (b *restorer) raiseLevel() error {
+	m := &b.tx.next.Membership
+	if m.Level >= LostLevel || b.report.Lost+b.report.LostVersions == 0 {
+		return nil
+	}
+	m.Version-- // the raise is part of the new membership record
+	return (&SetClusterLevel{Level: LostLevel, Version: m.Version + 1}).apply(b.tx)
 }
 
 // retiredIfDue returns a retired copy of a pending version whose activation time has passed. The lost cluster may have used

@@ -218,7 +218,7 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 		}
 	}
 	for name, last := range map[string]uint32{"destroyed": 1, "again": 2, "new": 1} {
-		if d := s.Tombstone(testMount, name); s.Key(testMount, name) != nil || d == nil || d.Last != last || s.FirstVersion(testMount, name) != last+1 {
+		if d := s.Tombstone(testMount, name); s.Key(testMount, name) != nil || d == nil || d.Last != last || s.FirstVersion(testMount, name) != last+1 || (d.Lost == nil) != (name == "destroyed") {
 			t.Errorf("%s has the tombstone %+v", name, d)
 		}
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -15,8 +16,9 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 		b.applyDestroyedKey(d)
 	}
 	for _, k := range t.Keys {
-		b.applyKeyHistory(k, t.VersionsOf(k.Mount, k.Name))
+		b.applyKeyHistory(k, t)
 	}
+	b.applyMounts(t)
 	b.blockApplications(t)
 	before := b.tx.issued.Table().Counts().All()
 	t.Issued.Each(func(e []byte) { b.tx.issued.PutEntry(e) })
@@ -67,13 +69,14 @@ func (b *restorer) applyDestroyedKey(d *stored.Tombstone) {
 		b.report.DestroyedKeys = report.AppendName(b.report.DestroyedKeys, b.label(k.Mount, k.Name))
 		tx.destroyKey(k)
 	}
-	b.putTombstone(*d)
+	b.putTombstone(stored.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.Destroyed, KIDs: d.KIDs})
 }
 
 // putTombstone stores d, merged with any existing tombstone for the name.
 func (b *restorer) putTombstone(d stored.Tombstone) {
 	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
 	if old, ok := b.tx.tombstones.Get(path); ok {
+		d.Lost = d.StillLost(old)
 		if old.Last > d.Last {
 			d.Last, d.Destroyed = old.Last, old.Destroyed
 		}
@@ -91,34 +94,35 @@ func unionKIDs(a, b []string) []string {
 
 // applyKeyHistory updates a key from the tombstones. Keys and versions created after the backup are
 // lost, but their version numbers stay reserved.
-func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVersion) {
-	tx, now := b.tx, b.tx.next.Time
+func (b *restorer) applyKeyHistory(l *tombstone.Key, t *tombstone.Set) {
+	tx := b.tx
 	old, ok := tx.keys.Get(stored.AppendKeyPath(nil, l.Mount, l.Name))
 	if !ok {
-		b.report.Lost++
-		b.report.LostKeys = report.AppendName(b.report.LostKeys, b.label(l.Mount, l.Name))
-		d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: now}
-		if l.Issuer != "" {
-			for _, v := range ended {
-				if v.KID != "" { // the tombstones do not record a kid for every version
-					d.KIDs = append(d.KIDs, v.KID)
-				}
-			}
-			d.KIDs = d.KIDs[max(0, len(d.KIDs)-stored.MaxTombstoneKIDs):]
-		}
-		b.putTombstone(d)
+		b.loseKey(l, t)
 		return
 	}
 	k := *old
-	for n := max(k.Latest+1, l.MinAvailable); n <= l.Latest && n != 0; n++ {
-		tx.putVersion(&stored.KeyVersion{Mount: k.Mount, Name: k.Name, Number: n, Type: k.Type, State: stored.Destroyed, Created: now, Destroyed: now})
-		b.report.LostVersions++
+	for _, e := range t.VersionsOf(l.Mount, l.Name) {
+		// A version without a record was erased before the backup was taken, or gets a placeholder below.
+		if v := tx.version(&k, e.Number); v != nil {
+			next := endVersion(v, e)
+			if next.State != v.State {
+				b.report.Ended++
+				b.report.EndedKeys = report.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), v.Number))
+			}
+			tx.putVersion(next)
+		}
+	}
+	for _, v := range b.placeholders(l, k.Latest+1, t) {
+		v.Type = k.Type
+		tx.putVersion(&v)
+		if v.IsLost() {
+			b.report.LostVersions++
+			b.report.LostVersionNames = report.AppendName(b.report.LostVersionNames, versionText(b.label(k.Mount, k.Name), v.Number))
+		}
 	}
 	if l.Latest > k.Latest {
 		k.Signer, k.Latest = k.SignerNumber(), l.Latest
-	}
-	for _, e := range ended {
-		b.endVersion(&k, e)
 	}
 	for n := k.MinAvailable; n < min(l.MinAvailable, old.Latest+1); n++ {
 		if _, erased := tx.versions.Delete(stored.AppendVersionPath(nil, k.Mount, k.Name, n)); erased {
@@ -139,25 +143,99 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, ended []*tombstone.EndedVer
 		tx.issuers.Insert([]byte(next.Name), &next)
 	}
 	setDeletion(tx, &k, l.Deleted, l.DestroyAt)
-	if m := tx.mounts.Read().Find(k.Mount); m != nil && m.Deleted != 0 && l.Deleted == 0 {
-		// The mount was undeleted after the backup. Its path is unknown, and a guess could put its keys under another's policies.
-		back := *m
-		back.Path, back.Deleted, back.MovedFrom, back.Enabled = "restored-"+m.Accessor+"/", 0, m.Path, now
-		tx.mounts.Put(&back)
+}
+
+// loseKey records a key that the backup lacks. A key that was deleted counts as destroyed.
+func (b *restorer) loseKey(l *tombstone.Key, t *tombstone.Set) {
+	d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: b.tx.next.Time}
+	if l.Issuer != "" {
+		for _, v := range t.VersionsOf(l.Mount, l.Name) {
+			if v.KID != "" { // the tombstones do not record a kid for every version
+				d.KIDs = append(d.KIDs, v.KID)
+			}
+		}
+		d.KIDs = d.KIDs[max(0, len(d.KIDs)-stored.MaxTombstoneKIDs):]
+	}
+	before := uint32(0)
+	if old, ok := b.tx.tombstones.Get(stored.AppendKeyPath(nil, l.Mount, l.Name)); ok {
+		before = old.LastDestroyed()
+	}
+	if l.Deleted != 0 || before >= l.MinAvailable {
+		b.report.Destroyed++
+		b.report.DestroyedKeys = report.AppendName(b.report.DestroyedKeys, b.label(l.Mount, l.Name))
+	} else {
+		b.report.Lost++
+		b.report.LostKeys = report.AppendName(b.report.LostKeys, b.label(l.Mount, l.Name))
+		d.Lost = &stored.LostKey{Before: before, Marks: l.Marks, Versions: b.placeholders(l, 1, t), Key: stored.Key{
+			Mount: l.Mount, Name: l.Name, Issuer: l.Issuer, Created: l.Created,
+			Latest: l.Latest, MinAvailable: l.MinAvailable, MinDecryption: l.MinDecryption, MinEncryption: l.MinEncryption,
+		}}
+	}
+	b.putTombstone(d)
+}
+
+// placeholders returns records without key material or type for l's versions from first on. Each is
+// lost, unless the tombstones list it as compromised or destroyed.
+func (b *restorer) placeholders(l *tombstone.Key, first uint32, t *tombstone.Set) (out []stored.KeyVersion) {
+	now := b.tx.next.Time
+	first = max(first, l.MinAvailable)
+	for n := first; n <= l.Latest && n != 0; n++ {
+		v := stored.KeyVersion{Mount: l.Mount, Name: l.Name, Number: n, State: stored.Destroyed, Created: now, Destroyed: now, Lost: stored.Active}
+		if id := t.IdentityOf(l.Mount, l.Name, n); id != nil {
+			v.LostKID, v.Fingerprint, v.Imported = id.KID, id.Fingerprint, id.PublicOnly
+		}
+		out = append(out, v)
+	}
+	for _, e := range t.VersionsOf(l.Mount, l.Name) {
+		if e.Number >= first {
+			v := &out[e.Number-first]
+			*v = *endVersion(v, e)
+		}
+	}
+	return out
+}
+
+// applyMounts disables and undeletes transit engines as the lost cluster did after the backup, and
+// drops the wrapping keys that it erased.
+func (b *restorer) applyMounts(t *tombstone.Set) {
+	tx := b.tx
+	deleted := map[string]int64{} // mount's UUID → its deletion time, or 0 if it is enabled
+	// Tombstones from below LostLevel list no mounts. A disabled one has no key in use, and has the
+	// deletion time of its last keys.
+	for _, l := range t.Keys {
+		if m := tx.mounts.Read().Find(l.Mount); m != nil && m.Deleted != 0 {
+			if at, seen := deleted[m.UUID]; l.Deleted == 0 || seen && at == 0 {
+				deleted[m.UUID] = 0
+			} else {
+				deleted[m.UUID] = max(at, m.Deleted, l.Deleted)
+			}
+		}
+	}
+	for _, l := range t.Mounts {
+		deleted[l.UUID] = l.Deleted
+		if v, ok := tx.wrapping.Get([]byte(l.UUID)); ok && v.KID != l.Wrapping {
+			tx.wrapping.Delete([]byte(l.UUID))
+		}
+	}
+	for _, old := range tx.mounts.Read().All() {
+		m := *old
+		switch at, known := deleted[m.UUID]; {
+		case !known, at == m.Deleted, m.Deleted == 0 && m.Path == IssuerMount: // there is always a mount at IssuerMount
+			continue
+		case at != 0:
+			m.Deleted = at // an undelete brings back the keys with this deletion time
+		default: // its path is unknown, and a guess could put its keys under another's policies
+			m.Path, m.Deleted, m.MovedFrom, m.Enabled = "restored-"+m.Accessor+"/", 0, m.Path, tx.next.Time
+		}
+		tx.mounts.Put(&m)
 	}
 }
 
-// endVersion moves a version to the state recorded in the tombstones. It never re-enables a version that the backup already
-// shows as destroyed or compromised.
-func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
-	v := b.tx.version(k, e.Number)
-	if v == nil {
-		return // the version was already erased when the backup was taken
-	}
+// endVersion returns v in the state recorded in the tombstones. It never re-enables a version that the backup already shows
+// as destroyed or compromised.
+func endVersion(v *stored.KeyVersion, e *tombstone.EndedVersion) *stored.KeyVersion {
 	next := *v
-	if next.KID == "" {
-		next.KID = e.KID // v has no kid if it is only a placeholder for a version created after the backup
-	}
+	next.KID = cmp.Or(v.KID, e.KID) // v has no kid if it is only a placeholder for a version created after the backup
 	set := func(to *int64, from int64) {
 		if *to == 0 {
 			*to = from
@@ -167,6 +245,12 @@ func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
 	set(&next.RemoveAt, e.RemoveAt)
 	set(&next.Compromised, e.Compromised)
 	switch {
+	case v.IsLost() && e.State == stored.Suspended:
+		next.Lost, next.Suspended = stored.Suspended, e.Suspended
+	case v.Lost == stored.Active && e.State == stored.Retired:
+		next.Lost = stored.Retired
+	case v.IsLost() && e.State != stored.Retired:
+		next.Lost, next.LostKID = "", ""
 	case v.State == stored.Destroyed:
 	case e.State == stored.Destroyed:
 		next.State, next.Sealed, next.Destroyed = stored.Destroyed, nil, e.Destroyed
@@ -178,11 +262,7 @@ func (b *restorer) endVersion(k *stored.Key, e *tombstone.EndedVersion) {
 	case v.State == stored.Active && e.State == stored.Retired:
 		next.State = stored.Retired
 	}
-	if next.State != v.State {
-		b.report.Ended++
-		b.report.EndedKeys = report.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), v.Number))
-	}
-	b.tx.putVersion(&next)
+	return &next
 }
 
 func versionText(key string, number uint32) string { return fmt.Sprintf("%s version %d", key, number) }

@@ -112,11 +112,18 @@ func (m *merger) mergeMounts() {
 }
 
 // mergeTombstones combines the tombstones of the cluster and the backup. If both have one for a key, the higher version
-// number wins. A key that only the backup records as destroyed is destroyed in the cluster too.
+// number wins. A key that only the backup records as destroyed is destroyed in the cluster too; one that it records
+// as lost is not.
 func (m *merger) mergeTombstones() {
 	m.backup.Trees.Tombstones.Root().Walk(func(path []byte, o *stored.Tombstone) bool {
+		if _, there := m.keys.Get(path); there && o.Lost != nil { // the key is back, or its name is taken
+			if o = o.WithoutLost(); o == nil {
+				return false
+			}
+		}
 		t := *o
 		if own, ok := m.tombstones.Get(path); ok {
+			t.Lost = own.StillLost(o)
 			t.Last, t.Destroyed = max(t.Last, own.Last), max(t.Destroyed, own.Destroyed)
 			t.KIDs = mergeKIDs(own.KIDs, o.KIDs)
 			if equalRecords(&t, own) {
@@ -157,7 +164,7 @@ func (m *merger) destroyUpTo(k *stored.Key, last uint32) {
 		return
 	}
 	for _, v := range m.versionsOf(k.Mount, k.Name) {
-		if v.Number <= last && v.State != stored.Destroyed {
+		if v.Number <= last && (v.State != stored.Destroyed || v.IsLost()) {
 			m.erase(v)
 			m.touch(k)
 			m.report(report.OfVersions).Revoked.Add(m.versionName(v))

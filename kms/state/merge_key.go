@@ -12,8 +12,10 @@ func (m *merger) mergeKeys() {
 		own, there := m.keys.Get(stored.AppendKeyPath(nil, o.Mount, o.Name))
 		t := m.tombstone(o)
 		switch {
-		case t != nil && t.Last >= o.MinAvailable:
+		case t != nil && t.LastDestroyed() >= o.MinAvailable:
 			m.report(report.OfKeys).Withheld.Add(m.keyName(o.Mount, o.Name)) // the key was destroyed after the backup
+		case !there && t != nil && t.Last >= o.MinAvailable:
+			m.restoreLostKey(t.Lost, o)
 		case !there:
 			m.restoreKey(o)
 		case own.Created != o.Created || own.Issuer != o.Issuer || own.Type != o.Type:
@@ -23,12 +25,18 @@ func (m *merger) mergeKeys() {
 		}
 	})
 	m.backup.Trees.Wrapping.Root().Walk(func(path []byte, v *stored.KeyVersion) bool {
-		if _, there := m.wrapping.Get(path); !there && m.mount(v.Mount) != nil {
+		if _, there := m.wrapping.Get(path); !there && m.mount(v.Mount) != nil && !m.mayHaveErasedWrappingKey(v.Mount) {
 			m.wrapping.Insert(path, v)
 			m.report(report.OfKeys).Restored.Add(m.keyName(v.Mount, v.Name))
 		}
 		return false
 	})
+}
+
+// mayHaveErasedWrappingKey reports whether a mount may have been disabled since the backup, which erases its wrapping key. An
+// undelete counts as a move. Leaving the key out costs little, because the mount makes a new one on demand.
+func (m *merger) mayHaveErasedWrappingKey(mount string) bool {
+	return m.atLevel(LostLevel) && (m.predatesRebuild() || m.mount(mount).MoveID != m.backup.Mounts().Find(mount).MoveID)
 }
 
 // restoreKey restores a key that the cluster lost, meaning that the key is missing but was never destroyed. An issuer
@@ -53,17 +61,19 @@ func (m *merger) restoreVersion(o *stored.KeyVersion) {
 	if v.Type.ShortNonce() {
 		v.Encryptions = max(v.Encryptions, stored.RotateEncryptions)
 	}
-	if r := m.next.DisasterRecovery; r != nil && m.backup.Index < r.At {
+	if m.predatesRebuild() {
 		if m.atLevel(2) && m.backup.AwaitsEnable(o) { // the backup's version is still suspended from an earlier disaster-recovery restore
 			v.State = o.StateWhenEnabled()
 		}
 		if m.atLevel(3) {
 			v = *m.retiredIfDue(m.backup.Issuer(v.Name), &v)
 		}
-		disableAsRestored(&v, r, m.next.Time)
+		disableAsRestored(&v, m.next.DisasterRecovery, m.next.Time)
 	}
 	m.putVersion(&v)
-	m.report(report.OfVersions).Restored.Add(m.versionName(&v))
+	if !v.IsLost() {
+		m.report(report.OfVersions).Restored.Add(m.versionName(&v))
+	}
 }
 
 // disableAsRestored disables a key version whose backup predates a disaster recovery, as that recovery would have done. The
@@ -97,11 +107,12 @@ func (m *merger) mergeKey(own, o *stored.Key) {
 	m.reportShared(report.OfKeys, name, changed, own.Deleted != 0 && o.Deleted == 0 || limited && k.Issuer == "")
 }
 
-// mergeVersions merges the versions of the backup's key (o) into the cluster's key (k). Only versions above k.Latest are
-// restored, since a missing lower version was destroyed. None is restored if the two histories have diverged, that is, if
-// they hold different keys under one version number.
+// mergeVersions merges the versions of the backup's key (o) into the cluster's key (k). Only lost versions and those above
+// k.Latest are restored, since a missing lower version was destroyed. None is restored once the two histories have diverged,
+// that is, hold different keys under one version number.
 func (m *merger) mergeVersions(k, o *stored.Key) {
 	signer, forked := m.version(k, k.SignerNumber()), false
+	var filled []uint32
 	m.backup.EachVersion(o, func(v *stored.KeyVersion) {
 		own := m.version(k, v.Number)
 		switch {
@@ -110,9 +121,17 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 			if v.State != stored.Destroyed {
 				m.report(report.OfVersions).Withheld.Add(m.versionName(v))
 			}
-		case own.KID != v.KID:
+		case knownToDiffer(own, v), own.KID != v.KID && !m.atLevel(LostLevel), own.IsLost() && forked:
 			forked = true
 			m.report(report.OfVersions).Withheld.Add(m.versionName(v))
+		case own.IsLost():
+			m.fillLost(k, own, v)
+			filled = append(filled, v.Number)
+		case v.IsLost():
+		case own.KID != v.KID: // one of them is a placeholder without a kid
+			if v.State != stored.Destroyed {
+				m.report(report.OfVersions).Withheld.Add(m.versionName(v))
+			}
 		default:
 			if m.atLevel(2) && survivesBackup(own, k, v) {
 				v = withBackupLimits(own, v)
@@ -121,6 +140,9 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 		}
 	})
 	m.eraseCompromised(k)
+	if !forked {
+		m.eraseLostBehind(k, o)
+	}
 	if o.Latest > k.Latest && !forked {
 		m.backup.Versions(o.Mount, o.Name, k.Latest+1, o.Latest, m.restoreVersion)
 		k.Latest, k.Signer, k.Imported = o.Latest, o.Signer, o.Imported
@@ -130,6 +152,7 @@ func (m *merger) mergeVersions(k, o *stored.Key) {
 	if m.atLevel(2) && signer != nil {
 		m.mergeSigner(k, signer, o)
 	}
+	m.settleFilled(k, o, filled)
 }
 
 // eraseCompromised destroys the versions of an issuer's key whose kids the backup bans permanently. The ban shows that a

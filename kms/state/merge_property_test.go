@@ -52,11 +52,14 @@ func TestMergeKeepsSigningVersions(t *testing.T) {
 
 // randomRotation returns a command that changes a version of the issuer acme or the key web.
 func randomRotation(rt *rapid.T, s *State) Command {
-	name := rapid.SampledFrom([]string{"acme", "web"}).Draw(rt, "name")
-	k := s.Key(testMount, name)
+	return randomRotationOf(rt, s.Key(testMount, rapid.SampledFrom([]string{"acme", "web"}).Draw(rt, "name")))
+}
+
+func randomRotationOf(rt *rapid.T, k *stored.Key) Command {
+	name := k.Name
 	next := version(name, k.Latest+1)
 	next.KID += rapid.SampledFrom([]string{"", "", "", "x"}).Draw(rt, "kid") // sometimes the cluster and the backup get different keys under one version number
-	number := rapid.Uint32Range(1, k.Latest).Draw(rt, "number")
+	number := rapid.Uint32Range(k.MinAvailable, k.Latest).Draw(rt, "number")
 	kind := rapid.SampledFrom([]string{"rotate", "rotate", "activate", "activate", "activate", "cancel", "compromise", "unpublish", "move", "move"}).Draw(rt, "kind")
 	switch {
 	case kind == "move":

@@ -1,18 +1,33 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
-// Tombstones returns the changes that a restore must not undo, such as key destruction. The result shares memory with s.
+// Tombstones returns the changes that a restore must not undo, such as key destruction. Lost keys and versions are listed as
+// they were before their loss, because the backup that is restored may have them. The result shares memory with s.
 func (s *State) Tombstones() *tombstone.Set {
 	t := &tombstone.Set{Issued: s.issued}
-	s.Trees.Tombstones.Root().Walk(func(_ []byte, d *stored.Tombstone) bool {
-		t.Destroyed = append(t.Destroyed, d)
+	keys, versions := s.Trees.Keys.Txn(), s.Trees.Versions.Txn()
+	s.Trees.Tombstones.Root().Walk(func(path []byte, d *stored.Tombstone) bool {
+		m := s.Mounts().Find(d.Mount)
+		if lost := s.LostKey(d.Mount, d.Name); lost != nil && (m == nil || m.Deleted == 0) {
+			keys.Insert(path, &lost.Key)
+			for i, v := range lost.Versions {
+				versions.Insert(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), &lost.Versions[i])
+			}
+			d = d.WithoutLost()
+		}
+		if d != nil {
+			t.Destroyed = append(t.Destroyed, d)
+		}
 		return false
 	})
-	s.Trees.Keys.Root().Walk(func(_ []byte, k *stored.Key) bool {
+	identify := s.Membership.Level >= LostLevel // earlier releases reject what they do not know
+	keys.Root().Walk(func(_ []byte, k *stored.Key) bool {
 		l := &tombstone.Key{
 			Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Latest: k.Latest, MinAvailable: k.MinAvailable,
 			MinDecryption: k.MinDecryption, MinEncryption: k.MinEncryption, Deleted: k.Deleted, DestroyAt: k.DestroyAt,
@@ -21,23 +36,48 @@ func (s *State) Tombstones() *tombstone.Set {
 		if i := s.Issuer(k.Issuer); i != nil && s.Membership.Level >= 2 {
 			l.Marks = &i.Marks
 		}
+		if lost := s.LostKey(k.Mount, k.Name); lost != nil {
+			l.Marks = lost.Marks
+		}
+		if identify {
+			l.Created = k.Created
+		}
 		t.Keys = append(t.Keys, l)
 		return false
 	})
 	var previous *stored.KeyVersion
-	s.Trees.Versions.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool {
+	versions.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool {
 		t.AddDropped(previous, v)
 		previous = v
-		is, suspended := v.State, v.Suspended
-		// Omit a suspension made by a restore. The next restore would mistake it for an operator's suspension.
-		if s.AwaitsEnable(v) {
+		is, suspended, destroyed := v.State, v.Suspended, v.Destroyed
+		switch {
+		case s.AwaitsEnable(v): // omit a suspension made by a restore, which the next restore would mistake for an operator's
 			is, suspended = v.StateWhenEnabled(), 0
+		case v.IsLost():
+			is, destroyed = v.Lost, 0
 		}
 		if tombstone.Ended(is) {
 			t.Versions = append(t.Versions, &tombstone.EndedVersion{
 				Mount: v.Mount, Name: v.Name, Number: v.Number, State: is, KID: v.KID,
-				Suspended: suspended, Retired: v.Retired, RemoveAt: v.RemoveAt, Compromised: v.Compromised, Destroyed: v.Destroyed,
+				Suspended: suspended, Retired: v.Retired, RemoveAt: v.RemoveAt, Compromised: v.Compromised, Destroyed: destroyed,
 			})
+		}
+		if kid := cmp.Or(v.KID, v.LostKID); identify && kid != "" {
+			id := &tombstone.Identity{Mount: v.Mount, Name: v.Name, Number: v.Number, KID: kid, PublicOnly: v.Imported && (v.PublicOnly() || v.IsLost())}
+			if k, _ := keys.Get(stored.AppendKeyPath(nil, v.Mount, v.Name)); k.Issuer == "" { // an issuer's fingerprint is not keyed
+				id.Fingerprint = v.Fingerprint
+			}
+			t.Identities = append(t.Identities, id)
+		}
+		return false
+	})
+	s.Trees.Mounts.Stored().Root().Walk(func(_ []byte, m *stored.Mount) bool {
+		if identify && m.Type == stored.TransitMount {
+			l := &tombstone.Mount{UUID: m.UUID, Deleted: m.Deleted}
+			if v := s.WrappingKey(m.UUID); v != nil {
+				l.Wrapping = v.KID
+			}
+			t.Mounts = append(t.Mounts, l)
 		}
 		return false
 	})

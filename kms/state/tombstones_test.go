@@ -44,8 +44,10 @@ func TestTombstoneLinesAreCanonical(t *testing.T) {
 		version   = `{"version":{"mount":"m","name":"b","version":2,"state":"compromised","kid":"k","compromised":9}}`
 		blocked   = `{"blocked":{"name":"app","since":7}}`
 		allowed   = `{"application":"web"}`
+		identity  = `{"identity":{"mount":"m","name":"b","version":3,"kid":"k","fingerprint":"AQ=="}}`
+		mount     = `{"mount":{"uuid":"m","deleted":4}}`
 	)
-	good, err := readLines(destroyed, key, version, blocked, allowed, entries(1, tombstone.EntriesPerLine), entries(tombstone.EntriesPerLine+1, 3))
+	good, err := readLines(destroyed, key, version, blocked, allowed, entries(1, tombstone.EntriesPerLine), entries(tombstone.EntriesPerLine+1, 3), identity, mount)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,6 +83,9 @@ func TestTombstoneLinesAreCanonical(t *testing.T) {
 		"not blocked":             {strings.Replace(blocked, `:7`, `:0`, 1)},
 		"allowed before blocked":  {allowed, blocked},
 		"allowed twice":           {allowed, allowed},
+		"an identity of no key":   {strings.Replace(identity, `"k"`, `""`, 1)},
+		"a mount without a uuid":  {strings.Replace(mount, `"m"`, `""`, 1)},
+		"mount before identity":   {mount, identity},
 		"no entries":              {`{"issued":""}`},
 		"bad base64":              {`{"issued":"?"}`},
 		"half an entry":           {`{"issued":"AAAA"}`},

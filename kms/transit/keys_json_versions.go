@@ -80,6 +80,9 @@ func (k KeyInfo) appendVersionInfo(b []byte) []byte {
 		}
 		b = strconv.AppendUint(append(b, '"'), uint64(v.Number), 10)
 		b = appendQuoted(append(b, `":{"state":`...), string(v.State))
+		if v.IsLost() {
+			b = append(b, `,"lost":true`...)
+		}
 		if v.Type.ShortNonce() && !k.Convergent {
 			b = strconv.AppendUint(append(b, `,"encryptions":`...), v.Encryptions, 10)
 			b = strconv.AppendUint(append(b, `,"encryption_limit":`...), stored.MaxEncryptions, 10)

@@ -23,7 +23,8 @@ import (
 // If ref has no name, the key gets the one in the backup. It requires the update capability.
 //
 // With req.Force, the backup may update an earlier copy of the same key. Unlike in Vault it cannot
-// overwrite a key, because that would destroy key material without the rules for deletion.
+// overwrite a key, because that would destroy key material without the rules for deletion. A key
+// that a disaster recovery lost comes back from the backup that it came from.
 //
 // Errors: errs.BadRequest, errs.KeyRejected, errs.KeyBound, errs.KeyDeleted, errs.Busy.
 func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req wire.KeyRestoreRequest) (KeyInfo, error) {
@@ -52,15 +53,16 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		if name := req.Name.Value; name != "" && name != b.Key.Name {
 			return nil, errs.Errorf(errs.BadRequest, "the key's new name belongs in the path, where policies see it: use restore/NAME")
 		}
-		own := c.View.Key(m.UUID, b.Key.Name)
+		own, dropped := c.View.Key(m.UUID, b.Key.Name), dropBadChains(b)
 		if own != nil {
 			a.Note("updated", "true")
-			if why := b.Conflict(own, func(n uint32) *stored.KeyVersion { return c.View.Version(own.Mount, own.Name, n) }); why != "" {
-				return nil, errs.Errorf(errs.BadRequest, "force only adds to an earlier copy of the same key, and cannot overwrite the key %s: %s; restore the backup under another name", own.Name, why)
-			}
 		}
-		warnings = backupWarnings(b, own, dropBadChains(b))
-		return &state.RestoreKey{Backup: *b, Force: req.Force.Value}, nil
+		if err := checkSameKey(c, b, own); err != nil {
+			return nil, err
+		}
+		warnings = append(backupWarnings(b, own, dropped), lostWarnings(c, b)...)
+		// Below ProofLevel only checkSameKey protects an existing key, so one that appears meanwhile must refuse the command.
+		return &state.RestoreKey{Backup: *b, Force: req.Force.Value && (own != nil || c.View.Membership.Level >= state.ProofLevel)}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
@@ -114,7 +116,7 @@ func blind(n *node.Node, kind string, digest []byte) ([]byte, error) {
 func checkRestoreTarget(c *node.Call, k *stored.Key, force bool) error {
 	own, first := c.View.Key(k.Mount, k.Name), c.View.FirstVersion(k.Mount, k.Name)
 	switch {
-	case own == nil && k.MinAvailable < first:
+	case own == nil && k.MinAvailable < first && c.View.LostKey(k.Mount, k.Name) == nil:
 		return errs.Errorf(errs.BadRequest, "a key named %s was destroyed, and its version numbers up to %d are never used again; restore the backup under another name", k.Name, first-1)
 	case own == nil:
 		return nil
@@ -122,6 +124,50 @@ func checkRestoreTarget(c *node.Call, k *stored.Key, force bool) error {
 		return errs.First(CheckUsable(own), errs.Errorf(errs.BadRequest, "key %q already exists; set force to add the backup's newer versions to it, or restore under another name", k.Name))
 	}
 	return CheckUsable(own)
+}
+
+// checkSameKey checks that b may update the key own, or bring back a lost key if own is nil.
+func checkSameKey(c *node.Call, b *stored.KeyBackup, own *stored.Key) error {
+	k := &b.Key
+	if lost := c.View.LostKey(k.Mount, k.Name); lost != nil && k.MinAvailable <= lost.Key.Latest {
+		if why := b.LostConflict(lost); why != "" {
+			return errs.Errorf(errs.BadRequest, "a key named %s was lost when the cluster was rebuilt, and only that key can have its version numbers up to %d: %s; restore a later backup of the cluster, or this backup under another name", k.Name, lost.Key.Latest, why)
+		}
+	}
+	if own == nil {
+		return nil
+	}
+	version := func(n uint32) *stored.KeyVersion { return c.View.Version(k.Mount, k.Name, n) }
+	if why := b.Conflict(own, version); why != "" {
+		return errs.Errorf(errs.BadRequest, "force only adds to an earlier copy of the same key, and cannot overwrite the key %s: %s; restore the backup under another name", k.Name, why)
+	}
+	if change := b.Unproven(own, version); change != "" {
+		return errs.Errorf(errs.BadRequest, "the backup has only public keys in common with the key %s, which anyone may know, so it cannot %s; use the key's import_version, set-certificate or config endpoint, or restore the backup under another name", k.Name, change)
+	}
+	return nil
+}
+
+// lostWarnings describes the lost versions that b brings back.
+func lostWarnings(c *node.Call, b *stored.KeyBackup) []string {
+	k, count := &b.Key, 0
+	lost := c.View.LostKey(k.Mount, k.Name)
+	for n := k.MinAvailable; n <= k.Latest; n++ {
+		v := c.View.Version(k.Mount, k.Name, n)
+		if lost != nil {
+			v = lost.Version(n)
+		}
+		if v != nil && v.IsLost() {
+			count++
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("lost versions that are back, in the states that they had: %d", count)
+	if k.Type.ShortNonce() && !k.Convergent {
+		text += "; they only decrypt, because their number of encryptions is unknown: rotate the key"
+	}
+	return []string{text}
 }
 
 // dropBadChains removes the certificate chains that SetCertificate would refuse, and returns their

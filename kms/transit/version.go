@@ -74,6 +74,9 @@ func findVersion(c *node.Call, k *stored.Key, number uint32) (*stored.KeyVersion
 // versionStateError explains why v's state rules out an operation, and suggests a remedy.
 func versionStateError(c *node.Call, v *stored.KeyVersion, purpose string) error {
 	c.NoteCompromised(v)
+	if v.IsLost() {
+		return errs.Errorf(errs.VersionState, "version %d of the key %s was lost when the cluster was rebuilt and cannot be used for %s: restore a backup that has it, or rotate the key for a new one", v.Number, v.Name, purpose)
+	}
 	hint := ""
 	switch v.State {
 	case stored.Pending:

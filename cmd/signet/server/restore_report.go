@@ -148,10 +148,11 @@ func changeRows(c *snapshot.Changes) []cli.Row {
 		{c.Roles, "closed", "roles that took logins without a secret id; they ask for one now"},
 		{c.Destroyed, "kept dead", "destroyed keys" + namesSuffix(c.DestroyedKeys, c.Destroyed)},
 		{c.Ended, "kept dead", "versions" + namesSuffix(c.EndedKeys, len(c.EndedKeys))},
+		{c.Deleted, "kept deleted", "keys, to be destroyed from " + c.FirstDestroy.Format(time.RFC3339) + " on unless they or their engines are undeleted" + namesSuffix(c.DeletedKeys, c.Deleted)},
 		{c.Blocked, "kept blocked", "applications"},
 		{c.Issued, "kept revoked", "tokens of issuers, and cut-offs"},
-		{c.Lost, "lost", "keys made since the backup" + namesSuffix(c.LostKeys, c.Lost)},
-		{c.LostVersions, "lost", "versions made since the backup"},
+		{c.Lost, "lost", "keys made since the backup, which a later backup brings back unless new keys take their names" + namesSuffix(c.LostKeys, c.Lost)},
+		{c.LostVersions, "lost", "versions made since the backup, which a later backup brings back" + namesSuffix(c.LostVersionNames, c.LostVersions)},
 	} {
 		if of.n > 0 {
 			rows = append(rows, cli.Row{of.label, fmt.Sprintf("%d %s", of.n, of.text)})

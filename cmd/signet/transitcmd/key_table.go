@@ -78,6 +78,9 @@ func versionRows(key wire.KeyData) []cli.Row {
 		if v.State == "" { // symmetric keys report their states in VersionStates, which omits active versions
 			v.State = cmp.Or(key.VersionStates[name], wire.StateActive)
 		}
+		if key.VersionInfo[name].Lost {
+			v.State = "lost"
+		}
 		if v.PublicOnly {
 			v.State += ", public key only"
 		}

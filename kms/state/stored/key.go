@@ -77,7 +77,7 @@ func (k *Key) SignerNumber() uint32 {
 // ID returns the key's cluster-wide identifier, "<mount uuid>/<name>".
 func (k *Key) ID() string { return k.Mount + "/" + k.Name }
 
-// Tombstone records a destroyed key. Its name can be reused, but its version numbers cannot.
+// Tombstone records a destroyed or lost key. Its name can be reused, but its version numbers cannot.
 type Tombstone struct {
 	Mount     string `codec:"m"`
 	Name      string `codec:"n"`
@@ -87,6 +87,9 @@ type Tombstone struct {
 	// KIDs lists the JOSE key IDs of a destroyed issuer key, oldest first. A later issuer with the
 	// same name cannot reuse them.
 	KIDs []string `codec:"k,omitempty"`
+
+	// Lost is set if the key with the highest of these numbers was lost rather than destroyed.
+	Lost *LostKey `codec:"o,omitempty"` // field added in feature level 7
 }
 
 // MaxTombstoneKIDs is the number of kids kept in the tombstone of an issuer's key.

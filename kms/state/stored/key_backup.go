@@ -59,7 +59,10 @@ func (b *KeyBackup) Conflict(own *Key, version func(number uint32) *KeyVersion) 
 		return "it has no version in common with the backup"
 	}
 	for n := first; n <= last; n++ {
-		if v := version(n); v == nil || !v.restoredFrom(&b.Versions[n-k.MinAvailable]) {
+		switch v := version(n); {
+		case v != nil && v.IsLost() && v.LostKID == "":
+			return fmt.Sprintf("its version %d was lost, and the tombstones of that time cannot tell whether it is the one in the backup", n)
+		case v == nil || !v.restoredFrom(&b.Versions[n-k.MinAvailable]):
 			return fmt.Sprintf("its version %d is not the one in the backup", n)
 		}
 	}
@@ -69,11 +72,45 @@ func (b *KeyBackup) Conflict(own *Key, version func(number uint32) *KeyVersion) 
 	return ""
 }
 
+// Unproven returns the change to own that b has no right to make, or "" if there is none. It assumes
+// that there is no Conflict. Anyone can put public keys into a backup, so b may add versions or
+// certificates, or change settings, only if it has the private key of one of own's versions.
+func (b *KeyBackup) Unproven(own *Key, version func(number uint32) *KeyVersion) string {
+	certificates := false
+	for i := range b.Versions {
+		if o, v := &b.Versions[i], version(b.Versions[i].Number); v != nil {
+			if len(o.Fingerprint) != 0 {
+				return ""
+			}
+			certificates = certificates || len(v.Certificates) == 0 && len(o.Certificates) != 0
+		}
+	}
+	switch {
+	case b.Key.Latest > own.Latest:
+		return "add a version"
+	case certificates:
+		return "add certificates"
+	case *b.Updated(own) != *own:
+		return "change a setting"
+	}
+	return ""
+}
+
+// LostConflict is Conflict for a lost key, which b then brings back.
+func (b *KeyBackup) LostConflict(lost *LostKey) string {
+	own := b.Key // the tombstones know no type, but the key material has to match
+	own.MinAvailable, own.Latest = lost.Key.MinAvailable, lost.Key.Latest
+	return b.Conflict(&own, lost.Version)
+}
+
 // restoredFrom reports whether the backup's version o has the key material of v. A public key proves
 // that only if v has nothing more, because anyone can put a public key into a backup.
 func (v *KeyVersion) restoredFrom(o *KeyVersion) bool {
 	if len(v.Fingerprint) != 0 {
 		return bytes.Equal(v.Fingerprint, o.Fingerprint)
+	}
+	if v.IsLost() {
+		return v.Imported && v.LostKID == o.KID
 	}
 	return v.Imported && v.PublicOnly() && bytes.Equal(v.Public, o.Public)
 }

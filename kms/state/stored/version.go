@@ -37,10 +37,18 @@ type KeyVersion struct {
 	FormerTTL int64 `codec:"l,omitempty"` // field added in feature level 2
 	// Fingerprint applies to imported HMAC keys of issuers, and to private keys from a Vault key
 	// backup. It is a hash of the key, used to detect that the same key arrives again; for the
-	// latter, a keyed one. It never appears in responses or logs.
+	// latter, a keyed one, which tombstones list. It appears in no other response, and in no log.
 	Fingerprint []byte `codec:"f,omitempty"` // field added in feature level 3
 	// Certificates is the X.509 chain of the public key in DER, leaf first.
 	Certificates [][]byte `codec:"e,omitempty"` // field added in feature level 6
+
+	// Lost is set in the placeholder for a version that a disaster-recovery restore knew only from the
+	// tombstones, if a backup may still bring it back. It is the state that the version had: active,
+	// suspended or retired. State is Destroyed meanwhile, and Imported means that it had only a public key.
+	Lost VersionState `codec:"o,omitempty"` // field added in feature level 7
+	// LostKID is the kid of a lost version, if known. Unlike KID, it does not stop an issuer from
+	// importing that key again.
+	LostKID string `codec:"k,omitempty"` // field added in feature level 7
 }
 
 // PublicOnly reports whether v was imported without its private key.

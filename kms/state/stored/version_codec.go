@@ -73,9 +73,11 @@ func (v *KeyVersion) AppendTo(b []byte) []byte {
 	r.SignedIf('h', v.Suspended)
 	r.Text('i', v.KID)
 	r.TrueIf('j', v.Imported)
+	r.TextIf('k', v.LostKID)
 	r.SignedIf('l', v.FormerTTL)
 	r.Text('m', v.Mount)
 	r.Text('n', v.Name)
+	r.TextIf('o', string(v.Lost))
 	r.Bytes('p', v.Public)
 	r.SignedIf('r', v.Retired)
 	r.Text('s', string(v.State))
@@ -110,12 +112,16 @@ func (v *KeyVersion) Decode(r *msgpack.Reader) {
 			v.KID = r.Text()
 		case 'j':
 			v.Imported = r.TrueIf()
+		case 'k':
+			v.LostKID = r.TextIf()
 		case 'l':
 			v.FormerTTL = r.SignedIf()
 		case 'm':
 			v.Mount = r.Text()
 		case 'n':
 			v.Name = r.Text()
+		case 'o':
+			v.Lost = VersionState(r.TextIf())
 		case 'p':
 			v.Public = r.Bytes()
 		case 'r':

@@ -71,6 +71,10 @@ func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
 	switch from := v.State; {
 	case !to.Known():
 		return fmt.Errorf("%w: %s is not a valid state; use one of %v", stateerr.ErrBadMove, stateerr.Quote(string(to)), VersionStates())
+	case v.IsLost() && to == Destroyed:
+		return nil
+	case v.IsLost():
+		return fmt.Errorf("%w: version %d of %s was lost when the cluster was rebuilt; restore a backup that has it, or destroy it so that none brings it back", stateerr.ErrBadMove, v.Number, k.Name)
 	case from == to:
 		return no("because it is already in that state")
 	case from == Destroyed:

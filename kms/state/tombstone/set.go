@@ -21,11 +21,15 @@ type Set struct {
 	Allowed   []string // names of the applications that are not blocked
 	Issued    *issued.Table
 
+	// These are empty in a Set from below feature level 7.
+	Identities []*Identity
+	Mounts     []*Mount
+
 	adding *issued.Txn // open transaction that collects parsed revocations; Done commits it to Issued
 	last   position    // sort key of the last line parsed, for checking the order of lines
 }
 
-// Key holds the version limits and deletion status of a key that has not been destroyed.
+// Key holds the version limits and deletion status of a key that has not been destroyed. It may have been lost.
 type Key struct {
 	Mount         string        `json:"mount"` // the mount's UUID
 	Name          string        `json:"name"`
@@ -37,6 +41,25 @@ type Key struct {
 	Deleted       int64         `json:"deleted,omitempty"`    // deletion time in Unix nanoseconds; 0 if not deleted
 	DestroyAt     int64         `json:"destroy_at,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
 	Marks         *stored.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
+	Created       int64         `json:"created,omitempty"`    // creation time in Unix nanoseconds; 0 below feature level 7
+}
+
+// Identity tells which key material a version number stands for, so that only that material can
+// fill the version if it is lost.
+type Identity struct {
+	Mount       string `json:"mount"`
+	Name        string `json:"name"`
+	Number      uint32 `json:"version"`
+	KID         string `json:"kid"`
+	Fingerprint []byte `json:"fingerprint,omitempty"` // keyed hash of a private key from a Vault key backup
+	PublicOnly  bool   `json:"public_only,omitempty"` // the version was imported without its private key
+}
+
+// Mount holds the deletion status of a transit engine.
+type Mount struct {
+	UUID     string `json:"uuid"`
+	Deleted  int64  `json:"deleted,omitempty"`      // deletion time in Unix nanoseconds; 0 if not deleted
+	Wrapping string `json:"wrapping_kid,omitempty"` // kid of its wrapping key, if it has one
 }
 
 // EndedVersion is a suspended, retired, compromised or destroyed version. Times are Unix
@@ -106,4 +129,15 @@ func (t *Set) VersionsOf(mount, name string) []*EndedVersion {
 		to++
 	}
 	return t.Versions[from:to]
+}
+
+// IdentityOf returns the entry of t.Identities for a version, or nil.
+func (t *Set) IdentityOf(mount, name string, number uint32) *Identity {
+	i, ok := slices.BinarySearchFunc(t.Identities, stored.AppendVersionPath(nil, mount, name, number), func(v *Identity, path []byte) int {
+		return slices.Compare(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
+	})
+	if !ok {
+		return nil
+	}
+	return t.Identities[i]
 }

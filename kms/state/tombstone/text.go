@@ -30,6 +30,8 @@ type tombstoneLine struct {
 	Blocked   *BlockedApplication `json:"blocked,omitempty"`
 	Allowed   string              `json:"application,omitempty"` // an application that is not blocked
 	Issued    string              `json:"issued,omitempty"`      // JWT revocation entries, sorted, concatenated and base64-encoded
+	Identity  *Identity           `json:"identity,omitempty"`
+	Mount     *Mount              `json:"mount,omitempty"`
 }
 
 // destroyedKey is the JSON form of a stored.Tombstone.
@@ -106,6 +108,12 @@ func (t *Set) Each(fn func(line []byte) error) error {
 		}
 	})
 	flush()
+	for i := 0; i < len(t.Identities) && err == nil; i++ {
+		err = write(&tombstoneLine{Identity: t.Identities[i]})
+	}
+	for i := 0; i < len(t.Mounts) && err == nil; i++ {
+		err = write(&tombstoneLine{Mount: t.Mounts[i]})
+	}
 	return err
 }
 
@@ -142,7 +150,7 @@ func (t *Set) Add(line []byte) error {
 
 func (l *tombstoneLine) single() bool {
 	n := 0
-	for _, there := range []bool{l.Destroyed != nil, l.Key != nil, l.Version != nil, l.Blocked != nil, l.Allowed != "", l.Issued != ""} {
+	for _, there := range []bool{l.Destroyed != nil, l.Key != nil, l.Version != nil, l.Blocked != nil, l.Allowed != "", l.Issued != "", l.Identity != nil, l.Mount != nil} {
 		if there {
 			n++
 		}
@@ -183,6 +191,19 @@ func (t *Set) addRecord(l *tombstoneLine) (position, error) {
 	case l.Allowed != "":
 		t.Allowed = append(t.Allowed, l.Allowed)
 		return position{5, l.Allowed}, nil
+	case l.Identity != nil:
+		v := l.Identity
+		if !validNames(v.Mount, v.Name) || v.Number == 0 || v.KID == "" {
+			return position{}, badLine("identity lacks a valid name, version or kid")
+		}
+		t.Identities = append(t.Identities, v)
+		return position{7, string(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
+	case l.Mount != nil:
+		if l.Mount.UUID == "" {
+			return position{}, badLine("mount lacks a uuid")
+		}
+		t.Mounts = append(t.Mounts, l.Mount)
+		return position{8, l.Mount.UUID}, nil
 	}
 	return t.addIssued(l.Issued)
 }

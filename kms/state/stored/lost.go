@@ -1,0 +1,87 @@
+package stored
+
+import (
+	"cmp"
+	"slices"
+)
+
+// LostKey describes a key that a disaster-recovery restore knew only from the tombstones. Nobody
+// destroyed it, so a later backup may bring it back, with the restrictions recorded here. That ends
+// when another key takes its name.
+type LostKey struct {
+	// Key has only the name, the issuer, the version limits and, if known, the creation time.
+	Key      Key          `codec:"k"`
+	Marks    *Marks       `codec:"m,omitempty"` // the issuer's bounds on token lifetime, if known
+	Versions []KeyVersion `codec:"v"`           // placeholders from Key.MinAvailable to Key.Latest
+	Before   uint32       `codec:"b,omitempty"` // the highest version number of destroyed keys with this name
+}
+
+// Version returns the placeholder with the given number, or nil.
+func (l *LostKey) Version(number uint32) *KeyVersion {
+	i, ok := slices.BinarySearchFunc(l.Versions, number, func(v KeyVersion, n uint32) int { return cmp.Compare(v.Number, n) })
+	if !ok {
+		return nil
+	}
+	return &l.Versions[i]
+}
+
+// Restrict returns a backup's copy of the key with l's version limits, where those are higher.
+func (l *LostKey) Restrict(o *Key) *Key {
+	k := *o
+	k.Created = cmp.Or(l.Key.Created, o.Created)
+	k.MinAvailable = l.Key.MinAvailable
+	k.MinDecryption = max(k.MinDecryption, l.Key.MinDecryption)
+	k.MinEncryption = max(k.MinEncryption, l.Key.MinEncryption)
+	if l.Key.Latest > k.Latest {
+		k.Signer, k.Latest = max(k.SignerNumber(), k.MinAvailable), l.Key.Latest
+	}
+	return &k
+}
+
+// LastDestroyed returns the highest version number that was destroyed rather than lost, or 0.
+func (t *Tombstone) LastDestroyed() uint32 {
+	if t.Lost != nil {
+		return t.Lost.Before
+	}
+	return t.Last
+}
+
+// WithoutLost returns the tombstone that remains once its lost key is back, or nil if none does.
+func (t *Tombstone) WithoutLost() *Tombstone {
+	if t.LastDestroyed() == 0 {
+		return nil
+	}
+	rest := *t
+	rest.Last, rest.Lost = t.LastDestroyed(), nil
+	return &rest
+}
+
+// StillLost returns the lost key that belongs in the union of two tombstones for one name, or nil if
+// either shows that it was destroyed. If both have one with the same versions, t's wins.
+func (t *Tombstone) StillLost(o *Tombstone) *LostKey {
+	if o.Last > t.Last {
+		t, o = o, t
+	}
+	if t.Lost == nil || o.LastDestroyed() > t.Lost.Before {
+		return nil
+	}
+	return t.Lost
+}
+
+// IsLost reports whether v is a placeholder that a backup may still fill.
+func (v *KeyVersion) IsLost() bool { return v.Lost != "" }
+
+// Filled returns o, a backup's copy of the lost version v, with the restrictions that v has.
+func (v *KeyVersion) Filled(o *KeyVersion) *KeyVersion {
+	f := *o
+	f.KID = cmp.Or(v.LostKID, o.KID) // a symmetric key gets a new kid each time it is read from a Vault key backup
+	f.Retired, f.RemoveAt = cmp.Or(o.Retired, v.Retired), max(o.RemoveAt, v.RemoveAt)
+	switch {
+	case !o.Amendable():
+	case v.Lost == Suspended:
+		f.State, f.Suspended = Suspended, v.Suspended
+	case v.Lost == Retired && o.State == Active:
+		f.State = Retired
+	}
+	return &f
+}
