@@ -120,13 +120,15 @@ func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*stored.Moun
 }
 
 // Undelete brings a deleted mount back with its keys, at its old path unless the request names
-// another. It requires update and sudo, because the path decides who may use the keys.
+// another. It requires update and sudo, because the path decides who may use the keys. It warns
+// of rate limits that stay at the old path, and of keys that stay deleted.
 //
 // Errors: errs.NotFound, errs.BadRequest.
 func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, req wire.UndeleteMountRequest) error {
-	return s.write(ctx, c, "sys/mounts/undelete", policy.Update|policy.Sudo, Ref{}, func(a *gate.Admission) (state.Command, error) {
-		m, err := findDeleted(c, a, accessor)
-		if err != nil {
+	var m *stored.Mount
+	var limits []string
+	err := s.write(ctx, c, "sys/mounts/undelete", policy.Update|policy.Sudo, Ref{}, func(a *gate.Admission) (_ state.Command, err error) {
+		if m, err = findDeleted(c, a, accessor); err != nil {
 			return nil, err
 		}
 		to := Ref{Engines, cmp.Or(strings.Trim(req.Path.Value, "/"), m.Name())}
@@ -137,8 +139,13 @@ func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, r
 			return nil, fmt.Errorf("%w; give the mount another path", err)
 		}
 		a.Note("to", to.Path)
+		limits = strandedLimits(c.View.State, m, to.Path+"/")
 		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: random.UUID(), Basis: state.BasedOn(m)}, nil
 	})
+	if err == nil && m != nil { // m is nil for a repeated request
+		c.MinorWarnings = slices.Concat(c.MinorWarnings, limits, strandedKeys(c.View.State, m))
+	}
+	return err
 }
 
 // Destroy permanently erases the keys of a deleted mount before their grace period ends. It requires

@@ -13,13 +13,14 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 )
 
-// Move gives a mount another path. Its keys, roles and rate limits move with it; policies do not. An
-// auth method's tokens are revoked. The move is complete on every node when Move returns. It requires
-// update and sudo.
+// Move gives a mount another path. Its keys, roles and rate limits move with it; policies do not, and
+// a wider rate limit that no longer covers it gets a warning. An auth method's tokens are revoked. The
+// move is complete on every node when Move returns. It requires update and sudo.
 //
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
 func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountRequest) (out wire.Remount, err error) {
 	from, to := Ref{Engines, strings.Trim(req.From.Value, "/")}, Ref{Engines, strings.Trim(req.To.Value, "/")}
+	var warnings []string
 	err = s.write(ctx, c, "sys/mounts/move", policy.Update|policy.Sudo, Ref{}, func(a *gate.Admission) (state.Command, error) {
 		m := find(c, from)
 		switch {
@@ -38,9 +39,13 @@ func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountReques
 			return nil, err
 		}
 		a.Note("to", to.Path)
+		warnings = strandedLimits(c.View.State, m, to.Path+"/")
 		out.MigrationID = random.UUID()
 		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: out.MigrationID, Fresh: fresh, Basis: state.BasedOn(m)}, nil
 	})
+	if err == nil {
+		c.Warnings = append(c.Warnings, warnings...)
+	}
 	if m := find(c, to); err == nil && c.Replayed && m != nil {
 		out.MigrationID = m.MoveID
 	}

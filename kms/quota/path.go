@@ -35,6 +35,9 @@ func (q quotaPath) covers(path string) bool {
 	return q.glob || len(path) == len(q.text) || path[len(q.text)] == '/'
 }
 
+// Covers reports whether a rate limit with the path limit applies to a request path.
+func Covers(limit, path string) bool { return newQuotaPath(limit).covers(path) }
+
 // checkQuotaPath rejects a quota path that cannot match any request subject to rate limiting,
 // because such a quota would silently do nothing. Error: errs.BadRequest.
 func checkQuotaPath(path string) error {

@@ -74,7 +74,8 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 		return nil, s.node.Finish(c, a, err)
 	}
 	if o.DryRun {
-		_, changes := state.Merge(c.View.State, job.b.state, job.caller())
+		merged, changes := state.Merge(c.View.State, job.b.state, job.caller())
+		c.Warnings = append(c.Warnings, restoreAdvice(c.View.State, merged, job.b.state)...)
 		job.out.Changes = describeChanges(changes)
 		return job.out, s.node.Finish(c, a, nil)
 	}
@@ -242,6 +243,7 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 		j.abort(ctx, id)
 	}
 	if err == nil {
+		c.Warnings = append(c.Warnings, restoreAdvice(c.View.State, done.State, j.b.state)...)
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
 		if restored, ok := done.Result.(*state.Restored); ok {

@@ -29,6 +29,9 @@ revoked, compromised or disabled since the backup never return, even with --forc
 Newer keys are kept. Newer tokens, secret ids and join tokens are revoked, except the
 caller's token.
 
+A deleted key, issuer or engine stays deleted. It needs no restore: use 'key undelete',
+'issuer undelete' or 'mount undelete'.
+
 --dry-run shows the changes and the shares that decrypt the backup, and changes
 nothing. A backup that predates another restore needs --force. Requires update and
 sudo on sys/storage/raft/snapshot, or with --force on sys/storage/raft/snapshot-force.
@@ -38,7 +41,9 @@ must be stopped and have an empty data directory, and becomes the first member. 
 backup is decrypted with the configured seals or with its shares, entered as for
 unseal. All key versions are disabled, all tokens and secret ids are revoked, and the
 old cluster's nodes are refused. --tombstones reapplies the destructions and
-revocations made after the backup. Without it, --accept-resurrection is required.`,
+revocations made after the backup. Without it, --accept-resurrection is required. Keys
+and versions that are newer than the backup are lost, until a later backup is restored
+into the new cluster with --force.`,
 		Example: "  signet operator snapshot restore b.snapshot --dry-run\n  signet operator snapshot restore b.snapshot --yes\n  signet operator snapshot restore b.snapshot --config /etc/signet/signet.hcl --tombstones newest.tombstones",
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "show the changes without applying them")

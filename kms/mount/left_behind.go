@@ -1,0 +1,37 @@
+package mount
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/quota"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// strandedLimits returns a warning for each rate limit that applies to m at its present path, and
+// will not once m is moved or undeleted to the path to, which ends in a slash.
+func strandedLimits(s *state.State, m *stored.Mount, to string) (warnings []string) {
+	if to == m.Path {
+		return nil
+	}
+	s.Quotas(func(q *stored.Quota) {
+		owner := s.Mounts().Covering(q.Path + "/")
+		switch {
+		case owner != nil && owner.UUID == m.UUID: // it moves along
+		case quota.Covers(q.Path, to):
+		case quota.Covers(q.Path, m.Path), m.Deleted != 0 && strings.HasPrefix(q.Path, m.Path):
+			warnings = append(warnings, fmt.Sprintf("the rate limit %s stays on %s and does not cover %s; write one for the new path", q.Name, q.Path, to))
+		}
+	})
+	return warnings
+}
+
+// strandedKeys returns a warning if the keys of the undeleted mount m include deleted ones.
+func strandedKeys(s *state.State, m *stored.Mount) []string {
+	keys := s.DeletedKeys(m.UUID)
+	if len(keys) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("keys that were not deleted with the engine stay deleted: %d, such as %s; 'signet key list --deleted' shows them, and 'signet key undelete' brings one back", len(keys), keys[0].Name)}
+}

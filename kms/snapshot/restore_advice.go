@@ -1,0 +1,58 @@
+package snapshot
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// restoreAdvice returns warnings about the backup's keys that a restore leaves unusable, each with
+// its remedy. The restore turns the state before into after.
+func restoreAdvice(before, after, backup *state.State) (warnings []string) {
+	var keys, issuers, mounts, waiting, displaced []string
+	backup.Keys(func(o *stored.Key) {
+		k, label := after.Key(o.Mount, o.Name), after.Mounts().Label(o.Mount, o.Name)
+		switch m, t := after.Mounts().Find(o.Mount), after.Tombstone(o.Mount, o.Name); {
+		case k == nil:
+		case k.Created != o.Created:
+			if t != nil && t.LastDestroyed() < o.MinAvailable && o.MinAvailable <= t.Last {
+				displaced = append(displaced, label)
+			}
+		case k.Deleted == 0:
+			gained := false
+			after.EachVersion(k, func(v *stored.KeyVersion) {
+				if old := before.Version(v.Mount, v.Name, v.Number); after.AwaitsEnable(v) && (old == nil || old.IsLost()) {
+					gained = true
+				}
+			})
+			if gained {
+				waiting = append(waiting, label)
+			}
+		case o.Deleted != 0 && before.Key(o.Mount, o.Name) != nil: // as in the backup
+		case m.Deleted != 0:
+			mounts = append(mounts, m.Path+" ("+m.Accessor+")")
+		case k.Issuer != "":
+			issuers = append(issuers, k.Issuer)
+		default:
+			keys = append(keys, label)
+		}
+	})
+	warn := func(names []string, format string) {
+		const shown = 10
+		if len(names) > shown {
+			names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
+		}
+		if len(names) != 0 {
+			warnings = append(warnings, fmt.Sprintf(format, strings.Join(names, ", ")))
+		}
+	}
+	warn(keys, "a restore does not bring back deleted keys: %s; use 'signet key undelete' before their grace period ends")
+	warn(issuers, "a restore does not bring back deleted issuers: %s; use 'signet issuer undelete' before their grace period ends")
+	warn(slices.Compact(mounts), "a restore does not bring back disabled engines: %s; use 'signet mount undelete' before their grace period ends")
+	warn(waiting, "versions from before the cluster was rebuilt come back suspended: %s; enable them with 'signet operator snapshot enable'")
+	warn(displaced, "lost keys do not come back once another key has their name: %s; to use them, rebuild a separate cluster from this backup")
+	return warnings
+}
