@@ -314,23 +314,20 @@ func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 
 // run sends a call that returns no data, and reports any warnings.
 func (c *Client) run(ctx context.Context, cl call) error {
-	_, err := c.runForWarnings(ctx, cl)
-	return err
-}
-
-// runForWarnings is like run, but also returns the warnings.
-func (c *Client) runForWarnings(ctx context.Context, cl call) ([]string, error) {
 	got, err := c.send(ctx, cl)
 	if err != nil {
-		return nil, err
+		return err
+	}
+	c.warnAll(got.warnings)
+	if len(got.body) == 0 {
+		return nil
 	}
 	var env wire.Envelope[jsontext.Value]
-	if len(got.body) != 0 {
-		err = cl.decode(got, &env)
+	if err := cl.decode(got, &env); err != nil {
+		return err
 	}
-	warnings := append(got.warnings, env.Warnings...)
-	c.warnAll(warnings)
-	return warnings, err
+	c.warnAll(env.Warnings)
+	return nil
 }
 
 func (c *Client) warnAll(warnings []string) {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"encoding/base64"
@@ -74,8 +75,8 @@ func (g *gate) RoundTrip(r *http.Request) (*http.Response, error) {
 		One   item   `json:",embed"`
 		Batch []item `json:"batch_input"`
 	}
-	body, _ := io.ReadAll(r.Body)
-	if err := json.Unmarshal(body, &in); err != nil {
+	body, _ := io.ReadAll(cmp.Or[io.Reader](r.Body, http.NoBody))
+	if err := json.Unmarshal(body, &in); err != nil && r.Method != http.MethodGet {
 		g.t.Errorf("%s: %v", body, err)
 	}
 	h := &heldRequest{Request: r, body: string(body), batch: in.Batch != nil, answer: make(chan http.HandlerFunc, 1)}

@@ -46,7 +46,8 @@ func TestALimitOnItemsFailsOnAnOlderNode(t *testing.T) {
 	gated(t, Config{}, func(t *testing.T, g *gate) {
 		done := make(chan error)
 		go func() { done <- g.c.Sys().WriteQuota(t.Context(), "q", Quota{Rate: 1, CountItems: true}) }()
-		g.sent()[0].answer <- reply(http.StatusOK, `{"warnings":["Endpoint ignored these unrecognized parameters: [count_items]"]}`)
+		g.sent()[0].answer <- reply(http.StatusNoContent, "")
+		g.sent()[0].answer <- data(`{"name":"q","rate":1}`)
 		if err, network := <-done, (*NetworkError)(nil); err == nil || errors.As(err, &network) {
 			t.Errorf("got %v", err)
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -33,7 +31,8 @@ type Quota struct {
 	// Block is the penalty for exceeding the limit: for this long, the quota rejects all of the
 	// caller's requests that Path covers.
 	Block time.Duration
-	// CountItems counts each item of a batch as a request. By default a batch counts once.
+	// CountItems counts each item of a batch as a request. By default a batch counts once. Older
+	// nodes ignore it, so WriteQuota reads such a limit back, and fails if it lacks the setting.
 	CountItems bool
 }
 
@@ -76,11 +75,13 @@ func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	if q.CountItems {
 		body.CountItems = wire.BoolOf(true)
 	}
-	warnings, err := s.c.runForWarnings(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body})
-	if q.CountItems && slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "count_items") }) {
+	if err := s.c.run(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body}); err != nil || !q.CountItems {
+		return err
+	}
+	if stored, err := s.ReadQuota(ctx, name); err == nil && !stored.CountItems { // the caller need not be allowed to read
 		return errors.New("the rate limit was written, but counts a batch once: the node is too old to count items; upgrade it and write the limit again")
 	}
-	return err
+	return nil
 }
 
 // DeleteQuota removes a rate limit if it exists.
