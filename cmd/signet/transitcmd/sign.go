@@ -64,7 +64,7 @@ a file, use --signature-file or --hmac-file.`,
 		}
 		req.Input = wire.BytesOf(input)
 		valid, err := t.Verify(ctx, key, req)
-		if err != nil && !strings.HasPrefix(*proof.value, "vault:") {
+		if code := cli.CodeOf(err); (code == wire.BadSignatureFormat || code == wire.BadHMACFormat) && !strings.HasPrefix(*proof.value, "vault:") {
 			return result{}, cli.WithHints(err, "--"+proof.name+" takes the value itself; to read a file, use --"+proof.name+"-file")
 		}
 		if cli.CodeOf(err) == wire.BadSignatureFormat && req.MarshalingAlgorithm != wire.MarshalingJWS && looksJWS(req.Signature) {
