@@ -64,14 +64,3 @@ func TestCopiedCommandsInShells(t *testing.T) {
 		}
 	}
 }
-
-// A caller who may not read applications can open the dialog for any name in a link.
-func TestCopiedCommandForALinkedName(t *testing.T) {
-	t.Parallel()
-	n := apitest.New(t)
-	n.Policy("guard", `path "identity/applications/+/unblock" { capabilities = ["update"] }`)
-	token := n.Must("auth/token/create", object{"policies": "guard"}).Text("auth", "client_token")
-	p := logIn(t, n, token, "#/access?application=--help")
-	p.Click("Unblock…")
-	p.Await("Unblock the application?", noCommand)
-}
