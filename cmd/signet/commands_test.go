@@ -16,7 +16,7 @@ func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
 	want := []string{
 		"key create", "key rotate", "key config", "key delete", "key undelete", "key trim", "key state", "issuer rotate", "issuer cancel-rotation", "issuer compromise", "issuer state",
 		"key restore", "key set-certificate",
-		"issuer create", "issuer config", "issuer delete", "issuer undelete", "profile write", "profile delete",
+		"issuer create", "issuer config", "issuer delete", "issuer undelete", "profile write", "profile update", "profile delete",
 		"token create", "token renew", "token revoke", "policy write", "policy delete",
 		"jwt revoke", "client write", "client delete", "grant create", "grant replace", "grant revoke",
 		"operator migrate-seal", "operator snapshot restore",
@@ -25,7 +25,7 @@ func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
 		"operator raft autopilot config set", "operator raft revoke-join-token",
 		"approle write", "approle delete", "approle secret-id create", "approle secret-id destroy",
 		"mount enable", "mount tune", "mount move", "mount disable", "mount undelete", "mount destroy",
-		"wrapping wrap", "wrapping rewrap",
+		"wrapping wrap", "wrapping revoke-owner", "wrapping rewrap",
 	}
 	var got []string
 	var walk func(*cobra.Command)
