@@ -58,6 +58,9 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 			a.Note("replaces_imported", old.KID)
 		}
 		cmd := &state.RotateIssuer{Issuer: name, Version: *v}
+		if from != 0 {
+			cmd.Basis = state.BasedOn(iv.Issuer)
+		}
 		if v.Imported {
 			cmd.KeySize = uint32(size)
 		}
@@ -127,7 +130,7 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 			return nil, errs.Errorf(errs.BadTransition, "no rotation of the issuer %s is under way", name)
 		}
 		a.Record.KeyVersion, a.Record.KID = p.Number, p.KID
-		return &state.CancelRotation{Issuer: name}, nil
+		return &state.CancelRotation{Issuer: name, Number: p.Number}, nil
 	})
 	return s.finishScheduleChange(c, name, err)
 }

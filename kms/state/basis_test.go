@@ -54,6 +54,9 @@ func basedCommands() []basisCase {
 		{"issuer", func(b Basis) Command { return &ConfigIssuer{Name: "acme", Leeway: ptr(int64(9)), Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
 			[]Command{&ConfigIssuer{Name: "acme", Leeway: ptr(int64(1))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}}},
+		{"automatic rotation of an issuer", func(b Basis) Command { return &RotateIssuer{Issuer: "acme", Basis: b} },
+			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
+			[]Command{&ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(0))}}},
 		{"rotation of the barrier", func(b Basis) Command { return &ConfigRotation{Rotation: stored.Rotation{Interval: 9}, Basis: b} },
 			func(s *State) Basis { return BasedOn(&s.Rotation) },
 			[]Command{&ConfigRotation{Rotation: stored.Rotation{Interval: 1}}, &ConfigRotation{Rotation: stored.Rotation{Commands: 1}}}},
@@ -98,6 +101,8 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 		switch cmd.(type) {
 		case *ConfigMount, *DeleteKey, *DeleteIssuer:
 			level = mountBasisLevel
+		case *RotateIssuer:
+			level = rotationBasisLevel
 		}
 		if got := LevelOf(cmd); got != level {
 			t.Errorf("%T with a basis needs level %d", cmd, got)

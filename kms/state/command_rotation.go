@@ -5,17 +5,24 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
+// rotationBasisLevel is the feature level that introduced RotateIssuer.Basis and CancelRotation.Number.
+const rotationBasisLevel uint64 = 7
+
 // RotateIssuer publishes the next version of an issuer's key. The version is pending, and does not sign, until the
 // issuer's lead time has passed. The command also increments the issuer's revision. Result: *Issuer.
 type RotateIssuer struct {
 	Issuer  string            `codec:"i"`
 	Version stored.KeyVersion `codec:"v"`
 	KeySize uint32            `codec:"z,omitempty"` // size in bytes of an imported HMAC key
+	Basis                     // for an automatic rotation: hash of the issuer whose period made it due
 }
 
 func (c *RotateIssuer) apply(tx *txn) error {
 	old, oldKey, err := tx.issuerKey(c.Issuer)
 	if err != nil {
+		return err
+	}
+	if err := checkBasis(c.Basis, old); err != nil {
 		return err
 	}
 	if latest := tx.version(oldKey, oldKey.Latest); latest != nil && latest.State == stored.Pending {
@@ -49,11 +56,16 @@ func (c *RotateIssuer) apply(tx *txn) error {
 
 func (c *RotateIssuer) replayResult(tx *txn) any { return tx.issuerResult(c.Issuer) }
 
-func (c *RotateIssuer) minLevel() uint64 { return c.Version.MinLevel() }
+func (c *RotateIssuer) minLevel() uint64 {
+	return max(c.Version.MinLevel(), levelIf(c.Sum != nil, rotationBasisLevel))
+}
 
 func (c *RotateIssuer) downgrade(level uint64) Command {
 	older := *c
 	older.Version.DropFieldsAbove(level)
+	if level < rotationBasisLevel {
+		older.Basis = Basis{}
+	}
 	return &older
 }
 
@@ -86,6 +98,7 @@ func (c *ActivateIssuer) apply(tx *txn) error {
 // CancelRotation destroys the pending version. Its number is not reused. Result: *Issuer.
 type CancelRotation struct {
 	Issuer string `codec:"i"`
+	Number uint32 `codec:"v,omitempty"` // the version that the request saw pending; 0 for whichever is
 }
 
 func (c *CancelRotation) apply(tx *txn) error {
@@ -97,6 +110,9 @@ func (c *CancelRotation) apply(tx *txn) error {
 	if v == nil || v.State != stored.Pending {
 		return stateerr.ErrNotPending
 	}
+	if c.Number != 0 && c.Number != v.Number {
+		return stateerr.ErrNotPending
+	}
 	i, k := *old, *oldKey
 	tx.destroyVersion(&k, v)
 	tx.putKey(&k)
@@ -105,6 +121,10 @@ func (c *CancelRotation) apply(tx *txn) error {
 }
 
 func (c *CancelRotation) replayResult(tx *txn) any { return tx.issuerResult(c.Issuer) }
+
+func (c *CancelRotation) minLevel() uint64 { return levelIf(c.Number != 0, rotationBasisLevel) }
+
+func (c *CancelRotation) downgrade(uint64) Command { return &CancelRotation{Issuer: c.Issuer} }
 
 // UnpublishVersion removes a retired or compromised version from the JWKS and erases its private
 // key, once all its tokens have expired. Result: *Issuer.

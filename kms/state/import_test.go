@@ -98,7 +98,7 @@ func TestIssuerKIDIsNeverReused(t *testing.T) {
 	}
 	m.refused(rotate(2, "old", true), stateerr.ErrKIDTaken)
 	m.ok(rotate(2, "next", true))
-	m.ok(&CancelRotation{"acme"})
+	m.ok(&CancelRotation{Issuer: "acme"})
 	m.refused(rotate(3, "next", true), stateerr.ErrKIDTaken)
 	m.ok(rotate(3, "made", false))
 	if k := m.s.Key(testMount, "acme"); k.Imported {
