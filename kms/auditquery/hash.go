@@ -136,7 +136,12 @@ func domainsOf(c *node.Call, req wire.AuditHashRequest) (domains []audit.Domain,
 		operations = []string{req.Operation}
 	}
 	if req.Claim != "" {
-		return []audit.Domain{{Kind: gate.HashClaim, Key: owners[issuer].id, Name: req.Claim}}, nil
+		for _, kind := range []string{gate.HashClaim, gate.HashListedSubject, gate.HashReplacedSubject} {
+			if kind == gate.HashClaim || req.Claim == "sub" {
+				domains = append(domains, audit.Domain{Kind: kind, Key: owners[issuer].id, Name: req.Claim})
+			}
+		}
+		return domains, nil
 	}
 	for _, o := range owners {
 		for _, operation := range operations {
@@ -217,7 +222,7 @@ func hashedForms(kind string, value []byte) [][]byte {
 		if token := []byte(savedtext.JWT(textOf(value))); !bytes.Equal(token, value) {
 			return [][]byte{token, value} // a verifier may have sent it with the same wrapping
 		}
-	case gate.HashClaim:
+	case gate.HashClaim, gate.HashListedSubject, gate.HashReplacedSubject:
 		return claimSpellings(strings.TrimRight(textOf(value), "\r\n"))
 	}
 	return [][]byte{value}
