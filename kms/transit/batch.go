@@ -78,7 +78,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 		}
 		k := c.View.Key(m.UUID, t.ref.Name)
 		if k == nil {
-			return errs.Errorf(errs.KeyNotFound, "%s", t.notFound)
+			return explainMissing(c, m.UUID, t.ref.Name, errs.Errorf(errs.KeyNotFound, "%s", t.notFound))
 		}
 		if err := CheckUsable(k); err != nil {
 			return err

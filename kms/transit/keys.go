@@ -37,7 +37,7 @@ func FindKey(c *node.Call, ref KeyRef, notFound error) (*stored.Key, error) {
 	if k := c.View.Key(m.UUID, ref.Name); k != nil {
 		return k, nil
 	}
-	return nil, notFound
+	return nil, explainMissing(c, m.UUID, ref.Name, notFound)
 }
 
 // LockKey locks a key for writing and updates c.View to the latest state. It returns the mount's
