@@ -14,7 +14,47 @@ import (
 // released is the 0.4.0 daemon, which supports feature level 1.
 var released = apitest.Commit("f64d2e785be1109ea78ef70d40530a131fc6762a")
 
-// A cluster is upgraded from the previous release node by node, under load. Every write that both
+// releasedAtLevel6 is the 0.5.0 daemon, which supports feature level 6.
+var releasedAtLevel6 = apitest.Commit("ca4704d8d161cf006c0614a3418ffbfe86bd3282")
+
+// A cluster at feature level 6 is upgraded node by node, under load. Every write that both builds
+// support must succeed, an audit search must cover all nodes from either side, and all nodes must keep
+// identical state.
+func TestRollingUpgradeFromLevel6(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 3, apitest.Runs(releasedAtLevel6.Path(t)))
+	load := newSDKLoad(t, c, 1)
+	w := &everyWrite{t: t, c: c, routes: writeRoutes(t), hasMounts: true}
+	for i, n := range c.Nodes {
+		if got := levels(t, c.Nodes[2])["cluster"]; got != 6 {
+			t.Errorf("with %d nodes of this build the cluster is at level %d", i, got)
+		}
+		n.Stop()
+		n.RunWith("")
+		n.Start()
+		c.Unseal(n)
+		c.Settle()
+		if i < 2 {
+			w.under(c.Nodes[1]) // it leads once before its upgrade, and once after
+		}
+		for _, asked := range c.Nodes {
+			if ids, covered := searchedIDs(t, client.AuditFilter{Operation: "sys/init"}, asked); len(ids) == 0 || covered.Incomplete {
+				t.Errorf("search at %s with %d upgraded nodes: %d records, %+v", asked.ID(), i+1, len(ids), covered)
+			}
+		}
+	}
+	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == currentLevel })
+	w.under(c.Nodes[2])
+	load.awaitCalls(30)
+	load.finish()
+	c.Nodes[0].Restart() // replays a log with entries of both builds
+	c.Unseal(c.Nodes[0])
+	c.Settle()
+	sameDigest(t, c)
+}
+
+// A cluster is upgraded from 0.4.0 node by node, under load. Every write that both
 // releases support must succeed, even if the node that receives it and the leader run different
 // releases. All nodes must keep identical state.
 func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
@@ -125,6 +165,8 @@ type everyWrite struct {
 	routes []tableRoute
 	round  int
 	number int
+
+	hasMounts bool // every node supports feature level 6
 }
 
 // under makes the given node the leader, sends each write once, and compares the nodes' states.
@@ -138,7 +180,7 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			continue // these nodes have no second seal to migrate to
 		}
 		// These requests cannot be prepared below level 6; see wrappingDuringUpgrade and mountsDuringUpgrade.
-		if regexp.MustCompile(`^sys/(wrapping/|mounts/|auth/|remount|deleted-mounts/)|/set-certificate$`).MatchString(route.pattern) {
+		if !w.hasMounts && regexp.MustCompile(`^sys/(wrapping/|mounts/|auth/|remount|deleted-mounts/)|/set-certificate$`).MatchString(route.pattern) {
 			continue
 		}
 		n := c.Nodes[(i+w.round)%len(c.Nodes)]
