@@ -114,6 +114,7 @@ func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Comm
 	if err != nil {
 		return nil, err
 	}
+	c.UsesMount(limits.mount)
 	if increment = wholeSeconds(increment); increment == 0 {
 		increment = clock.Seconds(limits.ttl)
 	}
