@@ -1,6 +1,7 @@
 package transitcmd
 
 import (
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,7 +11,6 @@ import (
 )
 
 // A proof is the signature or HMAC to verify: the value of --NAME, or the content of --NAME-file.
-// --NAME never reads a file, because whoever supplies the value could name a stored one.
 type proof struct {
 	name  string
 	value *string
@@ -27,6 +27,18 @@ func proofFlags(cmd *cobra.Command, value *string, name, madeBy string) *proof {
 }
 
 func (p *proof) given() bool { return savedtext.Secret(*p.value) != "" || p.file != "" }
+
+// acceptFileName lets --NAME name a regular file too. That is safe only for a signature, which is
+// public: whichever file it comes from, it holds only for a signed input. An HMAC is a secret, and
+// its path must not pass for it.
+func (p *proof) acceptFileName() {
+	if p.file != "" || *p.value == "-" {
+		return
+	}
+	if info, err := os.Stat(savedtext.ExpandHome(*p.value)); err == nil && info.Mode().IsRegular() {
+		p.file, *p.value = *p.value, ""
+	}
+}
 
 // check refuses flags that conflict with each other or with the input's file name, and reduces a
 // command's saved output to the value in it.

@@ -35,8 +35,8 @@ func newVerifyCommand(c *cli.Env) *cobra.Command {
 		Long: `Verifies a signature or an HMAC and prints valid or invalid. Exits with 4 if it is
 invalid. For an HMAC, the only other option needed is the --hash it was computed with.
 
---signature and --hmac take the value itself, which may be untrusted. To read it from
-a file, use --signature-file or --hmac-file.`,
+--signature and --hmac take the value, which may be untrusted. To read it from a file,
+use --signature-file or --hmac-file. --signature also takes the name of a regular file.`,
 		Example: "  signet verify web --signature vault:v1:MEUC… release.tar\n  signet verify web --signature-file release.sig release.tar",
 	}
 	var req wire.VerifyRequest
@@ -54,6 +54,7 @@ a file, use --signature-file or --hmac-file.`,
 		case signature.given() && mac.given():
 			return cli.Usage(cmd, "--signature and --hmac are mutually exclusive")
 		}
+		signature.acceptFileName()
 		return proof.check(cmd, args[1])
 	}
 	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
@@ -65,7 +66,7 @@ a file, use --signature-file or --hmac-file.`,
 		req.Input = wire.BytesOf(input)
 		valid, err := t.Verify(ctx, key, req)
 		if code := cli.CodeOf(err); (code == wire.BadSignatureFormat || code == wire.BadHMACFormat) && !strings.HasPrefix(*proof.value, "vault:") {
-			return result{}, cli.WithHints(err, "--"+proof.name+" takes the value itself; to read a file, use --"+proof.name+"-file")
+			return result{}, cli.WithHints(err, "--"+proof.name+" takes the value itself; to read a file or a pipe, use --"+proof.name+"-file")
 		}
 		if cli.CodeOf(err) == wire.BadSignatureFormat && req.MarshalingAlgorithm != wire.MarshalingJWS && looksJWS(req.Signature) {
 			err = cli.WithHints(err, "if the signature was made with --marshaling jws, pass that flag here too")
