@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -100,7 +99,7 @@ encrypt and audit_claims.`,
 		}
 		out, err := j.UpdateProfile(ctx, args[0], args[1], p, *clear...)
 		if refused := (*client.Error)(nil); errors.As(err, &refused) && refused.Code == wire.UnknownField {
-			return fmt.Errorf("this node cannot update a profile, and changed nothing: upgrade it, or use signet profile write: %w", err)
+			return errors.New("the node is too old to update a profile, and changed nothing: upgrade it, or give all settings to signet profile write")
 		} else if err != nil {
 			return err
 		}
