@@ -16,8 +16,8 @@ func newCountCommand(c *cli.Env) *cobra.Command {
 		Long: `Counts the requests that match all given flags. A write is one request, and so is a
 batch, whose size is in ITEMS. --by takes who, accessor, display_name, application,
 policies, address, node, type, operation, path, mount, key, key_version, kid, issuer,
-profile, outcome, code and fields.NAME. The exit code is 5 if a node or a part of a log
-is missing. Requires read and sudo on sys/audit/count.`,
+profile, outcome, code and fields.NAME. The exit code is 5 if the answer may lack records;
+stderr says why. Requires read and sudo on sys/audit/count.`,
 		Example: `  signet audit count --key web --since 1w --by who,operation
   signet audit count --outcome refused --since 1d --every 1h`,
 	}

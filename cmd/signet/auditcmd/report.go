@@ -39,8 +39,8 @@ func newReportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "report", Short: "report key use, unused keys, late rotations, tokens and refusals",
 		Long: `Reports keys by use, keys without use, tokens made and refusals by caller for a period,
-and the late rotations and root tokens of this moment. The exit code is 5 if a node or a
-part of a log is missing. Requires read and sudo on sys/audit/count and sys/audit/inventory.`,
+and the late rotations and root tokens of this moment. The exit code is 5 if the answer
+may lack records. Requires read and sudo on sys/audit/count and sys/audit/inventory.`,
 		Example: `  signet audit report --since 30d -o csv > report.csv`,
 	}
 	flags := &filterFlags{since: "30d"}

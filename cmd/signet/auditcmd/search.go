@@ -22,7 +22,7 @@ func newSearchCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "search", Short: "find records in the audit logs of all nodes",
 		Long: `Prints the records that match all given flags, newest first. With -o json each line
-has the log's own bytes. If a node or a part of a log is missing, it is named on stderr
+has the log's own bytes. If the answer may lack records, the reason is on stderr
 and the exit code is 5. Requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit search --key web --since 1h
   signet audit search --jti - < token.jwt
