@@ -15,7 +15,7 @@ var allowedImports = map[string]string{
 	"cmd/signet/buildinfo":        "cmd/signet/cli kms/clock kms/rsaimpl",
 	"cmd/signet/cli":              "$sdk",
 	"cmd/signet/internal/ptytest": "",
-	"cmd/signet/jwtcmd":           "$sdk cmd/signet/cli cmd/signet/keyfile",
+	"cmd/signet/jwtcmd":           "$sdk cmd/signet/cli cmd/signet/keyfile kms/jose",
 	"cmd/signet/keyfile":          "$sdk client/redact cmd/signet/cli",
 	"cmd/signet/loadgen":          "",
 	"cmd/signet/mountcmd":         "$sdk cmd/signet/cli",
@@ -46,9 +46,9 @@ var allowedImports = map[string]string{
 	"kms/ceremony":           "$base $state $core client/savedtext kms/internal/rootkey kms/sealing seal seal/pgp",
 	"kms/internal/rootkey":   "$base $state $core seal",
 	"kms/internal/scheduler": "$base $state $core kms/jwt kms/transit",
-	"kms/jwt":                "$base $state $core client/mldsakey client/redact kms/internal/keyring kms/internal/pass kms/jose kms/transit",
+	"kms/jwt":                "$base $state $core client/mldsakey client/redact kms/internal/keyring kms/internal/pass kms/jose kms/quota kms/transit",
 	"kms/members":            "$base $state $core kms/internal/clusterca seal/barrier",
-	"kms/mount":              "$base $state $core audit/ship client/mountpath kms/auth kms/transit",
+	"kms/mount":              "$base $state $core audit/ship client/mountpath kms/auth kms/quota kms/transit",
 	"kms/quota":              "$base $state $core",
 	"kms/sealing": `$base $state $core client/redact kms/internal/keyring kms/members seal
 		seal/barrier seal/pgp`,
@@ -81,7 +81,7 @@ var allowedImports = map[string]string{
 		seal seal/barrier`,
 	"kms/internal/translate": "$base $state audit kms/internal/keyring raftstore seal seal/barrier",
 	"kms/jose":               "client/mldsakey",
-	"kms/policy":             "",
+	"kms/policy":             "client/mountpath",
 
 	// The replicated state.
 	"kms/state": `kms/state/btree kms/state/internal/dedup kms/state/internal/msgpack
