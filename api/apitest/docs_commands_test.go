@@ -65,7 +65,7 @@ func commandsOf(text string) string {
 
 const pageHead = `set -euo pipefail
 trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
-refused() { if "$@"; then echo "this was not refused: $*"; exit 1; fi; }
+refused() { if "$@"; then echo "this was not refused: $*"; exit 1; elif [ $? = 127 ]; then echo "this did not run: $*"; exit 1; fi; }
 `
 
 func runPage(t *testing.T, script string) {
