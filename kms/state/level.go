@@ -16,8 +16,8 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //	5  OAuth clients, grants and refresh tokens
 //	6  mounts, derived keys, restored and public keys, certificates, ML-DSA, response wrapping,
 //	   batch tokens
-//	7  sessions end with an orphaning revocation, mounts as part of the caller's rights, lost keys,
-//	   shares of wrapped responses, rate limits that count items
+//	7  commands carry their mount, client or issuer as a Basis; sessions end with an orphaning revocation;
+//	   lost keys; shares of wrapped responses; rate limits that count items
 const Level uint64 = 7
 
 // VaultLevel is the feature level that introduced mounts and the remaining features of Vault's
