@@ -33,7 +33,7 @@ func TestFirstAppendAfterSnapshotCanBeResent(t *testing.T) {
 		appendOf(6, meta.Index, meta.Term, meta.Index+1, "two"),
 	} {
 		var answer raft.AppendEntriesResponse
-		must(t, leader.AppendEntries("node1", "node1", a, &answer))
+		must(t, leader.sendAppend("node1", "node1", a, &answer))
 		if answer.Success != (a.PrevLogTerm == meta.Term) {
 			t.Fatalf("append %d: success is %v", i, answer.Success)
 		}

@@ -78,7 +78,7 @@ func TestAppendIsResentAfterPurge(t *testing.T) {
 	must(t, follower.raft.Load().ReloadConfig(timings))
 	accepts := func(a *raft.AppendEntriesRequest) bool {
 		var answer raft.AppendEntriesResponse
-		must(t, leader.AppendEntries("node1", "node1", a, &answer))
+		must(t, leader.sendAppend("node1", "node1", a, &answer))
 		return answer.Success
 	}
 	accepts(appendOf(5, 0, 0, 3, "old-1", "old-2", "three"))

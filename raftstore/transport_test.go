@@ -24,12 +24,12 @@ func TestMemberCannotImpersonateAnother(t *testing.T) {
 	for _, h := range []raft.RPCHeader{header("node0", "node0"), header("node2", "node0"), header("node0", "node2"), header("", "node2"), header("node2", "")} {
 		asked := map[string]func() error{
 			"append": func() error {
-				return out.AppendEntries(to, "node1", &raft.AppendEntriesRequest{
+				return out.sendAppend(to, "node1", &raft.AppendEntriesRequest{
 					RPCHeader: h, Term: term + 9, PrevLogEntry: 1, PrevLogTerm: 1, Entries: []*raft.Log{{Index: 2, Term: term + 9, Type: raft.LogNoop}},
 				}, new(raft.AppendEntriesResponse))
 			},
 			"heartbeat": func() error {
-				return out.AppendEntries(to, "node1", &raft.AppendEntriesRequest{RPCHeader: h, Term: term + 9}, new(raft.AppendEntriesResponse))
+				return out.sendAppend(to, "node1", &raft.AppendEntriesRequest{RPCHeader: h, Term: term + 9}, new(raft.AppendEntriesResponse))
 			},
 			"vote": func() error {
 				return out.RequestVote(to, "node1", &raft.RequestVoteRequest{RPCHeader: h, Term: term + 9, LastLogIndex: 99, LastLogTerm: term, LeadershipTransfer: true},
