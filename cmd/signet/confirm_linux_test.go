@@ -1,11 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"io"
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -27,20 +27,26 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	if err := os.WriteFile(dir+"/secret", []byte(strings.Repeat("0123456789_!", 4)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	signet := func(args, typed string, takesOutput bool, code int) string {
+	// how is a shell's command line that runs signet as "$@". Only exec leaves it to lead the terminal's
+	// foreground group, as a typed command does.
+	const typedIn = `exec "$@"`
+	signet := func(args, typed, how string, code int) string {
 		t.Helper()
 		person, terminal := ptytest.Open(t)
 		_, _ = person.WriteString(typed + "\n")
-		var stderr bytes.Buffer
-		cmd := exec.CommandContext(t.Context(), "signet", strings.Fields(args)...)
-		cmd.Dir, cmd.Env = dir, []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir}
-		if cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, &stderr; takesOutput {
-			cmd.Stdout = io.Discard
+		cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-c", how, "sh", "signet"}, strings.Fields(args)...)...)
+		cmd.Dir, cmd.Env = dir, []string{"SIGNET_ADDR=" + address, "SIGNET_TOKEN=root", "HOME=" + dir, "PATH=" + os.Getenv("PATH")}
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = terminal, terminal, terminal
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
 		}
-		if _ = cmd.Run(); cmd.ProcessState.ExitCode() != code {
-			t.Fatalf("signet %s: %s\n%s", args, cmd.ProcessState, &stderr)
+		_ = terminal.Close()
+		screen, _ := io.ReadAll(person) // ends when the command does
+		if _ = cmd.Wait(); cmd.ProcessState.ExitCode() != code {
+			t.Fatalf("signet %s, by %s: %s\n%s", args, how, cmd.ProcessState, screen)
 		}
-		return stderr.String()
+		return string(screen)
 	}
 	const client, login = "client write app shop --profile p --auth-method none --allow-unbound-tokens --grant-type refresh_token", "grant create app p --client-id shop --sub ann --aud api"
 	for _, args := range []string{
@@ -48,7 +54,7 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		"profile write app p", "profile write app p --subject ^a", client + ",authorization_code --redirect-uri https://shop.example/cb",
 		login + " --claim org=blue", login + " --claim org=blue --claim acr=passkey",
 	} {
-		signet(args, "no", false, 0)
+		signet(args, "no", typedIn, 0)
 	}
 	for _, c := range []struct{ args, names, word string }{
 		{"profile write app p --ttl 5m", "widens subject", "p"},
@@ -61,12 +67,16 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 			typed string
 			code  int
 		}{{"no", cli.ExitUsage}, {c.word, 0}} { // the second question shows that the first command changed nothing
-			if question, _, asked := strings.Cut(signet(c.args, answer.typed, false, answer.code), "to continue"); !asked || !strings.Contains(question, c.names) {
+			if question, _, asked := strings.Cut(signet(c.args, answer.typed, typedIn, answer.code), "to continue"); !asked || !strings.Contains(question, c.names) {
 				t.Errorf("signet %s asks: %s", c.args, question)
 			}
 		}
 	}
-	signet(login+" --claim org=1 --yes", "no", false, 0)
-	signet(login+" --claim org=2 -o json", "no", false, 0)
-	signet(login+" --claim org=3", "no", true, 0)
+	signet(login+" --claim org=1 --yes", "no", typedIn, 0)
+	signet(login+" --claim org=2 -o json", "no", typedIn, 0)
+	signet(login+" --claim org=3", "no", typedIn+" >/dev/null", 0)
+	signet(login+" --claim org=4", "no", typedIn+" 2>/dev/null", 0)
+	if screen := signet(login+" --claim org=5", "no", `"$@"; exit $?`, 0); !strings.Contains(screen, "warning: ") {
+		t.Errorf("a script at a terminal is not warned: %s", screen)
+	}
 }

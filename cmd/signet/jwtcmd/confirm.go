@@ -2,13 +2,11 @@ package jwtcmd
 
 import (
 	"context"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
@@ -31,9 +29,7 @@ func newConfirmer(c *cli.Env, cmd *cobra.Command) *confirmer {
 
 // ask has a person confirm the effect by typing word. effect returns "" if there is nothing to confirm.
 func (q *confirmer) ask(ctx context.Context, word string, effect func() string) error {
-	// A script that was started from a terminal has it as stdin too, but takes the output.
-	out, _ := q.c.Stdout.(*os.File)
-	if format, _ := q.c.Format(); q.yes || format == "json" || !q.c.Interactive() || out == nil || !term.IsTerminal(int(out.Fd())) {
+	if format, _ := q.c.Format(); q.yes || format == "json" || !q.c.Typed() {
 		return nil
 	}
 	if text := effect(); text != "" {
