@@ -31,12 +31,12 @@ the role's.`,
 	owner := f.String("owner", "", "`name` of the responsible person or team")
 	description := f.String("description", "", "free-form `text` describing the application")
 	policies := f.StringSlice("policy", nil, "`policy` for its tokens (repeatable)")
-	metadata := f.StringToString("metadata", nil, "`name=value` for use in claim templates; replaces all existing metadata")
+	metadata := cli.AddPairsFlag(cmd, "metadata", "`name=value` for use in claim templates; replaces all existing metadata")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("owner"), &req.Owner, wire.StringOf(*owner))
 		cli.SetIfChanged(f.Changed("description"), &req.Description, wire.StringOf(*description))
 		cli.SetIfChanged(f.Changed("policy"), &req.Policies, append(wire.StringList{}, cli.TrimList(*policies)...)) // the list is never nil, so that --policy "" sends [] and removes all policies
-		cli.SetIfChanged(f.Changed("metadata"), &req.Metadata, wire.Map(*metadata))
+		cli.SetIfChanged(len(metadata) > 0, &req.Metadata, wire.Map(metadata))
 		cl, err := c.Connect()
 		if err != nil {
 			return err

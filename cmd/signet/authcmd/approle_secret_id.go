@@ -25,13 +25,13 @@ you supply the value, at a hidden prompt or on stdin.`,
 	var req wire.SecretIDRequest
 	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, not longer than the role allows")
 	uses := f.Int("num-uses", 0, "maximum `number` of logins, up to the role's limit")
-	meta := f.StringToString("metadata", nil, "`name=value` to attach to the tokens")
+	meta := cli.AddPairsFlag(cmd, "metadata", "`name=value` to attach to the tokens")
 	from := f.StringSlice("cidr", nil, "`address` or prefix that logins may come from")
 	bound := f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
 	custom := f.Bool("custom", false, "read the secret id from the terminal or stdin")
 	return c.Action(cli.Wrappable(cli.Idempotent(cmd)), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*uses))
-		cli.SetIfChanged(len(*meta) > 0, &req.Metadata, wire.KeyValues(*meta))
+		cli.SetIfChanged(len(meta) > 0, &req.Metadata, wire.KeyValues(meta))
 		cli.SetIfChanged(f.Changed("cidr"), &req.CIDRList, wire.StringList(cli.TrimList(*from)))
 		cli.SetIfChanged(f.Changed("bound-cidr"), &req.TokenBoundCIDRs, wire.StringList(cli.TrimList(*bound)))
 		if *custom {

@@ -29,7 +29,7 @@ revoked by itself or create tokens. It ends when it expires or when its parent d
 	f := cmd.Flags()
 	var req wire.TokenCreateRequest
 	policies := f.StringSlice("policy", nil, "`policy` of the new token (repeatable)")
-	meta := f.StringToString("meta", nil, "`name=value`, shown by token lookup")
+	meta := cli.AddPairsFlag(cmd, "meta", "`name=value`, shown by token lookup")
 	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, such as 12h or 30d")
 	f.Var(cli.DurationFlag{To: &req.Period}, "period", "lifetime granted by each renewal, with no overall limit")
 	f.Var(cli.DurationFlag{To: &req.ExplicitMaxTTL}, "explicit-max-ttl", "maximum lifetime including renewals")
@@ -44,8 +44,8 @@ revoked by itself or create tokens. It ends when it expires or when its parent d
 		if f.Changed("policy") {
 			req.Policies = cli.TrimList(*policies)
 		}
-		if len(*meta) > 0 {
-			req.Meta = *meta
+		if len(meta) > 0 {
+			req.Meta = meta
 		}
 		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*numUses))
 		cli.SetIfChanged(f.Changed("no-default-policy"), &req.NoDefaultPolicy, wire.BoolOf(*noDefault))

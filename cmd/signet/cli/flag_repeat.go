@@ -90,5 +90,5 @@ func losesValues(f *pflag.Flag) bool {
 	case pflag.SliceValue, interface{ repeatable() }:
 		return false
 	}
-	return f.Value.Type() != "stringToString" && f.Name != "output"
+	return f.Name != "output"
 }

@@ -5,16 +5,17 @@ import (
 	"strings"
 )
 
-// secretForm matches credentials of Signet and Vault, private keys in PEM and Vault's key backups.
-// One group holds the beginning that tells which it is.
+// secretForm matches credentials of Signet and Vault, private keys in PEM, Vault's key backups and
+// JWTs. One group holds the beginning that tells which it is.
 var secretForm = regexp.MustCompile(`(?s)((?:sg[tsrcbw]|sgj1|hv[sb])\.)[\w-]{32,}` +
 	`|(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\\].*` +
-	`|(eyJwb2xpY3kiO)[\w+/=\s]*`)
+	`|(eyJwb2xpY3kiO)[\w+/=\s]*` +
+	`|(eyJ)[\w-]{16,}\.[\w.-]{16,}`)
 
 // redact removes the secrets from a message. Messages quote arguments, people put a secret where a
 // name or a file belongs, and stderr ends up in build logs.
 func redact(message string) string {
-	return secretForm.ReplaceAllString(message, "${1}${2}${3}(not shown)")
+	return secretForm.ReplaceAllString(message, "${1}${2}${3}${4}(not shown)")
 }
 
 // looksLikeContent reports whether an argument that should name a file is probably the data itself.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -28,6 +29,8 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 		switch {
 		case len(args) < len(names):
 			return cli.Usage(cmd, names[len(args)]+" is missing")
+		case len(names) > 0 && len(args) == 1 && strings.HasPrefix(args[0], "eyJ") && !mountpath.ValidName(args[0]):
+			return cli.Usage(cmd, names[0]+" is missing before the token")
 		case len(args) > len(names)+1:
 			return cli.Usage(cmd, fmt.Sprintf("too many arguments: %d, want %s and a token", len(args), strings.Join(names, ", ")))
 		}

@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"encoding/csv"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// AddPairsFlag adds two flags that fill the returned map. --NAME takes name=value pairs as a line of
+// CSV. --NAME-literal takes one pair as it is, so that an untrusted value cannot add others.
+func AddPairsFlag(cmd *cobra.Command, name, help string) map[string]string {
+	pairs := map[string]string{}
+	cmd.Flags().Var(pairsFlag{to: pairs}, name, help)
+	cmd.Flags().Var(pairsFlag{to: pairs, literal: true}, name+"-literal", "like --"+name+", but one `name=value` that is never split at commas")
+	return pairs
+}
+
+type pairsFlag struct {
+	Repeatable
+	to      map[string]string
+	literal bool
+}
+
+func (pairsFlag) String() string { return "" }
+func (pairsFlag) Type() string   { return "pairs" }
+
+func (f pairsFlag) Set(text string) (err error) {
+	pairs := []string{text}
+	switch {
+	case f.literal:
+	case strings.Count(text, "=") > 1:
+		if pairs, err = csv.NewReader(strings.NewReader(text)).Read(); err != nil {
+			return err
+		}
+	case strings.HasPrefix(text, `"`):
+		pairs[0] = strings.Trim(text, `"`)
+	}
+	for _, pair := range pairs {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return errors.New("want name=value")
+		}
+		f.to[name] = value
+	}
+	return nil
+}
