@@ -176,7 +176,7 @@ func (s *Server) routes() []*route {
 		{"POST PUT", "sys/quotas/config", controlBody, quick, token, vaultAPI, "sys/quotas/write", "Accept the current settings and refuse any change. Needs sudo.", update(k.Quota.WriteConfig)},
 		{"LIST", "sys/quotas/rate-limit", noBody, quick, token, vaultAPI, "sys/quotas/list", "List the rate limits. Needs sudo.", list(k.Quota.List)},
 		{"GET", "sys/quotas/rate-limit/{name}", noBody, quick, token, vaultAPI, "sys/quotas/read", "Describe a rate limit. Needs sudo.", readNamed(k.Quota.Read)},
-		{"POST PUT", "sys/quotas/rate-limit/{name}", controlBody, commit, token, vaultAPI, "sys/quotas/write", "Write a rate limit. Needs sudo.", updateNamed(k.Quota.Write)},
+		{"POST PUT", "sys/quotas/rate-limit/{name}", controlBody, commit, token, vaultAPI, "sys/quotas/write", "Write a rate limit. Needs sudo.", handle(writeQuota)},
 		{"DELETE", "sys/quotas/rate-limit/{name}", noBody, commit, token, vaultAPI, "sys/quotas/delete", "Delete a rate limit. Needs sudo.", remove(k.Quota.Delete)},
 
 		// JWT issuers and their profiles.

@@ -1,0 +1,21 @@
+package api
+
+import (
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// writeQuota writes a rate limit, and warns if its path covers no route.
+func writeQuota(rq *request, in *wire.QuotaRequest) (nothing, error) {
+	ctx, cancel := rq.context()
+	defer cancel()
+	if err := rq.s.kms.Quota.Write(ctx, rq.call, rq.vars["name"], *in); err != nil {
+		return nothing{}, err
+	}
+	path := strings.TrimSuffix(in.Path.Value, "/")
+	if path != "" && !rq.serves(path) && (strings.HasSuffix(path, "*") || !rq.serves(path+"/*")) {
+		rq.call.MinorWarnings = append(rq.call.MinorWarnings, "nothing is served at or below this path, so the rate limit does nothing; check its spelling")
+	}
+	return nothing{}, nil
+}
