@@ -68,7 +68,7 @@ func withMountHint(cmd *cobra.Command, err error) error {
 
 // capability returns the policy capabilities that the failed request requires.
 func capability(err *client.Error) string {
-	if strings.HasPrefix(err.Path, "sys/quotas/") {
+	if strings.HasPrefix(err.Path, "sys/quotas/") || strings.HasPrefix(err.Path, "sys/wrapping/owners") {
 		return quotaCapability(err) + " and sudo"
 	}
 	switch err.Path {

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"testing"
+
+	"github.com/signet-kms/signet/client"
 )
 
 func TestKeyOfAPath(t *testing.T) {
@@ -25,5 +27,17 @@ func TestKeyOfAPath(t *testing.T) {
 	}
 	if got := parseKeyPath("eu/keys").Args("--x"); got != "NAME --x --mount eu" {
 		t.Errorf("args %q", got)
+	}
+}
+
+func TestWrappingOwnersNeedSudo(t *testing.T) {
+	t.Parallel()
+	for want, err := range map[string]*client.Error{
+		"read and sudo":   {Method: "GET", Path: "sys/wrapping/owners"},
+		"delete and sudo": {Method: "DELETE", Path: "sys/wrapping/owners/abc"},
+	} {
+		if got := capability(err); got != want {
+			t.Errorf("%s needs %s, want %s", err.Path, got, want)
+		}
 	}
 }

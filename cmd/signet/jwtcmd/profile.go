@@ -93,6 +93,9 @@ encrypt and audit_claims.`,
 		if changedProfileFlag(cmd) == "" && !cmd.Flags().Changed("file") && len(*clear) == 0 {
 			return cli.Usage(cmd, "give at least one setting to change")
 		}
+		if none, _ := cmd.Flags().GetBool("no-claims"); !none && cmd.Flags().Changed("no-claims") && !cmd.Flags().Changed("allow") {
+			return cli.UsageError("--no-claims=false does not say which claims to allow", "name them with --allow, or allow all with --clear claims.allowed")
+		}
 		p, err := given()
 		if err != nil {
 			return err

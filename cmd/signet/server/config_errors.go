@@ -47,7 +47,11 @@ func syntaxErrors(err error) []error {
 		case "Missing newline after argument":
 			text = `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`
 		case "Variables not allowed":
-			text = "a string needs quotes, such as \"n1\""
+			text = `a string needs quotes, such as "n1"; true and false are lower case`
+		case "Unsuitable value type":
+			if strings.HasSuffix(text, "value must be known") && len(out) > 0 {
+				continue // it follows from the error before it
+			}
 		}
 		out = append(out, &lineError{d.Subject.Filename, d.Subject.Start.Line, fmt.Errorf("%s; %s", strings.ToLower(d.Summary), text)})
 	}
