@@ -304,7 +304,7 @@ func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (
 	if err != nil {
 		return nil, credential.Token{}, err
 	}
-	membership := &raftstore.MemberList{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, Level: r.state.Membership.Level, CA: cert, Members: []raftstore.Member{{
+	membership := &raftstore.MemberList{ClusterID: r.meta.ClusterID, Epoch: r.epoch(), Version: r.meta.RosterVersion + 1, CA: cert, Members: []raftstore.Member{{
 		NodeID: id.NodeID, Incarnation: id.Incarnation, TLSKey: id.Public, Address: r.cfg.Store.Address, APIAddress: r.cfg.APIAddr, Suffrage: raftstore.Voter,
 	}}}
 	in.CAKey, in.MembershipVersion, in.Term, in.SealRevision = key, membership.Version, bar.KeyVersion(), record.Revision
@@ -312,6 +312,7 @@ func (r *DisasterRestore) snapshot(record *seal.Record, id raftstore.Identity) (
 	if err != nil {
 		return nil, credential.Token{}, r.classify(err)
 	}
+	membership.Level = st.Membership.Level // the restore may have raised it
 	membershipBody, err := membership.Marshal()
 	if err != nil {
 		return nil, credential.Token{}, err
