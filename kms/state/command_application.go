@@ -132,10 +132,10 @@ func (tx *txn) revokeApplicationJWTs(name string, before int64) {
 	if !tx.atLevel(3) {
 		return
 	}
-	// Also revoke JWTs from destroyed issuers, which would verify again if the key were imported into a new issuer.
+	// Also revoke JWTs from destroyed and lost issuers, which would verify again after an import or a restore.
 	// Those issuers' URLs are no longer known, so add one revocation entry that is not tied to any issuer.
 	tx.tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
-		if len(t.KIDs) == 0 {
+		if !t.OfIssuer() {
 			return false
 		}
 		id := tx.next.deletedApplicationID(name)

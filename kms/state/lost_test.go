@@ -502,3 +502,28 @@ func TestRebuildDoesNotExhaustConvergentKeys(t *testing.T) {
 		t.Errorf("%+v", report)
 	}
 }
+
+// A lost issuer counts as an issuer: its tokens verify again once it is back, and its key needs its mount.
+func TestLostIssuerIsNotForgotten(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	m.ok(application("web"))
+	first := m.s
+	m.ok(createIssuer("acme", 1))
+	r := rebuilt(t, first, m.s)
+	r.refused(&MoveMount{UUID: testMount, To: "elsewhere/", Basis: r.basisOf(testMount)}, stateerr.ErrStale)
+	r.ok(&DeleteApplication{Name: "web"})
+	r.ok(application("web"))
+	r.merge(m.s)
+	if before := r.s.ApplicationDeleted("web"); r.s.Issuer("acme") == nil || before <= m.s.Time/second {
+		t.Errorf("the deleted application's tokens are revoked up to %d", before)
+	}
+}
+
+func TestPublicKeyAddsNoVersionToALostKey(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	first := m.s
+	m.ok(publicOnlyKey("partner"))
+	rebuilt(t, first, m.s).refused(&RestoreKey{Backup: publicBackup("partner", 2)}, stateerr.ErrVersionConflict)
+}

@@ -100,7 +100,13 @@ func (b *KeyBackup) Unproven(own *Key, version func(number uint32) *KeyVersion) 
 func (b *KeyBackup) LostConflict(lost *LostKey) string {
 	own := b.Key // the tombstones know no type, but the key material has to match
 	own.MinAvailable, own.Latest = lost.Key.MinAvailable, lost.Key.Latest
-	return b.Conflict(&own, lost.Version)
+	if why := b.Conflict(&own, lost.Version); why != "" {
+		return why
+	}
+	if b.Key.Latest > own.Latest && b.Unproven(&own, lost.Version) != "" {
+		return "the backup has only public keys in common with it, which anyone may know, and would add a version"
+	}
+	return ""
 }
 
 // restoredFrom reports whether the backup's version o has the key material of v. A public key proves

@@ -46,6 +46,12 @@ func (t *Tombstone) LastDestroyed() uint32 {
 	return t.Last
 }
 
+// OfIssuer reports whether an issuer had the name. Its tokens may verify again, after an import of its key
+// or, if it was lost, after a restore.
+func (t *Tombstone) OfIssuer() bool {
+	return len(t.KIDs) != 0 || t.Lost != nil && t.Lost.Key.Issuer != ""
+}
+
 // WithoutLost returns the tombstone that remains once its lost key is back, or nil if none does.
 func (t *Tombstone) WithoutLost() *Tombstone {
 	if t.LastDestroyed() == 0 {

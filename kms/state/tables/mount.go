@@ -18,11 +18,11 @@ func (s *Tables) Mount(path string) *stored.Mount {
 	return nil
 }
 
-// HoldsIssuers reports whether a mount has the key of an issuer, or the kids of a destroyed one.
+// HoldsIssuers reports whether a mount has the key of an issuer, or the tombstone of one.
 // Such a mount can be neither moved nor deleted.
 func (s *Tables) HoldsIssuers(m *stored.Mount) (found bool) {
 	s.Trees.Tombstones.Root().WalkPrefix([]byte(m.UUID+"/"), func(_ []byte, t *stored.Tombstone) bool {
-		found = len(t.KIDs) != 0
+		found = t.OfIssuer()
 		return found
 	})
 	return found || slices.ContainsFunc(s.KeysOf(m.UUID), func(k *stored.Key) bool { return k.Issuer != "" })
