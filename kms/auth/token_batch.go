@@ -88,11 +88,14 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 	return token, infoOf(opened, c.Now()), nil
 }
 
-// grantUnchanged returns a check that the caller's policies and the role are still those that allowed
-// a new token. For a service token, the state machine checks both.
+// grantUnchanged returns a check that the caller's policies, the role and the auth method's settings are
+// still those that allowed a new token. For a service token, the state machine checks them.
 func grantUnchanged(c *node.Call, role *stored.TokenRole) func(now *node.Call) error {
-	rights := c.View.Rights(c.Token)
+	rights, method := c.View.Rights(c.Token), tokenMount(c)
 	return func(now *node.Call) error {
+		if tokenMount(now) != method {
+			return errs.Stale(errs.ChangedMeanwhile("auth method", method.Name()))
+		}
 		if role != nil && now.View.TokenRole(role.Name) != role {
 			return errs.Stale(errs.ChangedMeanwhile("token role", role.Name))
 		}
