@@ -34,9 +34,16 @@ var errNoSession = errs.Errorf(errs.BadRequest, "the caller is not a console ses
 // Errors: errs.BadRequest for a batch token, a token with a use limit, a session, or a token that has
 // too many sessions.
 func (s *Service) OpenSession(ctx context.Context, c *node.Call) (credential.Token, *wire.ConsoleSession, error) {
+	op := node.Operation{Name: "sys/console/session/open", Need: policy.Update}
+	// Without the lock, any number of concurrent requests would each see room for one more session.
+	unlock, err := s.node.LockToWrite(ctx, c, op.Name, stored.SessionPath+"/"+c.Token.ID(), op.Need)
+	if err != nil {
+		return credential.Token{}, nil, err
+	}
+	defer unlock()
 	token := credential.NewToken(c.View.Cluster.TokenKey)
 	var record stored.Token
-	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/console/session/open", Need: policy.Update}, func(a *gate.Admission) (_ state.Command, err error) {
+	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (_ state.Command, err error) {
 		if err := checkSessionParent(c); err != nil {
 			return nil, err
 		}
