@@ -57,6 +57,9 @@ func basedCommands() []basisCase {
 		{"automatic rotation of an issuer", func(b Basis) Command { return &RotateIssuer{Issuer: "acme", Basis: b} },
 			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
 			[]Command{&ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(0))}}},
+		{"automatic rotation of a key", func(b Basis) Command { return &RotateKey{Version: version("web", 2), Basis: b} },
+			func(s *State) Basis { return BasedOn(s.Key(testMount, "web")) },
+			[]Command{createKey("web", 1), &ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(3600))}}},
 		{"rotation of the barrier", func(b Basis) Command { return &ConfigRotation{Rotation: stored.Rotation{Interval: 9}, Basis: b} },
 			func(s *State) Basis { return BasedOn(&s.Rotation) },
 			[]Command{&ConfigRotation{Rotation: stored.Rotation{Interval: 1}}, &ConfigRotation{Rotation: stored.Rotation{Commands: 1}}}},
@@ -101,7 +104,7 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 		switch cmd.(type) {
 		case *ConfigMount, *DeleteKey, *DeleteIssuer:
 			level = mountBasisLevel
-		case *RotateIssuer:
+		case *RotateIssuer, *RotateKey:
 			level = rotationBasisLevel
 		}
 		if got := LevelOf(cmd); got != level {

@@ -58,11 +58,15 @@ func (c *CreateKey) downgrade(uint64) Command { return c } // without its new fi
 type RotateKey struct {
 	Version stored.KeyVersion `codec:"v"`
 	KeySize uint32            `codec:"z,omitempty"` // size in bytes of an imported HMAC key
+	Basis                     // for an automatic rotation: hash of the key that was due
 }
 
 func (c *RotateKey) apply(tx *txn) error {
 	old, err := tx.transitKey(c.Version.Mount, c.Version.Name)
 	if err != nil {
+		return err
+	}
+	if err := checkBasis(c.Basis, old); err != nil {
 		return err
 	}
 	if c.Version.Number != old.Latest+1 || c.Version.Type != old.Type {
@@ -92,12 +96,16 @@ func (c *RotateKey) apply(tx *txn) error {
 
 func (c *RotateKey) replayResult(tx *txn) any { return tx.keyResult(c.Version.Mount, c.Version.Name) }
 
-func (c *RotateKey) minLevel() uint64 { return levelIf(c.Version.MinLevel() >= VaultLevel, VaultLevel) }
+func (c *RotateKey) minLevel() uint64 {
+	return max(levelIf(c.Version.MinLevel() >= VaultLevel, VaultLevel), levelIf(c.Sum != nil, rotationBasisLevel))
+}
 
-func (c *RotateKey) downgrade(uint64) Command { return c } // as for CreateKey
+// downgrade keeps the version's fields, as for CreateKey.
+func (c *RotateKey) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
 
 func (c *RotateKey) AppendTo(b []byte) []byte {
 	r := msgpack.NewMap(b)
+	r.BytesIf('f', c.Sum)
 	r.Name('v')
 	r.Buf = c.Version.AppendTo(r.Buf)
 	r.UnsignedIf('z', uint64(c.KeySize))
@@ -110,6 +118,8 @@ func (c *RotateKey) DecodeFrom(b []byte) bool {
 	f := r.MapHeader()
 	for name := r.Next(&f); name != 0; name = r.Next(&f) {
 		switch name {
+		case 'f':
+			out.Sum = r.BytesIf()
 		case 'v':
 			out.Version.Decode(&r)
 		case 'z':

@@ -5,7 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// rotationBasisLevel is the feature level that introduced RotateIssuer.Basis and CancelRotation.Number.
+// rotationBasisLevel is the feature level that introduced CancelRotation.Number, and the Basis of
+// RotateIssuer and RotateKey.
 const rotationBasisLevel uint64 = 7
 
 // RotateIssuer publishes the next version of an issuer's key. The version is pending, and does not sign, until the

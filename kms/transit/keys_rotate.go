@@ -20,12 +20,12 @@ import (
 //
 // Errors: errs.KeyNotFound, and errs.BadTransition while a version is pending.
 func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
-	return s.rotate(ctx, c, ref, 0)
+	return s.rotate(ctx, c, ref, nil)
 }
 
-// rotate rotates a key. A nonzero "from" makes the rotation conditional: it happens only if that
-// version is still the latest.
-func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uint32) (KeyInfo, error) {
+// rotate rotates a key. For an automatic rotation, due is the key as the node saw it when it decided.
+// Nothing happens if ref names another key by now, or if the key was rotated or configured since.
+func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *stored.Key) (KeyInfo, error) {
 	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/rotate")
 	if err != nil {
 		return KeyInfo{}, err
@@ -40,8 +40,8 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 		if err != nil {
 			return nil, err
 		}
-		if from != 0 && k.Latest != from {
-			return nil, nil // the key has moved past the version that the caller wanted to replace, so another request has already rotated it
+		if due != nil && *k != *due {
+			return nil, nil // if it is still due, the next round or reservation finds it again
 		}
 		if err := errs.First(checkRotationAllowed(k), checkNotPending(c, k)); err != nil {
 			return nil, err
@@ -50,7 +50,11 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, from uin
 		if err != nil {
 			return nil, err
 		}
-		return &state.RotateKey{Version: *v}, nil
+		cmd := &state.RotateKey{Version: *v}
+		if due != nil {
+			cmd.Basis = state.BasedOn(due)
+		}
+		return cmd, nil
 	})
 	if err != nil {
 		s.node.WakeScheduler() // despite the error, a pending version may have been committed and need activating
@@ -95,7 +99,7 @@ func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *stored.K
 	mount := MountPath(v, k)
 	c, err := s.node.BeginAsNode("auto-rotate", "POST", mount+"/keys/"+k.Name+"/rotate")
 	if err == nil {
-		_, err = s.rotate(ctx, c, KeyRef{Mount: mount, Name: k.Name}, k.Latest)
+		_, err = s.rotate(ctx, c, KeyRef{Mount: mount, Name: k.Name}, k)
 	}
 	if err != nil {
 		s.log.Warn("could not rotate a key that is due, trying again", "key", k.Name, "error", err)
