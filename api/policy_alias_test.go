@@ -63,10 +63,12 @@ func TestRulesOnOtherPathsOfAnEndpoint(t *testing.T) {
 		{"sys/* all sys/rotate/root/init read", "GET sys/rekey/init", true},
 
 		{"sys/rotate* all", "GET sys/rotate/root/init", false},
-		{"sys/rotate/* all", "GET sys/rotate/recovery/verify", false},
-		{"sys/rotate/* all", "GET sys/rotate/config", true},
-		{"sys/rotate/* all sys/* all", "GET sys/rotate/root/init", true},
-		{"sys/rotate/* all sys/rotate/root/* all", "GET sys/rotate/root/init", true},
+		{"sys/rotate* all", "GET sys/rotate/config", true},
+		{"sys/rotate* all sys/* all", "GET sys/rotate/root/init", true},
+		{"sys/rotate* all sys/rotate/root/* all", "GET sys/rotate/root/init", true},
+		{"sys/rotate/* all", "GET sys/rotate/recovery/verify", true},
+		{"sys/rekey/* all sys/rotate* deny", "GET sys/rekey/init", true},
+		{"sys/rekey/* all sys/rotate/* deny", "GET sys/rekey/init", false},
 		{"sys/rotate/+/init all", "GET sys/rotate/root/init", true},
 
 		{"sys/* all sys/policy/* deny", "GET sys/policies/acl/p", false},
@@ -86,6 +88,8 @@ func TestRulesOnOtherPathsOfAnEndpoint(t *testing.T) {
 		{"transit/* all transit/random deny", "POST transit/random/platform/8", false},
 		{"transit/* all transit/export/public-key/k deny", "GET transit/export/public-key/k/1", false},
 		{"transit/sign/k/sha2-512 all transit/sign/k deny", "POST transit/sign/k/sha2-512", true},
+		{"transit/sign/+/sha2-512 all transit/sign/+ deny", "POST transit/sign/k/sha2-512", true},
+		{"transit/sign/+/sha2-512 all transit/sign/k deny", "POST transit/sign/k/sha2-512", false},
 		{"transit/* deny transit/sign/+/sha2-512 all", "POST transit/sign/k/sha2-512", true},
 		{"transit/* all transit/keys/k deny", "POST transit/keys/k/rotate", true},
 

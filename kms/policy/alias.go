@@ -112,23 +112,29 @@ func (a *ACL) refusedCeremony(path string, need Capability) string {
 		if !slices.Contains(c.prefixes, prefix) || !slices.Contains(c.steps, step) {
 			continue
 		}
+		g := a.find(path)
 		for _, other := range c.prefixes {
-			if a.deniesBeside(other+step, path) {
-				return other + step
+			other += step
+			if a.find(other).forBarrierKey() && g != nil && !g.matchesAll(other) {
+				continue
+			}
+			if a.deniesBeside(other, path) {
+				return other
 			}
 		}
-		// A rule such as sys/rotate* is for the barrier key. It covers a rekey only by accident.
-		g := a.find(path)
-		if g != nil && strings.HasPrefix(path, "sys/rotate/") && g.matchesAll("sys/rotate/config") && !a.find(rekeyPrefix+step).allows(need) {
+		if g.forBarrierKey() && strings.HasPrefix(path, "sys/rotate/") && !a.find(rekeyPrefix+step).allows(need) {
 			return rekeyPrefix + step
 		}
 	}
 	return ""
 }
 
+// forBarrierKey reports whether g is a rule such as sys/rotate*, which may cover a rekey only by accident.
+func (g *grant) forBarrierKey() bool { return g != nil && g.matchesAll("sys/rotate") }
+
 // deniedShortForm handles the transit paths that end in an optional parameter, such as
 // transit/sign/NAME/HASH. It returns the path without the parameter if that is denied, and otherwise
-// "". A grant that spells out the longer form overrides such a deny.
+// "". A grant overrides such a deny if its pattern extends that path, or the deny's pattern.
 func (a *ACL) deniedShortForm(path string, need Capability) string {
 	if !a.anyDeny {
 		return ""
@@ -156,7 +162,8 @@ func (a *ACL) deniedShortForm(path string, need Capability) string {
 	if !a.deniesBeside(path[:end], path) {
 		return ""
 	}
-	if g := a.findFor(path, need); g != nil && strings.HasPrefix(g.pattern, path[:end+1]) {
+	deny, g := a.find(path[:end]), a.findFor(path, need)
+	if g != nil && (strings.HasPrefix(g.pattern, path[:end+1]) || strings.HasPrefix(g.pattern, deny.pattern+"/")) {
 		return ""
 	}
 	return path[:end]
