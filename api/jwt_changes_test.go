@@ -42,9 +42,14 @@ func TestProfileUpdateKeepsTheOtherFields(t *testing.T) {
 		p.root("PUT", accessAt, body).refused(400, wire.BadRequest, text).wroteNothing()
 	}
 	p.root("PUT", accessAt+"2", merge.with(fields{"ttl": 1})).refused(400, wire.ProfileNotFound, "")
-	p.policy("creator", `path "jwt/issuers/acme/profiles/*" { capabilities = ["create"] }`)
-	creator := p.must("auth/token/create", fields{"policies": []string{"creator"}}).text("auth.client_token")
-	p.send("PUT", "/v1/"+accessAt, `{"merge":true,"ttl":1}`, wire.HeaderToken, creator).refused(403, wire.PermissionDenied, "")
+	editor := p.must("auth/token/create", fields{"policies": []string{"editor"}}).text("auth.client_token")
+	update := func(capabilities string) answer {
+		p.policy("editor", `path "jwt/issuers/acme/profiles/*" { capabilities = [`+capabilities+`] }`)
+		return p.send("PUT", "/v1/"+accessAt, `{"merge":true,"ttl":60}`, wire.HeaderToken, editor)
+	}
+	update(`"create", "read"`).refused(403, wire.PermissionDenied, "")
+	update(`"update"`).refused(403, wire.PermissionDenied, "") // the response would show the stored profile
+	update(`"update", "read"`).ok()
 }
 
 func TestClientWriteNamesWhatItDrops(t *testing.T) {

@@ -16,7 +16,7 @@ func (j JWT) WriteProfile(ctx context.Context, issuer, name string, profile wire
 // UpdateProfile changes the fields that are set in changes, and sets those named in clear, such as
 // "subject" or "claims.allowed", to their defaults. All others stay, even if another caller has just
 // changed them; see [wire.ProfileRequest]. If there is no such profile, the error has the code
-// [wire.ProfileNotFound].
+// [wire.ProfileNotFound]. It needs the capabilities update and read.
 func (j JWT) UpdateProfile(ctx context.Context, issuer, name string, changes wire.Profile, clear ...string) (wire.ProfileData, error) {
 	body := wire.ProfileRequest{Profile: changes, Merge: wire.BoolOf(true), Clear: clear}
 	return j.profile(ctx, call{method: http.MethodPut, mutates: true, body: body}, issuer, name)

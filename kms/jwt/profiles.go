@@ -74,7 +74,8 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 
 // UpdateProfile changes the members of a profile that changes has, and resets those named in clear; see
 // [jose.MergeProfile]. If the profile changes through another node meanwhile, the error satisfies
-// errs.IsStale. The caller needs the update capability. A warning names the fields that are widened.
+// errs.IsStale. The caller needs update, and also read, because the result and the errors show the
+// members that it did not send. A warning names the fields that are widened.
 //
 // Errors: those of [Service.WriteProfile], errs.ProfileNotFound, errs.ClusterLevel.
 func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name string, changes []byte, clear []string) (wire.ProfileData, error) {
@@ -84,7 +85,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	}
 	defer unlock()
 	var change jose.ProfileChange
-	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update}, func(a *gate.Admission) (cmd state.Command, err error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update | policy.Read}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		a.Note("merge", "true")
 		i, err := findIssuer(c.View, issuer)
