@@ -59,6 +59,10 @@ type Filter struct {
 	KIDSince time.Time `json:"kid_since,omitzero"`
 	KIDMoved bool      `json:"kid_moved,omitzero"`
 
+	// MayHaveKID stands in for KIDKey if no single key version has KID. A record without a kid is
+	// DoubtKID if it used a version for which this reports true.
+	MayHaveKID func(key string, version uint32) bool `json:"-"`
+
 	From time.Time `json:"from,omitzero"` // inclusive
 	To   time.Time `json:"to,omitzero"`   // exclusive
 }

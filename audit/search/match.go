@@ -78,7 +78,13 @@ func (m *matcher) terms() (all [][]audit.Term) {
 		hashes = append(hashes, audit.Term{Value: h})
 	}
 	anyOf(hashes...)
-	anyOf(audit.Term{Value: m.KID}, audit.Term{Value: m.KIDKey})
+	if m.MayHaveKID != nil { // also all records that can name a version without its kid
+		ofType := func(name string) audit.Term { return audit.Term{Field: "type", Value: name} }
+		anyOf(audit.Term{Value: m.KID}, ofType(audit.TypeChunk), ofType(audit.TypeIntent), ofType(audit.TypeOutcome),
+			operationTerm(operationRewrap), operationTerm("jwt/revoke"), operationTerm("jwt/revocation"))
+	} else {
+		anyOf(audit.Term{Value: m.KID}, audit.Term{Value: m.KIDKey})
+	}
 	for _, value := range []string{m.Accessor, m.Who, m.Application, m.Code, m.Key, m.Type} {
 		anyOf(audit.Term{Value: value})
 	}
@@ -183,24 +189,31 @@ func inMount(r *audit.Record, mount string) bool {
 	return mount == "" || mount == cmp.Or(r.Mount(), "transit")
 }
 
-// matchesKey reports whether the filter's key, version and kid all describe e's own key, or all the
-// key that encrypts its JWT. In that case e becomes an event of the latter.
+// matchesKey reports whether the filter's key, version and kid all describe e's own key, the version
+// with which a rewrap decrypted, or the key that encrypts a JWT. e becomes an event of that one.
 func (m *matcher) matchesKey(r *audit.Record, e *event) bool {
-	if namesKey(r, m.Key) && is(m.KeyVersion, e.version) && (is(m.KID, kidOf(r, e)) || m.matchesWithoutKID(r, e)) {
-		return true
-	}
-	if m.mayHaveDecrypted(r, e) {
-		e.doubt = DoubtRewrap
-		return true
+	if namesKey(r, m.Key) {
+		if is(m.KeyVersion, e.version) && (is(m.KID, kidOf(r, e)) || r.KID == "" && m.matchesWithoutKID(r, e, e.version)) {
+			return true
+		}
+		if r.Operation == operationRewrap && e.version != 0 {
+			return m.matchesDecryption(r, e)
+		}
 	}
 	e.key, e.kid, e.version = r.Encryption()
 	return (m.Key != "" || m.KID != "") && is(m.Key, e.key) && is(m.KID, e.kid) && is(m.KeyVersion, e.version)
 }
 
-// matchesWithoutKID reports whether r has no kid, and e may belong to the version that has the filter's.
-func (m *matcher) matchesWithoutKID(r *audit.Record, e *event) bool {
+// matchesWithoutKID reports whether the given version of r's key may be the one that has the filter's kid.
+func (m *matcher) matchesWithoutKID(r *audit.Record, e *event, version uint32) bool {
 	switch {
-	case r.KID != "" || m.KIDKey == "" || m.KIDVersion != e.version || !namesKey(r, m.KIDKey):
+	case m.MayHaveKID != nil:
+		if version == 0 || !m.MayHaveKID(r.KeyName(), version) {
+			return false
+		}
+		e.doubt = DoubtKID
+		return true
+	case m.KIDKey == "" || m.KIDVersion != version || !namesKey(r, m.KIDKey):
 		return false
 	case r.Time.Before(m.KIDSince):
 		if m.KIDMoved {
@@ -211,11 +224,35 @@ func (m *matcher) matchesWithoutKID(r *audit.Record, e *event) bool {
 	return inMount(r, m.KIDMount)
 }
 
-// mayHaveDecrypted reports whether e is a rewrap to a later version of the filter's key version.
-func (m *matcher) mayHaveDecrypted(r *audit.Record, e *event) bool {
-	version := cmp.Or(m.KIDVersion, m.KeyVersion)
-	return r.Operation == "transit/rewrap" && version != 0 && version < e.version && is(m.KeyVersion, version) && namesKey(r, m.Key) &&
-		(m.KID == "" || m.KIDKey == r.Key && (m.KIDMoved || inMount(r, m.KIDMount)))
+const operationRewrap = "transit/rewrap"
+
+// matchesDecryption reports whether the rewrap e may have decrypted with the filter's key version. Its
+// record names one version, or the range of a batch, or in earlier releases none.
+func (m *matcher) matchesDecryption(r *audit.Record, e *event) bool {
+	first, last := uint32(1), e.version-1
+	if text := r.Fields["decrypted_version"]; text != "" {
+		low, high, _ := strings.Cut(text, "-")
+		first, last = parseVersion(low), parseVersion(cmp.Or(high, low))
+	}
+	if kid := r.Fields["decrypted_kid"]; kid != "" {
+		e.kid, e.version = kid, first
+		return is(m.KID, kid) && is(m.KeyVersion, first)
+	}
+	if wanted := cmp.Or(m.KIDVersion, m.KeyVersion); wanted != 0 {
+		first, last = max(first, wanted), min(last, wanted)
+	}
+	for version := first; version <= last; version++ {
+		if is(m.KeyVersion, version) && (m.KID == "" || m.matchesWithoutKID(r, e, version)) {
+			e.doubt = DoubtRewrap
+			return true
+		}
+	}
+	return false
+}
+
+func parseVersion(text string) uint32 {
+	n, _ := strconv.ParseUint(text, 10, 31)
+	return uint32(n)
 }
 
 // offer keeps e if it matches and is not excluded.

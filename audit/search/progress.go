@@ -14,7 +14,8 @@ const (
 // Reasons for which a record does not show whether it matches.
 const (
 	DoubtMoved  = "moved"  // see Filter.KIDSince
-	DoubtRewrap = "rewrap" // it names the version that encrypted, but not the earlier one that decrypted
+	DoubtKID    = "kid"    // see Filter.MayHaveKID
+	DoubtRewrap = "rewrap" // it does not name the one version that decrypted
 )
 
 // MaxHoles is the number of holes after which a search stops, so that none goes unreported.

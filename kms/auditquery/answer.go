@@ -82,6 +82,13 @@ func (s *Service) answer(ctx context.Context, q *question) (*answer, error) {
 		return a, nil
 	}
 	q.Before = cmp.Or(q.Before, a.LastSeq+1)
+	if filter := &q.Terms.Filter; filter.KID != "" && filter.KIDKey == "" {
+		v := s.node.Replica.View()
+		if v == nil {
+			return nil, refusal(wire.AuditNodeSealed)
+		}
+		filter.MayHaveKID = mayHaveKID(v.State, filter.KID)
+	}
 	read := s.find
 	if q.Terms.Mode == counting {
 		read = s.count

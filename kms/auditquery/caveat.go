@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
@@ -16,8 +17,9 @@ import (
 
 // caveat is a reason for which an answer may lack records although every log was read.
 type caveat struct {
-	until time.Time // only earlier records may be lacking; zero for any
-	text  string
+	until  time.Time // only earlier records may be lacking
+	former bool      // they are in the logs of nodes that are gone
+	text   string
 }
 
 // roundedUp formats a time in Unix nanoseconds, so that a question from then on begins after it.
@@ -28,31 +30,37 @@ func roundedUp(nanos int64) string {
 // lacksBefore adds a caveat about the records before a time in Unix nanoseconds, if the question
 // reaches back to them. The first verb of format gets that time.
 func (f *fanout) lacksBefore(nanos int64, format string, args ...any) {
-	from, until := f.filter.From, timeOf(nanos)
-	if f.query.Mode == following && from.Before(f.cursor.Began) {
-		from = f.cursor.Began
-	}
-	if from.Before(until) {
-		f.caveats = append(f.caveats, caveat{until, fmt.Sprintf(format, append([]any{roundedUp(nanos)}, args...)...)})
+	f.add(caveat{until: timeOf(nanos), text: fmt.Sprintf(format, append([]any{roundedUp(nanos)}, args...)...)})
+}
+
+// lacksFormerLogs is like lacksBefore, for nodes that are gone, if the question extends to those.
+func (f *fanout) lacksFormerLogs(nanos int64, text string) {
+	if !f.query.skipRemoved && f.filter.FromSeq == 0 && f.filter.ToSeq == 0 {
+		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", ask for a later time, or skip removed nodes"})
 	}
 }
 
-// wantsFormerLogs reports whether the question extends to the logs of nodes that are gone.
-func (f *fanout) wantsFormerLogs() bool {
-	return !f.query.skipRemoved && f.filter.FromSeq == 0 && f.filter.ToSeq == 0
+func (f *fanout) add(c caveat) {
+	from := f.filter.From
+	if f.query.Mode == following && from.Before(f.cursor.Began) {
+		from = f.cursor.Began
+	}
+	if from.Before(c.until) {
+		f.caveats = append(f.caveats, c)
+	}
 }
 
 // checkMember accounts for a removed node that had m's id, and is therefore no longer listed.
 func (f *fanout) checkMember(m raftstore.Member) {
-	if !m.Removed && f.wantsFormerLogs() {
-		f.lacksBefore(m.Rejoined, "before %s, the id %s was that of a node that has been removed; read its files, ask for a later time, or skip removed nodes", m.NodeID)
+	if !m.Removed {
+		f.lacksFormerLogs(m.Rejoined, fmt.Sprintf("before %s, the id %s was that of a node that has been removed; read its files", roundedUp(m.Rejoined), m.NodeID))
 	}
 }
 
 // checkRebuild accounts for the members from before a disaster recovery, which are no longer listed.
 func (f *fanout) checkRebuild() {
-	if r := f.call.View.DisasterRecovery; r != nil && f.wantsFormerLogs() {
-		f.lacksBefore(r.Time, "the cluster was rebuilt at %s, and its former nodes cannot be asked; read their files, ask for a later time, or skip removed nodes")
+	if r := f.call.View.DisasterRecovery; r != nil {
+		f.lacksFormerLogs(r.Time, fmt.Sprintf("the cluster was rebuilt at %s, and its former nodes cannot be asked; read their files", roundedUp(r.Time)))
 	}
 }
 
@@ -97,12 +105,22 @@ func (f *fanout) checkHashes() {
 	}
 }
 
-// resolveKID adds the key version that has the filter's kid. Batches of several versions, and those of
-// earlier releases, record only the key's name and the version's number.
-func (f *fanout) resolveKID() {
-	c, filter := f.call, &f.filter
+// resolveKIDs resolves the kids of the filter and of its exclusions.
+func (f *fanout) resolveKIDs() {
+	if n := resolveKID(f.call, &f.filter); f.filter.KID != "" && n != 1 && f.query.after == "" {
+		f.call.Warnings = append(f.call.Warnings, fmt.Sprintf("%d key versions have this kid now", n))
+	}
+	f.filter.Exclude = slices.Clone(f.filter.Exclude) // the query's are part of the cursor's fingerprint
+	for i := range f.filter.Exclude {
+		resolveKID(f.call, &f.filter.Exclude[i])
+	}
+}
+
+// resolveKID adds the key version that has the filter's kid, and returns how many have it. Batches of
+// several versions, and those of earlier releases, record only the key's name and the version's number.
+func resolveKID(c *node.Call, filter *search.Filter) int {
 	if filter.KID == "" {
-		return
+		return 0
 	}
 	var found []*stored.KeyVersion
 	c.View.Keys(func(k *stored.Key) {
@@ -116,16 +134,11 @@ func (f *fanout) resolveKID() {
 		})
 	})
 	if len(found) != 1 {
-		if f.query.after == "" {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%d key versions have this kid now", len(found)))
-		}
-		if len(found) > 1 || f.query.Mode != following {
-			f.caveats = append(f.caveats, caveat{text: "the kid names no single key version, so batches that record no kid are missed; search by key and version"})
-		}
-		return
+		return len(found)
 	}
 	v := found[0]
-	filter.KIDKey, filter.KIDVersion = v.Name, v.Number
+	resolved := *filter
+	resolved.KIDKey, resolved.KIDVersion = v.Name, v.Number
 
 	// Within a mount, a name and a number are never used again. Nodes of an earlier release refuse
 	// KIDSince, so it is set only where the path alone would mislead.
@@ -134,37 +147,75 @@ func (f *fanout) resolveKID() {
 		if m == own || !hasHad(c, m, v.Name) {
 			continue
 		}
-		filter.KIDMount, filter.KIDMoved = own.Name(), movedSince(own, v.Created)
-		if filter.KIDMoved || m.Path == own.Path || m.MovedFrom != "" {
-			filter.KIDSince = timeOf(cmp.Or(own.Enabled, c.View.Key(v.Mount, v.Name).Created))
+		if own.Deleted != 0 && m.Enabled >= own.Deleted && (m.Path == own.Path || m.MovedFrom != "") {
+			return 1 // m may have taken over the path, so only the kid itself is certain
 		}
+		resolved.KIDMount, resolved.KIDMoved = own.Name(), movedSince(own, v.Created)
+		if resolved.KIDMoved || m.Path == own.Path || m.MovedFrom != "" {
+			resolved.KIDSince = timeOf(cmp.Or(own.Enabled, c.View.Key(v.Mount, v.Name).Created))
+		}
+	}
+	*filter = resolved
+	return 1
+}
+
+// mayHaveKID returns the search.Filter.MayHaveKID for a kid that resolveKID left alone. It rules a
+// version out if every mount that has had one of that name and number still has it, with another kid.
+func mayHaveKID(st *state.State, kid string) func(string, uint32) bool {
+	type id struct {
+		key     string
+		version uint32
+	}
+	answers := map[id]bool{}
+	decide := func(key string, version uint32) bool {
+		seen := false
+		for _, m := range st.Mounts().All() {
+			v, k, t := st.Version(m.UUID, key, version), st.Key(m.UUID, key), st.Tombstone(m.UUID, key)
+			if v != nil && v.KID != kid && v.KID != "" {
+				seen = true
+			} else if k != nil && version <= k.Latest || t != nil && version <= t.Last {
+				return true
+			}
+		}
+		return !seen
+	}
+	return func(key string, version uint32) bool {
+		may, known := answers[id{key, version}]
+		if !known {
+			may = decide(key, version)
+			answers[id{strings.Clone(key), version}] = may
+		}
+		return may
 	}
 }
 
 // caveatsOfPage returns the caveats of a page whose parts have advanced. more is set if another follows.
 func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 	for _, c := range f.caveats {
+		keeps := func(p *part) bool { return p.Oldest.Before(c.until) }
 		reaches := func(p *part) bool {
 			return p.answer != nil && slices.ContainsFunc(p.answer.Hits, func(h search.Hit) bool { return h.Time.Before(c.until) })
 		}
-		// The newest records are complete until the search gets back to that time.
-		if c.until.IsZero() || f.query.Mode != newestFirst || !more || slices.ContainsFunc(f.parts, reaches) {
+		switch {
+		case !c.former && f.query.Mode != following && !slices.ContainsFunc(f.parts, keeps): // no log has records of that time any more
+		case f.query.Mode == newestFirst && more && !slices.ContainsFunc(f.parts, reaches): // the search is not back at that time yet
+		default:
 			texts = append(texts, c.text)
 		}
 	}
-	var doubts []string
 	for _, p := range f.parts {
 		if p.answer == nil {
 			continue
 		}
-		doubts = append(doubts, p.answer.Progress.Doubts...)
-		if p.answer.Rules < matchRules && differsWithoutRules(&f.filter, p.answer) {
+		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
+		if p.answer.Rules < matchRules && f.differsWithoutRules(p.answer) {
 			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by kind, outcome and key version "+
 				"miss or miscount some records; finish the upgrade", p.id))
 		}
 	}
-	slices.Sort(doubts)
-	for _, doubt := range slices.Compact(doubts) {
+	slices.Sort(f.doubts)
+	f.doubts = slices.Compact(f.doubts)
+	for _, doubt := range f.doubts {
 		texts = append(texts, f.explain(doubt))
 	}
 	return texts
@@ -175,24 +226,44 @@ func (f *fanout) explain(doubt string) string {
 	case search.DoubtMoved:
 		return fmt.Sprintf("batches from before %s, when the key's mount was moved or undeleted, record no kid and may be those of another key "+
 			"with its name; search by key and version", roundedUp(f.filter.KIDSince.UnixNano()))
+	case search.DoubtKID:
+		return "some requests, such as batches, record no kid and may concern the version that had this one; search by key and version"
 	case search.DoubtRewrap:
-		return "rewraps may have decrypted with this version, but record only the one that encrypted; " +
+		return "rewraps may have decrypted with this version, but do not record it; " +
 			"search by key and the operation transit/rewrap, or exclude that operation"
 	}
 	return "a node of a later release left out records that may match; ask that node"
 }
 
 // differsWithoutRules reports whether a node from before matchRules 1 may have given another answer
-// than this release would. For such a node certificate requests and revocations are no uses, rewraps
-// raise no doubt, and a batch is ok even if all its items failed.
-func differsWithoutRules(f *search.Filter, a *answer) bool {
+// than this release would. For such a node certificate requests and revocations are no uses, nothing
+// raises a doubt, and a batch is ok even if all its items failed.
+func (f *fanout) differsWithoutRules(a *answer) bool {
+	filter := &f.filter
 	asks := func(operation string) bool {
-		prefix, open := strings.CutSuffix(f.Operation, "*")
-		return f.Operation == "" || f.Operation == operation || open && strings.HasPrefix(operation, prefix)
+		prefix, open := strings.CutSuffix(filter.Operation, "*")
+		return filter.Operation == "" || filter.Operation == operation || open && strings.HasPrefix(operation, prefix)
 	}
 	byKind := func(f search.Filter) bool { return f.Kind == search.KindUse || f.Kind == search.KindChange }
-	batches := asks("transit/") || strings.HasPrefix(f.Operation, "transit/") || asks("jwt/") || strings.HasPrefix(f.Operation, "jwt/")
-	return (byKind(*f) || slices.ContainsFunc(f.Exclude, byKind)) && (asks("transit/keys/csr") || asks("jwt/revocation")) ||
-		(f.KID != "" || f.KeyVersion != 0) && asks("transit/rewrap") ||
-		f.Outcome == audit.OutcomeOK && batches && (len(a.Hits) > 0 || a.Counts.Total.Requests > 0)
+	isBatch := func(h search.Hit) bool { return strings.Contains(h.Line, `"items":`) }
+	usesKeys := asks("transit/") || strings.HasPrefix(filter.Operation, "transit/") || asks("jwt/") || strings.HasPrefix(filter.Operation, "jwt/")
+	return (byKind(*filter) || slices.ContainsFunc(filter.Exclude, byKind)) && (asks("transit/keys/csr") || asks("jwt/revocation")) ||
+		filter.KID != "" && filter.KIDKey == "" && usesKeys ||
+		asks("transit/rewrap") && f.mayBeRewrapped() ||
+		filter.Outcome == audit.OutcomeOK && usesKeys && (slices.ContainsFunc(a.Hits, isBatch) || a.Counts.Total.Requests > 0)
+}
+
+// mayBeRewrapped reports whether the filter selects a key version whose ciphertexts a later one can take over.
+func (f *fanout) mayBeRewrapped() bool {
+	name, version := cmp.Or(f.filter.KIDKey, f.filter.Key), cmp.Or(f.filter.KIDVersion, f.filter.KeyVersion)
+	if name == "" || version == 0 {
+		return version != 0
+	}
+	v := f.call.View
+	for _, m := range v.Mounts().All() {
+		if k := v.Key(m.UUID, name); k != nil && k.Type.Encrypts() && version < k.Latest || v.Tombstone(m.UUID, name) != nil {
+			return true
+		}
+	}
+	return false
 }

@@ -14,7 +14,8 @@ func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
 		"key=web": false, "kind=use": true, "exclude=kind:change": true, "kind=use&operation=transit/sign": false, "kind=login": false,
-		"outcome=ok": true, "outcome=ok&operation=auth/*": false, "outcome=refused": false, "kid=a": true, "kid=a&operation=jwt/*": false,
+		"outcome=ok": true, "outcome=ok&operation=auth/*": false, "outcome=refused": false, "kid=a": true, "kid=a&operation=auth/*": false,
+		"key_version=1": true, "key_version=1&operation=transit/sign": false,
 	} {
 		for rules := range matchRules + 1 {
 			q, err := parseQuery(text, true)
@@ -52,5 +53,38 @@ func TestRejoinedNodeDoesNotHideTheRemovedOne(t *testing.T) {
 		if f.checkMember(raftstore.Member{NodeID: "b", Rejoined: rejoined}); len(f.caveats) != want {
 			t.Errorf("%s: %v", text, f.caveats)
 		}
+	}
+}
+
+func TestSingleRequestsOfAnEarlierReleaseAreCertain(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]bool{`{"outcome":"ok"}`: false, `{"outcome":"ok","items":2}`: true} {
+		f := &fanout{filter: search.Filter{Outcome: "ok"}}
+		if f.differsWithoutRules(&answer{Hits: []search.Hit{{Line: line}}}) != want {
+			t.Errorf("%s: want %v", line, want)
+		}
+	}
+}
+
+func TestCaveatEndsWithTheRecordsThatItConcerns(t *testing.T) {
+	t.Parallel()
+	for oldest, want := range map[int64]int{1: 2, 3: 1} {
+		f := &fanout{query: &query{terms: terms{Mode: counting}}, parts: []*part{{position: &position{Oldest: time.Unix(oldest, 0)}}}}
+		f.lacksBefore(2e9, "moved at %s")
+		f.lacksFormerLogs(2e9, "rebuilt")
+		if got := f.caveatsOfPage(false); len(got) != want {
+			t.Errorf("the log begins at %d: %q", oldest, got)
+		}
+	}
+}
+
+func TestFollowerLearnsTheDoubtsOfEveryRound(t *testing.T) {
+	t.Parallel()
+	p := &part{position: new(position), answer: &answer{Rules: matchRules, Progress: search.Progress{Doubts: []string{search.DoubtRewrap}}}}
+	f := &fanout{query: &query{terms: terms{Mode: following}}, cursor: new(cursor), parts: []*part{p}}
+	f.advance()
+	p.answer = &answer{Rules: matchRules}
+	if out := f.advance(); !out.Incomplete || len(out.Caveats) != 1 {
+		t.Errorf("%+v", out)
 	}
 }

@@ -102,7 +102,7 @@ func TestKIDOfAKeyWithAUniqueNameNeedsNoPath(t *testing.T) {
 	signed := "operation=transit/sign&kid=" + kidAt(n, "eu")
 	wantCount(n, signed, 1, "")
 	disable(n, "eu", new(time.Duration))
-	wantCount(n, signed, 0, "no single key version")
+	wantCount(n, signed, 0, "record no kid")
 }
 
 func TestReenabledEngineIsNotItsPredecessor(t *testing.T) {

@@ -23,6 +23,7 @@ type fanout struct {
 	parts   []*part       // sorted by node id
 	filter  search.Filter // the query's, with the key version that has its kid
 	caveats []caveat      // those that the state gives
+	doubts  []string      // of all rounds of the request
 }
 
 // part is one node's share of a page.

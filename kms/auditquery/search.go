@@ -81,7 +81,7 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		if q.after == "" {
 			warnOfUnknownKey(c, q.Filter.Mount, q.Filter.Key)
 		}
-		f.resolveKID()
+		f.resolveKIDs()
 		f.checkMount()
 		f.checkHashes()
 		f.checkRebuild()
