@@ -43,6 +43,8 @@ type Result struct {
 	Valid   bool   // whether Verify accepted the signature or HMAC
 	Version uint32
 	Err     error // the item's error; if set, the other fields are zero
+
+	from *stored.KeyVersion // the version with which Rewrap decrypted
 }
 
 // MaxBatch is the maximum number of items in a batch.
@@ -92,6 +94,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			return err
 		}
 		defer use.Close()
+		defer noteDecrypted(a, results)
 		if t.batch {
 			err := runBatch(c, a, t.items, results, func(it *Item) (Result, audit.ItemHash, error) {
 				r, audited, err := t.process(use, k, it)

@@ -1,6 +1,8 @@
 package transit
 
 import (
+	"fmt"
+
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -36,7 +38,29 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 				return r, audited, explainCiphertext(k, err)
 			}
 			audited[1] = fresh
-			return Result{Text: formatResult(to.Number, fresh, false), Version: to.Number}, audited, nil
+			return Result{Text: formatResult(to.Number, fresh, false), Version: to.Number, from: from}, audited, nil
 		},
 	})
+}
+
+// noteDecrypted records the version with which a rewrap decrypted, or the range of a batch's versions.
+func noteDecrypted(a *gate.Admission, results []Result) {
+	var first, last *stored.KeyVersion
+	for i := range results {
+		switch v := results[i].from; {
+		case v == nil:
+		case first == nil:
+			first, last = v, v
+		case v.Number < first.Number:
+			first = v
+		case v.Number > last.Number:
+			last = v
+		}
+	}
+	if first != last {
+		a.Note("decrypted_version", fmt.Sprintf("%d-%d", first.Number, last.Number))
+	} else if first != nil {
+		a.Note("decrypted_version", fmt.Sprint(first.Number))
+		a.Note("decrypted_kid", first.KID)
+	}
 }
