@@ -92,7 +92,7 @@ func (s *Server) attempt(rq *request) error {
 		}
 		return rq.route.serve(rq)
 	case errs.IsStale(err): // Server.run retries the request, so this failure is not audited
-	case rq.route.auth == public || rq.call == nil, err == errCoalesced: // no rate limit has counted it, so its record is throttled
+	case rq.route.auth == public || rq.call == nil:
 		s.kms.Core.Reject(rq.origin, nil, err)
 	default:
 		s.kms.Core.Reject(rq.origin, rq.call, err)
