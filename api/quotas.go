@@ -38,6 +38,7 @@ func (rq *request) authenticateCoalescing() error {
 	case !counted:
 		rq.w.Header().Set(wire.HeaderCoalesce, wire.CoalesceAllowed)
 	case asked == wire.CoalesceBatch:
+		rq.call.Uncounted = true
 		return errCoalesced
 	}
 	return nil

@@ -56,6 +56,18 @@ func TestCountedCallsAreNotCoalesced(t *testing.T) {
 	sign(rootToken, wire.CoalesceBatch, inputs(5), 200, true) // it has no application
 }
 
+// Nothing counts a refused batch, so with a record for each, a token over its limit could fill the disk.
+func TestRecordsOfRefusedCoalescingAreThrottled(t *testing.T) {
+	t.Parallel()
+	p := newProvider(t)
+	token := p.must("auth/token/create", fields{"policies": []string{"default"}}).text("auth.client_token")
+	p.must("sys/quotas/rate-limit/q", fields{"path": "transit", "per": "token", "rate": 1, "interval": "24h"})
+	a := p.send("POST", "/v1/transit/sign/k", inputs(2), wire.HeaderToken, token, wire.HeaderCoalesce, wire.CoalesceBatch)
+	if r := a.refused(400, wire.BadRequest, "nothing was counted").record(); r.Seq != 0 || r.Accessor == "" { // a throttled record is numbered later
+		t.Errorf("the record is not throttled, or lacks the token: %+v", r)
+	}
+}
+
 func TestALimitCanCountItems(t *testing.T) {
 	w := newShareTester(t)
 	for _, per := range []string{"source", "token"} {

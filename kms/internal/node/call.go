@@ -50,6 +50,7 @@ type Call struct {
 	Login       Login         // credentials sent in place of a token, or nil
 	UseConsumed bool          // the request consumed one use of a token or secret id that has a use limit
 	RateChecked bool          // the request was counted against the caller's quotas
+	Uncounted   bool          // the request is refused without costing quota or a use, so Reject throttles its record
 	authView    *replica.View // view in which the caller was last authenticated, or nil
 	sealedBatch []byte        // a batch token's ciphertext without its MAC; a rekey retires the key version that it names
 	useErr      error         // error from decrementing the remaining uses of the token or secret id

@@ -47,7 +47,7 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		n.Audit.Refuse(rec, c.anonymousSource())
 		return
 	}
-	if errors.Is(err, errs.RateLimited) || errors.Is(err, errs.ApplicationBlocked) {
+	if errors.Is(err, errs.RateLimited) || errors.Is(err, errs.ApplicationBlocked) || c.Uncounted {
 		// Rate-limited and blocked callers could flood the audit log, so throttle their records per
 		// token.
 		n.Audit.Refuse(rec, c.Caller.Accessor)
