@@ -67,7 +67,10 @@ func newSecretIDListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(wire.Keys{Keys: accessors}, cli.Lines(accessors))
+		return c.PrintNamesOf("role", args[0], accessors, func() error {
+			_, err := appRoleOf(cmd, cl).ReadRole(ctx, args[0])
+			return err
+		})
 	})
 }
 

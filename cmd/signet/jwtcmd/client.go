@@ -85,7 +85,7 @@ func newClientListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+		return printNamesOfIssuer(ctx, c, j, args[0], names)
 	})
 }
 

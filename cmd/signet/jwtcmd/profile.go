@@ -223,7 +223,14 @@ func newProfileListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+		return printNamesOfIssuer(ctx, c, j, args[0], names)
+	})
+}
+
+func printNamesOfIssuer(ctx context.Context, c *cli.Env, j client.JWT, issuer string, names []string) error {
+	return c.PrintNamesOf("issuer", issuer, names, func() error {
+		_, err := j.ReadIssuer(ctx, issuer)
+		return err
 	})
 }
 
