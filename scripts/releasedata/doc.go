@@ -13,5 +13,7 @@
 // Each data directory is archived exactly as the release wrote it, except that free pages of the
 // raft log are zeroed. Zeroing makes the archive ten times smaller.
 //
+// Lost keys are missing, because only an offline rebuild stores them. kms/state/testdata/lost has those.
+//
 // Start with main.go, then scenario.go.
 package main

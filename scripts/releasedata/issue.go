@@ -23,7 +23,7 @@ func (d *server) issuance() error {
 	if r.status > 299 {
 		return fmt.Errorf("making an issuer: status %d: %v", r.status, r.body.Errors)
 	}
-	for _, step := range []func() error{d.applications, d.issuers, d.tokensOfIssuers, d.rotateIssuer, d.revokeTokens, d.grants} {
+	for _, step := range []func() error{d.applications, d.issuers, d.tokensOfIssuers, d.rotateIssuer, d.revokeTokens, d.cancelRotation, d.grants} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -146,6 +146,15 @@ func (d *server) rotateIssuer() error {
 		time.Sleep(100 * time.Millisecond)
 	}
 	return errors.New("the issuer's next version was never active")
+}
+
+// cancelRotation starts and cancels a rotation.
+func (d *server) cancelRotation() error {
+	if _, err := d.must(http.MethodPost, "jwt/rotate/quiet", nil); err != nil {
+		return err
+	}
+	_, err := d.must(http.MethodPost, "jwt/rotation/quiet/cancel", nil)
+	return err
 }
 
 // revokeTokens revokes JWTs in three ways: individually, by subject, and by marking their key

@@ -5,8 +5,8 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/json"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/http"
 )
@@ -16,7 +16,7 @@ import (
 func (d *server) mounts() error {
 	type object = map[string]any
 	transit := object{"type": "transit", "description": "a fixture", "options": object{"a": "b"}}
-	if r, err := d.send(http.MethodPost, "sys/mounts/first", transit); err != nil || r.body.Code == "unsupported" || r.body.Code == "unsupported_path" {
+	if r, err := d.send(http.MethodPost, "sys/mounts/first", transit); err != nil || r.unsupported() {
 		return err
 	}
 	public, certificate, err := certifiedKey()
@@ -77,24 +77,14 @@ func (d *server) wrappedResponses() error {
 
 // wrap stores a wrapped response and returns its token.
 func (d *server) wrap() (string, error) {
-	req, err := http.NewRequest(http.MethodPost, d.process.URL+"/v1/transit/random", nil)
-	if err != nil {
-		return "", err
-	}
-	req.Header.Set("X-Vault-Token", d.m.RootToken)
-	req.Header.Set("X-Vault-Wrap-TTL", "768h")
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = resp.Body.Close() }()
 	var out struct {
 		Info struct{ Token string } `json:"wrap_info"`
 	}
-	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil || out.Info.Token == "" {
-		return "", fmt.Errorf("wrapping: status %d without a token", resp.StatusCode)
+	_, err := d.postWith("transit/random", &out, map[string]string{"X-Vault-Token": d.m.RootToken, "X-Vault-Wrap-TTL": "768h"})
+	if err == nil && out.Info.Token == "" {
+		err = errors.New("wrapping: no token in the response")
 	}
-	return out.Info.Token, nil
+	return out.Info.Token, err
 }
 
 // vaultBackup returns the backup of a new AES key named "restored", in Vault's format.

@@ -5,9 +5,12 @@ import (
 	"net/http"
 )
 
-// rekey replaces the shares, so that the directory holds the formats of a rekey. A server that
-// ends right afterwards has not purged its log yet.
+// rekey replaces the shares, if the release can, so that the directory holds the formats of a rekey. A
+// server that ends right afterwards has not purged its log yet.
 func (d *server) rekey() error {
+	if r, err := d.send(http.MethodGet, "sys/rotate/root/init", nil); err != nil || r.unsupported() {
+		return err
+	}
 	var out struct {
 		Nonce string   `json:"nonce"`
 		Keys  []string `json:"keys"`

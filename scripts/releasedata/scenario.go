@@ -29,7 +29,7 @@ func (d *server) runScenario(v variant) error {
 	if v.snapshot {
 		steps = append(steps, d.fill, d.moveAudit)
 	}
-	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.mounts, d.rotateAudit, d.restartStep(killed), d.rotations, d.destroy)
+	steps = append(steps, d.policiesAndTokens, d.keys, d.issuance, d.shares, d.mounts, d.rotateAudit, d.restartStep(killed), d.rotations, d.destroy)
 	if v.snapshot {
 		steps = append(steps, d.awaitSnapshot, d.rekey, d.restartStep(killed), d.writeAfterSnapshot)
 	}
@@ -261,10 +261,14 @@ func (d *server) writeAfterSnapshot() error {
 	return err
 }
 
-// rotateAudit rotates the audit log and waits until the rotated segment is compressed.
+// rotateAudit rotates the audit log, if the release can, and waits until the rotated segment is compressed.
 func (d *server) rotateAudit() error {
-	if _, err := d.must(http.MethodPost, "sys/audit-rotate", nil); err != nil {
+	r, err := d.send(http.MethodPost, "sys/audit-rotate", nil)
+	if err != nil || r.unsupported() {
 		return err
+	}
+	if r.status > 299 {
+		return fmt.Errorf("rotating the audit log: status %d: %v", r.status, r.body.Errors)
 	}
 	for range 300 {
 		if plain, _ := filepath.Glob(filepath.Join(d.dir, "audit", "audit-*.log")); len(plain) == 0 {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"time"
@@ -78,6 +79,11 @@ type reply struct {
 	}
 }
 
+// unsupported reports whether the server's release lacks the endpoint or the feature.
+func (r *reply) unsupported() bool {
+	return r.body.Code == "unsupported" || r.body.Code == "unsupported_path"
+}
+
 // send makes one request as root.
 func (d *server) send(method, path string, body any) (*reply, error) {
 	status, all, err := d.api.Do(context.Background(), method, path, body)
@@ -98,6 +104,27 @@ func (d *server) must(method, path string, body any) (*reply, error) {
 		err = fmt.Errorf("%s %s: status %d: %s", method, path, r.status, strings.Join(r.body.Errors, "; "))
 	}
 	return r, err
+}
+
+// postWith sends a POST that has only these headers and no body. It decodes a successful response into
+// out, and returns its cookies.
+func (d *server) postWith(path string, out any, headers map[string]string) ([]*http.Cookie, error) {
+	req, err := http.NewRequest(http.MethodPost, d.process.URL+"/v1/"+path, nil)
+	if err != nil {
+		return nil, err
+	}
+	for name, value := range headers {
+		req.Header.Set(name, value)
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("POST %s: status %d", path, resp.StatusCode)
+	}
+	return resp.Cookies(), json.NewDecoder(resp.Body).Decode(out)
 }
 
 // recordResponse sends a request and adds the response to the manifest, whatever its status.
