@@ -79,11 +79,29 @@ func findIssuer(v *replica.View, name string) (*issuerView, error) {
 	i := v.Issuer(name)
 	switch {
 	case i == nil:
-		return nil, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name))
+		return nil, missingIssuer(v, name)
 	case i.Deleted != 0:
 		return nil, deletedIssuer(v, i)
 	}
 	return viewOf(v, i), nil
+}
+
+// missingIssuer returns errs.IssuerNotFound, with the remedy if the issuer was lost.
+func missingIssuer(v *replica.View, name string) error {
+	if wasLost(v, name) {
+		return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s; it was lost when the cluster was rebuilt, and a later backup brings it back unless another takes its name or URL", name)
+	}
+	return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name))
+}
+
+// wasLost reports whether a disaster recovery lost an issuer of this name, which a backup can still bring back.
+func wasLost(v *replica.View, name string) bool {
+	m := v.Mount(state.IssuerMount)
+	if m == nil {
+		return false
+	}
+	lost := v.LostKey(m.UUID, name)
+	return lost != nil && lost.Key.Issuer != ""
 }
 
 // viewOf returns the issuerView for i, which must come from the state in v. It also accepts a

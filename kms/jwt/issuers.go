@@ -75,6 +75,9 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if err != nil {
 		return wire.IssuerData{}, err
 	}
+	if old == nil {
+		transit.WarnOfLostName(c, mount, name)
+	}
 	info, err := writtenIssuer(c, name, result)
 	if first := c.EarlierResult(); err == nil && c.Replayed && first != nil && !maySeeIssuer(c) {
 		if info, err = asCreated(&req, info, first.Time); err != nil {
@@ -200,6 +203,8 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 		a.Record.Key = name
 		i := c.View.Issuer(name)
 		switch {
+		case i == nil && wasLost(c.View, name):
+			return errs.Errorf(errs.NotFound, "%s", missingIssuer(c.View, name).Error())
 		case i == nil:
 			return errs.NotFound
 		case i.Deleted != 0:

@@ -48,7 +48,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 		i := c.View.Issuer(name)
 		switch {
 		case i == nil:
-			return nil, s.node.AfterBarrier(ctx, c, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name)))
+			return nil, s.node.AfterBarrier(ctx, c, missingIssuer(c.View, name))
 		case i.Deleted != 0 && grace == nil:
 			return nil, nil
 		case i.Deleted != 0:
@@ -74,7 +74,7 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 		i := c.View.Issuer(name)
 		switch {
 		case i == nil:
-			return nil, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(name))
+			return nil, missingIssuer(c.View, name)
 		case i.Deleted == 0:
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s is not deleted", name)
 		}

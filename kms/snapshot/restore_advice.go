@@ -12,11 +12,16 @@ import (
 // restoreAdvice returns warnings about the backup's keys that a restore leaves unusable, each with
 // its remedy. The restore turns the state before into after.
 func restoreAdvice(before, after, backup *state.State) (warnings []string) {
-	var keys, issuers, mounts, waiting, displaced []string
+	var keys, issuers, mounts, waiting, displaced, pathTaken, urlTaken []string
 	backup.Keys(func(o *stored.Key) {
 		k, label := after.Key(o.Mount, o.Name), after.Mounts().Label(o.Mount, o.Name)
 		switch m, t := after.Mounts().Find(o.Mount), after.Tombstone(o.Mount, o.Name); {
+		case m == nil:
+			pathTaken = append(pathTaken, backup.Mounts().Find(o.Mount).Path)
 		case k == nil:
+			if i := backup.Issuer(o.Issuer); i != nil && after.LostKey(o.Mount, o.Name) != nil && after.IssuerURLTaken(i.URL) {
+				urlTaken = append(urlTaken, i.Name)
+			}
 		case k.Created != o.Created:
 			if t != nil && t.LastDestroyed() < o.MinAvailable && o.MinAvailable <= t.Last {
 				displaced = append(displaced, label)
@@ -54,5 +59,7 @@ func restoreAdvice(before, after, backup *state.State) (warnings []string) {
 	warn(slices.Compact(mounts), "a restore does not bring back disabled engines: %s; use 'signet mount undelete' before their grace period ends")
 	warn(waiting, "versions from before the cluster was rebuilt come back suspended: %s; enable them with 'signet operator snapshot enable'")
 	warn(displaced, "lost keys do not come back once another key has their name: %s; to use them, rebuild a separate cluster from this backup")
+	warn(slices.Compact(pathTaken), "lost engines do not come back while another mount has their path: %s; move that mount away and restore again, or rebuild a separate cluster from this backup")
+	warn(urlTaken, "lost issuers do not come back while another issuer has their URL: %s; destroy that one and restore again, or rebuild a separate cluster from this backup")
 	return warnings
 }

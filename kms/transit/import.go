@@ -161,6 +161,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	if err != nil {
 		return KeyInfo{}, err
 	}
+	WarnOfLostName(c, mount, ref.Name)
 	return describeAfterWrite(c, ref, result)
 }
 

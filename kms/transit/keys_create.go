@@ -68,6 +68,9 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	case req.Type == string(stored.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
+	if !exists {
+		WarnOfLostName(c, mount, ref.Name)
+	}
 	return describeAfterWrite(c, ref, result)
 }
 

@@ -40,6 +40,7 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 	}
 	op.Action, op.Key = pass.Restore, m.UUID+"/"+ref.Name
 	var warnings []string
+	var own *stored.Key
 	// The name may not be known yet, so the key is not locked. The state machine decides races.
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
@@ -53,8 +54,8 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		if name := req.Name.Value; name != "" && name != b.Key.Name {
 			return nil, errs.Errorf(errs.BadRequest, "the key's new name belongs in the path, where policies see it: use restore/NAME")
 		}
-		own, dropped := c.View.Key(m.UUID, b.Key.Name), dropBadChains(b)
-		if own != nil {
+		dropped := dropBadChains(b)
+		if own = c.View.Key(m.UUID, b.Key.Name); own != nil {
 			a.Note("updated", "true")
 		}
 		if err := checkSameKey(c, b, own); err != nil {
@@ -69,6 +70,9 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 	}
 	if k, ok := result.(*stored.Key); ok {
 		c.Warnings = append(append(c.Warnings, restoredKeyWarnings(k)...), warnings...)
+		if own == nil {
+			WarnOfLostName(c, k.Mount, k.Name)
+		}
 	}
 	return describeAfterWrite(c, ref, result)
 }

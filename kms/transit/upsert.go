@@ -33,7 +33,8 @@ func KeyMissing(c *node.Call, ref KeyRef) bool {
 
 // Upsert is Encrypt for a key that may be missing. It first creates the key, if the mount's
 // disable_upsert is false. As in Vault, that needs the create capability on the request's path. If
-// another request has created the key meanwhile, the caller needs update instead.
+// another request has created the key meanwhile, the caller needs update instead. It never creates a key
+// under the name of a lost one.
 //
 // Errors: those of Encrypt and CreateKey.
 func (s *Service) Upsert(ctx context.Context, c *node.Call, ref KeyRef, opts UpsertOptions, items []Item, batch bool) ([]Result, error) {
@@ -72,7 +73,7 @@ func (s *Service) refuseUpsert(c *node.Call, ref KeyRef) error {
 	if c.Caller.Allow(c.Path, policy.Create) {
 		op.Need = policy.Create
 	}
-	err := checkUpsertEnabled(c, ref)
+	err := checkUpsertAllowed(c, ref)
 	if err == nil && op.Need != policy.Create {
 		err = errs.Errorf(errs.PermissionDenied, "permission denied: the key does not exist, and creating it needs the create capability on this path")
 	}
@@ -85,10 +86,15 @@ func (s *Service) refuseUpsert(c *node.Call, ref KeyRef) error {
 	})
 }
 
-func checkUpsertEnabled(c *node.Call, ref KeyRef) error {
+func checkUpsertAllowed(c *node.Call, ref KeyRef) error {
 	m, err := FindMount(c, ref)
-	if err != nil || m.Upsert {
+	switch {
+	case err != nil:
 		return err
+	case c.View.LostKey(m.UUID, ref.Name) != nil: // any client's request would otherwise end the lost key
+		return errs.Errorf(errs.KeyNotFound, "encryption key not found; it was lost when the cluster was rebuilt, so encrypt does not create it: restore a later backup, or create the key to give up the lost one")
+	case m.Upsert:
+		return nil
 	}
 	return errs.Errorf(errs.KeyNotFound, "encryption key not found; create it first, or let encrypt create missing keys: write disable_upsert=false to %sconfig/keys", m.Path)
 }
@@ -108,7 +114,7 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Create, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
 		a.Note("upsert", "true")
-		if err := errs.First(checkUpsertEnabled(c, ref), checkBatch(items, batch)); err != nil {
+		if err := errs.First(checkUpsertAllowed(c, ref), checkBatch(items, batch)); err != nil {
 			return nil, err
 		}
 		k, err := keyToEncrypt(ref.Name, c.View.FirstVersion(mount, ref.Name), opts, items)
