@@ -191,10 +191,13 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			if strings.HasPrefix(route.pattern, "sys/console/") && (method == "DELETE" || strings.HasSuffix(route.pattern, "/renew")) && n.Get("/ui/", "").Status != 200 {
 				continue // an old node cannot open the session
 			}
+			if strings.HasPrefix(route.pattern, "sys/wrapping/owners/") && n.Get("sys/wrapping/owners", n.Root()).Status != 200 {
+				continue // an old node cannot name an owner
+			}
 			w.number++
 			what := method + " " + route.pattern + " at " + n.ID() + " while " + leader.ID() + " leads"
 			request := prepareWrite(t, n, route, method, w.number)
-			answer := n.DoRetrying(method, request.path, request.token, request.body)
+			answer := n.DoRetrying(method, request.path, request.token, request.body, request.headers...)
 			// The two tolerated codes mean that the old release lacks this write.
 			if code := answer.Code(); answer.Status > 299 && code != "unsupported_path" && code != "cluster_level" {
 				t.Errorf("%s: %s", what, answer)
