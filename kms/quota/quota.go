@@ -59,6 +59,8 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		}
 		if q.Items {
 			a.Note("count_items", "true")
+		} else if old := c.View.Quota(q.Name); old != nil && old.Items && !req.CountItems.Set {
+			c.MinorWarnings = append(c.MinorWarnings, "the write has replaced the whole limit, which counted the items of a batch and now counts requests; send count_items to keep that")
 		}
 		return &state.PutQuota{Quota: q}, nil
 	})
