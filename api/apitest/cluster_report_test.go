@@ -116,6 +116,11 @@ func TestScheduledSnapshotsAreReportedAtAnyNode(t *testing.T) {
 	if out = await(n2, wire.ScheduleFailing); out.Latest.NodeID != "n1" || out.Failures[0].NodeID != "n2" || out.Failures[0].Error == "" {
 		t.Errorf("%+v, %+v", out, out.Latest)
 	}
+	for _, n := range out.Nodes {
+		if n.Answered && (n.DirectoryError != "") != (n.NodeID == "n2") {
+			t.Errorf("only the directory of n2 is unreadable: %+v", n)
+		}
+	}
 	wantError(t, n3.Get("sys/storage/raft/snapshots", n3.Allow("saver", "sys/storage/raft/snapshot", "read")), 403, "permission_denied")
 }
 

@@ -59,4 +59,6 @@ type SnapshotSchedule struct {
 	Every     int64  `json:"every,omitzero"` // interval in seconds; absent without a schedule
 	Keep      int    `json:"keep,omitzero"`
 	Directory string `json:"directory,omitzero"`
+	// DirectoryError is set if the node cannot read its directory. Its backups are then unknown.
+	DirectoryError string `json:"directory_error,omitzero"`
 }

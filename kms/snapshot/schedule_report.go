@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -142,6 +143,9 @@ func (s *Service) ownReport() scheduleReport {
 		return r
 	}
 	r.Schedule.Every, r.Schedule.Keep, r.Schedule.Directory = max(1, int64(plan.Every/time.Second)), plan.Keep, plan.Dir
+	if _, err := os.ReadDir(plan.Dir); err != nil && !errors.Is(err, os.ErrNotExist) { // the first backup creates it
+		r.Schedule.DirectoryError = fmt.Sprintf("%.500s", err)
+	}
 	if record := s.machine.SharesRecord(); record != nil {
 		r.Files = listBackups(plan.Dir, record.ClusterID, s.store.Identity().NodeID)
 	}

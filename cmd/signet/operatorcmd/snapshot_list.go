@@ -60,6 +60,9 @@ func scheduleNotes(s wire.ScheduledSnapshots) []string {
 		if !n.Answered {
 			notes = append(notes, fmt.Sprintf("warning: %s did not answer or runs an older release, so its backups are not listed", n.NodeID))
 		}
+		if n.DirectoryError != "" {
+			notes = append(notes, fmt.Sprintf("warning: %s cannot read its directory, so its backups are not listed: %s", n.NodeID, n.DirectoryError))
+		}
 	}
 	return notes
 }

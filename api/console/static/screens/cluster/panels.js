@@ -75,6 +75,8 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
           <dd>the last ${relative(failures[0].time)} on ${failures[0].node_id}: <${Text} value=${failures[0].error} /></dd>`}
         ${unscheduled[0] && html`<dt>No schedule</dt><dd>${listOf(unscheduled)}: none is written while one of them leads</dd>`}
         ${silent[0] && html`<dt class="warn">Not included</dt><dd>${listOf(silent)}: no answer, or an older release</dd>`}
+        ${nodes.filter((n) => n.directory_error).map((n) => html`
+          <dt class="warn">Not included</dt><dd>${n.node_id}: <${Text} value=${n.directory_error} /></dd>`)}
       </dl>
     </div>`;
 }
