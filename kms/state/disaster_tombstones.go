@@ -111,6 +111,11 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, t *tombstone.Set) {
 				b.report.EndedKeys = report.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), v.Number))
 			}
 			tx.putVersion(next)
+			// The lost cluster activated this version and then suspended it. Here it never becomes the
+			// signer, so resuming it must not give the issuer a second active version.
+			if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok && v.State == stored.Pending && next.Retired == 0 {
+				tx.retire(i, next)
+			}
 		}
 	}
 	for _, v := range b.placeholders(l, k.Latest+1, t) {

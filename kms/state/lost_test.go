@@ -345,6 +345,23 @@ func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 	})
 }
 
+// An issuer's version was pending in the backup, and was activated and then suspended. After the rebuild
+// it is not the signer, so it must resume as retired.
+func TestRebuildRetiresASuspendedSuccessor(t *testing.T) {
+	t.Parallel()
+	m := atLevel(t, LostLevel)
+	m.ok(createIssuer("acme", 1))
+	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	backup := m.s
+	m.now += day
+	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: stored.Suspended})
+	v := rebuilt(t, backup, m.s).s.Version(testMount, "acme", 2)
+	if v.State != stored.Suspended || v.StateWhenEnabled() != stored.Retired {
+		t.Errorf("version 2 is %s, and resumes as %s", v.State, v.StateWhenEnabled())
+	}
+}
+
 // keepsRestrictions checks got against an earlier state. If no command was applied in between, no key
 // may have become more usable at all.
 func keepsRestrictions(rt *rapid.T, earlier, got *State, direct bool) {
