@@ -105,9 +105,13 @@ func TestJoinRefusals(t *testing.T) {
 
 	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "malformed join token")
 	wantText(t, wantError(t, requestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
-	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")                  // the token is from another cluster
-	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials")               // the request goes to the wrong cluster
-	wantError(t, requestJoin(n, first, good[:10]+"A"+good[11:]), 400, "invalid_credentials") // the token's ID is unknown
+	unknownID := good[:10] + "A" + good[11:]
+	if unknownID == good {
+		unknownID = good[:10] + "B" + good[11:]
+	}
+	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")    // the token is from another cluster
+	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials") // the request goes to the wrong cluster
+	wantError(t, requestJoin(n, first, unknownID), 400, "invalid_credentials")
 	wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
 	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not in the cluster that issued the join token")
