@@ -104,6 +104,31 @@ func TestUnknownFieldIsCorruption(t *testing.T) {
 	}
 }
 
+func TestCommandHasOneEncoding(t *testing.T) {
+	t.Parallel()
+	b, e, k, p, s, at := "\xa1b\xc4\x01x", "\xa1e\x01", "\xa1k\x02", "\xa1p\xc4\x01p", "\xa1s\x03", "\xa1t\x05"
+	fields := b + e + k + p + s + at
+	if err := msgpack.Decode([]byte("\x86"+fields), &envelope{}); err != nil {
+		t.Fatal(err)
+	}
+	for name, other := range map[string]string{
+		"a missing field":         "\x85" + b + k + p + s + at,
+		"a repeated field":        "\x87" + fields + at,
+		"another order":           "\x86" + e + b + k + p + s + at,
+		"a zero optional field":   "\x87\xa1a\xc2" + fields,
+		"a long map header":       "\xde\x00\x06" + fields,
+		"a long number":           "\x86" + b + "\xa1e\xcc\x01" + k + p + s + at,
+		"a number out of range":   "\x86" + b + e + "\xa1k\xce\x00\x01\x00\x00" + p + s + at,
+		"a length beyond the end": "\x86\xa1b\xc6\x00\x01\x00\x00",
+		"trailing data":           "\x86" + fields + "\xc0",
+	} {
+		var corruption *stateerr.Corruption
+		if err := msgpack.Decode([]byte(other), &envelope{}); !errors.As(err, &corruption) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
 func TestApplyDoesNotMutateEarlierState(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

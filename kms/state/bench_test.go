@@ -118,3 +118,26 @@ func BenchmarkRotations(b *testing.B) {
 		f.send(next())
 	}
 }
+
+func BenchmarkCommand(b *testing.B) {
+	n := &Numbered{Epoch: 3, Seq: 12345, At: 1 << 60, Proposal: make([]byte, 16), Command: &RotateKey{Version: stored.KeyVersion{
+		Mount: "0f0f0f0f-0f0f-0f0f-0f0f-0f0f0f0f0f0f", Name: "rotated-1-117", Number: 3, Type: stored.AES256GCM, State: stored.Active, KID: "abcdefghijklmnopqrstuv", Sealed: make([]byte, 240)}}}
+	clear, err := Encode(n)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Run("encode", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			_, _ = Encode(n)
+		}
+	})
+	b.Run("decode", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			if _, err := Decode(clear); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
+}

@@ -1,9 +1,6 @@
 package state
 
 import (
-	"math"
-
-	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -102,40 +99,6 @@ func (c *RotateKey) minLevel() uint64 {
 
 // downgrade keeps the version's fields, as for CreateKey.
 func (c *RotateKey) downgrade(uint64) Command { d := *c; d.Basis = Basis{}; return &d }
-
-func (c *RotateKey) AppendTo(b []byte) []byte {
-	r := msgpack.NewMap(b)
-	r.BytesIf('f', c.Sum)
-	r.Name('v')
-	r.Buf = c.Version.AppendTo(r.Buf)
-	r.UnsignedIf('z', uint64(c.KeySize))
-	return r.Done()
-}
-
-func (c *RotateKey) DecodeFrom(b []byte) bool {
-	var out RotateKey
-	r := msgpack.Reader{Buf: b}
-	f := r.MapHeader()
-	for name := r.Next(&f); name != 0; name = r.Next(&f) {
-		switch name {
-		case 'f':
-			out.Sum = r.BytesIf()
-		case 'v':
-			out.Version.Decode(&r)
-		case 'z':
-			n := r.UnsignedIf()
-			out.KeySize = uint32(n)
-			r.Bad = r.Bad || n > math.MaxUint32
-		default:
-			r.Bad = true
-		}
-	}
-	if r.Require(f, "v"); !r.Done() {
-		return false
-	}
-	*c = out
-	return true
-}
 
 // ConfigKey updates a key's settings. Nil fields are left unchanged. Result: *Key.
 type ConfigKey struct {

@@ -95,7 +95,7 @@ func (s *State) Write(w io.Writer) error {
 	for _, write := range []func() error{
 		func() error { return tables.WriteTree(enc, s.Trees.Mounts.Stored()) },
 		func() error { return tables.WriteTree(enc, s.Trees.Keys) },
-		func() error { return tables.WriteVersions(buf, s.Trees.Versions) },
+		func() error { return tables.WriteTree(enc, s.Trees.Versions) },
 		func() error { return tables.WriteTree(enc, s.Trees.Tombstones) },
 		func() error { return tables.WriteTree(enc, s.Trees.Policies) },
 		func() error { return tokenstore.Write(enc, s.Trees.Tokens.ByHash) },

@@ -81,7 +81,7 @@ func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string,
 			return nil, fmt.Errorf("version %d of the backup: %w", n, err)
 		}
 		v.Mount, v.Name, v.Type = "", "", ""
-		if size += len(v.AppendTo(nil)); size > maxRestored {
+		if size += v.EncodedSize(); size > maxRestored {
 			return nil, importError("the backup has %d versions, and one write has room for %d of them; %s", key.Latest-key.MinAvailable+1, len(out.Versions), trimInVault)
 		}
 		out.Versions = append(out.Versions, *v)

@@ -1,7 +1,6 @@
 package stored
 
 import (
-	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -57,22 +56,4 @@ func (r *OnceRecord) Repeats(request []byte) error {
 		return &stateerr.Spent{Accessor: r.Accessor}
 	}
 	return nil
-}
-
-// Decode fills o from r without using reflection. It reports failure through r.Bad.
-func (o *Once) Decode(r *msgpack.Reader) {
-	f := r.MapHeader()
-	for name := r.Next(&f); name != 0; name = r.Next(&f) {
-		switch name {
-		case 'c':
-			o.Caller = r.Text()
-		case 'k':
-			o.Key = r.Bytes()
-		case 'r':
-			o.Request = r.Bytes()
-		default:
-			r.Bad = true
-		}
-	}
-	r.Require(f, "ckr")
 }

@@ -3,9 +3,11 @@ package stored
 import (
 	"bytes"
 	"crypto/sha256"
+
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 )
 
-// KeyVersion is one version of a key. A new field must also be added to AppendTo and Decode.
+// KeyVersion is one version of a key.
 type KeyVersion struct {
 	Mount   string       `codec:"m"` // the mount's UUID
 	Name    string       `codec:"n"`
@@ -49,6 +51,12 @@ type KeyVersion struct {
 	// LostKID is the kid of a lost version, if known. Unlike KID, it does not stop an issuer from
 	// importing that key again.
 	LostKID string `codec:"k,omitempty"` // field added in feature level 7
+}
+
+// EncodedSize returns the number of bytes that v takes in a command or snapshot.
+func (v *KeyVersion) EncodedSize() int {
+	b, _ := msgpack.Encode(v) // cannot fail: the fields are numbers and strings
+	return len(b)
 }
 
 // PublicOnly reports whether v was imported without its private key.

@@ -9,18 +9,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// FastCodec is implemented by types that encode themselves without reflection. Speed matters on the
-// write path: a leader encodes each key rotation four times and decodes it three times. Property
-// tests check that the bytes match the reflective encoder's.
-type FastCodec interface {
-	// AppendTo appends the same bytes that EncodeReflect returns.
-	AppendTo(b []byte) []byte
-	// DecodeFrom decodes b and reports success. It accepts only the exact bytes that AppendTo
-	// writes. On failure the receiver is unchanged, and Decode calls DecodeReflect to get an error
-	// message. The decoded value does not alias b, except for the Body field of a command envelope.
-	DecodeFrom(b []byte) bool
-}
-
 // newHandle configures the encoding. Structs are maps with sorted field names, so equal values have
 // equal bytes. An unknown name is an error, so a field from a newer leader is never silently
 // dropped.
@@ -39,18 +27,6 @@ var handle = newHandle()
 
 // Encode returns the canonical encoding of v.
 func Encode(v any) ([]byte, error) {
-	if v, ok := v.(FastCodec); ok {
-		return v.AppendTo(make([]byte, 0, fastBufferSize)), nil
-	}
-	return EncodeReflect(v)
-}
-
-// fastBufferSize is the initial size in bytes of the encoding buffer. A key rotation command fits
-// in it.
-const fastBufferSize = 512
-
-// EncodeReflect is Encode without the FastCodec shortcut.
-func EncodeReflect(v any) ([]byte, error) {
 	var buf bytes.Buffer
 	if err := codec.NewEncoder(&buf, handle).Encode(v); err != nil {
 		return nil, err
@@ -62,14 +38,6 @@ func EncodeReflect(v any) ([]byte, error) {
 // rules out trailing data, repeated names and any other non-canonical form. Errors are of type
 // *stateerr.Corruption.
 func Decode(b []byte, v any) (err error) {
-	if v, ok := v.(FastCodec); ok && v.DecodeFrom(b) {
-		return nil
-	}
-	return DecodeReflect(b, v)
-}
-
-// DecodeReflect is Decode without the FastCodec shortcut.
-func DecodeReflect(b []byte, v any) (err error) {
 	defer func() {
 		// Package codec panics on some malformed input. Turn the panic into an error.
 		if r := recover(); r != nil {
@@ -79,7 +47,7 @@ func DecodeReflect(b []byte, v any) (err error) {
 	if err := codec.NewDecoderBytes(b, handle).Decode(v); err != nil {
 		return stateerr.Corruptf("undecodable: %v", err)
 	}
-	again, err := EncodeReflect(v)
+	again, err := Encode(v)
 	if err != nil {
 		return stateerr.Corruptf("cannot re-encode: %v", err)
 	}
