@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"path/filepath"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -57,7 +56,7 @@ func readSource(t *testing.T) *source {
 func (s *source) declare(prefix string, d ast.Decl) {
 	switch d := d.(type) {
 	case *ast.FuncDecl:
-		if d.Recv == nil && prefix == "" || d.Recv != nil && (slices.Contains(routeTables, d.Name.Name) || exprName(d.Recv.List[0].Type) == "Service") {
+		if d.Recv == nil && prefix == "" || d.Recv != nil && (isRouteTable(d.Name.Name) || exprName(d.Recv.List[0].Type) == "Service") {
 			s.funcs[prefix+d.Name.Name] = d
 		}
 	case *ast.GenDecl:
@@ -118,8 +117,8 @@ func (s *source) addCode(d *ast.GenDecl, v *ast.ValueSpec) {
 	s.codes = append(s.codes, code{"wire." + v.Names[0].Name, strings.Trim(text.Value, `"`), oneLine(group), oneLine(doc)})
 }
 
-// routeTables lists the functions that declare routes, in the order of allRoutes.
-var routeTables = []string{"ceremonyRoutes", "routes", "issuerRoutes"}
+// isRouteTable reports whether a function's name marks it as a part of the route table.
+func isRouteTable(name string) bool { return name == "routes" || strings.HasSuffix(name, "Routes") }
 
 // row describes the declaration of one route.
 type row struct {
@@ -139,6 +138,10 @@ func (s *source) rows() (rows []row, aliases [][]string) {
 				if exprName(n.Lhs[0]) == "k" {
 					receiver = exprName(n.Rhs[0])
 				}
+			case *ast.CallExpr:
+				if name := strings.TrimPrefix(exprName(n.Fun), "s."); isRouteTable(name) {
+					read(s.funcs[name].Body, alias)
+				}
 			case *ast.RangeStmt:
 				var prefixes []string
 				for i, prefix := range n.X.(*ast.CompositeLit).Elts {
@@ -156,7 +159,7 @@ func (s *source) rows() (rows []row, aliases [][]string) {
 			return true
 		})
 	}
-	for _, table := range routeTables {
+	for _, table := range []string{"routes", "issuerRoutes"} { // as in allRoutes
 		read(s.funcs[table].Body, false)
 	}
 	return rows, aliases

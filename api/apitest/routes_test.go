@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -24,32 +25,50 @@ type tableRoute struct {
 // automatically.
 func routeTable(t *testing.T) []tableRoute {
 	t.Helper()
-	p := tableParser{t: t, texts: map[string]string{}}
-	for _, table := range []struct {
-		name  string
-		least int
-	}{{"../routes.go", 30}, {"../ceremony.go", 30}, {"../issuer_endpoints.go", 5}} {
-		name := table.name
+	p := tableParser{t: t, texts: map[string]string{}, tables: map[string]*ast.BlockStmt{}}
+	names, err := filepath.Glob("../*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			t.Fatal(err)
 		}
-		before := len(p.routes)
-		if ast.Inspect(file, p.visit); len(p.routes)-before < table.least {
-			t.Fatalf("%s has %d routes: the form of its table has changed", name, len(p.routes)-before)
+		for _, d := range file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok && (f.Name.Name == "routes" || strings.HasSuffix(f.Name.Name, "Routes")) {
+				p.tables[f.Name.Name] = f.Body
+			}
 		}
 	}
+	p.read("routes")
+	p.read("issuerRoutes")
 	return p.routes
 }
 
 type tableParser struct {
 	t      *testing.T
-	texts  map[string]string // name of a constant or loop variable → value
+	texts  map[string]string         // name of a constant or loop variable → value
+	tables map[string]*ast.BlockStmt // name of a function that returns routes → its body
 	routes []tableRoute
+}
+
+func (p *tableParser) read(table string) {
+	before := len(p.routes)
+	if ast.Inspect(p.tables[table], p.visit); len(p.routes) == before {
+		p.t.Fatalf("%s has no routes: the form of the table has changed", table)
+	}
 }
 
 func (p *tableParser) visit(n ast.Node) bool {
 	switch n := n.(type) {
+	case *ast.CallExpr:
+		if name := strings.TrimPrefix(types.ExprString(n.Fun), "s."); p.tables[name] != nil {
+			p.read(name)
+		}
 	case *ast.ValueSpec:
 		for i, value := range n.Values {
 			if lit, ok := value.(*ast.BasicLit); ok && lit.Kind == token.STRING {

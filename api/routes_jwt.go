@@ -1,0 +1,70 @@
+package api
+
+// jwtRoutes returns the routes that issue, verify and revoke JWTs.
+func (s *Server) jwtRoutes() []*route {
+	return []*route{
+		{"POST PUT", "jwt/sign/{issuer}/{profile}", dataBody, quick, token, signetAPI, "jwt/sign",
+			"Issue a JWT, or a batch of JWTs.", handle(signJWT)},
+		{"POST PUT", "jwt/verify/{issuer}", dataBody, quick, token, signetAPI, "jwt/verify",
+			"Verify a JWT, or a batch of JWTs.", handle(verifyJWT)},
+		{"POST PUT", "jwt/decrypt/{issuer}", dataBody, quick, token, signetAPI, "jwt/decrypt",
+			"Decrypt a nested JWT and verify the signed token inside it.", handle(decryptJWT)},
+		{"GET HEAD POST", "jwt/authorize/{issuer}", noBody, quick, gateway, signetAPI, "jwt/authorize",
+			"Authorize an end user's request for a gateway. The HTTP status is the decision.", authorizeJWT},
+		{"POST", "jwt/introspect/{issuer}", formBody, quick, client, signetAPI, "jwt/introspect",
+			"Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
+		{"POST", "jwt/revocation/{issuer}", formBody, commit, client, signetAPI, "jwt/revocation",
+			"Revoke a JWT as the client it was issued to (RFC 7009).", revocationJWT},
+		{"POST PUT", "jwt/revoke/{issuer}", dataBody, commit, token, signetAPI, "jwt/revoke",
+			"Revoke individual tokens, a user's grant to a client, or the tokens of a subject or an application.",
+			handle(revokeJWT)},
+	}
+}
+
+// jwtIssuerRoutes returns the routes that manage issuers and their profiles.
+func (s *Server) jwtIssuerRoutes() []*route {
+	k := s.kms
+	return []*route{
+		{"LIST", "jwt/issuers", noBody, quick, token, signetAPI, "jwt/issuers/list",
+			"List the issuers. With `?detail=true` it [describes them](access.md#lists-with-details).",
+			handle(listIssuers)},
+		{"GET", "jwt/issuers/{issuer}", noBody, quick, token, signetAPI, "jwt/issuers/read",
+			"Describe an issuer and the versions of its key.", readNamed(k.JWT.ReadIssuer)},
+		{"POST PUT", "jwt/issuers/{issuer}", controlBody, making, token, signetAPI, "jwt/issuers/write",
+			"Create an issuer and its key, or change its settings.", writeNamed(k.JWT.WriteIssuer)},
+		{"DELETE", "jwt/issuers/{issuer}", controlBody, commit, token, signetAPI, "jwt/issuers/delete",
+			"Delete an issuer, if its settings allow it. The issuer and its key are destroyed after the grace period.",
+			handle(deleteIssuer)},
+		{"POST PUT", "jwt/issuers/{issuer}/undelete", controlBody, commit, token, signetAPI, "jwt/issuers/undelete",
+			"Recover a deleted issuer.", trigger(k.JWT.UndeleteIssuer)},
+		{"LIST", "jwt/issuers/{issuer}/profiles", noBody, quick, token, signetAPI, "jwt/profiles/list",
+			"List an issuer's profiles.", listNamed(k.JWT.ListProfiles)},
+		{"GET", "jwt/issuers/{issuer}/profiles/{profile}", noBody, quick, token, signetAPI, "jwt/profiles/read",
+			"Read a profile, which restricts the claims of its tokens.", handle(readProfile)},
+		{"POST PUT", "jwt/issuers/{issuer}/profiles/{profile}", controlBody, commit, token, signetAPI,
+			"jwt/profiles/write", "Write a profile.", handle(writeProfile)},
+		{"DELETE", "jwt/issuers/{issuer}/profiles/{profile}", noBody, commit, token, signetAPI, "jwt/profiles/delete",
+			"Delete a profile; its tokens stay valid.", handle(deleteProfile)},
+	}
+}
+
+// jwtKeyRoutes returns the routes for the versions of an issuer's key.
+func (s *Server) jwtKeyRoutes() []*route {
+	k := s.kms
+	return []*route{
+		{"POST PUT", "jwt/issuers/{issuer}/state", controlBody, commit, token, signetAPI, "jwt/issuers/state",
+			"Suspend or re-enable a version of an issuer's key, or destroy one that is no longer in use. " +
+				"Destroying needs sudo.",
+			writeNamed(k.JWT.SetIssuerState)},
+		{"POST PUT", "jwt/rotate/{issuer}", controlBody, making, token, signetAPI, "jwt/rotate",
+			"Publish the next version of an issuer's key. It starts signing after its lead time.",
+			writeNamed(k.JWT.RotateIssuer)},
+		{"GET", "jwt/rotation/{issuer}", noBody, quick, token, signetAPI, "jwt/rotation/read",
+			"Read the past and scheduled rotation events of an issuer's key.", readNamed(k.JWT.Rotation)},
+		{"POST PUT", "jwt/rotation/{issuer}/cancel", controlBody, commit, token, signetAPI, "jwt/rotation/cancel",
+			"Cancel a pending rotation.", trigger(k.JWT.CancelRotation)},
+		{"POST PUT", "jwt/compromise/{issuer}", controlBody, making, token, signetAPI, "jwt/compromise",
+			"Mark a key version as compromised, immediately and permanently, or preview the effect. Needs sudo.",
+			writeNamed(k.JWT.CompromiseVersion)},
+	}
+}
