@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/raftstore/internal/logfile"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // logStore is raft's log store and stable store. It adds checksums to the log file, and stops the node through the fail
@@ -204,10 +205,12 @@ func (r *logStore) StoreLogs(logs []*raft.Log) error {
 	}
 	r.latency.begin(time.Now())
 	defer func() { r.latency.end(time.Now()) }()
+	testhook.At(testhook.StoringEntries)
 	err := r.write(func() error { return r.db.StoreLogs(summed) })
 	if err == nil && r.appended != nil {
 		var bytes int64
 		for _, l := range logs {
+			testhook.At(testhook.EntryStored, l.Data...)
 			bytes += int64(len(l.Data))
 		}
 		r.appended(bytes)

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/raftstore/internal/logfile"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // purgedFile holds the mark of the last completed Purge.
@@ -30,13 +31,16 @@ func (s *Store) Purge(ctx context.Context, mark uint64, obsolete func(data []byt
 	if s.snapshots.created.Load() == before {
 		return errors.New("raft takes no snapshot before the next write")
 	}
+	testhook.At(testhook.SnapshotWritten)
 	covered, err := s.snapshots.removeOlder()
 	if err != nil {
 		return err
 	}
+	testhook.At(testhook.SnapshotsRemoved)
 	if err := s.logStore.rewrite(s.dir, covered, obsolete); err != nil {
 		return err
 	}
+	testhook.At(testhook.LogReplaced)
 	return s.dir.replace(purgedFile, encodeMark(mark))
 }
 
@@ -74,6 +78,7 @@ func (r *logStore) rewrite(d *dataDir, covered uint64, obsolete func([]byte) boo
 	return errors.Join(copyErr, r.writeLocked(func() error {
 		if copyErr == nil {
 			r.runStart.Store(max(r.runStart.Load(), dropped+1))
+			testhook.At(testhook.LogCopied)
 			if err := d.publish(logFile); err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 const (
@@ -75,7 +76,7 @@ func TestTheSettingsOfAutopilot(t *testing.T) {
 func TestDeadNodesAreCleanedUp(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
-	c := apitest.NewCluster(t, 4, apitest.Runs(smallLimits.Path(t)))
+	c := apitest.NewCluster(t, 4, apitest.Limit(testhook.MinDeadAfter, int64(time.Second)))
 	root := c.Nodes[0].Root()
 	c.Eventually("all nodes are healthy, as each of them says", func() bool {
 		for _, n := range c.Nodes {

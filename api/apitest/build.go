@@ -7,14 +7,10 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// quickCompile halves the compile time of a server variant. It turns off inlining and debug
-// information in this module only, so compiled dependencies are still shared with other builds.
-const quickCompile = "-gcflags=github.com/signet-kms/signet/...=-l -dwarf=false"
-
-// hookedBinary builds the server with both test hooks, once. An environment variable turns each
+// hookedBinary builds the server with the test hooks, once. An environment variable turns each
 // hook on.
 var hookedBinary = sync.OnceValues(func() (string, error) {
-	return daemon.Build(daemon.BuildOptions{Flags: []string{quickCompile, "-tags", "signet_testhook,signet_testclock"}})
+	return daemon.Build(daemon.BuildOptions{Flags: []string{"-tags", daemon.HookTag}})
 })
 
 // Binary returns the path of the signet binary. The path is valid until the test process exits.
@@ -31,3 +27,18 @@ func executable(t testing.TB, build func() (string, error)) string {
 	}
 	return path
 }
+
+// skipSecondBuild skips a test under -short, which builds only the ordinary server.
+func skipSecondBuild(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short: needs another build of the server")
+	}
+}
+
+// RunWith selects the binary for the node's next start. "" selects the default, which is the hooked
+// build if an option needs it.
+func (n *Node) RunWith(binary string) { n.binary = binary }
+
+// Runs makes nodes use the given binary from their first start. See [Commit].
+func Runs(binary string) Option { return func(o *options) { o.binary = binary } }

@@ -7,12 +7,27 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // errNoHistory means that a commit is not available, as in a shallow clone or a source archive.
 var errNoHistory = errors.New("the commit is not in the history of this checkout")
+
+// Release is the server of an earlier commit.
+type Release struct{ binary func() (string, error) }
+
+// Path returns the path of the binary, like [Binary]. It skips the test under -short, and if the
+// commit is missing from the repository.
+func (r *Release) Path(t testing.TB) string {
+	t.Helper()
+	skipSecondBuild(t)
+	if _, err := r.binary(); errors.Is(err, errNoHistory) {
+		t.Skip(err)
+	}
+	return executable(t, r.binary)
+}
 
 // Commit returns a server binary built from the given git commit. It is built on first use.
 func Commit(hash string) *Release {
@@ -42,6 +57,8 @@ func buildCommit(hash string) (string, error) {
 			return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
 		}
 	}
+	// Without inlining and debug information, the module compiles in half the time.
+	const quickCompile = "-gcflags=github.com/signet-kms/signet/...=-l -dwarf=false"
 	// -trimpath lets builds in different temporary directories share the build cache.
 	return daemon.Build(daemon.BuildOptions{Dir: dir, Flags: []string{quickCompile, "-trimpath"}})
 }

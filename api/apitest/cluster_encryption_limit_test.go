@@ -10,6 +10,16 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
+)
+
+// The nodes of this test count each encryption half a million times, so that it can reach the limits.
+const (
+	encryptionWeight = 1 << 19
+	encryptionLimit  = stored.MaxEncryptions / encryptionWeight
+	rotateThreshold  = stored.RotateEncryptions / encryptionWeight
+	encryptionBlock  = 32
 )
 
 // encryptions tallies the results of concurrent clients that use one key on all nodes.
@@ -76,7 +86,7 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 func TestEncryptionLimitHoldsAcrossNodes(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
-	c := apitest.NewCluster(t, 3, apitest.Runs(smallLimits.Path(t)))
+	c := apitest.NewCluster(t, 3, apitest.Limit(testhook.EncryptionBlock, encryptionBlock*encryptionWeight), apitest.Limit(testhook.EncryptionsPerBlock, encryptionBlock))
 	root := c.Nodes[0].Root()
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
@@ -99,7 +109,7 @@ func TestEncryptionLimitHoldsAcrossNodes(t *testing.T) {
 	}
 	const last = 4
 	ended := make(chan *encryptions, 1)
-	go func() { ended <- encrypt(ctx, c, "box", 10, last) }()
+	go func() { ended <- encrypt(ctx, c, "box", 20, last) }()
 	c.Eventually("the key rotates", func() bool { return latest() >= 2 })
 	leader := c.Leader()
 	leader.Kill()
@@ -122,8 +132,8 @@ func TestEncryptionLimitHoldsAcrossNodes(t *testing.T) {
 		for _, r := range records {
 			if r.Operation == "transit/reserve-encryptions" && r.Type == "intent" && r.Key == "box" {
 				count, _ := strconv.Atoi(r.Fields["count"])
-				booked[int(r.KeyVersion)] += count
-				total += count
+				booked[int(r.KeyVersion)] += count / encryptionWeight
+				total += count / encryptionWeight
 			}
 		}
 	}

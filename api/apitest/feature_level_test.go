@@ -6,30 +6,19 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
-// Feature levels of this build and of nextRelease.
+// The older release of these tests is this build, held at the level before rate limits could count
+// items. The next release is this build as it is.
 const (
-	currentLevel = 7
-	nextLevel    = currentLevel + 1
+	currentLevel = 6
+	itemsLevel   = 7
+	nextLevel    = int64(state.Level)
 )
 
-// nextRelease simulates a future release, whose feature level is one higher. It stores rate limits
-// with a new raft command that the current build does not know.
-var nextRelease = apitest.Changed(
-	apitest.Edit{File: "kms/state/level.go", Old: fmt.Sprintln("const Level uint64 =", currentLevel), New: fmt.Sprintln("const Level uint64 =", nextLevel)},
-	apitest.Edit{File: "kms/state/command.go", Old: "\tKindPutQuota ", New: "\tKindPutNextQuota Kind = 250\n\tKindPutQuota "},
-	apitest.Edit{File: "kms/state/command.go", Old: "// KindOf returns", New: nextCommand + "// KindOf returns"},
-	apitest.Edit{File: "kms/state/command.go", Old: "\tKindPutQuota:", New: "\tKindPutNextQuota: {empty[PutNextQuota], Level, noBarrier},\n\tKindPutQuota:"},
-	apitest.Edit{File: "kms/quota/quota.go", Old: "&state.PutQuota{", New: "&state.PutNextQuota{"},
-)
-
-const nextCommand = `// PutNextQuota is PutQuota.
-type PutNextQuota PutQuota
-
-func (c *PutNextQuota) apply(tx *txn) error { return (&PutQuota{c.Quota}).apply(tx) }
-
-`
+func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, currentLevel) }
 
 const tooOld = "this build is too old for the cluster"
 
@@ -38,17 +27,17 @@ const tooOld = "this build is too old for the cluster"
 func TestRollingUpgrade(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
-	next := nextRelease.Path(t)
-	c := apitest.NewCluster(t, 3)
+	next := apitest.Binary(t)
+	c := apitest.NewCluster(t, 3, olderRelease())
 	root := c.Nodes[0].Root()
 	load := newSDKLoad(t, c, 2)
-	limit := func(n *apitest.Node) apitest.Reply {
-		return n.DoRetrying("POST", "sys/quotas/rate-limit/all", root, object{"rate": 1e9})
+	limit := func(n *apitest.Node, items bool) apitest.Reply {
+		return n.DoRetrying("POST", "sys/quotas/rate-limit/all", root, object{"rate": 1e9, "count_items": items})
 	}
 	if got := levels(t, c.Nodes[0]); got["cluster"] != currentLevel || got["n1"] != currentLevel || got["n3"] != currentLevel {
 		t.Errorf("levels at first: %v", got)
 	}
-	wantStatus(t, limit(c.Nodes[2]), 204)
+	wantStatus(t, limit(c.Nodes[2], false), 204)
 	upgrade := func(n *apitest.Node, to string) {
 		n.Stop()
 		n.RunWith(to)
@@ -61,18 +50,18 @@ func TestRollingUpgrade(t *testing.T) {
 		upgrade(n, next)
 		old := c.Nodes[i+1]
 		for _, upgraded := range c.Nodes[:i+1] {
-			r := wantError(t, limit(upgraded), 400, "cluster_level")
-			wantText(t, r, fmt.Sprintf("feature level %d of the cluster, which is at %d", nextLevel, currentLevel))
+			r := wantError(t, limit(upgraded, true), 400, "cluster_level")
+			wantText(t, r, fmt.Sprintf("feature level %d of the cluster, which is at %d", itemsLevel, currentLevel))
 			wantText(t, r, "node "+old.ID()+" (version ")
 		}
-		wantStatus(t, limit(old), 204) // a node with the old build can still set a rate limit
+		wantStatus(t, limit(old, false), 204) // a node with the old build can still set a rate limit
 	}
 	// Transfer leadership to a node with the old build, then to one with the new build. Each new
 	// leader must learn which feature levels the other nodes support.
 	for _, n := range []*apitest.Node{c.Nodes[2], c.Nodes[0]} {
 		c.TransferTo(n)
 		load.awaitCalls(30)
-		wantError(t, limit(c.Nodes[1]), 400, "cluster_level")
+		wantError(t, limit(c.Nodes[1], true), 400, "cluster_level")
 	}
 	if got := levels(t, c.Nodes[2]); got["cluster"] != currentLevel || got["n1"] != nextLevel || got["n3"] != currentLevel {
 		t.Errorf("levels of a mixed cluster: %v", got)
@@ -80,7 +69,7 @@ func TestRollingUpgrade(t *testing.T) {
 	upgrade(c.Nodes[2], next)
 	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == nextLevel })
 	for _, n := range c.Nodes {
-		wantStatus(t, limit(n), 204)
+		wantStatus(t, limit(n, true), 204)
 	}
 	load.awaitCalls(30)
 	load.finish()
@@ -97,7 +86,7 @@ func TestRollingUpgrade(t *testing.T) {
 	back.Start()
 	c.Unseal(back)
 	c.Settle()
-	stranger := c.Add("n4")
+	stranger := c.Add("n4", olderRelease())
 	stranger.Start()
 	token := c.JoinToken("n4", true)
 	leader := c.Leader()
@@ -116,15 +105,15 @@ func TestRollingUpgrade(t *testing.T) {
 func TestStandaloneNodeUpgrade(t *testing.T) {
 	skipIfShort(t, needsBuild)
 	t.Parallel()
-	next := nextRelease.Path(t)
-	n := apitest.New(t)
+	next := apitest.Binary(t)
+	n := apitest.New(t, olderRelease())
 	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e9}), 204)
 	n.Stop()
 	n.RunWith(next)
 	n.Start()
 	n.Unseal()
 	// This request needs the new feature level, and waits until the node has raised it.
-	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8}), 204)
+	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8, "count_items": true}), 204)
 	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != nextLevel {
 		t.Errorf("health: %s", h)
 	}

@@ -2,8 +2,6 @@ package apitest_test
 
 import (
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // Each subtest tries a known attack on codes and refresh tokens, and shows that the rule against it
@@ -347,31 +346,18 @@ func guardRefreshRaceTwoNodes(t *testing.T) {
 	}
 }
 
-// guardHoldingServer can pause a refresh between its commit and its signature. If the file "hold" is
-// next to its configuration, it renames it to "held" and waits until that is removed.
-var guardHoldingServer = apitest.Changed(
-	apitest.Edit{File: "kms/jwt/token_turn.go", Old: "import (", New: `import (holdOS "os"; holdTime "time";`},
-	apitest.Edit{File: "kms/jwt/token_turn.go", Old: "r, ok := result.(*grant.Result)", New: `
-		for err := holdOS.Rename(holdOS.TempDir()+"/hold", holdOS.TempDir()+"/held"); err == nil; _, err = holdOS.Stat(holdOS.TempDir() + "/held") {
-			holdTime.Sleep(10 * holdTime.Millisecond)
-		}
-		r, ok := result.(*grant.Result)`},
-)
-
 // A refresh that is committed before a revocation yields no token, even if it signs in a second that
 // the revocation no longer covers.
 func guardLateSignatureAfterEnd(t *testing.T) {
-	n := guardIssuer(apitest.New(t, apitest.Durability("os"), apitest.Runs(guardHoldingServer.Path(t))))
+	n := guardIssuer(apitest.New(t, apitest.Durability("os"), apitest.Hooked()))
 	refresh := guardRefresh("shop", guardLogin("shop", t.Name()).granted(t, n).refresh)
-	dir := filepath.Dir(n.ConfigFile())
-	held := filepath.Join(dir, "held")
-	writeFile(t, filepath.Join(dir, "hold"), nil)
+	n.HoldAt(testhook.RefreshCommitted)
 
 	var late apitest.Reply
 	var failure error
 	var wg sync.WaitGroup
 	release := func() {
-		_ = os.Remove(held) // already gone on the second call
+		n.Release(testhook.RefreshCommitted)
 		wg.Wait()
 	}
 	defer release()
@@ -380,7 +366,7 @@ func guardLateSignatureAfterEnd(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 	})
-	eventually(t, "the refresh is committed", func() bool { _, err := os.Stat(held); return err == nil })
+	eventually(t, "the refresh is committed", func() bool { return n.Held(testhook.RefreshCommitted) })
 	end := n.Must("jwt/revoke/acme", object{"sub": t.Name(), "client_id": "shop"})
 	time.Sleep(time.Until(time.Unix(number(t, end, "data", "issued_before"), 0)))
 	release()

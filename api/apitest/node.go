@@ -87,6 +87,9 @@ func newNode(t testing.TB, opts []Option) *Node {
 	}
 	n.o.complete(n.dir)
 	n.binary = n.o.binary
+	if n.o.hooked {
+		skipSecondBuild(t)
+	}
 	if n.o.clocked {
 		n.SetClock(0)
 	}

@@ -9,21 +9,22 @@ import (
 type Option func(*options)
 
 type options struct {
-	shares, threshold int
-	stage             stage
-	durability        string
-	dataDir, auditDir string // both default to paths in the test's temporary directory
-	cert, key         string // paths of the TLS certificate and key; "" disables TLS
-	hooked            bool
-	clocked           bool
-	seal              string // seal blocks of the configuration; "" means unsealing with shares
-	audit             string // additional lines for the audit block
-	dev               bool
-	listen            string // API address; default: a new port at every start
-	network           *Network
-	under             string // parent directory of the cluster nodes' data and audit logs
-	binary            string // path of a server binary to run instead of the default build
-	connections       int    // max_connections; 0 means the default
+	shares, threshold   int
+	stage               stage
+	durability          string
+	dataDir, auditDir   string // both default to paths in the test's temporary directory
+	cert, key           string // paths of the TLS certificate and key; "" disables TLS
+	hooked              bool   // run the build with test hooks
+	recordKeys, clocked bool
+	limits              []string // NAME=VALUE
+	seal                string   // seal blocks of the configuration; "" means unsealing with shares
+	audit               string   // additional lines for the audit block
+	dev                 bool
+	listen              string // API address; default: a new port at every start
+	network             *Network
+	under               string // parent directory of the cluster nodes' data and audit logs
+	binary              string // path of a server binary to run instead of the default build
+	connections         int    // max_connections; 0 means the default
 }
 
 // stage is the state in which New leaves a node.
@@ -69,13 +70,6 @@ func Under(dir string) Option { return func(o *options) { o.under = dir } }
 
 // In puts each cluster node in its own network namespace within the network w.
 func In(w *Network) Option { return func(o *options) { o.network = w } }
-
-// RecordKeys runs a server built with the signet_testhook tag. That server writes every private key
-// it generates to the file [Node.KeyRecord], so that a test can scan for leaks.
-func RecordKeys() Option { return func(o *options) { o.hooked = true } }
-
-// Clocked runs a server built with the signet_testclock tag, which enables SetClock.
-func Clocked() Option { return func(o *options) { o.clocked = true } }
 
 // SealedBy configures auto-unseal with the given seal blocks. The node's shares are then recovery
 // shares.

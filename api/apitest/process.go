@@ -61,7 +61,7 @@ func (n *Node) start() error {
 func (n *Node) processOptions() daemon.Options {
 	n.t.Helper()
 	binary := daemon.Binary
-	if n.o.hooked || n.o.clocked {
+	if n.o.hooked {
 		binary = hookedBinary
 	}
 	o := daemon.Options{
@@ -75,28 +75,9 @@ func (n *Node) processOptions() daemon.Options {
 		o.Args = daemon.DevArgs(n.root)
 	}
 	if n.o.hooked {
-		o.Env = append(o.Env, "SIGNET_TEST_KEYRING_RECORD="+n.KeyRecord())
-	}
-	if n.o.clocked {
-		o.Env = append(o.Env, "SIGNET_TESTCLOCK="+n.clockFile())
+		o.Env = append(o.Env, n.hookEnv()...)
 	}
 	return o
-}
-
-func (n *Node) clockFile() string { return filepath.Join(n.dir, "clock") }
-
-// SetClock sets how far the node's clock runs ahead of the machine's. The offset may be negative,
-// and may change while the node is running. The node must have the [Clocked] option.
-func (n *Node) SetClock(ahead time.Duration) {
-	n.t.Helper()
-	next := n.clockFile() + ".next" // write and then rename, so that the node never reads a partial file
-	err := os.WriteFile(next, []byte(ahead.String()), 0o600)
-	if err == nil {
-		err = os.Rename(next, n.clockFile())
-	}
-	if err != nil {
-		n.t.Fatal(err)
-	}
 }
 
 // findDevDirs locates a development node's temporary directory.

@@ -1,57 +1,37 @@
 package apitest_test
 
 import (
-	"bytes"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
-// crashPoint is a place inside the server. A binary from crashingServer kills itself there if a
-// file with the point's name is next to its configuration.
+// crashPoint is a step of a rekey. Without who it lies between two requests, else inside the server.
 type crashPoint struct {
-	name, file, before string
-	who                string // the node that reaches the point: "host" of the ceremony, "leader" or "any"
+	name testhook.Point
+	who  string // the node that reaches the point: "host" of the ceremony, "leader" or "any"
 }
 
 func rekeyCrashPoints() []crashPoint {
 	return []crashPoint{
-		{"intent recorded", "kms/ceremony/rekey_switch.go", "err = s.rootKey.Switch(", "host"},
-		{"key received", "kms/internal/rootkey/switch.go", "return nil, s.expect(d)", "any"},
-		{"key distributed", "kms/internal/rootkey/switch.go", "err = s.node.Proposer.CommitRekey(", "leader"},
-		{"entry built", "kms/internal/replica/rekey.go", "_, err = p.store.Propose(ctx, entry)", "leader"},
-		{"entry stored", "raftstore/logstore.go", "if err == nil && r.appended != nil {", "any"},
-		{"entry committed", "kms/internal/machine/rekey.go", "if next.Rekey.After != m.lastIndex() {", "any"},
-		{"entry applied", "kms/ceremony/rekey_switch.go", "if recordErr := s.node.Record(a, err)", "host"},
-		{"keys re-encrypted", "kms/internal/rootkey/cleanup.go", "if err := s.commitResealed(ctx, cmd)", "leader"},
-		{"snapshot written", "raftstore/purge.go", "covered, err := s.snapshots.removeOlder()", "any"},
-		{"snapshots removed", "raftstore/purge.go", "if err := s.logStore.rewrite(", "any"},
-		{"log copied", "raftstore/purge.go", "if err := d.publish(logFile)", "any"},
-		{"log replaced", "raftstore/purge.go", "return s.dir.replace(purgedFile", "any"},
+		{testhook.RekeyIntentRecorded, "host"},
+		{testhook.RootKeyReceived, "any"},
+		{testhook.RootKeyDistributed, "leader"},
+		{testhook.RekeyEntryBuilt, "leader"},
+		{testhook.EntryStored, "any"},
+		{testhook.RekeyEntryCommitted, "any"},
+		{testhook.RekeyEntryApplied, "host"},
+		{testhook.KeysReencrypted, "leader"},
+		{testhook.SnapshotWritten, "any"},
+		{testhook.SnapshotsRemoved, "any"},
+		{testhook.LogCopied, "any"},
+		{testhook.LogReplaced, "any"},
 	}
-}
-
-func crashingServer() *apitest.Release {
-	var edits []apitest.Edit
-	imported := map[string]bool{}
-	for _, p := range rekeyCrashPoints() {
-		if !imported[p.file] {
-			edits = append(edits, apitest.Edit{File: p.file, Old: "import (", New: `import (crash "syscall";`})
-		}
-		imported[p.file] = true
-		when := "true"
-		if p.name == "entry stored" { // every write passes this point, so wait for the rekey's entry
-			when = fmt.Sprintf("len(logs[len(logs)-1].Data) > 1 && logs[len(logs)-1].Data[1] == %d", logentry.PartRekey)
-		}
-		hook := fmt.Sprintf("if dir, _ := crash.Getenv(\"TMPDIR\"); %s && crash.Unlink(dir+%q) == nil { crash.Kill(crash.Getpid(), 9); select {} }\n", when, "/"+p.name)
-		edits = append(edits, apitest.Edit{File: p.file, Old: p.before, New: hook + p.before})
-	}
-	return apitest.Changed(edits...)
 }
 
 // Each round kills a node at one step of a rekey, and then kills all nodes. Exactly one set of
@@ -62,14 +42,9 @@ func TestKillAtEachStepOfRekey(t *testing.T) {
 	t.Parallel()
 	steps := []crashPoint{{name: "all old shares"}, {name: "last request"}, {name: "finished"}}
 	opts, passes := []apitest.Option{apitest.Shares(3, 2)}, 1
-	for _, p := range rekeyCrashPoints() {
-		if bytes.Count(readFile(t, "../../"+p.file), []byte(p.before)) != 1 {
-			t.Fatalf("the crash point %q is no longer in %s", p.name, p.file)
-		}
-	}
 	if long() {
 		steps = slices.Concat(steps, []crashPoint{{name: "started"}, {name: "one old share"}, {name: "one new share"}}, rekeyCrashPoints())
-		opts, passes = append(opts, apitest.Runs(crashingServer().Path(t))), 6
+		opts, passes = append(opts, apitest.Hooked()), 6
 	}
 	for pass := range passes {
 		t.Run(fmt.Sprint(pass), func(t *testing.T) {
@@ -138,7 +113,7 @@ func (r *killRound) run() {
 // It reports whether the host acknowledged the switch.
 func (r *killRound) interrupt(k *rekeyRun) (acknowledged bool) {
 	for _, s := range []struct {
-		name string
+		name testhook.Point
 		do   func()
 	}{
 		{"started", func() {}},
@@ -159,8 +134,11 @@ func (r *killRound) interrupt(k *rekeyRun) (acknowledged bool) {
 }
 
 func (r *killRound) sendLast(k *rekeyRun) bool {
-	if r.step.file != "" {
-		writeFile(r.t, filepath.Join(filepath.Dir(r.victim.ConfigFile()), r.step.name), nil)
+	switch {
+	case r.step.name == testhook.EntryStored: // every write passes this point, so wait for the rekey's entry
+		r.victim.CrashAt(r.step.name, logentry.EncodeEntry(logentry.Part{Kind: logentry.PartRekey})[:2]...)
+	case r.step.who != "":
+		r.victim.CrashAt(r.step.name)
 	}
 	status := make(chan int, 1)
 	go func() {
@@ -174,8 +152,8 @@ func (r *killRound) sendLast(k *rekeyRun) bool {
 		}
 	}()
 	switch {
-	case r.step.file != "":
-		r.c.Eventually(r.victim.ID()+" reaches "+r.step.name, r.victim.Exited)
+	case r.step.who != "":
+		r.c.Eventually(r.victim.ID()+" reaches "+string(r.step.name), r.victim.Exited)
 		r.victim.Exit()
 	case r.step.name == "last request":
 		time.Sleep(time.Duration(r.variant) * 2 * time.Millisecond)

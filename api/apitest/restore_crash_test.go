@@ -40,7 +40,7 @@ func stagedPieces(n *apitest.Node) int {
 func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
-	c := apitest.NewCluster(t, 3)
+	c := apitest.NewCluster(t, 3, apitest.Clocked())
 	root := c.Nodes[0].Root()
 	fillState(c.Leader(), 16)
 	c.Leader().Must("sys/policies/acl/lost", object{"policy": `path "a" { capabilities = ["read"] }`})
@@ -94,8 +94,10 @@ func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 		c.Settle()
 		if stagedPieces(c.Leader()) > 0 {
 			wantError(t, c.Leader().Post(restorePath+"-force", root, raw), 503, "overloaded")
-			time.Sleep(16 * time.Second) // wait until the abandoned restore stops blocking new ones
-			wantStatus(t, c.Leader().Post(restorePath+"-force", root, raw), 200)
+			for _, n := range c.Nodes { // an abandoned restore blocks new ones for 15 s
+				n.SetClock(time.Duration(round+1) * 16 * time.Second)
+			}
+			wantStatus(t, c.Leader().DoRetrying("POST", restorePath+"-force", root, raw), 200)
 		}
 	}
 }

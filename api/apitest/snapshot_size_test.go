@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // If a backup is too large to restore into a running cluster, the save, verify and restore
@@ -16,7 +17,7 @@ func TestOversizedBackup(t *testing.T) {
 	skipIfShort(t, needsCluster)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
-	c := apitest.NewCluster(t, 1, apitest.Runs(smallLimits.Path(t)))
+	c := apitest.NewCluster(t, 1, apitest.Limit(testhook.MaxRestorable, 512<<10))
 	n := c.Nodes[0]
 	n.Stop()
 	n.Configure(fmt.Sprintf("snapshots {\n  directory = %q\n  every = \"1s\"\n  keep = 2\n}", dir))
@@ -29,7 +30,7 @@ func TestOversizedBackup(t *testing.T) {
 		}
 	}
 	const header = "X-Signet-Warning"
-	fill(0, 6) // keep the state below this build's restore limit of 512 KiB
+	fill(0, 6) // keep the state below the restore limit
 	short := n.Get("sys/storage/raft/snapshot", n.Root())
 	if short.Header.Get(header) != "" || strings.Contains(string(verify(n, short.Body).Body), "long") {
 		t.Errorf("a warning of a backup that is not too long: %v", short.Header)

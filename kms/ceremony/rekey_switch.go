@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -52,7 +53,9 @@ func (s *Service) switchTo(ctx context.Context, c *node.Call, d *seal.Draft, t *
 	if err := a.Intent(hex.EncodeToString(random.ProposalID())); err != nil {
 		return translate.Error(err)
 	}
+	testhook.At(testhook.RekeyIntentRecorded)
 	err = s.rootKey.Switch(ctx, d, rootkey.Conditions{Caller: c.Authority(), Rights: c.Rights(), Revision: current.Revision})
+	testhook.At(testhook.RekeyEntryApplied)
 	if recordErr := s.node.Record(a, err); recordErr != nil && err == nil {
 		err = c.WarnUnrecorded("the rekey", recordErr)
 	}

@@ -1,4 +1,4 @@
-//go:build !signet_testclock
+//go:build !signet_testhook
 
 package clock
 
@@ -14,7 +14,7 @@ import (
 
 const variable = "SIGNET_TESTCLOCK"
 
-// A build without the signet_testclock tag ignores SIGNET_TESTCLOCK, and none of its code names the
+// A build without the signet_testhook tag ignores SIGNET_TESTCLOCK, and none of its code names the
 // variable.
 func TestNormalBuildIgnoresTestClock(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "clock")
@@ -43,13 +43,13 @@ func TestNormalBuildIgnoresTestClock(t *testing.T) {
 	}
 }
 
-// This test runs TestSettingClockKeepsMonotonicReading in a separate build with the signet_testclock tag.
+// This test runs TestSettingClockKeepsMonotonicReading in a separate build with the signet_testhook tag.
 func TestTheClockOfATestBuild(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds the package a second time")
 	}
-	out, err := exec.Command("go", "test", "-count=1", "-vet=off", "-v", "-tags", "signet_testclock", "-run", "^TestSettingClockKeepsMonotonicReading$", ".").CombinedOutput()
+	out, err := exec.Command("go", "test", "-count=1", "-vet=off", "-v", "-tags", "signet_testhook", "-run", "^TestSettingClockKeepsMonotonicReading$", ".").CombinedOutput()
 	if err != nil || !bytes.Contains(out, []byte("--- PASS: TestSettingClockKeepsMonotonicReading")) {
 		t.Errorf("%v\n%s", err, out)
 	}

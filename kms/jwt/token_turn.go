@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // turn exchanges an authorization code or a refresh token (RFC 6749, sections 4.1.3 and 6). The
@@ -166,6 +167,7 @@ func refuseGrant(a *gate.Admission, reason string) error {
 
 // turned acts on the log's decision.
 func (w *session) turned(a *gate.Admission, result any) error {
+	testhook.At(testhook.RefreshCommitted)
 	r, ok := result.(*grant.Result)
 	if !ok {
 		return errs.OutcomeUnknown

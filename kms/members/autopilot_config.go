@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // AutopilotState returns the leader's view of the cluster's health. Any node accepts the call. The
@@ -112,7 +113,7 @@ func checkAutopilot(a stored.Autopilot) error {
 	switch {
 	case max(dead, contact, stable) > maxAutopilotDuration:
 		return bad("durations must not exceed a year")
-	case dead < minDeadAfter:
+	case dead < testhook.Limit(testhook.MinDeadAfter, minDeadAfter):
 		return bad("dead_server_last_contact_threshold must be at least %v, to allow for restarts", minDeadAfter)
 	case contact < minLastContact:
 		return bad("last_contact_threshold must be at least 1ms")

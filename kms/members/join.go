@@ -10,9 +10,9 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/clusterca"
+	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -56,7 +56,7 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	}
 	id := s.store.Identity()
 	req := &AdmitRequest{
-		TokenID: tokenID, NodeID: id.NodeID, Incarnation: id.Incarnation, CSR: csr, Address: s.cfg.Store.Address, APIAddress: s.cfg.APIAddr, Level: state.Level,
+		TokenID: tokenID, NodeID: id.NodeID, Incarnation: id.Incarnation, CSR: csr, Address: s.cfg.Store.Address, APIAddress: s.cfg.APIAddr, Level: machine.BuildLevel(),
 	}
 	key := joinHash(tokenID, secret)
 	req.Proof = req.proof(key)
@@ -77,7 +77,7 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	if !hmac.Equal(resp.Proof, resp.proof(key, req)) {
 		return wrongCluster
 	}
-	if err := raftstore.CheckLevel(resp.Roster, state.Level); err != nil {
+	if err := raftstore.CheckLevel(resp.Roster, machine.BuildLevel()); err != nil {
 		return translate.Error(err)
 	}
 	membership, err := raftstore.ParseMemberList(resp.Roster)

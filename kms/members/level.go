@@ -17,7 +17,7 @@ import (
 // a member is later downgraded to a build without that level, the member shuts down on reaching the
 // command in its raft log.
 func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
-	if v.Membership.Level >= state.Level || time.Since(s.loop.lastLevelPoll) < levelPollInterval {
+	if v.Membership.Level >= machine.BuildLevel() || time.Since(s.loop.lastLevelPoll) < levelPollInterval {
 		return nil
 	}
 	s.loop.lastLevelPoll = time.Now()
@@ -29,7 +29,7 @@ func (s *Service) raiseLevel(ctx context.Context, v *replica.View) error {
 	if level <= v.Membership.Level {
 		if text := strings.Join(old, ", "); text != s.loop.levelBlockers {
 			s.loop.levelBlockers = text
-			s.log.Warn("the feature level of the cluster stays until every node is upgraded, or removed", "level", v.Membership.Level, "of_this_build", state.Level, "waits_for", text)
+			s.log.Warn("the feature level of the cluster stays until every node is upgraded, or removed", "level", v.Membership.Level, "of_this_build", machine.BuildLevel(), "waits_for", text)
 		}
 		return nil
 	}

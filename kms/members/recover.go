@@ -24,7 +24,7 @@ type Recovery struct {
 
 // OpenRecovery locks a node's data directory. It returns the errors of raftstore.OpenRecovery.
 func OpenRecovery(cfg config.Config) (*Recovery, error) {
-	cfg.Store.Level = state.Level
+	cfg.Store.Level = machine.BuildLevel()
 	store, err := raftstore.OpenRecovery(cfg.Store, machine.NewDetached())
 	if err != nil {
 		return nil, err

@@ -141,7 +141,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 		root = credential.TokenOf(req.RootToken)
 	}
 	entry, err := s.genesisEntry(record, opened.Barrier(), &state.Genesis{
-		Cluster: cluster, Level: state.Level,
+		Cluster: cluster, Level: machine.BuildLevel(),
 		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
 		Default: stored.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
 		Root:    root.AsRoot(now),
@@ -215,7 +215,7 @@ func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Re
 }
 
 func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, now int64) ([]byte, error) {
-	first := &raftstore.MemberList{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: state.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
+	first := &raftstore.MemberList{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: machine.BuildLevel(), Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
 	membership, err := first.Marshal()
 	if err != nil {
 		return nil, err

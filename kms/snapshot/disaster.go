@@ -209,8 +209,8 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	if !bytes.Equal(sum.Sum(nil), r.info.SHA256) { // the file changed since NewDisasterRestore read it
 		return nil, errs.Errorf(errs.BadSnapshot, "it changed while it was read")
 	}
-	if level := b.state.Membership.Level; level > state.Level {
-		return nil, errs.Errorf(errs.ClusterLevel, "the backup is from a cluster at feature level %d, and this build knows levels up to %d: use a later version", level, state.Level)
+	if level := b.state.Membership.Level; level > machine.BuildLevel() {
+		return nil, errs.Errorf(errs.ClusterLevel, "the backup is from a cluster at feature level %d, and this build knows levels up to %d: use a later version", level, machine.BuildLevel())
 	}
 	r.state = b.state
 	if r.tombstones != nil {

@@ -187,7 +187,7 @@ func (j *restoreJob) explain(err error) error {
 // encode encodes the backup's state and splits the result into pieces for replication. It also
 // tries decoding the result, because a decoding failure in the state machine would stop every node.
 func (j *restoreJob) encode(ctx context.Context) error {
-	if w := sizeWarning(j.b.state, j.b.meta.StateSize, state.Level); w != "" {
+	if w := sizeWarning(j.b.state, j.b.meta.StateSize, machine.BuildLevel()); w != "" {
 		return errs.Errorf(errs.BadSnapshot, "%s", w)
 	}
 	var buf bytes.Buffer

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // The smallest and largest number of encryptions that a node reserves at a time.
@@ -72,11 +73,11 @@ func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	if b.tryConsume() {
 		return nil // another request reserved a block while we waited
 	}
-	b.block = min(2*b.block, maxBlock)
+	b.block = testhook.Limit(testhook.EncryptionBlock, min(2*b.block, maxBlock))
 	if err := s.reserveBlock(c, v, b.block); err != nil {
 		return err
 	}
-	b.left.Add(int64(b.block) - 1) // the caller uses one encryption of the new block right away
+	b.left.Add(testhook.Limit(testhook.EncryptionsPerBlock, int64(b.block)) - 1) // the caller uses one encryption of the new block right away
 	return nil
 }
 

@@ -3,37 +3,13 @@ package faultrun
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
-// stalling is a server that is patched to inject disk faults at an exact point, such as when a new
-// leader stores its first entry. Marker files control the faults.
-//
-// While raft.db.stalls exists, writes to the raft log block. A blocked write creates raft.db.waits,
-// which the test can watch for. If raft.db.dies exists, the process kills itself after storing an
-// entry and before replicating it.
-var stalling = apitest.Changed(
-	apitest.Edit{File: "raftstore/logstore.go", Old: "\t\"runtime/debug\"\n", New: "\t\"os\"\n\t\"runtime/debug\"\n\t\"syscall\"\n"},
-	apitest.Edit{File: "raftstore/logstore.go", Old: "return r.db.StoreLogs(summed) })\n", New: `
-		for _, err := os.Stat(r.path + ".stalls"); err == nil; _, err = os.Stat(r.path + ".stalls") {
-			_ = os.WriteFile(r.path+".waits", nil, 0o600)
-			time.Sleep(5 * time.Millisecond)
-		}
-		return r.db.StoreLogs(summed)
-	})
-	if _, dies := os.Stat(r.path + ".dies"); dies == nil {
-		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
-		select {}
-	}
-`},
-)
-
-func stallingDisks(r *run) []apitest.Option {
-	return []apitest.Option{apitest.Runs(stalling.Path(r.t))}
-}
+func hooked(*run) []apitest.Option { return []apitest.Option{apitest.Hooked()} }
 
 // returningLeader checks that a former leader does not mistake its unreplicated entries for
 // committed ones. It kills a leader that has such entries, and stalls the new leader's disk until
@@ -44,18 +20,17 @@ func returningLeader(r *run) {
 	for range *kills {
 		old := r.leader()
 		others := r.others(old)
-		r.setDiskFault(old, "dies")
+		old.CrashAt(testhook.EntryStored) // before it can replicate the entry
 		r.eventually("the leader dies with its next entry", old.Exited)
 		at := time.Now()
 		for _, n := range others {
-			r.setDiskFault(n, "stalls")
+			n.HoldAt(testhook.StoringEntries)
 		}
 		old.Kill()
-		r.clearDiskFault(old, "dies")
 		var next *apitest.Node
 		r.eventually("another node leads, and waits for its disk", func() bool {
 			for _, n := range others {
-				if _, err := os.Stat(logFile(r, n) + ".waits"); err == nil {
+				if n.Held(testhook.StoringEntries) {
 					next = n
 				}
 			}
@@ -63,13 +38,12 @@ func returningLeader(r *run) {
 		})
 		for _, n := range others {
 			if n != next {
-				r.clearDiskFault(n, "stalls")
+				n.Release(testhook.StoringEntries)
 			}
 		}
 		time.Sleep(1300 * time.Millisecond) // keep the old leader down, so that the new one backs off and is slow to replicate to it
 		old.Start()
-		r.clearDiskFault(next, "stalls")
-		r.clearDiskFault(next, "waits")
+		next.Release(testhook.StoringEntries)
 		r.measureRecovery(at, others)
 		r.eventually("the old leader serves, or stops", func() bool { return old.Exited() || r.serves(old) })
 		if old.Exited() {
@@ -94,20 +68,6 @@ func (r *run) awaitWrites() {
 	}
 	before := acked()
 	r.eventually("the clients go on", func() bool { return acked() >= before+20 })
-}
-
-func (r *run) setDiskFault(n *apitest.Node, how string) {
-	r.t.Helper()
-	if err := os.WriteFile(logFile(r, n)+"."+how, nil, 0o600); err != nil {
-		r.t.Fatal(err)
-	}
-}
-
-func (r *run) clearDiskFault(n *apitest.Node, how string) {
-	r.t.Helper()
-	if err := os.Remove(logFile(r, n) + "." + how); err != nil {
-		r.t.Fatal(err)
-	}
 }
 
 // serves reports whether a node is serving requests. If the node is sealed, serves submits the

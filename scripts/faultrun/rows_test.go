@@ -39,7 +39,7 @@ func rows() []row {
 		{name: "audit disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.others(r.leader())[0], "audit") }},
 		{name: "audit log blocked on leader", inject: func(r *run) { n := r.leader(); r.slowSync(n, n.AuditLog(), 20*time.Second, 10*time.Second) }},
 		{name: "slow disk on leader", inject: slowLeader},
-		{name: "old leader returns while the new one's disk stalls", prepare: []func(*run) []apitest.Option{stallingDisks}, inject: returningLeader},
+		{name: "old leader returns while the new one's disk stalls", prepare: []func(*run) []apitest.Option{hooked}, inject: returningLeader},
 		{name: "fsync of the log fails on leader", inject: func(r *run) { n := r.leader(); syncFails(r, n, logFile(r, n)) }},
 		{name: "fsync of the log fails on follower", inject: func(r *run) { n := r.others(r.leader())[0]; syncFails(r, n, logFile(r, n)) }},
 		{name: "fsync of the audit log fails on leader", inject: func(r *run) { n := r.leader(); syncFails(r, n, n.AuditLog()) }},

@@ -77,6 +77,9 @@ func Build(o BuildOptions) (path string, err error) {
 	return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), file.Fd()), nil
 }
 
+// HookTag is the build tag of the server with test hooks.
+const HookTag = "signet_testhook"
+
 // libcryptoTags equals libcrypto_tags in scripts/lib.sh, so that both share compiled packages.
 const libcryptoTags = "libcrypto,netgo,osusergo"
 
@@ -114,7 +117,7 @@ func TrackSources(packages ...string) error {
 	}
 	const files = `{{if and .Module .Module.Main}}{{$dir := .Dir}}{{range .GoFiles}}{{$dir}}/{{.}}{{"\n"}}{{end}}{{range .EmbedFiles}}{{$dir}}/{{.}}{{"\n"}}{{end}}` +
 		`{{range .IgnoredGoFiles}}{{$dir}}/{{.}}{{"\n"}}{{end}}{{range .IgnoredOtherFiles}}{{$dir}}/{{.}}{{"\n"}}{{end}}{{end}}` // other tags select these
-	list := exec.Command("go", append([]string{"list", "-buildvcs=false", "-deps", "-tags", "signet_testhook,signet_testclock", "-f", files}, packages...)...)
+	list := exec.Command("go", append([]string{"list", "-buildvcs=false", "-deps", "-tags", HookTag, "-f", files}, packages...)...)
 	list.Dir = root
 	out, err := list.Output()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // unconfirmedMembership is a membership record from a raft log entry that was buffered while
@@ -28,9 +29,9 @@ func (m *Machine) initMembership(c ClearRecord) error {
 		if m.opened != nil {
 			return nil
 		}
-		return raftstore.CheckLevel(c.Body, state.Level)
+		return raftstore.CheckLevel(c.Body, BuildLevel())
 	}
-	if err := raftstore.CheckLevel(c.Body, state.Level); err != nil {
+	if err := raftstore.CheckLevel(c.Body, BuildLevel()); err != nil {
 		return err
 	}
 	parsed, err := raftstore.ParseMemberList(c.Body)
@@ -136,3 +137,6 @@ func (m *Machine) Membership() (*raftstore.MemberList, error) {
 	}
 	return raftstore.ParseMemberList(body)
 }
+
+// BuildLevel returns state.Level, which a test of upgrades lowers to get an older release.
+func BuildLevel() uint64 { return testhook.Limit(testhook.FeatureLevel, state.Level) }

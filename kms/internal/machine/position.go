@@ -101,7 +101,7 @@ func (at *position) adoptMembership(bar *barrier.Barrier, version uint64, parts 
 	if err != nil {
 		return err
 	}
-	if err := raftstore.CheckLevel(c.Body, state.Level); err != nil {
+	if err := raftstore.CheckLevel(c.Body, BuildLevel()); err != nil {
 		return err
 	}
 	parsed, err := raftstore.ParseMemberList(c.Body)

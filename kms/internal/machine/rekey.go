@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -56,6 +57,7 @@ func (m *Machine) applyRekey(e raftstore.Entry, parts []logentry.Part) (any, err
 	if err != nil {
 		return nil, err
 	}
+	testhook.At(testhook.RekeyEntryCommitted)
 	if next.Rekey.After != m.lastIndex() {
 		return stateerr.ErrOvertaken, nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -22,13 +23,13 @@ func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberL
 			ids = append(ids, m.NodeID)
 		}
 	}
-	level, old := state.Level, []string(nil)
+	level, old := machine.BuildLevel(), []string(nil)
 	for i, st := range r.Statuses(ctx, ids) {
 		switch {
 		case st == nil:
 			level = 0
 			old = append(old, "node "+ids[i]+" (does not answer)")
-		case st.Level < state.Level:
+		case st.Level < machine.BuildLevel():
 			level = min(level, st.Level)
 			old = append(old, fmt.Sprintf("node %s (version %s, level %d)", ids[i], st.Version, st.Level))
 		}

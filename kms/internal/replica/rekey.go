@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -50,6 +51,7 @@ func (p *Proposer) CommitRekey(ctx context.Context, d *seal.Draft, check func(*V
 	if !p.leadsIn(term) || p.replica.StateIndex() != v.Index {
 		return errs.NoLeader
 	}
+	testhook.At(testhook.RekeyEntryBuilt)
 	_, err = p.store.Propose(ctx, entry)
 	if err = translate.Error(err); errors.Is(err, errs.OutcomeUnknown) {
 		p.EndEpoch() // writes resume with the next epoch, which starts only after the entry is settled

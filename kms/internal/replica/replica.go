@@ -52,7 +52,7 @@ type Replica struct {
 // still sealed. The caller must close [Replica.Store]. Errors are those of raftstore.Open.
 func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: log, metrics: newClusterMetrics(), handlers: map[string]PeerHandler{}}
-	cfg.Store.Level = state.Level
+	cfg.Store.Level = machine.BuildLevel()
 	early := &membershipRelay{}
 	r.machine = machine.New(r.publish, early.receive, r.onApplied)
 	store, err := raftstore.Open(cfg.Store, r.machine)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/internal/machine"
-	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -64,7 +63,7 @@ func (r *Replica) Statuses(ctx context.Context, ids []string) []*MemberStatus {
 func (r *Replica) OwnStatus(digest bool) MemberStatus {
 	v := r.View()
 	m := MemberStatus{
-		Version: r.cfg.Version, Level: state.Level, Sealed: v == nil, Serving: r.mayServe(v) == nil && r.audit.Err() == nil,
+		Version: r.cfg.Version, Level: machine.BuildLevel(), Sealed: v == nil, Serving: r.mayServe(v) == nil && r.audit.Err() == nil,
 		LastIndex: r.store.LastIndex(), Term: r.store.Term(), LastContact: r.sinceContact(), Applied: r.store.Indexes().Applied, Healthy: r.mayLead(), Slow: r.store.Slow(),
 	}
 	if v == nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -112,6 +113,7 @@ func (s *Service) resealIfDue(ctx context.Context, last *scan) error {
 			cmd.Keys = append(cmd.Keys, stored.Resealed{Mount: k.Mount, Name: k.Name, Number: k.Number, Old: k.SealedSum(), New: sealed})
 			size += len(k.Mount) + len(k.Name) + sha256.Size + len(sealed)
 		}
+		testhook.At(testhook.KeysReencrypted)
 		if err := s.commitResealed(ctx, cmd); err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -146,6 +147,7 @@ func (s *Service) commit(ctx context.Context, d *seal.Draft, must Conditions, wa
 		return err
 	}
 	s.sendRootKey(ctx, exported)
+	testhook.At(testhook.RootKeyDistributed)
 	err = s.node.Proposer.CommitRekey(ctx, d, func(v *replica.View) error {
 		switch {
 		case s.node.Machine.SharesRecord().Generation+1 != d.Record().Generation:
@@ -189,6 +191,7 @@ func (s *Service) handleExpect(_ context.Context, _ string, body []byte) ([]byte
 		return nil, replica.PeerError(err)
 	}
 	defer d.Wipe()
+	testhook.At(testhook.RootKeyReceived)
 	return nil, s.expect(d)
 }
 

@@ -1,4 +1,4 @@
-//go:build signet_testclock
+//go:build signet_testhook
 
 package clock
 
@@ -11,8 +11,8 @@ import (
 
 // Setting the clock does not affect the monotonic reading.
 func TestSettingClockKeepsMonotonicReading(t *testing.T) {
-	if Build != "+testclock" {
-		t.Errorf("Build = %q, want +testclock", Build)
+	if Build != "+testhook" {
+		t.Errorf("Build = %q, want +testhook", Build)
 	}
 	file := filepath.Join(t.TempDir(), "clock")
 	t.Setenv("SIGNET_TESTCLOCK", file)

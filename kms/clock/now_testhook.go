@@ -1,4 +1,4 @@
-//go:build signet_testclock
+//go:build signet_testhook
 
 package clock
 
@@ -11,7 +11,7 @@ import (
 )
 
 // Build is appended to the program's version, so that a test build is not mistaken for a release.
-const Build = "+testclock"
+const Build = "+testhook"
 
 // Now returns the current time plus the offset in the file named by SIGNET_TESTCLOCK. It panics if
 // the file is unreadable, so that a test does not silently run with the real time.
