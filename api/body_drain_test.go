@@ -27,9 +27,8 @@ func listen(t *testing.T, change func(*http.Server)) (*Server, func() *net.TCPCo
 	if err != nil {
 		t.Fatal(err)
 	}
-	served := s.WithFastPath(web)
-	go func() { _ = served.Serve(l) }()
-	t.Cleanup(func() { _ = served.Close() })
+	go func() { _ = web.Serve(l) }()
+	t.Cleanup(func() { _ = web.Close() })
 	return s, func() *net.TCPConn {
 		conn, err := net.Dial("tcp", l.Addr().String())
 		if err != nil {

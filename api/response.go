@@ -157,7 +157,7 @@ func (rq *request) send(status int, out []byte) {
 		_ = http.NewResponseController(rq.w).SetWriteDeadline(time.Now().Add(min(timeout, writeTimeout)))
 		rq.doneWorking()
 	}
-	// With a length, a client need not wait while its unread body is drained, and the fast path can take the connection.
+	// With a length, a client need not wait while its unread body is drained.
 	rq.length[0] = strconv.Itoa(len(out) + 1)
 	rq.w.Header()["Content-Length"] = rq.length[:]
 	rq.writeHeader(status)

@@ -1,11 +1,9 @@
 package api
 
 import (
-	"hash/maphash"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 
 	"github.com/gorilla/mux"
 )
@@ -14,10 +12,8 @@ import (
 // another. To keep that fast, the patterns are split into small groups, each with its own
 // mux.Router.
 type router struct {
-	groups   map[routeGroup]*groupRouter
+	groups   map[routeGroup]*mux.Router
 	patterns map[string]*pattern // by template
-	cache    *matchCache
-	seed     maphash.Seed // chooses a path's slot in the cache
 }
 
 // routeGroup is the key that selects a group's mux.Router. A pattern and every path that matches it
@@ -53,7 +49,7 @@ func isVariable(segment string) bool { return strings.HasPrefix(segment, "{") }
 
 // newRouter builds the router from the route table and the few paths outside /v1/.
 func (s *Server) newRouter() router {
-	t := router{groups: map[routeGroup]*groupRouter{}, patterns: map[string]*pattern{}, cache: new(matchCache), seed: s.seed}
+	t := router{groups: map[routeGroup]*mux.Router{}, patterns: map[string]*pattern{}}
 	add := func(prefix string, routes ...*route) {
 		for _, r := range routes {
 			p := t.patternFor(prefix + r.pattern)
@@ -80,32 +76,14 @@ func (t *router) patternFor(template string) *pattern {
 		panic("api: the third segment must not be a variable in " + template)
 	}
 	if t.groups[key] == nil {
-		t.groups[key] = new(groupRouter)
+		t.groups[key] = mux.NewRouter()
 	}
-	t.groups[key].templates = append(t.groups[key].templates, template)
+	route := t.groups[key].Path(template).Name(template)
+	if shadowsAuditDevice(template) {
+		route.MatcherFunc(notForAuditDevice)
+	}
 	t.patterns[template] = &pattern{segments: strings.Split(template[1:], "/"), methods: map[string]endpoint{}}
 	return t.patterns[template]
-}
-
-// groupRouter is the mux.Router of one group. It is built at the group's first request, because compiling
-// all patterns would take a fifth of a node's start.
-type groupRouter struct {
-	templates []string
-	once      sync.Once
-	mux       *mux.Router
-}
-
-func (g *groupRouter) match(r *http.Request, match *mux.RouteMatch) bool {
-	g.once.Do(func() {
-		g.mux = mux.NewRouter()
-		for _, template := range g.templates {
-			route := g.mux.Path(template).Name(template)
-			if shadowsAuditDevice(template) {
-				route.MatcherFunc(notForAuditDevice)
-			}
-		}
-	})
-	return g.mux.Match(r, match)
 }
 
 // find returns the first pattern that matches the request's path, and the values of the path
@@ -129,7 +107,7 @@ func (t *router) find(r *http.Request) (*pattern, map[string]string) {
 // match is find for a path whose mount is one segment.
 func (t *router) match(r *http.Request) (*pattern, map[string]string) {
 	var match mux.RouteMatch
-	if group := t.groups[routeGroupOf(r.URL.Path)]; group == nil || !group.match(r, &match) {
+	if group := t.groups[routeGroupOf(r.URL.Path)]; group == nil || !group.Match(r, &match) {
 		return nil, nil
 	}
 	return t.patterns[match.Route.GetName()], match.Vars

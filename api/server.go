@@ -17,7 +17,6 @@ import (
 
 	"github.com/signet-kms/signet/api/internal/connlog"
 	"github.com/signet-kms/signet/api/internal/halves"
-	"github.com/signet-kms/signet/api/internal/lazytimeout"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -78,8 +77,7 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// writeTimeout is how long a client may take to read a response. On the fast path, small responses have the
-// idle timeout instead.
+// writeTimeout is how long a client may take to read a response.
 const writeTimeout = 60 * time.Second
 
 // HTTPServer returns an http.Server for s, with timeouts and limits against slow, idle or excessive
@@ -103,7 +101,7 @@ type request struct {
 	w             http.ResponseWriter
 	r             *http.Request
 	route         *route
-	vars          map[string]string // values of the route's path variables, by name; read-only
+	vars          map[string]string // values of the route's path variables, by name
 	origin        kms.Origin
 	call          *kms.Call     // the request's state in package kms; nil on public routes
 	token         string        // the caller's token, kept for the responses of lookup-self and renew-self
@@ -127,10 +125,7 @@ type request struct {
 }
 
 // ServeHTTP implements http.Handler.
-func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.serve(w, r) }
-
-// serve serves a request. It reports whether a caller with a credential got a result, and its body was read to the end.
-func (s *Server) serve(w http.ResponseWriter, r *http.Request) (succeeded bool) {
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic()
 	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r), Remote: remoteIP(r)}}
 	defer rq.drain()
@@ -141,7 +136,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (succeeded bool) 
 	}
 	if rq.isForConsole() {
 		s.cfg.Console.ServeHTTP(w, r)
-		return false
+		return
 	}
 	err := s.normalize(rq)
 	if limited := s.limitSource(rq); limited != nil {
@@ -152,32 +147,31 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) (succeeded bool) 
 	}
 	if err != nil {
 		rq.refuse(err)
-		return false
+		return
 	}
-	pattern, vars := s.router.findCached(r)
+	pattern, vars := s.router.find(r)
 	switch {
 	case pattern == nil && isLeasePath(r.URL.Path):
 		rq.refuse(errNoLeases)
-		return false
+		return
 	case pattern == nil:
 		rq.refuse(noRoute(r.URL.Path))
-		return false
+		return
 	}
 	endpoint, ok := pattern.methods[rq.origin.Method]
 	if !ok {
 		h.Set("Allow", pattern.allowed)
 		rq.refuse(errMethod)
-		return false
+		return
 	}
 	for name, value := range vars {
 		if name != "policy" && !validNames(value) { // policy names have rules of their own
 			rq.refuse(errName)
-			return false
+			return
 		}
 	}
 	rq.route, rq.vars = endpoint.route, vars
 	s.run(rq, endpoint.observe)
-	return rq.outcome == "" && !rq.anonymous() && (rq.bodyRead || r.Body == http.NoBody)
 }
 
 // recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial
@@ -320,8 +314,7 @@ func (rq *request) abort() {
 
 // context returns the request's context with the route's timeout.
 func (rq *request) context() (context.Context, context.CancelFunc) {
-	p := lazytimeout.New(rq.r.Context(), rq.route.timeout)
-	return p, p.End
+	return context.WithTimeout(rq.r.Context(), rq.route.timeout)
 }
 
 // newRequestID returns a random UUID (RFC 9562, version 4).

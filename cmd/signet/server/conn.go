@@ -4,6 +4,7 @@ package server
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"net/netip"
@@ -59,10 +60,10 @@ func trackConnections(web *http.Server) *http.Server {
 	return web
 }
 
-// asLimitedConn looks below the wrappers of TLS and the fast path.
+// asLimitedConn looks below TLS.
 func asLimitedConn(conn net.Conn) *limitedConn {
-	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		return asLimitedConn(wrapper.NetConn())
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
 	}
 	c, _ := conn.(*limitedConn)
 	return c

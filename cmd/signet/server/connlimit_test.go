@@ -166,16 +166,11 @@ func TestHealthCheckReserveAlwaysAccepts(t *testing.T) {
 	}
 }
 
-// handedBack wraps a connection as the fast path does when it returns one to net/http.
-type handedBack struct{ net.Conn }
-
-func (h handedBack) NetConn() net.Conn { return h.Conn }
-
 func TestWrappedConnectionsAreTracked(t *testing.T) {
 	_, _, dial := limited(t, 4, 4)
 	_, c := dial("127.0.0.1")
 	report := trackConnections(new(http.Server)).ConnState
-	for _, wrapped := range []net.Conn{c, tls.Server(c, nil), handedBack{c}, handedBack{tls.Server(c, nil)}} {
+	for _, wrapped := range []net.Conn{c, tls.Server(c, nil)} {
 		if report(wrapped, http.StateIdle); c.idle.Load() == 0 {
 			t.Errorf("an idle %T cannot be evicted", wrapped)
 		}

@@ -5,6 +5,7 @@ package server
 import (
 	"context"
 	"errors"
+	"net/http"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -26,7 +27,7 @@ const (
 // leadership and keeps serving while clients move away. It then stops accepting connections and
 // finishes in-flight requests. Throughout, the node keeps its serving lease and forwards writes to
 // the leader. A fatal error aborts the drain and is returned.
-func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *api.WebServer, fatal <-chan error) error {
+func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *http.Server, fatal <-chan error) error {
 	server.Drain()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
@@ -52,7 +53,7 @@ func drain(logger hclog.Logger, service *kms.Service, server *api.Server, web *a
 }
 
 // finishRequests transfers leadership and waits for in-flight requests until ctx is done.
-func finishRequests(ctx context.Context, logger hclog.Logger, service *kms.Service, web *api.WebServer) {
+func finishRequests(ctx context.Context, logger hclog.Logger, service *kms.Service, web *http.Server) {
 	if service.Core.Replica.HasPeers() {
 		left := time.After(lameDuckPeriod)
 		service.Members.StepDown(ctx)

@@ -173,7 +173,6 @@ func TestAFatalErrorEndsTheDrain(t *testing.T) {
 	noErrors(t, err)
 	defer service.Close()
 	web, server := httptest.NewUnstartedServer(nil), api.New(api.Config{Service: service, Logger: logger})
-	served := server.WithFastPath(web.Config)
 	web.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
@@ -187,7 +186,7 @@ func TestAFatalErrorEndsTheDrain(t *testing.T) {
 	fatal, failure := make(chan error, 1), errors.New("the disk failed")
 	web.Config.RegisterOnShutdown(func() { fatal <- failure })
 	warnings, log := recordingLogger()
-	if err := drain(warnings, service, server, served, fatal); err != failure || log.Len() != 0 {
+	if err := drain(warnings, service, server, web.Config, fatal); err != failure || log.Len() != 0 {
 		t.Errorf("the drain ended with %v: %s", err, log)
 	}
 	if _, err := io.ReadAll(resp.Body); err == nil {

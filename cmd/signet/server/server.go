@@ -130,7 +130,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		OpenCeremonies: cfg.OpenCeremonies, NoLocalCeremonies: cfg.LocalCeremonies != nil && !*cfg.LocalCeremonies, Listener: listener.Addr().(*net.TCPAddr).AddrPort(),
 		RefusedConnections: cfg.refused.Load, Admit: cfg.admitter(), CertificateExpiry: cfg.certificateExpiry(), Console: cfg.console(),
 	})
-	web := server.WithFastPath(trackConnections(server.HTTPServer()))
+	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(listener) }()
 
@@ -152,7 +152,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 
 // waitAndStop serves until a signal arrives, the listener fails or the service reports a fatal
 // error.
-func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service, server *api.Server, web *api.WebServer, served <-chan error) error {
+func waitAndStop(ctx context.Context, logger hclog.Logger, service *kms.Service, server *api.Server, web *http.Server, served <-chan error) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fatal := service.Core.Fatal()
