@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/signet-kms/signet/api/internal/pasted"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -72,7 +71,7 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	if err != nil {
 		return nothing{}, err
 	}
-	ref.Text = kms.SecretIDFrom(pasted.CredentialToRevoke(ref.Text.Reveal()))
+	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
 	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)

@@ -3,7 +3,6 @@ package api
 import (
 	"strings"
 
-	"github.com/signet-kms/signet/api/internal/halves"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
@@ -28,7 +27,7 @@ func openSession(rq *request, _ *nothing) (*wire.ConsoleSession, error) {
 	defer cancel()
 	token, session, err := rq.s.kms.Auth.OpenSession(ctx, rq.call)
 	if err == nil {
-		session.Session = wire.SecretOf(halves.Split(rq.w, rq.r, token.Reveal(), rq.call.View.Cluster.ID, auth.SessionMaxTTL))
+		session.Session = wire.SecretOf(splitSessionToken(rq.w, rq.r, token.Reveal(), rq.call.View.Cluster.ID, auth.SessionMaxTTL))
 	}
 	return session, err
 }
@@ -44,7 +43,7 @@ func closeSession(rq *request, _ *nothing) (nothing, error) {
 	defer cancel()
 	err := rq.s.kms.Auth.CloseSession(ctx, rq.call)
 	if err == nil {
-		halves.Forget(rq.w, rq.r)
+		deleteSessionCookie(rq.w, rq.r)
 	}
 	return nothing{}, err
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -34,7 +33,7 @@ func findEmptyFields(body []byte, in any) (*emptyFields, error) {
 	switch in.(type) {
 	case *wire.JWTRevokeRequest, *wire.ConsentRequest:
 		empty := &emptyFields{}
-		if body = jsonbody.Trim(body); len(body) == 0 {
+		if body = trimJSON(body); len(body) == 0 {
 			return empty, nil
 		}
 		return empty, json.Unmarshal(body, empty)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -51,7 +50,7 @@ func TestInputEmptyFields(t *testing.T) {
 		p.root("POST", consentAt, codeLoginOf("bob").with(fields{"redirect_uri": empty})).refused(400, wire.BadRequest, "'redirect_uri' is missing")
 		p.must(consentAt, codeLoginOf("bob").with(fields{"code_challenge_method": empty})).says("data.code", "sgc.")
 	}
-	for _, body := range []string{"", " ", "null", jsonbody.ByteOrderMark + "{}"} {
+	for _, body := range []string{"", " ", "null", byteOrderMark + "{}"} {
 		p.send("POST", "/v1/"+at, body, wire.HeaderToken, rootToken).refused(400, wire.BadRequest, "exactly one")
 	}
 	token = p.refresh(token).ok().text("refresh_token")
@@ -67,7 +66,7 @@ func TestInputSubjects(t *testing.T) {
 	p.must(at, fields{"sub": "user:ann", "client_id": "web"}).says("warnings", "had no grant")
 	p.must(at, fields{"batch_input": []fields{{"jti": "a"}, {"sub": "x", "client_id": "shop"}, {"sub": "y", "client_id": "shop"}}}).says("warnings", "batch_input[1] and 1 more: the user had no grant")
 	p.must(at, fields{"sub": "user:ann", "client_id": "shop"}).has("warnings", "")
-	for _, sub := range []string{"bob ", " bob", jsonbody.ByteOrderMark + "bob"} {
+	for _, sub := range []string{"bob ", " bob", byteOrderMark + "bob"} {
 		p.must(consentAt, loginOf(sub)).says("warnings", space)
 		p.grants(sub).says("warnings", space)
 		p.must(at, fields{"sub": sub, "client_id": "shop"}).says("warnings", space)
@@ -96,7 +95,7 @@ func TestInputPastedTokens(t *testing.T) {
 	for n, paste := range []func(token string) string{
 		func(s string) string { return wrapAt(64, s) },
 		func(s string) string { return wrapAt(20, "token: "+s) },
-		func(s string) string { return jsonbody.ByteOrderMark + s },
+		func(s string) string { return byteOrderMark + s },
 		func(s string) string { return `"` + s + `"` },
 		func(s string) string { return "TOKEN=" + s + "\nexpires soon" },
 		func(s string) string { return s + "\n" + s },
@@ -157,7 +156,7 @@ func TestInputParameters(t *testing.T) {
 	for _, endpoint := range []string{"token", "introspect", "revoke"} {
 		path := "/issuers/acme/" + endpoint
 		p.send("POST", path, `{"client_id":"shop"}`, "Content-Type", formContent).fails(400, "invalid_request").says("error_description", "the body is JSON")
-		p.send("POST", path, jsonbody.ByteOrderMark+"client_id=web&grant_type=client_credentials&token=x&client_secret="+p.secret, "Content-Type", formContent).ok()
+		p.send("POST", path, byteOrderMark+"client_id=web&grant_type=client_credentials&token=x&client_secret="+p.secret, "Content-Type", formContent).ok()
 		p.send("POST", "/v1"+path, "").refused(404, wire.UnsupportedPath, "remove /v1")
 	}
 

@@ -3,8 +3,6 @@ package api
 import (
 	"net/http"
 
-	"github.com/signet-kms/signet/api/internal/formbody"
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -58,12 +56,12 @@ func (rq *request) decode(in any) error {
 		return err
 	}
 	text := b.buf
-	if !rq.route.own && formbody.Is(rq.r.Header.Get("Content-Type"), text) {
-		if text, err = formbody.ToJSON(text); err != nil {
+	if !rq.route.own && isForm(rq.r, text) {
+		if text, err = formToJSON(text); err != nil {
 			return err
 		}
 	}
-	warning, err := jsonbody.Decode(text, in, rq.route.own)
+	warning, err := decodeJSON(text, in, rq.route.own)
 	if warning != "" {
 		rq.warned = wire.Warnings{warning}
 	}

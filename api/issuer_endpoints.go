@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/signet-kms/signet/api/internal/formbody"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
@@ -137,7 +136,7 @@ func (rq *request) readOAuthForm() (map[string]string, error) {
 		return nil, err
 	}
 	defer rq.releaseBody(b)
-	rq.oauth.form, err = formbody.ParseBody(b.buf)
+	rq.oauth.form, err = parseFormBody(b.buf)
 	return rq.oauth.form, err
 }
 

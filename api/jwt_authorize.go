@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/signet-kms/signet/api/internal/formbody"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -88,7 +87,7 @@ func (rq *request) authenticateGateway() error {
 
 // queryDemands parses the token requirements in the gateway's query string.
 func queryDemands(query string) (d jwt.VerifyOptions, err error) {
-	form, err := formbody.Parse(query)
+	form, err := parseForm(query)
 	if err != nil {
 		return d, err
 	}

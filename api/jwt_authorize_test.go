@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/api/internal/formbody"
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
@@ -37,7 +36,7 @@ func TestGatewayRequirementsFromQuery(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for query, want := range map[string]error{
-		"audience=a&audience=b": formbody.ErrTwice, "audience=a&%61udience=a": formbody.ErrTwice, "audience=%zz": formbody.ErrSyntax, "audience=%ff": formbody.ErrSyntax,
+		"audience=a&audience=b": errFormDuplicate, "audience=a&%61udience=a": errFormDuplicate, "audience=%zz": errFormSyntax, "audience=%ff": errFormSyntax,
 		"audience=": errDemandEmpty, "audience": errDemandEmpty, "scope=a&audience=": errDemandEmpty,
 		"aud=a": errDemandName, "Audience=a": errDemandName, "single_use=true": errDemandName, "list=1": errDemandName,
 		"typ=at+jwt": errDemandTyp, "max_age=x": errDemandAge, "max_age=-1": errDemandAge, "max_age=0": errDemandAge,

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/signet-kms/signet/api/internal/pasted"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
 func revocationOf(in *wire.JWTRevocation, empty *emptyFields) jwt.RevokeRequest {
-	token, err := pasted.JWTToRevoke(in.Token.Reveal())
+	token, err := jwtToRevoke(in.Token.Reveal())
 	return jwt.RevokeRequest{
 		Token: token, JTI: in.JTI, Expires: in.Expires.Value, Subject: in.Subject, ClientID: in.ClientID, IssuedBefore: in.IssuedBefore.Value,
 		EmptySubject: bool(empty.Subject), EmptyClientID: bool(empty.ClientID), Err: err,

@@ -10,7 +10,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/signet-kms/signet/api/internal/halves"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
@@ -104,7 +103,7 @@ func serveMetrics(rq *request) error {
 		call, err := rq.begin(true)
 		if err == nil {
 			rq.call = call
-			err = rq.s.kms.Core.Authenticate(call, cmp.Or(tokenOf(rq.r), halves.Join(rq.r)))
+			err = rq.s.kms.Core.Authenticate(call, cmp.Or(tokenOf(rq.r), sessionTokenOf(rq.r)))
 		}
 		if err == nil {
 			err = rq.s.kms.Core.LimitToken(call)

@@ -10,7 +10,6 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
@@ -24,7 +23,7 @@ func (rq *request) warnOfQuery(in any) {
 		return
 	}
 	fields := map[string]reflect.Type{}
-	jsonbody.AddFields(fields, reflect.TypeOf(in).Elem())
+	addJSONFields(fields, reflect.TypeOf(in).Elem())
 	var names []string
 	for name := range rq.r.URL.Query() {
 		if fields[name] != nil {
@@ -49,7 +48,7 @@ func (rq *request) refuseInBody(names ...string) error {
 	}
 	defer rq.releaseBody(b)
 	var fields map[string]jsontext.Value
-	notJSON := json.Unmarshal(b.buf, &fields, jsonbody.Lenient) != nil // true for a form, or for JSON whose quotes a shell removed
+	notJSON := json.Unmarshal(b.buf, &fields, lenientJSON) != nil // true for a form, or for JSON whose quotes a shell removed
 	for _, name := range names {
 		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
 		if inBody && !rq.r.URL.Query().Has(name) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/api/internal/pasted"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -40,7 +39,7 @@ func revocationJWT(rq *request) error {
 	params, err := rq.readForm()
 	form := jwt.Form{Err: err}
 	if err == nil {
-		form.Token, form.Err = pasted.JWTToRevoke(params["token"])
+		form.Token, form.Err = jwtToRevoke(params["token"])
 	}
 	ctx, cancel := rq.context()
 	defer cancel()

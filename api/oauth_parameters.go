@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/signet-kms/signet/api/internal/pasted"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -27,9 +26,9 @@ func tokenRequestOf(form map[string]string) (req *jwt.TokenRequest, err error) {
 	}
 	switch req.GrantType {
 	case wire.GrantAuthorizationCode:
-		req.Code, err = pasted.TokenToExchange(form["code"])
+		req.Code, err = tokenToExchange(form["code"])
 	case wire.GrantRefreshToken:
-		req.RefreshToken, err = pasted.TokenToExchange(form["refresh_token"])
+		req.RefreshToken, err = tokenToExchange(form["refresh_token"])
 	}
 	return req, errs.First(err, refuseNearMisses(form, req))
 }

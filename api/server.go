@@ -15,8 +15,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/signet-kms/signet/api/internal/connlog"
-	"github.com/signet-kms/signet/api/internal/halves"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -91,7 +89,7 @@ func (s *Server) HTTPServer() *http.Server {
 		IdleTimeout:       120 * time.Second,
 		MaxHeaderBytes:    64 << 10,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 128},
-		ErrorLog:          connlog.New(s.log),
+		ErrorLog:          newConnectionLog(s.log),
 	}
 }
 
@@ -253,7 +251,7 @@ func listQuery(r *http.Request) bool {
 func (rq *request) authenticateToken() error {
 	if rq.token = tokenOf(rq.r); rq.token == "" {
 		// No response may repeat a session's token, or a script could get it whole.
-		rq.token = halves.Join(rq.r)
+		rq.token = sessionTokenOf(rq.r)
 		defer func() { rq.token = "" }()
 	}
 	return rq.identifyCaller()

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/signet-kms/signet/api/internal/pasted"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -188,7 +187,7 @@ func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
 }
 
 func revokeToken(rq *request, ref auth.TokenRef, orphan bool) (nothing, error) {
-	ref.Token = kms.TokenFrom(pasted.CredentialToRevoke(ref.Token.Reveal()))
+	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
 	if wrapping.Names(ref) {

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 )
 
 // warningsOf returns the warnings in a response body.
@@ -69,7 +67,7 @@ func TestUnknownFieldSearchIsBounded(t *testing.T) {
 	var in struct {
 		A int `json:"a"`
 	}
-	warning, err := jsonbody.Decode([]byte(body), &in, false)
+	warning, err := decodeJSON([]byte(body), &in, false)
 	if err != nil || in.A != 1 || !strings.HasSuffix(warning, "[b]") {
 		t.Fatal(warning, err, in)
 	}

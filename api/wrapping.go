@@ -6,7 +6,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/api/internal/jsonbody"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
@@ -91,7 +90,7 @@ func sendWrapInfo(rq *request, info *wire.WrapInfo) {
 }
 
 func wrapData(rq *request, in *wire.WrapRequest) (*wire.WrapInfo, error) {
-	body, err := json.Marshal(&wire.Envelope[wire.WrapRequest]{RequestID: rq.origin.RequestID, Data: *in}, jsonbody.Lenient)
+	body, err := json.Marshal(&wire.Envelope[wire.WrapRequest]{RequestID: rq.origin.RequestID, Data: *in}, lenientJSON)
 	if err != nil {
 		return nil, err
 	}

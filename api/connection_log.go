@@ -1,5 +1,4 @@
-// Package connlog passes the error log of net/http to the server log.
-package connlog
+package api
 
 import (
 	"log"
@@ -10,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// New returns a logger for http.Server.ErrorLog.
-func New(to hclog.Logger) *log.Logger { return log.New(&connectionLog{log: to}, "", 0) }
+// newConnectionLog returns a logger for http.Server.ErrorLog.
+func newConnectionLog(to hclog.Logger) *log.Logger { return log.New(&connectionLog{log: to}, "", 0) }
 
 // connectionLog rate-limits net/http's error log, which any client could flood. Lines fall into
 // three categories: handshake errors, accept errors and all others. In each category, one line per

@@ -1,4 +1,4 @@
-package formbody
+package api
 
 import (
 	"maps"
@@ -11,7 +11,7 @@ import (
 func TestForms(t *testing.T) {
 	t.Parallel()
 	many := strings.Repeat("a", 1)
-	for i := range maxFields + 1 {
+	for i := range maxFormFields + 1 {
 		many += "&x" + strings.Repeat("y", i) + "=1"
 	}
 	for body, want := range map[string]struct {
@@ -25,17 +25,17 @@ func TestForms(t *testing.T) {
 		"token=a=b":                 {map[string]string{"token": "a=b"}, nil},
 		"token=a;token_type_hint=b": {map[string]string{"token": "a;token_type_hint=b"}, nil},
 		"token":                     {map[string]string{}, nil},
-		"token=a&token=a":           {nil, ErrTwice},
-		"token=&token=a":            {nil, ErrTwice},
-		"token=a&%74oken=b":         {nil, ErrTwice},
-		"x=1&token=a&x=2":           {nil, ErrTwice},
-		"token=%zz":                 {nil, ErrSyntax},
-		"token=%4":                  {nil, ErrSyntax},
-		"token=%ff":                 {nil, ErrSyntax},
-		"=a":                        {nil, ErrSyntax},
-		many:                        {nil, errLong},
+		"token=a&token=a":           {nil, errFormDuplicate},
+		"token=&token=a":            {nil, errFormDuplicate},
+		"token=a&%74oken=b":         {nil, errFormDuplicate},
+		"x=1&token=a&x=2":           {nil, errFormDuplicate},
+		"token=%zz":                 {nil, errFormSyntax},
+		"token=%4":                  {nil, errFormSyntax},
+		"token=%ff":                 {nil, errFormSyntax},
+		"=a":                        {nil, errFormSyntax},
+		many:                        {nil, errFormTooLong},
 	} {
-		got, err := Parse(body)
+		got, err := parseForm(body)
 		if err != want.err || !maps.Equal(got, want.form) {
 			t.Errorf("%.40q: %v %v", body, got, err)
 		}
@@ -47,7 +47,7 @@ func FuzzForm(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, body string) {
-		form, err := Parse(body)
+		form, err := parseForm(body)
 		if err != nil {
 			if form != nil {
 				t.Fatal("got both a form and an error")
@@ -61,11 +61,11 @@ func FuzzForm(f *testing.F) {
 			}
 			values.Set(name, value)
 		}
-		again, err := Parse(values.Encode())
+		again, err := parseForm(values.Encode())
 		if err != nil || !maps.Equal(again, form) {
 			t.Fatalf("%v, and then %v %v", form, again, err)
 		}
-		// Parse is at least as strict as net/url, except that a semicolon is an ordinary
+		// parseForm is at least as strict as net/url, except that a semicolon is an ordinary
 		// character, as in the URL Standard.
 		if _, err := url.ParseQuery(strings.ReplaceAll(body, ";", "%3B")); err != nil {
 			t.Fatalf("%q: net/url refuses it: %v", body, err)

@@ -1,7 +1,4 @@
-// Package halves carries the token of a console session in two halves: an HttpOnly cookie, which no
-// script can read, and a header, which no other site or port can make the browser send. One half is
-// random and the other is the token XOR the first, so each alone says nothing.
-package halves
+package api
 
 import (
 	"crypto/rand"
@@ -16,30 +13,34 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-const cookiePrefix = "__Host-signet-"
+// The token of a console session travels in two halves: an HttpOnly cookie, which no script can read,
+// and a header, which no other site or port can make the browser send. One half is random and the other
+// is the token XOR the first, so each alone says nothing.
 
-// Split sets the cookie, and returns the value for wire.HeaderSession.
+const sessionCookiePrefix = "__Host-signet-"
+
+// splitSessionToken sets the cookie, and returns the value for wire.HeaderSession.
 //
 // Browsers share cookies between the ports of a host. The cookie's name therefore depends on the cluster
 // and the port, and the header repeats it.
-func Split(w http.ResponseWriter, r *http.Request, token, clusterID string, life time.Duration) string {
+func splitSessionToken(w http.ResponseWriter, r *http.Request, token, clusterID string, life time.Duration) string {
 	mask, masked := make([]byte, len(token)), []byte(token)
 	_, _ = rand.Read(mask) // never fails; crypto/rand crashes the process instead
 	subtle.XORBytes(masked, masked, mask)
 	sum := sha256.Sum256([]byte(clusterID + " " + r.Host))
 	name := hex.EncodeToString(sum[:6])
-	setCookie(w, name, base64.RawURLEncoding.EncodeToString(masked), int(life/time.Second))
+	setSessionCookie(w, name, base64.RawURLEncoding.EncodeToString(masked), int(life/time.Second))
 	return name + "." + base64.RawURLEncoding.EncodeToString(mask)
 }
 
-// Join returns the token of a request's halves. It returns "" if one is missing or malformed, or if
+// sessionTokenOf returns the token of a request's halves. It returns "" if one is missing or malformed, or if
 // the browser says that another origin sent the request.
-func Join(r *http.Request) string {
+func sessionTokenOf(r *http.Request) string {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "same-origin" {
 		return ""
 	}
 	name, half, _ := strings.Cut(r.Header.Get(wire.HeaderSession), ".")
-	cookie, err := r.Cookie(cookiePrefix + name)
+	cookie, err := r.Cookie(sessionCookiePrefix + name)
 	if err != nil {
 		return ""
 	}
@@ -52,15 +53,15 @@ func Join(r *http.Request) string {
 	return string(token)
 }
 
-// Forget makes the browser delete the cookie of the request's session.
-func Forget(w http.ResponseWriter, r *http.Request) {
+// deleteSessionCookie makes the browser delete the cookie of the request's session.
+func deleteSessionCookie(w http.ResponseWriter, r *http.Request) {
 	if name, _, ok := strings.Cut(r.Header.Get(wire.HeaderSession), "."); ok {
-		setCookie(w, name, "", -1)
+		setSessionCookie(w, name, "", -1)
 	}
 }
 
-func setCookie(w http.ResponseWriter, name, value string, maxAge int) {
+func setSessionCookie(w http.ResponseWriter, name, value string, maxAge int) {
 	http.SetCookie(w, &http.Cookie{
-		Name: cookiePrefix + name, Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: sessionCookiePrefix + name, Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 	})
 }

@@ -1,4 +1,4 @@
-package jsonbody
+package api
 
 import (
 	"bytes"
@@ -19,8 +19,8 @@ const (
 	maxUnknownFields = 1000 // unknownFields stops scanning the body after finding this many
 )
 
-// ignored collects the unknown fields of a request.
-type ignored struct {
+// ignoredFields collects the unknown fields of a request.
+type ignoredFields struct {
 	names  []string // distinct names of the unknown fields
 	hidden int      // number of names left out because they might be secrets sent as field names by mistake
 	more   bool     // there were more than maxIgnoredNames names
@@ -31,8 +31,8 @@ type ignored struct {
 
 // unknownFields returns the JSON names in body that match no field of t, including names inside
 // batch items.
-func unknownFields(body []byte, t reflect.Type) *ignored {
-	found := &ignored{fields: map[reflect.Type]map[string]reflect.Type{}}
+func unknownFields(body []byte, t reflect.Type) *ignoredFields {
+	found := &ignoredFields{fields: map[reflect.Type]map[string]reflect.Type{}}
 	// The body is known to be valid JSON, so an error only means that the search ended early.
 	_ = found.search(jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true)), t)
 	slices.Sort(found.names)
@@ -40,7 +40,7 @@ func unknownFields(body []byte, t reflect.Type) *ignored {
 }
 
 // search consumes one JSON value and records the names that t does not define.
-func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
+func (g *ignoredFields) search(dec *jsontext.Decoder, t reflect.Type) error {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -53,7 +53,7 @@ func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
 	}
 	if object && g.fields[t] == nil {
 		g.fields[t] = map[string]reflect.Type{}
-		AddFields(g.fields[t], t)
+		addJSONFields(g.fields[t], t)
 	}
 	for kind := dec.PeekKind(); kind != '}' && kind != ']'; kind = dec.PeekKind() {
 		if !object {
@@ -82,8 +82,8 @@ func (g *ignored) search(dec *jsontext.Decoder, t reflect.Type) error {
 
 var errSearchLimit = errors.New("too many unknown fields")
 
-// AddFields adds the JSON names and types of struct t's fields to the map.
-func AddFields(to map[string]reflect.Type, t reflect.Type) {
+// addJSONFields adds the JSON names and types of struct t's fields to the map.
+func addJSONFields(to map[string]reflect.Type, t reflect.Type) {
 	if t.Kind() != reflect.Struct { // a map takes any name
 		return
 	}
@@ -94,7 +94,7 @@ func AddFields(to map[string]reflect.Type, t reflect.Type) {
 		case tag != "":
 			to[tag] = f.Type
 		case f.Anonymous:
-			AddFields(to, f.Type)
+			addJSONFields(to, f.Type)
 		}
 	}
 }
@@ -104,7 +104,7 @@ func AddFields(to map[string]reflect.Type, t reflect.Type) {
 func duplicatesPath(name string) bool { return name == "name" || name == "role_name" || name == "path" }
 
 // add records an unknown field and reports whether the search should continue.
-func (g *ignored) add(name string) bool {
+func (g *ignoredFields) add(name string) bool {
 	g.seen++
 	switch {
 	case !safeToEcho(name):
@@ -126,7 +126,7 @@ var fieldName = regexp.MustCompile(`^([A-Za-z_-]{1,20}|[a-z_]{21,40})$`)
 func safeToEcho(name string) bool { return fieldName.MatchString(name) }
 
 // warning returns the warning in Vault's wording, or "" if no field was ignored.
-func (g *ignored) warning() string {
+func (g *ignoredFields) warning() string {
 	if len(g.names) == 0 && g.hidden == 0 {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package jsonbody
+package api
 
 import (
 	"reflect"
@@ -53,7 +53,7 @@ func resetEmptySettings(body []byte, in any) {
 		return
 	}
 	var members map[string]jsontext.Value
-	if json.Unmarshal(body, &members, Lenient) != nil { // body is not an object, or is absent
+	if json.Unmarshal(body, &members, lenientJSON) != nil { // body is not an object, or is absent
 		return
 	}
 	settings := reflect.ValueOf(in).Elem()

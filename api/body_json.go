@@ -1,6 +1,4 @@
-// Package jsonbody decodes the JSON body of a request into a type of package wire. Its errors and warnings
-// name fields, but never quote a value, which could be a secret. Start reading at [Decode].
-package jsonbody
+package api
 
 import (
 	"bytes"
@@ -18,30 +16,30 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-const maxDepth = 64 // maximum nesting depth of JSON
+const maxJSONDepth = 64 // maximum nesting depth of JSON
 
 var (
 	errNotObject = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
 	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep")
 )
 
-// ByteOrderMark may precede a body.
-const ByteOrderMark = "\ufeff"
+// byteOrderMark may precede a body.
+const byteOrderMark = "\ufeff"
 
 // Decoder options. Vault-compatible paths accept unknown and duplicate fields, because Vault
 // clients and their proxies send them. Signet's own paths refuse both. Field names are always
 // case-sensitive.
 var (
-	Lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true))
-	known   = json.JoinOptions(Lenient, json.RejectUnknownMembers(true))
-	strict  = json.JoinOptions(json.RejectUnknownMembers(true))
+	lenientJSON = json.JoinOptions(jsontext.AllowDuplicateNames(true))
+	knownJSON   = json.JoinOptions(lenientJSON, json.RejectUnknownMembers(true))
+	strictJSON  = json.JoinOptions(json.RejectUnknownMembers(true))
 )
 
-// Decode decodes a JSON body, treating an empty body or "null" as "{}". Callers set own to true
+// decodeJSON decodes a JSON body, treating an empty body or "null" as "{}". Callers set own to true
 // on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
-// fields are listed in the returned warning.
-func Decode(body []byte, into any, own bool) (warning string, err error) {
-	body = Trim(body)
+// fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
+func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
+	body = trimJSON(body)
 	if len(body) == 0 || string(body) == "null" {
 		return "", nil
 	}
@@ -52,13 +50,13 @@ func Decode(body []byte, into any, own bool) (warning string, err error) {
 		return "", errTooDeep
 	}
 	if own {
-		err = json.Unmarshal(body, into, strict)
-	} else if err = json.Unmarshal(body, into, known); errors.Is(err, json.ErrUnknownName) {
-		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
+		err = json.Unmarshal(body, into, strictJSON)
+	} else if err = json.Unmarshal(body, into, knownJSON); errors.Is(err, json.ErrUnknownName) {
+		// The body has unknown fields. decodeJSON it again, ignoring them, and list them in a warning.
 		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
-		if err = json.Unmarshal(body, into, Lenient); err == nil {
+		if err = json.Unmarshal(body, into, lenientJSON); err == nil {
 			warning = unknownFields(body, in.Type()).warning()
 		}
 	}
@@ -69,9 +67,9 @@ func Decode(body []byte, into any, own bool) (warning string, err error) {
 	return warning, nil
 }
 
-// Trim removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
-func Trim(body []byte) []byte {
-	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(ByteOrderMark)))
+// trimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
+func trimJSON(body []byte) []byte {
+	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(byteOrderMark)))
 }
 
 // notObject returns the error for a body that does not start with "{".
@@ -151,7 +149,7 @@ var wireErrors = []error{
 	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
 }
 
-// tooDeep reports whether b nests deeper than maxDepth. It counts brackets without decoding.
+// tooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.
 func tooDeep(b []byte) bool {
 	depth, inString := 0, false
 	for i := 0; i < len(b); i++ {
@@ -171,7 +169,7 @@ func tooDeep(b []byte) bool {
 				inString = true
 			}
 		case c == '{' || c == '[':
-			if depth++; depth > maxDepth {
+			if depth++; depth > maxJSONDepth {
 				return true
 			}
 		case c == '}' || c == ']':

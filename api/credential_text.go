@@ -1,9 +1,4 @@
-// Package pasted extracts a credential from stray text around it, such as a header name
-// or the rest of a file. It is used to revoke and to exchange tokens, never to authenticate a caller.
-//
-// Revoking an unknown credential succeeds, in both RFC 7009 and Vault. Without the extraction, a
-// badly pasted credential would be reported as revoked but stay valid.
-package pasted
+package api
 
 import (
 	"net/http"
@@ -15,18 +10,19 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-const (
-	byteOrderMark = "\ufeff"
-	maxSearched   = 256 << 10 // bytes; the size limit of a form
-)
+// These functions extract a credential from stray text around it, such as a header name or the rest of
+// a file. They serve to revoke and to exchange tokens, never to authenticate a caller.
+//
+// Revoking an unknown credential succeeds, in both RFC 7009 and Vault. Without the extraction, a
+// badly pasted credential would be reported as revoked but stay valid.
 
 // generatedCredential matches a server-generated auth or wrapping token or secret id. It never matches part of
 // a custom secret id, because registration refuses ids that contain this pattern.
 var generatedCredential = regexp.MustCompile(`sg[tsbw]\.[\w-]{43,}`)
 
-// CredentialToRevoke extracts the auth token or secret id from pasted text. If it finds none or
+// credentialToRevoke extracts the auth token or secret id from pasted text. If it finds none or
 // several, it returns the text unchanged.
-func CredentialToRevoke(text string) string {
+func credentialToRevoke(text string) string {
 	if found := generatedCredential.FindAllString(text, 2); len(found) == 1 {
 		return found[0]
 	}
@@ -42,9 +38,9 @@ var jwtStart = regexp.MustCompile(`(?:^|[^\w.-])(eyJ[\w-]+\.[\w.-]*)`)
 
 var errSeveralTokens = errs.New(http.StatusBadRequest, wire.BadRequest, "the parameter holds more than one token: send one token in each request")
 
-// isBare reports whether text has only the characters of a token, or is too long to search.
-func isBare(text string) bool {
-	return len(text) > maxSearched || !strings.ContainsFunc(text, func(r rune) bool {
+// isBareToken reports whether text has only the characters of a token, or is too long to search.
+func isBareToken(text string) bool {
+	return len(text) > formBody || !strings.ContainsFunc(text, func(r rune) bool {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '-' || r == '_' || r == '.')
 	})
 }
@@ -70,10 +66,10 @@ func grantTokenIn(text string) (string, error) {
 	return "", nil
 }
 
-// TokenToExchange extracts the refresh token or code from a parameter of the token endpoint. There,
+// tokenToExchange extracts the refresh token or code from a parameter of the token endpoint. There,
 // a token that is not recognized makes the client log its user out. Error: errSeveralTokens.
-func TokenToExchange(text string) (string, error) {
-	if isBare(text) {
+func tokenToExchange(text string) (string, error) {
+	if isBareToken(text) {
 		return withoutFullStop(text), nil
 	}
 	if found, err := grantTokenIn(text); found != "" || err != nil {
@@ -82,11 +78,11 @@ func TokenToExchange(text string) (string, error) {
 	return jwtIn(text), nil
 }
 
-// JWTToRevoke extracts the refresh token, code or JWT from text, or returns text if it finds none.
+// jwtToRevoke extracts the refresh token, code or JWT from text, or returns text if it finds none.
 // From a token response it takes the refresh token, whose revocation covers the access token. Without
 // such labels, the two may belong to different users. Error: errSeveralTokens.
-func JWTToRevoke(text string) (string, error) {
-	if isBare(text) {
+func jwtToRevoke(text string) (string, error) {
+	if isBareToken(text) {
 		return withoutFullStop(strings.TrimSpace(text)), nil
 	}
 	found, err := grantTokenIn(text)
@@ -100,7 +96,7 @@ func JWTToRevoke(text string) (string, error) {
 	case found != "":
 		return found, nil
 	}
-	if found = jwtIn(text); len(jwts) > 1 && !isBare(found) {
+	if found = jwtIn(text); len(jwts) > 1 && !isBareToken(found) {
 		return "", errSeveralTokens
 	}
 	return found, nil
