@@ -21,8 +21,11 @@ func TestViolationsAreReported(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ path, source, want string }{
 		{"audit/a.go", `import _ "` + module + `api"`, "audit/a.go: may not import api"},
-		{"other/a.go", "", "other: add the package"},
-		{"client/a.go", "", "client: no file imports client/wire"},
+		{"kms/internal/node/a.go", `import _ "` + module + `kms/transit"`, `the layer "operations" is above "core"`},
+		{"cmd/signet/newcmd/a.go", `import _ "` + module + `kms/transit"`, "only through the SDK"},
+		{"kms/new/a.go", `import _ "` + module + `kms/internal/keyring"`, "only operations on keys"},
+		{"other/a.go", "", "other: is in no layer"},
+		{"client/a.go", "", "raftstore: does not exist"},
 		{"api/a.go", `import "crypto/rsa"; var k rsa.PrivateKey`, "api/a.go: uses crypto/rsa.PrivateKey"},
 		{"api/a.go", `import x "crypto/x509"; var f = x.MarshalPKCS8PrivateKey`, "api/a.go: uses crypto/x509.Marshal"},
 		{"api/a.go", `import _ "github.com/hashicorp/raft-boltdb/v2"`, "api/a.go: uses github.com/hashicorp/raft"},
@@ -52,26 +55,56 @@ func check(files []file) (problems []string) {
 }
 
 func checkImports(files []file, report reporter) {
-	used := map[[2]string]bool{}
 	for _, f := range files {
-		list, listed := allowedImports[f.pkg]
-		if !listed {
-			report("%s: add the package to allowedImports in scripts/archtest/rules_test.go", f.pkg)
+		own := layerOf(f.pkg)
+		if own < 0 {
+			report("%s: is in no layer: see scripts/archtest/rules_test.go", f.pkg)
+			continue
 		}
 		for _, target := range f.imports {
-			used[[2]string{f.pkg, target}] = true
-			if !slices.Contains(strings.Fields(os.Expand(list, func(g string) string { return groups[g] })), target) {
-				report("%s: may not import %s: see scripts/archtest/rules_test.go", f.path, target)
+			if other := layerOf(target); other >= 0 && other < own {
+				report("%s: may not import %s: the layer %q is above %q", f.path, target, layers[other].name, layers[own].name)
+			}
+			for _, rule := range forbidden {
+				if match(rule.from, f.pkg) > match(rule.fromExcept, f.pkg) && match(rule.to, target) > match(rule.toExcept, target) {
+					report("%s: may not import %s: %s", f.path, target, rule.reason)
+				}
 			}
 		}
 	}
-	for pkg, list := range allowedImports {
-		for target := range strings.FieldsSeq(list) {
-			if target[0] != '$' && !used[[2]string{pkg, target}] {
-				report("%s: no file imports %s: remove it from allowedImports", pkg, target)
-			}
+	var named []string
+	for _, layer := range layers {
+		named = append(named, layer.paths)
+	}
+	for _, rule := range forbidden {
+		named = append(named, rule.from, rule.fromExcept, rule.to, rule.toExcept)
+	}
+	for path := range strings.FieldsSeq(strings.Join(named, " ")) {
+		if !slices.ContainsFunc(files, func(f file) bool { return f.under(path + "/") }) {
+			report("%s: does not exist: remove it from scripts/archtest/rules_test.go", path)
 		}
 	}
+}
+
+// match returns the length of the longest of paths that is pkg or contains it, or 0.
+func match(paths, pkg string) (length int) {
+	for path := range strings.FieldsSeq(paths) {
+		if strings.HasPrefix(pkg+"/", path+"/") {
+			length = max(length, len(path))
+		}
+	}
+	return length
+}
+
+// layerOf returns the index of a package's layer, or -1.
+func layerOf(pkg string) int {
+	index, longest := -1, 0
+	for i, layer := range layers {
+		if length := match(layer.paths, pkg); length > longest {
+			index, longest = i, length
+		}
+	}
+	return index
 }
 
 func checkRestricted(files []file, report reporter) {
