@@ -105,3 +105,53 @@ scratch() {
 	dir=$(cd -- "$dir" && pwd) # absolute, whatever TMPDIR is
 	export GOTMPDIR=$dir
 }
+
+# workspace calls scratch, and removes the directory when the script ends.
+workspace() {
+	dir=''
+	trap '[[ -z $dir ]] || rm -rf -- "$dir"' EXIT
+	trap 'exit 130' INT
+	trap 'exit 143' TERM
+	trap 'exit 129' HUP
+	scratch "$1"
+}
+
+# compile_quickly sets the compiler's flags for tests and linters, which share what they compile.
+# shellcheck disable=SC2089,SC2090 # the quotes are for the go command
+compile_quickly() {
+	[[ ${GOFLAGS:-} != *-dwarf=false* ]] || return 0 # the calling script has done it
+	local module=github.com/signet-kms/signet p
+	# Only the compiler gets GOGC, since a server that inherited it would not use its own setting.
+	GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
+	# Inlining takes a third of the compile time. It stays on where tests count allocations.
+	for p in api cmd kms scripts; do GOFLAGS+=" '-gcflags=$module/$p/...=-dwarf=false -l'"; done
+	for p in jose profile policy state; do GOFLAGS+=" '-gcflags=$module/kms/$p/...=-dwarf=false'"; done
+	export GOFLAGS
+}
+
+# attempt NAME COMMAND... runs a command under a heading, and goes on if it fails. verdict then exits
+# with 1 if any did.
+failed=''
+attempt() {
+	local name=$1
+	shift
+	printf '\n== %s\n' "$name"
+	"$@" || failed+="$name, "
+}
+verdict() {
+	[[ -z $failed ]] || { printf '\nFAILED: %s\n' "${failed%, }" && exit 1; }
+	printf '\nPASSED in %d:%02d\n' $((SECONDS / 60)) $((SECONDS % 60))
+}
+
+# each_nested LABEL FUNCTION checks each nested module with a function, which runs in its directory
+# and gets its build flags. These modules hold dependencies that the release must not have.
+each_nested() {
+	local module modules=(scripts/tinkold scripts/interop.d/go api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
+	# These take a minute to compile.
+	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(api/apitest/vaultsdk 'api/apitest/vaultsdk -tags=openbao')
+	for module in "${modules[@]}"; do
+		# shellcheck disable=SC2086 # a directory and flags
+		attempt "$1 $module" in_directory "$2" $module
+	done
+}
+in_directory() (cd -- "$root/$2" && "$1" "${@:3}")
