@@ -51,3 +51,24 @@ func BenchmarkParseJWK(b *testing.B) {
 		}
 	}
 }
+
+func BenchmarkParseClaims(b *testing.B) {
+	payload := []byte(head + `,"scope":"orders:read"` + tail + `,"tenant":"t-1","role":"clerk"}`)
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := ParseClaims(payload); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+func BenchmarkCheck(b *testing.B) {
+	c := parsed(b, head+`,"scope":"orders:read"`+tail+`}`)
+	d := &Requirements{Issuer: "https://acme.example", Audience: "api://orders", Scope: "orders:read", MaxAge: 600, Leeway: 30, Now: 1790000100}
+	b.ReportAllocs()
+	for b.Loop() {
+		if c.Check(d) != ReasonNone {
+			b.Fatal("refused")
+		}
+	}
+}

@@ -1,6 +1,9 @@
 package jose
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // MaxLeeway is the maximum tolerated clock skew, in seconds.
 const MaxLeeway = 60
@@ -84,7 +87,7 @@ func (c *Claims) CheckTime(d *Requirements) Reason {
 func (c *Claims) HasScope(want string) bool {
 	for want != "" {
 		var one string
-		if one, want = cutScope(want); one != "" && !scopeIn(c.Scope, one) {
+		if one, want, _ = strings.Cut(want, " "); one != "" && !ScopeIn(c.Scope, one) {
 			return false
 		}
 	}

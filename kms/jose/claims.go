@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // ErrClaims is wrapped by every error about a malformed claims set, which makes a token invalid
@@ -30,7 +32,7 @@ type Claims struct {
 // case-sensitive, and claims without a field in Claims remain available in Raw. The caller must not
 // modify payload afterwards. Errors wrap ErrClaims.
 func ParseClaims(payload []byte) (*Claims, error) {
-	if err := checkObject(payload); err != nil {
+	if err := rawjson.CheckObject(payload); err != nil {
 		return nil, fmt.Errorf("%w: the payload %w", ErrClaims, err)
 	}
 	c := &Claims{Raw: payload}
@@ -59,9 +61,9 @@ func ParseClaims(payload []byte) (*Claims, error) {
 // until the next iteration.
 func (c *Claims) Members() iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
-		for m := membersOf(c.Raw); ; {
-			quoted, value, ok := m.next()
-			if !ok || !yield(memberName(quoted), value) {
+		for m := rawjson.Members(c.Raw); ; {
+			quoted, value, ok := m.Next()
+			if !ok || !yield(rawjson.Name(quoted), value) {
 				return
 			}
 		}
@@ -104,7 +106,7 @@ func (c *Claims) member(name, value []byte) error {
 }
 
 func claimText(to *string, value []byte) error {
-	text, ok := textOf(value)
+	text, ok := rawjson.Text(value)
 	if !ok || text == "" {
 		return errClaimText
 	}
@@ -122,10 +124,10 @@ func claimDate(to *Date, value []byte) error {
 }
 
 func (c *Claims) audience(value []byte) error {
-	text, ok := textOf(value)
+	text, ok := rawjson.Text(value)
 	switch {
 	case !ok:
-		c.Audience, ok = textsOf(value)
+		c.Audience, ok = rawjson.Texts(value)
 	case text == "":
 		ok = false
 	default:
@@ -135,4 +137,11 @@ func (c *Claims) audience(value []byte) error {
 		return errClaimAudience
 	}
 	return nil
+}
+
+// ReservedClaims returns the names of the claims that only the server writes. They cannot be used
+// as custom claims, either in a profile or in a request. Callers request sub, aud and scope through
+// dedicated fields instead.
+func ReservedClaims() []string {
+	return []string{"aud", "client_id", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"}
 }

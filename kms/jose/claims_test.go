@@ -5,6 +5,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
+)
+
+// The parts of a payload before and after its scope.
+const (
+	head = `{"iss":"https://acme.example","sub":"user:1","aud":"api://orders"`
+	tail = `,"client_id":"web","iat":1790000000,"nbf":1790000000,"exp":1790000900,"jti":"AAECAwQFBgcICQoLDA0ODw"`
 )
 
 func TestParseClaims(t *testing.T) {
@@ -66,7 +75,7 @@ func TestParseClaimsRefuses(t *testing.T) {
 		"100000 deep":               `{"exp":1,"a":` + strings.Repeat(`[`, 60000),
 		"a long name":               `{"exp":1,"` + strings.Repeat("n", 257) + `":1}`,
 		"a long name within":        `{"exp":1,"a":{"` + strings.Repeat("n", 257) + `" : 1}}`,
-		"too long":                  `{"exp":1,"a":"` + strings.Repeat("x", MaxClaimsText) + `"}`,
+		"too long":                  `{"exp":1,"a":"` + strings.Repeat("x", rawjson.MaxSize) + `"}`,
 		"no exp":                    `{"iss":"i"}`,
 		"an empty object":           `{}`,
 		"exp in another case":       `{"EXP":1}`,
@@ -123,14 +132,6 @@ func TestThirdPartyScopeFormats(t *testing.T) {
 	}
 }
 
-// jsonTypes returns a value of every JSON type, plus spellings on which parsers disagree.
-func jsonTypes() map[string]string {
-	return map[string]string{
-		"string": `"x"`, "number": `1`, "true": `true`, "false": `false`, "null": `null`, "array": `["x"]`, "object": `{"x":1}`,
-		"empty string": `""`, "empty array": `[]`, "empty object": `{}`, "array of null": `[null]`, "number as string": `"1"`, "negative": `-1`, "huge": `1e400`,
-	}
-}
-
 // Tries each common claim with each JSON type. A wrong type must be rejected, never treated as
 // absent.
 func TestCommonClaimsOfEachType(t *testing.T) {
@@ -141,7 +142,7 @@ func TestCommonClaimsOfEachType(t *testing.T) {
 		"aud": {"string", "number as string", "array", "empty array"}, "exp": {"number"}, "nbf": {"number"}, "iat": {"number"},
 	}
 	for claim, good := range fits {
-		for kind, value := range jsonTypes() {
+		for kind, value := range rawjsontest.Types() {
 			t.Run(claim+"/"+kind, func(t *testing.T) {
 				payload := `{"` + claim + `":` + value
 				if claim != "exp" {

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
 )
 
 func FuzzParse(f *testing.F) {
@@ -135,5 +138,50 @@ func FuzzParseEncrypted(f *testing.F) {
 		if (h.EPK != nil) != (h.Alg == ECDHES || h.Alg == ECDHESA256KW) || (len(e.Key) == 0) != (h.Alg == Dir || h.Alg == ECDHES) || len(e.IV) < 12 || len(e.Tag) < 16 {
 			t.Fatalf("%+v", e)
 		}
+	})
+}
+
+// FuzzParseClaims checks that accepted claims are unambiguous and match the reference parser.
+func FuzzParseClaims(f *testing.F) {
+	for _, payload := range []string{
+		head + tail + `}`, `{"exp":1}`, `{"exp":1.5e9,"aud":["a" , "b"],"scope":"r w"}`, `{"exp":1,"\u0065xp":2}`, `{"exp":"1"}`, `{"exp":1,"aud":[]}`,
+		` {"exp":1 , "x":{"y":[{}]}} `, `{"exp":-0}`, `{"exp":1e400}`, `{"exp":1}}`, `{"exp":1,"sub":"\ud83d\ude00"}`, `{"exp":9007199254740992}`, "{\"exp\":1,\"\xff\":1}",
+	} {
+		f.Add([]byte(payload))
+	}
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		raw := slices.Clone(payload)
+		c, err := ParseClaims(payload)
+		if err != nil {
+			if c != nil || !errors.Is(err, ErrClaims) {
+				t.Fatalf("%+v, %v", c, err)
+			}
+			return
+		}
+		list, err := rawjsontest.Members(payload)
+		if err != nil {
+			t.Fatalf("the reference refuses: %v", err)
+		}
+		if !slices.Equal(raw, payload) || !slices.Equal(c.Raw, raw) {
+			t.Fatal("the payload changed")
+		}
+		texts := map[string]string{"iss": c.Issuer, "sub": c.Subject, "jti": c.JTI, "client_id": c.ClientID, "scope": c.Scope}
+		for _, e := range list {
+			if want, ours := texts[e.Name]; ours {
+				if rawjsontest.Value(e.Raw) != want {
+					t.Fatalf("%s: %q, %s", e.Name, want, e.Raw)
+				}
+				delete(texts, e.Name)
+			}
+		}
+		for name, text := range texts {
+			if text != "" {
+				t.Fatalf("%s is %q, and not there", name, text)
+			}
+		}
+		if !c.Expires.Set() || c.Expires.Unix() < 0 || c.Expires.Unix() > MaxDate || c.Audience != nil && len(c.Audience) == 0 {
+			t.Fatalf("%+v", c)
+		}
+		c.Check(&Requirements{Issuer: c.Issuer, Scope: c.Scope})
 	})
 }

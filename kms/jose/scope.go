@@ -1,19 +1,15 @@
 package jose
 
 import (
-	"errors"
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
-// maxScopes is the maximum number of scopes in a request.
-const maxScopes = 256
-
-var errScopeList = errors.New("must be scopes with one space between them, each of printable ASCII without \" and \\ (RFC 6749, section 3.3)")
-
-// checkScope reports whether s is a scope-token of RFC 6749, section 3.3.
-func checkScope(s string) bool {
-	if s == "" || len(s) > MaxClaimName {
+// ValidScope reports whether s is a scope-token of RFC 6749, section 3.3.
+func ValidScope(s string) bool {
+	if s == "" || len(s) > rawjson.MaxName {
 		return false
 	}
 	for i := 0; i < len(s); i++ {
@@ -24,26 +20,14 @@ func checkScope(s string) bool {
 	return true
 }
 
-// checkScopes validates a list of scopes separated by single spaces.
-func checkScopes(list string) error {
-	for more := true; more; {
-		var one string
-		one, list, more = strings.Cut(list, " ")
-		if !checkScope(one) {
-			return errScopeList
-		}
-	}
-	return nil
-}
-
 // scopesOf converts a scope claim to a space-separated list, which may be empty. It accepts a
 // string (RFC 9068, section 2.2.3) or an array, which many issuers use.
 func scopesOf(value []byte) (string, bool) {
-	if text, ok := textOf(value); ok {
+	if text, ok := rawjson.Text(value); ok {
 		return text, ValidScopes(text)
 	}
-	list, ok := textsOf(value)
-	if !ok || slices.ContainsFunc(list, func(s string) bool { return !checkScope(s) }) {
+	list, ok := rawjson.Texts(value)
+	if !ok || slices.ContainsFunc(list, func(s string) bool { return !ValidScope(s) }) {
 		return "", false
 	}
 	return strings.Join(list, " "), true
@@ -51,19 +35,21 @@ func scopesOf(value []byte) (string, bool) {
 
 // ValidScopes reports whether list is empty or consists of scopes separated by single spaces (RFC
 // 6749, section 3.3). A valid list needs no escaping in a quoted string.
-func ValidScopes(list string) bool { return list == "" || checkScopes(list) == nil }
-
-// cutScope splits a space-separated list into its first scope and the rest.
-func cutScope(list string) (one, rest string) {
-	one, rest, _ = strings.Cut(list, " ")
-	return one, rest
+func ValidScopes(list string) bool {
+	for more := list != ""; more; {
+		var one string
+		if one, list, more = strings.Cut(list, " "); !ValidScope(one) {
+			return false
+		}
+	}
+	return true
 }
 
-// scopeIn reports whether list contains exactly this scope.
-func scopeIn(list, scope string) bool {
+// ScopeIn reports whether list contains exactly this scope.
+func ScopeIn(list, scope string) bool {
 	for list != "" {
 		var one string
-		if one, list = cutScope(list); one == scope {
+		if one, list, _ = strings.Cut(list, " "); one == scope {
 			return true
 		}
 	}

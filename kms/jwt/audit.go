@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 )
 
 // maxClearClaim is the maximum size in bytes of a claim value that the audit log records in
@@ -22,7 +22,7 @@ const maxClearClaim = 1024
 //
 // Claims that the server sets, such as iss and jti, appear only if audit_claims lists them. Other
 // fields of the record already cover them.
-func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.Claim {
+func (s *Service) auditClaims(issuer string, claims []profile.AuditClaim) []audit.Claim {
 	out := make([]audit.Claim, 0, len(claims))
 	for i := range claims {
 		if one := &claims[i]; one.Readable {
@@ -44,7 +44,7 @@ func (s *Service) auditClaims(issuer string, claims []jose.AuditClaim) []audit.C
 // clearClaim formats a claim's value as plaintext for the audit log. Strings lose their quotes, and
 // other values stay JSON. If the text is too long or could be mistaken for a hash, clearClaim
 // returns the value's keyed hash instead.
-func (s *Service) clearClaim(issuer string, c *jose.AuditClaim) string {
+func (s *Service) clearClaim(issuer string, c *profile.AuditClaim) string {
 	text := string(c.Value)
 	if strings.HasPrefix(text, `"`) {
 		plain, err := jsontext.AppendUnquote(nil, c.Value)

@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/profile"
 )
 
 // tokenHash returns the hash that identifies a token in audit records.
@@ -101,7 +101,7 @@ func TestReadableClaims(t *testing.T) {
 		`"a"`: "a", `"a\nb\"\u00e9"`: "a\nb\"é", `1.0`: "1.0", `{"a":[1]}`: `{"a":[1]}`, `null`: "null", `""`: "",
 		long: jwt.HashOfClaim(n.JWT, "i", "c", []byte(long)), `"hmac-sha256:00"`: jwt.HashOfClaim(n.JWT, "i", "c", []byte(`"hmac-sha256:00"`)),
 	} {
-		if got := jwt.ClearClaim(n.JWT, "i", &jose.AuditClaim{Name: "c", Value: []byte(in)}); got != want {
+		if got := jwt.ClearClaim(n.JWT, "i", &profile.AuditClaim{Name: "c", Value: []byte(in)}); got != want {
 			t.Errorf("%.40s is %q, want %q", in, got, want)
 		}
 	}

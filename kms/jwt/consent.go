@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -116,7 +116,7 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 	if w.former == nil {
 		return
 	}
-	if names := jose.ChangedRights(w.former, r.Rights); len(names) != 0 {
+	if names := profile.ChangedRights(w.former, r.Rights); len(names) != 0 {
 		list := gate.Scrub(strings.Join(names, ", "))
 		a.Note("changed_rights", list)
 		w.c.Warnings = append(w.c.Warnings, "all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: "+list+
@@ -201,13 +201,13 @@ func (w *session) firstToken(profile string, code bool, r *wire.ConsentRequest) 
 
 // grantScope normalizes a grant's scope, and checks that one of the profiles grants each part of it.
 // Errors: errs.BadRequest, errs.ClaimNotAllowed.
-func grantScope(text string, profiles ...*jose.Rules) (string, error) {
-	scope, ok := jose.NormalScopes(text)
+func grantScope(text string, profiles ...*profile.Rules) (string, error) {
+	scope, ok := profile.NormalScopes(text)
 	if !ok || len(scope) > grant.MaxScope {
 		return "", errs.Errorf(errs.BadRequest, "'scope' must be at most 256 scopes in 4 KiB, with spaces between them (RFC 6749, section 3.3)")
 	}
-	if refused := jose.FirstUngranted(scope, profiles...); refused != "" {
-		return "", notAllowed(&jose.ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: refused}, &SignRequest{})
+	if refused := profile.FirstUngranted(scope, profiles...); refused != "" {
+		return "", notAllowed(&profile.ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: refused}, &SignRequest{})
 	}
 	return scope, nil
 }
@@ -218,7 +218,7 @@ func splitClaims(claims jsontext.Value) (identity, rights []byte, err error) {
 	if claims.Kind() == 'n' { // null means absent, as for every other field
 		return nil, nil, nil
 	}
-	if identity, rights, err = jose.SplitClaims(claims); err != nil {
+	if identity, rights, err = profile.SplitClaims(claims); err != nil {
 		return nil, nil, notAllowed(err, &SignRequest{})
 	}
 	if len(rights) > grant.MaxRights {

@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -26,7 +27,7 @@ type recipient struct {
 }
 
 // newRecipient parses a profile's encryption settings. It returns nil if there are none.
-func newRecipient(e *jose.Encrypt) (*recipient, error) {
+func newRecipient(e *profile.Encrypt) (*recipient, error) {
 	if e == nil {
 		return nil, nil
 	}
@@ -128,7 +129,7 @@ func (e *encrypter) encrypt(token []byte, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(out)) > limit {
-		return nil, notAllowed(&jose.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), limit)}, nil)
+		return nil, notAllowed(&profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long when it is encrypted, and the profile allows %d", len(out), limit)}, nil)
 	}
 	return []byte(out), nil
 }

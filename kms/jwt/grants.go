@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -123,7 +123,7 @@ func termsOf(i *issuerView, client *stored.Client, r *wire.GrantRequest) (t gran
 	if identity != nil {
 		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time: those travel in refresh tokens, and only a new login changes them")
 	}
-	var profiles []*jose.Rules
+	var profiles []*profile.Rules
 	var refused error
 	for _, name := range client.Profiles {
 		if p := i.profiles[name]; p != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issued"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -34,7 +34,7 @@ type issuerView struct {
 // profileView is a stored profile with its cached, compiled forms. It belongs to one issuerView.
 type profileView struct {
 	*stored.Profile
-	rules    func() (*jose.Rules, error)      // returns the claim rules, compiled on first use
+	rules    func() (*profile.Rules, error)   // returns the claim rules, compiled on first use
 	compiled func() (*compiledProfile, error) // returns the data needed for signing, built on first use
 }
 
@@ -137,7 +137,7 @@ func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
 		}
 	}
 	st.Profiles(i.Name, func(p *stored.Profile) {
-		view := &profileView{Profile: p, rules: sync.OnceValues(func() (*jose.Rules, error) { return compileProfile(p.Definition) })}
+		view := &profileView{Profile: p, rules: sync.OnceValues(func() (*profile.Rules, error) { return compileProfile(p.Definition) })}
 		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
 	})

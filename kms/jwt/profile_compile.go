@@ -5,13 +5,14 @@ import (
 
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // compiledProfile is a profile prepared for issuing tokens with the current signing key version. It
 // is rebuilt whenever the issuer changes.
 type compiledProfile struct {
-	rules  *jose.Rules
+	rules  *profile.Rules
 	header jose.Protected // JWS header for new tokens; empty if no key version can sign
 	sig    int            // signature size in bytes
 	to     *recipient     // key that tokens are encrypted to; nil if they are not encrypted
@@ -58,9 +59,9 @@ func signatureSize(alg jose.Alg, t stored.KeyType) int {
 }
 
 // compileProfile parses a profile's JSON definition and compiles its rules. It returns a
-// *jose.ProfileError if the definition is invalid.
-func compileProfile(definition []byte) (*jose.Rules, error) {
-	p, err := jose.ParseProfile(definition)
+// *profile.Error if the definition is invalid.
+func compileProfile(definition []byte) (*profile.Rules, error) {
+	p, err := profile.Parse(definition)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
@@ -25,7 +26,7 @@ const (
 
 const writeProfileOperation = "jwt/profiles/write"
 
-// WriteProfile creates a profile or replaces it entirely. definition is a [jose.Profile] in JSON.
+// WriteProfile creates a profile or replaces it entirely. definition is a [profile.Profile] in JSON.
 // The caller needs the update capability; create is enough for a new profile. A warning names the
 // fields that the replacement widens or resets.
 //
@@ -40,7 +41,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	if (old == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
-	var change jose.ProfileChange
+	var change profile.Change
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: need}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		i, err := findIssuer(c.View, issuer)
@@ -73,7 +74,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 }
 
 // UpdateProfile changes the members of a profile that changes has, and resets those named in clear; see
-// [jose.MergeProfile]. If the profile changes through another node meanwhile, the error satisfies
+// [profile.Merge]. If the profile changes through another node meanwhile, the error satisfies
 // errs.IsStale. The caller needs update, and also read, because the result and the errors show the
 // members that it did not send. A warning names the fields that are widened.
 //
@@ -84,7 +85,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		return wire.ProfileData{}, err
 	}
 	defer unlock()
-	var change jose.ProfileChange
+	var change profile.Change
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update | policy.Read}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		a.Note("merge", "true")
@@ -96,7 +97,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		if err != nil {
 			return nil, err
 		}
-		definition, err := jose.MergeProfile(old.Definition, changes, clear)
+		definition, err := profile.Merge(old.Definition, changes, clear)
 		if err != nil {
 			return nil, badProfile(err)
 		}
@@ -119,15 +120,15 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 
 // putProfile validates a definition, and returns the command that stores it in place of old, which may
 // be nil.
-func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *issuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change jose.ProfileChange, _ error) {
-	p, err := newProfile(definition, func(e *jose.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
+func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *issuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
+	p, err := newProfile(definition, func(e *profile.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
 	if err != nil {
 		return nil, change, err
 	}
 	p.Issuer, p.Name = i.Name, name
 	a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
 	if old != nil {
-		change, _ = jose.CompareProfiles(old.Definition, definition) // a stored profile that does not compile must stay replaceable
+		change, _ = profile.Compare(old.Definition, definition) // a stored profile that does not compile must stay replaceable
 	}
 	if change.Widened != nil {
 		a.Note("widened", strings.Join(change.Widened, " "))
@@ -140,7 +141,7 @@ func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *issuerView, nam
 func repeatedProfile(current *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
 	// Skip the check of the profile's encryption key, because the original request already passed
 	// it.
-	p, err := newProfile(definition, func(*jose.Encrypt) error { return nil })
+	p, err := newProfile(definition, func(*profile.Encrypt) error { return nil })
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
@@ -155,8 +156,8 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 
 // newProfile validates a profile's JSON definition and returns the record to store. It calls
 // checkEncrypt to validate the encryption key.
-func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*stored.Profile, error) {
-	p, err := jose.ParseProfile(definition)
+func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*stored.Profile, error) {
+	p, err := profile.Parse(definition)
 	if err != nil {
 		return nil, badProfile(err)
 	}
@@ -181,9 +182,9 @@ func newProfile(definition []byte, checkEncrypt func(*jose.Encrypt) error) (*sto
 	return &stored.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
 }
 
-// badProfile converts a *jose.ProfileError to errs.BadRequest.
+// badProfile converts a *profile.Error to errs.BadRequest.
 func badProfile(err error) error {
-	if wrong := (*jose.ProfileError)(nil); errors.As(err, &wrong) {
+	if wrong := (*profile.Error)(nil); errors.As(err, &wrong) {
 		return errs.Errorf(errs.BadRequest, "%s", wrong.Error())
 	}
 	return err
@@ -191,7 +192,7 @@ func badProfile(err error) error {
 
 // checkEncrypt validates a profile's encryption key. If the key is a recipient's JWK, checkEncrypt
 // also rewrites e.Recipient to keep only the public fields.
-func checkEncrypt(c *node.Call, mount string, e *jose.Encrypt) error {
+func checkEncrypt(c *node.Call, mount string, e *profile.Encrypt) error {
 	if e == nil {
 		return nil
 	}
@@ -216,7 +217,7 @@ func checkEncrypt(c *node.Call, mount string, e *jose.Encrypt) error {
 	return nil
 }
 
-func checkTransitKey(c *node.Call, mount string, e *jose.Encrypt) error {
+func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 	k := c.View.Key(mount, e.TransitKey)
 	if k == nil {
 		return errs.Errorf(errs.BadRequest, "profile: encrypt.transit_key: there is no transit key %s", gate.Scrub(e.TransitKey))

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -93,17 +93,17 @@ func (s *Service) auditSubject(kind string, i *issuerView, subject string) []aud
 
 // claims builds the access token's claims. Its scope is what the family, the grant and the profile
 // have in common. Errors: errs.InvalidScope, errs.ClaimNotAllowed.
-func (w *session) claims(a *gate.Admission, grantScope string, rights []byte, at int64) (*jose.Issued, error) {
-	w.granted = w.minter.rules.Grantable(jose.CommonScopes(w.token.Scope, grantScope))
+func (w *session) claims(a *gate.Admission, grantScope string, rights []byte, at int64) (*profile.Issued, error) {
+	w.granted = w.minter.rules.Grantable(profile.CommonScopes(w.token.Scope, grantScope))
 	switch {
 	case w.granted == "" && w.token.Scope != "":
 		return nil, errs.Errorf(errs.InvalidScope, "none of the token's scopes is granted any longer")
-	case jose.CommonScopes(w.scope, w.granted) != w.scope:
+	case profile.CommonScopes(w.scope, w.granted) != w.scope:
 		return nil, errs.Errorf(errs.InvalidScope, "the scope exceeds what is granted: %s", w.granted)
 	case w.scope != "":
 		w.granted = w.scope
 	}
-	q := &jose.Request{Subject: w.token.Subject, HasSubject: true, Audience: w.audience, Scope: w.granted, Claims: jose.JoinClaims(w.token.Identity, rights)}
+	q := &profile.Request{Subject: w.token.Subject, HasSubject: true, Audience: w.audience, Scope: w.granted, Claims: profile.JoinClaims(w.token.Identity, rights)}
 	if rules := w.minter.rules; !w.login {
 		// The profile may have changed, and the rights may come from a login under another one. Leave
 		// out what it does not allow, because a refusal would log the user out.

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -88,7 +89,7 @@ type minter struct {
 	s         *Service
 	use       *keyring.Use
 	issuer    *issuerView
-	facts     *jose.Facts
+	facts     *profile.Facts
 	encrypter *encrypter // nil if tokens are not encrypted
 	random    [16]byte
 	call      *node.Call
@@ -97,7 +98,7 @@ type minter struct {
 
 // newMinter prepares to issue tokens under a profile, and names the key in the audit record. u is the
 // issuer's key, opened for signing. The caller must close the minter's encrypter.
-func (s *Service) newMinter(c *node.Call, a *gate.Admission, i *issuerView, u *keyring.Use, profile string, facts *jose.Facts) (*minter, error) {
+func (s *Service) newMinter(c *node.Call, a *gate.Admission, i *issuerView, u *keyring.Use, profile string, facts *profile.Facts) (*minter, error) {
 	p, err := i.profile(profile)
 	if err != nil {
 		return nil, err
@@ -136,7 +137,7 @@ func (w *minter) mintOne(a *gate.Admission, req *SignRequest, out *SignResult) e
 
 // mint issues one token, stores it in *out and returns its audit entry.
 func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error) {
-	q := jose.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
+	q := profile.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
 	if req.Subject != nil {
 		q.Subject, q.HasSubject = *req.Subject, true
 	}
@@ -160,7 +161,7 @@ func (w *minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error)
 }
 
 // build returns the claims of a token with a new jti, issued at the given Unix second.
-func (w *minter) build(q *jose.Request, at int64) (*jose.Issued, error) {
+func (w *minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
 	_, _ = rand.Read(w.random[:]) // never fails: crypto/rand crashes the process instead
 	w.facts.Now, w.facts.JTI = at, jose.NewJTI(&w.random)
 	return w.rules.Build(q, w.facts)
@@ -168,7 +169,7 @@ func (w *minter) build(q *jose.Request, at int64) (*jose.Issued, error) {
 
 // sign signs the claims that build returned last, stores the token in *out and returns its audit
 // entry.
-func (w *minter) sign(issued *jose.Issued, out *SignResult) (audit.ItemHash, error) {
+func (w *minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, error) {
 	token := w.header.AppendSigningInput(make([]byte, 0, w.header.CompactLen(len(issued.Payload), w.sig)), issued.Payload)
 	sig, err := w.use.SignJOSE(w.issuer.signer, jose.Alg(w.issuer.Alg), token)
 	if err != nil {
@@ -187,7 +188,7 @@ func (w *minter) sign(issued *jose.Issued, out *SignResult) (audit.ItemHash, err
 // notAllowed converts a profile violation to errs.ClaimNotAllowed. The message names the claim, and
 // includes the requested value for a lifetime, an audience or a scope.
 func notAllowed(err error, req *SignRequest) error {
-	var claim *jose.ClaimError
+	var claim *profile.ClaimError
 	if !errors.As(err, &claim) {
 		return err
 	}

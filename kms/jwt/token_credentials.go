@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -90,7 +90,7 @@ func chooseProfile(c *node.Call, client *stored.Client, req *SignRequest) (strin
 		}
 		if _, err := rules.Audience(req.Audience); err != nil {
 			refusal = errs.InvalidTarget
-		} else if scope = jose.FirstUngranted(req.Scope, rules); scope == "" {
+		} else if scope = profile.FirstUngranted(req.Scope, rules); scope == "" {
 			if rules.MatchesSubject(client.Name) {
 				return name, maySign(c, i.Name, name)
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -42,7 +42,7 @@ type TokenRequest struct {
 func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *TokenRequest) (wire.TokenResponse, error) {
 	var ok bool
 	var err error
-	switch req.Scope, ok = jose.NormalScopes(req.Scope); {
+	switch req.Scope, ok = profile.NormalScopes(req.Scope); {
 	case req.GrantType == "":
 		err = missingParameter("grant_type")
 	case !knownGrantType(req.GrantType):

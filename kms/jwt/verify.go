@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -90,9 +91,9 @@ type verifier struct {
 	use       *keyring.Use
 	typs      []string // required typ values, all of which must match; nil accepts any typ
 	required  jose.Requirements
-	singleUse bool        // if true, verifying an active token uses it up
-	explain   bool        // if true, verdicts list all checks
-	rules     *jose.Rules // rules of the required profile, or nil
+	singleUse bool           // if true, verifying an active token uses it up
+	explain   bool           // if true, verdicts list all checks
+	rules     *profile.Rules // rules of the required profile, or nil
 
 	profile string        // name of the required profile
 	active  []activeToken // tokens found active, to be checked again before the response is sent

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -43,7 +43,7 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64")
 	case keyring.CheckWrapHash(i.HashFunction.Value) != nil:
 		return errs.Errorf(errs.BadRequest, "'hash_function' must be one of %v", keyring.WrapHashes())
-	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > jose.MaxTTL*time.Second:
+	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > profile.MaxTTL*time.Second:
 		return errs.Errorf(errs.BadRequest, "'token_ttl' must be in whole seconds, at most ten years, or 0 if unknown, not %s", i.TokenTTL.Value)
 	}
 	return nil

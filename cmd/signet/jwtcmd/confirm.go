@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
 )
 
 // confirmer lets a person stop a command that would widen, replace or lose something. Scripts are never
@@ -45,7 +45,7 @@ func profileEffect(ctx context.Context, j client.JWT, issuer, name string, p wir
 	}
 	before, _ := json.Marshal(old.Profile)
 	after, _ := json.Marshal(p)
-	change, _ := jose.CompareProfiles(before, after) // the server explains an invalid profile
+	change, _ := profile.Compare(before, after) // the server explains an invalid profile
 	if change.String() == "" {
 		return ""
 	}
@@ -63,7 +63,7 @@ func clientEffect(ctx context.Context, j client.JWT, issuer, name string, next w
 func loginEffect(ctx context.Context, j client.JWT, issuer string, req wire.ConsentRequest) string {
 	grants, _ := j.Grants(ctx, issuer, req.Subject)
 	for _, g := range grants {
-		if names := jose.ChangedRights(g.Claims, req.Claims); g.ClientID == req.ClientID && g.RefreshTokens > 0 && len(names) > 0 {
+		if names := profile.ChangedRights(g.Claims, req.Claims); g.ClientID == req.ClientID && g.RefreshTokens > 0 && len(names) > 0 {
 			return "this also changes these claims for the user's other logins at the client: " + cli.Printable(strings.Join(names, ", "))
 		}
 	}

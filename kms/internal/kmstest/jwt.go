@@ -4,8 +4,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -25,7 +25,7 @@ func (n *Node) Issuer(name, alg, profile string) {
 // or audit record.
 func (n *Node) Profile(issuer, name, definition string) {
 	n.T.Helper()
-	p, err := jose.ParseProfile([]byte(definition))
+	p, err := profile.Parse([]byte(definition))
 	if err != nil {
 		n.T.Fatal(err)
 	}

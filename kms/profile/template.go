@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // In a claim that a profile sets, strings at any depth may contain these templates:
@@ -54,8 +56,8 @@ func compileTemplate(value []byte) ([]piece, error) {
 			i++
 			continue
 		}
-		end := stringEnd(value, i)
-		text, _ := textOf(value[i:end])
+		end := rawjson.StringEnd(value, i)
+		text, _ := rawjson.Text(value[i:end])
 		if strings.Contains(text, "{{") {
 			if end < len(value) && value[end] == ':' {
 				return nil, errTemplateName
@@ -148,21 +150,21 @@ func appendForced(dst []byte, claim string, pieces []piece, f *Facts) ([]byte, e
 
 // appendEscaped appends JSON-escaped text without enclosing quotes.
 func appendEscaped(dst []byte, text string) []byte {
-	if plainText(text) {
+	if rawjson.Plain(text) {
 		return append(dst, text...)
 	}
-	quoted := appendText(nil, text)
+	quoted := rawjson.AppendText(nil, text)
 	return append(dst, quoted[1:len(quoted)-1]...)
 }
 
 // checkValue validates a JSON value from a profile and returns it compacted. Strings and numbers
 // keep their exact bytes.
 func checkValue(value jsontext.Value) (jsontext.Value, error) {
-	if len(value) > MaxClaimsText {
-		return nil, errTooLong
+	if len(value) > rawjson.MaxSize {
+		return nil, rawjson.ErrTooLong
 	}
-	if err := checkShape(value, MaxClaimsDepth-1); err != nil {
-		if errors.Is(err, errTooDeep) {
+	if err := rawjson.CheckShape(value, rawjson.MaxDepth-1); err != nil {
+		if errors.Is(err, rawjson.ErrTooDeep) {
 			return nil, errors.New("has objects or arrays more than 31 deep, which makes 32 in the token")
 		}
 		return nil, err

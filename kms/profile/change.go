@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"bytes"
@@ -8,12 +8,14 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/jose"
 )
 
-// MergeProfile returns the profile old with the members of changes in place of its own, and without the
+// Merge returns the profile old with the members of changes in place of its own, and without the
 // members named in clear. A list, claims.forced, claims.schema and encrypt are each one member. A null
-// counts as absent. The result is not validated. Errors are of type *ProfileError.
-func MergeProfile(old, changes []byte, clear []string) ([]byte, error) {
+// counts as absent. The result is not validated. Errors are of type *Error.
+func Merge(old, changes []byte, clear []string) ([]byte, error) {
 	merged, err := profileMembers(old)
 	if err != nil {
 		return nil, err
@@ -26,8 +28,8 @@ func MergeProfile(old, changes []byte, clear []string) ([]byte, error) {
 		return nil, profileError("", "give a member to change, or name one in clear")
 	}
 	for _, name := range clear {
-		if !slices.Contains(ProfileMembers(), name) {
-			return nil, profileError("clear", "%s is not one of %s", showName(name), strings.Join(ProfileMembers(), ", "))
+		if !slices.Contains(Members(), name) {
+			return nil, profileError("clear", "%s is not one of %s", showName(name), strings.Join(Members(), ", "))
 		}
 		if given[name] != nil {
 			return nil, profileError(name, "is both given and cleared")
@@ -47,17 +49,17 @@ func MergeProfile(old, changes []byte, clear []string) ([]byte, error) {
 	return json.Marshal(out)
 }
 
-// ProfileMembers returns the names of the members that MergeProfile changes one by one.
-func ProfileMembers() []string {
+// Members returns the names of the members that Merge changes one by one.
+func Members() []string {
 	return []string{
 		"typ", "ttl", "max_ttl", "audience", "subject", "scopes", "claims.forced", "claims.required", "claims.allowed", "claims.forbidden",
 		"claims.schema", "max_nbf", "max_token_bytes", "encrypt", "audit_claims",
 	}
 }
 
-// profileMembers returns the members of a profile that are not null, named as in ProfileMembers.
+// profileMembers returns the members of a profile that are not null, named as in Members.
 func profileMembers(text []byte) (map[string]jsontext.Value, error) {
-	if _, err := ParseProfile(text); err != nil {
+	if _, err := Parse(text); err != nil {
 		return nil, err
 	}
 	var all struct {
@@ -77,16 +79,16 @@ func profileMembers(text []byte) (map[string]jsontext.Value, error) {
 
 func isAbsent(v jsontext.Value) bool { return len(v) == 0 || v.Kind() == 'n' }
 
-// ProfileChange names the members of a profile in which a new definition does what its author may not
+// Change names the members of a profile in which a new definition does what its author may not
 // expect.
-type ProfileChange struct {
+type Change struct {
 	Widened []string // may allow or reveal more than before; a changed pattern, schema, type or key always counts
 	Reset   []string // not widened, but left out, and so back at their defaults
 }
 
-// CompareProfiles returns what changes if the definition next replaces old. Errors are of type
-// *ProfileError.
-func CompareProfiles(old, next []byte) (c ProfileChange, err error) {
+// Compare returns what changes if the definition next replaces old. Errors are of type
+// *Error.
+func Compare(old, next []byte) (c Change, err error) {
 	a, was, err := compileDefinition(old)
 	if err != nil {
 		return c, err
@@ -110,7 +112,7 @@ func CompareProfiles(old, next []byte) (c ProfileChange, err error) {
 	for name, value := range a.Claims.Forced {
 		unforced = unforced || !sameJSON(value, b.Claims.Forced[name])
 	}
-	member("typ", !TypeEqual(was.typ, is.typ), false)
+	member("typ", !jose.TypeEqual(was.typ, is.typ), false)
 	member("ttl", false, is.ttl != was.ttl && b.TTL == 0)
 	member("max_ttl", is.maxTTL > was.maxTTL, is.maxTTL != was.maxTTL && b.MaxTTL == 0)
 	member("audience", len(a.Audience) != 0 && (len(b.Audience) == 0 || adds(a.Audience, b.Audience)), false)
@@ -130,7 +132,7 @@ func CompareProfiles(old, next []byte) (c ProfileChange, err error) {
 
 // String describes the change, such as "widens audience, subject and resets ttl", or returns "" if
 // there is nothing to say.
-func (c ProfileChange) String() string {
+func (c Change) String() string {
 	var parts []string
 	if c.Widened != nil {
 		parts = append(parts, "widens "+strings.Join(c.Widened, ", "))
@@ -142,7 +144,7 @@ func (c ProfileChange) String() string {
 }
 
 func compileDefinition(text []byte) (*Profile, *Rules, error) {
-	p, err := ParseProfile(text)
+	p, err := Parse(text)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -152,7 +154,7 @@ func compileDefinition(text []byte) (*Profile, *Rules, error) {
 
 // reader identifies the key that opens the tokens, however its JWK is written.
 func (e *Encrypt) reader() string {
-	k, err := ParseJWK(e.Recipient)
+	k, err := jose.ParseJWK(e.Recipient)
 	if err != nil {
 		return "transit " + e.TransitKey
 	}

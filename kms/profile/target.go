@@ -1,12 +1,16 @@
-package jose
+package profile
 
 import (
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/jose"
 )
 
-// maxAudience is the maximum number of audiences in a token.
-const maxAudience = 64
+const (
+	maxAudience = 64  // maximum number of audiences in a token
+	maxScopes   = 256 // maximum number of scopes in a request
+)
 
 // writeTargets writes sub, aud and scope from their dedicated request fields.
 func (r *Rules) writeTargets(w *payload, q *Request) error {
@@ -91,19 +95,19 @@ func (r *Rules) audienceOf(q *Request) ([]string, error) {
 
 // mayGrant checks that the profile allows every scope in list and that none is repeated.
 func (r *Rules) mayGrant(list string) error {
-	if err := checkScopes(list); err != nil {
-		return refuse("scope", err.Error())
+	if !jose.ValidScopes(list) {
+		return refuse("scope", "must be scopes with one space between them, each of printable ASCII without \" and \\ (RFC 6749, section 3.3)")
 	}
 	for n, rest := 0, list; rest != ""; n++ {
 		before := list[:len(list)-len(rest)]
 		var one string
-		one, rest = cutScope(rest)
+		one, rest, _ = strings.Cut(rest, " ")
 		switch {
 		case n >= maxScopes:
 			return refuse("scope", "must not be more than 256 scopes")
 		case !slices.Contains(r.scopes, one):
 			return refuseValue("scope", "is not among the scopes that the profile grants", one)
-		case scopeIn(strings.TrimSuffix(before, " "), one):
+		case jose.ScopeIn(strings.TrimSuffix(before, " "), one):
 			return refuseValue("scope", "has a scope twice", one)
 		}
 	}

@@ -1,9 +1,11 @@
-package jose
+package profile
 
 import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // When two profiles use the same typ header, Fits must use the claim values to decide which profile
@@ -21,14 +23,14 @@ func TestATokenFitsItsOwnProfile(t *testing.T) {
 	access := Profile{Audience: []string{"api://orders"}, Subject: "^user:", Scopes: []string{"read"}}
 	admin := Profile{Audience: []string{"api://orders"}, Claims: ClaimRules{Forced: Forced{"admin": jsontext.Value("true")}}}
 	tenant := Profile{Claims: ClaimRules{Forced: Forced{"tenant": jsontext.Value(`"{{application.metadata.tenant}}"`)}}}
-	build := func(p Profile, q Request) *Claims {
+	build := func(p Profile, q Request) *jose.Claims {
 		t.Helper()
 		q.HasSubject, q.Subject = true, "user:1"
 		out, err := compile(p).Build(&q, &Facts{Issuer: "https://i", Now: 1000, JTI: "j", ClientID: "c", Metadata: map[string]string{"tenant": "blue"}, Application: "web"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := ParseClaims(out.Payload)
+		c, err := jose.ParseClaims(out.Payload)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +39,7 @@ func TestATokenFitsItsOwnProfile(t *testing.T) {
 	plain := build(access, Request{Scope: "read"})
 	for name, c := range map[string]struct {
 		profile Profile
-		claims  *Claims
+		claims  *jose.Claims
 		want    bool
 	}{
 		"its own":              {access, plain, true},

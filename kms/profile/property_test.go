@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"errors"
@@ -8,12 +8,14 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // oddNames returns the claim names that the test profiles use, and look-alikes.
 func oddNames() []string {
 	list := []string{"role", "Role", "ROLE", "r\u00f4le", "rôle", "tenant", "Tenant", "admin", "ADMIN", "level", "x", "y", "z", "", " ", "a b", "https://acme.example/c", `q\"q`, `b\\b`, "n\\u006f"}
-	for _, claim := range append(ReservedClaims(), "tenant", "admin", "role") {
+	for _, claim := range append(jose.ReservedClaims(), "tenant", "admin", "role") {
 		list = append(list, claim)
 		for _, s := range spellings(claim) {
 			list = append(list, s)
@@ -147,7 +149,7 @@ func TestBuiltTokensSatisfyProfile(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := oddProfile(t)
 		r, err := p.Compile()
-		var fault *ProfileError
+		var fault *Error
 		if errors.As(err, &fault) {
 			return
 		} else if err != nil {
@@ -180,14 +182,14 @@ func TestBuiltTokensSatisfyProfile(t *testing.T) {
 }
 
 func acceptsItself(got *Issued, f *Facts) error {
-	c, err := ParseClaims(got.Payload)
+	c, err := jose.ParseClaims(got.Payload)
 	if err != nil {
 		return err
 	}
-	if r := c.Check(&Requirements{Issuer: f.Issuer, Scope: c.Scope, Now: c.NotBefore.Unix(), MaxAge: 60}); r != ReasonNone {
+	if r := c.Check(&jose.Requirements{Issuer: f.Issuer, Scope: c.Scope, Now: c.NotBefore.Unix(), MaxAge: 60}); r != jose.ReasonNone {
 		return fmt.Errorf("its own verifier says %q", r)
 	}
-	if r := c.Check(&Requirements{Issuer: f.Issuer, Now: got.Expires}); r != ReasonExpired {
+	if r := c.Check(&jose.Requirements{Issuer: f.Issuer, Now: got.Expires}); r != jose.ReasonExpired {
 		return fmt.Errorf("at exp its own verifier says %q", r)
 	}
 	return nil

@@ -1,105 +1,31 @@
-package jose
+package profile
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"math/big"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
 )
 
 // This file is an independent implementation of the profile rules, built on encoding/json. The
 // property tests check every token against it.
 
-// entry is an object member with its raw value.
-type entry struct{ name, raw string }
-
-// entries returns an object's top-level members in order. It rejects duplicate names at any depth.
-func entries(text []byte) ([]entry, error) {
-	if err := checkNoDuplicates(json.NewDecoder(bytes.NewReader(text))); err != nil {
-		return nil, err
-	}
-	dec := json.NewDecoder(bytes.NewReader(text))
-	if tok, err := dec.Token(); err != nil || tok != json.Delim('{') {
-		return nil, fmt.Errorf("no object: %v", err)
-	}
-	var list []entry
-	for dec.More() {
-		name, err := dec.Token()
-		if err != nil {
-			return nil, err
-		}
-		var raw json.RawMessage
-		if err := dec.Decode(&raw); err != nil {
-			return nil, err
-		}
-		list = append(list, entry{name.(string), string(raw)})
-	}
-	if _, err := dec.Token(); err != nil {
-		return nil, err
-	}
-	if _, err := dec.Token(); err != io.EOF {
-		return nil, fmt.Errorf("something stands behind")
-	}
-	return list, nil
-}
-
-// checkNoDuplicates walks one JSON value and rejects duplicate names.
-func checkNoDuplicates(dec *json.Decoder) error {
-	dec.UseNumber()
-	tok, err := dec.Token()
-	if err != nil {
-		return err
-	}
-	delim, ok := tok.(json.Delim)
-	if !ok {
-		return nil
-	}
-	seen := map[string]bool{}
-	for dec.More() {
-		if delim == '{' {
-			name, err := dec.Token()
-			if err != nil {
-				return err
-			}
-			if seen[name.(string)] {
-				return fmt.Errorf("%q appears twice", name)
-			}
-			seen[name.(string)] = true
-		}
-		if err := checkNoDuplicates(dec); err != nil {
-			return err
-		}
-	}
-	_, err = dec.Token()
-	return err
-}
-
-func value(raw string) any {
-	dec := json.NewDecoder(strings.NewReader(raw))
-	dec.UseNumber()
-	var v any
-	if dec.Decode(&v) != nil {
-		return nil
-	}
-	return v
-}
-
 // refCheck checks a built token against its request and profile.
 func refCheck(p *Profile, q *Request, f *Facts, got *Issued) error {
-	token, err := entries(got.Payload)
+	token, err := rawjsontest.Members(got.Payload)
 	if err != nil {
 		return err
 	}
 	for i, a := range token {
 		for _, b := range token[:i] {
-			if strings.EqualFold(a.name, b.name) {
-				return fmt.Errorf("%q and %q", a.name, b.name)
+			if strings.EqualFold(a.Name, b.Name) {
+				return fmt.Errorf("%q and %q", a.Name, b.Name)
 			}
 		}
 	}
@@ -125,26 +51,26 @@ func refCheck(p *Profile, q *Request, f *Facts, got *Issued) error {
 // oddSchema is the schema that refCheckSchema implements by hand.
 const oddSchema = `{"properties":{"role":{"enum":["clerk",1]},"x":{"maximum":9007199254740992}}}`
 
-func refCheckSchema(token []entry) error {
+func refCheckSchema(token []rawjsontest.Member) error {
 	for _, e := range token {
-		v := value(e.raw)
+		v := rawjsontest.Value(e.Raw)
 		exact := new(big.Rat)
 		number, isNumber := v.(json.Number)
 		if isNumber {
 			exact.SetString(number.String())
 		}
 		switch {
-		case e.name == "role" && v != "clerk" && !(isNumber && exact.Cmp(big.NewRat(1, 1)) == 0):
-			return fmt.Errorf("role %s", e.raw)
-		case e.name == "x" && isNumber && exact.Cmp(big.NewRat(1<<53, 1)) > 0:
-			return fmt.Errorf("x %s", e.raw)
+		case e.Name == "role" && v != "clerk" && !(isNumber && exact.Cmp(big.NewRat(1, 1)) == 0):
+			return fmt.Errorf("role %s", e.Raw)
+		case e.Name == "x" && isNumber && exact.Cmp(big.NewRat(1<<53, 1)) > 0:
+			return fmt.Errorf("x %s", e.Raw)
 		}
 	}
 	return nil
 }
 
 // refCheckServer checks the server-written claims and returns the rest, which are the caller's.
-func refCheckServer(p *Profile, q *Request, f *Facts, got *Issued, token []entry) ([]entry, error) {
+func refCheckServer(p *Profile, q *Request, f *Facts, got *Issued, token []rawjsontest.Member) ([]rawjsontest.Member, error) {
 	ttl, longest := q.TTL, p.MaxTTL
 	if longest == 0 {
 		longest = 3600
@@ -171,23 +97,23 @@ func refCheckServer(p *Profile, q *Request, f *Facts, got *Issued, token []entry
 		return nil, err
 	}
 	for name, raw := range p.Claims.Forced {
-		v, ok := expandTemplates(value(string(raw)), f)
+		v, ok := expandTemplates(rawjsontest.Value(string(raw)), f)
 		if !ok {
 			return nil, fmt.Errorf("%q has no value", name)
 		}
 		want[name] = v
 	}
-	var own []entry
+	var own []rawjsontest.Member
 	for _, e := range token {
-		expected, ours := want[e.name]
+		expected, ours := want[e.Name]
 		if !ours {
 			own = append(own, e)
 			continue
 		}
-		if !reflect.DeepEqual(value(e.raw), expected) {
-			return nil, fmt.Errorf("%q is %s, not %v", e.name, e.raw, expected)
+		if !reflect.DeepEqual(rawjsontest.Value(e.Raw), expected) {
+			return nil, fmt.Errorf("%q is %s, not %v", e.Name, e.Raw, expected)
 		}
-		delete(want, e.name)
+		delete(want, e.Name)
 	}
 	if len(want) > 0 {
 		return nil, fmt.Errorf("missing: %v", want)
@@ -228,11 +154,11 @@ func judgeTargets(p *Profile, q *Request, want map[string]any) error {
 }
 
 // refCheckCaller compares the caller's claims in the token with those in the request.
-func refCheckCaller(p *Profile, q *Request, token, own []entry) error {
-	var sent []entry
+func refCheckCaller(p *Profile, q *Request, token, own []rawjsontest.Member) error {
+	var sent []rawjsontest.Member
 	if len(q.Claims) > 0 {
 		var err error
-		if sent, err = entries(q.Claims); err != nil {
+		if sent, err = rawjsontest.Members(q.Claims); err != nil {
 			return err
 		}
 	}
@@ -244,18 +170,18 @@ func refCheckCaller(p *Profile, q *Request, token, own []entry) error {
 		closed = append(closed, name)
 	}
 	for _, e := range own {
-		if slices.ContainsFunc(closed, func(c string) bool { return strings.EqualFold(c, e.name) }) {
-			return fmt.Errorf("%q is closed", e.name)
+		if slices.ContainsFunc(closed, func(c string) bool { return strings.EqualFold(c, e.Name) }) {
+			return fmt.Errorf("%q is closed", e.Name)
 		}
-		if slices.Contains(p.Claims.Allowed, e.name) {
+		if slices.Contains(p.Claims.Allowed, e.Name) {
 			continue
 		}
-		if p.Claims.Allowed != nil || e.name == "" || strings.ContainsFunc(e.name, func(r rune) bool { return r < 0x21 || r > 0x7e }) {
-			return fmt.Errorf("%q is not allowed", e.name)
+		if p.Claims.Allowed != nil || e.Name == "" || strings.ContainsFunc(e.Name, func(r rune) bool { return r < 0x21 || r > 0x7e }) {
+			return fmt.Errorf("%q is not allowed", e.Name)
 		}
 	}
 	for _, name := range p.Claims.Required {
-		if !slices.ContainsFunc(token, func(e entry) bool { return e.name == name }) {
+		if !slices.ContainsFunc(token, func(e rawjsontest.Member) bool { return e.Name == name }) {
 			return fmt.Errorf("%q is missing", name)
 		}
 	}
@@ -272,7 +198,7 @@ func expandTemplates(v any, f *Facts) (any, bool) {
 		return templates.ReplaceAllStringFunc(v, func(s string) string {
 			name, text := templates.FindStringSubmatch(s)[1], ""
 			switch {
-			case name == "application.name":
+			case name == "application.Name":
 				text = f.Application
 			case name == "application.owner":
 				text = f.Owner

@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"errors"
@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 func schemaOf(t testing.TB, text string) *schema {
@@ -140,7 +142,7 @@ func TestCompileSchemaRefuses(t *testing.T) {
 		{"too large an exponent", `{"maximum":1e2000000}`, "cannot validate"},
 		{"too small a divisor", `{"multipleOf":1e-99999999}`, "cannot validate"},
 		{"a divisor of zero", `{"multipleOf":0}`, "/multipleOf"},
-		{"too long", `{"title":"` + strings.Repeat("x", MaxClaimsText) + `"}`, "64 KiB"},
+		{"too long", `{"title":"` + strings.Repeat("x", rawjson.MaxSize) + `"}`, "64 KiB"},
 		{"too deep", strings.Repeat(`{"not":`, 65) + `{}` + strings.Repeat(`}`, 65), "64 deep"},
 		{"a billion laughs", laughs(12), "too often"},
 		{"looks that double with each level", `{"additionalProperties":{"allOf":[{"$ref":"#"},{"$ref":"#"}]}}`, "too often"},

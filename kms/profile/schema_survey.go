@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // maxSchemaDepth limits the JSON nesting depth of a schema.
@@ -115,7 +117,7 @@ func schemaError(at, format string, args ...any) error {
 func (s *survey) schema(at string, text []byte) (*schemaNode, error) {
 	n := &schemaNode{at: at, weight: 1}
 	s.nodes[at], s.order = n, append(s.order, n)
-	start := skipSpace(text, 0)
+	start := rawjson.SkipSpace(text, 0)
 	switch text[start] {
 	case 't', 'f':
 		return n, nil
@@ -123,12 +125,12 @@ func (s *survey) schema(at string, text []byte) (*schemaNode, error) {
 	default:
 		return nil, schemaError(at, "must be an object, true or false")
 	}
-	for m := membersOf(text); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(text); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			return n, nil
 		}
-		name, _ := textOf(quoted)
+		name, _ := rawjson.Text(quoted)
 		if err := s.keyword(n, name, value); err != nil {
 			return nil, err
 		}
@@ -181,15 +183,15 @@ func (s *survey) list(n *schemaNode, name, at string, value []byte) error {
 	if value[0] != '[' {
 		return schemaError(n.at, "has %s, which must be an array of schemas", name)
 	}
-	for i, k := skipSpace(value, 1), 0; value[i] != ']'; k++ {
-		end := valueEnd(value, i)
+	for i, k := rawjson.SkipSpace(value, 1), 0; value[i] != ']'; k++ {
+		end := rawjson.ValueEnd(value, i)
 		child, err := s.schema(at+"/"+strconv.Itoa(k), value[i:end])
 		if err != nil {
 			return err
 		}
 		n.addChild(name, child)
-		if i = skipSpace(value, end); value[i] == ',' {
-			i = skipSpace(value, i+1)
+		if i = rawjson.SkipSpace(value, end); value[i] == ',' {
+			i = rawjson.SkipSpace(value, i+1)
 		}
 	}
 	return nil
@@ -199,12 +201,12 @@ func (s *survey) object(n *schemaNode, name, at string, value []byte, held keywo
 	if value[0] != '{' {
 		return schemaError(n.at, "has %s, which must be an object of schemas", name)
 	}
-	for m := membersOf(value); ; {
-		quoted, text, ok := m.next()
+	for m := rawjson.Members(value); ; {
+		quoted, text, ok := m.Next()
 		if !ok {
 			return nil
 		}
-		member, _ := textOf(quoted)
+		member, _ := rawjson.Text(quoted)
 		if held == holdsPatterns {
 			if err := n.pattern(member); err != nil {
 				return err
@@ -232,7 +234,7 @@ func (n *schemaNode) pattern(expr string) error {
 // checkLeaf validates a keyword that has no subschemas. It rejects external references, and values
 // that the jsonschema library would ignore or misinterpret.
 func (s *survey) checkLeaf(n *schemaNode, name string, value []byte) error {
-	text, isText := textOf(value)
+	text, isText := rawjson.Text(value)
 	switch name {
 	case "$schema":
 		if n.at != "" || strings.TrimSuffix(text, "#") != "https://json-schema.org/draft/2020-12/schema" {

@@ -1,10 +1,12 @@
-package jose
+package profile
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // Encrypt configures how a profile's tokens are encrypted after signing (RFC 7519, section 11.2):
@@ -23,7 +25,7 @@ func EncryptionAlgs() []string { return []string{"ECDH-ES", "ECDH-ES+A256KW", "R
 func EncryptionEncs() []string { return []string{"A128GCM", "A256GCM", "A256CBC-HS512"} }
 
 // check validates the structure of the settings, but not the keys. Callers must parse the
-// recipient's key with ParseJWK and check that it suits the algorithm. They must also check that
+// recipient's key with jose.ParseJWK and check that it suits the algorithm. They must also check that
 // the transit key exists, if one is named.
 func (e *Encrypt) check() error {
 	if e == nil {
@@ -39,7 +41,7 @@ func (e *Encrypt) check() error {
 	switch {
 	case recipient == (e.TransitKey != ""):
 		return profileError("encrypt", "must name either recipient, a public JWK, or transit_key")
-	case recipient && checkObject(e.Recipient) != nil:
+	case recipient && rawjson.CheckObject(e.Recipient) != nil:
 		return profileError("encrypt.recipient", "must be a JWK: one JSON object in UTF-8, with no duplicate names")
 	case recipient && e.Alg == "dir":
 		return profileError("encrypt.alg", "dir needs a shared key: use it with transit_key, not with a recipient's public key")

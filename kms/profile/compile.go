@@ -1,10 +1,13 @@
-package jose
+package profile
 
 import (
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // Rules is a compiled profile. It is immutable and safe for concurrent use.
@@ -30,7 +33,7 @@ type forced struct {
 	pieces []piece
 }
 
-// Typ returns the "typ" header value of the profile's tokens. Use [TypeEqual] to compare it.
+// Typ returns the "typ" header value of the profile's tokens. Use [jose.TypeEqual] to compare it.
 func (r *Rules) Typ() string { return r.typ }
 
 // TTL returns the default and maximum token lifetimes, in seconds.
@@ -47,7 +50,7 @@ func (r *Rules) MaxTokenBytes() int64 { return r.maxToken }
 func (r *Rules) Encryption() *Encrypt { return r.encrypt }
 
 // Compile validates a profile and returns its rules, which share no mutable memory with it. Errors
-// are of type *ProfileError.
+// are of type *Error.
 func (p *Profile) Compile() (*Rules, error) {
 	r := &Rules{}
 	for _, step := range []func(*Profile) error{r.compileTyp, r.compileTimes, r.compileTargets, r.compileClaims, r.compileLists} {
@@ -139,7 +142,7 @@ func (r *Rules) compileTargets(p *Profile) error {
 		return err
 	}
 	if err := checkList("scopes", p.Scopes, func(s string) string {
-		if !checkScope(s) {
+		if !jose.ValidScope(s) {
 			return "must be 1 to 256 characters of printable ASCII without space, \" and \\ (RFC 6749, section 3.3)"
 		}
 		return ""
@@ -165,7 +168,7 @@ func validTokenText(s string) bool {
 	if s == "" || len(s) > maxTokenText {
 		return false
 	}
-	return plainText(s) || utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
+	return rawjson.Plain(s) || utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
 // checkList validates a list in a profile and rejects duplicates. The "why" callback checks one

@@ -1,8 +1,11 @@
-package jose
+package profile
 
 import (
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // isIdentity reports whether a claim says who a user is or how they logged in (OpenID Connect Core
@@ -25,16 +28,16 @@ func SplitClaims(claims []byte) (identity, rights []byte, err error) {
 	if len(claims) == 0 {
 		return nil, nil, nil
 	}
-	if err := checkObject(claims); err != nil {
+	if err := rawjson.CheckObject(claims); err != nil {
 		return nil, nil, refuse("claims", err.Error())
 	}
-	for m := membersOf(claims); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(claims); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			return identity, rights, nil
 		}
 		member := objectOf(quoted, value)
-		if name, _ := textOf(quoted); isIdentity(name) {
+		if name, _ := rawjson.Text(quoted); isIdentity(name) {
 			identity = appendMembers(identity, member)
 		} else {
 			rights = appendMembers(rights, member)
@@ -74,12 +77,12 @@ func (r *Rules) AllowedClaims(claims []byte) (allowed []byte) {
 		return nil
 	}
 	var before []mark
-	for m := membersOf(claims); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(claims); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			return allowed
 		}
-		if name, _ := textOf(quoted); r.checkClaimName(name, before) == nil {
+		if name, _ := rawjson.Text(quoted); r.checkClaimName(name, before) == nil {
 			allowed, before = appendMembers(allowed, objectOf(quoted, value)), append(before, mark{name: name})
 		}
 	}
@@ -108,7 +111,7 @@ func (r *Rules) Grantable(list string) string {
 
 // CommonScopes returns the scopes of list that other has too. Both are space-separated.
 func CommonScopes(list, other string) string {
-	return keepScopes(list, func(scope string) bool { return scopeIn(other, scope) })
+	return keepScopes(list, func(scope string) bool { return jose.ScopeIn(other, scope) })
 }
 
 // NormalScopes returns a list of scopes without repeats, and with single spaces between them. ok is
@@ -116,7 +119,7 @@ func CommonScopes(list, other string) string {
 func NormalScopes(list string) (normal string, ok bool) {
 	var all []string
 	for scope := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ' ' }) {
-		if !checkScope(scope) || len(all) == maxScopes {
+		if !jose.ValidScope(scope) || len(all) == maxScopes {
 			return "", false
 		}
 		if !slices.Contains(all, scope) {

@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"fmt"
@@ -14,15 +14,15 @@ const strictProfile = `{"typ":"JWT","ttl":60,"max_ttl":120,"audience":["a","b"],
 
 func TestProfileMembersAreComplete(t *testing.T) {
 	t.Parallel()
-	p, _ := ParseProfile([]byte(strictProfile))
+	p, _ := Parse([]byte(strictProfile))
 	canonical, _ := p.Canonical()
 	members, err := profileMembers(canonical)
-	if err != nil || len(members) != len(ProfileMembers()) {
+	if err != nil || len(members) != len(Members()) {
 		t.Fatalf("%s, %v", canonical, err)
 	}
 	for name := range members {
 		// Clearing one member changes nothing else, and does not go unnoticed.
-		merged, err := MergeProfile(canonical, []byte("{}"), []string{name})
+		merged, err := Merge(canonical, []byte("{}"), []string{name})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +32,7 @@ func TestProfileMembersAreComplete(t *testing.T) {
 				t.Errorf("without %s, %s is %s", name, other, rest[other])
 			}
 		}
-		if c, err := CompareProfiles(canonical, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
+		if c, err := Compare(canonical, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
 			t.Errorf("without %s: %+v, %v", name, c, err)
 		}
 	}
@@ -49,11 +49,11 @@ func TestCompareProfiles(t *testing.T) {
 		`{"audience":["a","c"],"subject":"^user","scopes":[]}`:                                                     "widens audience, subject, and resets scopes",
 		`{"scopes":["admin"],"claims":{"allowed":["x","role"]},"max_nbf":6,"audit_claims":["sub"]}`:                "widens scopes, claims.allowed, max_nbf, audit_claims",
 	} {
-		merged, err := MergeProfile([]byte(strictProfile), []byte(changes), nil)
+		merged, err := Merge([]byte(strictProfile), []byte(changes), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c, err := CompareProfiles([]byte(strictProfile), merged); err != nil || c.String() != want {
+		if c, err := Compare([]byte(strictProfile), merged); err != nil || c.String() != want {
 			t.Errorf("%s: %q, %v", changes, c, err)
 		}
 	}
@@ -67,7 +67,7 @@ func TestMergeProfileRefuses(t *testing.T) {
 		{`{}`, "claims", "is not one of"},
 		{`{"tll":1}`, "", "unknown"},
 	} {
-		if _, err := MergeProfile([]byte(strictProfile), []byte(c.changes), strings.Fields(c.clear)); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := Merge([]byte(strictProfile), []byte(c.changes), strings.Fields(c.clear)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

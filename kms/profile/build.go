@@ -1,10 +1,13 @@
-package jose
+package profile
 
 import (
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // Request is the caller-supplied input for a token.
@@ -55,7 +58,7 @@ var errFacts = errors.New("issuer, jti and client id of a token must be text in 
 //
 // A profile violation is a *ClaimError; any other error is a server bug.
 func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
-	if !validTokenText(f.Issuer) || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > MaxDate/2 {
+	if !validTokenText(f.Issuer) || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > jose.MaxDate/2 {
 		return nil, errFacts
 	}
 	ttl, err := r.lifetime(q)
@@ -117,18 +120,18 @@ func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 	if len(claims) == 0 {
 		return nil
 	}
-	if err := checkObject(claims); err != nil {
+	if err := rawjson.CheckObject(claims); err != nil {
 		return refuse("claims", err.Error())
 	}
 	first := len(w.marks)
-	for m := membersOf(claims); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(claims); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			return nil
 		}
-		name, ok := textOf(quoted)
+		name, ok := rawjson.Text(quoted)
 		if !ok {
-			return refuse("claims", errNotObject.Error())
+			return refuse("claims", rawjson.ErrNotObject.Error())
 		}
 		if err := r.checkClaimName(name, w.marks[first:]); err != nil {
 			return err
@@ -204,7 +207,7 @@ func (w *payload) name(name string) {
 	if len(w.buf) == 0 {
 		sep = '{'
 	}
-	w.buf = append(appendText(append(w.buf, sep), name), ':')
+	w.buf = append(rawjson.AppendText(append(w.buf, sep), name), ':')
 	w.marks = append(w.marks, mark{name: name, start: len(w.buf)})
 }
 
@@ -212,7 +215,7 @@ func (w *payload) end() { w.marks[len(w.marks)-1].end = len(w.buf) }
 
 func (w *payload) text(name, text string) {
 	w.name(name)
-	w.buf = appendText(w.buf, text)
+	w.buf = rawjson.AppendText(w.buf, text)
 	w.end()
 }
 
@@ -229,7 +232,7 @@ func (w *payload) texts(name string, list []string) {
 		if i == 0 {
 			sep = '['
 		}
-		w.buf = appendText(append(w.buf, sep), s)
+		w.buf = rawjson.AppendText(append(w.buf, sep), s)
 	}
 	w.buf = append(w.buf, ']')
 	w.end()

@@ -1,8 +1,7 @@
-package jose
+package profile
 
 import (
 	"errors"
-	"slices"
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -45,51 +44,6 @@ func FuzzBuild(f *testing.F) {
 	})
 }
 
-// FuzzParseClaims checks that accepted claims are unambiguous and match the reference parser.
-func FuzzParseClaims(f *testing.F) {
-	for _, payload := range []string{
-		head + tail + `}`, `{"exp":1}`, `{"exp":1.5e9,"aud":["a" , "b"],"scope":"r w"}`, `{"exp":1,"\u0065xp":2}`, `{"exp":"1"}`, `{"exp":1,"aud":[]}`,
-		` {"exp":1 , "x":{"y":[{}]}} `, `{"exp":-0}`, `{"exp":1e400}`, `{"exp":1}}`, `{"exp":1,"sub":"\ud83d\ude00"}`, `{"exp":9007199254740992}`, "{\"exp\":1,\"\xff\":1}",
-	} {
-		f.Add([]byte(payload))
-	}
-	f.Fuzz(func(t *testing.T, payload []byte) {
-		raw := slices.Clone(payload)
-		c, err := ParseClaims(payload)
-		if err != nil {
-			if c != nil || !errors.Is(err, ErrClaims) {
-				t.Fatalf("%+v, %v", c, err)
-			}
-			return
-		}
-		list, err := entries(payload)
-		if err != nil {
-			t.Fatalf("the reference refuses: %v", err)
-		}
-		if !slices.Equal(raw, payload) || !slices.Equal(c.Raw, raw) {
-			t.Fatal("the payload changed")
-		}
-		texts := map[string]string{"iss": c.Issuer, "sub": c.Subject, "jti": c.JTI, "client_id": c.ClientID, "scope": c.Scope}
-		for _, e := range list {
-			if want, ours := texts[e.name]; ours {
-				if value(e.raw) != want {
-					t.Fatalf("%s: %q, %s", e.name, want, e.raw)
-				}
-				delete(texts, e.name)
-			}
-		}
-		for name, text := range texts {
-			if text != "" {
-				t.Fatalf("%s is %q, and not there", name, text)
-			}
-		}
-		if !c.Expires.Set() || c.Expires.Unix() < 0 || c.Expires.Unix() > MaxDate || c.Audience != nil && len(c.Audience) == 0 {
-			t.Fatalf("%+v", c)
-		}
-		c.Check(&Requirements{Issuer: c.Issuer, Scope: c.Scope})
-	})
-}
-
 // FuzzCompileProfile compiles arbitrary profiles. For each valid one, it builds a token and checks
 // that the profile's JSON is canonical.
 func FuzzCompileProfile(f *testing.F) {
@@ -103,7 +57,7 @@ func FuzzCompileProfile(f *testing.F) {
 		f.Add([]byte(text), []byte(`{"role":"clerk","a":[1,{"b":"x"}],"n":1e300}`))
 	}
 	f.Fuzz(func(t *testing.T, text, claims []byte) {
-		p, err := ParseProfile(text)
+		p, err := Parse(text)
 		if err != nil {
 			return
 		}
@@ -111,7 +65,7 @@ func FuzzCompileProfile(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := ParseProfile(first)
+		again, err := Parse(first)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,7 +74,7 @@ func FuzzCompileProfile(f *testing.F) {
 		}
 		r, err := p.Compile()
 		if err != nil {
-			var fault *ProfileError
+			var fault *Error
 			if !errors.As(err, &fault) || plainOneLine(err.Error()) != nil {
 				t.Fatalf("%q", err)
 			}

@@ -1,8 +1,11 @@
-package jose
+package profile
 
 import (
 	"bytes"
 	"slices"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 // Fits reports whether a token with these claims could have been issued under this profile. The
@@ -12,7 +15,7 @@ import (
 //
 // Fits does not prove which profile issued a token, since two profiles may have the same rules. If
 // a profile is made stricter, tokens that it issued earlier may no longer fit.
-func (r *Rules) Fits(c *Claims) bool {
+func (r *Rules) Fits(c *jose.Claims) bool {
 	for _, a := range c.Audience {
 		if len(r.audience) > 0 && !slices.Contains(r.audience, a) {
 			return false
@@ -35,12 +38,12 @@ func (r *Rules) Fits(c *Claims) bool {
 }
 
 func (f *forced) fits(payload []byte) bool {
-	for m := membersOf(payload); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(payload); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			return false
 		}
-		if name, ok := textOf(quoted); !ok || name != f.name {
+		if name, ok := rawjson.Text(quoted); !ok || name != f.name {
 			continue
 		}
 		if slices.ContainsFunc(f.pieces, func(p piece) bool { return p.source != sourceNone }) {

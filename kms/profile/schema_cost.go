@@ -1,4 +1,8 @@
-package jose
+package profile
+
+import (
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+)
 
 // maxSchemaCost limits the time that validating one JSON value may take. Many subschemas can apply
 // to the same value, either directly ($ref, allOf, if …) or through the value's parent (properties,
@@ -11,7 +15,7 @@ package jose
 //	cost(schema, 0) = weight + Σ cost(inPlace, 0)
 //	cost(schema, k) = Σ cost(inPlace, k) + Σ cost(overlapping, k-1) + max cost(exclusive, k-1)
 //
-// where k is at most MaxClaimsDepth, and inPlace, overlapping and exclusive are the subschema lists
+// where k is at most rawjson.MaxDepth, and inPlace, overlapping and exclusive are the subschema lists
 // of schemaNode. If no cost exceeds maxSchemaCost, validation time is linear in the claims' size.
 const maxSchemaCost = 512
 
@@ -34,7 +38,7 @@ func (s *survey) checkCost() error {
 			return err
 		}
 	}
-	for level := range MaxClaimsDepth + 1 {
+	for level := range rawjson.MaxDepth + 1 {
 		now, above := level%2, (level+1)%2
 		for _, n := range order {
 			n.cost[now] = n.costAt(level, now, above)

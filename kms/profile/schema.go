@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"github.com/santhosh-tekuri/jsonschema/v6/kind"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // schemaURL is the URL under which a profile's schema is registered with the jsonschema library. It
@@ -22,11 +24,11 @@ type schema struct{ compiled *jsonschema.Schema }
 // compileSchema compiles a draft 2020-12 JSON Schema. It rejects schemas that are too expensive to
 // evaluate, refer to external documents, or use keywords that the jsonschema library would ignore.
 func compileSchema(text jsontext.Value) (*schema, error) {
-	if len(text) > MaxClaimsText {
-		return nil, errTooLong
+	if len(text) > rawjson.MaxSize {
+		return nil, rawjson.ErrTooLong
 	}
-	if err := checkShape(text, maxSchemaDepth); err != nil {
-		if errors.Is(err, errTooDeep) {
+	if err := rawjson.CheckShape(text, maxSchemaDepth); err != nil {
+		if errors.Is(err, rawjson.ErrTooDeep) {
 			return nil, fmt.Errorf("has objects or arrays more than %d deep", maxSchemaDepth)
 		}
 		return nil, err
@@ -92,13 +94,13 @@ func locateSchemaError(err error) error {
 // check validates a token's payload against the schema. A violation is returned as a *ClaimError
 // that does not include the claim's value.
 func (s *schema) check(payload []byte) error {
-	for m := membersOf(payload); ; {
-		quoted, value, ok := m.next()
+	for m := rawjson.Members(payload); ; {
+		quoted, value, ok := m.Next()
 		if !ok {
 			break
 		}
 		if hugeNumber(value) {
-			name, _ := textOf(quoted)
+			name, _ := rawjson.Text(quoted)
 			return refuse(name, errHugeNumber.Error())
 		}
 	}
@@ -187,9 +189,9 @@ func hugeNumber(text []byte) bool {
 	for i := 0; i < len(text); {
 		switch c := text[i]; {
 		case c == '"':
-			i = stringEnd(text, i)
+			i = rawjson.StringEnd(text, i)
 		case c == '-' || c >= '0' && c <= '9':
-			end := valueEnd(text, i)
+			end := rawjson.ValueEnd(text, i)
 			if hugeNumberText(text[i:end]) {
 				return true
 			}

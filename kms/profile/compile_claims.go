@@ -1,8 +1,10 @@
-package jose
+package profile
 
 import (
 	"maps"
 	"slices"
+
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 func (r *Rules) compileClaims(p *Profile) error {
 	c := &p.Claims
 	r.closed = map[string]string{}
-	for _, name := range ReservedClaims() {
+	for _, name := range jose.ReservedClaims() {
 		r.closed[name] = whyReserved
 	}
 	if len(c.Forced) > MaxOwnClaims {
@@ -114,7 +116,7 @@ func (r *Rules) whyUnsatisfiable(name string) string {
 	case whyForbidden:
 		return "is forbidden as well"
 	case whyForced, whyReserved:
-		if slices.ContainsFunc(r.forced, func(f forced) bool { return f.name == name }) || slices.Contains(ReservedClaims(), name) {
+		if slices.ContainsFunc(r.forced, func(f forced) bool { return f.name == name }) || slices.Contains(jose.ReservedClaims(), name) {
 			return ""
 		}
 		return "differs only in case from a claim that the server sets"

@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"errors"
@@ -6,6 +6,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // Profile defaults and limits. Times are in seconds.
@@ -17,6 +19,7 @@ const (
 	MaxNBF          = 366 * 24 * 60 * 60
 	DefaultMaxToken = 8 << 10 // token size in bytes; matches common HTTP header limits
 	LargestMaxToken = 64 << 10
+	MaxOwnClaims    = 128  // maximum number of claims that a caller may send in one request
 	maxProfileList  = 1024 // maximum number of elements in each list of a profile
 )
 
@@ -60,7 +63,7 @@ type ClaimRules struct {
 	// Required lists claims that every token must have. It may include reserved claims.
 	Required []string `json:"required"`
 	// Allowed lists the exact names of the claims that a caller may send. An empty, non-nil list
-	// allows none. A nil list allows any printable ASCII name that is not in [ReservedClaims],
+	// allows none. A nil list allows any printable ASCII name that is not in [jose.ReservedClaims],
 	// Forced or Forbidden.
 	Allowed []string `json:"allowed,omitzero"`
 	// Forbidden lists claims that no token may have, ignoring case.
@@ -78,14 +81,14 @@ func (f Forced) MarshalJSONTo(enc *jsontext.Encoder) error {
 	return json.MarshalEncode(enc, map[string]jsontext.Value(f), json.Deterministic(true))
 }
 
-// ProfileError reports an invalid profile.
-type ProfileError struct {
+// Error reports an invalid profile.
+type Error struct {
 	Field string // the invalid field, such as "claims.allowed"; empty for the profile as a whole
 	Why   string // description of the problem, in lower case
 }
 
 // Error returns "profile: field: why".
-func (e *ProfileError) Error() string {
+func (e *Error) Error() string {
 	if e.Field == "" {
 		return "profile: " + e.Why
 	}
@@ -93,13 +96,13 @@ func (e *ProfileError) Error() string {
 }
 
 func profileError(field, format string, args ...any) error {
-	return &ProfileError{Field: field, Why: fmt.Sprintf(format, args...)}
+	return &Error{Field: field, Why: fmt.Sprintf(format, args...)}
 }
 
-// ParseProfile parses a profile's JSON without compiling it. It rejects unknown and duplicate
-// members. Errors are of type *ProfileError.
-func ParseProfile(text []byte) (*Profile, error) {
-	if len(text) > 4*MaxClaimsText {
+// Parse parses a profile's JSON without compiling it. It rejects unknown and duplicate
+// members. Errors are of type *Error.
+func Parse(text []byte) (*Profile, error) {
+	if len(text) > 4*rawjson.MaxSize {
 		return nil, profileError("", "must not be longer than 256 KiB")
 	}
 	// Require an object, because JSON null would otherwise decode to the default profile.
@@ -118,5 +121,5 @@ func ParseProfile(text []byte) (*Profile, error) {
 }
 
 // Canonical returns the profile's canonical JSON, which is stable across a round trip through
-// ParseProfile.
+// Parse.
 func (p *Profile) Canonical() ([]byte, error) { return json.Marshal(p) }

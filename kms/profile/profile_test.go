@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
 )
 
 // wholeProfile is a profile with every member set.
@@ -18,7 +20,7 @@ const wholeProfile = `{"typ":"at+jwt","ttl":900,"max_ttl":3600,"audience":["api:
 
 func parsedProfile(t testing.TB, text string) *Profile {
 	t.Helper()
-	p, err := ParseProfile([]byte(text))
+	p, err := Parse([]byte(text))
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -66,10 +68,10 @@ func TestParseProfileRefuses(t *testing.T) {
 	for _, text := range []string{
 		``, `null`, ` null `, `true`, `null x`, `[]`, `{"typo":1}`, `{"claims":{"force":{}}}`, `{"encrypt":{"key":"x"}}`, `{"typ":"JWT","typ":"JWT"}`, `{"Typ":"JWT"}`,
 		`{"claims":{"forced":{"a":1,"\u0061":2}}}`, `{"claims":{"schema":{"a":1,"a":1}}}`, `{"ttl":"15m"}`, `{"ttl":1.5}`, `{"ttl":9223372036854775808}`, `{"audience":"a"}`,
-		"{\"typ\":\"\xff\"}", `{"claims":{"forced":{"a":"\ud800"}}}`, `{} {}`, strings.Repeat(" ", 4*MaxClaimsText) + `{}`,
+		"{\"typ\":\"\xff\"}", `{"claims":{"forced":{"a":"\ud800"}}}`, `{} {}`, strings.Repeat(" ", 4*rawjson.MaxSize) + `{}`,
 	} {
-		p, err := ParseProfile([]byte(text))
-		var fault *ProfileError
+		p, err := Parse([]byte(text))
+		var fault *Error
 		if p != nil || !errors.As(err, &fault) {
 			t.Errorf("%.60q: %v", text, err)
 		}
@@ -176,7 +178,7 @@ func TestCompileRefuses(t *testing.T) {
 		"a forced value that is nothing":    {force("a", ``), "claims.forced", "JSON value"},
 		"a forced value with a duplicate":   {force("a", `{"b":1,"b":1}`), "claims.forced", "duplicate names"},
 		"a forced value too deep":           {force("a", strings.Repeat("[", 32)+strings.Repeat("]", 32)), "claims.forced", "31 deep"},
-		"a forced value too long":           {force("a", `"`+strings.Repeat("a", MaxClaimsText)+`"`), "claims.forced", "64 KiB"},
+		"a forced value too long":           {force("a", `"`+strings.Repeat("a", rawjson.MaxSize)+`"`), "claims.forced", "64 KiB"},
 		"a template without end":            {force("a", `"{{application.name"`), "claims.forced", "without }}"},
 		"a template unknown":                {force("a", `"{{application.policies}}"`), "claims.forced", "none of"},
 		"a template of another case":        {force("a", `"{{Application.name}}"`), "claims.forced", "none of"},
@@ -216,7 +218,7 @@ func TestCompileRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := c.p.Compile()
-			var fault *ProfileError
+			var fault *Error
 			if r != nil || !errors.As(err, &fault) {
 				t.Fatalf("compiled: %v", err)
 			}
@@ -279,7 +281,7 @@ func TestRulesShareNothingWithTheProfile(t *testing.T) {
 	if _, err := r.Build(q, facts()); err != nil {
 		t.Error(err)
 	}
-	if checkObject(r.Encryption().Recipient) != nil {
+	if rawjson.CheckObject(r.Encryption().Recipient) != nil {
 		t.Error("the recipient changed")
 	}
 }

@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import "testing"
 
@@ -20,27 +20,6 @@ func BenchmarkBuild(b *testing.B) {
 	bench("typical", start+`"allowed":["role"],"forbidden":["admin"]}}`, `{"role":"clerk"}`)
 	bench("ten claims", start+`"forbidden":["admin"]}}`, `{"a":1,"b":2,"c":3,"d":4,"e":5,"f":"xxxxxxxxxxxxxxxx","g":[1,2,3],"h":{"i":1},"j":true,"k":null}`)
 	bench("schema", start+`"schema":{"required":["role"],"properties":{"role":{"enum":["clerk","boss"]}}}}}`, `{"role":"clerk"}`)
-}
-
-func BenchmarkParseClaims(b *testing.B) {
-	payload := []byte(head + `,"scope":"orders:read"` + tail + `,"tenant":"t-1","role":"clerk"}`)
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := ParseClaims(payload); err != nil {
-			b.Fatal(err)
-		}
-	}
-}
-
-func BenchmarkCheck(b *testing.B) {
-	c := parsed(b, head+`,"scope":"orders:read"`+tail+`}`)
-	d := &Requirements{Issuer: "https://acme.example", Audience: "api://orders", Scope: "orders:read", MaxAge: 600, Leeway: 30, Now: 1790000100}
-	b.ReportAllocs()
-	for b.Loop() {
-		if c.Check(d) != ReasonNone {
-			b.Fatal("refused")
-		}
-	}
 }
 
 func BenchmarkCompile(b *testing.B) {

@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"errors"
@@ -6,14 +6,9 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-)
 
-// ReservedClaims returns the names of the claims that only the server writes. They cannot be used
-// as custom claims, either in a profile or in a request. Callers request sub, aud and scope through
-// dedicated fields instead.
-func ReservedClaims() []string {
-	return []string{"aud", "client_id", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"}
-}
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+)
 
 // ClaimError reports a claim or request field that the profile does not allow. Its message includes
 // the name but never the value.
@@ -66,7 +61,7 @@ var errProfileName = errors.New("must be 1 to 256 bytes of visible characters, w
 // checkProfileName validates a claim name in a profile. Non-ASCII names are allowed, but invisible
 // characters are not.
 func checkProfileName(name string) error {
-	if name == "" || !utf8.ValidString(name) || len(appendText(nil, name)) > MaxClaimName+2 || strings.TrimSpace(name) != name {
+	if name == "" || !utf8.ValidString(name) || len(rawjson.AppendText(nil, name)) > rawjson.MaxName+2 || strings.TrimSpace(name) != name {
 		return errProfileName
 	}
 	for _, r := range name {

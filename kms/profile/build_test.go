@@ -1,4 +1,4 @@
-package jose
+package profile
 
 import (
 	"encoding/base64"
@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/kms/jose"
 )
 
 func facts() *Facts {
@@ -92,7 +95,7 @@ func TestBuild(t *testing.T) {
 			if claims.Expires.Unix() != got.Expires {
 				t.Errorf("expires %d", got.Expires)
 			}
-			if r := claims.Check(&Requirements{Issuer: "https://acme.example", Now: claims.NotBefore.Unix()}); r != ReasonNone {
+			if r := claims.Check(&jose.Requirements{Issuer: "https://acme.example", Now: claims.NotBefore.Unix()}); r != jose.ReasonNone {
 				t.Errorf("its own verifier says %q", r)
 			}
 		})
@@ -125,7 +128,7 @@ func TestBuildRefuses(t *testing.T) {
 		"claims cut off":                   {`{}`, "claims", "JSON object", claiming(`{"a":1`)},
 		"claims and more":                  {`{}`, "claims", "JSON object", claiming(`{"a":1},"sub":"x"`)},
 		"claims that close early":          {`{}`, "claims", "JSON object", claiming(`{"a":1}}`)},
-		"claims too long":                  {`{}`, "claims", "64 KiB", claiming(`{"a":"` + strings.Repeat("x", MaxClaimsText) + `"}`)},
+		"claims too long":                  {`{}`, "claims", "64 KiB", claiming(`{"a":"` + strings.Repeat("x", rawjson.MaxSize) + `"}`)},
 		"claims too deep":                  {`{}`, "claims", "32 deep", claiming(`{"a":` + strings.Repeat("[", 32) + strings.Repeat("]", 32) + `}`)},
 		"a required claim is missing":      {`{"claims":{"required":["a"]}}`, "a", "required", claiming(`{"A":1}`)},
 		"a required scope is missing":      {`{"claims":{"required":["scope"]}}`, "scope", "required", request()},
@@ -206,7 +209,7 @@ func TestInvalidFactsAreNotClaimErrors(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*Facts){
 		"issuer": func(f *Facts) { f.Issuer = "" }, "jti": func(f *Facts) { f.JTI = "" }, "client id": func(f *Facts) { f.ClientID = "" },
-		"no time": func(f *Facts) { f.Now = 0 }, "a time before 1970": func(f *Facts) { f.Now = -1 }, "a time beyond": func(f *Facts) { f.Now = MaxDate },
+		"no time": func(f *Facts) { f.Now = 0 }, "a time before 1970": func(f *Facts) { f.Now = -1 }, "a time beyond": func(f *Facts) { f.Now = jose.MaxDate },
 		"no UTF-8": func(f *Facts) { f.ClientID = "\xff" },
 	} {
 		f := facts()
@@ -294,7 +297,7 @@ func TestAFreshTokenIsGoodForAClockThatIsBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := ParseClaims(out.Payload)
+		c, err := jose.ParseClaims(out.Payload)
 		if err != nil || c.NotBefore.Unix() != want || c.IssuedAt.Unix() != 1000 || c.Expires.Unix() != 1000+asked+100 || out.Expires != 1100+asked {
 			t.Errorf("nbf asked %d: %s, %v", asked, out.Payload, err)
 		}
