@@ -12,7 +12,7 @@ func login(rq *request, in *wire.LoginRequest) (issued, error) {
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	token, info, err := rq.s.kms.Auth.LoginAppRole(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
+	token, info, err := rq.s.kms.AppRole.Login(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
 	rq.call = call // so that the response includes any warnings that the login added to call
 	if err != nil {
 		return issued{}, err
@@ -23,7 +23,7 @@ func login(rq *request, in *wire.LoginRequest) (issued, error) {
 // readRoleSetting, writeRoleSetting and clearRoleSetting return handlers for a single role setting.
 func readRoleSetting(setting string) handler {
 	return handle(func(rq *request, _ *nothing) (map[string]any, error) {
-		return rq.s.kms.Auth.ReadAppRoleSetting(rq.call, rq.vars["role"], setting)
+		return rq.s.kms.AppRole.ReadSetting(rq.call, rq.vars["role"], setting)
 	})
 }
 
@@ -31,7 +31,7 @@ func writeRoleSetting(setting string) handler {
 	return handle(func(rq *request, in *wire.AppRoleRequest) (nothing, error) {
 		ctx, cancel := rq.context()
 		defer cancel()
-		return nothing{}, rq.s.kms.Auth.SetAppRoleSetting(ctx, rq.call, rq.vars["role"], setting, *in)
+		return nothing{}, rq.s.kms.AppRole.SetSetting(ctx, rq.call, rq.vars["role"], setting, *in)
 	})
 }
 
@@ -39,7 +39,7 @@ func clearRoleSetting(setting string) handler {
 	return handle(func(rq *request, _ *nothing) (nothing, error) {
 		ctx, cancel := rq.context()
 		defer cancel()
-		return nothing{}, rq.s.kms.Auth.ClearAppRoleSetting(ctx, rq.call, rq.vars["role"], setting)
+		return nothing{}, rq.s.kms.AppRole.ClearSetting(ctx, rq.call, rq.vars["role"], setting)
 	})
 }
 

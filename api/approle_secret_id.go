@@ -6,7 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
@@ -22,7 +22,7 @@ func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretID
 func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	text, info, err := rq.s.kms.Auth.CreateSecretID(ctx, rq.call, rq.vars["role"], auth.SecretIDRequest{
+	text, info, err := rq.s.kms.AppRole.CreateSecretID(ctx, rq.call, rq.vars["role"], approle.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
 		TTL: optional(in.TTL.Set, in.TTL.Value), Uses: optional(in.NumUses.Set, in.NumUses.Value),
 	})
@@ -43,12 +43,12 @@ func lookupSecretIDAccessor(rq *request, in *wire.SecretIDRef) (any, error) {
 }
 
 // lookupSecretIDBy responds with 204 if the role has no such secret id, as Vault does.
-func lookupSecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (auth.SecretIDRef, error)) (any, error) {
+func lookupSecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (approle.SecretIDRef, error)) (any, error) {
 	ref, err := by(rq, in)
 	if err != nil {
 		return nil, err
 	}
-	info, err := rq.s.kms.Auth.LookupSecretID(rq.call, rq.vars["role"], ref)
+	info, err := rq.s.kms.AppRole.LookupSecretID(rq.call, rq.vars["role"], ref)
 	if err != nil || info == nil {
 		return nothing{}, err
 	}
@@ -66,7 +66,7 @@ func destroySecretIDAccessor(rq *request, in *wire.SecretIDRef) (nothing, error)
 	return destroySecretIDBy(rq, in, bySecretIDAccessor)
 }
 
-func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (auth.SecretIDRef, error)) (nothing, error) {
+func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire.SecretIDRef) (approle.SecretIDRef, error)) (nothing, error) {
 	ref, err := by(rq, in)
 	if err != nil {
 		return nothing{}, err
@@ -74,37 +74,37 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.Auth.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
+	return nothing{}, rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
 }
 
 // bySecretID reads the secret id from the request and ignores any accessor. For a DELETE it falls
 // back to the query, which is where Vault clients send the secret id.
-func bySecretID(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
+func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {
 		text = rq.r.URL.Query().Get("secret_id")
 	}
 	if text == "" {
-		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
+		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
 	}
-	return auth.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
+	return approle.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
 }
 
-func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (auth.SecretIDRef, error) {
+func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	accessor := in.Accessor
 	if accessor == "" && rq.r.Method == http.MethodDelete {
 		accessor = rq.r.URL.Query().Get("secret_id_accessor")
 	}
 	if accessor == "" {
-		return auth.SecretIDRef{}, rq.s.kms.Auth.RefuseAppRole(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
+		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
 	}
-	return auth.SecretIDRef{Accessor: accessor}, nil
+	return approle.SecretIDRef{Accessor: accessor}, nil
 }
 
 func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	err := rq.s.kms.Auth.TidySecretIDs(ctx, rq.call)
+	err := rq.s.kms.AppRole.TidySecretIDs(ctx, rq.call)
 	if err == nil {
 		rq.status = http.StatusAccepted
 		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are also removed automatically")

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
 )
@@ -24,18 +24,18 @@ func issuerRoutes() []*route {
 
 // issuerEndpoint describes a path of issuerRoutes. Policies, rate limits and the audit log know it
 // by policyPath, so that one rule covers an operation below /v1/ and here. ok is false for other paths.
-func issuerEndpoint(path string) (policyPath string, use auth.ClientUse, ok bool) {
+func issuerEndpoint(path string) (policyPath string, use approle.ClientUse, ok bool) {
 	rest, ok := strings.CutPrefix(path, "/issuers/")
 	if !ok {
 		return "", 0, false
 	}
 	switch issuer, endpoint, _ := strings.Cut(rest, "/"); endpoint {
 	case "token":
-		return "jwt/token/" + issuer, auth.UseToken, true
+		return "jwt/token/" + issuer, approle.UseToken, true
 	case "revoke":
-		return "jwt/revocation/" + issuer, auth.UseRevoke, true
+		return "jwt/revocation/" + issuer, approle.UseRevoke, true
 	case "introspect":
-		return "jwt/introspect/" + issuer, auth.UseIntrospect, true
+		return "jwt/introspect/" + issuer, approle.UseIntrospect, true
 	}
 	return "", 0, false
 }
@@ -58,7 +58,7 @@ func (rq *request) enterIssuerEndpoint(path string) {
 		return
 	}
 	rq.origin.Path, rq.oauth = policyPath, &oauthRequest{use: use}
-	if use != auth.UseIntrospect {
+	if use != approle.UseIntrospect {
 		rq.w.Header()["Access-Control-Allow-Origin"] = anyOrigin
 	}
 }
@@ -67,7 +67,7 @@ var anyOrigin = []string{"*"}
 
 // oauthRequest is the state of a request to a path of issuerRoutes.
 type oauthRequest struct {
-	use    auth.ClientUse
+	use    approle.ClientUse
 	bearer bool              // the caller sent a token instead of a client's credentials
 	form   map[string]string // nil until the body is read
 	token  *jwt.TokenRequest // the form's parameters, kept for a further attempt
@@ -96,7 +96,7 @@ var (
 func (rq *request) authenticateOAuth() error {
 	scheme, credentials, _ := strings.Cut(rq.r.Header.Get("Authorization"), " ")
 	bearer := rq.r.Header.Get(wire.HeaderToken) != "" || strings.EqualFold(scheme, "Bearer")
-	if bearer && rq.oauth.use != auth.UseToken {
+	if bearer && rq.oauth.use != approle.UseToken {
 		rq.oauth.bearer = true
 		return rq.authenticateClient()
 	}
@@ -120,7 +120,7 @@ func (rq *request) authenticateOAuth() error {
 			return errTwoClients
 		}
 	}
-	return rq.s.kms.Auth.IdentifyClient(rq.call, rq.vars["issuer"], id, secret, rq.oauth.use)
+	return rq.s.kms.AppRole.IdentifyClient(rq.call, rq.vars["issuer"], id, secret, rq.oauth.use)
 }
 
 // readOAuthForm reads the form before the caller is authenticated, once per request.

@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
@@ -65,7 +65,7 @@ func (rq *request) authenticateClient() error {
 	if err != nil {
 		return err
 	}
-	return rq.s.kms.Auth.IdentifyApplication(rq.call, id, secret)
+	return rq.s.kms.AppRole.IdentifyApplication(rq.call, id, secret)
 }
 
 // basicCredentials decodes HTTP Basic credentials whose id and secret are each form-encoded.
@@ -116,7 +116,7 @@ func descriptionRune(r rune) rune {
 // failOAuth writes an OAuth error response. It does not reveal why authentication failed.
 func (rq *request) failOAuth(status int, code wire.Code, texts []string) {
 	out := oauthError{Error: "invalid_request", Description: strings.Map(descriptionRune, strings.Join(texts, "; ")), Errors: texts, Code: code, RequestID: rq.origin.RequestID}
-	tokenEndpoint := rq.oauth != nil && rq.oauth.use == auth.UseToken
+	tokenEndpoint := rq.oauth != nil && rq.oauth.use == approle.UseToken
 	switch {
 	case rq.oauth != nil && !rq.oauth.bearer && (code == wire.InvalidToken || code == wire.InvalidCredentials || code == wire.ApplicationBlocked):
 		status, out.Error, out.Code = http.StatusUnauthorized, "invalid_client", wire.InvalidCredentials

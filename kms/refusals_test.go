@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -29,11 +30,11 @@ func TestRefusalsNameTheValue(t *testing.T) {
 	second := func(_ any, err error) error { return err }
 	third := func(_, _ any, err error) error { return err }
 	set := func(r wire.IssuerRequest) error { return second(n.JWT.WriteIssuer(ctx, root(), "acme", r)) }
-	role := func(c wire.AppRoleRequest) error { return n.Auth.WriteAppRole(ctx, root(), "r", c) }
+	role := func(c wire.AppRoleRequest) error { return n.AppRole.WriteRole(ctx, root(), "r", c) }
 	if err := role(wire.AppRoleRequest{SecretIDNumUses: wire.IntOf(3), SecretIDTTL: wire.DurationOf(time.Minute)}); err != nil {
 		t.Fatal(err)
 	}
-	secretID := func(q auth.SecretIDRequest) error { return third(n.Auth.CreateSecretID(ctx, root(), "r", q)) }
+	secretID := func(q approle.SecretIDRequest) error { return third(n.AppRole.CreateSecretID(ctx, root(), "r", q)) }
 	tokenRole := func(c wire.TokenRoleRequest) error { return n.Auth.WriteTokenRole(ctx, root(), "r", c) }
 	token := func(r auth.TokenRequest) error { return third(n.Auth.CreateToken(ctx, root(), r)) }
 	limit := func(q kmstest.Quota) error {
@@ -60,10 +61,10 @@ func TestRefusalsNameTheValue(t *testing.T) {
 		"token_num_uses must be between 0 (unlimited)":        role(wire.AppRoleRequest{TokenNumUses: wire.IntOf(-2)}),
 		"is more than":                                        role(wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(time.Minute)}),
 		"token_period must be at most 768h0m0s, not 800h":     role(wire.AppRoleRequest{TokenPeriod: wire.DurationOf(800 * time.Hour)}),
-		"secret_id_num_uses, 3; got 4 (0 means unlimited)":    secretID(auth.SecretIDRequest{Uses: number(4)}),
-		"secret_id_ttl, 1m0s; got 2m0s (0 means no expiry)":   secretID(auth.SecretIDRequest{TTL: span(2 * time.Minute)}),
-		"876000h, not -3s":                                    secretID(auth.SecretIDRequest{TTL: span(-3 * time.Second)}),
-		"2147483648, not -4":                                  secretID(auth.SecretIDRequest{Uses: number(-4)}),
+		"secret_id_num_uses, 3; got 4 (0 means unlimited)":    secretID(approle.SecretIDRequest{Uses: number(4)}),
+		"secret_id_ttl, 1m0s; got 2m0s (0 means no expiry)":   secretID(approle.SecretIDRequest{TTL: span(2 * time.Minute)}),
+		"876000h, not -3s":                                    secretID(approle.SecretIDRequest{TTL: span(-3 * time.Second)}),
+		"2147483648, not -4":                                  secretID(approle.SecretIDRequest{Uses: number(-4)}),
 		"token_period must be between 0 and 876000h, not -5s": tokenRole(wire.TokenRoleRequest{TokenPeriod: wire.DurationOf(-5 * time.Second)}),
 		"not -6":                      tokenRole(wire.TokenRoleRequest{TokenNumUses: wire.IntOf(-6)}),
 		"not 4294967296":              token(auth.TokenRequest{Uses: 1 << 32}),

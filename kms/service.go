@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/alarm"
 	"github.com/signet-kms/signet/kms/auditquery"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/ceremony"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/rootkey"
@@ -33,6 +34,7 @@ type Service struct {
 	Transit  *transit.Service
 	JWT      *jwt.Service
 	Auth     *auth.Service
+	AppRole  *approle.Service
 	Mounts   *mount.Service
 	Quota    *quota.Service
 	Snapshot *snapshot.Service
@@ -61,8 +63,10 @@ func Open(cfg Config) (*Service, error) {
 		return nil, errors.Join(err, n.Store.Close(), n.Audit.Close())
 	}
 	s.JWT = jwt.New(n, s.Transit, s.Quota)
-	s.Mounts = mount.New(n)
 	s.Auth = auth.New(n, s.Quota)
+	s.AppRole = approle.New(n, s.Auth, s.Quota)
+	s.Auth.Register(s.AppRole)
+	s.Mounts = mount.New(n, s.Auth)
 	s.Sealing = sealing.New(n, s.Members)
 	rootKey := rootkey.New(n, s.Snapshot.BackupsBefore)
 	s.Ceremony = ceremony.New(n, s.Sealing, rootKey)

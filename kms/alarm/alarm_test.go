@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/alarm"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -64,13 +65,13 @@ func (n *watched) shop(role wire.AppRoleRequest) (id, secret string) {
 	n.Application("shop", wire.ApplicationRequest{})
 	role.Application = wire.StringOf("shop")
 	id = n.Role("shop", role)
-	secret, _ = n.SecretID("shop", auth.SecretIDRequest{})
+	secret, _ = n.SecretID("shop", approle.SecretIDRequest{})
 	return id, secret
 }
 
 func (n *watched) logins(id, secret string, remotes ...string) {
 	for _, remote := range remotes {
-		_, _, _ = n.Auth.LoginAppRole(n.T.Context(), n.LoginCall(remote), id, secret)
+		_, _, _ = n.AppRole.Login(n.T.Context(), n.LoginCall(remote), id, secret)
 	}
 }
 
@@ -143,7 +144,7 @@ func TestNewNetworkIgnoresAFailedLoginWithAnotherCode(t *testing.T) {
 	n.logins(id, secret, "192.0.2.1")
 	n.after(2 * time.Hour)
 	c := n.Begin("POST", "jwt/introspect/acme", "198.51.100.1")
-	if n.Auth.AuthenticateApplication(c, id, "wrong") == nil || c.RefusedApplication != "shop" {
+	if n.AppRole.AuthenticateApplication(c, id, "wrong") == nil || c.RefusedApplication != "shop" {
 		t.Fatal("want a refusal that names the application")
 	}
 	n.Core.Reject(c.Origin, c, errs.Sealed) // as when the node seals before it has checked the latest state
@@ -243,7 +244,7 @@ func TestWrongAddress(t *testing.T) {
 	n.logins(id, secret, "192.0.2.1")
 	n.after(quiet, "cleared wrong_address role shop", "raised wrong_address role shop")
 	c := n.Begin("POST", "jwt/introspect/acme", "127.0.1.1")
-	n.Core.Reject(c.Origin, c, n.Auth.AuthenticateApplication(c, id, secret))
+	n.Core.Reject(c.Origin, c, n.AppRole.AuthenticateApplication(c, id, secret))
 	n.refused(3, token, "192.0.2.1")
 	n.after(0, "raised wrong_address role shop", "raised wrong_address token "+info.Accessor)
 }

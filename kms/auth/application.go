@@ -3,10 +3,12 @@ package auth
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -35,9 +37,9 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 	}
 	defer unlock()
 	old := c.View.Application(name)
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writeCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
-			return nil, errSecretName
+			return nil, field.ErrSecretName
 		}
 		a.Record.Fields = map[string]string{"application": name}
 		next := stored.Application{Name: name}
@@ -55,8 +57,6 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 	})
 	return err
 }
-
-var errSecretName = errs.Errorf(errs.BadRequest, "the name looks like a token, a secret id or a share, and names are visible to anyone who can list them")
 
 func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 	for _, text := range []struct {
@@ -81,7 +81,7 @@ func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 		a.Policies = policies
 	}
 	if r.Metadata != nil {
-		if err := checkMetadata(r.Metadata); err != nil {
+		if err := field.CheckMetadata(r.Metadata); err != nil {
 			return err
 		}
 		for name := range r.Metadata {
@@ -94,42 +94,26 @@ func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
 	return nil
 }
 
-func checkText(field, text string, limit int) error {
+func checkText(name, text string, limit int) error {
 	switch {
 	case len(text) > limit:
-		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes", field, limit)
+		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes", name, limit)
 	case gate.LooksSecret(text):
-		return errs.Errorf(errs.BadRequest, "%s looks like a token, a secret id or a share, and is stored and shown in clear", field)
-	}
-	return nil
-}
-
-// checkMetadata rejects metadata that is too large or appears to contain a secret. Metadata is
-// stored and shown in clear.
-func checkMetadata(meta map[string]string) error {
-	size := 0
-	for k, v := range meta {
-		size += len(k) + len(v)
-		if gate.LooksSecret(k) || gate.LooksSecret(v) {
-			return errs.Errorf(errs.BadRequest, "metadata looks like a token, a secret id or a share, and is stored and shown in clear")
-		}
-	}
-	if len(meta) > maxMeta || size > maxMetaBytes {
-		return errs.Errorf(errs.BadRequest, "metadata is limited to %d entries and %d bytes in total", maxMeta, maxMetaBytes)
+		return errs.Errorf(errs.BadRequest, "%s looks like a token, a secret id or a share, and is stored and shown in clear", name)
 	}
 	return nil
 }
 
 // loginPolicies normalizes the names of the policies that a login grants. As in Vault, it always
 // refuses the root policy, because login credentials are handed out to machines.
-func loginPolicies(field string, names []string) ([]string, error) {
-	policies, err := canonicalList(names, policy.CanonicalName)
+func loginPolicies(setting string, names []string) ([]string, error) {
+	policies, err := field.CanonicalList(names, policy.CanonicalName)
 	if err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "%s: %v", field, err)
+		return nil, errs.Errorf(errs.BadRequest, "%s: %v", setting, err)
 	}
 	for _, name := range policies {
 		if name == policy.RootName {
-			return nil, errs.Errorf(errs.BadRequest, "%s: a login cannot grant the root policy; only a root token can create another", field)
+			return nil, errs.Errorf(errs.BadRequest, "%s: a login cannot grant the root policy; only a root token can create another", setting)
 		}
 	}
 	return policies, nil
@@ -241,4 +225,13 @@ func warnOfUnrevokedJWTs(c *node.Call, name string) {
 	if c.View.Membership.Level < revokesJWTsLevel && c.View.Application(name) != nil {
 		c.MinorWarnings = append(c.MinorWarnings, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
 	}
+}
+
+// roleLabels replaces the stored names of roles with those that people know, and sorts them.
+func roleLabels(c *node.Call, names []string) []string {
+	for i, name := range names {
+		names[i] = c.View.Mounts().RoleLabel(name)
+	}
+	slices.Sort(names)
+	return names
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -26,8 +28,8 @@ func TestBlockedApplication(t *testing.T) {
 	}
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	other := n.Role("other", wire.AppRoleRequest{Application: wire.StringOf("neighbour")})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(9))})
-	otherSecret, _ := n.SecretID("other", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(9))})
+	otherSecret, _ := n.SecretID("other", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +61,7 @@ func TestBlockedApplication(t *testing.T) {
 	if _, _, err := n.Login(id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("login: %v", err)
 	}
-	if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
+	if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("Basic: %v", err)
 	}
 	if _, _, err := n.Login(id, "x"); !errors.Is(err, errs.InvalidCredentials) {
@@ -108,7 +110,7 @@ func TestApplicationOperations(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	many := map[string]string{}
-	for i := range auth.MaxMeta + 1 {
+	for i := range field.MaxMeta + 1 {
 		many[fmt.Sprint(i)] = ""
 	}
 	secret := credential.NewSecretID(n.Core.Replica.View().Cluster.TokenKey).Reveal()
@@ -117,7 +119,7 @@ func TestApplicationOperations(t *testing.T) {
 		"long owner": {Owner: wire.StringOf(strings.Repeat("x", auth.MaxOwner+1))}, "long description": {Description: wire.StringOf(strings.Repeat("x", auth.MaxDescription+1))},
 		"secret owner": {Owner: wire.StringOf(n.Root)}, "secret metadata": {Metadata: map[string]string{"a": secret}}, "secret policy": {Policies: []string{secret}},
 		"metadata that no template can name": {Metadata: map[string]string{"a b": "c"}}, "metadata without a name": {Metadata: map[string]string{"": "c"}},
-		"oversized metadata": {Metadata: map[string]string{"a": strings.Repeat("x", auth.MaxMetaBytes)}}, "too many metadata entries": {Metadata: many},
+		"oversized metadata": {Metadata: map[string]string{"a": strings.Repeat("x", field.MaxMetaBytes)}}, "too many metadata entries": {Metadata: many},
 	} {
 		if err := n.Auth.WriteApplication(t.Context(), n.RootCall("identity/applications/web"), "web", change); !errors.Is(err, errs.BadRequest) {
 			t.Errorf("%s: %v", label, err)
@@ -143,13 +145,13 @@ func TestApplicationOperations(t *testing.T) {
 	if err := remove(); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "roles name") {
 		t.Errorf("deleted while roles name it: %v", err)
 	}
-	text, _ := n.SecretID("r1", auth.SecretIDRequest{})
+	text, _ := n.SecretID("r1", approle.SecretIDRequest{})
 	token, _, err := n.Login(n.Core.Replica.View().AppRole("r1").RoleID, text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, role := range []string{"r1", "r2"} {
-		if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role), role); err != nil {
+		if err := n.AppRole.DeleteRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role), role); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -184,7 +186,7 @@ func TestQuotasByApplication(t *testing.T) {
 	for _, app := range []string{"a", "b"} {
 		n.Application(app, wire.ApplicationRequest{})
 		ids[app] = n.Role(app, wire.AppRoleRequest{Application: wire.StringOf(app)})
-		secrets[app], _ = n.SecretID(app, auth.SecretIDRequest{})
+		secrets[app], _ = n.SecretID(app, approle.SecretIDRequest{})
 		for range 2 {
 			token, _, err := n.Login(ids[app], secrets[app])
 			if err != nil {
@@ -242,7 +244,7 @@ func TestQuotasByApplication(t *testing.T) {
 	basic := func() error {
 		c := n.LoginCall("127.0.0.1")
 		c.Path = stored.LoginPath
-		err := n.Auth.AuthenticateApplication(c, ids["b"], secrets["b"])
+		err := n.AppRole.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {
 			err = n.Core.LimitToken(c)
 		}

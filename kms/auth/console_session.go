@@ -87,7 +87,7 @@ func (s *Service) RenewSession(ctx context.Context, c *node.Call) (*wire.Console
 		if !c.Token.IsSession() {
 			return nil, errNoSession
 		}
-		return renewal(c, c.Token, 0)
+		return s.renewal(c, c.Token, 0)
 	})
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (s *Service) CloseSession(ctx context.Context, c *node.Call) error {
 }
 
 func sessionOf(c *node.Call, t *stored.Token) *wire.ConsoleSession {
-	end := t.Created + int64(min(SessionMaxTTL, longestTTL(tokenMount(c))))
+	end := t.Created + int64(min(SessionMaxTTL, LongestTTL(tokenMount(c))))
 	for p := c.View.Token(t.Parent); p != nil; p = c.View.Token(p.Parent) {
 		if p.Expire != 0 {
 			end = min(end, p.Expire)

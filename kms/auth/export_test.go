@@ -5,18 +5,13 @@ package auth
 const (
 	MaxCheckedText = maxCheckedText
 	MaxDescription = maxDescription
-	MaxExplicit    = maxExplicit
 	MaxGenerations = maxGenerations
-	MaxMeta        = maxMeta
-	MaxMetaBytes   = maxMetaBytes
 	MaxOwner       = maxOwner
 	MaxReason      = maxReason
-	MaxUses        = maxUses
 )
 
 var (
-	CheckCredentials    = checkCredentials
 	MaySudo             = maySudo
-	Renewal             = renewal
+	Renewal             = (*Service).renewal
 	WarnOfUnrevokedJWTs = warnOfUnrevokedJWTs
 )

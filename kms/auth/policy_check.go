@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -140,8 +141,8 @@ func (q *PolicyCheck) check() (policy.Capability, error) {
 		return 0, fmt.Errorf("%w: 'path' is missing", errs.BadRequest)
 	case len(q.Path) > maxCheckedPath:
 		return 0, fmt.Errorf("%w: 'path' is longer than %d bytes", errs.BadRequest, maxCheckedPath)
-	case q.Policies != nil && (len(q.Policies) == 0 || len(q.Policies) > maxPolicies):
-		return 0, fmt.Errorf("%w: 'policies' must name 1 to %d policies", errs.BadRequest, maxPolicies)
+	case q.Policies != nil && (len(q.Policies) == 0 || len(q.Policies) > field.MaxEntries):
+		return 0, fmt.Errorf("%w: 'policies' must name 1 to %d policies", errs.BadRequest, field.MaxEntries)
 	}
 	q.DraftOf, _ = policy.CanonicalName(q.DraftOf) // it is valid or empty
 	need, err := policy.ParseCapabilities(q.Capabilities)

@@ -4,11 +4,10 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/quota"
 )
 
-// Service manages service tokens, AppRole, applications and policies. It is safe for concurrent
+// Service manages tokens, logins, applications and policies. It is safe for concurrent
 // use.
 type Service struct {
 	node     *node.Node
@@ -16,6 +15,7 @@ type Service struct {
 	proposer *replica.Proposer
 	audit    *audit.Log
 	quota    *quota.Service
+	methods  map[string]Method // by type
 }
 
 // New returns the auth service for n. Call it before the node is unsealed.
@@ -26,15 +26,6 @@ func New(n *node.Node, limits *quota.Service) *Service {
 		proposer: n.Proposer,
 		audit:    n.Audit,
 		quota:    limits,
+		methods:  map[string]Method{},
 	}
-}
-
-// writeCapability returns the capability that a write needs, as in Vault: create for a new record
-// and update for an existing one. An idempotent retry may find the record that its first attempt
-// created, so the create capability is enough for a retry too.
-func writeCapability(c *node.Call, exists bool) policy.Capability {
-	if !exists || c.EarlierResult() != nil && c.Caller.Allow(c.Path, policy.Create) {
-		return policy.Create
-	}
-	return policy.Update
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -37,9 +38,6 @@ type TokenRequest struct {
 }
 
 const createTokenOperation = "auth/token/create"
-
-// maxUses is a sanity limit on use counts.
-const maxUses = 1 << 31
 
 // CreateToken creates a token. The caller needs the update capability on the request's path.
 //
@@ -158,12 +156,7 @@ func (r *TokenRequest) applyRole(role *stored.TokenRole) (warnings []string) {
 	return warnings
 }
 
-const (
-	maxMeta        = 64       // maximum number of metadata entries
-	maxMetaBytes   = 16 << 10 // maximum total size of metadata keys and values
-	maxDisplayName = 256
-	maxPolicies    = 128
-)
+const maxDisplayName = 256
 
 // check validates the limits that apply to every token.
 func (r *TokenRequest) check(policies []string) error {
@@ -175,16 +168,16 @@ func (r *TokenRequest) check(policies []string) error {
 	switch {
 	case secret:
 		return fmt.Errorf("%w: display_name or meta looks like a token or a share, and both are stored and shown in clear", errs.BadRequest)
-	case len(r.Meta) > maxMeta || size > maxMetaBytes || len(r.DisplayName) > maxDisplayName || len(policies) > maxPolicies:
-		return fmt.Errorf("%w: a token may have at most %d meta entries totalling %d bytes, a display name of %d bytes, and %d policies", errs.BadRequest, maxMeta, maxMetaBytes, maxDisplayName, maxPolicies)
+	case len(r.Meta) > field.MaxMeta || size > field.MaxMetaBytes || len(r.DisplayName) > maxDisplayName || len(policies) > field.MaxEntries:
+		return fmt.Errorf("%w: a token may have at most %d meta entries totalling %d bytes, a display name of %d bytes, and %d policies", errs.BadRequest, field.MaxMeta, field.MaxMetaBytes, maxDisplayName, field.MaxEntries)
 	case r.TTL < 0 || r.Period < 0 || r.ExplicitMax < 0:
 		return fmt.Errorf("%w: ttl, period and explicit_max_ttl must not be negative, not %s, %s and %s", errs.BadRequest, r.TTL, r.Period, r.ExplicitMax)
-	case r.ExplicitMax > maxExplicit:
+	case r.ExplicitMax > field.MaxLifetime:
 		return fmt.Errorf("%w: explicit_max_ttl must be at most 876000h, not %s; omit it for no explicit limit", errs.BadRequest, r.ExplicitMax)
 	case r.Uses < 0:
 		return errs.Errorf(errs.BadRequest, "number of uses cannot be negative")
-	case r.Uses > maxUses:
-		return fmt.Errorf("%w: num_uses must be at most %d, not %d; 0 is no limit", errs.BadRequest, maxUses, r.Uses)
+	case r.Uses > field.MaxUses:
+		return fmt.Errorf("%w: num_uses must be at most %d, not %d; 0 is no limit", errs.BadRequest, field.MaxUses, r.Uses)
 	}
 	return nil
 }
@@ -235,7 +228,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 // a root token that never expires.
 func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit time.Duration, err error) {
 	c.UsesMount(tokenMount(c))
-	ttl, period, explicit = wholeSeconds(req.TTL), min(wholeSeconds(req.Period), longestTTL(tokenMount(c))), wholeSeconds(req.ExplicitMax)
+	ttl, period, explicit = field.WholeSeconds(req.TTL), min(field.WholeSeconds(req.Period), LongestTTL(tokenMount(c))), field.WholeSeconds(req.ExplicitMax)
 	switch {
 	case ttl != 0 || period != 0:
 	case !root:
@@ -251,7 +244,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 	default:
 		return 0, 0, 0, nil
 	}
-	ttl, warnings := grantTTL(tokenMount(c), 0, ttl, wholeSeconds(req.Period), explicit, 0)
+	ttl, warnings := grantTTL(tokenMount(c), 0, ttl, field.WholeSeconds(req.Period), explicit, 0)
 	c.Warnings = append(c.Warnings, warnings...)
 	return ttl, period, explicit, nil
 }

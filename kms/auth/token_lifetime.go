@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -24,9 +25,6 @@ const (
 	// MaxTTL (max_lease_ttl) limits a token's lifetime including renewals. For a periodic token it
 	// limits only the period. DefaultTTL and MaxTTL match Vault's defaults.
 	MaxTTL = 32 * 24 * time.Hour
-
-	// maxExplicit limits the explicit max TTL, keeping timestamps well clear of overflow.
-	maxExplicit = 100 * 365 * 24 * time.Hour
 )
 
 // grantTTL returns the remaining lifetime to grant a token of the given age, by Vault's rules. A
@@ -39,7 +37,7 @@ const (
 // The result is not rounded to seconds. A fraction of a second could round to 0, which elsewhere
 // means "never expires".
 func grantTTL(m *stored.Mount, limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
-	longest := longestTTL(m)
+	longest := LongestTTL(m)
 	if limit > 0 {
 		longest = min(longest, limit)
 	}
@@ -63,15 +61,6 @@ func grantTTL(m *stored.Mount, limit, requested, period, explicit, age time.Dura
 	return ttl, warnings
 }
 
-// wholeSeconds truncates d to seconds, the unit of stored lifetimes. A positive duration below one
-// second is rounded up, since 0 would mean that no lifetime was set.
-func wholeSeconds(d time.Duration) time.Duration {
-	if d > 0 && d < time.Second {
-		return time.Second
-	}
-	return d.Truncate(time.Second)
-}
-
 // RenewToken resets a token's remaining lifetime to the given increment; 0 means the token's
 // original TTL. The total lifetime is capped by MaxTTL and the explicit max TTL. A periodic token
 // is always renewed for its period. The caller needs the update capability.
@@ -85,7 +74,7 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 		if t.IsSession() && t.ID() == c.Token.ID() && !c.Caller.MayRenewSession() {
 			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a rule denies console sessions, so this one cannot renew itself")
 		}
-		return renewal(c, t, increment)
+		return s.renewal(c, t, increment)
 	})
 	if err != nil {
 		return TokenInfo{}, err
@@ -97,7 +86,7 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	return describe(c, t), nil
 }
 
-func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Command, error) {
+func (s *Service) renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Command, error) {
 	switch {
 	case t.Batch() != nil:
 		return nil, errBatchRenewed
@@ -110,12 +99,12 @@ func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Comm
 	case c.LastUse() && t.ID() == c.Token.ID():
 		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: this request was the token's last use")
 	}
-	limits, err := renewalLimitsOf(c, t)
+	limits, err := s.renewalLimitsOf(c, t)
 	if err != nil {
 		return nil, err
 	}
 	c.UsesMount(limits.mount)
-	if increment = wholeSeconds(increment); increment == 0 {
+	if increment = field.WholeSeconds(increment); increment == 0 {
 		increment = clock.Seconds(limits.ttl)
 	}
 	now := c.Now()
@@ -124,37 +113,34 @@ func renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Comm
 		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew")
 	}
 	c.Warnings = append(c.Warnings, warnings...)
-	cmd := &state.RenewToken{Hash: t.Hash, Expire: now + int64(ttl)}
-	if limits.role != nil {
-		cmd.Role, cmd.Basis = limits.role.Name, state.BasedOn(limits.role)
-	}
-	return cmd, nil
+	return &state.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
 }
 
 // renewalLimits holds the durations that govern a renewal, in seconds.
 type renewalLimits struct {
 	ttl, maxTTL, period int64
-	mount               *stored.Mount   // auth method that issued the token
-	role                *stored.AppRole // role that supplied the limits; nil unless the token came from an AppRole login
+	mount               *stored.Mount // auth method that issued the token
+	role                string        // stored name of the role that supplied the limits, if the token came from a login
+	basis               state.Basis   // of that role
 }
 
 // renewalLimitsOf returns the limits for renewing t, which are normally stored in the token. A
-// token from an AppRole login uses its role's current limits instead, as in Vault. Tightening or
+// token from a login uses its role's current limits instead, as in Vault. Tightening or
 // deleting a role therefore also affects clients that are already logged in. A renewal never
 // changes a token's policies.
-func renewalLimitsOf(c *node.Call, t *stored.Token) (renewalLimits, error) {
+func (s *Service) renewalLimitsOf(c *node.Call, t *stored.Token) (renewalLimits, error) {
 	limits := renewalLimits{ttl: t.TTL, period: t.Period, mount: tokenMount(c)}
 	if !t.FromLogin() {
 		return limits, nil
 	}
-	var r *stored.AppRole
-	if limits.mount = c.View.Mounts().OfLogin(t); limits.mount != nil {
-		r = c.View.AppRole(limits.mount.RoleName(t.Meta[stored.LoginRole]))
+	var r *Role
+	if limits.mount = c.View.Mounts().OfLogin(t); limits.mount != nil && s.methods[limits.mount.Type] != nil {
+		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[stored.LoginRole])
 	}
 	if r == nil || r.Application != t.Application {
 		return limits, errs.Errorf(errs.TokenNotRenewable, "the role of the login does not exist any more; the token cannot be renewed")
 	}
-	limits.role, limits.maxTTL, limits.period = r, r.MaxTTL, r.Period
+	limits.role, limits.maxTTL, limits.period = r.Name, r.MaxTTL, r.Period
 	if r.TTL != 0 {
 		limits.ttl = r.TTL
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -73,7 +74,7 @@ func TestLateRenewalRespectsMaxTTL(t *testing.T) {
 		end := record.Created + int64(c.limit)
 		for _, before := range []time.Duration{time.Second + 1, time.Second, time.Second - 1, time.Millisecond, 1} {
 			call := &node.Call{View: &replica.View{State: &state.State{Tables: state.New().Tables, Time: end - int64(before)}}, Token: record}
-			cmd, err := auth.Renewal(call, record, 1000*time.Hour)
+			cmd, err := auth.Renewal(n.Auth, call, record, 1000*time.Hour)
 			if err != nil {
 				t.Fatalf("%s, %s before: %v", c.name, before, err)
 			}
@@ -83,7 +84,7 @@ func TestLateRenewalRespectsMaxTTL(t *testing.T) {
 		}
 		for _, after := range []time.Duration{0, 1, time.Second, 90 * day} {
 			call := &node.Call{View: &replica.View{State: &state.State{Tables: state.New().Tables, Time: end + int64(after)}}, Token: record}
-			if cmd, err := auth.Renewal(call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
+			if cmd, err := auth.Renewal(n.Auth, call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
 				t.Errorf("%s, %s after its end: %+v, %v", c.name, after, cmd, err)
 			}
 		}
@@ -118,7 +119,7 @@ func TestRenewalOfALogin(t *testing.T) {
 	began := time.Now()
 	n := kmstest.NewNode(t)
 	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(2 * time.Hour)})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +145,7 @@ func TestRenewalOfALogin(t *testing.T) {
 	n.Role("role", wire.AppRoleRequest{TokenPeriod: wire.DurationOf(10 * time.Minute)})
 	info, err = renew(0)
 	within(info, err, 10*time.Minute, 10*time.Minute)
-	if err := n.Auth.DeleteAppRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+"role"), "role"); err != nil {
+	if err := n.AppRole.DeleteRole(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+"role"), "role"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := renew(0); !errors.Is(err, errs.TokenNotRenewable) {
@@ -173,7 +174,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	id := n.Role("role", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Minute)})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)
@@ -181,7 +182,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	c := n.Call(token, "POST", "auth/token/renew-self")
 	before := c.Token
 	_, err = n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-		cmd, err := auth.Renewal(c, before, time.Hour)
+		cmd, err := auth.Renewal(n.Auth, c, before, time.Hour)
 		n.Role("role", wire.AppRoleRequest{TokenMaxTTL: wire.DurationOf(time.Minute)})
 		return cmd, err
 	})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -28,14 +29,14 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
-	resolveOlderNames(c, &req)
+	field.ResolveOlderNames(c, &req)
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Update, policy.Create)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	old := c.View.TokenRole(name)
-	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: writeCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
 			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
@@ -51,7 +52,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			return nil, err
 		}
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
-		c.Warnings = append(c.Warnings, roleWarnings(&role, longestTTL(tokenMount(c)))...)
+		c.Warnings = append(c.Warnings, roleWarnings(&role, LongestTTL(tokenMount(c)))...)
 		if req.AllowedPolicies != nil {
 			warnOfPolicies(c, &c.MinorWarnings, role.Allowed)
 		}
@@ -88,12 +89,12 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 		{"disallowed_policies", r.DisallowedPolicies, &role.Disallowed, policy.CanonicalName},
 		{"allowed_policies_glob", r.AllowedPoliciesGlob, &role.AllowedGlobs, canonicalGlob},
 		{"disallowed_policies_glob", r.DisallowedPoliciesGlob, &role.DisallowedGlobs, canonicalGlob},
-		{"token_bound_cidrs", r.TokenBoundCIDRs, &role.BoundCIDRs, canonicalBound},
+		{"token_bound_cidrs", r.TokenBoundCIDRs, &role.BoundCIDRs, field.CanonicalBound},
 	} {
 		if list.from == nil {
 			continue
 		}
-		out, err := canonicalList(list.from, list.canon)
+		out, err := field.CanonicalList(list.from, list.canon)
 		if err != nil {
 			return fmt.Errorf("%w: %s: %w", errs.BadRequest, list.field, err)
 		}
@@ -108,9 +109,9 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 	if err := setTokenType(&role.TokenType, r.TokenType); err != nil {
 		return err
 	}
-	setBool(&role.Orphan, r.Orphan, true)
-	setBool(&role.NotRenewable, r.Renewable, false)
-	setBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
+	field.SetBool(&role.Orphan, r.Orphan, true)
+	field.SetBool(&role.NotRenewable, r.Renewable, false)
+	field.SetBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
 	return applyTokenRoleLimits(r, role)
 }
 
@@ -123,14 +124,14 @@ func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *stored.TokenRole) erro
 		if !d.from.Set {
 			continue
 		}
-		if d.from.Value < 0 || d.from.Value > maxExplicit {
+		if d.from.Value < 0 || d.from.Value > field.MaxLifetime {
 			return fmt.Errorf("%w: %s must be between 0 and 876000h, not %s", errs.BadRequest, d.field, d.from.Value)
 		}
-		*d.to = int64(wholeSeconds(d.from.Value) / time.Second)
+		*d.to = int64(field.WholeSeconds(d.from.Value) / time.Second)
 	}
 	if r.TokenNumUses.Set {
-		if r.TokenNumUses.Value < 0 || r.TokenNumUses.Value > maxUses {
-			return fmt.Errorf("%w: token_num_uses must be between 0 (unlimited) and %d, not %d", errs.BadRequest, maxUses, r.TokenNumUses.Value)
+		if r.TokenNumUses.Value < 0 || r.TokenNumUses.Value > field.MaxUses {
+			return fmt.Errorf("%w: token_num_uses must be between 0 (unlimited) and %d, not %d", errs.BadRequest, field.MaxUses, r.TokenNumUses.Value)
 		}
 		role.Uses = r.TokenNumUses.Value
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -75,7 +76,7 @@ func (a *attacker) some(words ...string) (out []string) {
 }
 
 func (a *attacker) span() time.Duration {
-	spans := []time.Duration{0, 0, time.Millisecond, time.Minute, time.Hour, 3 * time.Hour, 40 * day, auth.MaxExplicit + 1}
+	spans := []time.Duration{0, 0, time.Millisecond, time.Minute, time.Hour, 3 * time.Hour, 40 * day, field.MaxLifetime + 1}
 	return spans[a.r.IntN(len(spans))]
 }
 

@@ -25,12 +25,12 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 		"login": func(c *node.Call, policies []string) error {
 			id, no := "web", false
 			write := n.RootCall(kmstest.RolePrefix)
-			err := n.Auth.WriteAppRole(t.Context(), write, "r", wire.AppRoleRequest{RoleID: wire.StringOf(id), BindSecretID: wire.BoolOf(no), SecretIDBoundCIDRs: []string{"127.0.0.1"}, TokenPolicies: policies})
+			err := n.AppRole.WriteRole(t.Context(), write, "r", wire.AppRoleRequest{RoleID: wire.StringOf(id), BindSecretID: wire.BoolOf(no), SecretIDBoundCIDRs: []string{"127.0.0.1"}, TokenPolicies: policies})
 			if err != nil || len(write.Warnings) != 0 || len(write.MinorWarnings) != len(policies)/3 {
 				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
 			}
 			login := n.LoginCall("127.0.0.1")
-			_, _, err = n.Auth.LoginAppRole(t.Context(), login, id, "")
+			_, _, err = n.AppRole.Login(t.Context(), login, id, "")
 			c.Warnings = login.Warnings
 			return err
 		},
@@ -85,7 +85,7 @@ func TestWarningDoesNotLeakPolicyExistence(t *testing.T) {
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}})
 	c := n.Call(token, "POST", "auth/approle/role/r")
-	if err := n.Auth.WriteAppRole(t.Context(), c, "r", wire.AppRoleRequest{TokenPolicies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
+	if err := n.AppRole.WriteRole(t.Context(), c, "r", wire.AppRoleRequest{TokenPolicies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
 		t.Errorf("%v, warnings %q", err, c.Warnings)
 	}
 	c = n.Call(token, "POST", "auth/token/create")

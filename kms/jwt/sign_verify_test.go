@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -312,7 +312,7 @@ func TestTokensOfAnApplication(t *testing.T) {
 	}
 	app := "web"
 	id := n.Role("web", wire.AppRoleRequest{Application: wire.StringOf(app)})
-	secret, _ := n.SecretID("web", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("web", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)
@@ -357,7 +357,7 @@ func TestSignReflectsConcurrentProfileChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := n.Role("shop", wire.AppRoleRequest{Application: wire.StringOf("shop")})
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)

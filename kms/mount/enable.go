@@ -2,6 +2,7 @@ package mount
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
@@ -15,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Enable creates a transit engine or an AppRole method. A built-in mount that is still unused counts
+// Enable creates a transit engine or an auth method. A built-in mount that is still unused counts
 // as a free path. Any other existing mount gets Vault's "already in use", which set-up scripts expect.
 // A development node also enables audit devices. Enable requires the update capability, and sudo for
 // an auth method or an audit device.
@@ -40,7 +41,7 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		m := newMount(r.full()+"/", req.Type.Value)
 		if old != nil {
 			m = new(*old)
-		} else if err := errs.First(checkType(r, m.Type), checkFree(c, r.full(), nil)); err != nil {
+		} else if err := errs.First(s.checkType(r, m.Type), checkFree(c, r.full(), nil)); err != nil {
 			return nil, err
 		}
 		a.Note("mount_type", m.Type)
@@ -63,15 +64,16 @@ func inUse(m *stored.Mount) error {
 	return errs.Errorf(errs.BadRequest, "path is already in use at %s", strings.TrimPrefix(m.Path, "auth/"))
 }
 
-func checkType(r Ref, typ string) error {
-	want, noun := stored.TransitMount, "secrets engine"
+func (s *Service) checkType(r Ref, typ string) error {
+	types, noun := []string{stored.TransitMount}, "secrets engine"
 	if r.isAuth() {
-		want, noun = stored.AppRoleMount, "auth method"
+		types, noun = s.auth.Types(), "auth method"
 	}
-	switch typ {
-	case want:
+	want := strings.Join(types, " or ")
+	switch {
+	case slices.Contains(types, typ):
 		return nil
-	case "":
+	case typ == "":
 		return errs.Errorf(errs.BadRequest, "backend type must be specified as a string: use %s", want)
 	}
 	return errs.Errorf(errs.Unsupported, "the %s %s is not supported: only %s can be enabled", noun, stateerr.Quote(gate.Scrub(typ)), want)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -16,12 +17,13 @@ import (
 // Service manages mounts. It is safe for concurrent use.
 type Service struct {
 	node    *node.Node
+	auth    *auth.Service // knows the types of auth method
 	devices auditDevices
 }
 
 // New returns the mount service for n.
-func New(n *node.Node) *Service {
-	return &Service{node: n, devices: auditDevices{byName: map[string]*auditDevice{}}}
+func New(n *node.Node, methods *auth.Service) *Service {
+	return &Service{node: n, auth: methods, devices: auditDevices{byName: map[string]*auditDevice{}}}
 }
 
 // Kind names one of Vault's mount tables by its path below sys/.
@@ -49,6 +51,11 @@ func (r Ref) full() string {
 		return "auth/" + r.Path
 	}
 	return r.Path
+}
+
+// isMethod reports whether m is an auth method with a login, unlike the token store.
+func isMethod(m *stored.Mount) bool {
+	return strings.HasPrefix(m.Path, "auth/") && m.Type != stored.TokenMount
 }
 
 // Mounts that are in no table.
@@ -112,7 +119,7 @@ func newMount(path, typ string) *stored.Mount {
 // leftBehind checks that m can be moved or deleted. It returns the mount that must take its place, if any.
 func leftBehind(c *node.Call, m *stored.Mount) (*stored.Mount, error) {
 	switch {
-	case m.Type != stored.TransitMount && m.Type != stored.AppRoleMount:
+	case m.Type != stored.TransitMount && !isMethod(m):
 		return nil, errs.Errorf(errs.Unsupported, "%s is built in and cannot be disabled or moved", strings.TrimPrefix(m.Path, "auth/"))
 	case c.View.HoldsIssuers(m):
 		return nil, errs.Errorf(errs.Unsupported, "%s has, or had, the keys of JWT issuers and cannot be disabled or moved; delete its transit keys one by one", m.Path)

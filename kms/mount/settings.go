@@ -75,7 +75,7 @@ func applyTokenType(a *gate.Admission, m *stored.Mount, typ wire.String) error {
 	case typ.Value == stored.DefaultService || typ.Value == "default":
 		m.TokenType = ""
 		return nil
-	case m.Type != stored.AppRoleMount:
+	case !isMethod(m):
 		return errs.Errorf(errs.BadRequest, "token_type can be set only for AppRole mounts; for tokens, set it on a token role")
 	case !slices.Contains([]string{stored.DefaultBatch, stored.ServiceType, stored.BatchType}, typ.Value):
 		return errs.Errorf(errs.BadRequest, "token_type must be default-service, default-batch, service or batch")

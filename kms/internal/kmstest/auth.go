@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -67,7 +68,7 @@ func (n *Node) Block(name string, blocked bool) {
 
 // WriteRole creates or updates an AppRole role.
 func (n *Node) WriteRole(name string, change wire.AppRoleRequest) error {
-	return n.Auth.WriteAppRole(n.T.Context(), n.RootCall(RolePrefix+name), name, change)
+	return n.AppRole.WriteRole(n.T.Context(), n.RootCall(RolePrefix+name), name, change)
 }
 
 // Role creates or updates an AppRole role and returns its role id.
@@ -80,9 +81,9 @@ func (n *Node) Role(name string, change wire.AppRoleRequest) string {
 }
 
 // SecretID creates a secret id for a role and returns its text and properties.
-func (n *Node) SecretID(role string, req auth.SecretIDRequest) (string, auth.SecretIDInfo) {
+func (n *Node) SecretID(role string, req approle.SecretIDRequest) (string, approle.SecretIDInfo) {
 	n.T.Helper()
-	text, info, err := n.Auth.CreateSecretID(n.T.Context(), n.RootCall(RolePrefix+role+"/secret-id"), role, req)
+	text, info, err := n.AppRole.CreateSecretID(n.T.Context(), n.RootCall(RolePrefix+role+"/secret-id"), role, req)
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -92,6 +93,6 @@ func (n *Node) SecretID(role string, req auth.SecretIDRequest) (string, auth.Sec
 // Login performs an AppRole login from the loopback address and returns the new token.
 func (n *Node) Login(roleID, secretID string) (string, auth.TokenInfo, error) {
 	n.T.Helper()
-	token, info, err := n.Auth.LoginAppRole(n.T.Context(), n.LoginCall("127.0.0.1"), roleID, secretID)
+	token, info, err := n.AppRole.Login(n.T.Context(), n.LoginCall("127.0.0.1"), roleID, secretID)
 	return token.Reveal(), info, err
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -52,9 +52,9 @@ func (n *Node) BasicCall(path string, role wire.AppRoleRequest) *node.Call {
 	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
 	role.Application = wire.StringOf("shop")
 	id := n.Role("shop", role)
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	c := n.Begin("POST", path, "127.0.0.1")
-	n.Succeeds(n.Auth.AuthenticateApplication(c, id, secret))
+	n.Succeeds(n.AppRole.AuthenticateApplication(c, id, secret))
 	return c
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -96,7 +97,7 @@ func TestResponseIsWithheldAfterAccessLoss(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Application("shop", wire.ApplicationRequest{Policies: []string{"p"}})
 	id := n.Role("shop", wire.AppRoleRequest{Application: wire.StringOf("shop")})
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	for name, tc := range map[string]struct {
 		revoke func(accessor string) error
 		want   error
@@ -214,7 +215,7 @@ func TestCredentialExpiryFailsInFlightRequest(t *testing.T) {
 	}
 	role := n.Role("shop", wire.AppRoleRequest{TokenPolicies: []string{"p"}})
 	const life = 4 * time.Second
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{TTL: kmstest.Ptr(life)})
+	secret, _ := n.SecretID("shop", approle.SecretIDRequest{TTL: kmstest.Ptr(life)})
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, TTL: life})
 	counted, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}, TTL: life, Uses: 5})
 	expired := time.Now().Add(life)
@@ -236,7 +237,7 @@ func TestCredentialExpiryFailsInFlightRequest(t *testing.T) {
 	}{
 		{name: "a limited-use token", identify: func(c *node.Call) error { return n.Core.Identify(c, counted) }, want: errs.InvalidToken},
 		{name: "a token", identify: func(c *node.Call) error { return n.Core.Identify(c, token) }, want: errs.InvalidToken},
-		{name: "a secret id", identify: func(c *node.Call) error { return n.Auth.IdentifyApplication(c, role, secret) }, want: errs.InvalidCredentials},
+		{name: "a secret id", identify: func(c *node.Call) error { return n.AppRole.IdentifyApplication(c, role, secret) }, want: errs.InvalidCredentials},
 	}
 	// Only the first case changes the state, by consuming a token use. All calls therefore end up
 	// with the current view.

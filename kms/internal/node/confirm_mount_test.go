@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -78,7 +79,7 @@ func TestResultIsWithheldAfterItsMountMoved(t *testing.T) {
 	sign, read := n.RootCall("transit/sign/web"), n.RootCall(kmstest.RolePrefix+"ci")
 	_, err := n.Transit.Sign(sign, ref, transit.SignOptions{}, []transit.Item{{Input: kmstest.Field("hello")}}, false)
 	n.Succeeds(err)
-	_, err = n.Auth.ReadAppRole(read, "ci")
+	_, err = n.AppRole.ReadRole(read, "ci")
 	n.Succeeds(err)
 
 	tune := wire.MountSettings{Description: wire.StringOf("ours")}
@@ -96,11 +97,11 @@ func TestLoginIsStaleAfterItsMountWasTuned(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	id := n.Role("ci", wire.AppRoleRequest{})
-	secret, _ := n.SecretID("ci", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("ci", approle.SecretIDRequest{})
 	c := n.LoginCall("127.0.0.1")
 	tune := wire.MountSettings{MaxLeaseTTL: wire.MountTTL{Duration: wire.DurationOf(time.Minute)}}
 	n.Succeeds(n.Mounts.Tune(t.Context(), n.RootCall("sys/auth/approle/tune"), mount.Ref{Kind: mount.AuthMethods, Path: "approle"}, tune))
-	if _, info, err := n.Auth.LoginAppRole(t.Context(), c, id, secret); !errs.IsStale(err) {
+	if _, info, err := n.AppRole.Login(t.Context(), c, id, secret); !errs.IsStale(err) {
 		t.Errorf("%+v, %v; want a stale login", info, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -33,7 +34,7 @@ func TestANewSecretIsWithheldFromARevokedCaller(t *testing.T) {
 			return err
 		},
 		"auth/approle/role/shop/secret-id": func(c *node.Call) error {
-			_, _, err := n.Auth.CreateSecretID(t.Context(), c, "shop", auth.SecretIDRequest{})
+			_, _, err := n.AppRole.CreateSecretID(t.Context(), c, "shop", approle.SecretIDRequest{})
 			return err
 		},
 		"sys/storage/raft/join-token": func(c *node.Call) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -137,7 +138,7 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 		want   error
 	}{
 		{func() { n.Grant("# nothing") }, errs.PermissionDenied},
-		{func() { n.Succeeds(n.Auth.DeleteAppRole(t.Context(), n.RootCall("auth/approle/role/shop"), "shop")) }, errs.InvalidCredentials},
+		{func() { n.Succeeds(n.AppRole.DeleteRole(t.Context(), n.RootCall("auth/approle/role/shop"), "shop")) }, errs.InvalidCredentials},
 		{func() { n.Block("shop", true) }, errs.ApplicationBlocked},
 	} {
 		c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
@@ -182,10 +183,10 @@ func TestLoginRechecksBoundCIDRs(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	id := n.Role("shop", wire.AppRoleRequest{})
-	secret, _ := n.SecretID("shop", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	c := n.LoginCall("127.0.0.1")
 	n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"127.0.0.9/32"}})
-	if _, _, err := n.Auth.LoginAppRole(t.Context(), c, id, secret); !errors.Is(err, errs.InvalidCredentials) {
+	if _, _, err := n.AppRole.Login(t.Context(), c, id, secret); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("the login: %v", err)
 	}
 }

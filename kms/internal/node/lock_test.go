@@ -23,12 +23,12 @@ func TestWritesWaitForRecordLock(t *testing.T) {
 		do         func(ctx context.Context, c *node.Call) error
 	}{
 		{"write AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteAppRole(ctx, c, "r", wire.AppRoleRequest{})
+			return n.AppRole.WriteRole(ctx, c, "r", wire.AppRoleRequest{})
 		}},
 		{"clear AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.ClearAppRoleSetting(ctx, c, "r", "token_ttl")
+			return n.AppRole.ClearSetting(ctx, c, "r", "token_ttl")
 		}},
-		{"delete AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteAppRole(ctx, c, "r") }},
+		{"delete AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error { return n.AppRole.DeleteRole(ctx, c, "r") }},
 		{"write token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error {
 			return n.Auth.WriteTokenRole(ctx, c, "r", wire.TokenRoleRequest{})
 		}},

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -77,16 +78,16 @@ func TestLocallyExpiredSecretIDIsDestroyed(t *testing.T) {
 	n := kmstest.NewNode(t)
 	roleID, ttl := n.Role("r", wire.AppRoleRequest{}), time.Hour
 	for _, byAccessor := range []bool{false, true} {
-		secret, info := n.SecretID("r", auth.SecretIDRequest{TTL: &ttl})
-		ref := auth.SecretIDRef{Text: credential.SecretIDFrom(secret)}
+		secret, info := n.SecretID("r", approle.SecretIDRequest{TTL: &ttl})
+		ref := approle.SecretIDRef{Text: credential.SecretIDFrom(secret)}
 		if byAccessor {
-			ref = auth.SecretIDRef{Accessor: info.Accessor}
+			ref = approle.SecretIDRef{Accessor: info.Accessor}
 		}
 		c := n.RootCall(kmstest.RolePrefix + "r")
 		ahead := *c.View.State
 		ahead.Time += int64(2 * ttl)
 		c.View = c.View.WithState(&ahead)
-		if err := n.Auth.DestroySecretID(t.Context(), c, "r", ref); err != nil {
+		if err := n.AppRole.DestroySecretID(t.Context(), c, "r", ref); err != nil {
 			t.Error(err)
 		}
 		if _, _, err := n.Login(roleID, secret); !errors.Is(err, errs.InvalidCredentials) {
@@ -111,7 +112,7 @@ func TestNotFoundWaitsForRevocationBarrier(t *testing.T) {
 			return n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: credential.NewToken(nil)}, true)
 		},
 		"secret id by accessor": func(c *node.Call) error {
-			return n.Auth.DestroySecretID(t.Context(), c, "r", auth.SecretIDRef{Accessor: "none"})
+			return n.AppRole.DestroySecretID(t.Context(), c, "r", approle.SecretIDRef{Accessor: "none"})
 		},
 		"key": func(c *node.Call) error {
 			return n.Transit.DeleteKey(t.Context(), c, transit.KeyRef{Mount: "transit", Name: "none"}, &grace, 0)

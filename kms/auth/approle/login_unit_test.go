@@ -1,4 +1,4 @@
-package auth
+package approle
 
 import (
 	"encoding/json"

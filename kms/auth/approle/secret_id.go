@@ -1,10 +1,12 @@
-package auth
+package approle
 
 import (
 	"context"
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
@@ -61,7 +63,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 	var record stored.SecretID
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
-		r, err := existingRole(c, role)
+		r, err := s.existingRole(c, role)
 		switch {
 		case err != nil:
 			return nil, err
@@ -78,12 +80,12 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 			TTL: r.SecretTTL, Uses: r.SecretUses, Metadata: secretIDMetadata(c, r, req.Metadata), CIDRs: req.CIDRs, TokenCIDRs: req.TokenCIDRs,
 		}
 		if req.TTL != nil {
-			record.TTL = int64(wholeSeconds(*req.TTL) / time.Second)
+			record.TTL = int64(field.WholeSeconds(*req.TTL) / time.Second)
 		}
 		if req.Uses != nil {
 			record.Uses = *req.Uses
 		}
-		if record.TTL = min(record.TTL, int64(longestTTL(mountOf(c, r))/time.Second)); record.TTL != 0 {
+		if record.TTL = min(record.TTL, int64(auth.LongestTTL(mountOf(c, r))/time.Second)); record.TTL != 0 {
 			record.Expire = now + int64(clock.Seconds(record.TTL))
 		}
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
@@ -106,15 +108,15 @@ func (q *SecretIDRequest) check(r *stored.AppRole) error {
 	if err := q.checkCustom(); err != nil {
 		return err
 	}
-	if err := checkMetadata(q.Metadata); err != nil {
+	if err := field.CheckMetadata(q.Metadata); err != nil {
 		return err
 	}
 	switch {
-	case q.Uses != nil && (*q.Uses < 0 || *q.Uses > maxUses):
-		return errs.Errorf(errs.BadRequest, "num_uses must be between 0 (unlimited) and %d, not %d", int64(maxUses), *q.Uses)
+	case q.Uses != nil && (*q.Uses < 0 || *q.Uses > field.MaxUses):
+		return errs.Errorf(errs.BadRequest, "num_uses must be between 0 (unlimited) and %d, not %d", int64(field.MaxUses), *q.Uses)
 	case q.Uses != nil && r.SecretUses > 0 && (*q.Uses == 0 || *q.Uses > r.SecretUses):
 		return errs.Errorf(errs.BadRequest, "num_uses cannot be higher than the role's secret_id_num_uses, %d; got %d (0 means unlimited)", r.SecretUses, *q.Uses)
-	case q.TTL != nil && (*q.TTL < 0 || *q.TTL > maxExplicit):
+	case q.TTL != nil && (*q.TTL < 0 || *q.TTL > field.MaxLifetime):
 		return errs.Errorf(errs.BadRequest, "ttl must be between 0 and 876000h, not %s", *q.TTL)
 	case q.TTL != nil && r.SecretTTL > 0 && (*q.TTL == 0 || *q.TTL > clock.Seconds(r.SecretTTL)):
 		return errs.Errorf(errs.BadRequest, "ttl cannot be longer than the role's secret_id_ttl, %s; got %s (0 means no expiry)", clock.Seconds(r.SecretTTL), *q.TTL)
@@ -124,7 +126,7 @@ func (q *SecretIDRequest) check(r *stored.AppRole) error {
 		requested *[]string
 		role      []string
 	}{{"cidr_list", &q.CIDRs, r.SecretCIDRs}, {"token_bound_cidrs", &q.TokenCIDRs, r.TokenCIDRs}} {
-		out, err := canonicalList(*list.requested, canonicalBound)
+		out, err := field.CanonicalList(*list.requested, field.CanonicalBound)
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "%s: %v", list.field, err)
 		}
@@ -158,7 +160,7 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 	var accessors []string
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/list", Need: policy.List}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
-		r, err := existingRole(c, role)
+		r, err := s.existingRole(c, role)
 		if err != nil {
 			return err
 		}
@@ -185,8 +187,8 @@ type SecretIDRef struct {
 // findSecretID looks up a secret id by value or by accessor. An unknown value returns nil and no
 // error. An unknown role or accessor returns errs.NotFound. Pass now=0 to include expired secret
 // ids.
-func findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*stored.SecretID, error) {
-	r, err := existingRole(c, role)
+func (s *Service) findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*stored.SecretID, error) {
+	r, err := s.existingRole(c, role)
 	if err != nil {
 		return nil, err
 	}
@@ -212,7 +214,7 @@ func (s *Service) LookupSecretID(c *node.Call, role string, ref SecretIDRef) (*S
 	var info *SecretIDInfo
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/secret-id/lookup", Need: policy.Update}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := findSecretID(c, role, ref, c.Now())
+		id, err := s.findSecretID(c, role, ref, c.Now())
 		if err != nil || id == nil {
 			return err
 		}
@@ -234,7 +236,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
-		id, err := findSecretID(c, role, ref, 0) // passing 0 as the current time skips the expiry check, which a fast clock could get wrong
+		id, err := s.findSecretID(c, role, ref, 0) // passing 0 as the current time skips the expiry check, which a fast clock could get wrong
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
@@ -253,7 +255,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 // secret ids are rejected even before removal.
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-		_, err := appRoleMount(c)
+		_, err := s.mount(c)
 		return &state.Tick{}, err
 	})
 	return err

@@ -1,4 +1,4 @@
-package auth
+package approle
 
 import (
 	"github.com/signet-kms/signet/client/redact"
@@ -28,8 +28,8 @@ func (s *Service) IdentifyClient(c *node.Call, issuer, id, secret string, use Cl
 	if c.Token != nil { // an earlier attempt at this request already identified the caller
 		return nil
 	}
-	if s.audit.LowSpace() {
-		return errLowSpace
+	if err := s.auth.CheckSpace(); err != nil {
+		return err
 	}
 	l := &clientLogin{issuer: issuer, use: use}
 	client, roleID := c.View.Grants.Client(issuer, id), id
@@ -76,7 +76,7 @@ func (l *clientLogin) identify(c *node.Call) (t *stored.Token, caller policy.Cal
 		}
 		return t, caller, err
 	}
-	found, err := l.secret.service.authenticate(c, nil, l.secret.roleID, l.secret.secret.Reveal())
+	found, err := authenticate(c, l.secret.roleID, l.secret.secret.Reveal())
 	if err != nil {
 		return nil, caller, err
 	}

@@ -1,4 +1,4 @@
-package auth_test
+package approle_test
 
 import (
 	"errors"
@@ -8,6 +8,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -24,7 +26,7 @@ func TestRolesAreChecked(t *testing.T) {
 		"no application": {Application: wire.StringOf("none")}, "a taken role id": {RoleID: wire.StringOf("chosen")}, "an empty role id": {RoleID: wire.StringOf("")}, "a role id with a space": {RoleID: wire.StringOf("a b")},
 		"a long role id": {RoleID: wire.StringOf(strings.Repeat("x", credential.MaxRoleID+1))}, "a secret role id": {RoleID: wire.StringOf(n.Root)},
 		"invalid address": {SecretIDBoundCIDRs: []string{"x"}}, "IPv4 in IPv6": {TokenBoundCIDRs: []string{"::ffff:10.0.0.1"}}, "no constraint": {BindSecretID: wire.BoolOf(false)},
-		"negative uses": {SecretIDNumUses: wire.IntOf(-1)}, "many uses": {TokenNumUses: wire.Int{Value: auth.MaxUses + 1, Set: true}}, "negative ttl": {TokenTTL: wire.DurationOf(-time.Second)}, "long ttl": {SecretIDTTL: wire.DurationOf(auth.MaxExplicit + time.Second)},
+		"negative uses": {SecretIDNumUses: wire.IntOf(-1)}, "many uses": {TokenNumUses: wire.Int{Value: field.MaxUses + 1, Set: true}}, "negative ttl": {TokenTTL: wire.DurationOf(-time.Second)}, "long ttl": {SecretIDTTL: wire.DurationOf(field.MaxLifetime + time.Second)},
 		"ttl over max": {TokenTTL: wire.DurationOf(2 * time.Hour), TokenMaxTTL: wire.DurationOf(time.Hour)}, "long period": {TokenPeriod: wire.DurationOf(auth.MaxTTL + time.Second)},
 	} {
 		if err := n.WriteRole("role", change); !errors.Is(err, errs.BadRequest) {
@@ -35,10 +37,10 @@ func TestRolesAreChecked(t *testing.T) {
 		t.Errorf("a refusal changed the role: %+v", got)
 	}
 	set := func(role, setting string, change wire.AppRoleRequest) error {
-		return n.Auth.SetAppRoleSetting(t.Context(), n.RootCall(kmstest.RolePrefix+role+"/x"), role, setting, change)
+		return n.AppRole.SetSetting(t.Context(), n.RootCall(kmstest.RolePrefix+role+"/x"), role, setting, change)
 	}
 	clear := func(role, setting string) error {
-		return n.Auth.ClearAppRoleSetting(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role+"/x"), role, setting)
+		return n.AppRole.ClearSetting(t.Context(), n.Call(n.Root, "DELETE", kmstest.RolePrefix+role+"/x"), role, setting)
 	}
 	if err := set("none", "token_ttl", wire.AppRoleRequest{TokenTTL: wire.DurationOf(time.Hour)}); !errors.Is(err, errs.NotFound) {
 		t.Error(err)
@@ -59,7 +61,7 @@ func TestRolesAreChecked(t *testing.T) {
 	if err := clear("role", "secret_id_bound_cidrs"); !errors.Is(err, errs.BadRequest) {
 		t.Errorf("a role that everybody may use: %v", err)
 	}
-	if _, _, err := n.Auth.CreateSecretID(t.Context(), n.RootCall(kmstest.RolePrefix), "role", auth.SecretIDRequest{}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "bind_secret_id") {
+	if _, _, err := n.AppRole.CreateSecretID(t.Context(), n.RootCall(kmstest.RolePrefix), "role", approle.SecretIDRequest{}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "bind_secret_id") {
 		t.Errorf("a secret id of a role without bind_secret_id: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package auth
+package approle
 
 import (
 	"context"
@@ -14,8 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-var errLowSpace = errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
-
 // login holds the AppRole credentials that a request presented instead of a token. See
 // [Service.IdentifyApplication].
 type login struct {
@@ -26,18 +24,27 @@ type login struct {
 	removed *stored.SecretID // the secret id's deleted record, if this request consumed the only remaining use
 }
 
+// authenticate verifies credentials of any mount. It returns errs.InvalidCredentials for bad ones, and
+// errs.ApplicationBlocked for valid credentials of a blocked application.
+func authenticate(c *node.Call, roleID, secretID string) (*credentials, error) {
+	found, err := verify(c, nil, roleID, secretID)
+	if err == nil && found.role.Application != "" {
+		err = access.CheckApplication(c.View, found.role.Application)
+	}
+	return found, err
+}
+
 // SpendUse implements node.Login. It consumes one use of the secret id, if its uses are limited.
 func (l *login) SpendUse(c *node.Call) error {
-	found, err := l.service.authenticate(c, nil, l.roleID, l.secret.Reveal())
+	found, err := authenticate(c, l.roleID, l.secret.Reveal())
 	if err != nil {
 		return err
 	}
 	if found.secret != nil && found.secret.Uses != 0 {
-		rec := l.service.credentialRecord(c, found, "auth/approle/use")
 		cmd := &state.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
 		ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 		defer cancel()
-		if err := l.service.commitWithCredentials(ctx, c, rec, found, cmd); err != nil {
+		if err := l.service.auth.Spend(ctx, c, found.login(c), "auth/approle/use", cmd); err != nil {
 			return err
 		}
 		if c.View.SecretID(found.role.Name, found.hash()) == nil {
@@ -65,7 +72,7 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 		}
 		return loginCaller(&at, &credentials{role, secret})
 	}
-	found, err := l.service.authenticate(&at, nil, l.roleID, l.secret.Reveal())
+	found, err := authenticate(&at, l.roleID, l.secret.Reveal())
 	if err != nil {
 		return nil, policy.Caller{}, err
 	}
@@ -98,7 +105,7 @@ func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller
 }
 
 // IdentifyApplication implements HTTP Basic authentication (RFC 6749, section 2.3.1). It checks
-// credentials like LoginAppRole, but creates no token. The request runs with the same policies and
+// credentials like Login, but creates no token. The request runs with the same policies and
 // application identity as a token from a login, except that it cannot create or renew tokens. A use
 // of the secret id is consumed only after the body is read, in [node.Node.Reauthenticate].
 //
@@ -112,10 +119,10 @@ func (s *Service) IdentifyApplication(c *node.Call, roleID, secretID string) err
 	if c.Token != nil { // an earlier attempt at this request already identified the caller
 		return nil
 	}
-	if s.audit.LowSpace() {
-		return errLowSpace
+	if err := s.auth.CheckSpace(); err != nil {
+		return err
 	}
-	found, err := s.authenticate(c, nil, roleID, secretID)
+	found, err := authenticate(c, roleID, secretID)
 	if s.node.NeedsLatest(c, err) {
 		return errs.Stale(err)
 	}

@@ -1,4 +1,4 @@
-package auth_test
+package approle_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
@@ -32,7 +33,7 @@ func TestClientCannotChooseOwnSecretIDMetadata(t *testing.T) {
 	ids["ruled"] = n.Role("ruled", admin)
 	token := map[string]string{}
 	for name, id := range ids {
-		secret, _ := n.SecretID(name, auth.SecretIDRequest{Metadata: map[string]string{"tenant": "a"}})
+		secret, _ := n.SecretID(name, approle.SecretIDRequest{Metadata: map[string]string{"tenant": "a"}})
 		var err error
 		if token[name], _, err = n.Login(id, secret); err != nil {
 			t.Fatal(name, err)
@@ -50,7 +51,7 @@ func TestClientCannotChooseOwnSecretIDMetadata(t *testing.T) {
 	} {
 		for _, asked := range []map[string]string{{"tenant": "b"}, {"tenant": "b", "more": "c"}, nil} {
 			call := n.Call(token[c.by], "POST", kmstest.RolePrefix+c.role+"/secret-id")
-			secret, info, err := n.Auth.CreateSecretID(t.Context(), call, c.role, auth.SecretIDRequest{Metadata: asked})
+			secret, info, err := n.AppRole.CreateSecretID(t.Context(), call, c.role, approle.SecretIDRequest{Metadata: asked})
 			if err != nil {
 				t.Fatal(c, err)
 			}

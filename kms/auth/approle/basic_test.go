@@ -1,4 +1,4 @@
-package auth_test
+package approle_test
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/policy"
@@ -22,11 +23,11 @@ func TestAuthenticateApplication(t *testing.T) {
 		t.Fatal(err)
 	}
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), TokenPolicies: []string{"more"}})
-	unlimited, info := n.SecretID("role", auth.SecretIDRequest{})
-	limited, limitedInfo := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
+	unlimited, info := n.SecretID("role", approle.SecretIDRequest{})
+	limited, limitedInfo := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	before := n.Core.Replica.View().Index
 	c := n.LoginCall("127.0.0.1")
-	if err := n.Auth.AuthenticateApplication(c, id, unlimited); err != nil {
+	if err := n.AppRole.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
 	}
 	if c.Caller.Application != "web" || fmt.Sprint(c.Caller.Policies) != "[default more signer]" || c.Caller.Accessor != info.Accessor || c.Caller.Root || c.Caller.TokenID != "" {
@@ -41,7 +42,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	}
 	made := tokens()
 	for left := 1; left >= 0; left-- {
-		if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); err != nil {
+		if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); err != nil {
 			t.Fatal(err)
 		}
 		got := n.Core.Replica.View().SecretIDByAccessor("role", limitedInfo.Accessor)
@@ -49,7 +50,7 @@ func TestAuthenticateApplication(t *testing.T) {
 			t.Errorf("left: %+v", got)
 		}
 	}
-	if err := n.Auth.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
+	if err := n.AppRole.AuthenticateApplication(n.LoginCall("127.0.0.1"), id, limited); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("one use too many: %v", err)
 	}
 	if tokens() != made {

@@ -1,4 +1,4 @@
-package auth_test
+package approle_test
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
@@ -30,7 +31,7 @@ func TestLoginTokenFollowsRoleAndApplication(t *testing.T) {
 		Application: wire.StringOf("web"), TokenPolicies: []string{"role", "BOTH"}, TokenTTL: wire.DurationOf(time.Hour), TokenMaxTTL: wire.DurationOf(2 * time.Hour), TokenNumUses: wire.IntOf(7),
 		TokenBoundCIDRs: []string{"127.0.0.0/8"}, TokenExplicitMaxTTL: wire.DurationOf(3 * time.Hour),
 	})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
 	if n.Core.Replica.View().Application("web").State() != stored.ApplicationRegistered {
 		t.Fatal("active before a login")
 	}
@@ -69,19 +70,19 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	away := n.Role("away", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"192.0.2.0/24"}})
 	open := n.Role("open", wire.AppRoleRequest{BindSecretID: wire.BoolOf(false), SecretIDBoundCIDRs: []string{"192.0.2.0/24"}})
 	narrowed := n.Role("narrowed", wire.AppRoleRequest{})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{})
 	custom := credential.SecretIDFrom("0123456789abcdef")
-	n.SecretID("role", auth.SecretIDRequest{Custom: &custom})
-	awaySecret, _ := n.SecretID("away", auth.SecretIDRequest{})
-	bound, _ := n.SecretID("role", auth.SecretIDRequest{CIDRs: []string{"192.0.2.1"}})
-	spent, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(1))})
-	destroyed, info := n.SecretID("role", auth.SecretIDRequest{})
-	wide, _ := n.SecretID("narrowed", auth.SecretIDRequest{TokenCIDRs: []string{"192.0.2.0/24"}})
+	n.SecretID("role", approle.SecretIDRequest{Custom: &custom})
+	awaySecret, _ := n.SecretID("away", approle.SecretIDRequest{})
+	bound, _ := n.SecretID("role", approle.SecretIDRequest{CIDRs: []string{"192.0.2.1"}})
+	spent, _ := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(1))})
+	destroyed, info := n.SecretID("role", approle.SecretIDRequest{})
+	wide, _ := n.SecretID("narrowed", approle.SecretIDRequest{TokenCIDRs: []string{"192.0.2.0/24"}})
 	_ = n.Role("narrowed", wire.AppRoleRequest{TokenBoundCIDRs: []string{"192.0.2.1"}})
 	if _, _, err := n.Login(id, spent); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Auth.DestroySecretID(t.Context(), n.RootCall(kmstest.RolePrefix+"role/secret-id-accessor/destroy"), "role", auth.SecretIDRef{Accessor: info.Accessor}); err != nil {
+	if err := n.AppRole.DestroySecretID(t.Context(), n.RootCall(kmstest.RolePrefix+"role/secret-id-accessor/destroy"), "role", approle.SecretIDRef{Accessor: info.Accessor}); err != nil {
 		t.Fatal(err)
 	}
 	flipped := []byte(secret)
@@ -100,14 +101,14 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	} {
 		before := n.Core.Replica.View().Index
 		c1, c2 := n.LoginCall("127.0.0.1"), n.LoginCall("127.0.0.1")
-		token, _, err := n.Auth.LoginAppRole(t.Context(), c1, c.id, c.secret)
+		token, _, err := n.AppRole.Login(t.Context(), c1, c.id, c.secret)
 		if !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || token.Reveal() != "" {
 			t.Errorf("%s: %v", label, err)
 		}
 		if c1.RefusalFields["cause"] != c.cause {
 			t.Errorf("%s: recorded as %v, want %s", label, c1.RefusalFields, c.cause)
 		}
-		if err := n.Auth.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
+		if err := n.AppRole.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
 			t.Errorf("%s, Basic: %v", label, err)
 		}
 		if n.Core.Replica.View().Index != before {
@@ -142,7 +143,7 @@ func TestUnknownRoleIDCostsSameAsKnown(t *testing.T) {
 	secret := credential.NewSecretID(n.Core.Replica.View().Cluster.TokenKey).Reveal()
 	steps := func(id string) float64 {
 		c := n.LoginCall("127.0.0.1")
-		return testing.AllocsPerRun(20, func() { c.RefusalFields = nil; auth.CheckCredentials(c, nil, id, secret) })
+		return testing.AllocsPerRun(20, func() { c.RefusalFields = nil; approle.CheckCredentials(c, nil, id, secret) })
 	}
 	// Allow a small difference, because only a known role allocates a map for audit fields.
 	if known, unknown := steps(id), steps(random.UUID()); known-unknown > 4 {
@@ -155,7 +156,7 @@ func TestSecretIDNumUsesLimitsLogins(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Application("web", wire.ApplicationRequest{})
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), SecretIDNumUses: wire.IntOf(5)})
-	secret, info := n.SecretID("role", auth.SecretIDRequest{})
+	secret, info := n.SecretID("role", approle.SecretIDRequest{})
 	if info.Uses != 5 {
 		t.Fatalf("%+v", info)
 	}
@@ -167,10 +168,10 @@ func TestSecretIDNumUsesLimitsLogins(t *testing.T) {
 		all.Go(func() {
 			var err error
 			if i%4 == 0 {
-				err = n.Auth.AuthenticateApplication(c, id, secret)
+				err = n.AppRole.AuthenticateApplication(c, id, secret)
 			} else {
 				var token credential.Token
-				if token, _, err = n.Auth.LoginAppRole(context.Background(), c, id, secret); err == nil {
+				if token, _, err = n.AppRole.Login(context.Background(), c, id, secret); err == nil {
 					tokens.Store(token.Reveal(), true)
 				}
 			}
@@ -204,7 +205,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Application("web", wire.ApplicationRequest{Policies: []string{"app"}})
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), TokenPolicies: []string{"a", "b"}, SecretIDNumUses: wire.IntOf(2)})
-	secret, info := n.SecretID("role", auth.SecretIDRequest{})
+	secret, info := n.SecretID("role", approle.SecretIDRequest{})
 	for name, narrow := range map[string]func(){
 		"policies":  func() { n.Role("role", wire.AppRoleRequest{TokenPolicies: []string{"a"}}) },
 		"addresses": func() { n.Role("role", wire.AppRoleRequest{TokenBoundCIDRs: []string{"127.0.0.0/8"}}) },
@@ -216,7 +217,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 		early := n.LoginCall("127.0.0.1")
 		narrow()
 		_, _, tokens, _ := n.Core.Replica.View().Counts()
-		_, _, err := n.Auth.LoginAppRole(t.Context(), early, id, secret)
+		_, _, err := n.AppRole.Login(t.Context(), early, id, secret)
 		if !errs.IsStale(err) { // the server retries the request only if the error is marked stale
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -235,15 +236,15 @@ func TestLoginFailsWithoutAuditIntent(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	id := n.Role("role", wire.AppRoleRequest{})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	c := n.LoginCall("127.0.0.1")
 	if err := n.Core.Audit.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := n.Auth.LoginAppRole(t.Context(), c, id, secret); !errors.Is(err, errs.AuditUnavailable) {
+	if _, _, err := n.AppRole.Login(t.Context(), c, id, secret); !errors.Is(err, errs.AuditUnavailable) {
 		t.Fatalf("a login without its intent: %v", err)
 	}
-	if err := n.Auth.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
+	if err := n.AppRole.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
 		t.Fatalf("a use without its intent: %v", err)
 	}
 	n.Core.Replica.View().SecretIDs("role", func(s *stored.SecretID) {
@@ -259,7 +260,7 @@ func TestRefusedLoginsAreBoundedInTheLog(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Application("web", wire.ApplicationRequest{})
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
-	secret, _ := n.SecretID("role", auth.SecretIDRequest{})
+	secret, _ := n.SecretID("role", approle.SecretIDRequest{})
 	token, _, err := n.Login(id, secret)
 	if err != nil {
 		t.Fatal(err)
@@ -290,9 +291,9 @@ func TestLoginAuditsIntentAndOutcome(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Application("web", wire.ApplicationRequest{})
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
-	secret, info := n.SecretID("role", auth.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
+	secret, info := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	c := n.LoginCall("127.0.0.1")
-	token, made, err := n.Auth.LoginAppRole(t.Context(), c, id, secret)
+	token, made, err := n.AppRole.Login(t.Context(), c, id, secret)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package auth
+package approle
 
 import (
 	"cmp"
@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// ReadAppRole describes a role. The caller needs the read capability. Error: errs.NotFound.
-func (s *Service) ReadAppRole(c *node.Call, name string) (wire.AppRoleData, error) {
-	r, err := s.readAppRole(c, name)
+// ReadRole describes a role. The caller needs the read capability. Error: errs.NotFound.
+func (s *Service) ReadRole(c *node.Call, name string) (wire.AppRoleData, error) {
+	r, err := s.readRole(c, name)
 	return wire.AppRoleData{
 		Application: r.Application, BindSecretID: !r.NoSecretID, SecretIDBoundCIDRs: r.SecretCIDRs, SecretIDNumUses: r.SecretUses, SecretIDTTL: r.SecretTTL,
 		TokenTTL: r.TTL, TokenMaxTTL: r.MaxTTL, TokenPolicies: r.Policies, Policies: r.Policies, TokenBoundCIDRs: r.TokenCIDRs,
@@ -26,15 +26,15 @@ func (s *Service) ReadAppRole(c *node.Call, name string) (wire.AppRoleData, erro
 
 // ReadRoleID returns a role's id. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadRoleID(c *node.Call, name string) (wire.RoleIDData, error) {
-	r, err := s.readAppRole(c, name)
+	r, err := s.readRole(c, name)
 	return wire.RoleIDData{RoleID: r.RoleID}, err
 }
 
-func (s *Service) readAppRole(c *node.Call, name string) (stored.AppRole, error) {
+func (s *Service) readRole(c *node.Call, name string) (stored.AppRole, error) {
 	var role stored.AppRole
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": name}
-		r, _, err := findRole(c, name)
+		r, _, err := s.findRole(c, name)
 		if r == nil {
 			return errs.First(err, errs.NotFound)
 		}
@@ -44,12 +44,12 @@ func (s *Service) readAppRole(c *node.Call, name string) (stored.AppRole, error)
 	return role, err
 }
 
-// ListAppRoles returns the names of the roles in sorted order, or errs.NotFound if there are none.
+// ListRoles returns the names of the roles in sorted order, or errs.NotFound if there are none.
 // The caller needs the list capability.
-func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
+func (s *Service) ListRoles(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/list", Need: policy.List}, func(*gate.Admission) error {
-		m, err := appRoleMount(c)
+		m, err := s.mount(c)
 		if err != nil {
 			return err
 		}
@@ -61,10 +61,10 @@ func (s *Service) ListAppRoles(c *node.Call) ([]string, error) {
 	return names, err
 }
 
-// DeleteAppRole removes a role and its secret ids. A missing role is not an error. Tokens issued
+// DeleteRole removes a role and its secret ids. A missing role is not an error. Tokens issued
 // through the role remain valid until they expire, but cannot be renewed. The caller needs the
 // delete capability.
-func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) error {
+func (s *Service) DeleteRole(ctx context.Context, c *node.Call, name string) error {
 	const operation = "auth/approle/role/delete"
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/approle/role/"+name, policy.Delete)
 	if err != nil {
@@ -73,15 +73,15 @@ func (s *Service) DeleteAppRole(ctx context.Context, c *node.Call, name string) 
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
-		_, storedName, err := findRole(c, name)
+		_, storedName, err := s.findRole(c, name)
 		return &state.DeleteAppRole{Name: storedName}, err
 	})
 	return err
 }
 
-// RefuseAppRole rejects an invalid AppRole request and records the rejection in the audit log. It
+// Refuse rejects an invalid AppRole request and records the rejection in the audit log. It
 // returns err, or errs.PermissionDenied if the caller may not make the request at all.
-func (s *Service) RefuseAppRole(c *node.Call, err error) error {
+func (s *Service) Refuse(c *node.Call, err error) error {
 	need := policy.Update
 	if c.Method == "DELETE" {
 		need = policy.Delete

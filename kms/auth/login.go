@@ -1,0 +1,200 @@
+package auth
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Login describes credentials that a method has verified.
+type Login struct {
+	Role   Role              // credentials may narrow its TokenCIDRs
+	Meta   map[string]string // the token's metadata; profiles force it into JWTs, so the client must not choose it
+	Fields map[string]string // further fields of the audit records; no secrets
+	Spends bool              // the login uses the credentials up, so it is a write even for a batch token
+
+	// Command returns the command that checks the login again in the state machine, activates the
+	// application, and stores t unless it is a batch token.
+	Command func(t stored.Token, batch bool) state.Command
+	// Unchanged takes the command's place in a login that writes nothing. It returns an error if the
+	// role or the credentials are no longer those that were verified, and the login then starts over.
+	Unchanged func(latest *state.State) error
+
+	// BeforeCommit, if set, checks again what the command cannot, such as the client's address.
+	BeforeCommit func(latest *state.State) error
+	// AfterCommit, if set, adds the command's result to the fields of the outcome's audit record.
+	AfterCommit func(result any, fields map[string]string)
+}
+
+// Login exchanges credentials for a token of the method's mount at path. The request needs no token.
+// Login blocks, limits, audits and issues in the same way for all methods.
+//
+// verify checks the credentials. For bad ones it returns errs.InvalidCredentials, and leaves the role
+// and the "cause" in c.RefusalFields, which only the audit log shows.
+//
+// Only valid credentials can give errs.ApplicationBlocked. If the settings of the role or its
+// application are tightened meanwhile, the error is marked by errs.Stale. Other errors: errs.NoMount,
+// errs.AuditUnavailable, errs.RateLimited and write errors.
+func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path string, verify func(*stored.Mount) (*Login, error)) (credential.Token, TokenInfo, error) {
+	var l *Login
+	m, err := s.Mount(c, method, path)
+	if err = errs.First(s.CheckSpace(), err); err == nil {
+		l, err = verify(m)
+	}
+	if err == nil && l.Role.Application != "" {
+		err = access.CheckApplication(c.View, l.Role.Application)
+	}
+	if s.node.NeedsLatest(c, err) {
+		return credential.Token{}, TokenInfo{}, errs.Stale(err)
+	}
+	if err == nil && !c.RateChecked {
+		err = s.quota.LimitLogin(c, l.Role.Application)
+		c.RateChecked = err == nil
+	}
+	if err != nil {
+		s.node.Reject(c.Origin, c, err)
+		return credential.Token{}, TokenInfo{}, err
+	}
+	token := credential.NewToken(c.View.Cluster.TokenKey)
+	record := loginToken(c, m, l, token)
+	warnOfPolicies(c, &c.Warnings, record.Policies)
+	rec := l.record(c, "auth/"+m.Type+"/login")
+	issued := &record
+	if m.IssuesBatch(l.Role.rules()) {
+		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
+	} else {
+		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
+		err = s.commit(ctx, c, l, rec, l.Command(record, false))
+	}
+	if translate.IsConflict(err) {
+		err = errs.Stale(err)
+	}
+	if err != nil {
+		return credential.Token{}, TokenInfo{}, err
+	}
+	return token, infoOf(issued, c.Now()), nil
+}
+
+var errLowSpace = errs.Errorf(errs.AuditUnavailable, "the disk of the audit log is almost full: only requests with a token are served")
+
+// CheckSpace returns errs.AuditUnavailable if the audit disk is nearly full. No credentials are checked
+// then, so that unauthenticated clients cannot fill it.
+func (s *Service) CheckSpace() error {
+	if s.audit.LowSpace() {
+		return errLowSpace
+	}
+	return nil
+}
+
+// Spend commits and audits cmd, which uses up credentials that a request presented instead of a token.
+func (s *Service) Spend(ctx context.Context, c *node.Call, l *Login, operation string, cmd state.Command) error {
+	return s.commit(ctx, c, l, l.record(c, operation), cmd)
+}
+
+// record returns what the audit records of a request with these credentials share.
+func (l *Login) record(c *node.Call, operation string) *audit.Record {
+	rec := &audit.Record{
+		RequestID: c.RequestID, Operation: operation, Method: c.Method, Path: gate.Scrub(c.Path), Remote: c.Remote,
+		Application: l.Role.Application, Fields: map[string]string{"role": c.View.Mounts().RoleLabel(l.Role.Name)},
+	}
+	maps.Copy(rec.Fields, l.Fields)
+	return rec
+}
+
+// commit proposes cmd and audits its intent and outcome, like [node.Node.Write]. The write is
+// authorized by credentials instead of a policy.
+func (s *Service) commit(ctx context.Context, c *node.Call, l *Login, rec *audit.Record, cmd state.Command) error {
+	id := random.ProposalID()
+	rec.Proposal = hex.EncodeToString(id)
+	intent := *rec
+	intent.Type = audit.TypeIntent
+	if err := s.audit.Append(&intent); err != nil {
+		return translate.Error(err)
+	}
+	ctx, cancel := replica.Detach(ctx)
+	defer cancel()
+	began := time.Now()
+	var done machine.Applied
+	err := s.checkLatest(l.BeforeCommit)
+	if err == nil {
+		done, err = s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: id, Mount: c.MountBasis(), Command: cmd})
+	}
+	if errors.Is(err, errs.InvalidCredentials) {
+		err = errs.InvalidCredentials // drop the error's details, so that all failed logins look the same
+	}
+	rec.Type, rec.Outcome, rec.Code, rec.Duration = audit.TypeOutcome, translate.Outcome(err), errs.Code(err), time.Since(began)
+	if err == nil && l.AfterCommit != nil {
+		l.AfterCommit(done.Result, rec.Fields)
+	}
+	if auditErr := s.audit.Append(rec); auditErr != nil {
+		kept := s.audit.AppendLate(rec)
+		switch {
+		case err == nil && !kept:
+			err = translate.ErrOutcomeLost
+		case err == nil:
+			err = c.WarnUnrecorded("this", auditErr)
+		}
+	}
+	if err == nil {
+		c.View, c.Fenced = c.View.WithState(done.State), true
+	}
+	return err
+}
+
+// checkLatest runs check, which may be nil, on this node's latest state. Error: also errs.Sealed.
+func (s *Service) checkLatest(check func(*state.State) error) error {
+	switch v := s.replica.View(); {
+	case v == nil:
+		return errs.Sealed
+	case check != nil:
+		return check(v.State)
+	}
+	return nil
+}
+
+// loginToken builds the token for a login: an orphan with the policies of the role and its
+// application.
+func loginToken(c *node.Call, m *stored.Mount, l *Login, token credential.Token) stored.Token {
+	r, now := &l.Role, c.Now()
+	requested := clock.Seconds(r.TTL)
+	if requested == 0 {
+		requested = defaultTTL(m)
+		for _, limit := range []int64{r.MaxTTL, r.ExplicitMax} { // cap the default TTL here, to avoid a "TTL capped" warning later
+			if limit != 0 {
+				requested = min(requested, clock.Seconds(limit))
+			}
+		}
+	}
+	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
+	c.Warnings = append(c.Warnings, warnings...)
+	t := stored.Token{
+		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: r.rules().LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
+		DisplayName: loginDisplayName(m), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
+		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
+	}
+	maps.Copy(t.Meta, l.Meta)
+	_, t.Meta[stored.LoginRole] = stored.CutRoleName(r.Name)
+	return t
+}
+
+// loginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
+func loginDisplayName(m *stored.Mount) string {
+	return strings.ReplaceAll(strings.TrimPrefix(m.Name(), "auth/"), "/", "-")
+}
