@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/jwt"
+	kmsoauth "github.com/signet-kms/signet/kms/oauth"
 )
 
 // issuerRoutes returns the OAuth endpoints that an issuer's metadata names. Like its documents, they
@@ -68,9 +68,9 @@ var anyOrigin = []string{"*"}
 // oauthRequest is the state of a request to a path of issuerRoutes.
 type oauthRequest struct {
 	use    approle.ClientUse
-	bearer bool              // the caller sent a token instead of a client's credentials
-	form   map[string]string // nil until the body is read
-	token  *jwt.TokenRequest // the form's parameters, kept for a further attempt
+	bearer bool                   // the caller sent a token instead of a client's credentials
+	form   map[string]string      // nil until the body is read
+	token  *kmsoauth.TokenRequest // the form's parameters, kept for a further attempt
 }
 
 func servePreflight(rq *request) error {
@@ -151,7 +151,7 @@ func serveToken(rq *request) (err error) {
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.JWT.Token(ctx, rq.call, rq.vars["issuer"], req)
+	out, err := rq.s.kms.OAuth.Token(ctx, rq.call, rq.vars["issuer"], req)
 	if err != nil {
 		return explainCommas(err, req.Scope)
 	}

@@ -13,17 +13,17 @@ import (
 func writeClient(rq *request, in *wire.OAuthClient) (wire.OAuthClientData, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return rq.s.kms.JWT.WriteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"], *in)
+	return rq.s.kms.OAuth.WriteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"], *in)
 }
 
 func readClient(rq *request, _ *nothing) (wire.OAuthClientData, error) {
-	return rq.s.kms.JWT.ReadClient(rq.call, rq.vars["issuer"], rq.vars["client"])
+	return rq.s.kms.OAuth.ReadClient(rq.call, rq.vars["issuer"], rq.vars["client"])
 }
 
 func deleteClient(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.JWT.DeleteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"])
+	return nothing{}, rq.s.kms.OAuth.DeleteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"])
 }
 
 var errEmptyCodeFields = errs.New(http.StatusBadRequest, wire.BadRequest, "'redirect_uri' and 'code_challenge' are empty: give both to get a code, or omit them and 'code_challenge_method' to get the tokens themselves")
@@ -37,7 +37,7 @@ func consent(rq *request, in *wire.ConsentRequest) (wire.ConsentData, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.JWT.Consent(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
+	out, err := rq.s.kms.OAuth.Consent(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
 	return out, explainCommas(err, in.Scope)
 }
 
@@ -45,7 +45,7 @@ func replaceGrant(rq *request, in *wire.GrantRequest) (wire.Grant, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.JWT.ReplaceGrant(ctx, rq.call, rq.vars["issuer"], *in)
+	out, err := rq.s.kms.OAuth.ReplaceGrant(ctx, rq.call, rq.vars["issuer"], *in)
 	if in.Scope != nil {
 		err = explainCommas(err, *in.Scope)
 	}
@@ -54,7 +54,7 @@ func replaceGrant(rq *request, in *wire.GrantRequest) (wire.Grant, error) {
 
 func listGrants(rq *request, in *wire.GrantsRequest) (wire.Grants, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
-	return rq.s.kms.JWT.ListGrants(rq.call, rq.vars["issuer"], *in)
+	return rq.s.kms.OAuth.ListGrants(rq.call, rq.vars["issuer"], *in)
 }
 
 // explainCommas adds a hint to the refusal of a scope that has commas. A comma is valid within one

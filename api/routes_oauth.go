@@ -17,7 +17,7 @@ func (s *Server) oauthClientRoutes() []*route {
 	k := s.kms
 	return []*route{
 		{"LIST", "jwt/issuers/{issuer}/clients", noBody, quick, token, signetAPI, "jwt/clients/list",
-			"List an issuer's OAuth clients.", listNamed(k.JWT.ListClients)},
+			"List an issuer's OAuth clients.", listNamed(k.OAuth.ListClients)},
 		{"GET", "jwt/issuers/{issuer}/clients/{client}", noBody, quick, token, signetAPI, "jwt/clients/read",
 			"Describe an OAuth client.", handle(readClient)},
 		{"POST PUT", "jwt/issuers/{issuer}/clients/{client}", controlBody, commit, token, signetAPI,

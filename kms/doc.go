@@ -2,9 +2,8 @@
 // hands them to the server and to package api.
 //
 // This package defines no operations, does not speak HTTP and never sees a plaintext private key.
-// Operations live in the packages transit, jwt, auth, quota, snapshot, members, sealing, ceremony,
-// wrapping and sys.
-// Plaintext transit and issuer keys stay in internal/keyring.
+// Operations live in the packages below this one, such as transit, jwt, oauth and auth. Plaintext
+// transit and issuer keys stay in internal/keyring.
 //
 // Together the parts guarantee that no operation takes effect or returns a result without a policy
 // check and a durable audit record. An acknowledged write is committed and durable. A write that

@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/kms/mount"
+	"github.com/signet-kms/signet/kms/oauth"
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/snapshot"
@@ -33,6 +34,7 @@ type Service struct {
 
 	Transit  *transit.Service
 	JWT      *jwt.Service
+	OAuth    *oauth.Service
 	Auth     *auth.Service
 	AppRole  *approle.Service
 	Mounts   *mount.Service
@@ -66,6 +68,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Auth = auth.New(n, s.Quota)
 	s.AppRole = approle.New(n, s.Auth, s.Quota)
 	s.Auth.Register(s.AppRole)
+	s.OAuth = oauth.New(n, s.JWT, s.Quota)
 	s.Mounts = mount.New(n, s.Auth)
 	s.Sealing = sealing.New(n, s.Members)
 	rootKey := rootkey.New(n, s.Snapshot.BackupsBefore)

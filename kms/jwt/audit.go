@@ -103,9 +103,9 @@ const (
 	maxContextValue = 256 // maximum length of an entry's value, in bytes
 )
 
-// noteContext validates a sign request's "context" field and adds it to the audit record. API
+// NoteContext validates a sign request's "context" field and adds it to the audit record. API
 // clients use that field to describe their end user's request.
-func noteContext(a *gate.Admission, context map[string]string) error {
+func NoteContext(a *gate.Admission, context map[string]string) error {
 	if len(context) > maxContext {
 		return errs.Errorf(errs.BadRequest, "context has %d members; at most %d are recorded", len(context), maxContext)
 	}
@@ -137,4 +137,9 @@ func validContextName(name string) bool {
 // hashOfClaim returns the keyed hash of a claim's JSON value.
 func (s *Service) hashOfClaim(issuer, name string, value []byte) string {
 	return s.node.Gate.Hash(audit.Domain{Kind: gate.HashClaim, Key: issuer, Name: name}, value)
+}
+
+// AuditSubject returns the claim sub as a keyed hash of the given kind.
+func (s *Service) AuditSubject(kind string, i *IssuerView, subject string) []audit.Claim {
+	return []audit.Claim{{Name: "sub", Value: s.node.Gate.Hash(audit.Domain{Kind: kind, Key: i.UUID, Name: "sub"}, quoted(subject))}}
 }

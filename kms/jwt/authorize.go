@@ -43,7 +43,7 @@ type Decision struct {
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err.
 func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (Decision, error) {
 	var out Decision
-	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if q.Err != nil {
 			return q.Err
 		}

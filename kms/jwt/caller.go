@@ -12,7 +12,7 @@ import (
 
 // callerFacts returns the details of the issuer and the caller that go into a token's claims. It
 // leaves the fields Now, JTI and Overhead unset.
-func callerFacts(c *node.Call, i *issuerView) *profile.Facts {
+func callerFacts(c *node.Call, i *IssuerView) *profile.Facts {
 	f := applicationFacts(c, i, c.Caller.Application)
 	token := callerToken(c)
 	if token.FromLogin() {
@@ -39,7 +39,7 @@ func callerToken(c *node.Call) *stored.Token {
 }
 
 // applicationFacts is like callerFacts, for a token that is issued to the named application.
-func applicationFacts(c *node.Call, i *issuerView, name string) *profile.Facts {
+func applicationFacts(c *node.Call, i *IssuerView, name string) *profile.Facts {
 	f := &profile.Facts{Issuer: i.URL, Backdate: i.Leeway, ClientID: name, Application: name}
 	if app := c.View.Application(name); app != nil {
 		f.Owner, f.Metadata = app.Owner, app.Metadata

@@ -70,7 +70,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	}
 	// Build the response here and not in the callback above, because a retry with the same
 	// idempotency key skips the callback.
-	iv, err := findIssuer(c.View, name)
+	iv, err := FindIssuer(c.View, name)
 	if err != nil {
 		return wire.CompromiseData{}, err
 	}
@@ -84,7 +84,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 
 // findCompromised looks up an issuer and its key version with the request's kid, and records the
 // reason. It fails if that version cannot be marked compromised.
-func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.CompromiseRequest) (*issuerView, *stored.KeyVersion, error) {
+func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.CompromiseRequest) (*IssuerView, *stored.KeyVersion, error) {
 	a.Record.Key = name
 	kid, reason := req.KID.Value, req.Reason.Value
 	if len(reason) > transit.MaxReason {
@@ -96,7 +96,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	if kid == "" {
 		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: specify the compromised version")
 	}
-	iv, err := findIssuer(c.View, name)
+	iv, err := FindIssuer(c.View, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -114,7 +114,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 
 // compromiseImpact describes the effects of marking version v as compromised. It may be called
 // before v is marked, as in a dry run, or afterwards.
-func compromiseImpact(c *node.Call, iv *issuerView, v *stored.KeyVersion) wire.CompromiseData {
+func compromiseImpact(c *node.Call, iv *IssuerView, v *stored.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {
 		at = max(clock.Now().UnixNano(), c.View.Time)

@@ -28,7 +28,7 @@ func (w *verifier) requireActive(t *checkedToken) {
 // stillActive checks the tokens in w.active again, just before the response is sent. It fails if
 // any has been revoked or no longer fits the required profile. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
-	i, err := findIssuer(now.View, w.issuer.Name)
+	i, err := FindIssuer(now.View, w.issuer.Name)
 	if err != nil {
 		return nil // the issuer was deleted, so the key check registered by AcceptsWith fails the request
 	}
@@ -53,10 +53,10 @@ func (w *verifier) stillActive(now *node.Call) error {
 
 // revokedSince reports whether a token was revoked, or used up by another request, after this
 // request verified it.
-func (w *verifier) revokedSince(now *node.Call, i *issuerView, claims *jose.Claims) bool {
+func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Claims) bool {
 	reason := w.s.revoked(now, i, claims)
 	if reason == jose.ReasonReplayed && w.singleUse { // not a replay: this request used the token up itself, so check only the revoked-before time
-		return issuedBefore(claims, i.revokedBefore(now.View, claims.Subject, claims.ClientID))
+		return issuedBefore(claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
 	}
 	return reason != jose.ReasonNone
 }

@@ -33,7 +33,7 @@ import (
 func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token string) (Verdict, error) {
 	var out Verdict
 	v := node.Operation{Name: "jwt/decrypt", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, v, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if token == "" {
 			return errs.Errorf(errs.BadRequest, "missing token to decrypt")
 		}
@@ -89,7 +89,7 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 //
 // An invalid JWE gives ReasonUnknownKey or ReasonBadSignature. Errors are reserved for internal
 // failures, and errs.RateLimited for a public client whose request could not be recorded.
-func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *issuerView, e *jose.Encrypted) (string, jose.Reason, error) {
+func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *jose.Encrypted) (string, jose.Reason, error) {
 	from, err := i.findDecryptionVersion(c, e.Header.KID)
 	if err != nil || from == nil {
 		c.NoteMissing()
@@ -138,7 +138,7 @@ type decryptionKey struct {
 
 // listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted. If client
 // is not nil, only its profiles count.
-func listDecryptionKeys(i *issuerView, client *stored.Client) ([]decryptionKey, error) {
+func listDecryptionKeys(i *IssuerView, client *stored.Client) ([]decryptionKey, error) {
 	var out []decryptionKey
 	for name, p := range i.profiles {
 		if client != nil && !slices.Contains(client.Profiles, name) {
@@ -160,7 +160,7 @@ func listDecryptionKeys(i *issuerView, client *stored.Client) ([]decryptionKey, 
 
 // callersKeys returns the transit keys that may decrypt for the caller: those named by the issuer's
 // profiles. Anybody can give a public client's name, so it gets only the keys of its own profiles.
-func (i *issuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
+func (i *IssuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
 	if !c.Caller.Public {
 		return i.decryptionKeys()
 	}
@@ -174,7 +174,7 @@ func (i *issuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
 // decryptRights lists the transit keys that a request may need for decryption. It uses at most one of
 // them, selected by the token's kid.
 func decryptRights(c *node.Call, issuer string) []gate.Right {
-	i, err := findIssuer(c.View, issuer)
+	i, err := FindIssuer(c.View, issuer)
 	if err != nil {
 		return nil
 	}
@@ -193,7 +193,7 @@ func decryptRights(c *node.Call, issuer string) []gate.Right {
 // no capability on that key, so the profile is their only authorization to use it.
 // Errors: errs.Busy, errs.IssuerNotFound, errs.KeyDeleted.
 func stillDecrypts(now *node.Call, issuer string, with decryptionKey) error {
-	i, err := findIssuer(now.View, issuer)
+	i, err := FindIssuer(now.View, issuer)
 	if err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ type decryptionVersion struct {
 
 // findDecryptionVersion looks up kid among the transit keys that may decrypt for the caller. It
 // returns nil if no version matches, or if the matching version may not decrypt or has no private key.
-func (i *issuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptionVersion, error) {
+func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptionVersion, error) {
 	v := c.View
 	keys, err := i.callersKeys(c)
 	if err != nil || kid == "" {
@@ -243,7 +243,7 @@ type kidIndex struct {
 
 // numberOf returns the number of the version of k that has the given kid. It uses a cached map,
 // because a key may have ten thousand versions.
-func (i *issuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
+func (i *IssuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
 	if found, ok := i.kids.Load(k.Name); ok && found.(*kidIndex).key == k {
 		number, ok := found.(*kidIndex).byKID[kid]
 		return number, ok

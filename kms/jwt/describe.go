@@ -11,7 +11,7 @@ import (
 )
 
 // describeIssuer returns an issuer's settings and key versions, without key material.
-func describeIssuer(i *issuerView) wire.IssuerData {
+func describeIssuer(i *IssuerView) wire.IssuerData {
 	d := wire.IssuerData{
 		Name: i.Name, Issuer: i.URL, Alg: i.Alg, KeyType: string(i.key.Type), AuthorizationEndpoint: i.AuthorizationEndpoint,
 		JWKSMaxAge: secondsOf(i.MaxAge), Leeway: secondsOf(i.Leeway),

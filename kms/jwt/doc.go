@@ -4,7 +4,9 @@
 // of a former signer: the system that signed its tokens before Signet.
 //
 // It does not store the tokens that it issues, and uses private keys only through the keyring.
-// JOSE formats and claim rules are in kms/jose. Tokens for Signet's own API are in kms/auth.
+// Token formats are in kms/jose, and claim rules in kms/profile. Clients, grants and the token
+// endpoint are in kms/oauth, which signs through a [Signer]. Tokens for Signet's own API are in
+// kms/auth.
 //
 // Its invariants are that an issuer's key signs only claims that a profile allows, and that once a
 // revocation returns, no new request sees the token as active.

@@ -59,19 +59,19 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 // maxAge returns how many seconds a document may be cached. now is in Unix nanoseconds. The cached
 // copy expires no later than the activation of a pending key version, so that verifiers fetch the
 // new key before it signs.
-func (i *issuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, now) }
+func (i *IssuerView) maxAge(now int64) int64 { return i.ServedMaxAge(i.pending, now) }
 
 // jwksURI returns the URL of the JWKS. Unless configured, the URL is derived from the issuer's iss
 // value. An issuer with an imported key may have an iss that is not a safe URL to fetch keys from.
 // No URL can be derived then, and the result is "".
-func (i *issuerView) jwksURI() string {
+func (i *IssuerView) jwksURI() string {
 	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
 		return i.JWKSURI
 	}
 	return strings.TrimSuffix(i.URL, "/") + "/jwks.json"
 }
 
-func newDocuments(i *issuerView, o offer) *documents {
+func newDocuments(i *IssuerView, o offer) *documents {
 	var out documents
 	for kind, body := range map[DocumentKind][]byte{DocumentJWKS: i.jwks(), DocumentOpenID: i.metadata(o, true), DocumentOAuth: i.metadata(o, false)} {
 		sum := sha256.Sum256(body)
@@ -82,7 +82,7 @@ func newDocuments(i *issuerView, o offer) *documents {
 
 // jwks encodes the issuer's published key versions as a JWKS, oldest first. The set is empty if the
 // issuer signs with a shared secret.
-func (i *issuerView) jwks() []byte {
+func (i *IssuerView) jwks() []byte {
 	var keys [][]byte
 	for _, v := range i.versions {
 		if !v.State.Published() || jose.Alg(i.Alg).Symmetric() {

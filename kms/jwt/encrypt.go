@@ -47,12 +47,12 @@ func newRecipient(e *profile.Encrypt) (*recipient, error) {
 
 // encryptRights returns the extra permission that a caller of Sign needs if the profile encrypts
 // its tokens with an AES transit key. For any other profile it returns nil.
-func encryptRights(c *node.Call, issuer, profile string) []gate.Right {
-	i, err := findIssuer(c.View, issuer)
-	if err != nil || i.profiles[profile] == nil {
+func encryptRights(c *node.Call, issuer, profileName string) []gate.Right {
+	i, err := FindIssuer(c.View, issuer)
+	if err != nil || i.profiles[profileName] == nil {
 		return nil
 	}
-	m, err := i.profiles[profile].compiled()
+	m, err := i.profiles[profileName].compiled()
 	if err != nil || m.to == nil || m.to.alg != jose.Dir {
 		return nil
 	}
@@ -72,7 +72,7 @@ type encrypter struct {
 // newEncrypter looks up the encryption key and names that key in the audit record. For a transit
 // key it uses the latest version that may encrypt. Errors: errs.KeyNotFound, errs.KeyDeleted,
 // errs.KeyBound, errs.KeyTypeUnsupported, errs.VersionState.
-func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *issuerView, to *recipient) (*encrypter, error) {
+func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *IssuerView, to *recipient) (*encrypter, error) {
 	e := &encrypter{s: s, c: c, to: to, jwk: to.jwk}
 	a.Note("encrypted", "true")
 	if e.jwk != nil {
@@ -109,7 +109,7 @@ func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *issuerView, t
 }
 
 func (e *encrypter) close() {
-	if e != nil && e.use != nil {
+	if e.use != nil {
 		e.use.Close()
 	}
 }

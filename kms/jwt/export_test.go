@@ -16,17 +16,16 @@ import (
 const MaxClearClaim = maxClearClaim
 
 var (
-	FindIssuer    = findIssuer
 	HashOfClaim   = (*Service).hashOfClaim
 	ClearClaim    = (*Service).clearClaim
 	SignatureSize = signatureSize
-	SignedBy      = (*issuerView).signedBy
+	SignedBy      = (*IssuerView).signedBy
 	ConsumeUse    = (*Service).consumeUse
 )
 
 // OverrideFirstVersion changes c.View so that the issuer's key has only its first version, and sets
 // that version's State to s.
-func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
+func OverrideFirstVersion(c *node.Call, i *IssuerView, s stored.VersionState) {
 	v := *i.versions[0]
 	v.State = s
 	if s == stored.Destroyed {
@@ -49,7 +48,7 @@ func OverrideFirstVersion(c *node.Call, i *issuerView, s stored.VersionState) {
 
 // SignPayload signs any payload with the key of the issuer acme.
 func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err error) {
-	err = s.useIssuer(c, node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err = s.useIssuer(c, node.Operation{Name: "jwt/sign", Need: policy.Update, Action: pass.Sign}, "acme", func(_ *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		p, err := i.profile("access")
 		if err != nil {
 			return err
@@ -66,10 +65,10 @@ func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err e
 	return token, err
 }
 
-func (i *issuerView) Signer() *stored.KeyVersion { return i.signer }
+func (i *IssuerView) Signer() *stored.KeyVersion { return i.signer }
 
-func (i *issuerView) EntryOfJTI(jti string) issued.ID { return i.issued.Token(jti) }
+func (i *IssuerView) EntryOfJTI(jti string) issued.ID { return i.issued.Token(jti) }
 
-func (i *issuerView) SetOnlyVersion(v *stored.KeyVersion) {
+func (i *IssuerView) SetOnlyVersion(v *stored.KeyVersion) {
 	i.byKID = map[string]*stored.KeyVersion{v.KID: v}
 }

@@ -48,7 +48,7 @@ const AudienceMetadata = "introspect_audience"
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err.
 func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error) {
 	response := []byte(`{"active":false}`)
-	err := s.useIssuer(c, node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if err := f.check(); err != nil {
 			return err
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// issuerView is a stored issuer with precomputed lookups. Each change to the issuer produces a new
+// IssuerView is a stored issuer with precomputed lookups. Each change to the issuer produces a new
 // view. A view is immutable except for its lazily built fields.
-type issuerView struct {
+type IssuerView struct {
 	*stored.Issuer
 	key      *stored.Key
 	signer   *stored.KeyVersion            // key version that signs new tokens; nil if none is active
@@ -31,18 +31,18 @@ type issuerView struct {
 	kids           *sync.Map                       // transit key name → *kidIndex, which finds that key's versions by kid
 }
 
-// profileView is a stored profile with its cached, compiled forms. It belongs to one issuerView.
+// profileView is a stored profile with its cached, compiled forms. It belongs to one IssuerView.
 type profileView struct {
 	*stored.Profile
 	rules    func() (*profile.Rules, error)   // returns the claim rules, compiled on first use
 	compiled func() (*compiledProfile, error) // returns the data needed for signing, built on first use
 }
 
-// issuerCache caches an issuerView for each issuer. An entry is used only for the exact
+// issuerCache caches an IssuerView for each issuer. An entry is used only for the exact
 // *stored.Issuer it was built from, and every change to an issuer creates a new pointer. Older and
 // newer states can therefore share the cache safely.
 type issuerCache struct {
-	byName sync.Map // name → *issuerView
+	byName sync.Map // name → *IssuerView
 }
 
 // carryIssuers sets next.IssuerCache when the replicated state changes. Unchanged issuers keep
@@ -65,7 +65,7 @@ func (c *issuerCache) carryOver(st *state.State) *issuerCache {
 		return next
 	}
 	c.byName.Range(func(name, found any) bool {
-		if found.(*issuerView).Issuer == st.Issuer(name.(string)) {
+		if found.(*IssuerView).Issuer == st.Issuer(name.(string)) {
 			next.byName.Store(name, found)
 		}
 		return true
@@ -73,9 +73,9 @@ func (c *issuerCache) carryOver(st *state.State) *issuerCache {
 	return next
 }
 
-// findIssuer returns the view of an issuer that exists and is not deleted. Errors:
+// FindIssuer returns the view of an issuer that exists and is not deleted. Errors:
 // errs.IssuerNotFound, errs.KeyDeleted.
-func findIssuer(v *replica.View, name string) (*issuerView, error) {
+func FindIssuer(v *replica.View, name string) (*IssuerView, error) {
 	i := v.Issuer(name)
 	switch {
 	case i == nil:
@@ -104,23 +104,23 @@ func wasLost(v *replica.View, name string) bool {
 	return lost != nil && lost.Key.Issuer != ""
 }
 
-// viewOf returns the issuerView for i, which must come from the state in v. It also accepts a
+// viewOf returns the IssuerView for i, which must come from the state in v. It also accepts a
 // deleted issuer.
-func viewOf(v *replica.View, i *stored.Issuer) *issuerView {
+func viewOf(v *replica.View, i *stored.Issuer) *IssuerView {
 	cache, ok := v.IssuerCache.(*issuerCache)
 	if !ok {
 		return newIssuerView(v.State, i)
 	}
-	if found, ok := cache.byName.Load(i.Name); ok && found.(*issuerView).Issuer == i {
-		return found.(*issuerView)
+	if found, ok := cache.byName.Load(i.Name); ok && found.(*IssuerView).Issuer == i {
+		return found.(*IssuerView)
 	}
 	made := newIssuerView(v.State, i)
 	cache.byName.Store(i.Name, made)
 	return made
 }
 
-func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
-	out := &issuerView{Issuer: i, byKID: map[string]*stored.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
+func newIssuerView(st *state.State, i *stored.Issuer) *IssuerView {
+	out := &IssuerView{Issuer: i, byKID: map[string]*stored.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
 	if out.key = st.Key(i.Mount, i.Name); out.key != nil {
 		st.EachVersion(out.key, func(v *stored.KeyVersion) {
 			out.versions, out.byKID[v.KID] = append(out.versions, v), v
@@ -150,7 +150,7 @@ func newIssuerView(st *state.State, i *stored.Issuer) *issuerView {
 // maxTokenLifetime returns how many more seconds an existing token can remain valid. With an
 // imported key this is effectively unlimited, since the system that held the key before may have
 // set any exp.
-func (i *issuerView) maxTokenLifetime() int64 {
+func (i *IssuerView) maxTokenLifetime() int64 {
 	for _, v := range i.versions {
 		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {
 			return state.MaxCutOff
@@ -160,9 +160,21 @@ func (i *issuerView) maxTokenLifetime() int64 {
 }
 
 // profile returns the named profile, or errs.ProfileNotFound.
-func (i *issuerView) profile(name string) (*profileView, error) {
+func (i *IssuerView) profile(name string) (*profileView, error) {
 	if p := i.profiles[name]; p != nil {
 		return p, nil
 	}
 	return nil, errs.Errorf(errs.ProfileNotFound, "the issuer %s has no profile %s", i.Name, gate.Scrub(name))
+}
+
+// HasProfile reports whether the issuer has the named profile.
+func (i *IssuerView) HasProfile(name string) bool { return i.profiles[name] != nil }
+
+// Rules returns the compiled rules of the named profile, or errs.ProfileNotFound.
+func (i *IssuerView) Rules(name string) (*profile.Rules, error) {
+	p, err := i.profile(name)
+	if err != nil {
+		return nil, err
+	}
+	return p.rules()
 }

@@ -49,45 +49,45 @@ func hmacVersion(n uint32) stored.KeyVersion {
 	return stored.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: stored.HMAC, State: stored.Active, KID: fmt.Sprint("k", n)}
 }
 
-// findIssuer returns the same cached value until the stored issuer changes.
+// FindIssuer returns the same cached value until the stored issuer changes.
 func TestIssuerCacheIsInvalidatedOnChange(t *testing.T) {
 	t.Parallel()
 	v, do := issuerState(t, 300)
-	first, err := findIssuer(v, "acme")
+	first, err := FindIssuer(v, "acme")
 	if err != nil || first.signer.Number != 1 || first.byKID["k1"] != first.signer || first.pending != nil {
 		t.Fatalf("%+v %v", first, err)
 	}
-	if again, _ := findIssuer(v, "acme"); again != first {
+	if again, _ := FindIssuer(v, "acme"); again != first {
 		t.Error("the view was rebuilt within one revision")
 	}
 	do(&state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "t"}})
-	if again, _ := findIssuer(v, "acme"); again != first {
+	if again, _ := FindIssuer(v, "acme"); again != first {
 		t.Error("a policy write invalidated the issuer's view")
 	}
 	before := *v
 	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
-	next, _ := findIssuer(v, "acme")
+	next, _ := FindIssuer(v, "acme")
 	if next == first || next.signer.Number != 1 || next.pending == nil || next.byKID["k2"] != next.pending || len(next.versions) != 2 {
 		t.Errorf("%+v", next)
 	}
-	if old, _ := findIssuer(&before, "acme"); old.Revision != first.Revision || old.pending != nil {
+	if old, _ := FindIssuer(&before, "acme"); old.Revision != first.Revision || old.pending != nil {
 		t.Error("a request with an earlier state sees a later one")
 	}
 	// After a write, a request may use the new state together with the old issuer cache. It must
 	// still see the updated issuer.
-	if i, _ := findIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
+	if i, _ := FindIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
 	do(&state.PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
-	if i, _ := findIssuer(v, "acme"); i.profiles["p"] == nil || next.profiles["p"] != nil {
+	if i, _ := FindIssuer(v, "acme"); i.profiles["p"] == nil || next.profiles["p"] != nil {
 		t.Error("the profiles do not match the revision")
 	}
-	if _, err := findIssuer(v, "none"); !errors.Is(err, errs.IssuerNotFound) {
+	if _, err := FindIssuer(v, "none"); !errors.Is(err, errs.IssuerNotFound) {
 		t.Errorf("%v", err)
 	}
 	do(&state.ConfigIssuer{Name: "acme", DeletionAllowed: new(true)})
 	do(&state.DeleteIssuer{Name: "acme", Grace: 0})
-	if _, err := findIssuer(v, "acme"); !errors.Is(err, errs.KeyDeleted) {
+	if _, err := FindIssuer(v, "acme"); !errors.Is(err, errs.KeyDeleted) {
 		t.Errorf("%v", err)
 	}
 	viewOf(v, v.Issuer("acme"))
@@ -103,7 +103,7 @@ func TestMaxAgeNeverPassesAnActivation(t *testing.T) {
 	t.Parallel()
 	v, do := issuerState(t, 300)
 	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
-	i, _ := findIssuer(v, "acme")
+	i, _ := FindIssuer(v, "acme")
 	at := i.pending.ActiveAt
 	for left, want := range map[time.Duration]int64{
 		600 * time.Second: 300, 301 * time.Second: 300, 300 * time.Second: 300, 299 * time.Second: 299, 299*time.Second - 1: 298,

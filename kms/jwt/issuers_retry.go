@@ -23,7 +23,7 @@ func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (w
 	if err != nil || !current.CreationTime.Equal(timeOf(created)) {
 		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was already applied; viewing the current issuer %s needs the read capability", current.Name)
 	}
-	out := &issuerView{
+	out := &IssuerView{
 		Issuer: &stored.Issuer{
 			Name: current.Name, URL: current.Issuer, Alg: current.Alg, Created: created, Revision: 1,
 			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,

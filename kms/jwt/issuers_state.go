@@ -24,7 +24,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 		if err := transit.CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
-		iv, err := findIssuer(c.View, name)
+		iv, err := FindIssuer(c.View, name)
 		if err != nil {
 			return nil, err
 		}
@@ -48,7 +48,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 }
 
 // requestedVersion returns the version that the request selects by kid or by number.
-func requestedVersion(r *wire.VersionStateRequest, iv *issuerView) (*stored.KeyVersion, error) {
+func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*stored.KeyVersion, error) {
 	switch {
 	case r.KID.Value != "" && r.Version.Value != 0:
 		return nil, errs.Errorf(errs.BadRequest, "send one of 'kid' and 'version', not both")

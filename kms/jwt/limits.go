@@ -5,9 +5,9 @@ import (
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
-// limitUser counts the request of a public client that has shown a live token of the given user. Other
+// LimitUser counts the request of a public client that has shown a live token of the given user. Other
 // callers were counted when they authenticated. Error: *errs.Limited.
-func (s *Service) limitUser(c *node.Call, i *issuerView, subject string) error {
+func (s *Service) LimitUser(c *node.Call, i *IssuerView, subject string) error {
 	if c.RateChecked || !c.Caller.Public {
 		return nil
 	}
@@ -19,19 +19,9 @@ func (s *Service) limitUser(c *node.Call, i *issuerView, subject string) error {
 
 // limitRevocation counts a revocation at the client's endpoint. That of another client's token uses the
 // permission on jwt/revoke, and counts there too. Error: *errs.Limited.
-func (s *Service) limitRevocation(c *node.Call, i *issuerView, subject, clientID string) error {
+func (s *Service) limitRevocation(c *node.Call, i *IssuerView, subject, clientID string) error {
 	if !issuedToCaller(c, clientID) {
 		return s.quota.LimitAs(c, revokePath(i.Name))
 	}
-	return s.limitUser(c, i, subject)
-}
-
-// limitSigning counts client_credentials against the limits on jwt/sign, whose permission it uses. It
-// counts a request once, however many attempts that takes. Error: *errs.Limited.
-func (s *Service) limitSigning(c *node.Call, issuer, profile string, req *TokenRequest) error {
-	if req.countedProfile == profile {
-		return nil
-	}
-	req.countedProfile = profile
-	return s.quota.LimitAs(c, signPath(issuer, profile))
+	return s.LimitUser(c, i, subject)
 }

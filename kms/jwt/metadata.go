@@ -33,7 +33,7 @@ func sortedSet(list []string) []string {
 // metadata encodes a discovery document (RFC 8414, section 2). It names only endpoints and features
 // that answer. response_types_supported and OpenID's subject_types_supported are always there,
 // because the specifications require them.
-func (i *issuerView) metadata(o offer, openID bool) []byte {
+func (i *IssuerView) metadata(o offer, openID bool) []byte {
 	m := map[string]any{"issuer": i.URL, "response_types_supported": []string{"none"}}
 	if at := i.jwksURI(); at != "" {
 		m["jwks_uri"] = at

@@ -20,7 +20,7 @@ type compiledProfile struct {
 
 // newCompiledProfile prepares a profile for signing. Profiles are validated before they are stored,
 // so any error is internal.
-func newCompiledProfile(i *issuerView, p *profileView) (*compiledProfile, error) {
+func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error) {
 	rules, err := p.rules()
 	if err != nil {
 		return nil, fmt.Errorf("the profile %s of the issuer %s: %w", p.Name, p.Issuer, err)

@@ -44,7 +44,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	var change profile.Change
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: need}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
-		i, err := findIssuer(c.View, issuer)
+		i, err := FindIssuer(c.View, issuer)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +89,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update | policy.Read}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		a.Note("merge", "true")
-		i, err := findIssuer(c.View, issuer)
+		i, err := FindIssuer(c.View, issuer)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +120,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 
 // putProfile validates a definition, and returns the command that stores it in place of old, which may
 // be nil.
-func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *issuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
+func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *IssuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
 	p, err := newProfile(definition, func(e *profile.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
 	if err != nil {
 		return nil, change, err
@@ -273,7 +273,7 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)
-		if _, err := findIssuer(c.View, issuer); err != nil {
+		if _, err := FindIssuer(c.View, issuer); err != nil {
 			return nil, err
 		}
 		if c.View.Profile(issuer, name) == nil {

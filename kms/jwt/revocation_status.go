@@ -10,7 +10,7 @@ import (
 // entryOf returns the ID under which a token's revocation or single use is stored. The ID is
 // derived from the jti. A token signed outside Signet may lack a jti, and is then identified by its
 // payload.
-func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
+func (i *IssuerView) entryOf(claims *jose.Claims) issued.ID {
 	if claims.JTI != "" {
 		return i.issued.Token(claims.JTI)
 	}
@@ -19,7 +19,7 @@ func (i *issuerView) entryOf(claims *jose.Claims) issued.ID {
 
 // revoked checks whether a correctly signed token is used up or revoked. A token can be revoked
 // individually, by subject or by application. All lookups use this node's copy of the state.
-func (s *Service) revoked(c *node.Call, i *issuerView, claims *jose.Claims) jose.Reason {
+func (s *Service) revoked(c *node.Call, i *IssuerView, claims *jose.Claims) jose.Reason {
 	if claims.ClientID != "" {
 		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
 			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
@@ -46,7 +46,7 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 }
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
-func (i *issuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
+func (i *IssuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
 	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
@@ -54,8 +54,8 @@ func (i *issuerView) revocationStatus(v *replica.View, claims *issued.Claims) is
 	return found
 }
 
-// revokedBefore returns the earliest iat still accepted for a subject and an application, in Unix
+// RevokedBefore returns the earliest iat still accepted for a subject and an application, in Unix
 // seconds, or 0 if there is no limit.
-func (i *issuerView) revokedBefore(v *replica.View, subject, clientID string) int64 {
+func (i *IssuerView) RevokedBefore(v *replica.View, subject, clientID string) int64 {
 	return i.revocationStatus(v, &issued.Claims{Subject: subject, Application: clientID}).RevokedBefore
 }

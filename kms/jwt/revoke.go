@@ -60,7 +60,7 @@ type RevokeResult struct {
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; errors from [node.Node.Write].
 func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items []RevokeRequest, batch bool) ([]RevokeResult, error) {
 	v := node.Operation{Name: "jwt/revoke", Need: policy.Update, Action: pass.Verify, FindKey: func() string {
-		if i, err := findIssuer(c.View, issuer); err == nil && i.key != nil {
+		if i, err := FindIssuer(c.View, issuer); err == nil && i.key != nil {
 			return i.key.ID()
 		}
 		return ""
@@ -85,7 +85,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 type revoker struct {
 	s      *Service
 	c      *node.Call
-	issuer *issuerView
+	issuer *IssuerView
 	items  []RevokeRequest
 	batch  bool
 	found  []revocation
@@ -107,7 +107,7 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 	if err := checkBatch(len(r.items), r.batch); err != nil {
 		return nil, err
 	}
-	i, err := findIssuer(r.c.View, issuer)
+	i, err := FindIssuer(r.c.View, issuer)
 	switch {
 	case err != nil:
 		return nil, err
@@ -140,7 +140,7 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 // find fills r.found with a revocation for each requested item. Without a keyring handle, it does
 // not check token signatures.
 func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
-	if r.issuer, err = findIssuer(r.c.View, issuer); err != nil {
+	if r.issuer, err = FindIssuer(r.c.View, issuer); err != nil {
 		return err
 	}
 	for n := range r.items {
@@ -157,8 +157,8 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 	return nil
 }
 
-// maxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
-const maxRevokedName = 1024
+// MaxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
+const MaxRevokedName = 1024
 
 func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	named := 0
@@ -176,8 +176,8 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token', 'jti', 'sub' and 'client_id', or 'sub' and 'client_id' together")
 	case ofGrant && it.IssuedBefore != 0:
 		return errs.Errorf(errs.BadRequest, "'sub' and 'client_id' together remove the whole grant: omit issued_before")
-	case max(len(it.JTI), len(it.Subject), len(it.ClientID)) > maxRevokedName:
-		return errs.Errorf(errs.BadRequest, "'jti', 'sub' and 'client_id' must be at most %d bytes", maxRevokedName)
+	case max(len(it.JTI), len(it.Subject), len(it.ClientID)) > MaxRevokedName:
+		return errs.Errorf(errs.BadRequest, "'jti', 'sub' and 'client_id' must be at most %d bytes", MaxRevokedName)
 	case it.IssuedBefore != 0 && !byTime:
 		return errs.Errorf(errs.BadRequest, "issued_before requires 'sub' or 'client_id'")
 	case it.Expires != 0 && it.JTI == "":
@@ -197,7 +197,7 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		f.findGrant(r, it)
 		return nil
 	case credential.IsGrantToken(it.Token):
-		text, err := r.issuer.joinWrapped(r.c, it.Token)
+		text, err := r.issuer.JoinWrapped(r.c, it.Token)
 		if err != nil {
 			return err
 		}
@@ -210,7 +210,7 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		f.findJTI(r, it)
 	case it.Subject != "":
 		f.id = r.issuer.issued.Subject(it.Subject)
-		f.audited.Claims = r.s.auditSubject(gate.HashClaim, r.issuer, it.Subject)
+		f.audited.Claims = r.s.AuditSubject(gate.HashClaim, r.issuer, it.Subject)
 	default:
 		f.id = r.issuer.issued.Application(it.ClientID)
 		r.named = append(r.named, it.ClientID)
@@ -277,7 +277,7 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 // rejectOtherIssuer returns errs.BadRequest if the token's iss names another issuer in this
 // cluster. Two issuers may have imported the same key, so the signature does not tell them apart.
 // Revoking the token at the wrong issuer would leave it active.
-func rejectOtherIssuer(c *node.Call, i *issuerView, claims *jose.Claims) error {
+func rejectOtherIssuer(c *node.Call, i *IssuerView, claims *jose.Claims) error {
 	if claims.Issuer == i.URL || !c.View.IssuerURLTaken(claims.Issuer) {
 		return nil
 	}

@@ -27,10 +27,10 @@ import (
 // errs.Unsupported if the decryption key is not available, errs.RateLimited; errors from [node.Node.Write].
 func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer string, f Form) error {
 	op := node.Operation{Name: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
-	var i *issuerView
+	var i *IssuerView
 	var missing error
 	op.FindKey = func() string {
-		if i, missing = findIssuer(c.View, issuer); missing != nil || i.key == nil {
+		if i, missing = FindIssuer(c.View, issuer); missing != nil || i.key == nil {
 			return ""
 		}
 		return i.key.ID()
@@ -48,7 +48,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 			return nil, err
 		}
 		defer u.Close()
-		if f.Token, err = i.joinWrapped(c, f.Token); err != nil {
+		if f.Token, err = i.JoinWrapped(c, f.Token); err != nil {
 			return nil, err
 		}
 		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
@@ -102,7 +102,7 @@ func ignoreInvalid(c *node.Call, a *gate.Admission, reason string) error {
 // signedPart decrypts text if it is a JWE and returns the inner token. Any other text is returned
 // unchanged. An unknown decryption key gives errs.Unsupported rather than success, because the JWE
 // might contain one of this issuer's tokens.
-func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *issuerView, text string) (string, error) {
+func (s *Service) signedPart(c *node.Call, a *gate.Admission, i *IssuerView, text string) (string, error) {
 	e, err := jose.ParseEncrypted(text)
 	if err != nil {
 		return text, nil

@@ -13,16 +13,16 @@ import (
 
 // grantEntry returns the revocation that removes a user's grant to a client, and revokes the user's
 // access tokens at that client.
-func (i *issuerView) grantEntry(subject, client string) state.Revocation {
+func (i *IssuerView) grantEntry(subject, client string) state.Revocation {
 	id, key := i.issued.Grant(subject, client), grant.KeyOf(&i.issued, subject, client)
 	return state.Revocation{ID: id[:], CutOff: true, Grant: key[:]}
 }
 
 // familyEntry is like grantEntry, but keeps the grant and ends only the token's family. That is nil if
 // it has ended already: an old token must not keep revoking the user's other logins.
-func (i *issuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e state.Revocation, family *grant.Family) {
+func (i *IssuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e state.Revocation, family *grant.Family) {
 	hash := t.FamilyHash()
-	if family = grantOf(c, i, c.View.Grants.Client(i.Name, t.Client), t.Subject).Family(hash); family == nil {
+	if family = i.Grant(c, c.View.Grants.Client(i.Name, t.Client), t.Subject).Family(hash); family == nil {
 		c.NoteMissing()
 		return e, nil
 	}
@@ -31,12 +31,8 @@ func (i *issuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e stat
 	return e, family
 }
 
-func (i *issuerView) openGrantToken(c *node.Call, text string) *credential.GrantToken {
-	return credential.OpenGrantToken(c.View.Cluster.TokenKey, i.UUID, text)
-}
-
-func (s *Service) auditGrant(i *issuerView, subject, client string) []audit.Claim {
-	return append(s.auditSubject(gate.HashClaim, i, subject), audit.Claim{Name: "client_id", Value: gate.Scrub(client)})
+func (s *Service) auditGrant(i *IssuerView, subject, client string) []audit.Claim {
+	return append(s.AuditSubject(gate.HashClaim, i, subject), audit.Claim{Name: "client_id", Value: gate.Scrub(client)})
 }
 
 func (f *revocation) findGrant(r *revoker, it *RevokeRequest) {
@@ -47,7 +43,7 @@ func (f *revocation) findGrant(r *revoker, it *RevokeRequest) {
 
 // findFamily builds the revocation for a code or a refresh token. Error: errs.BadRequest.
 func (f *revocation) findFamily(r *revoker, text string) error {
-	t := r.issuer.openGrantToken(r.c, text)
+	t := r.issuer.OpenGrantToken(r.c, text)
 	if t == nil {
 		return errs.Errorf(errs.BadRequest, "this is not a code or a refresh token of the issuer %s, or it is damaged", r.issuer.Name)
 	}
@@ -61,12 +57,12 @@ func (f *revocation) findFamily(r *revoker, text string) error {
 
 // revokeFamily returns the command by which a client revokes a code or a refresh token (RFC 7009,
 // section 2.1), or nil if the token is invalid. Error: errs.WrongClient.
-func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *issuerView, text string) (state.Command, error) {
-	t := i.openGrantToken(c, text)
+func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *IssuerView, text string) (state.Command, error) {
+	t := i.OpenGrantToken(c, text)
 	if t == nil {
 		return nil, ignoreInvalid(c, a, "unknown")
 	}
-	s.noteFamily(a, i, t)
+	s.NoteFamily(a, i, t)
 	if err := mayRevoke(c, i.Name, t.Client); err != nil {
 		return nil, err
 	}

@@ -38,13 +38,13 @@ func (r *revoker) warnOfItems() {
 		profiles = nil
 	}
 	r.warnOfUsers("'sub' matches the subject pattern of no profile of the issuer: check its spelling; it is revoked anyway", func(it *RevokeRequest) bool {
-		return r.issuer.refusesSubject(profiles, it.Subject)
+		return r.issuer.RefusesSubject(profiles, it.Subject)
 	})
 	if !r.c.Caller.Allow("jwt/grants/"+r.issuer.Name, policy.Update) {
 		return
 	}
 	r.warnOfUsers("the user had no grant to this client: check 'sub' and 'client_id' at jwt/grants/:issuer; matching tokens are revoked anyway", func(it *RevokeRequest) bool {
-		if it.ClientID == "" || grantOf(r.c, r.issuer, r.c.View.Grants.Client(r.issuer.Name, it.ClientID), it.Subject) != nil {
+		if it.ClientID == "" || r.issuer.Grant(r.c, r.c.View.Grants.Client(r.issuer.Name, it.ClientID), it.Subject) != nil {
 			return false
 		}
 		r.c.NoteMissing() // a consent does not wait for all nodes
@@ -74,9 +74,9 @@ func (r *revoker) warnOfUsers(text string, applies func(*RevokeRequest) bool) {
 	r.c.Warnings = append(r.c.Warnings, text)
 }
 
-// refusesSubject reports whether the subject patterns of all the named profiles refuse a subject. It
+// RefusesSubject reports whether the subject patterns of all the named profiles refuse a subject. It
 // skips deleted profiles, and reports false if none is left.
-func (i *issuerView) refusesSubject(profiles []string, subject string) (refused bool) {
+func (i *IssuerView) RefusesSubject(profiles []string, subject string) (refused bool) {
 	for _, name := range profiles {
 		if p := i.profiles[name]; p != nil {
 			if rules, err := p.rules(); err != nil || rules.MatchesSubject(subject) {

@@ -40,7 +40,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		iv, err := findIssuer(c.View, name)
+		iv, err := FindIssuer(c.View, name)
 		switch {
 		case err != nil:
 			return nil, err
@@ -73,13 +73,13 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 }
 
 // rotationDue reports whether it is time for an automatic rotation.
-func rotationDue(c *node.Call, iv *issuerView) bool {
+func rotationDue(c *node.Call, iv *IssuerView) bool {
 	publish, _ := schedule.NextRotation(c.View, iv.Issuer)
 	return publish != 0 && publish <= c.Now()
 }
 
 // importedSigner returns the version that signs, or would if it were not suspended, if it was imported.
-func (i *issuerView) importedSigner() *stored.KeyVersion {
+func (i *IssuerView) importedSigner() *stored.KeyVersion {
 	for _, v := range i.imported {
 		if v.Number == i.key.SignerNumber() && (v.State == stored.Active || v.State == stored.Suspended) {
 			return v
@@ -91,7 +91,7 @@ func (i *issuerView) importedSigner() *stored.KeyVersion {
 // warnOfImportedKey warns if a pending or an automatic rotation will retire an imported key. A partner
 // may know such a key by registration, and not from the JWKS.
 func warnOfImportedKey(c *node.Call, issuer string) {
-	iv, err := findIssuer(c.View, issuer)
+	iv, err := FindIssuer(c.View, issuer)
 	if err != nil {
 		return
 	}
@@ -121,7 +121,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		iv, err := findIssuer(c.View, name)
+		iv, err := FindIssuer(c.View, name)
 		if err != nil {
 			return nil, err
 		}
@@ -143,7 +143,7 @@ func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wi
 	}
 	s.transit.EvictUnusable() // drop the cached key material of versions no longer in use
 	s.node.WakeScheduler()
-	iv, err := findIssuer(c.View, name)
+	iv, err := FindIssuer(c.View, name)
 	if err != nil {
 		return wire.RotationData{}, err
 	}

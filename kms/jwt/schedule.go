@@ -19,7 +19,7 @@ func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error)
 	var out wire.RotationData
 	err := s.node.Read(c, node.Operation{Name: "jwt/rotation/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = name
-		iv, err := findIssuer(c.View, name)
+		iv, err := FindIssuer(c.View, name)
 		if err != nil {
 			return err
 		}
@@ -31,7 +31,7 @@ func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error)
 }
 
 // scheduleOf returns an issuer's past and expected rotation events.
-func scheduleOf(v *replica.View, iv *issuerView) wire.RotationData {
+func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 	out := wire.RotationData{Issuer: iv.Name, Timeline: []wire.RotationEvent{}}
 	if iv.signer != nil {
 		out.ActiveVersion = int(iv.signer.Number)

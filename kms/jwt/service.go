@@ -47,7 +47,7 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 // useIssuer runs a read-only operation with an issuer's key. It opens the key for op.Action and
 // passes the opened key to the callback. The caller is authorized before anything about the issuer
 // is revealed.
-func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *issuerView, u *keyring.Use) error) error {
+func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *IssuerView, u *keyring.Use) error) error {
 	op.FindKey = func() string { return issuerKeyID(c, name) }
 	return s.node.Read(c, op, func(a *gate.Admission) error {
 		i, u, err := s.openIssuer(c, a, name, op.Action)
@@ -61,7 +61,7 @@ func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do fun
 
 // issuerKeyID returns the ID of an issuer's key for node.Operation.FindKey, or "" if there is none.
 func issuerKeyID(c *node.Call, name string) string {
-	i, err := findIssuer(c.View, name)
+	i, err := FindIssuer(c.View, name)
 	if err != nil || i.key == nil {
 		return ""
 	}
@@ -69,9 +69,9 @@ func issuerKeyID(c *node.Call, name string) string {
 }
 
 // openIssuer finds an issuer and opens its key with the admission's Pass. The caller must close the key.
-func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, action pass.Action) (*issuerView, *keyring.Use, error) {
+func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, action pass.Action) (*IssuerView, *keyring.Use, error) {
 	a.Record.Issuer = name
-	i, err := findIssuer(c.View, name)
+	i, err := FindIssuer(c.View, name)
 	switch {
 	case err != nil:
 		return nil, nil, err

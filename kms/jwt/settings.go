@@ -147,7 +147,7 @@ func (s *settings) check() error {
 // loopback host may use http. Set the query argument to allow a query string.
 // Error: errs.BadRequest.
 func checkWebURL(field, text string, query bool) error {
-	if err := checkURI(field, text); err != nil {
+	if err := CheckURI(field, text); err != nil {
 		return err
 	}
 	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
@@ -157,7 +157,7 @@ func checkWebURL(field, text string, query bool) error {
 		return bad("must be a URL in canonical form, such as https://issuer.example/path")
 	case u.User != nil || strings.Contains(text, "#") || !query && strings.Contains(text, "?"):
 		return bad("must not have user info or a fragment, and an issuer URL must not have a query")
-	case u.Scheme != "https" && (u.Scheme != "http" || !loopback(u.Hostname())):
+	case u.Scheme != "https" && (u.Scheme != "http" || !Loopback(u.Hostname())):
 		return bad("must begin with https://; http:// is allowed only for a loopback host")
 	case u.Hostname() == "" || u.Host != strings.ToLower(u.Host):
 		return bad("must have a host in lower case")
@@ -170,8 +170,8 @@ func checkWebURL(field, text string, query bool) error {
 	return nil
 }
 
-// checkURI checks a URI's characters and length, but not its structure. Error: errs.BadRequest.
-func checkURI(field, text string) error {
+// CheckURI checks a URI's characters and length, but not its structure. Error: errs.BadRequest.
+func CheckURI(field, text string) error {
 	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
 	if gate.LooksSecret(text) {
 		return bad("looks like a token or a share, and would be public")
@@ -204,7 +204,8 @@ func checkFormerIssuer(text string) error {
 	return nil
 }
 
-func loopback(host string) bool {
+// Loopback reports whether the host of a URL is localhost or a loopback address.
+func Loopback(host string) bool {
 	if host == "localhost" {
 		return true
 	}

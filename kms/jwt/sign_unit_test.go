@@ -17,11 +17,11 @@ func TestQuoteTargetHidesSecrets(t *testing.T) {
 		"eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1c2VyOjEifQ.AAAA":                        false,
 		"api://" + strings.Repeat("a", 200):                                       false,
 	} {
-		if got := quoteTarget(value); strings.Contains(got, value) != shown {
+		if got := QuoteTarget(value); strings.Contains(got, value) != shown {
 			t.Errorf("%s is shown as %s", value, got)
 		}
 	}
-	if got := quoteTarget("api://\x1b[2J"); strings.Contains(got, "\x1b") {
+	if got := QuoteTarget("api://\x1b[2J"); strings.Contains(got, "\x1b") {
 		t.Errorf("%q moves the cursor", got)
 	}
 }

@@ -50,7 +50,7 @@ func (t *checkedToken) jti() string {
 // elsewhere and is tried against each imported key. This is safe because those keys are already
 // trusted, and all use the issuer's algorithm, which the token's header must name. An attacker
 // cannot strip a kid, because the signature covers it.
-func (i *issuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
+func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
@@ -127,7 +127,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 
 // signedBy returns the parsed token if any undestroyed version of the issuer's key signed it, and
 // nil otherwise. It ignores expiry and revocation. If u is nil, the signature is assumed valid.
-func (i *issuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
+func (i *IssuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
 	t, reason, err := i.signed(u, text, func(v *stored.KeyVersion) bool { return v.State != stored.Destroyed })
 	if err != nil || reason != jose.ReasonNone {
 		return nil, err

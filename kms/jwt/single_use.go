@@ -20,7 +20,7 @@ import (
 // before the verdict is sent. At most one request therefore sees the token as active, even with
 // concurrent requests or crashes. consumeUse returns an error if it cannot tell whether this
 // request was the first to use the token.
-func (s *Service) consumeUse(c *node.Call, i *issuerView, t *checkedToken) (jose.Reason, error) {
+func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose.Reason, error) {
 	id := i.entryOf(t.claims)
 	if _, used := c.View.Issued(id); used {
 		return jose.ReasonReplayed, nil

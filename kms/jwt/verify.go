@@ -52,7 +52,7 @@ type Verdict struct {
 // if the token became inactive during the request.
 func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
-	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
+	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if err := checkBatch(len(tokens), batch); err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []
 type verifier struct {
 	s         *Service
 	c         *node.Call
-	issuer    *issuerView
+	issuer    *IssuerView
 	use       *keyring.Use
 	typs      []string // required typ values, all of which must match; nil accepts any typ
 	required  jose.Requirements
@@ -101,7 +101,7 @@ type verifier struct {
 
 // newVerifier validates the options and returns a verifier. u is the issuer's key, opened for
 // verification. Errors: errs.ProfileNotFound, errs.BadRequest.
-func (s *Service) newVerifier(c *node.Call, i *issuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
+func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
 	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile}

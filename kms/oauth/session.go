@@ -1,20 +1,17 @@
-package jwt
+package oauth
 
 import (
-	"encoding/hex"
-	"fmt"
 	"maps"
 	"time"
 
-	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -26,15 +23,16 @@ import (
 type session struct {
 	s      *Service
 	c      *node.Call
-	use    *keyring.Use
-	issuer *issuerView
+	signer *jwt.Signer
+	issuer *jwt.IssuerView
 	client *stored.Client
 	token  *credential.GrantToken // the code or refresh token that was presented, or the family's first
-	minter *minter
+	minter *jwt.Minter
 	login  bool // the request is the login itself, and not a turn
 	reused bool // the presented token was outdated already before the command was proposed
 
-	former []byte // rights of the user's other logins, which this login replaces; nil if there is none
+	app    stored.Application // the client's application, as the claims' templates saw it
+	former []byte             // rights of the user's other logins, which this login replaces; nil if there is none
 
 	scope    string   // scope that the request narrows the access token to; empty for all
 	audience []string // audiences of the access token
@@ -44,14 +42,7 @@ type session struct {
 	issued  int64  // its iat
 }
 
-func (w *session) close() {
-	if w.minter != nil {
-		w.minter.encrypter.close()
-	}
-	if w.use != nil {
-		w.use.Close()
-	}
-}
+func (w *session) close() { w.signer.Close() }
 
 // grantRef names a user's grant in a command that holds only while the client stays as it is.
 func grantRef(client *stored.Client, subject string) grant.Ref {
@@ -62,39 +53,28 @@ func grantRef(client *stored.Client, subject string) grant.Ref {
 // and describes the family in the audit record. It waits if the user's tokens were revoked in the
 // current second.
 func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err error) {
-	w.minter, err = w.s.newMinter(w.c, a, w.issuer, w.use, w.token.Profile, applicationFacts(w.c, w.issuer, w.client.Name))
+	w.minter, err = w.signer.ForApplication(a, w.token.Profile, w.client.Name)
 	if err != nil {
 		return err
 	}
-	at, err := w.s.issueAt(w.issuer, w.c, w.minter.now, w.token.Subject, w.token.Client)
+	if app := w.c.View.Application(w.client.Name); app != nil {
+		w.app = *app
+	}
+	at, err := w.minter.IssueAt(w.token.Subject)
 	if err != nil {
 		return err
 	}
-	claims, err := w.claims(a, scope, rights, at)
-	if m := w.minter; err == nil && m.encrypter != nil { // only encrypting tells whether the result is too long
-		_, err = m.encrypter.encrypt(make([]byte, m.header.CompactLen(len(claims.Payload), m.sig)), m.rules.MaxTokenBytes())
+	q, err := w.claims(scope, rights)
+	if err != nil {
+		return err
 	}
-	return err
+	return w.minter.Check(a, q, at)
 }
 
-// noteFamily names a token's user and family in the audit record.
-func (s *Service) noteFamily(a *gate.Admission, i *issuerView, t *credential.GrantToken) {
-	hash := t.FamilyHash()
-	a.Record.Profile, a.Record.Claims = t.Profile, s.auditSubject(gate.HashClaim, i, t.Subject)
-	a.Note("client_id", t.Client)
-	a.Note("family", hex.EncodeToString(hash[:]))
-	a.Note("generation", fmt.Sprint(t.Generation))
-}
-
-// auditSubject returns the claim sub as a keyed hash of the given kind.
-func (s *Service) auditSubject(kind string, i *issuerView, subject string) []audit.Claim {
-	return []audit.Claim{{Name: "sub", Value: s.node.Gate.Hash(audit.Domain{Kind: kind, Key: i.UUID, Name: "sub"}, quoted(subject))}}
-}
-
-// claims builds the access token's claims. Its scope is what the family, the grant and the profile
-// have in common. Errors: errs.InvalidScope, errs.ClaimNotAllowed.
-func (w *session) claims(a *gate.Admission, grantScope string, rights []byte, at int64) (*profile.Issued, error) {
-	w.granted = w.minter.rules.Grantable(profile.CommonScopes(w.token.Scope, grantScope))
+// claims returns the request for the access token. Its scope is what the family, the grant and the profile
+// have in common. Error: errs.InvalidScope.
+func (w *session) claims(grantScope string, rights []byte) (*profile.Request, error) {
+	w.granted = w.minter.Rules().Grantable(profile.CommonScopes(w.token.Scope, grantScope))
 	switch {
 	case w.granted == "" && w.token.Scope != "":
 		return nil, errs.Errorf(errs.InvalidScope, "none of the token's scopes is granted any longer")
@@ -104,17 +84,12 @@ func (w *session) claims(a *gate.Admission, grantScope string, rights []byte, at
 		w.granted = w.scope
 	}
 	q := &profile.Request{Subject: w.token.Subject, HasSubject: true, Audience: w.audience, Scope: w.granted, Claims: profile.JoinClaims(w.token.Identity, rights)}
-	if rules := w.minter.rules; !w.login {
+	if rules := w.minter.Rules(); !w.login {
 		// The profile may have changed, and the rights may come from a login under another one. Leave
 		// out what it does not allow, because a refusal would log the user out.
 		q.Audience, q.Claims = rules.AllowedAudiences(q.Audience), rules.AllowedClaims(q.Claims)
 	}
-	claims, err := w.minter.build(q, at)
-	if err != nil {
-		err = notAllowed(err, &SignRequest{})
-		noteClaim(a, err)
-	}
-	return claims, err
+	return q, nil
 }
 
 // issue makes the code, or the tokens, that a committed command allows.
@@ -135,16 +110,14 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 		a.Record.KID, a.Record.KeyVersion, a.Record.Alg = "", 0, "" // nothing is signed yet
 		return nil
 	}
-	claims, err := w.claims(a, r.Scope, r.Rights, r.At)
+	q, err := w.claims(r.Scope, r.Rights)
 	if err != nil {
 		return err
 	}
-	var access SignResult
-	audited, err := w.minter.sign(claims, &access)
+	access, err := w.minter.Mint(a, q, r.At)
 	if err != nil {
 		return err
 	}
-	a.Record.JTI, a.Record.Claims, a.Record.Output = audited.JTI, audited.Claims, audited.Output
 	w.out = wire.ConsentData{Token: wire.SecretOf(string(access.Token)), JTI: access.JTI, KID: access.KID, ExpiresAt: access.Expires}
 	if w.client.May(stored.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
@@ -163,10 +136,10 @@ func (w *session) stillGranted(now *node.Call) error {
 	if err := access.CheckApplication(now.View, client.Name); err != nil {
 		return err
 	}
-	if app, was := now.View.Application(client.Name), w.minter.facts; app.Owner != was.Owner || !maps.Equal(app.Metadata, was.Metadata) {
+	if app := now.View.Application(client.Name); app.Owner != w.app.Owner || !maps.Equal(app.Metadata, w.app.Metadata) {
 		return errs.ChangedMeanwhile("application", client.Name)
 	}
-	if w.issued < w.issuer.revokedBefore(now.View, w.token.Subject, w.client.Name) {
+	if w.issued < w.issuer.RevokedBefore(now.View, w.token.Subject, w.client.Name) {
 		return errs.InvalidGrant
 	}
 	return nil

@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"cmp"
@@ -7,30 +7,29 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// clientCredentials issues a token to a client for itself (RFC 6749, section 4.4). Like Sign, it
+// clientCredentials issues a token to a client for itself (RFC 6749, section 4.4). Like jwt/sign, it
 // writes nothing to the raft log.
 func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenRequest) (out wire.TokenResponse, err error) {
-	sign := &SignRequest{Subject: new(c.Caller.Application), Scope: req.Scope}
+	sign := &profile.Request{Subject: c.Caller.Application, HasSubject: true, Scope: req.Scope}
 	if req.Resource != "" {
 		sign.Audience = []string{req.Resource}
 	}
 	var client *stored.Client
-	var profile string
+	var profileName string
 	var refused error
 	choose := func() {
 		if client, refused = callingClient(c, issuer, req.GrantType); refused == nil {
-			profile, refused = chooseProfile(c, client, sign)
+			profileName, refused = chooseProfile(c, client, sign)
 		}
 		if refused == nil {
-			refused = s.limitSigning(c, issuer, profile, req)
+			refused = s.limitSigning(c, issuer, profileName, req)
 		}
 	}
 	// As with every rate limit, a refusal must cost neither a use of the secret nor a durable record.
@@ -39,14 +38,19 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 		return out, refused
 	}
 	view := c.View
-	op := node.Operation{Name: tokenOperation, Need: policy.Update, Action: pass.Sign, Further: func() []gate.Right {
+	op := jwt.SignOperation(c, tokenOperation, issuer, func() string {
 		if c.View != view {
 			choose()
 		}
-		return encryptRights(c, issuer, profile)
-	}}
-	err = s.useIssuer(c, op, issuer, func(a *gate.Admission, i *issuerView, u *keyring.Use) error {
-		a.Record.Profile = profile
+		return profileName
+	})
+	err = s.node.Read(c, op, func(a *gate.Admission) error {
+		_, signer, err := s.jwt.OpenSigner(c, a, issuer)
+		if err != nil {
+			return err
+		}
+		defer signer.Close()
+		a.Record.Profile = profileName
 		a.Note("grant_type", req.GrantType)
 		if refused != nil {
 			return refused
@@ -55,16 +59,18 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 			if current := now.View.Grants.Client(issuer, client.Name); current == nil || current.Updated != client.Updated {
 				return errs.ChangedMeanwhile("client", client.Name)
 			}
-			return maySign(now, issuer, profile)
+			return maySign(now, issuer, profileName)
 		})
-		w, err := s.newMinter(c, a, i, u, profile, callerFacts(c, i))
+		w, err := signer.ForCaller(a, profileName)
 		if err != nil {
 			return err
 		}
-		defer w.encrypter.close()
-		var token SignResult
-		err = w.mintOne(a, sign, &token)
-		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: "Bearer", ExpiresIn: token.Expires.Unix() - w.facts.Now, Scope: req.Scope}
+		at, err := w.IssueAt(sign.Subject)
+		if err != nil {
+			return err
+		}
+		token, err := w.Mint(a, sign, at)
+		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: "Bearer", ExpiresIn: token.Expires.Unix() - at, Scope: req.Scope}
 		return oauthRefusal(err, errs.UnauthorizedClient)
 	})
 	return out, err
@@ -73,18 +79,17 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 // chooseProfile returns the first of the client's profiles that allows the request's audience, scope
 // and subject, if the client may sign with it. Errors: errs.InvalidTarget, errs.InvalidScope,
 // errs.UnauthorizedClient.
-func chooseProfile(c *node.Call, client *stored.Client, req *SignRequest) (string, error) {
-	i, err := findIssuer(c.View, client.Issuer)
+func chooseProfile(c *node.Call, client *stored.Client, req *profile.Request) (string, error) {
+	i, err := jwt.FindIssuer(c.View, client.Issuer)
 	if err != nil {
 		return "", err
 	}
 	refusal, scope, forUsers := errs.UnauthorizedClient, "", ""
 	for _, name := range client.Profiles {
-		p := i.profiles[name]
-		if p == nil {
+		if !i.HasProfile(name) {
 			continue
 		}
-		rules, err := p.rules()
+		rules, err := i.Rules(name)
 		if err != nil {
 			return "", err
 		}
@@ -101,17 +106,17 @@ func chooseProfile(c *node.Call, client *stored.Client, req *SignRequest) (strin
 	case forUsers != "":
 		return "", errs.Errorf(errs.UnauthorizedClient, "the token's sub is the client's name, %s, which the subject pattern of the profile %s refuses: widen the pattern, or give the client another profile", client.Name, forUsers)
 	case scope != "":
-		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s", quoteTarget(scope))
+		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s", jwt.QuoteTarget(scope))
 	case refusal == errs.UnauthorizedClient:
 		return "", errs.Errorf(refusal, "all profiles of the client %s were deleted", client.Name)
 	case req.Audience == nil:
 		return "", errs.Errorf(refusal, "the parameter 'resource' is missing, and no profile of the client has exactly one audience")
 	}
-	return "", errs.Errorf(refusal, "no profile of the client has the audience %s", quoteTarget(req.Audience[0]))
+	return "", errs.Errorf(refusal, "no profile of the client has the audience %s", jwt.QuoteTarget(req.Audience[0]))
 }
 
-func maySign(c *node.Call, issuer, profile string) error {
-	path := signPath(issuer, profile)
+func maySign(c *node.Call, issuer, profileName string) error {
+	path := signPath(issuer, profileName)
 	if !c.Caller.Allow(path, policy.Update) {
 		return errs.Errorf(errs.UnauthorizedClient, "client_credentials needs a policy of the application that grants update on %s", path)
 	}
@@ -119,4 +124,14 @@ func maySign(c *node.Call, issuer, profile string) error {
 		return errs.Errorf(errs.UnauthorizedClient, "a policy of the application requires wrapping on %s, which client_credentials cannot do", path)
 	}
 	return nil
+}
+
+// limitSigning counts client_credentials against the limits on jwt/sign, whose permission it uses. It
+// counts a request once, however many attempts that takes. Error: *errs.Limited.
+func (s *Service) limitSigning(c *node.Call, issuer, profileName string, req *TokenRequest) error {
+	if req.countedProfile == profileName {
+		return nil
+	}
+	req.countedProfile = profileName
+	return s.quota.LimitAs(c, signPath(issuer, profileName))
 }

@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -36,14 +37,14 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *stored.Client {
 }
 
 // checkClient validates a client. Errors: errs.BadRequest, errs.Unsupported.
-func checkClient(c *node.Call, i *issuerView, client *stored.Client, dpop wire.Bool) error {
+func checkClient(c *node.Call, i *jwt.IssuerView, client *stored.Client, dpop wire.Bool) error {
 	if c.View.Application(client.Name) == nil {
 		return errs.Errorf(errs.BadRequest, "there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name))
 	}
 	return errs.First(
 		checkList("grant_types", client.GrantTypes, true, checkGrantType),
 		checkList("profiles", client.Profiles, true, func(name string) error {
-			if i.profiles[name] == nil {
+			if !i.HasProfile(name) {
 				return errs.Errorf(errs.BadRequest, "'profiles': the issuer %s has no profile %s", i.Name, stateerr.Quote(name))
 			}
 			return nil
@@ -65,7 +66,7 @@ func checkList(field string, list []string, required bool, check func(string) er
 			return err
 		}
 		if slices.Contains(list[:n], item) {
-			return errs.Errorf(errs.BadRequest, "'%s' has %s twice", field, quoteTarget(item))
+			return errs.Errorf(errs.BadRequest, "'%s' has %s twice", field, jwt.QuoteTarget(item))
 		}
 	}
 	return nil
@@ -120,7 +121,7 @@ func warnOfClient(c *node.Call, client *stored.Client) {
 	if client.May(stored.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)
 	}
-	if view, err := findIssuer(c.View, i.Name); err == nil && client.May(stored.ClientCredentials) && view.refusesSubject(client.Profiles, client.Name) {
+	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil && client.May(stored.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
 		warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
 	}
 	role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole))

@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"context"
@@ -12,8 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -26,19 +25,16 @@ import (
 func (s *Service) turn(ctx context.Context, c *node.Call, issuer string, req *TokenRequest) (wire.TokenResponse, error) {
 	w := &session{s: s, c: c, scope: req.Scope}
 	defer w.close()
-	op := node.Operation{
-		Name: tokenOperation, Need: policy.Update, Action: pass.Sign, Then: w.turned,
-		FindKey: func() string { return issuerKeyID(c, issuer) },
-		Further: func() []gate.Right { // the token names the profile, so open it here
-			if w.token = presentedToken(c, issuer, req); w.token == nil {
-				return nil
-			}
-			return encryptRights(c, issuer, w.token.Profile)
-		},
-	}
+	op := jwt.SignOperation(c, tokenOperation, issuer, func() string { // the token names the profile, so open it here
+		if w.token = presentedToken(c, issuer, req); w.token == nil {
+			return ""
+		}
+		return w.token.Profile
+	})
+	op.Then = w.turned
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (cmd state.Command, err error) {
 		a.Note("grant_type", req.GrantType)
-		if w.issuer, w.use, err = s.openIssuer(c, a, issuer, pass.Sign); err != nil {
+		if w.issuer, w.signer, err = s.jwt.OpenSigner(c, a, issuer); err != nil {
 			return nil, err
 		}
 		cmd, err = w.turn(a, req)
@@ -57,7 +53,7 @@ func (s *Service) turn(ctx context.Context, c *node.Call, issuer string, req *To
 
 // presentedToken opens the request's code or refresh token, or returns nil.
 func presentedToken(c *node.Call, issuer string, req *TokenRequest) *credential.GrantToken {
-	i, err := findIssuer(c.View, issuer)
+	i, err := jwt.FindIssuer(c.View, issuer)
 	if err != nil {
 		return nil
 	}
@@ -65,7 +61,7 @@ func presentedToken(c *node.Call, issuer string, req *TokenRequest) *credential.
 	if code {
 		text = req.Code
 	}
-	t := i.openGrantToken(c, strings.TrimSpace(text))
+	t := i.OpenGrantToken(c, strings.TrimSpace(text))
 	if t == nil || code != (t.Generation == 0) {
 		return nil
 	}
@@ -83,31 +79,31 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if w.token == nil {
 		return nil, refuseGrant(a, "unknown")
 	}
-	w.s.noteFamily(a, w.issuer, w.token)
+	w.s.jwt.NoteFamily(a, w.issuer, w.token)
 	if err := w.checkHolder(a, req); err != nil {
 		return nil, err
 	}
 	hash := w.token.FamilyHash()
-	g := grantOf(w.c, w.issuer, w.client, w.token.Subject)
+	g := w.issuer.Grant(w.c, w.client, w.token.Subject)
 	family := g.Family(hash)
 	if family == nil {
 		return nil, refuseGrant(a, "ended")
 	}
-	cmd = &state.TurnRefresh{IssuerRef: w.issuer.ref(), Turn: grant.Turn{
+	cmd = &state.TurnRefresh{IssuerRef: issuerRef(w.issuer.Issuer), Turn: grant.Turn{
 		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(stored.RefreshToken),
 	}}
 	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time)); w.reused {
 		return cmd, nil // no other fault of the request, and no rate limit, may hide a reuse
 	}
-	if !slices.Contains(w.client.Profiles, w.token.Profile) || w.issuer.profiles[w.token.Profile] == nil {
+	if !slices.Contains(w.client.Profiles, w.token.Profile) || !w.issuer.HasProfile(w.token.Profile) {
 		return nil, refuseGrant(a, "profile_removed")
 	}
-	if err := w.s.limitUser(w.c, w.issuer, w.token.Subject); err != nil {
+	if err := w.s.jwt.LimitUser(w.c, w.issuer, w.token.Subject); err != nil {
 		return nil, err
 	}
 	if w.audience = w.token.Audience; req.Resource != "" {
 		if !slices.Contains(w.audience, req.Resource) {
-			return nil, errs.Errorf(errs.InvalidTarget, "the resource %s is not among the audiences of the login", quoteTarget(req.Resource))
+			return nil, errs.Errorf(errs.InvalidTarget, "the resource %s is not among the audiences of the login", jwt.QuoteTarget(req.Resource))
 		}
 		w.audience = []string{req.Resource}
 	}
@@ -117,7 +113,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 		}
 		return nil, err
 	}
-	if w.minter.now >= int64(family.Ends()) { // the state's time stands still while nothing is written
+	if w.minter.Now() >= int64(family.Ends()) { // the state's time stands still while nothing is written
 		return nil, refuseGrant(a, "ended")
 	}
 	return cmd, nil

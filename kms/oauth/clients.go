@@ -1,13 +1,15 @@
-package jwt
+package oauth
 
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
@@ -25,7 +27,7 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	var replaced []string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/clients/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		noteClient(a, issuer, name)
-		i, err := findIssuer(c.View, issuer)
+		i, err := jwt.FindIssuer(c.View, issuer)
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +44,7 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		a.Note("redirect_uris", strings.Join(client.RedirectURIs, " "))
 		a.Note("auth_method", client.AuthMethod)
 		a.Note("approle", client.AppRole)
-		put := &state.PutClient{IssuerRef: i.ref(), Client: *client}
+		put := &state.PutClient{IssuerRef: issuerRef(i.Issuer), Client: *client}
 		if !client.Public() {
 			put.Client.AppRole = c.View.Mounts().RoleOfLabel(client.AppRole)
 		}
@@ -67,7 +69,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	return describeClient(&described), nil
 }
 
-func (i *issuerView) ref() state.IssuerRef { return state.IssuerRef{Issuer: i.Name, UUID: i.UUID} }
+func issuerRef(i *stored.Issuer) state.IssuerRef {
+	return state.IssuerRef{Issuer: i.Name, UUID: i.UUID}
+}
 
 func noteClient(a *gate.Admission, issuer, name string) {
 	a.Record.Issuer = issuer
@@ -76,7 +80,7 @@ func noteClient(a *gate.Admission, issuer, name string) {
 
 func describeClient(c *stored.Client) wire.OAuthClientData {
 	return wire.OAuthClientData{
-		Name: c.Name, Issuer: c.Issuer, CreationTime: timeOf(c.Created), UpdateTime: timeOf(c.Updated),
+		Name: c.Name, Issuer: c.Issuer, CreationTime: time.Unix(0, c.Created).UTC(), UpdateTime: time.Unix(0, c.Updated).UTC(),
 		OAuthClient: wire.OAuthClient{
 			GrantTypes: c.GrantTypes, Profiles: c.Profiles, RedirectURIs: c.RedirectURIs, AuthMethod: c.AuthMethod, AppRole: c.AppRole,
 			DPoPBound: wire.BoolOf(false),
@@ -130,7 +134,7 @@ func (s *Service) DeleteClient(ctx context.Context, c *node.Call, issuer, name s
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/clients/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteClient(a, issuer, name)
 		if c.View.Grants.Client(issuer, name) != nil {
-			return &state.DeleteClient{IssuerRef: viewOf(c.View, c.View.Issuer(issuer)).ref(), Name: name}, nil
+			return &state.DeleteClient{IssuerRef: issuerRef(c.View.Issuer(issuer)), Name: name}, nil
 		}
 		if c.View.Issuer(issuer) == nil {
 			return nil, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(issuer))

@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"crypto/sha256"
@@ -10,17 +10,18 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // checkRedirectURI validates a URI that a client registers: https, http to a loopback host, or the
 // scheme of a native application (RFC 8252, section 7). Error: errs.BadRequest.
 func checkRedirectURI(text string) error {
-	if err := checkURI("redirect_uris", text); err != nil {
+	if err := jwt.CheckURI("redirect_uris", text); err != nil {
 		return err
 	}
 	bad := func(why string) error {
-		return errs.Errorf(errs.BadRequest, "'redirect_uris': %s %s", quoteTarget(text), why)
+		return errs.Errorf(errs.BadRequest, "'redirect_uris': %s %s", jwt.QuoteTarget(text), why)
 	}
 	u, err := url.Parse(text)
 	switch {
@@ -32,7 +33,7 @@ func checkRedirectURI(text string) error {
 		return bad("must not have a wildcard: redirect URIs match exactly (RFC 9700, section 2.1)")
 	case u.Scheme == "https" && u.Hostname() == "":
 		return bad("must have a host")
-	case u.Scheme == "http" && !loopback(u.Hostname()):
+	case u.Scheme == "http" && !jwt.Loopback(u.Hostname()):
 		return bad("must begin with https://; http:// is allowed only for a loopback host")
 	case slices.Contains([]string{"javascript", "vbscript", "data", "blob", "file", "ftp", "ws", "wss"}, u.Scheme):
 		return bad("has a scheme that cannot receive a code safely")
@@ -50,7 +51,7 @@ func mayRedirect(client *stored.Client, uri string) bool {
 // withoutLoopbackPort removes the port from an http URI of a loopback host, and changes nothing else.
 func withoutLoopbackPort(uri string) string {
 	u, err := url.Parse(uri)
-	if err != nil || !loopback(u.Hostname()) || u.Port() == "" || len(u.Port()) > 5 {
+	if err != nil || !jwt.Loopback(u.Hostname()) || u.Port() == "" || len(u.Port()) > 5 {
 		return uri
 	}
 	if rest, ok := strings.CutPrefix(uri, "http://"+u.Host); ok && u.User == nil {
@@ -68,7 +69,7 @@ func checkCodeRequest(client *stored.Client, r *wire.ConsentRequest) error {
 	case r.RedirectURI == "":
 		return errs.Errorf(errs.BadRequest, "'redirect_uri' is missing: a code needs it beside 'code_challenge'")
 	case !mayRedirect(client, r.RedirectURI):
-		return errs.Errorf(errs.BadRequest, "'redirect_uri' %s is not among the redirect_uris of the client %s; do not send the browser there", quoteTarget(r.RedirectURI), client.Name)
+		return errs.Errorf(errs.BadRequest, "'redirect_uri' %s is not among the redirect_uris of the client %s; do not send the browser there", jwt.QuoteTarget(r.RedirectURI), client.Name)
 	case r.CodeChallenge == "":
 		return errs.Errorf(errs.BadRequest, "'code_challenge' is missing: every code needs PKCE with S256 (RFC 7636)")
 	case r.CodeChallengeMethod != "" && r.CodeChallengeMethod != "S256":

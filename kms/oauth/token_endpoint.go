@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -70,26 +70,10 @@ func (req *TokenRequest) presented() (name string, text *string) {
 
 func (req *TokenRequest) joinWrapped(c *node.Call, issuer string) (err error) {
 	_, text := req.presented()
-	if i, missing := findIssuer(c.View, issuer); missing == nil { // the operation reports a missing issuer
-		*text, err = i.joinWrapped(c, *text)
+	if i, missing := jwt.FindIssuer(c.View, issuer); missing == nil { // the operation reports a missing issuer
+		*text, err = i.JoinWrapped(c, *text)
 	}
 	return err
-}
-
-// joinWrapped repairs a code or a refresh token that has white space in it. The rest after the first
-// word may be more lines of the token, or other text; only the right reading opens. All other text is
-// returned unchanged. Error: errs.BadRequest.
-func (i *issuerView) joinWrapped(c *node.Call, text string) (string, error) {
-	words := strings.Fields(text)
-	if len(words) < 2 || !credential.IsGrantToken(text) {
-		return text, nil
-	}
-	for _, reading := range [...]string{words[0], strings.Join(words, "")} {
-		if i.openGrantToken(c, reading) != nil {
-			return reading, nil
-		}
-	}
-	return "", errs.Errorf(errs.BadRequest, "the code or refresh token has white space in it, or other text after it: send it alone, on one line")
 }
 
 // explainMixUp rephrases errs.InvalidGrant if the client presented an access token.
@@ -121,14 +105,14 @@ func callingClient(c *node.Call, issuer, grantType string) (*stored.Client, erro
 // oauthRefusal converts a profile's refusal of a claim to an error of the token endpoint. otherwise
 // is the error for claims other than the scope and the audience.
 func oauthRefusal(err error, otherwise *errs.Error) error {
-	var refused *refusedClaim
+	var refused *jwt.RefusedClaim
 	switch {
 	case !errors.As(err, &refused):
 		return err
-	case refused.claim == "scope":
+	case refused.Claim == "scope":
 		otherwise = errs.InvalidScope
-	case refused.claim == "aud":
+	case refused.Claim == "aud":
 		otherwise = errs.InvalidTarget
 	}
-	return errs.Rephrase(otherwise, refused.text)
+	return errs.Rephrase(otherwise, refused.Error())
 }

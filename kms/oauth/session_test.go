@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"encoding/json"

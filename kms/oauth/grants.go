@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"context"
@@ -6,10 +6,12 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
@@ -23,13 +25,13 @@ func (s *Service) ListGrants(c *node.Call, issuer string, req wire.GrantsRequest
 	out := wire.Grants{Grants: []wire.Grant{}}
 	err := s.node.Read(c, node.Operation{Name: "jwt/grants", Need: policy.Update}, func(a *gate.Admission) error {
 		a.Record.Issuer = issuer
-		i, err := findIssuer(c.View, issuer)
+		i, err := jwt.FindIssuer(c.View, issuer)
 		if err := errs.First(err, checkSubject(req.Subject)); err != nil {
 			return err
 		}
-		a.Record.Claims = s.auditSubject(gate.HashListedSubject, i, req.Subject)
+		a.Record.Claims = s.jwt.AuditSubject(gate.HashListedSubject, i, req.Subject)
 		c.NoteMissing() // a consent does not wait for all nodes
-		for _, g := range c.View.Grants.GrantsOf(issuer, &i.issued, req.Subject, grant.Seconds(c.Now())) {
+		for _, g := range c.View.Grants.GrantsOf(issuer, new(c.View.IssuedKey(i.Issuer)), req.Subject, grant.Seconds(c.Now())) {
 			out.Grants = append(out.Grants, describeGrant(g, c.View.Grants.Client(issuer, g.Client)))
 		}
 		return nil
@@ -53,15 +55,6 @@ func describeGrant(g *grant.Grant, client *stored.Client) wire.Grant {
 	return d
 }
 
-// grantOf returns a user's grant to a client, or nil. client may be nil.
-func grantOf(c *node.Call, i *issuerView, client *stored.Client, subject string) *grant.Grant {
-	if client == nil {
-		return nil
-	}
-	// Use the state's time, not this node's clock: only the log decides that a family has expired.
-	return c.View.Grants.Grant(client, &i.issued, subject, grant.Seconds(c.View.Time))
-}
-
 // ReplaceGrant sets the scope and the rights of an existing grant. Every later refresh gets them;
 // access tokens keep theirs. The caller needs the update capability.
 //
@@ -70,7 +63,7 @@ func grantOf(c *node.Call, i *issuerView, client *stored.Client, subject string)
 func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string, req wire.GrantRequest) (wire.Grant, error) {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/grant/replace", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
-		i, err := findIssuer(c.View, issuer)
+		i, err := jwt.FindIssuer(c.View, issuer)
 		if err := errs.First(err, s.awaitGrantLevel(ctx)); err != nil {
 			return nil, err
 		}
@@ -80,23 +73,22 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 		}
 		terms, err := termsOf(i, client, &req)
 		if err != nil {
-			noteClaim(a, err)
-			return nil, err
+			return nil, jwt.RefuseClaim(a, err)
 		}
-		a.Record.Claims = s.auditSubject(gate.HashReplacedSubject, i, req.Subject)
+		a.Record.Claims = s.jwt.AuditSubject(gate.HashReplacedSubject, i, req.Subject)
 		a.Note("client_id", client.Name)
 		s.noteTerms(a, i, terms.Scope, terms.Rights)
-		if grantOf(c, i, client, req.Subject) == nil {
+		if i.Grant(c, client, req.Subject) == nil {
 			return nil, errNoGrant
 		}
-		return &state.ReplaceGrant{IssuerRef: i.ref(), Terms: terms}, nil
+		return &state.ReplaceGrant{IssuerRef: issuerRef(i.Issuer), Terms: terms}, nil
 	})
 	if err != nil {
 		return wire.Grant{}, err
 	}
-	if i, err := findIssuer(c.View, issuer); err == nil {
+	if i, err := jwt.FindIssuer(c.View, issuer); err == nil {
 		client := c.View.Grants.Client(issuer, req.ClientID)
-		if g := grantOf(c, i, client, req.Subject); g != nil {
+		if g := i.Grant(c, client, req.Subject); g != nil {
 			return describeGrant(g, client), nil
 		}
 	}
@@ -104,15 +96,16 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 }
 
 // noteTerms adds the scope and a keyed hash of the rights to the audit record.
-func (s *Service) noteTerms(a *gate.Admission, i *issuerView, scope string, rights []byte) {
+func (s *Service) noteTerms(a *gate.Admission, i *jwt.IssuerView, scope string, rights []byte) {
 	a.Note("scope", scope)
-	a.Note("rights", s.hashOfClaim(i.UUID, "", rights))
+	a.Note("rights", s.node.Gate.Hash(audit.Domain{Kind: gate.HashClaim, Key: i.UUID}, rights))
 }
 
 var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this client; a login at jwt/grant/:issuer/:profile creates one")
 
-// termsOf validates a grant's new scope and rights against the client's profiles.
-func termsOf(i *issuerView, client *stored.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
+// termsOf validates a grant's new scope and rights against the client's profiles. Errors:
+// errs.BadRequest, *profile.ClaimError.
+func termsOf(i *jwt.IssuerView, client *stored.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
 	if r.Scope == nil {
 		return t, errs.Errorf(errs.BadRequest, "'scope' is missing: it replaces the grant's scope, as 'claims' replaces its rights")
 	}
@@ -126,8 +119,8 @@ func termsOf(i *issuerView, client *stored.Client, r *wire.GrantRequest) (t gran
 	var profiles []*profile.Rules
 	var refused error
 	for _, name := range client.Profiles {
-		if p := i.profiles[name]; p != nil {
-			rules, err := p.rules()
+		if i.HasProfile(name) {
+			rules, err := i.Rules(name)
 			if err != nil {
 				return t, err
 			}
@@ -137,7 +130,7 @@ func termsOf(i *issuerView, client *stored.Client, r *wire.GrantRequest) (t gran
 		}
 	}
 	if refused != nil {
-		return t, notAllowed(refused, &SignRequest{})
+		return t, refused
 	}
 	scope, err := grantScope(*r.Scope, profiles...)
 	return grant.Terms{Ref: grantRef(client, r.Subject), Scope: scope, Rights: rights}, err

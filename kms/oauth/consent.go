@@ -1,4 +1,4 @@
-package jwt
+package oauth
 
 import (
 	"context"
@@ -13,10 +13,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
@@ -31,39 +30,35 @@ var errConsentSpent = errs.Errorf(errs.IdempotencySpent, "this login was recorde
 // capability, with which it can log anybody in. A warning names the claims that change for the user's
 // other logins at the client.
 //
-// Errors: those of [Service.Sign], errs.ApplicationBlocked, errs.IdempotencySpent; errors from
+// Errors: those of [jwt.Service.Sign], errs.ApplicationBlocked, errs.IdempotencySpent; errors from
 // [node.Node.Write].
-func (s *Service) Consent(ctx context.Context, c *node.Call, issuer, profile string, req wire.ConsentRequest) (wire.ConsentData, error) {
+func (s *Service) Consent(ctx context.Context, c *node.Call, issuer, profileName string, req wire.ConsentRequest) (wire.ConsentData, error) {
 	w := &session{s: s, c: c, login: true}
 	defer w.close()
-	op := node.Operation{
-		Name: "jwt/grant", Need: policy.Update, Action: pass.Sign,
-		FindKey: func() string { return issuerKeyID(c, issuer) },
-		Further: func() []gate.Right { return encryptRights(c, issuer, profile) },
-		Then: func(a *gate.Admission, result any) error {
-			r, ok := result.(*grant.Result)
-			switch {
-			case c.Replayed || !ok:
-				return errConsentSpent
-			case grant.Ends(r):
-				return errs.Errorf(errs.Busy, "the login was revoked during the request; try again")
-			}
-			if err := w.issue(a, r); err != nil {
-				return withheld(translate.Error(err))
-			}
-			w.warnOfRights(a, r)
-			return nil
-		},
+	op := jwt.SignOperation(c, "jwt/grant", issuer, func() string { return profileName })
+	op.Then = func(a *gate.Admission, result any) error {
+		r, ok := result.(*grant.Result)
+		switch {
+		case c.Replayed || !ok:
+			return errConsentSpent
+		case grant.Ends(r):
+			return errs.Errorf(errs.Busy, "the login was revoked during the request; try again")
+		}
+		if err := w.issue(a, r); err != nil {
+			return withheld(translate.Error(err))
+		}
+		w.warnOfRights(a, r)
+		return nil
 	}
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (cmd state.Command, err error) {
-		a.Record.Profile = profile
-		if w.issuer, w.use, err = s.openIssuer(c, a, issuer, pass.Sign); err != nil {
+		a.Record.Profile = profileName
+		if w.issuer, w.signer, err = s.jwt.OpenSigner(c, a, issuer); err != nil {
 			return nil, err
 		}
 		if err := s.awaitGrantLevel(ctx); err != nil {
 			return nil, err
 		}
-		return w.consent(a, profile, &req)
+		return w.consent(a, profileName, &req)
 	})
 	if err == nil && c.Replayed {
 		err = errConsentSpent
@@ -79,30 +74,33 @@ func (s *Service) Consent(ctx context.Context, c *node.Call, issuer, profile str
 }
 
 // consent validates a login and returns its command.
-func (w *session) consent(a *gate.Admission, profile string, r *wire.ConsentRequest) (cmd state.Command, err error) {
-	if err := noteContext(a, r.Context); err != nil {
+func (w *session) consent(a *gate.Admission, profileName string, r *wire.ConsentRequest) (cmd state.Command, err error) {
+	if err := jwt.NoteContext(a, r.Context); err != nil {
 		return nil, err
 	}
 	if w.client, err = findClient(w.c, w.issuer, r.ClientID, r.Subject); err != nil {
 		return nil, err
 	}
-	code := r.RedirectURI != "" || r.CodeChallenge != "" || r.CodeChallengeMethod != ""
-	if err := w.mayConsent(profile, code, r); err != nil {
-		return nil, err
-	}
-	rights, err := w.firstToken(profile, code, r)
+	rules, err := w.issuer.Rules(profileName)
 	if err != nil {
-		noteClaim(a, err)
 		return nil, err
 	}
-	w.s.noteFamily(a, w.issuer, w.token)
+	code := r.RedirectURI != "" || r.CodeChallenge != "" || r.CodeChallengeMethod != ""
+	if err := w.mayConsent(profileName, code, r); err != nil {
+		return nil, err
+	}
+	rights, err := w.firstToken(profileName, rules, code, r)
+	if err != nil {
+		return nil, jwt.RefuseClaim(a, err)
+	}
+	w.s.jwt.NoteFamily(a, w.issuer, w.token)
 	w.s.noteTerms(a, w.issuer, w.token.Scope, rights)
 	if err := w.prepare(a, w.token.Scope, rights); err != nil {
 		return nil, err
 	}
 	hash := w.token.FamilyHash()
-	w.former = grantOf(w.c, w.issuer, w.client, r.Subject).RightsInUse(w.client.May(stored.RefreshToken))
-	return &state.AddConsent{IssuerRef: w.issuer.ref(), Consent: grant.Consent{
+	w.former = w.issuer.Grant(w.c, w.client, r.Subject).RightsInUse(w.client.May(stored.RefreshToken))
+	return &state.AddConsent{IssuerRef: issuerRef(w.issuer.Issuer), Consent: grant.Consent{
 		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(stored.RefreshToken),
 	}}, nil
 }
@@ -127,11 +125,11 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 // awaitGrantLevel returns errs.ClusterLevel during an upgrade, when a missing client is not the cause
 // to report.
 func (s *Service) awaitGrantLevel(ctx context.Context) error {
-	return s.replica.AwaitLevel(ctx, &state.AddConsent{})
+	return s.node.Replica.AwaitLevel(ctx, &state.AddConsent{})
 }
 
 // findClient returns the client that a request about a user's grant names. Error: errs.BadRequest.
-func findClient(c *node.Call, i *issuerView, name, subject string) (*stored.Client, error) {
+func findClient(c *node.Call, i *jwt.IssuerView, name, subject string) (*stored.Client, error) {
 	client := c.View.Grants.Client(i.Name, name)
 	switch {
 	case name == "":
@@ -144,19 +142,16 @@ func findClient(c *node.Call, i *issuerView, name, subject string) (*stored.Clie
 
 // checkSubject limits a grant's subject to what jwt/revoke accepts.
 func checkSubject(subject string) error {
-	if subject == "" || len(subject) > maxRevokedName {
-		return errs.Errorf(errs.BadRequest, "'sub' must be 1 to %d bytes", maxRevokedName)
+	if subject == "" || len(subject) > jwt.MaxRevokedName {
+		return errs.Errorf(errs.BadRequest, "'sub' must be 1 to %d bytes", jwt.MaxRevokedName)
 	}
 	return nil
 }
 
-func (w *session) mayConsent(profile string, code bool, r *wire.ConsentRequest) error {
-	if _, err := w.issuer.profile(profile); err != nil {
-		return err
-	}
+func (w *session) mayConsent(profileName string, code bool, r *wire.ConsentRequest) error {
 	switch client := w.client; {
-	case !slices.Contains(client.Profiles, profile):
-		return errs.Errorf(errs.BadRequest, "the profile %s is not among the profiles of the client %s", profile, client.Name)
+	case !slices.Contains(client.Profiles, profileName):
+		return errs.Errorf(errs.BadRequest, "the profile %s is not among the profiles of the client %s", profileName, client.Name)
 	case !client.May(stored.AuthorizationCode) && !client.May(stored.RefreshToken):
 		return errs.Errorf(errs.BadRequest, "the client %s does not act for users: it has neither the grant type authorization_code nor refresh_token", client.Name)
 	case r.Subject == client.Name:
@@ -169,11 +164,7 @@ func (w *session) mayConsent(profile string, code bool, r *wire.ConsentRequest) 
 }
 
 // firstToken sets w.token to the first token of a new family, and returns the grant's rights.
-func (w *session) firstToken(profile string, code bool, r *wire.ConsentRequest) (rights []byte, err error) {
-	rules, err := w.issuer.profiles[profile].rules()
-	if err != nil {
-		return nil, err
-	}
+func (w *session) firstToken(profileName string, rules *profile.Rules, code bool, r *wire.ConsentRequest) (rights []byte, err error) {
 	scope, err := grantScope(r.Scope, rules)
 	if err != nil {
 		return nil, err
@@ -183,10 +174,10 @@ func (w *session) firstToken(profile string, code bool, r *wire.ConsentRequest) 
 		return nil, err
 	}
 	if w.audience, err = rules.Audience(r.Audience); err != nil {
-		return nil, notAllowed(err, &SignRequest{})
+		return nil, err
 	}
 	w.token = &credential.GrantToken{
-		Family: [16]byte(random.Bytes(16)), Profile: profile, Subject: r.Subject, Client: w.client.Name, Scope: scope, Audience: w.audience,
+		Family: [16]byte(random.Bytes(16)), Profile: profileName, Subject: r.Subject, Client: w.client.Name, Scope: scope, Audience: w.audience,
 		Identity: string(identity), RedirectURI: r.RedirectURI, Challenge: r.CodeChallenge,
 	}
 	if !code {
@@ -200,26 +191,26 @@ func (w *session) firstToken(profile string, code bool, r *wire.ConsentRequest) 
 }
 
 // grantScope normalizes a grant's scope, and checks that one of the profiles grants each part of it.
-// Errors: errs.BadRequest, errs.ClaimNotAllowed.
+// Errors: errs.BadRequest, *profile.ClaimError.
 func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 	scope, ok := profile.NormalScopes(text)
 	if !ok || len(scope) > grant.MaxScope {
 		return "", errs.Errorf(errs.BadRequest, "'scope' must be at most 256 scopes in 4 KiB, with spaces between them (RFC 6749, section 3.3)")
 	}
 	if refused := profile.FirstUngranted(scope, profiles...); refused != "" {
-		return "", notAllowed(&profile.ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: refused}, &SignRequest{})
+		return "", &profile.ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: refused}
 	}
 	return scope, nil
 }
 
 // splitClaims divides a request's claims into identity and rights. Errors: errs.BadRequest,
-// errs.ClaimNotAllowed.
+// *profile.ClaimError.
 func splitClaims(claims jsontext.Value) (identity, rights []byte, err error) {
 	if claims.Kind() == 'n' { // null means absent, as for every other field
 		return nil, nil, nil
 	}
 	if identity, rights, err = profile.SplitClaims(claims); err != nil {
-		return nil, nil, notAllowed(err, &SignRequest{})
+		return nil, nil, err
 	}
 	if len(rights) > grant.MaxRights {
 		return nil, nil, errs.Errorf(errs.BadRequest, "'claims' has %d bytes of rights (claims that do not describe the user's identity), and a grant holds at most %d", len(rights), grant.MaxRights)

@@ -1,0 +1,213 @@
+package jwt
+
+import (
+	"crypto/rand"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
+)
+
+// SignOperation returns an operation whose admission opens a [Signer]. The caller needs the update
+// capability. chosen returns the name of the profile, or ""; it is called for each policy check, on
+// the view that the check uses.
+func SignOperation(c *node.Call, name, issuer string, chosen func() string) node.Operation {
+	return node.Operation{
+		Name: name, Need: policy.Update, Action: pass.Sign,
+		FindKey: func() string { return issuerKeyID(c, issuer) },
+		Further: func() []gate.Right { return encryptRights(c, issuer, chosen()) },
+	}
+}
+
+// Signer is an issuer's key, opened for one request. It signs only through a [Minter], and so only
+// claims that one of the issuer's profiles has built.
+type Signer struct {
+	s          *Service
+	call       *node.Call
+	issuer     *IssuerView
+	use        *keyring.Use
+	encrypters []*encrypter
+}
+
+// OpenSigner finds an issuer, and redeems the Pass of an admitted [SignOperation] for its key. The
+// caller must close the Signer. Errors: errs.IssuerNotFound, errs.KeyDeleted.
+func (s *Service) OpenSigner(c *node.Call, a *gate.Admission, issuer string) (*IssuerView, *Signer, error) {
+	i, u, err := s.openIssuer(c, a, issuer, pass.Sign)
+	if err != nil {
+		return nil, nil, err
+	}
+	return i, &Signer{s: s, call: c, issuer: i, use: u}, nil
+}
+
+// Close gives up the keys of the Signer and of its minters. k may be nil.
+func (k *Signer) Close() {
+	if k == nil {
+		return
+	}
+	for _, e := range k.encrypters {
+		e.close()
+	}
+	k.use.Close()
+}
+
+// ForCaller prepares to issue tokens to the caller under a profile, and names the key in the audit
+// record. Errors: errs.ProfileNotFound, errs.NoSigningKey, errs.NoLease; errors about the key that
+// encrypts the profile's tokens.
+func (k *Signer) ForCaller(a *gate.Admission, profileName string) (*Minter, error) {
+	return k.newMinter(a, profileName, callerFacts(k.call, k.issuer))
+}
+
+// ForApplication is like ForCaller, for tokens whose client_id is the named application.
+func (k *Signer) ForApplication(a *gate.Admission, profileName, application string) (*Minter, error) {
+	return k.newMinter(a, profileName, applicationFacts(k.call, k.issuer, application))
+}
+
+// Minter issues the tokens of one request under one profile, until its [Signer] is closed.
+type Minter struct {
+	*compiledProfile
+	s         *Service
+	use       *keyring.Use
+	issuer    *IssuerView
+	facts     *profile.Facts
+	encrypter *encrypter // nil if tokens are not encrypted
+	random    [16]byte
+	call      *node.Call
+	now       int64 // time of issue, in Unix seconds
+}
+
+func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile.Facts) (*Minter, error) {
+	s, c, i := k.s, k.call, k.issuer
+	p, err := i.profile(profileName)
+	if err != nil {
+		return nil, err
+	}
+	m, err := p.compiled()
+	switch {
+	case err != nil:
+		return nil, err
+	case i.signer == nil:
+		return nil, errs.Errorf(errs.NoSigningKey, "no version of the key of the issuer %s is active", i.Name)
+	}
+	c.ProducesWith(i.signer)
+	c.Profile = p.Profile
+	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.KID, i.signer.Number, i.Alg
+	now, err := s.dateNow(c)
+	if err != nil {
+		return nil, err
+	}
+	w := &Minter{s: s, use: k.use, issuer: i, compiledProfile: m, facts: facts, call: c, now: now / int64(time.Second)}
+	w.facts.Overhead = m.header.CompactLen(0, m.sig)
+	if m.to != nil {
+		if w.encrypter, err = s.newEncrypter(c, a, i, m.to); err != nil {
+			return nil, err
+		}
+		k.encrypters = append(k.encrypters, w.encrypter)
+	}
+	return w, nil
+}
+
+// Rules returns the rules of the minter's profile.
+func (w *Minter) Rules() *profile.Rules { return w.rules }
+
+// Now returns the time of the request in Unix seconds. It is not ahead of the leader's clock.
+func (w *Minter) Now() int64 { return w.now }
+
+// Check returns the error that Mint would return for these claims, without signing them.
+func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
+	issued, err := w.build(q, at)
+	if err != nil {
+		return RefuseClaim(a, err)
+	}
+	if w.encrypter != nil { // only encrypting tells whether the result is too long
+		_, err = w.encrypter.encrypt(make([]byte, w.header.CompactLen(len(issued.Payload), w.sig)), w.rules.MaxTokenBytes())
+	}
+	return err
+}
+
+// Mint issues a token, and describes it in the audit record. at is its iat: the result of IssueAt, or
+// the time of the log entry that allows the token. Error: *RefusedClaim.
+func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out SignResult, err error) {
+	issued, err := w.build(q, at)
+	if err != nil {
+		return out, RefuseClaim(a, err)
+	}
+	audited, err := w.sign(issued, &out)
+	if err != nil {
+		return out, RefuseClaim(a, err)
+	}
+	a.Record.JTI, a.Record.Claims, a.Record.Output = audited.JTI, audited.Claims, audited.Output
+	return out, nil
+}
+
+// build returns the claims of a token with a new jti, issued at the given Unix second.
+func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
+	_, _ = rand.Read(w.random[:]) // never fails: crypto/rand crashes the process instead
+	w.facts.Now, w.facts.JTI = at, jose.NewJTI(&w.random)
+	return w.rules.Build(q, w.facts)
+}
+
+// sign signs the claims that build returned last, stores the token in *out and returns its audit
+// entry.
+func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, error) {
+	token := w.header.AppendSigningInput(make([]byte, 0, w.header.CompactLen(len(issued.Payload), w.sig)), issued.Payload)
+	sig, err := w.use.SignJOSE(w.issuer.signer, jose.Alg(w.issuer.Alg), token)
+	if err != nil {
+		return audit.ItemHash{}, err
+	}
+	token = jose.AppendSignature(token, sig)
+	if w.encrypter != nil {
+		if token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes()); err != nil {
+			return audit.ItemHash{}, err
+		}
+	}
+	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
+	return audit.ItemHash{Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
+}
+
+// dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
+// leader's clock, which dates revocations. Otherwise a token issued just before a revocation could
+// appear newer and stay valid. Error: errs.NoLease.
+func (s *Service) dateNow(c *node.Call) (int64, error) {
+	leader, err := s.store.Leases().LeaderTime()
+	if err != nil {
+		return 0, s.replica.WhyNotServing()
+	}
+	return max(min(clock.Now().UnixNano(), leader), c.View.Time), nil
+}
+
+// IssueAt returns the iat for a new token, in Unix seconds. Normally this is [Minter.Now].
+//
+// Revoking a subject or application covers the whole current second, because iat has no finer
+// resolution. A token issued later in that second would already count as revoked. In that case
+// IssueAt waits for the next second on the leader's clock; it never postdates a token.
+//
+// It returns errs.Busy if the wait would exceed 1.5 seconds. That happens when the revocation was
+// timestamped by a previous leader whose clock was ahead.
+func (w *Minter) IssueAt(subject string) (int64, error) {
+	s, earliest := w.s, w.issuer.RevokedBefore(w.call.View, subject, w.facts.ClientID)
+	if earliest <= w.now {
+		return w.now, nil
+	}
+	for end := time.Now().Add(2 * time.Second); ; {
+		leader, err := s.store.Leases().LeaderTime()
+		if err != nil {
+			return 0, s.replica.WhyNotServing()
+		}
+		wait := time.Duration(earliest*int64(time.Second) - leader)
+		switch {
+		case wait <= 0:
+			return earliest, nil
+		case wait > 3*time.Second/2, time.Now().After(end):
+			return 0, errs.Errorf(errs.Busy, "all tokens of this subject or application were revoked a moment ago; try again in %d s", clock.CeilSeconds(int64(wait)))
+		}
+		time.Sleep(wait + time.Millisecond) // the extra millisecond allows for clock imprecision
+	}
+}
