@@ -1,0 +1,135 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/cmd/signet/loadgen"
+)
+
+// fillers is the number of concurrent requests that fill a node.
+const fillers = 256
+
+type growthRow struct {
+	Name           string
+	Start, Unseal  float64 // ms
+	Resident, Peak float64 // MiB
+	Idle           float64 // ms of processor time a second
+	Sign           cost
+}
+
+// growth restarts nodes of several sizes, lets them idle, and compares the cost of a signature.
+func (b *bench) growth(ctx context.Context) error {
+	var nodes []*server
+	for _, size := range []struct {
+		name  string
+		kind  kind
+		count int
+		item  func(i int64) write
+	}{
+		{"Signet, new", signet, 0, nil},
+		{"Signet, " + number(b.Keys) + " ES256 keys", signet, b.Keys, func(i int64) write { return write{fmt.Sprint("transit/keys/k", i), `{"type":"ecdsa-p256"}`} }},
+		{"Signet, " + number(b.Tokens) + " tokens", signet, b.Tokens, func(int64) write { return write{"auth/token/create", tokenRequest} }},
+		{"Vault, new", vault, 0, nil},
+	} {
+		if b.binaries[size.kind] == "" {
+			continue
+		}
+		log.Print(size.name)
+		row := growthRow{Name: size.name}
+		s, err := b.newNode(ctx, size.kind, "")
+		if err == nil && size.count > 0 {
+			row.Peak, err = s.fill(ctx, size.count, size.item)
+		}
+		if err == nil {
+			row.Start, row.Unseal, err = s.restart(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		nodes, b.Growth = append(nodes, s), append(b.Growth, row)
+	}
+
+	log.Print("idling and signing")
+	rest := func() error { return loadgen.Sleep(ctx, b.Rest) }
+	if err := rest(); err != nil {
+		return err
+	}
+	idle, err := cpuDuring(nodes, rest)
+	if err != nil {
+		return err
+	}
+	for i, s := range nodes {
+		b.Growth[i].Idle = idle[i] / 1000 / b.Rest.Seconds()
+		if b.Growth[i].Resident, err = s.memory("VmRSS"); err != nil {
+			return err
+		}
+	}
+	// A large heap is collected seldom, so the turns must be long enough to include that.
+	longer := *b
+	longer.Turn *= 4
+	costs, err := longer.compare(ctx, operation{callers: 16, prepare: sign("ecdsa-p256")}, nodes[:3])
+	for i, s := range nodes {
+		b.Growth[i].Sign = costs[s]
+	}
+	return err
+}
+
+// fill writes count items, and returns the peak of resident memory in MiB.
+func (s *server) fill(ctx context.Context, count int, item func(i int64) write) (peak float64, err error) {
+	// With the default segment size, no large segment is left to be compressed afterwards.
+	measured := s.config
+	defer func() { s.config = measured }()
+	s.config.Durability, s.config.AuditHCL = "os", ""
+	if _, _, err := s.restart(ctx); err != nil {
+		return 0, err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var next atomic.Int64
+	var writers sync.WaitGroup
+	for range fillers {
+		writers.Go(func() {
+			for i := next.Add(1); i <= int64(count) && ctx.Err() == nil; i = next.Add(1) {
+				if err := s.apply(ctx, item(i)); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	writers.Wait()
+	if err := context.Cause(ctx); err != nil {
+		return 0, err
+	}
+	return s.memory("VmHWM")
+}
+
+// restart stops and starts a node. It returns the ms from its start until it answers, and from then
+// until it has been unsealed and has signed.
+func (s *server) restart(ctx context.Context) (start, unseal float64, err error) {
+	s.http1.CloseIdleConnections()
+	if err := s.Stop(daemon.StopTimeout); err != nil {
+		return 0, 0, err
+	}
+	began := time.Now()
+	if err := s.start(ctx); err != nil {
+		return 0, 0, err
+	}
+	start = msSince(began)
+	if err := s.unseal(ctx); err != nil {
+		return 0, 0, err
+	}
+	err = s.signOnce(ctx)
+	return start, msSince(began) - start, err
+}
+
+func (s *server) signOnce(ctx context.Context) error {
+	return s.apply(ctx, write{"transit/sign/ecdsa-p256", withMessage("input")})
+}
+
+func msSince(t time.Time) float64 { return time.Since(t).Seconds() * 1000 }

@@ -1,0 +1,155 @@
+// Command benchmark measures Signet beside Vault and a bare handler, and prints
+// docs/performance.md. Run it through scripts/bench, which builds the servers and cleans up.
+//
+// It has no targets: only a request that fails is an error. All servers are its own and listen on
+// loopback.
+//
+// Start reading at page.tmpl, which explains the method. A new row is an entry in operations.go.
+package main
+
+import (
+	"context"
+	_ "embed"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/exec"
+	"os/signal"
+	"regexp"
+	"strconv"
+	"syscall"
+	"text/template"
+	"time"
+)
+
+//go:embed page.tmpl
+var page string
+
+// bench is one run. The page shows its exported fields.
+type bench struct {
+	Command, Subject, Hardware              string
+	GoVersion, VaultVersion, OpenSSLVersion string // empty if there is no such program
+	Quick                                   bool
+	scale
+
+	Operations []operationRow
+	Growth     []growthRow
+	Failover   []failoverRow
+
+	dir      string
+	binaries map[kind]string // only those that can be measured
+	servers  []*server       // all that were started
+}
+
+// scale is the size of a run.
+type scale struct {
+	Rounds, Kills, Keys, Tokens int
+	Turn                        time.Duration // the load on one server in one round
+	Rest                        time.Duration // the time to settle after a start, and then to measure idling
+}
+
+func main() {
+	log.SetFlags(log.Ltime)
+	b := &bench{binaries: map[kind]string{}}
+	flag.StringVar(&b.dir, "dir", "", "directory for the servers' data")
+	flag.StringVar(&b.Command, "command", "", "the command, for the page")
+	flag.StringVar(&b.Subject, "subject", "", "the commit or binary, for the page")
+	flag.StringVar(&b.Hardware, "hardware", "", "the machine, for the page")
+	flag.BoolVar(&b.Quick, "quick", false, "make a small run")
+	signetBinary := flag.String("signet", "", "the binary to measure")
+	libcryptoBinary := flag.String("libcrypto", "", "its libcrypto build, if any")
+	part := flag.String("part", "", "the only part to measure")
+	bareAddress := flag.String("bare", "", "only serve the bare handler, at this address")
+	flag.Parse()
+	if *bareAddress != "" {
+		log.Fatal(serveBare(*bareAddress, b.dir))
+	}
+
+	b.scale = scale{Rounds: 8, Turn: 250 * time.Millisecond, Rest: 4 * time.Second, Kills: 5, Keys: 50_000, Tokens: 1_000_000}
+	if b.Quick {
+		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000}
+	}
+	err := b.findBinaries(*signetBinary, *libcryptoBinary)
+	if err == nil {
+		err = b.run(*part)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+// findBinaries notes which servers can be measured, and their versions.
+func (b *bench) findBinaries(signetBinary, libcryptoBinary string) (err error) {
+	if b.binaries[bare], err = os.Executable(); err != nil {
+		return err
+	}
+	b.binaries[signet] = signetBinary
+	if b.GoVersion = find(`"go": "go(.*)"`, exec.Command(signetBinary, "version", "-o", "json")); b.GoVersion == "" {
+		return fmt.Errorf("%s does not print Signet's version", signetBinary)
+	}
+	// A libcrypto build falls back to Go if it finds no OpenSSL.
+	if b.OpenSSLVersion = find(`"rsa": "libcrypto (.*)"`, exec.Command(libcryptoBinary, "version", "-o", "json")); b.OpenSSLVersion != "" {
+		b.binaries[libcrypto] = libcryptoBinary
+	}
+	version := exec.Command("vault", "version")
+	version.Env = vaultEnvironment(b.dir)
+	if b.VaultVersion = find(`^Vault v([^\s,]+)`, version); b.VaultVersion != "" {
+		b.binaries[vault] = version.Path
+	} else {
+		log.Print("there is no vault in PATH: measuring without it")
+	}
+	return nil
+}
+
+// find returns the first group of pattern in a command's output, or "" if the command fails.
+func find(pattern string, cmd *exec.Cmd) string {
+	out, err := cmd.Output()
+	if match := regexp.MustCompile(pattern).FindSubmatch(out); err == nil && match != nil {
+		return string(match[1])
+	}
+	return ""
+}
+
+func (b *bench) run(only string) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := writeCertificate(b.dir); err != nil {
+		return err
+	}
+	for _, part := range []struct {
+		name    string
+		measure func(context.Context) error
+	}{{"operations", b.operations}, {"growth", b.growth}, {"failover", b.failover}} {
+		if only != "" && only != part.name {
+			continue
+		}
+		err := part.measure(ctx)
+		for _, s := range b.servers {
+			s.Kill()
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", part.name, err)
+		}
+	}
+	return template.Must(template.New("").Funcs(template.FuncMap{"n": number}).Parse(page)).Execute(os.Stdout, b)
+}
+
+// number rounds an int or a float64 for the page. Zero stands for a figure that was not measured.
+func number(value any) string {
+	x, ok := value.(float64)
+	if !ok {
+		x = float64(value.(int))
+	}
+	switch {
+	case x == 0:
+		return "–"
+	case ok && x < 10:
+		return strconv.FormatFloat(x, 'f', 1, 64)
+	}
+	s := strconv.FormatFloat(x, 'f', 0, 64)
+	for i := len(s) - 3; i > 0; i -= 3 {
+		s = s[:i] + "," + s[i:]
+	}
+	return s
+}
