@@ -1,4 +1,4 @@
-package main
+package demotest
 
 import (
 	"bytes"
@@ -31,7 +31,7 @@ func TestQuickstart(t *testing.T) {
 	}
 	cmd := exec.Command(filepath.Join(root, "scripts", "quickstart"), "--once", file)
 	// The script must ignore settings meant for another server.
-	cmd.Env = append(os.Environ(), "TMPDIR="+temporary, "SIGNET_TOKEN=sgt.other", "SIGNET_ADDR=http://127.0.0.1:1")
+	cmd.Env = append(os.Environ(), "TMPDIR="+temporary, "SIGNET_TOKEN=sgt.other", "SIGNET_ADDR=ftp://")
 	daemon.SignalOnParentExit(cmd, syscall.SIGTERM) // SIGTERM lets the script clean up
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -39,8 +39,7 @@ func TestQuickstart(t *testing.T) {
 	if err != nil || stderr.Len() > 0 {
 		t.Fatalf("%v\n%s\n%s", err, out, stderr.String())
 	}
-	rest := string(out)
-	for _, want := range []string{
+	wantInOrder(t, string(out),
 		`(?m)^\d+\. Build$`,
 		`(?m)^\d+\. Start a node$`,
 		`(?m)^\d+\. Create an ES256 key$`,
@@ -48,20 +47,32 @@ func TestQuickstart(t *testing.T) {
 		`(?m)^\d+\. Verify it, with the public key alone\n.*Verified OK\n.*refused, as it must be$`,
 		`(?m)^\d+\. Find it in the audit log$`,
 		`(?m)^   operation     transit/sign\n   key           quickstart$`,
-		`(?m)^\d+\. Make an issuer, .*\n   PUT /v1/jwt/issuers/quickstart-issuer \{.*\n   PUT /v1/jwt/issuers/quickstart-issuer/profiles/access \{`,
-		`(?m)^\d+\. Issue a token, .*\n   POST /v1/jwt/sign/quickstart-issuer/access .*\n   [\w-]+\.[\w-]+\.[\w-]+\n   for "root" instead: the server rejected the request \(status 400\): .*sub`,
+		`(?m)^\d+\. Make an issuer, .*\n   signet issuer create quickstart-issuer .*\n   signet profile write quickstart-issuer access `,
+		`(?m)^\d+\. Issue a token, .*\n   signet jwt sign quickstart-issuer access .*\n   [\w-]+\.[\w-]+\.[\w-]+\n   for "root" instead: sub: does not match`,
 		`(?m)^   operation     jwt/sign\n   profile       access\n   jti           [\w-]{22}\n   outcome       ok$`,
-		`(?m)^\d+\. Verify it, with the issuer's published keys alone\n   checked by go-jose, from http://127\.0\.0\.1:\d+/issuers/quickstart-issuer/jwks\.json\n` +
+		`(?m)^\d+\. Verify it, with the issuer's published keys alone\n   checked by go-jose, from http://127\.0\.0\.1:\d+/issuers/quickstart-issuer/jwks\.json\n`+
 			`   accepted: ES256, sub "user:1", until 20.*Z\n   the same token as one for another audience: refused, as it must be$`,
 		`(?m)^Done\. The node is stopped, and nothing is left of it\.\n$`,
-	} {
+	)
+	wantEmpty(t, temporary)
+}
+
+// wantInOrder checks that out matches the patterns one after the other.
+func wantInOrder(t *testing.T, out string, patterns ...string) {
+	t.Helper()
+	rest := out
+	for _, want := range patterns {
 		at := regexp.MustCompile(want).FindStringIndex(rest)
 		if at == nil {
 			t.Fatalf("%s is not in the remaining output:\n%s\nof\n%s", want, rest, out)
 		}
 		rest = rest[at[1]:]
 	}
-	if left, err := os.ReadDir(temporary); err != nil || len(left) > 0 {
+}
+
+func wantEmpty(t *testing.T, dir string) {
+	t.Helper()
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 }
@@ -72,7 +83,7 @@ func trackSources(t *testing.T, root string) {
 	if err := daemon.TrackSources("./cmd/signet", "./scripts/jwtverify", "./scripts/es256verify"); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"quickstart", "cluster", "cluster.d/demo.sh", "lib.sh"} {
+	for _, name := range []string{"quickstart", "cluster", "lib.sh"} {
 		if _, err := os.Stat(filepath.Join(root, "scripts", name)); err != nil {
 			t.Fatal(err)
 		}
