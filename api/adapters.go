@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -122,5 +123,24 @@ func remove[Name objectName](method func(context.Context, *kms.Call, Name) error
 		ctx, cancel := rq.context()
 		defer cancel()
 		return nothing{}, method(ctx, rq.call, nameInPath[Name](rq))
+	})
+}
+
+// login adapts the login of an auth method. Its route is public, and its action is "auth/TYPE/login".
+func login[Req any](method func(context.Context, *kms.Call, Req) (kms.Token, auth.TokenInfo, error)) handler {
+	return handle(func(rq *request, in *Req) (issued, error) {
+		call, err := rq.begin(false)
+		if err != nil {
+			rq.s.kms.Core.Reject(rq.origin, nil, err)
+			return issued{}, err
+		}
+		ctx, cancel := rq.context()
+		defer cancel()
+		token, info, err := method(ctx, call, *in)
+		rq.call = call // so that the response includes any warnings that the login added to call
+		if err != nil {
+			return issued{}, err
+		}
+		return issued{authOf(info, token.Reveal())}, nil
 	})
 }

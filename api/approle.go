@@ -4,22 +4,6 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-func login(rq *request, in *wire.LoginRequest) (issued, error) {
-	call, err := rq.begin(false)
-	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, nil, err)
-		return issued{}, err
-	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	token, info, err := rq.s.kms.AppRole.Login(ctx, call, in.RoleID.Value, in.SecretID.Reveal())
-	rq.call = call // so that the response includes any warnings that the login added to call
-	if err != nil {
-		return issued{}, err
-	}
-	return issued{authOf(info, token.Reveal())}, nil
-}
-
 // readRoleSetting, writeRoleSetting and clearRoleSetting return handlers for a single role setting.
 func readRoleSetting(setting string) handler {
 	return handle(func(rq *request, _ *nothing) (map[string]any, error) {

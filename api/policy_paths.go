@@ -10,12 +10,12 @@ import (
 
 // serves is like router.serves, but knows the mounts that exist now.
 func (rq *request) serves(rule string) bool {
-	if m := rq.call.View.Mounts().Covering(rule); m != nil && m.Type != "token" {
-		builtIn := mountpath.Transit
-		if m.Type == "approle" {
-			builtIn = mountpath.AppRole
+	if m := rq.call.View.Mounts().Covering(rule); m != nil {
+		inTable := m.Type
+		if strings.HasPrefix(m.Path, "auth/") {
+			inTable = "auth/" + m.Type
 		}
-		rule = builtIn + strings.TrimPrefix(rule, m.Name())
+		rule = inTable + strings.TrimPrefix(rule, m.Name())
 	}
 	return rq.s.router.serves(rule)
 }

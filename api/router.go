@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,6 +15,9 @@ import (
 type router struct {
 	groups   map[routeGroup]*mux.Router
 	patterns map[string]*pattern // by template
+
+	methods []authMethod                                                            // in the order of the route table
+	mountAt func(ctx context.Context, path string, latest bool) (mount, typ string) // see auth.Service.MountAt
 }
 
 // routeGroup is the key that selects a group's mux.Router. A pattern and every path that matches it
@@ -48,8 +52,8 @@ type endpoint struct {
 func isVariable(segment string) bool { return strings.HasPrefix(segment, "{") }
 
 // newRouter builds the router from the route table and the few paths outside /v1/.
-func (s *Server) newRouter() router {
-	t := router{groups: map[routeGroup]*mux.Router{}, patterns: map[string]*pattern{}}
+func (s *Server) newRouter(table []*route) router {
+	t := router{groups: map[routeGroup]*mux.Router{}, patterns: map[string]*pattern{}, methods: authMethods(table), mountAt: s.kms.Auth.MountAt}
 	add := func(prefix string, routes ...*route) {
 		for _, r := range routes {
 			p := t.patternFor(prefix + r.pattern)
@@ -59,7 +63,7 @@ func (s *Server) newRouter() router {
 			}
 		}
 	}
-	add("/v1/", s.routes()...)
+	add("/v1/", table...)
 	add("", documentRoutes()...)
 	add("", issuerRoutes()...)
 	add("", &route{methods: "GET", pattern: "/metrics", timeout: quick, auth: public, action: "sys/metrics", serve: serveMetrics})
@@ -93,12 +97,15 @@ func (t *router) patternFor(template string) *pattern {
 // Enforcing that limit in mux's regular expressions would be far slower.
 func (t *router) find(r *http.Request) (*pattern, map[string]string) {
 	path, versioned := strings.CutPrefix(r.URL.Path, "/v1/")
+	if versioned && belowAuthMethod(path) {
+		return t.findAuth(r, path)
+	}
 	f, replaced := fold(path)
 	if !versioned || !replaced {
 		return t.match(r)
 	}
 	p, vars := t.match(&http.Request{Method: r.Method, URL: &url.URL{Path: "/v1/" + f.path}})
-	if p != nil && f.variable != "" {
+	if p != nil {
 		vars[f.variable] = f.mount
 	}
 	return p, vars

@@ -11,7 +11,7 @@ import (
 // folded is a path below /v1/ whose mount was replaced.
 type folded struct {
 	path     string // the path to look up in the route table
-	variable string // the path variable that stands for the mount; "" if the table names the mount
+	variable string // the path variable that stands for the mount
 	mount    string // the text that was replaced
 }
 
@@ -22,9 +22,6 @@ func fold(path string) (f folded, ok bool) {
 			return f, false
 		}
 		return folded{mountpath.Transit + "/" + rest, "mount", mount}, true
-	}
-	if mount, rest, ok := mountpath.CutAppRole(path); ok { // package auth takes the mount from the path itself
-		return folded{mountpath.AppRole + "/" + rest, "", mount}, mount != mountpath.AppRole
 	}
 	for _, table := range []string{"sys/mounts/", "sys/auth/"} {
 		if name, ok := strings.CutPrefix(path, table); ok {

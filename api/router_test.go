@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/gorilla/mux"
+
+	"github.com/signet-kms/signet/client/mountpath"
 )
 
 // BenchmarkMatchSign measures routing a sign request.
@@ -57,7 +59,9 @@ func ungroupedRouter(s *Server) *mux.Router {
 func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) bool {
 	t.Helper()
 	r := &http.Request{Method: "GET", URL: &url.URL{Path: path}}
-	if _, replaced := fold(strings.TrimPrefix(path, "/v1/")); replaced { // mux alone knows no mounts of several segments
+	below := strings.TrimPrefix(path, "/v1/")
+	mount, _, isAuth := mountpath.CutAppRole(below)
+	if _, replaced := fold(below); replaced || isAuth && mount != mountpath.AppRole { // mux alone knows no mounts
 		s.router.find(r)
 		return false
 	}

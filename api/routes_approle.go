@@ -5,7 +5,7 @@ func (s *Server) appRoleRoutes() []*route {
 	k := s.kms
 	return []*route{
 		{"POST PUT", "auth/approle/login", publicBody, commit, public, vaultAPI, "auth/approle/login",
-			"Log in with a role id and a secret id.", handle(login)},
+			"Log in with a role id and a secret id.", login(k.AppRole.Login)},
 		{"LIST", "auth/approle/role", noBody, quick, token, vaultAPI, "auth/approle/role/list",
 			"List the roles.", list(k.AppRole.ListRoles)},
 		{"GET", "auth/approle/role/{role}", noBody, quick, token, vaultAPI, "auth/approle/role/read",

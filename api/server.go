@@ -71,7 +71,7 @@ func New(cfg Config) *Server {
 	s.seed, s.work = maphash.MakeSeed(), newWorkLimiter()
 	s.bypass.capacity = bypassBudget
 	s.bodies, s.publicBodies = newBudget(bodyBudget, smallBodyBudget), newBudget(publicBudget, smallPublicBudget)
-	s.router = s.newRouter()
+	s.router = s.newRouter(s.routes())
 	return s
 }
 

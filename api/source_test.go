@@ -15,7 +15,7 @@ import (
 // source holds the parsed declarations that the reference pages are generated from: handlers,
 // request and response types, and error codes.
 type source struct {
-	funcs map[string]*ast.FuncDecl // functions of this package, and methods such as "auth.ReadRoleID"
+	funcs map[string]*ast.FuncDecl // functions of this package, and methods such as "approle.ReadRoleID"
 	types map[string]*ast.TypeSpec // qualified name, such as "wire.Keys" → type declaration
 	codes []code
 
@@ -32,7 +32,7 @@ type sentinel struct{ name, status, code string }
 func readSource(t *testing.T) *source {
 	t.Helper()
 	s := &source{funcs: map[string]*ast.FuncDecl{}, types: map[string]*ast.TypeSpec{}}
-	for _, pattern := range []string{"*.go", "../client/wire/*.go", "../kms/*/*.go"} {
+	for _, pattern := range []string{"*.go", "../client/wire/*.go", "../kms/*/*.go", "../kms/auth/*/*.go"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)
@@ -182,6 +182,9 @@ func handlerName(serve ast.Expr, receiver string) string {
 // the types are inferred from the handler's body.
 func (s *source) responses(handler string) (out []string) {
 	f := s.funcs[handler]
+	if strings.HasSuffix(handler, ".Login") { // see the adapter login
+		return []string{"issued"}
+	}
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
@@ -38,7 +39,7 @@ func parseWrapTTL(rq *request) error {
 // wrappable reports whether the route's responses can be wrapped. That excludes streams, responses
 // whose form an RFC or a gateway dictates, and all that must work without a caller or a quorum.
 func (r *route) wrappable() bool {
-	return r.auth == token && r.timeout != streaming && r.action != "sys/console/session/open" || r.action == "auth/approle/login" || r.action == "sys/wrapping/unwrap"
+	return r.auth == token && r.timeout != streaming && r.action != "sys/console/session/open" || mountpath.IsLogin(r.action) || r.action == "sys/wrapping/unwrap"
 }
 
 // checkWrapping refuses an authenticated request, before it has any effect, if its response is known

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/mountpath"
 )
 
 // Values of Filter.Kind. They do not depend on a record's outcome.
@@ -32,13 +33,16 @@ func kindOf(r *audit.Record) string {
 		"transit/keys/csr", "jwt/sign", "jwt/token", "jwt/grant", "jwt/grant/replace", "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect",
 		"jwt/spend", "transit/reserve-encryptions":
 		return KindUse
-	case "auth/approle/login", "auth/approle/use", "auth/token/renew-self", "auth/token/use",
+	case "auth/approle/use", "auth/token/renew-self", "auth/token/use",
 		"sys/console/session/open", operationRenewSession, "sys/console/session/close":
 		return KindLogin
 	case "audit/question", "audit/public-reads", "sys/audit-hash", "sys/policy/check", "sys/wrapping/lookup", "sys/verify-share",
 		"auth/approle/secret-id/lookup", "sys/storage/raft/snapshot-verify", "transit/hash", "transit/random":
 		return KindRead
 	default:
+		if mountpath.IsLogin(operation) {
+			return KindLogin
+		}
 		if strings.HasPrefix(operation, "sys/capabilities") || strings.HasPrefix(operation, "auth/token/lookup") || r.Fields["dry_run"] == "true" {
 			return KindRead
 		}

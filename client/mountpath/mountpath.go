@@ -1,6 +1,6 @@
 // Package mountpath finds the mount in an API path. It needs no mount table, because no mount's path
-// may contain a word with which an endpoint begins. Routing, the audit log and the CLI therefore read
-// every path alike, even after its mount is gone.
+// may contain a word with which an endpoint begins. The audit log and the CLI therefore read
+// every path as the server did, even after its mount is gone.
 package mountpath
 
 import (
@@ -46,12 +46,21 @@ func CutTransit(path string) (mount, rest string, ok bool) {
 	return cut(path, 0, beginsTransit)
 }
 
-// CutAppRole is like CutTransit for an AppRole mount. The mount includes "auth/".
+// CutAppRole is like CutTransit for an AppRole mount. The mount includes "auth/". Other auth
+// methods may have the same words, so the path alone does not prove the mount's type.
 func CutAppRole(path string) (mount, rest string, ok bool) {
 	if !strings.HasPrefix(path, "auth/") || strings.HasPrefix(path, Token+"/") {
 		return "", "", false
 	}
 	return cut(path, len("auth/"), beginsAppRole)
+}
+
+// IsLogin reports whether an audit record's operation is the login of an auth method. That is
+// "auth/TYPE/login", wherever the method is mounted.
+func IsLogin(operation string) bool {
+	below, isAuth := strings.CutPrefix(operation, "auth/")
+	typ, rest, _ := strings.Cut(below, "/")
+	return isAuth && typ != "token" && rest == "login"
 }
 
 // cut splits path before the first word that begins an endpoint. The segment at from always belongs

@@ -34,3 +34,15 @@ func TestEveryAcceptedMountIsFoundAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestIsLogin(t *testing.T) {
+	t.Parallel()
+	for operation, want := range map[string]bool{
+		"auth/approle/login": true, "auth/jwt/login": true,
+		"auth/approle/role/login": false, "auth/token/login": false, "auth/approle/login/x": false, "auth/login": false, "sys/login": false, "": false,
+	} {
+		if IsLogin(operation) != want {
+			t.Errorf("%q: %v", operation, !want)
+		}
+	}
+}

@@ -71,7 +71,7 @@ func (n *watched) shop(role wire.AppRoleRequest) (id, secret string) {
 
 func (n *watched) logins(id, secret string, remotes ...string) {
 	for _, remote := range remotes {
-		_, _, _ = n.AppRole.Login(n.T.Context(), n.LoginCall(remote), id, secret)
+		_, _, _ = n.AppRole.Login(n.T.Context(), n.LoginCall(remote), kmstest.Credentials(id, secret))
 	}
 }
 

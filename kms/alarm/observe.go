@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jose"
 )
@@ -52,6 +53,11 @@ func (s *Service) observe(r *audit.Record) {
 	if version := r.Fields["compromised"]; version != "" {
 		count(compromisedKey, version, 1)
 	}
+	if r.Operation == "auth/token/create" || mountpath.IsLogin(r.Operation) {
+		if r.Outcome == audit.OutcomeOK && (r.Type == audit.TypeOutcome || r.Fields["token_type"] == wire.BatchToken) {
+			count(tokenSpike, subjectService, 1)
+		}
+	}
 	switch r.Operation {
 	case "jwt/sign":
 		if r.Outcome == audit.OutcomeOK && r.Items == 0 {
@@ -69,10 +75,6 @@ func (s *Service) observe(r *audit.Record) {
 			if turns, _ := strconv.ParseInt(text, 10, 64); turns >= s.options.SharedTurns {
 				count(refreshShared, r.Application, 1)
 			}
-		}
-	case "auth/token/create", "auth/approle/login":
-		if r.Outcome == audit.OutcomeOK && (r.Type == audit.TypeOutcome || r.Fields["token_type"] == wire.BatchToken) {
-			count(tokenSpike, subjectService, 1)
 		}
 	case "jwt/verify", "jwt/authorize", "jwt/introspect", "jwt/decrypt":
 		const reason = string(jose.ReasonWrongAudience)

@@ -30,7 +30,7 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
 			}
 			login := n.LoginCall("127.0.0.1")
-			_, _, err = n.AppRole.Login(t.Context(), login, id, "")
+			_, _, err = n.AppRole.Login(t.Context(), login, kmstest.Credentials(id, ""))
 			c.Warnings = login.Warnings
 			return err
 		},

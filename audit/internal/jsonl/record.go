@@ -138,7 +138,7 @@ func (r *Record) OperationName() string {
 	if parts := strings.SplitN(atTransit(r.Path), "/", 3); len(parts) == 3 && (parts[0] == "transit" || parts[0] == "jwt") {
 		return parts[0] + "/" + parts[1]
 	}
-	// An unsupported path may be meant for another type of auth method.
+	// Every auth method but AppRole names the operation of a refusal. An unsupported path may be meant for any.
 	if mount, rest, ok := mountpath.CutAppRole(r.Path); ok && mount != mountpath.AppRole && r.Code != "unsupported_path" {
 		return mountpath.AppRole + "/" + rest
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -84,7 +85,7 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 		}
 	}
 	for _, g := range byCaller(count("ok", "auth/*", "fields.role", "who", "operation", "fields.new_policies")) {
-		if operation := g.Values[1]; operation == "auth/token/create" || operation == "auth/approle/login" {
+		if operation := g.Values[1]; operation == "auth/token/create" || mountpath.IsLogin(operation) {
 			rep.TokensMade = append(rep.TokensMade, callerTally{Who: g.Values[0], Operation: operation, Policies: g.Values[2], AuditTally: g.AuditTally})
 		}
 	}

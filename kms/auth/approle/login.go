@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
@@ -106,9 +107,9 @@ func (f *credentials) hash() []byte {
 //
 // All invalid credentials give the same error, errs.InvalidCredentials. [auth.Service.Login] lists
 // the other errors.
-func (s *Service) Login(ctx context.Context, c *node.Call, roleID, secretID string) (credential.Token, auth.TokenInfo, error) {
+func (s *Service) Login(ctx context.Context, c *node.Call, req wire.LoginRequest) (credential.Token, auth.TokenInfo, error) {
 	return s.auth.Login(ctx, c, s, mountPath(c), func(m *stored.Mount) (*auth.Login, error) {
-		found, err := verify(c, m, roleID, secretID)
+		found, err := verify(c, m, req.RoleID.Value, req.SecretID.Reveal())
 		if err != nil {
 			return nil, err
 		}

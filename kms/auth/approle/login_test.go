@@ -101,7 +101,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 	} {
 		before := n.Core.Replica.View().Index
 		c1, c2 := n.LoginCall("127.0.0.1"), n.LoginCall("127.0.0.1")
-		token, _, err := n.AppRole.Login(t.Context(), c1, c.id, c.secret)
+		token, _, err := n.AppRole.Login(t.Context(), c1, kmstest.Credentials(c.id, c.secret))
 		if !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || token.Reveal() != "" {
 			t.Errorf("%s: %v", label, err)
 		}
@@ -171,7 +171,7 @@ func TestSecretIDNumUsesLimitsLogins(t *testing.T) {
 				err = n.AppRole.AuthenticateApplication(c, id, secret)
 			} else {
 				var token credential.Token
-				if token, _, err = n.AppRole.Login(context.Background(), c, id, secret); err == nil {
+				if token, _, err = n.AppRole.Login(context.Background(), c, kmstest.Credentials(id, secret)); err == nil {
 					tokens.Store(token.Reveal(), true)
 				}
 			}
@@ -217,7 +217,7 @@ func TestALoginWhileItsRoleIsNarrowed(t *testing.T) {
 		early := n.LoginCall("127.0.0.1")
 		narrow()
 		_, _, tokens, _ := n.Core.Replica.View().Counts()
-		_, _, err := n.AppRole.Login(t.Context(), early, id, secret)
+		_, _, err := n.AppRole.Login(t.Context(), early, kmstest.Credentials(id, secret))
 		if !errs.IsStale(err) { // the server retries the request only if the error is marked stale
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -241,7 +241,7 @@ func TestLoginFailsWithoutAuditIntent(t *testing.T) {
 	if err := n.Core.Audit.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := n.AppRole.Login(t.Context(), c, id, secret); !errors.Is(err, errs.AuditUnavailable) {
+	if _, _, err := n.AppRole.Login(t.Context(), c, kmstest.Credentials(id, secret)); !errors.Is(err, errs.AuditUnavailable) {
 		t.Fatalf("a login without its intent: %v", err)
 	}
 	if err := n.AppRole.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
@@ -293,7 +293,7 @@ func TestLoginAuditsIntentAndOutcome(t *testing.T) {
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web")})
 	secret, info := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
 	c := n.LoginCall("127.0.0.1")
-	token, made, err := n.AppRole.Login(t.Context(), c, id, secret)
+	token, made, err := n.AppRole.Login(t.Context(), c, kmstest.Credentials(id, secret))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -93,6 +93,11 @@ func (n *Node) SecretID(role string, req approle.SecretIDRequest) (string, appro
 // Login performs an AppRole login from the loopback address and returns the new token.
 func (n *Node) Login(roleID, secretID string) (string, auth.TokenInfo, error) {
 	n.T.Helper()
-	token, info, err := n.AppRole.Login(n.T.Context(), n.LoginCall("127.0.0.1"), roleID, secretID)
+	token, info, err := n.AppRole.Login(n.T.Context(), n.LoginCall("127.0.0.1"), Credentials(roleID, secretID))
 	return token.Reveal(), info, err
+}
+
+// Credentials returns the body of an AppRole login.
+func Credentials(roleID, secretID string) wire.LoginRequest {
+	return wire.LoginRequest{RoleID: wire.StringOf(roleID), SecretID: wire.SecretOf(secretID)}
 }

@@ -101,7 +101,7 @@ func TestLoginIsStaleAfterItsMountWasTuned(t *testing.T) {
 	c := n.LoginCall("127.0.0.1")
 	tune := wire.MountSettings{MaxLeaseTTL: wire.MountTTL{Duration: wire.DurationOf(time.Minute)}}
 	n.Succeeds(n.Mounts.Tune(t.Context(), n.RootCall("sys/auth/approle/tune"), mount.Ref{Kind: mount.AuthMethods, Path: "approle"}, tune))
-	if _, info, err := n.AppRole.Login(t.Context(), c, id, secret); !errs.IsStale(err) {
+	if _, info, err := n.AppRole.Login(t.Context(), c, kmstest.Credentials(id, secret)); !errs.IsStale(err) {
 		t.Errorf("%+v, %v; want a stale login", info, err)
 	}
 }

@@ -186,7 +186,7 @@ func TestLoginRechecksBoundCIDRs(t *testing.T) {
 	secret, _ := n.SecretID("shop", approle.SecretIDRequest{})
 	c := n.LoginCall("127.0.0.1")
 	n.Role("shop", wire.AppRoleRequest{SecretIDBoundCIDRs: []string{"127.0.0.9/32"}})
-	if _, _, err := n.AppRole.Login(t.Context(), c, id, secret); !errors.Is(err, errs.InvalidCredentials) {
+	if _, _, err := n.AppRole.Login(t.Context(), c, kmstest.Credentials(id, secret)); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("the login: %v", err)
 	}
 }

@@ -2,11 +2,13 @@ package node
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Record writes the audit record of an admitted operation that ended with err, which may be nil.
@@ -27,7 +29,7 @@ func (n *Node) Record(a *gate.Admission, err error) error {
 func (n *Node) Reject(o Origin, c *Call, err error) {
 	rec := &audit.Record{
 		Type: audit.TypeRequest, RequestID: o.RequestID, Method: gate.ScrubMethod(o.Method), Path: gate.ScrubPath(o.Path), Remote: o.Remote,
-		Outcome: translate.Outcome(err), Code: errs.Code(err),
+		Operation: n.authOperation(o.Path), Outcome: translate.Outcome(err), Code: errs.Code(err),
 	}
 	if rec.Code == "internal" { // errs.Code returns "internal" for an uncoded error from the HTTP layer, which is still a refusal
 		rec.Outcome = audit.OutcomeRefused
@@ -58,13 +60,28 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 	}
 }
 
+// authOperation returns the path of a request to an auth method with the method's type in place of its
+// mount. A record without an operation would be read as AppRole's (see audit.Record.OperationName), so
+// only the built-in types get "".
+func (n *Node) authOperation(path string) string {
+	v := n.Replica.View()
+	if v == nil || !strings.HasPrefix(path, "auth/") {
+		return ""
+	}
+	m := v.Mounts().Covering(path)
+	if m == nil || m.Type == stored.AppRoleMount || m.Type == stored.TokenMount {
+		return ""
+	}
+	return "auth/" + m.Type + gate.ScrubPath(path[len(m.Name()):])
+}
+
 // Withhold adds an audit record saying that the response was not sent. Call it only if the
 // request's outcome is already in the audit log.
 func (n *Node) Withhold(c *Call, err error) {
 	n.Audit.AppendLate(&audit.Record{
 		Type: audit.TypeOutcome, RequestID: c.RequestID, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,
 		Accessor: c.Caller.Accessor, DisplayName: c.Caller.DisplayName, Application: c.Caller.Application,
-		Outcome: audit.OutcomeWithheld, Code: errs.Code(err),
+		Operation: n.authOperation(c.Path), Outcome: audit.OutcomeWithheld, Code: errs.Code(err),
 	})
 }
 

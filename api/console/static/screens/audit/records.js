@@ -92,7 +92,7 @@ const callerOf = (r) => r.application ?? r.display_name ?? r.accessor;
 const phrases = new Map(Object.entries({
   "transit/sign": "sign with", "transit/verify": "check a signature with", "transit/hmac": "compute an HMAC with", "transit/encrypt": "encrypt with",
   "transit/decrypt": "decrypt with", "jwt/sign": "issue a JWT by", "jwt/verify": "check a JWT of", "jwt/revoke": "revoke JWTs of", "jwt/rotate": "rotate",
-  "auth/approle/login": "log in at", "audit/question": "search this log", "alarm/raised": "raise the alarm",
+  "audit/question": "search this log", "alarm/raised": "raise the alarm",
 }));
 const nouns = new Map(Object.entries({
   keys: "key", issuers: "issuer", profiles: "a profile of", policy: "a policy at", applications: "an application at", role: "a role at", token: "a token at",
@@ -100,6 +100,7 @@ const nouns = new Map(Object.entries({
 const irregular = { read: "read", write: "wrote", log: "logged" };
 
 function phraseOf(r) {
+  if (/^auth\/[^/]+\/login$/.test(r.operation)) return "log in at";
   const [, area, verb] = /(\w+)\/(create|read|write|delete|destroy|rotate|import|block|unblock|renew|revoke)$/.exec(r.operation) ?? [];
   return phrases.get(r.operation) ?? (nouns.has(area) ? `${verb} ${nouns.get(area)}` : undefined);
 }
