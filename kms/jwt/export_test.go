@@ -72,3 +72,6 @@ func (i *IssuerView) EntryOfJTI(jti string) issued.ID { return i.issued.Token(jt
 func (i *IssuerView) SetOnlyVersion(v *stored.KeyVersion) {
 	i.byKID = map[string]*stored.KeyVersion{v.KID: v}
 }
+
+// SetMemberLevel pretends that a member of profiles came with the given feature level.
+func (s *Service) SetMemberLevel(member string, level uint64) { s.profileLevels[member] = level }

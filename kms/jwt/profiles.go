@@ -30,7 +30,8 @@ const writeProfileOperation = "jwt/profiles/write"
 // The caller needs the update capability; create is enough for a new profile. A warning names the
 // fields that the replacement widens or resets.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid field.
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid field,
+// errs.ClusterLevel if a node does not know one of the members.
 func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name string, definition []byte) (wire.ProfileData, error) {
 	_, unlock, err := s.lockIssuer(ctx, c, issuer, writeProfileOperation)
 	if err != nil {
@@ -54,7 +55,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
 		}
-		cmd, change, err = s.putProfile(c, a, i, name, old, definition)
+		cmd, change, err = s.putProfile(ctx, c, a, i, name, old, definition)
 		return cmd, err
 	})
 	if err != nil {
@@ -78,7 +79,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 // errs.IsStale. The caller needs update, and also read, because the result and the errors show the
 // members that it did not send. A warning names the fields that are widened.
 //
-// Errors: those of [Service.WriteProfile], errs.ProfileNotFound, errs.ClusterLevel.
+// Errors: those of [Service.WriteProfile], errs.ProfileNotFound.
 func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name string, changes []byte, clear []string) (wire.ProfileData, error) {
 	_, unlock, err := s.lockIssuer(ctx, c, issuer, writeProfileOperation)
 	if err != nil {
@@ -101,7 +102,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		if err != nil {
 			return nil, badProfile(err)
 		}
-		if cmd, change, err = s.putProfile(c, a, i, name, old.Profile, definition); err != nil {
+		if cmd, change, err = s.putProfile(ctx, c, a, i, name, old.Profile, definition); err != nil {
 			return nil, err
 		}
 		return cmd, s.replica.AwaitLevel(ctx, cmd) // without its basis, the command could undo a concurrent change
@@ -120,9 +121,12 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 
 // putProfile validates a definition, and returns the command that stores it in place of old, which may
 // be nil.
-func (s *Service) putProfile(c *node.Call, a *gate.Admission, i *IssuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
+func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
 	p, err := newProfile(definition, func(e *profile.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
 	if err != nil {
+		return nil, change, err
+	}
+	if err := s.replica.AwaitFeatureLevel(ctx, s.profileLevels.Of(p.Definition)); err != nil {
 		return nil, change, err
 	}
 	p.Issuer, p.Name = i.Name, name

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/transit"
 	"github.com/signet-kms/signet/raftstore"
@@ -26,6 +27,8 @@ type Service struct {
 	audit    *audit.Log
 	transit  *transit.Service
 	quota    *quota.Service
+
+	profileLevels profile.Levels
 }
 
 // New returns the JWT service for n. Call it before the node is unsealed.
@@ -39,6 +42,8 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 		audit:    n.Audit,
 		transit:  keys,
 		quota:    limits,
+
+		profileLevels: profile.MemberLevels(),
 	}
 	n.Replica.OnView(carryIssuers)
 	return s

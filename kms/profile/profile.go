@@ -27,6 +27,7 @@ const (
 // 9068 access tokens for any audience, with no scopes and any unreserved claims.
 //
 // Its JSON encoding is canonical: a round trip gives the same bytes. Durations are in seconds.
+// It is stored, so a new member needs omitzero and a feature level: see [MemberLevels].
 type Profile struct {
 	// Typ is the header's typ, a media type without "application/" or parameters. The default is
 	// DefaultType.

@@ -39,9 +39,10 @@ func (r *Replica) LowestLevel(ctx context.Context, membership *raftstore.MemberL
 
 // levelAllows returns errs.ClusterLevel if cmd needs a higher feature level than the cluster's. The
 // level never falls, so a stale view cannot wrongly allow a command.
-func (r *Replica) levelAllows(cmd state.Command) error {
-	v := r.View()
-	if need := state.LevelOf(cmd); v != nil && v.Membership.Level < need {
+func (r *Replica) levelAllows(cmd state.Command) error { return r.checkLevel(state.LevelOf(cmd)) }
+
+func (r *Replica) checkLevel(need uint64) error {
+	if v := r.View(); v != nil && v.Membership.Level < need {
 		return errs.Errorf(errs.ClusterLevel, "this needs feature level %d of the cluster, which is at %d", need, v.Membership.Level)
 	}
 	return nil
@@ -56,7 +57,13 @@ const levelRaiseTimeout = 3 * time.Second
 // about to be raised. If any nodes run a build too old for cmd, the errs.ClusterLevel error lists
 // those nodes.
 func (r *Replica) AwaitLevel(ctx context.Context, cmd state.Command) error {
-	refused := r.levelAllows(cmd)
+	return r.AwaitFeatureLevel(ctx, state.LevelOf(cmd))
+}
+
+// AwaitFeatureLevel is AwaitLevel for a feature that the state machine does not see in a command,
+// such as a member of a profile's JSON.
+func (r *Replica) AwaitFeatureLevel(ctx context.Context, need uint64) error {
+	refused := r.checkLevel(need)
 	if refused == nil {
 		return nil
 	}
@@ -64,15 +71,14 @@ func (r *Replica) AwaitLevel(ctx context.Context, cmd state.Command) error {
 	if err != nil {
 		return err
 	}
-	need := state.LevelOf(cmd)
 	level, old := r.LowestLevel(ctx, membership)
 	if level < need {
 		return fmt.Errorf("%w: upgrade or remove %s", refused, strings.Join(old, ", "))
 	}
 	ctx, cancel := context.WithTimeout(ctx, levelRaiseTimeout)
 	defer cancel()
-	for r.levelAllows(cmd) != nil && ctx.Err() == nil {
+	for r.checkLevel(need) != nil && ctx.Err() == nil {
 		clock.Sleep(ctx, 10*time.Millisecond)
 	}
-	return r.levelAllows(cmd)
+	return r.checkLevel(need)
 }
