@@ -57,6 +57,7 @@ type response struct {
 	body       []byte
 
 	mayCoalesce bool // the node answered wire.CoalesceAllowed
+	closed      bool // the node closes the HTTP/1.1 connection after this response
 }
 
 // exchange performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
@@ -182,9 +183,8 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 	return checkToken(token.Reveal())
 }
 
-// attempt sends the request once. The reached result is false if no connection was established, in
-// which case the server cannot have seen the request.
-func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
+// roundTrip sends the request once with the given client. Its results are those of attempt.
+func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
 	var connected atomic.Bool // atomic because net/http may call the trace hook from another goroutine
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
@@ -217,15 +217,15 @@ func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secr
 	}
 	c.setIndexHeader(cl, req.Header)
 	cl.setWrapHeader(req.Header)
-	resp, err := c.http.Do(req)
+	resp, err := via.Do(req)
 	if err != nil {
-		return nil, connected.Load(), withoutURL(err)
+		return nil, connected.Load(), requestError(ctx, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	c.noteIndex(resp.Header)
 	content, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	if err != nil {
-		return nil, true, withoutURL(err)
+		return nil, true, requestError(ctx, err)
 	}
 	if len(content) > maxResponseBytes {
 		return nil, true, fmt.Errorf("%w: longer than %d MiB", ErrBadAnswer, maxResponseBytes>>20)
@@ -235,7 +235,7 @@ func (c *Client) attempt(ctx context.Context, cl call, base *url.URL, token Secr
 	}
 	return &response{
 		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,
-		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed,
+		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed, closed: resp.Close,
 	}, true, nil
 }
 
@@ -277,6 +277,14 @@ func (cl call) responseError(got *response) error {
 // for an empty code, and for an unknown code from a newer server.
 func isRefusal(code wire.Code) bool {
 	return code != wire.Internal && code != wire.OutcomeUnknown && slices.Contains(wire.Codes(), code)
+}
+
+// requestError returns the error of a failed request, in the same form for both protocols.
+func requestError(ctx context.Context, err error) error {
+	if errors.Is(err, context.Cause(ctx)) {
+		return whyEnded(ctx)
+	}
+	return withoutURL(err)
 }
 
 // withoutURL strips the method and URL that net/http adds to its errors.

@@ -74,8 +74,8 @@ func (c *Client) attemptCoalesced(ctx context.Context, cl call, base *url.URL, t
 	return got, reached, err
 }
 
-// whyEnded returns an error that matches both the error of ctx and its cause. A single request fails with
-// the former over HTTP/2, and with the latter over HTTP/1.1.
+// whyEnded returns an error that matches both the error of ctx and its cause. net/http reports
+// the former over HTTP/2, and the latter over HTTP/1.1.
 func whyEnded(ctx context.Context) error {
 	cause := context.Cause(ctx)
 	if errors.Is(cause, ctx.Err()) {

@@ -53,7 +53,7 @@ func gated(t *testing.T, cfg Config, test func(t *testing.T, g *gate)) {
 			t.Fatal(err)
 		}
 		g := &gate{t: t, c: c}
-		c.http.Transport = g
+		c.http.Transport, c.pools = g, nil
 		if c.coalescer != nil {
 			c.coalescer.permits.assumed = true
 		}

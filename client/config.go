@@ -57,9 +57,10 @@ type Config struct {
 	Timeout time.Duration
 	// Retry sets the number of attempts per call and the waits between them.
 	Retry Retry
-	// IdleConnections is the number of idle connections kept per node. The default is 64. It
-	// matters only for http:// addresses, which use HTTP/1.1; over TLS, calls share connections.
-	// Set it to the number of concurrent calls, so that every call can reuse a connection.
+	// IdleConnections is the number of HTTP/1.1 connections kept per node. The default is 64. Set it
+	// to the number of concurrent calls. Over TLS, only small operations that change no state, such as
+	// sign and decrypt, use HTTP/1.1, and never more connections than this. Other calls share an
+	// HTTP/2 connection, and so do all calls if Retry.Attempts is 1.
 	IdleConnections int
 	// Warn is called for each warning in a response, for example when a key to be created already
 	// exists. If it is nil, warnings are dropped.
@@ -90,6 +91,7 @@ type Client struct {
 	nodes   *nodes
 	token   TokenSource
 	http    *http.Client
+	pools   map[*url.URL]*http1Pool // node.base → its pool, if it has one
 	timeout time.Duration
 	retry   Retry
 	warn    func(string)
@@ -115,6 +117,8 @@ func New(cfg Config) (*Client, error) {
 	c := &Client{
 		nodes:   newNodes(addresses, cfg.AnyOrder),
 		token:   cfg.Token,
+		http:    newSharedClient(cfg, tlsConfig),
+		pools:   map[*url.URL]*http1Pool{},
 		timeout: orDefault(cfg.Timeout, 30*time.Second),
 		retry: Retry{
 			Attempts: max(cfg.Retry.Attempts, 0),
@@ -128,34 +132,21 @@ func New(cfg Config) (*Client, error) {
 	if !cfg.NoCoalescing {
 		c.coalescer = newCoalescer()
 	}
-	dial, handshake := 10*time.Second, 10*time.Second
-	if len(addresses) > 1 {
-		// There is another node to fail over to, so give up on a dead node quickly. A two-second
-		// dial timeout still tolerates a lost packet, which TCP resends after one second.
-		dial, handshake = 2*time.Second, 4*time.Second
-	}
-	c.http = &http.Client{
-		Transport: &http.Transport{
-			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           (&net.Dialer{Timeout: dial, KeepAlive: 30 * time.Second}).DialContext,
-			TLSClientConfig:       tlsConfig,
-			TLSHandshakeTimeout:   handshake,
-			ForceAttemptHTTP2:     true,
-			HTTP2:                 &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, // detects silently dropped connections
-			MaxIdleConnsPerHost:   orDefault(cfg.IdleConnections, 64),
-			IdleConnTimeout:       30 * time.Second, // below the server's idle timeout, so the client usually closes first
-			ExpectContinueTimeout: time.Second,
-			// Disable compression, because a compressed response could expand past the size limit.
-			DisableCompression: true,
-		},
-		// Never follow a redirect, because it could carry the token to another host.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	for _, base := range addresses {
+		if base.Scheme == "https" && cfg.Retry.Attempts != 1 { // a pool relies on sending a request again
+			c.pools[base] = newHTTP1Pool(cfg, tlsConfig)
+		}
 	}
 	return c, nil
 }
 
 // Close drops idle connections. A closed client still works.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() {
+	c.http.CloseIdleConnections()
+	for _, pool := range c.pools {
+		pool.http.CloseIdleConnections()
+	}
+}
 
 // FromEnvironment builds a Config from SIGNET_ADDR (comma-separated addresses of one cluster,
 // nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY. If

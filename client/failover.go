@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -159,8 +158,7 @@ func (c *Client) recordAttempt(cl call, at int, err error, took time.Duration) {
 	network, serverErr := (*NetworkError)(nil), (*Error)(nil)
 	switch {
 	case errors.As(err, &network):
-		timeout := net.Error(nil)
-		slow := errors.Is(err, errNoResponse) || errors.As(network.Err, &timeout) && timeout.Timeout()
+		slow := errors.Is(err, errNoResponse) || isTimeout(network.Err)
 		switch {
 		case errors.Is(err, context.Canceled), errors.Is(err, ErrBadAnswer):
 		case errors.Is(err, context.DeadlineExceeded) && took < time.Second:

@@ -298,6 +298,7 @@ func TestADeadNodeCostsOneTimeout(t *testing.T) {
 		return plain(ctx, network, address)
 	}
 	transport.Proxy = nil
+	c.pools[c.nodes.all[0].base].http.Transport = transport
 	for range 20 {
 		now.pass(time.Second)
 		if err := doWrite(c); err != nil {
