@@ -1,44 +1,201 @@
-package machine_test
+package machine
 
 import (
 	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
 	"testing"
-	"time"
 
-	"github.com/signet-kms/signet/kms/auth"
-	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/logentry"
+	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/raftstore"
 )
 
-// A follower may apply an entry before a stalled leader does. A client can then learn the entry's
-// index from the follower and send it to the leader. The leader has logged that entry, so it must
-// not reject the index as unknown.
-func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
+// encodeEntry returns a log entry with the given commands. To mark them as retries, pass the ID of
+// the original proposal as the "again" argument.
+func (b *fixture) encodeEntry(at int64, again []byte, commands ...state.Command) []byte {
+	b.t.Helper()
+	var parts []logentry.Part
+	for _, cmd := range commands {
+		n := &state.Numbered{At: at, Proposal: random.ProposalID(), Command: cmd}
+		if again != nil {
+			n.Proposal, n.Again = again, true
+		}
+		parts = append(parts, b.commandPart(n))
+	}
+	return logentry.EncodeEntry(parts...)
+}
+
+// commandPart numbers and encrypts a command.
+func (b *fixture) commandPart(n *state.Numbered) logentry.Part {
+	b.t.Helper()
+	b.seq++
+	n.Epoch, n.Seq = 1, b.seq
+	plain, err := state.Encode(n)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	sealed, err := b.live.opened.Barrier().Seal(CommandName, plain)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return logentry.Part{Kind: logentry.PartCommand, Data: sealed}
+}
+
+// tokenHash returns the hash of token n. Hashes must differ at the start, where accessors come from:
+// tokens with the same accessor never share an entryGroup.
+func tokenHash(n int) []byte { return append([]byte{byte(n >> 8), byte(n)}, make([]byte, 30)...) }
+
+func version(mount, name string, number uint32) stored.KeyVersion {
+	return stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: stored.AES256GCM, State: stored.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
+}
+
+// randomEntries returns key rotations and new tokens, mixed with refused commands, commands that end
+// an entryGroup, two-command entries and duplicate proposals.
+func (b *fixture) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entry) {
+	mount := b.live.state.Mount("transit/").UUID
+	latest := map[string]uint32{}
+	rotate := func() state.Command {
+		name := fmt.Sprint("k", rng.IntN(6))
+		if latest[name] == 0 {
+			latest[name] = 1
+			return &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)}
+		}
+		latest[name]++
+		return &state.RotateKey{Version: version(mount, name, latest[name])}
+	}
+	for i := range n {
+		at := int64(1000 + i)
+		var data []byte
+		switch rng.IntN(16) {
+		case 0:
+			data = b.encodeEntry(at, nil, &state.Tick{})
+		case 1:
+			// This rotation is refused, because its version number is out of sequence.
+			data = b.encodeEntry(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)})
+		case 2:
+			data = b.encodeEntry(at, nil, rotate(), rotate())
+		case 3:
+			trimmed := uint32(1 + rng.IntN(3))
+			data = b.encodeEntry(at, nil, &state.TrimKey{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), MinAvailable: trimmed})
+		case 4:
+			id := random.ProposalID()
+			cmd := rotate()
+			b.index++
+			entries = append(entries, raftstore.Entry{Index: b.index, Data: b.encodeEntry(at, id, cmd)})
+			data = b.encodeEntry(at, id, cmd)
+		case 5:
+			data = b.encodeEntry(at, nil, &state.ReserveEncryptions{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), Number: 1, Count: 10})
+		case 6, 7, 8:
+			// With so few tokens, some exist already, and a parent may be missing or in the same group.
+			t := stored.Token{Hash: tokenHash(rng.IntN(8)), Expire: at + int64(rng.IntN(100))}
+			if t.Accessor = stored.AccessorFor(t.Hash, "accessor"); rng.IntN(2) == 0 {
+				t.Parent = tokenHash(rng.IntN(8))
+			}
+			data = b.encodeEntry(at, nil, &state.CreateToken{Token: t})
+		case 9:
+			data = b.encodeEntry(at, nil, &state.RevokeToken{Hash: tokenHash(rng.IntN(8))})
+		default:
+			data = b.encodeEntry(at, nil, rotate())
+		}
+		b.index++
+		entries = append(entries, raftstore.Entry{Index: b.index, Data: data})
+	}
+	return entries
+}
+
+// Applying entries in batches of any size gives the same results, refusals and states as applying
+// them one by one.
+func TestBatchApplyMatchesSequentialApply(t *testing.T) {
 	t.Parallel()
-	n := kmstest.NewNode(t)
-	n.Core.Machine.Mutex().Lock()
-	at := n.Core.Store.LastIndex()
-	made := make(chan error, 1)
-	go func() {
-		_, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
-		made <- err
-	}()
-	for n.Core.Store.LastIndex() == at {
-		time.Sleep(time.Millisecond)
+	rng := rand.New(rand.NewPCG(3, 4))
+	b := newFixture(t)
+	other := cloneLive(b)
+	entries := b.randomEntries(rng, 600)
+	var published, notified int
+	other.publish = func(*state.State) { published++ }
+	other.onApplied = func(index uint64, _ *state.Numbered, done Applied, _ error) {
+		notified++
+		if done.State != other.state || index > other.state.Index {
+			t.Fatal("onApplied ran before the machine's state included the entry")
+		}
 	}
-	_, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1})
-	if !errors.Is(err, errs.NoLease) {
-		t.Errorf("in the log and not applied: %v", err)
+	for from := 0; from < len(entries); {
+		to := min(len(entries), from+1+rng.IntN(40))
+		got := other.ApplyBatch(entries[from:to])
+		if len(got) != to-from {
+			t.Fatalf("%d results for %d entries", len(got), to-from)
+		}
+		for i, e := range entries[from:to] {
+			want := b.live.Apply(e.Index, e.Data)
+			checkOutcome(t, e.Index, got[i], want)
+		}
+		x, err1 := b.live.state.Digest()
+		y, err2 := other.state.Digest()
+		if err1 != nil || err2 != nil || x != y || b.live.state.Index != other.state.Index {
+			t.Fatalf("the states differ after entry %d: %v, %v", entries[to-1].Index, err1, err2)
+		}
+		from = to
 	}
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
-		t.Errorf("not in the log: %v", err)
+	if notified != len(entries) || published >= len(entries)*3/4 {
+		t.Errorf("%d entries: %d calls to publish, %d to onApplied", len(entries), published, notified)
 	}
-	n.Core.Machine.Mutex().Unlock()
-	if err := <-made; err != nil {
-		t.Error(err)
+}
+
+func checkOutcome(t *testing.T, index uint64, got, want any) {
+	t.Helper()
+	one, done := want.(Applied)
+	many, doneToo := got.(Applied)
+	if done != doneToo {
+		t.Fatalf("entry %d: batched %v, unbatched %v", index, got, want)
 	}
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1}); err != nil {
-		t.Errorf("when it is applied: %v", err)
+	if !done {
+		if a, b := got.(error), want.(error); a.Error() != b.Error() {
+			t.Fatalf("entry %d: batched %v, unbatched %v", index, a, b)
+		}
+		return
 	}
+	if !reflect.DeepEqual(many.Result, one.Result) {
+		t.Fatalf("entry %d: batched %+v, unbatched %+v", index, many.Result, one.Result)
+	}
+	k, ok := one.Result.(*stored.Key)
+	if replay, is := one.Result.(state.Replay); is {
+		k, ok = replay.Result.(*stored.Key)
+	}
+	if ok && !reflect.DeepEqual(versionsOf(many.State, k), versionsOf(one.State, k)) {
+		t.Fatalf("entry %d: the key versions differ when batched", index)
+	}
+	if many.State.Index < one.State.Index {
+		t.Fatalf("entry %d: the result has an older state, at index %d", index, many.State.Index)
+	}
+}
+
+// An entry that cannot be decrypted is fatal. Earlier entries of the batch are applied, and later
+// ones are not.
+func TestBatchStopsAtFatalEntry(t *testing.T) {
+	t.Parallel()
+	b := newFixture(t)
+	mount := b.live.state.Mount("transit/").UUID
+	create := func(name string) []byte {
+		return b.encodeEntry(1000, nil, &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)})
+	}
+	bad := create("b")
+	bad[len(bad)-1] ^= 1
+	first := b.index + 1
+	got := b.live.ApplyBatch([]raftstore.Entry{{Index: first, Data: create("a")}, {Index: first + 1, Data: bad}, {Index: first + 2, Data: create("c")}})
+	var fatal *raftstore.Fatal
+	if len(got) != 2 || !errors.As(got[1].(error), &fatal) {
+		t.Fatalf("%v", got)
+	}
+	if b.live.state.Key(mount, "a") == nil || b.live.state.Key(mount, "c") != nil {
+		t.Error("want exactly the entries before the corrupt one applied")
+	}
+}
+
+func versionsOf(st *state.State, k *stored.Key) (out []*stored.KeyVersion) {
+	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *stored.KeyVersion) { out = append(out, v) })
+	return out
 }

@@ -94,7 +94,7 @@ func TestSealedMachineFollowsRekeys(t *testing.T) {
 			func() { // an unsealed machine misses the root key
 				b.checkAgreement()
 				b.rekey()
-				if b.late.HoldsSecrets() || !b.late.MissedRekey() || len(b.late.SealedItself) != 1 {
+				if b.late.holdsSecrets() || !b.late.MissedRekey() || len(b.late.SealedItself) != 1 {
 					t.Fatalf("seed %d: the machine did not seal itself", seed)
 				}
 			},
@@ -142,8 +142,8 @@ func TestSnapshotAcrossRekey(t *testing.T) {
 		if err := follower.Restore(bytes.NewReader(b.bytes(b.snapshotOf(leader)))); err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}
-		if follower.HoldsSecrets() != c.hasKey || follower.MissedRekey() == c.hasKey {
-			t.Errorf("%+v: unsealed %v, missed %v", c, follower.HoldsSecrets(), follower.MissedRekey())
+		if follower.holdsSecrets() != c.hasKey || follower.MissedRekey() == c.hasKey {
+			t.Errorf("%+v: unsealed %v, missed %v", c, follower.holdsSecrets(), follower.MissedRekey())
 		}
 		if mark, _ := follower.Obsolete(); (mark == 0) != (c.sealedLeader && !c.hasKey) {
 			t.Errorf("%+v: purge mark %d", c, mark)

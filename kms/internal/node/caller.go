@@ -97,7 +97,7 @@ func (n *Node) Reauthenticate(c *Call) error {
 	case c.Login != nil:
 		c.useErr = c.spendLogin()
 	case c.Token.Uses != 0:
-		c.useErr = n.countUse(c)
+		c.useErr = n.CountUse(c)
 	}
 	return c.useErr
 }

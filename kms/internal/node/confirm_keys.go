@@ -11,10 +11,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// retirementGrace lets requests finish during an issuer's key rotation. If a key version signs a
+// RetirementGrace lets requests finish during an issuer's key rotation. If a key version signs a
 // JWT and is then retired, the response may still be sent for this long. The version stays
 // published long enough to verify such JWTs; see state.State.Lifetime.
-const retirementGrace = 3 * time.Second
+const RetirementGrace = 3 * time.Second
 
 // ProducesWith notes that a key version signed or encrypted part of the response. Confirm withholds
 // the response if that version is suspended, compromised or deleted during the call, or falls below
@@ -42,12 +42,12 @@ func (c *Call) stillUsable(v *replica.View) error {
 		return err
 	}
 	for _, u := range c.Accepted {
-		if err := mayAccept(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
+		if err := MayAccept(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
 			return err
 		}
 	}
 	for _, u := range c.produced {
-		if err := mayProduce(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
+		if err := MayProduce(v, u, v.Version(u.Mount, u.Name, u.Number)); err != nil {
 			return err
 		}
 	}
@@ -71,9 +71,9 @@ func (c *Call) stillIssues(v *replica.View) error {
 	return nil
 }
 
-// mayProduce checks that a signature or ciphertext may still be sent. It takes the latest view and
+// MayProduce checks that a signature or ciphertext may still be sent. It takes the latest view and
 // two copies of the key version: as it was when used, and as it is in that view (nil if deleted).
-func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
+func MayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
@@ -82,8 +82,8 @@ func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 		return errs.ChangedMeanwhile("minimum version of the key", u.Name)
 	case now.State == stored.Retired && now.RemoveAt != 0:
 		// A rotation retired the key version during the request. Its public key stays published for
-		// a while, so the token may still be sent within retirementGrace.
-		if clock.Now().UnixNano()-now.Retired > int64(retirementGrace) {
+		// a while, so the token may still be sent within RetirementGrace.
+		if clock.Now().UnixNano()-now.Retired > int64(RetirementGrace) {
 			return errs.Errorf(errs.Busy, "the key of the issuer %s rotated during the request; no result was returned, try again", u.Name)
 		}
 	case !now.State.Produces():
@@ -92,8 +92,8 @@ func mayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 	return nil
 }
 
-// mayAccept is like mayProduce, for a result that version u decrypted or verified.
-func mayAccept(v *replica.View, u, now *stored.KeyVersion) error {
+// MayAccept is like MayProduce, for a result that version u decrypted or verified.
+func MayAccept(v *replica.View, u, now *stored.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:

@@ -1,89 +1,100 @@
-package node_test
+package node
 
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// Every write to a record waits for that record's lock. Below cluster feature level 2, nothing else
-// stops concurrent writes on one node from undoing each other.
-func TestWritesWaitForRecordLock(t *testing.T) {
+// A key lock stays exclusive when waiters are canceled, and is freed once it has no users.
+func TestKeyLockIsExclusive(t *testing.T) {
 	t.Parallel()
-	n := kmstest.NewNode(t)
-	for _, op := range []struct {
-		name, lock string
-		do         func(ctx context.Context, c *node.Call) error
-	}{
-		{"write AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.AppRole.WriteRole(ctx, c, "r", wire.AppRoleRequest{})
-		}},
-		{"clear AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error {
-			return n.AppRole.ClearSetting(ctx, c, "r", "token_ttl")
-		}},
-		{"delete AppRole role", "auth/approle/role/r", func(ctx context.Context, c *node.Call) error { return n.AppRole.DeleteRole(ctx, c, "r") }},
-		{"write token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteTokenRole(ctx, c, "r", wire.TokenRoleRequest{})
-		}},
-		{"delete token role", "auth/token/roles/r", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteTokenRole(ctx, c, "r") }},
-		{"write application", "identity/applications/a", func(ctx context.Context, c *node.Call) error {
-			return n.Auth.WriteApplication(ctx, c, "a", wire.ApplicationRequest{})
-		}},
-		{"delete application", "identity/applications/a", func(ctx context.Context, c *node.Call) error { return n.Auth.DeleteApplication(ctx, c, "a") }},
-		{"rotation", "sys/rotate/config", func(ctx context.Context, c *node.Call) error {
-			return n.Sealing.ConfigRotation(ctx, c, wire.RotationRequest{MaxOperations: wire.IntOf(5000)})
-		}},
-		{"autopilot", "sys/storage/raft/autopilot/configuration", func(ctx context.Context, c *node.Call) error {
-			return n.Members.ConfigAutopilot(ctx, c, wire.AutopilotConfigRequest{MinQuorum: wire.IntOf(3)})
-		}},
-	} {
-		unlock, err := n.Core.LockRecord(t.Context(), op.lock)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ended, cancel := context.WithCancel(t.Context())
-		cancel()
-		if err := op.do(ended, n.RootCall(op.lock)); !errors.Is(err, errs.Busy) {
-			t.Errorf("%s while the record is locked: %v", op.name, err)
-		}
-		unlock()
-		if err := op.do(t.Context(), n.RootCall(op.lock)); err != nil {
-			t.Errorf("%s afterwards: %v", op.name, err)
-		}
+	var l keyLocks
+	var all sync.WaitGroup
+	// Counts of successful and canceled lock attempts for each key. The lock under test guards got,
+	// and mu guards gaveUp.
+	var got, gaveUp [2]int
+	var mu sync.Mutex
+	for g := range 8 {
+		all.Go(func() {
+			for i := range 300 {
+				key := (g + i) % 2
+				ctx, cancel := context.WithCancel(t.Context())
+				if rand.IntN(2) == 0 {
+					go func() { time.Sleep(time.Duration(rand.IntN(50)) * time.Microsecond); cancel() }()
+				}
+				unlock, err := l.lock(ctx, string(rune('a'+key)))
+				switch {
+				case err == nil:
+					got[key]++ // this is a data race if two goroutines hold the lock at once
+					if rand.IntN(4) == 0 {
+						time.Sleep(20 * time.Microsecond)
+					}
+					unlock()
+				case errors.Is(err, errs.Busy):
+					mu.Lock()
+					gaveUp[key]++
+					mu.Unlock()
+				default:
+					t.Error(err)
+				}
+				cancel()
+			}
+		})
+	}
+	all.Wait()
+	if sum := got[0] + got[1] + gaveUp[0] + gaveUp[1]; sum != 8*300 || got[0] == 0 || gaveUp[0] == 0 {
+		t.Errorf("acquired %v times, canceled %v times", got, gaveUp)
+	}
+	if len(l.held) != 0 {
+		t.Errorf("%d locks leaked", len(l.held))
 	}
 }
 
-// Unauthorized callers must not delay authorized ones by queueing for a lock.
-func TestUnauthorizedWriteDoesNotQueueForLock(t *testing.T) {
+// A second caller blocks until the lock is released.
+func TestKeyLockBlocksUntilReleased(t *testing.T) {
 	t.Parallel()
-	n := kmstest.NewNode(t)
-	ref := n.Key("web", "ed25519")
-	token, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{Policies: []string{"default"}})
+	var l keyLocks
+	first, err := l.lock(t.Context(), "a")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, id := range []string{n.MountUUID() + "/web", "auth/token/roles/ci", "sys/quotas"} {
-		unlock, err := n.Core.LockRecord(t.Context(), id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer unlock()
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := l.lock(ended, "a"); !errors.Is(err, errs.Busy) {
+		t.Fatalf("%v, want %v", err, errs.Busy)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	_, rotate := n.Transit.RotateKey(ctx, n.Call(token.Reveal(), "POST", "transit/keys/web/rotate"), ref)
-	role := n.Auth.WriteTokenRole(ctx, n.Call(token.Reveal(), "POST", "auth/token/roles/ci"), "ci", wire.TokenRoleRequest{})
-	quota := n.Quota.Write(ctx, n.Call(token.Reveal(), "POST", "sys/quotas/rate-limit/q"), "q", wire.QuotaRequest{})
-	for name, err := range map[string]error{"rotate": rotate, "role": role, "quota": quota} {
-		if !errors.Is(err, errs.PermissionDenied) {
-			t.Errorf("%s: %v", name, err)
+	other, err := l.lock(ended, "b") // a free lock is acquired even with a canceled context
+	if err != nil {
+		t.Fatal(err)
+	}
+	other()
+	second := make(chan func())
+	go func() {
+		unlock, err := l.lock(t.Context(), "a")
+		if err != nil {
+			t.Error(err)
 		}
+		second <- unlock
+	}()
+	for waits := 0; waits < 2; time.Sleep(time.Millisecond) {
+		l.mu.Lock()
+		waits = l.held["a"].users
+		l.mu.Unlock()
+	}
+	select {
+	case <-second:
+		t.Fatal("the lock has two holders")
+	default:
+	}
+	first()
+	(<-second)()
+	if len(l.held) != 0 {
+		t.Errorf("%d locks leaked", len(l.held))
 	}
 }

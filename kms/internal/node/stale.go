@@ -40,7 +40,7 @@ var missingErrors = []*errs.Error{
 	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey, errs.InvalidGrant,
 }
 
-func isMissing(err error) bool {
+func IsMissing(err error) bool {
 	return err != nil && slices.ContainsFunc(missingErrors, func(e *errs.Error) bool { return errors.Is(err, e) })
 }
 
@@ -49,12 +49,12 @@ func isMissing(err error) bool {
 func (c *Call) NoteMissing() { c.missed = true }
 
 // NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
-func (c *Call) NoteItemError(err error) { c.missed = c.missed || isMissing(err) }
+func (c *Call) NoteItemError(err error) { c.missed = c.missed || IsMissing(err) }
 
 // NeedsLatest reports whether a call must be retried on the latest state. A retry is needed if the
 // call found a record missing and this node may be behind.
 func (n *Node) NeedsLatest(c *Call, err error) bool {
-	return !c.Fenced && (isMissing(err) || err == nil && c.missed) && n.Replica.MayBeStale()
+	return !c.Fenced && (IsMissing(err) || err == nil && c.missed) && n.Replica.MayBeStale()
 }
 
 // BeginAt is like Begin, but first waits up to a second for the state to be as recent as opts

@@ -24,9 +24,9 @@ func (c *Call) LastUse() bool { return c.UseConsumed && c.Token.Uses == 0 }
 // maxStream is the maximum duration of a streaming request.
 const maxStream = 2 * time.Hour
 
-// countUse consumes one use of the call's limited-use token. It checks rate limits first, so that a
+// CountUse consumes one use of the call's limited-use token. It checks rate limits first, so that a
 // client that is told to retry does not lose a use.
-func (n *Node) countUse(c *Call) error {
+func (n *Node) CountUse(c *Call) error {
 	if err := n.LimitToken(c); err != nil {
 		return err
 	}

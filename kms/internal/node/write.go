@@ -153,11 +153,11 @@ func (n *Node) AfterBarrier(ctx context.Context, c *Call, err error) error {
 	return errs.First(n.AwaitBarrier(ctx, c), err)
 }
 
-// abandonAfter is how long a write request must have waited before checkAbandoned may drop it
+// AbandonAfter is how long a write request must have waited before checkAbandoned may drop it
 // because its client has disconnected.
-const abandonAfter = time.Second
+const AbandonAfter = time.Second
 
-// checkAbandoned returns errs.Busy if a write is older than abandonAfter and its client has
+// checkAbandoned returns errs.Busy if a write is older than AbandonAfter and its client has
 // disconnected. It runs before the write is proposed.
 //
 // This matters when a node is paused, as during a virtual machine migration. Its clients time out
@@ -167,7 +167,7 @@ const abandonAfter = time.Second
 // A recent write always proceeds: a client that seems disconnected may have half-closed the
 // connection and still be waiting for the response.
 func checkAbandoned(ctx context.Context, began time.Duration) error {
-	if raftstore.BootTime()-began < abandonAfter {
+	if raftstore.BootTime()-began < AbandonAfter {
 		return nil
 	}
 	clock.Sleep(ctx, 10*time.Millisecond) // give the server time to notice a closed connection

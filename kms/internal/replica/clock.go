@@ -8,21 +8,21 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// maxClockOffset is how far the leader's clock may differ from the median of the voters' clocks.
+// MaxClockOffset is how far the leader's clock may differ from the median of the voters' clocks.
 // The limit matters because the leader's clock decides when tokens expire on all nodes.
-const maxClockOffset = raftstore.MaxClockOffset
+const MaxClockOffset = raftstore.MaxClockOffset
 
 // CheckClock returns an error if this node is the leader and its clock is too far from the other
 // voters' clocks. Such a leader must not timestamp commands.
 //
 // With only two voters, there is no way to tell which clock is wrong. Neither voter can then lead
-// while their clocks differ by more than twice maxClockOffset.
+// while their clocks differ by more than twice MaxClockOffset.
 func (r *Replica) CheckClock() error {
-	off := r.clockOffset()
+	off := r.ClockOffset()
 	switch {
-	case off > maxClockOffset:
+	case off > MaxClockOffset:
 		return errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it refuses writes and transfers leadership: correct its clock", off.Round(time.Second))
-	case off < -maxClockOffset:
+	case off < -MaxClockOffset:
 		return errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it refuses writes and transfers leadership: correct its clock", -off.Round(time.Second))
 	}
 	return nil

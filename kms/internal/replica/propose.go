@@ -45,7 +45,7 @@ func (p *Proposer) ProposeFor(ctx context.Context, n *state.Numbered) (machine.A
 	return resubmit(ctx, p.awaitLeader, func(again bool) (machine.Applied, error) {
 		attempt := *n
 		attempt.Again = again
-		return p.submit(ctx, &attempt)
+		return p.Submit(ctx, &attempt)
 	})
 }
 
@@ -99,10 +99,10 @@ func (p *Proposer) awaitLeader(ctx context.Context) bool {
 	return false
 }
 
-// submit commits a command, locally or through the leader. If there is no leader, it waits for an
+// Submit commits a command once, locally or through the leader. If there is no leader, it waits for an
 // election. For a revocation or similar command, it also waits until no node serves from an older
 // state.
-func (p *Proposer) submit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
+func (p *Proposer) Submit(ctx context.Context, n *state.Numbered) (machine.Applied, error) {
 	if p.replica.RemoteLeader() == "" && !p.Leading() && p.replica.HasPeers() && !p.awaitElection(ctx) {
 		return machine.Applied{}, p.replica.WhyNotServing()
 	}

@@ -1,4 +1,4 @@
-package replica_test
+package replica
 
 import (
 	"context"
@@ -6,78 +6,48 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/internal/machine"
 )
 
-// impatient is a context whose Err is nil but whose Done channel is closed. A proposal is therefore
-// submitted, but the wait for its outcome ends at once.
-type impatient struct{ context.Context }
-
-func (impatient) Done() <-chan struct{} {
-	over := make(chan struct{})
-	close(over)
-	return over
-}
-
-func TestAProposalSentAgainHasOneEffect(t *testing.T) {
+func TestResubmitTracksUnknownOutcome(t *testing.T) {
 	t.Parallel()
-	n := kmstest.NewNode(t)
-	n.Key("web", "ed25519")
-	id, from := random.ProposalID(), uint32(1)
-	for i := range 2 {
-		k := n.Core.Replica.View().Key(n.MountUUID(), "web")
-		v := *n.Core.Replica.View().Version(k.Mount, k.Name, from)
-		v.Number = from + 1
-		done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
-		if got, ok := done.Result.(*stored.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
-			t.Fatalf("attempt %d: %+v, %v", i, done.Result, err)
+	yes := func(context.Context) bool { return true }
+	unknown, gone := error(errs.Errorf(errs.OutcomeUnknown, "lost")), error(errs.Errorf(errs.NoLeader, "gone"))
+	cases := []struct {
+		name  string
+		steps []error
+		want  error
+		tries int
+	}{
+		{"done at once", []error{nil}, nil, 1},
+		{"no leader is not retried", []error{gone}, errs.NoLeader, 1},
+		{"a refusal is not retried", []error{errs.KeyNotFound}, errs.KeyNotFound, 1},
+		{"unknown, then done", []error{unknown, nil}, nil, 2},
+		{"unknown, then refused", []error{unknown, errs.KeyNotFound}, errs.KeyNotFound, 2},
+		{"unknown, then busy stays unknown", []error{unknown, errs.Busy}, errs.OutcomeUnknown, 2},
+		{"unknown, then no leader, then done", []error{unknown, gone, nil}, nil, 3},
+		{"unknown twice, then done", []error{unknown, unknown, nil}, nil, 3},
+	}
+	for _, c := range cases {
+		tries := 0
+		_, err := resubmit(t.Context(), yes, func(again bool) (machine.Applied, error) {
+			if tries++; again != (tries > 1) {
+				t.Errorf("%s: attempt %d has again = %t", c.name, tries, again)
+			}
+			return machine.Applied{}, c.steps[tries-1]
+		})
+		if !errors.Is(err, c.want) || (err == nil) != (c.want == nil) || tries != c.tries {
+			t.Errorf("%s: %v after %d tries", c.name, err, tries)
 		}
 	}
-}
-
-// A node may resend a command after a leadership change. The result must not be marked as replayed,
-// because that mark means that a client repeated its request. The resent command succeeds even if
-// its transit key has since been destroyed.
-func TestResentProposalIsNotMarkedReplayed(t *testing.T) {
-	t.Parallel()
-	n := kmstest.NewNode(t)
-	ref := n.Key("box", "aes256-gcm96")
-	mount := n.MountUUID()
-	id := random.ProposalID()
-	reserve := &state.ReserveEncryptions{Mount: mount, Name: ref.Name, Number: 1, Count: 1}
-	if _, err := n.Core.Proposer.Propose(t.Context(), id, reserve); err != nil {
-		t.Fatal(err)
+	no := func(context.Context) bool { return false }
+	if _, err := resubmit(t.Context(), no, func(bool) (machine.Applied, error) { return machine.Applied{}, unknown }); !errors.Is(err, errs.OutcomeUnknown) {
+		t.Errorf("after losing leadership: %v", err)
 	}
-	done, err := replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve})
-	if v, ok := done.Result.(*stored.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
-		t.Fatalf("%+v, %v", done.Result, err)
-	}
-	yes, none := true, time.Duration(0)
-	if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/box/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(yes)}); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.Delete(ref, &none); err != nil {
-		t.Fatal(err)
-	}
-	if done, err = replica.Submit(n.Core.Proposer, t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve}); err != nil || done.Result != nil {
-		t.Fatalf("%+v, %v", done.Result, err)
-	}
-}
-
-func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
-	// This test is not parallel, because Submit must start waiting before raft commits the
-	// proposal.
-	n := kmstest.NewNode(t)
-	_, err := replica.Submit(n.Core.Proposer, impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &state.Tick{}})
-	if !errors.Is(err, errs.OutcomeUnknown) || translate.Outcome(err) != audit.OutcomeUnknown {
-		t.Fatalf("got %v (%s)", err, translate.Outcome(err))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	if _, err := resubmit(ctx, yes, func(bool) (machine.Applied, error) { <-ctx.Done(); return machine.Applied{}, unknown }); !errors.Is(err, errs.OutcomeUnknown) {
+		t.Errorf("no time left: %v", err)
 	}
 }

@@ -25,6 +25,8 @@ type Replica struct {
 	Sealing       atomic.Bool   // set when the node is about to seal; blocks new proposals
 	Closing       atomic.Bool   // set when the node is about to stop; writes then do not wait for a leader
 
+	ClockOffset func() time.Duration // on the leader, returns how far its clock is behind the voters' median
+
 	cfg     config.Config
 	log     hclog.Logger
 	audit   *audit.Log
@@ -38,8 +40,7 @@ type Replica struct {
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
-	clockJumped  atomic.Bool          // true after the local clock jumps, until it has been compared with the voters' clocks
-	clockOffset  func() time.Duration // on the leader, returns how far its clock is behind the voters' median
+	clockJumped  atomic.Bool // true after the local clock jumps, until it has been compared with the voters' clocks
 
 	onView    []func(prev, next *View)
 	onState   []func(*state.State)
@@ -59,7 +60,7 @@ func Open(cfg config.Config, log hclog.Logger) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.store, r.clockOffset = store, store.Leases().ClockOffset
+	r.store, r.ClockOffset = store, store.Leases().ClockOffset
 	early.connect(r.applyMembership)
 	r.catchUp(context.Background())
 	// If this build is too old for the stored data, fail now, before the node appears ready.

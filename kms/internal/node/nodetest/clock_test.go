@@ -1,13 +1,15 @@
-package replica_test
+package nodetest
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
 )
 
 // A leader with a wrong clock rejects writes and reports the reason in its health status. It
@@ -16,9 +18,11 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	ref := n.Key("web", "ed25519")
+	var offset atomic.Int64
+	n.Core.Replica.ClockOffset = func() time.Duration { return time.Duration(offset.Load()) }
 	for _, off := range []time.Duration{time.Hour, -time.Hour, replica.MaxClockOffset + 1, -replica.MaxClockOffset - 1} {
 		before := n.Core.Replica.StateIndex()
-		n.Core.Replica.SetClockOffset(off)
+		offset.Store(int64(off))
 		_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
 		if !errors.Is(err, errs.NoLeader) || n.Core.Replica.StateIndex() != before {
 			t.Errorf("off by %v: %v, state %d after %d", off, err, n.Core.Replica.StateIndex(), before)
@@ -30,7 +34,7 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 			t.Errorf("off by %v: got %+v, want unsealed and healthy", off, st)
 		}
 	}
-	n.Core.Replica.SetClockOffset(replica.MaxClockOffset)
+	offset.Store(int64(replica.MaxClockOffset))
 	if _, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref); err != nil || n.Core.Replica.CheckClock() != nil || n.Sys.Health().Standby {
 		t.Errorf("within the bound: %v", err)
 	}
@@ -41,7 +45,13 @@ func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
 	n := kmstest.NewNode(t)
 	ref := n.Deletable("web")
 	short := 10 * time.Millisecond
-	n.Core.Replica.SimulateClockJump()
+	// Serve again as after an unseal, from a state whose time has just leapt.
+	leapt := state.New()
+	leapt.Time, leapt.Leapt = time.Now().UnixNano(), time.Now().UnixNano()
+	n.Core.Store.Leases().StopServing()
+	if err := n.Core.Proposer.StartServing(t.Context(), &replica.View{State: leapt}, n.Core.Proposer.Barrier()); err != nil {
+		t.Fatal(err)
+	}
 	if err := n.Delete(ref, &short); err != nil {
 		t.Fatal(err)
 	}

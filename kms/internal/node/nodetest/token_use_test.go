@@ -1,4 +1,4 @@
-package node_test
+package nodetest
 
 import (
 	"bytes"
@@ -175,7 +175,7 @@ func TestRequestFailsIfTokenUseOutcomeIsUnknown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := node.CountUse(n.Core, c); !errors.Is(err, errs.OutcomeUnknown) || c.Token != nil {
+	if err := n.Core.CountUse(c); !errors.Is(err, errs.OutcomeUnknown) || c.Token != nil {
 		t.Fatalf("got %v", err)
 	}
 	if err := n.Core.Machine.Unseal(opened); err != nil {

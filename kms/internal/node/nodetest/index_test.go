@@ -1,0 +1,59 @@
+package nodetest
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state"
+)
+
+// A follower may apply an entry before a stalled leader does. A client can then learn the entry's
+// index from the follower and send it to the leader. The leader has logged that entry, so it must
+// not reject the index as unknown.
+func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	// Stall the machine in a hook. Hooks can be added while the node is sealed.
+	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
+		t.Fatal(err)
+	}
+	stalled, resume := make(chan struct{}, 2), make(chan struct{})
+	n.Core.Replica.OnCommand(func(cmd *state.Numbered, _ any) {
+		if state.KindOf(cmd.Command) == state.KindCreateToken {
+			stalled <- struct{}{}
+			<-resume
+		}
+	})
+	n.Unseal()
+	made := make(chan error, 2)
+	write := func() {
+		_, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
+		made <- err
+	}
+	go write()
+	<-stalled
+	at := n.Core.Store.LastIndex()
+	go write()
+	for n.Core.Store.LastIndex() == at {
+		time.Sleep(time.Millisecond)
+	}
+	_, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1})
+	if !errors.Is(err, errs.NoLease) {
+		t.Errorf("in the log and not applied: %v", err)
+	}
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
+		t.Errorf("not in the log: %v", err)
+	}
+	close(resume)
+	if err := errors.Join(<-made, <-made); err != nil {
+		t.Error(err)
+	}
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1}); err != nil {
+		t.Errorf("when it is applied: %v", err)
+	}
+}
