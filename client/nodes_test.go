@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -283,17 +284,19 @@ func mustAddresses(t *testing.T, texts ...string) []*url.URL {
 
 // A node whose connections time out costs one timeout in total, across all calls.
 func TestADeadNodeCostsOneTimeout(t *testing.T) {
-	// Not parallel: this test closes the server alive and then expects a call to it to fail, but
-	// another test's server could reuse its port.
+	t.Parallel()
 	alive := serve(t, append(slices.Repeat([]http.HandlerFunc{refuse(503, wire.NoLeader)}, 4), both)...)
 	c, now, _ := connectAt(t, Config{Addresses: []string{"https://dead.example"}}, alive)
-	dials := 0
+	dials, down := 0, false
 	transport := c.http.Transport.(*http.Transport)
 	plain := transport.DialContext
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if strings.HasPrefix(address, "dead.") {
 			dials++
 			return nil, &net.OpError{Op: "dial", Err: timedOut{}}
+		}
+		if down {
+			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 		}
 		return plain(ctx, network, address)
 	}
@@ -315,7 +318,8 @@ func TestADeadNodeCostsOneTimeout(t *testing.T) {
 	now.pass(time.Hour)
 	c.nodes.markFailed(1, false)
 	c.retry.Attempts = 4
-	alive.Close()
+	down = true
+	alive.CloseClientConnections()
 	if err := doRead(c); err == nil || dials < 2 {
 		t.Errorf("the last node was not asked: %v, %d dials", err, dials)
 	}

@@ -3,11 +3,12 @@ package client
 import (
 	"context"
 	"errors"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -88,14 +89,8 @@ func TestRetryUntilSuccess(t *testing.T) {
 }
 
 func TestConnectionRefusedIsRetriedWithKnownOutcome(t *testing.T) {
-	// Not parallel: this test needs a closed port to refuse connections, and another test's server
-	// could reuse that port.
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := "http://" + l.Addr().String()
-	_ = l.Close()
+	t.Parallel()
+	address := "http://" + daemon.AddressForTest(t)
 	for _, do := range []func(*Client) error{doRead, doWrite} {
 		c, waits := connect(t, Config{Addresses: []string{address}})
 		err := do(c)
@@ -236,11 +231,9 @@ func TestAllAddressesSealed(t *testing.T) {
 
 // The call reports a live node's error rather than a connection failure on another node.
 func TestServerErrorOutranksConnectionError(t *testing.T) {
-	// Not parallel: the dead server's port must refuse connections, and another test's server could
-	// reuse that port.
+	t.Parallel()
 	for _, first := range []bool{true, false} {
-		alive, dead := serve(t, refuse(503, wire.NoLeader)), serve(t, nil)
-		dead.Close()
+		alive, dead := serve(t, refuse(503, wire.NoLeader)), &server{Server: &httptest.Server{URL: "http://" + daemon.AddressForTest(t)}}
 		servers := []*server{alive, dead}
 		if !first {
 			servers = []*server{dead, alive}

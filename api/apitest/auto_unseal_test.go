@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 func TestTransitSealAutoUnseals(t *testing.T) {
@@ -98,7 +99,7 @@ func TestTheExternalKMSIsDownAtTheStart(t *testing.T) {
 	})
 	awaitUnsealError(t, n, "cannot be reached")
 	external.on(func(w http.ResponseWriter, _ *http.Request) bool {
-		w.Header().Set("Location", "http://127.0.0.1:1/v1/transit/decrypt/unseal")
+		w.Header().Set("Location", "http://"+daemon.AddressForTest(t)+"/v1/transit/decrypt/unseal")
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return true
 	})

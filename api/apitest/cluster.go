@@ -53,21 +53,11 @@ func (c *Cluster) add(id string, opts []Option) *Node {
 		n.place, n.namespace = w.add()
 		n.id, n.clusterAddr, n.o.listen = id, networkHost(n.place)+":8201", "127.0.0.1:8200"
 	} else {
-		n.id, n.clusterAddr, n.o.listen = id, FreeAddress(c.t), FreeAddress(c.t)
+		n.id, n.clusterAddr = id, daemon.AddressForTest(c.t)
 	}
 	n.Configure()
 	c.Nodes = append(c.Nodes, n)
 	return n
-}
-
-// FreeAddress returns a loopback address that is reserved until the test process exits.
-func FreeAddress(t testing.TB) string {
-	t.Helper()
-	address, err := daemon.ReserveAddress()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return address
 }
 
 // ID returns the node ID of a cluster node.

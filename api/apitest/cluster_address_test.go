@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // A node that restarts with a new cluster address rejoins, although the leader still dials the old
@@ -19,7 +20,7 @@ func TestNodeRejoinsWithNewClusterAddress(t *testing.T) {
 		n.Kill()
 		text, err := os.ReadFile(n.ConfigFile())
 		must(t, err)
-		moved := "https://" + freeAddress(t)
+		moved := "https://" + daemon.AddressForTest(t)
 		must(t, os.WriteFile(n.ConfigFile(), regexp.MustCompile(`(?m)^cluster_addr.*$`).ReplaceAll(text, []byte(`cluster_addr = "`+moved+`"`)), 0o600))
 		n.Start()
 		c.Unseal(n)

@@ -100,7 +100,7 @@ func TestDisasterRestoreRebuildsCluster(t *testing.T) {
 	}
 	fresh.Settle()
 	c.Settle()
-	if r := old.Get("sys/storage/raft/configuration", old.Root()); strings.Contains(string(r.Body), "back") {
+	if r := old.Get("sys/storage/raft/configuration", old.Root()); strings.Contains(string(r.Body), `"back"`) {
 		t.Errorf("the former cluster knows the new node: %s", r)
 	}
 	wantStatus(t, sign(fresh.Nodes[2], "web"), 200)

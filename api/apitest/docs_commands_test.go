@@ -2,8 +2,6 @@ package apitest_test
 
 import (
 	"context"
-	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // This test runs the commands in the documentation. Each page's "sh" code blocks run in order in
@@ -81,7 +80,7 @@ func runPage(t *testing.T, script string) {
 		env = append(env, "GNUPGHOME="+gpgHome(t))
 	}
 	if strings.Contains(script, "signet server") {
-		address := fmt.Sprintf("127.0.0.1:%d", freePort(t))
+		address := daemon.AddressForTest(t)
 		env = append(env, "SIGNET_ADDR=https://"+address) // override the default address
 		script = strings.ReplaceAll(script, "127.0.0.1:8200", address)
 		script = developmentNode.ReplaceAllString(script, "$1 --listen "+address+" &\nuntil SIGNET_ADDR=http://"+address+" signet status; do sleep 0.1; done")
@@ -122,14 +121,4 @@ func gpgHome(t *testing.T) string {
 		_ = os.RemoveAll(dir)
 	})
 	return dir
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().(*net.TCPAddr).Port
 }

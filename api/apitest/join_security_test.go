@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // joinProxy poses as a cluster member to a joining node. It records all requests.
@@ -189,9 +190,10 @@ func TestUnauthenticatedJoinsDoNotFillAuditLog(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	token := "sgj1.abc." + strings.Repeat("A", 43) + "." + strings.Repeat("A", 43)
+	nobody := "https://" + daemon.AddressForTest(t)
 	began := time.Now()
 	for i := range 400 {
-		r := n.Post("sys/storage/raft/join", "", object{"leader_api_addr": "https://127.0.0.1:1", "join_token": token})
+		r := n.Post("sys/storage/raft/join", "", object{"leader_api_addr": nobody, "join_token": token})
 		if r.Status == 200 {
 			t.Fatalf("request %d joined: %s", i, r)
 		}

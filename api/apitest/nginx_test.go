@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 const gatewayConfs = "testdata/gateway"
@@ -28,7 +29,7 @@ type gatewayFixture struct {
 }
 
 func newGatewayFixture(t *testing.T) *gatewayFixture {
-	x := &gatewayFixture{t: t, listen: freeAddress(t), seen: make(chan http.Header, 1)}
+	x := &gatewayFixture{t: t, listen: daemon.AddressForTest(t), seen: make(chan http.Header, 1)}
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		x.seen <- r.Header
 		_, _ = io.WriteString(w, "the application")
@@ -99,17 +100,6 @@ func (x *gatewayFixture) runNginx(dir string, site []byte) {
 	writeFile(t, filepath.Join(dir, "nginx.conf"), []byte("pid nginx.pid;\nerror_log stderr;\nevents {}\nhttp {\n  access_log off;\n"+
 		"  client_body_temp_path body;\n  proxy_temp_path proxy;\n  fastcgi_temp_path fastcgi;\n  uwsgi_temp_path uwsgi;\n  scgi_temp_path scgi;\n  include site.conf;\n}\n"))
 	x.run(exec.Command(binary, "-p", dir, "-c", filepath.Join(dir, "nginx.conf"), "-e", "stderr", "-g", "daemon off; master_process off;"))
-}
-
-// freeAddress returns a loopback address that was unused a moment ago.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
 }
 
 // ask sends a request with the given header lines through the gateway. It returns the gateway's

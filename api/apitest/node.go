@@ -86,7 +86,7 @@ func newNode(t testing.TB, opts []Option) *Node {
 		opt(&n.o)
 	}
 	n.o.complete(n.dir)
-	n.binary = n.o.binary
+	n.binary, n.o.listen = n.o.binary, daemon.AddressForTest(t)
 	if n.o.hooked {
 		skipSecondBuild(t)
 	}
@@ -165,8 +165,7 @@ func (n *Node) KeyRecord() string { return filepath.Join(n.dir, "key-record") }
 // ConfigFile returns the path of the configuration file.
 func (n *Node) ConfigFile() string { return filepath.Join(n.dir, "signet.hcl") }
 
-// Client returns an SDK client for the running server. Call it again after a restart, which may
-// change the server's address.
+// Client returns an SDK client for the running server.
 func (n *Node) Client(token string) *client.Client {
 	n.t.Helper()
 	c, err := client.New(client.Config{

@@ -20,7 +20,7 @@ type options struct {
 	seal                string   // seal blocks of the configuration; "" means unsealing with shares
 	audit               string   // additional lines for the audit block
 	dev                 bool
-	listen              string // API address; default: a new port at every start
+	listen              string // API address, the same across restarts
 	network             *Network
 	under               string // parent directory of the cluster nodes' data and audit logs
 	binary              string // path of a server binary to run instead of the default build

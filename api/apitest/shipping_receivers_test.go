@@ -34,7 +34,7 @@ func startRsyslog(t *testing.T) *rsyslog {
 	if _, err := exec.LookPath("rsyslogd"); err != nil || drivers == nil {
 		t.Skip("needs rsyslog and rsyslog-gnutls")
 	}
-	r := &rsyslog{t: t, dir: t.TempDir(), tcp: apitest.FreeAddress(t), tls: apitest.FreeAddress(t)}
+	r := &rsyslog{t: t, dir: t.TempDir(), tcp: daemon.AddressForTest(t), tls: daemon.AddressForTest(t)}
 	r.cert, r.key = certificateFor(t, 48*time.Hour)
 	listen := func(address string) string {
 		host, port, _ := net.SplitHostPort(address)

@@ -4,12 +4,13 @@ package main
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"regexp"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // nodeCommand starts a cluster-capable node with its own configuration file, and stores its
@@ -22,7 +23,7 @@ func nodeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 && len(args) != 3 {
 		ts.Fatalf("usage: node NAME [LEADER TOKEN-FILE]")
 	}
-	api, cluster := freeLoopback(ts), freeLoopback(ts)
+	api, cluster := reservedAddress(ts), reservedAddress(ts)
 	config := fmt.Sprintf(`node_id = %q
 data_dir = %q
 api_addr = "http://%s"
@@ -43,12 +44,10 @@ listener "tcp" {
 	ts.Setenv(args[0], address)
 }
 
-// freeLoopback returns a loopback address that is currently unused.
-func freeLoopback(ts *testscript.TestScript) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+func reservedAddress(ts *testscript.TestScript) string {
+	address, err := daemon.ReserveAddress()
 	ts.Check(err)
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // untilCommand runs a command until its stdout matches a pattern:

@@ -35,7 +35,7 @@ func TestScript(t *testing.T) {
 		Dir:   "testdata/script",
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"answer": answerCommand, "closed-port": closedPortCommand, "scheme": schemeCommand, "code": codeCommand,
+			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand,
 		},
 	})
 }
@@ -55,11 +55,13 @@ func TestDaemonScript(t *testing.T) {
 }
 
 // bareEnvironment isolates a script from the developer's settings and gives it its own home
-// directory.
+// directory. $DOWN is an address that refuses connections.
 func bareEnvironment(env *testscript.Env) error {
 	env.Setenv("HOME", env.WorkDir)
 	env.Setenv("NO_PROXY", "*")
-	return nil
+	down, err := daemon.ReserveAddress()
+	env.Setenv("DOWN", down)
+	return err
 }
 
 // answerCommand starts a server that sends the same response to every request, and sets
@@ -95,14 +97,6 @@ func answerCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Defer(server.Close)
 	ts.Setenv("SIGNET_ADDR", server.URL)
 	ts.Setenv("SIGNET_TOKEN", "sgt.recorded")
-}
-
-// closedPortCommand sets SIGNET_ADDR to an address where nothing listens.
-func closedPortCommand(ts *testscript.TestScript, _ bool, _ []string) {
-	address, err := daemon.ReserveAddress() // a port that was merely closed could go to another script's server
-	ts.Check(err)
-	ts.Setenv("SIGNET_ADDR", "https://"+address)
-	ts.Setenv("SIGNET_TOKEN", "sgt.none")
 }
 
 // schemeCommand replaces the scheme of SIGNET_ADDR.

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 type object = map[string]any
@@ -131,7 +133,7 @@ func TestRun(t *testing.T) {
 	for name, change := range map[string]func() []string{
 		"no arguments": func() []string { return nil },
 		"two":          func() []string { return args[:2] },
-		"no server":    func() []string { return []string{"http://127.0.0.1:1/", args[1], args[2]} },
+		"no server":    func() []string { return []string{"http://" + daemon.AddressForTest(t), args[1], args[2]} },
 		"a refusal":    func() []string { status = http.StatusServiceUnavailable; return args },
 		"no JWKS":      func() []string { answer, status = "<html>", http.StatusOK; return args },
 	} {

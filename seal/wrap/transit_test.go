@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // engine is a fake transit engine that "encrypts" with base64. It uses Vault's JSON formats, which
@@ -127,6 +129,7 @@ func TestTransit(t *testing.T) {
 // Errors must not include the KMS's response body, which may quote the request.
 func TestTransitFailures(t *testing.T) {
 	t.Parallel()
+	nobody := "http://" + daemon.AddressForTest(t)
 	for status, says := range map[int]string{
 		400: "answers 400: the key does not exist or does not encrypt: transit/encrypt/k", 401: "answers 401", 403: "answers 403: the token has expired",
 		404: "no such engine or key", 307: "redirects", 429: "answers 429", 500: "answers 500", 503: "it is sealed",
@@ -134,7 +137,7 @@ func TestTransitFailures(t *testing.T) {
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
-			w.Header().Set("Location", "http://127.0.0.1:1/")
+			w.Header().Set("Location", nobody)
 			w.WriteHeader(status)
 			_ = json.NewEncoder(w).Encode(map[string]any{"errors": []string{r.Header.Get("X-Vault-Token"), string(body)}})
 		}))
@@ -150,9 +153,10 @@ func TestTransitFailures(t *testing.T) {
 			}
 		}
 		server.Close()
-		if _, err = tr.Wrap(t.Context(), []byte("the-secret"), nil); err == nil || !strings.Contains(err.Error(), "cannot be reached") {
-			t.Errorf("closed: %v", err)
-		}
+	}
+	down := transit(t, TransitConfig{Address: nobody, KeyName: "k", Token: "t"})
+	if _, err := down.Wrap(t.Context(), []byte("the-secret"), nil); err == nil || !strings.Contains(err.Error(), "cannot be reached") {
+		t.Errorf("down: %v", err)
 	}
 	hang := make(chan struct{})
 	for verb, serve := range map[string]http.HandlerFunc{

@@ -2,10 +2,7 @@ package daemon
 
 import (
 	"cmp"
-	"crypto/rand"
-	"encoding/binary"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -64,37 +61,4 @@ func (c Config) hcl() string {
 // DevArgs returns the arguments that start a development server on a free port.
 func DevArgs(rootToken string) []string {
 	return []string{"server", "--dev", "--dev-root-token", rootToken, "--listen", "127.0.0.1:0"}
-}
-
-// ReserveAddress returns a free loopback address for a server that must keep its port across
-// restarts.
-//
-// Two measures keep the TCP port free while that server is down. First, the port is below the
-// ephemeral range, which starts at 32768. Second, the calling process binds the UDP port of the
-// same number for the rest of its life. That acts as a lock: ReserveAddress, in any process, skips
-// such ports.
-func ReserveAddress() (address string, err error) {
-	for range 1000 {
-		var b [2]byte
-		_, _ = rand.Read(b[:]) // rand.Read never fails
-		address = fmt.Sprintf("127.0.0.1:%d", 10000+binary.BigEndian.Uint16(b[:])%20000)
-		if err = reserve(address); err == nil {
-			return address, nil
-		}
-	}
-	return "", fmt.Errorf("no free port: %w", err)
-}
-
-func reserve(address string) error {
-	lock, err := net.ListenPacket("udp", address)
-	if err != nil {
-		return err
-	}
-	probe, err := net.Listen("tcp", address)
-	if err != nil {
-		_ = lock.Close()
-		return err
-	}
-	keepOpen(lock)
-	return probe.Close()
 }

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"net"
 	"os/exec"
-	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -42,19 +42,24 @@ func TestReadyLineSplitAcrossWrites(t *testing.T) {
 }
 
 // This test is not parallel. A child forked by another test briefly inherits this process's
-// sockets, which could keep the reserved port busy.
-func TestFreeAddresses(t *testing.T) {
-	address, err := ReserveAddress()
-	if err != nil {
-		t.Fatal(err)
+// listeners, which would keep them open.
+func TestReservedAddress(t *testing.T) {
+	address := AddressForTest(t)
+	for range 2 { // before a server has used it, and after
+		if _, err := net.Dial("tcp", address); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Fatalf("got %v, want a refused connection", err)
+		}
+		for range 15_000 { // the kernel picks from about as many ports
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil || l.Addr().String() == address {
+				t.Fatalf("a server got %v, %v", l, err)
+			}
+			_ = l.Close()
+		}
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = l.Close()
 	}
-	runtime.GC()
-	if reserve(address) == nil {
-		t.Error("the address was reserved twice")
-	}
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = l.Close()
 }

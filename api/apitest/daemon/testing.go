@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"testing"
@@ -29,6 +30,19 @@ func StartForTest(t testing.TB, args ...string) *Process {
 		p.Log.PrintIfFailed(t, "server")
 	})
 	return p
+}
+
+// AddressForTest is [ReserveAddress] for a test. The address suits a server that restarts, and
+// stands for one that is down.
+func AddressForTest(t testing.TB) string {
+	t.Helper()
+	address, err := ReserveAddress()
+	if errors.Is(err, errors.ErrUnsupported) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	return address
 }
 
 // PrintIfFailed prints the log if t has failed. Without -v it bypasses t.Log and writes to stderr,

@@ -117,7 +117,7 @@ func TestAutoUnseal(t *testing.T) {
 	t.Parallel()
 	r := report(t, "vault server", "-")
 	r.version = needPrograms(t, "vault")
-	start(t).script("auto-unseal", "FREE_ADDRESS="+freeAddress(t))
+	start(t).script("auto-unseal", "FREE_ADDRESS="+daemon.AddressForTest(t))
 }
 
 // SIGNET_TERRAFORM_PLUGINS is a directory for "terraform init -plugin-dir" with the provider in it.

@@ -43,7 +43,7 @@ func start(t *testing.T) server {
 // startVault runs a real Vault, with the same root token as every other server here.
 func startVault(t *testing.T) server {
 	t.Helper()
-	address := freeAddress(t)
+	address := daemon.AddressForTest(t)
 	var log daemon.Log
 	cmd := exec.Command(program(t, "vault"), "server", "-dev", "-dev-no-store-token", "-dev-root-token-id="+rootToken, "-dev-listen-address="+address)
 	cmd.Env, cmd.Stdout, cmd.Stderr = environment(t.TempDir()), &log, &log
@@ -67,13 +67,6 @@ func connect(t *testing.T, url, token string) server {
 	c := daemon.NewClient(url, token)
 	t.Cleanup(c.CloseIdle)
 	return server{t, c}
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	address, err := daemon.ReserveAddress()
-	must(t, err)
-	return address
 }
 
 // as returns the same server with another token.

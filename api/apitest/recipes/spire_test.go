@@ -240,7 +240,7 @@ func TestSPIREAndSOPS(t *testing.T) {
 		t.Parallel()
 		r := report(t, "spire-server and sops", "-")
 		r.version = needPrograms(t, "spire-server") + ", " + needPrograms(t, "sops")
-		start(t).script("spire", "FREE_ADDRESS="+freeAddress(t))
+		start(t).script("spire", "FREE_ADDRESS="+daemon.AddressForTest(t))
 	})
 }
 

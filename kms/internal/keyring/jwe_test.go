@@ -129,7 +129,7 @@ func TestRSAEncryption(t *testing.T) {
 			t.Errorf("%s: %q, %v", enc, got, err)
 		}
 		e, err := jose.ParseEncrypted(token)
-		if err != nil || e.Header.Cty != "JWT" || e.Header.KID != v.KID || strings.Contains(string(e.Header.Raw), "zip") {
+		if err != nil || e.Header.Cty != "JWT" || e.Header.KID != v.KID || strings.Contains(string(e.Header.Raw), `"zip"`) {
 			t.Errorf("%s: %v", e.Header.Raw, err)
 		}
 	}

@@ -35,7 +35,9 @@ func TestStateRollbackDropsLease(t *testing.T) {
 	if !servesFrom(snapshot()) {
 		t.Fatal("the lease ended though the state stayed the same")
 	}
+	newest := snapshot()
 	if servesFrom(old) {
 		t.Error("the lease is still valid after the state rolled back")
 	}
+	servesFrom(newest)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
@@ -24,14 +25,7 @@ import (
 // revoke.
 func TestNoOpRevocationNeedsConfirmedLeadership(t *testing.T) {
 	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	address := daemon.AddressForTest(t)
 	// Simulate a second member that is down, with a listener that closes every connection.
 	peer, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
