@@ -13,12 +13,12 @@ import (
 // The older release of these tests is this build, held at the level before rate limits could count
 // items. The next release is this build as it is.
 const (
-	currentLevel = 6
+	olderLevel   = 6
 	itemsLevel   = 7
-	nextLevel    = int64(state.Level)
+	currentLevel = int64(state.Level)
 )
 
-func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, currentLevel) }
+func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, olderLevel) }
 
 const tooOld = "this build is too old for the cluster"
 
@@ -34,7 +34,7 @@ func TestRollingUpgrade(t *testing.T) {
 	limit := func(n *apitest.Node, items bool) apitest.Reply {
 		return n.DoRetrying("POST", "sys/quotas/rate-limit/all", root, object{"rate": 1e9, "count_items": items})
 	}
-	if got := levels(t, c.Nodes[0]); got["cluster"] != currentLevel || got["n1"] != currentLevel || got["n3"] != currentLevel {
+	if got := levels(t, c.Nodes[0]); got["cluster"] != olderLevel || got["n1"] != olderLevel || got["n3"] != olderLevel {
 		t.Errorf("levels at first: %v", got)
 	}
 	wantStatus(t, limit(c.Nodes[2], false), 204)
@@ -51,7 +51,7 @@ func TestRollingUpgrade(t *testing.T) {
 		old := c.Nodes[i+1]
 		for _, upgraded := range c.Nodes[:i+1] {
 			r := wantError(t, limit(upgraded, true), 400, "cluster_level")
-			wantText(t, r, fmt.Sprintf("feature level %d of the cluster, which is at %d", itemsLevel, currentLevel))
+			wantText(t, r, fmt.Sprintf("feature level %d of the cluster, which is at %d", itemsLevel, olderLevel))
 			wantText(t, r, "node "+old.ID()+" (version ")
 		}
 		wantStatus(t, limit(old, false), 204) // a node with the old build can still set a rate limit
@@ -63,11 +63,11 @@ func TestRollingUpgrade(t *testing.T) {
 		load.awaitCalls(30)
 		wantError(t, limit(c.Nodes[1], true), 400, "cluster_level")
 	}
-	if got := levels(t, c.Nodes[2]); got["cluster"] != currentLevel || got["n1"] != nextLevel || got["n3"] != currentLevel {
+	if got := levels(t, c.Nodes[2]); got["cluster"] != olderLevel || got["n1"] != currentLevel || got["n3"] != olderLevel {
 		t.Errorf("levels of a mixed cluster: %v", got)
 	}
 	upgrade(c.Nodes[2], next)
-	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == nextLevel })
+	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == currentLevel })
 	for _, n := range c.Nodes {
 		wantStatus(t, limit(n, true), 204)
 	}
@@ -79,7 +79,7 @@ func TestRollingUpgrade(t *testing.T) {
 	back := c.Nodes[2]
 	back.Stop()
 	back.RunWith("")
-	if said := back.StartRefused(); !strings.Contains(said, tooOld) || !strings.Contains(said, fmt.Sprint("feature level ", nextLevel)) {
+	if said := back.StartRefused(); !strings.Contains(said, tooOld) || !strings.Contains(said, fmt.Sprint("feature level ", currentLevel)) {
 		t.Errorf("the older release, on data of the next: %s", said)
 	}
 	back.RunWith(next)
@@ -90,7 +90,7 @@ func TestRollingUpgrade(t *testing.T) {
 	stranger.Start()
 	token := c.JoinToken("n4", true)
 	leader := c.Leader()
-	wantText(t, wantError(t, requestJoin(stranger, leader, token), 400, "cluster_level"), fmt.Sprint("node n4 knows levels up to ", currentLevel))
+	wantText(t, wantError(t, requestJoin(stranger, leader, token), 400, "cluster_level"), fmt.Sprint("node n4 knows levels up to ", olderLevel))
 	stranger.Stop()
 	stranger.RunWith(next)
 	stranger.Start()
@@ -114,7 +114,7 @@ func TestStandaloneNodeUpgrade(t *testing.T) {
 	n.Unseal()
 	// This request needs the new feature level, and waits until the node has raised it.
 	wantStatus(t, n.Post("sys/quotas/rate-limit/all", n.Root(), object{"rate": 1e8, "count_items": true}), 204)
-	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != nextLevel {
+	if h := n.Get("sys/health", ""); number(t, h, "feature_level") != currentLevel {
 		t.Errorf("health: %s", h)
 	}
 	n.Stop()
