@@ -7,7 +7,7 @@ import (
 )
 
 // Every node signs, verifies, encrypts, decrypts and accepts writes. A write acknowledged by one
-// node is visible on the others.
+// node is visible on the others, and they go on when the leader is killed.
 func TestEveryNodeOfAClusterServes(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
@@ -35,5 +35,16 @@ func TestEveryNodeOfAClusterServes(t *testing.T) {
 		for _, other := range c.Nodes {
 			wantError(t, other.Get("auth/token/lookup-self", token), 403, "invalid_token")
 		}
+	}
+
+	lost := c.Leader()
+	lost.Kill()
+	for _, n := range c.Followers() {
+		n.Must("transit/keys/web"+lost.ID()+"/rotate", nil)
+	}
+	lost.Start()
+	c.Unseal(lost)
+	if r := lost.Must("transit/sign/web"+lost.ID(), object{"input": "aGk="}); number(t, r, "data", "key_version") != 3 {
+		t.Errorf("the former leader missed a rotation: %s", r)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
@@ -15,7 +14,7 @@ import (
 const (
 	olderLevel   = 6
 	itemsLevel   = 7
-	currentLevel = int64(state.Level)
+	currentLevel = 7
 )
 
 func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, olderLevel) }

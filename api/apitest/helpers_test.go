@@ -38,8 +38,8 @@ const (
 	needsProcesses = "starts many processes"
 )
 
-// skipIfShort skips a slow test under -short. Only the quick single-node tests and two cluster
-// tests run in that mode.
+// skipIfShort skips a slow test under -short. That mode runs the quick tests of a single node, one
+// failover, one kill under load and one opening of old data.
 func skipIfShort(t *testing.T, reason string) {
 	t.Helper()
 	if testing.Short() {

@@ -23,11 +23,12 @@ import (
 // survive, with the same public keys. In-flight writes must be atomic. Every returned signature
 // must have an audit record.
 func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
-	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	rounds := 6
 	if long() {
 		rounds = 50
+	} else if testing.Short() {
+		rounds = 2
 	}
 	n := apitest.New(t)
 	done := map[string]int{} // operation name → number of acknowledged requests

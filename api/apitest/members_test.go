@@ -84,6 +84,7 @@ func wantTwoRecords(t *testing.T, operation string, asker, leader *apitest.Node)
 
 // Leadership is transferred to the requested node, and never to one that cannot serve.
 func TestLeadershipIsTransferred(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader, f, root := c.Leader(), c.Followers(), c.Nodes[0].Root()

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -86,7 +85,6 @@ type recordedExchange struct {
 // The current build opens data from earlier releases, returns the same responses and accepts new
 // writes.
 func TestDataOfEarlierReleases(t *testing.T) {
-	skipIfShort(t, needsProcesses)
 	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join("testdata", "releases", "v*", "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
@@ -95,14 +93,15 @@ func TestDataOfEarlierReleases(t *testing.T) {
 	for _, archive := range archives {
 		name := filepath.Base(filepath.Dir(archive)) + "/" + strings.TrimSuffix(filepath.Base(archive), ".tar.gz")
 		t.Run(name, func(t *testing.T) {
+			if name != "v0.4.0/snapshot" {
+				skipIfShort(t, needsProcesses)
+			}
 			t.Parallel()
 			dir := filepath.Join(t.TempDir(), "release")
 			unpack(t, archive, dir)
 			m := readManifest(t, dir)
 			checkSnapshot(t, m, dir)
-			segments, _ := filepath.Glob(filepath.Join(dir, "audit", "audit*.log*"))
-			log, err := exec.Command("gzip", append([]string{"-cdf"}, segments...)...).Output()
-			must(t, err)
+			log := auditFiles(t, filepath.Join(dir, "audit"))
 			n := m.adopt(t, dir, time.Time{})
 			wantStatus(t, n.Get("transit/keys/ecdsa-p256", n.Root()), 503)
 			n.Unseal()

@@ -2,6 +2,7 @@ package apitest_test
 
 import (
 	"archive/tar"
+	"bytes"
 	"compress/gzip"
 	"errors"
 	"io"
@@ -46,4 +47,19 @@ func unpack(t *testing.T, archive, dir string) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// auditFiles returns the files of an audit log in order, uncompressed.
+func auditFiles(t *testing.T, dir string) (text []byte) {
+	t.Helper()
+	segments, _ := filepath.Glob(filepath.Join(dir, "audit*.log*"))
+	for _, name := range segments {
+		content := readFile(t, name)
+		if z, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
+			content, err = io.ReadAll(z)
+			must(t, err)
+		}
+		text = append(text, content...)
+	}
+	return text
 }

@@ -10,6 +10,7 @@ import (
 
 // All nodes create the same key at once. One key results, and it decrypts every ciphertext.
 func TestUpsertsThroughAllNodesMakeOneKey(t *testing.T) {
+	skipIfShort(t, needsCluster)
 	t.Parallel()
 	c := apitest.NewCluster(t, 3)
 	leader := c.Leader()

@@ -30,9 +30,6 @@ func (p *page) reloadUntil(texts ...string) {
 
 // One of three nodes is sealed, then stopped, and then the majority is lost.
 func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a cluster")
-	}
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
 	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
