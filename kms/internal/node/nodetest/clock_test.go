@@ -48,8 +48,9 @@ func TestNothingIsDestroyedByAClockThatJumped(t *testing.T) {
 	// Serve again as after an unseal, from a state whose time has just leapt.
 	leapt := state.New()
 	leapt.Time, leapt.Leapt = time.Now().UnixNano(), time.Now().UnixNano()
-	n.Core.Store.Leases().StopServing()
-	if err := n.Core.Proposer.StartServing(t.Context(), &replica.View{State: leapt}, n.Core.Proposer.Barrier()); err != nil {
+	bar := n.Core.Proposer.Barrier()
+	n.Core.Proposer.EndServing()
+	if err := n.Core.Proposer.StartServing(t.Context(), &replica.View{State: leapt}, bar); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Delete(ref, &short); err != nil {

@@ -2,6 +2,7 @@ package nodetest
 
 import (
 	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
 // A follower may apply an entry before a stalled leader does. A client can then learn the entry's
@@ -22,23 +23,19 @@ func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	if err := n.Sealing.Seal(n.RootCall("sys/seal")); err != nil {
 		t.Fatal(err)
 	}
-	stalled, resume := make(chan struct{}, 2), make(chan struct{})
-	n.Core.Replica.OnCommand(func(cmd *state.Numbered, _ any) {
-		if state.KindOf(cmd.Command) == state.KindCreateToken {
-			stalled <- struct{}{}
-			<-resume
-		}
+	var stall sync.Mutex
+	n.Core.Replica.OnView(func(_, _ *replica.View) {
+		stall.Lock()
+		defer stall.Unlock()
 	})
 	n.Unseal()
-	made := make(chan error, 2)
-	write := func() {
+	stall.Lock()
+	at := n.Core.Store.LastIndex()
+	made := make(chan error, 1)
+	go func() {
 		_, _, err := n.Auth.CreateToken(t.Context(), n.RootCall("auth/token/create"), auth.TokenRequest{})
 		made <- err
-	}
-	go write()
-	<-stalled
-	at := n.Core.Store.LastIndex()
-	go write()
+	}()
 	for n.Core.Store.LastIndex() == at {
 		time.Sleep(time.Millisecond)
 	}
@@ -49,8 +46,8 @@ func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
 		t.Errorf("not in the log: %v", err)
 	}
-	close(resume)
-	if err := errors.Join(<-made, <-made); err != nil {
+	stall.Unlock()
+	if err := <-made; err != nil {
 		t.Error(err)
 	}
 	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: at + 1}); err != nil {
