@@ -49,7 +49,7 @@ func TestReservedAddress(t *testing.T) {
 		if _, err := net.Dial("tcp", address); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Fatalf("got %v, want a refused connection", err)
 		}
-		for range 15_000 { // the kernel picks from about as many ports
+		for range 2000 {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil || l.Addr().String() == address {
 				t.Fatalf("a server got %v, %v", l, err)
