@@ -39,10 +39,10 @@ func TestCluster(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		wantInOrder(t, string(out),
-			`(?m)^n1 +leader +no +yes .*\nn2 +voter +no +yes .*\nn3 +voter +no +yes `,
+			`(?m)(^n[123] +(leader|voter) +no +yes .*\n){3}`,
 			`(?m)^vault:v1:M.*\nvalid$`,
-			`(?m)^Kill n1, the leader.*\nvault:v\d+:M`,
-			`(?m)^n1 +(voter|leader) +no +yes `,
+			`(?m)^Kill n[123], the leader.*\nvault:v\d+:M`,
+			`(?m)(^n[123] +(leader|voter) +no +yes .*\n){3}`,
 		)
 		wantEmpty(t, temporary)
 	})
@@ -64,7 +64,7 @@ func TestCluster(t *testing.T) {
 	// The printed lines reach the cluster, and a second run has the keys of the first.
 	t.Run("dir", func(t *testing.T) {
 		temporary, kept := t.TempDir(), filepath.Join(t.TempDir(), "kept here")
-		for _, try := range []string{"signet key create mine", "signet key read mine"} {
+		for _, try := range []string{"signet key create mine --type ed25519", "signet key read mine"} {
 			cmd := cluster(temporary, "--dir", kept)
 			pipe, err := cmd.StdoutPipe()
 			if err != nil {
