@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -19,29 +20,31 @@ func TestDiskFull(t *testing.T) {
 	t.Parallel()
 	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
 		t.Run(string(d), func(t *testing.T) {
-			mount := tmpfs(t, "1m")
-			l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit"), Durability: d})
-			mustAppend(t, l, &Record{RequestID: "before"})
-			free := fill(t, mount)
-			acked := fillSlack(t, l)
-			for range 3 {
-				mustRefuse(t, l, unix.ENOSPC)
-			}
-			if size, want := fileSize(t, l), l.journal.file.end.size; size != want {
-				t.Errorf("the file has %d bytes, %d of them acknowledged", size, want)
-			}
-			// The log tries to recover once per probePeriod. Let it try a few times: while the disk
-			// is full, each attempt must fail without writing anything.
-			time.Sleep(3 * probePeriod)
-			mustRefuse(t, l, errFull)
-			if s := l.Stats(); s.Refused < 4 {
-				t.Errorf("stats count %d refused", s.Refused)
-			}
-			free()
-			resumed(t, l, int64(l.Stats().Refused))
-			if n := len(find(readLog(t, logPath(l)), "slack")); n != acked {
-				t.Errorf("%d records acknowledged, %d there", acked, n)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				mount := tmpfs(t, "1m")
+				l := mustOpen(t, Options{Dir: filepath.Join(mount, "audit"), Durability: d})
+				mustAppend(t, l, &Record{RequestID: "before"})
+				free := fill(t, mount)
+				acked := fillSlack(t, l)
+				for range 3 {
+					mustRefuse(t, l, unix.ENOSPC)
+				}
+				if size, want := fileSize(t, l), l.journal.file.end.size; size != want {
+					t.Errorf("the file has %d bytes, %d of them acknowledged", size, want)
+				}
+				// The log tries to recover once per probePeriod. Let it try a few times: while the disk
+				// is full, each attempt must fail without writing anything.
+				time.Sleep(3 * probePeriod)
+				mustRefuse(t, l, errFull)
+				if s := l.Stats(); s.Refused < 4 {
+					t.Errorf("stats count %d refused", s.Refused)
+				}
+				free()
+				resumed(t, l, int64(l.Stats().Refused))
+				if n := len(find(readLog(t, logPath(l)), "slack")); n != acked {
+					t.Errorf("%d records acknowledged, %d there", acked, n)
+				}
+			})
 		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 )
 
 // mustRefuse checks that appends fail for the given reason and that the error contains no path.
@@ -45,20 +46,22 @@ func resumed(t *testing.T, l *Log, refused int64) {
 // when the directory is moved back, and never writes to a new directory at the original path.
 func TestLogDirectoryMovedAway(t *testing.T) {
 	t.Parallel()
-	for _, d := range []Durability{DurabilityOS, DurabilitySync} {
-		l := mustOpen(t, Options{Durability: d})
-		takeAway(t, l)
-		if d == DurabilitySync {
-			eventually(t, "Err says that it is gone", func() bool { return errors.Is(l.Err(), errDirectory) })
+	synctest.Test(t, func(t *testing.T) {
+		for _, d := range []Durability{DurabilityOS, DurabilitySync} {
+			l := mustOpen(t, Options{Durability: d})
+			takeAway(t, l)
+			if d == DurabilitySync {
+				eventually(t, "Err says that it is gone", func() bool { return errors.Is(l.Err(), errDirectory) })
+			}
+			mustRefuse(t, l, errDirectory)
+			must(t, os.Mkdir(logDir(l), 0o700))
+			l.journal.recover()
+			mustRefuse(t, l, errDirectory)
+			must(t, os.Remove(logDir(l)))
+			putBack(t, l)
+			resumed(t, l, 2)
 		}
-		mustRefuse(t, l, errDirectory)
-		must(t, os.Mkdir(logDir(l), 0o700))
-		l.journal.recover()
-		mustRefuse(t, l, errDirectory)
-		must(t, os.Remove(logDir(l)))
-		putBack(t, l)
-		resumed(t, l, 2)
-	}
+	})
 }
 
 // A running log does not recreate its deleted directory. A restart opens a new log.

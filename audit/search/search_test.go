@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
@@ -62,42 +63,44 @@ func sampleLog(t *testing.T, dir string) *audit.Log {
 
 func TestFiltersAndTotals(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	log := sampleLog(t, dir)
-	check := func() {
-		for _, c := range []struct {
-			filter Filter
-			want   string // seqs, requests, items
-		}{
-			{Filter{}, "[1 2 3 4 5 6 7 8 9 10] 15 17"},
-			{Filter{Key: "web"}, "[2 3 4 5 8 9] 1 3"},
-			{Filter{Key: "db"}, "[6] 1 1"},
-			{Filter{Key: "lost"}, "[10] 1 1"},
-			{Filter{Application: "shop", Hashes: []string{"h"}}, "[2 4] 1 1"},
-			{Filter{JTI: "j", KeyVersion: 2}, "[] 0 0"},
-			{Filter{KID: "kid", KIDKey: "web", KIDVersion: 2}, "[2 3] 1 1"},
-			{Filter{Code: "denied"}, "[6 7] 11 11"},
-			{Filter{Outcome: "refused"}, "[2 3 6 7] 14 14"},
-			{Filter{Outcome: "withheld"}, "[5] 1 1"},
-			{Filter{Address: "10.0.0.1"}, "[2 3 4] 1 3"},
-			{Filter{Address: "::ffff:10.9.9.9/104"}, "[2 3 4] 1 3"},
-			{Filter{Address: "2001:db8:0::1"}, "[6] 1 1"},
-			{Filter{Type: "intent"}, "[8 10] 2 2"},
-			{Filter{Type: "chunk"}, "[3 4] 1 3"},
-			{Filter{Operation: "transit/reserve-encryptions"}, "[8 9] 1 1"},
-			{Filter{Operation: "audit/*"}, "[1] 1 1"},
-		} {
-			r := find(t.Context(), t, log, Query{Filter: c.filter, Before: 11})
-			n, err := Count(t.Context(), log, CountQuery{Filter: c.filter, Before: 11})
-			must(t, err)
-			if got := fmt.Sprint(seqs(r.Hits), n.Total.Requests, n.Total.Items); got != c.want {
-				t.Errorf("%+v: %s, want %s", c.filter, got, c.want)
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		log := sampleLog(t, dir)
+		check := func() {
+			for _, c := range []struct {
+				filter Filter
+				want   string // seqs, requests, items
+			}{
+				{Filter{}, "[1 2 3 4 5 6 7 8 9 10] 15 17"},
+				{Filter{Key: "web"}, "[2 3 4 5 8 9] 1 3"},
+				{Filter{Key: "db"}, "[6] 1 1"},
+				{Filter{Key: "lost"}, "[10] 1 1"},
+				{Filter{Application: "shop", Hashes: []string{"h"}}, "[2 4] 1 1"},
+				{Filter{JTI: "j", KeyVersion: 2}, "[] 0 0"},
+				{Filter{KID: "kid", KIDKey: "web", KIDVersion: 2}, "[2 3] 1 1"},
+				{Filter{Code: "denied"}, "[6 7] 11 11"},
+				{Filter{Outcome: "refused"}, "[2 3 6 7] 14 14"},
+				{Filter{Outcome: "withheld"}, "[5] 1 1"},
+				{Filter{Address: "10.0.0.1"}, "[2 3 4] 1 3"},
+				{Filter{Address: "::ffff:10.9.9.9/104"}, "[2 3 4] 1 3"},
+				{Filter{Address: "2001:db8:0::1"}, "[6] 1 1"},
+				{Filter{Type: "intent"}, "[8 10] 2 2"},
+				{Filter{Type: "chunk"}, "[3 4] 1 3"},
+				{Filter{Operation: "transit/reserve-encryptions"}, "[8 9] 1 1"},
+				{Filter{Operation: "audit/*"}, "[1] 1 1"},
+			} {
+				r := find(t.Context(), t, log, Query{Filter: c.filter, Before: 11})
+				n, err := Count(t.Context(), log, CountQuery{Filter: c.filter, Before: 11})
+				must(t, err)
+				if got := fmt.Sprint(seqs(r.Hits), n.Total.Requests, n.Total.Items); got != c.want {
+					t.Errorf("%+v: %s, want %s", c.filter, got, c.want)
+				}
 			}
 		}
-	}
-	check()
-	compressFirst(t, log, dir)
-	check()
+		check()
+		compressFirst(t, log, dir)
+		check()
+	})
 }
 
 func TestLimits(t *testing.T) {
@@ -164,21 +167,23 @@ func TestInvalidQuestions(t *testing.T) {
 
 func TestDeletedOldestSegmentIsMissing(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	log := sampleLog(t, dir)
-	compressFirst(t, log, dir)
-	must(t, os.Remove(filepath.Join(dir, fmt.Sprintf("audit-%020d.log.gz", 1))))
-	for from, want := range map[time.Time]string{{}: "[{1 10 missing}] 1", time.Unix(1, 0): "[{1 10 missing}] 1", time.Now(): "[] 11"} {
-		c, err := Count(t.Context(), log, CountQuery{Filter: Filter{From: from}})
-		must(t, err)
-		for _, p := range []Progress{c.Progress, find(t.Context(), t, log, Query{Filter: Filter{From: from}, NewestFirst: true}).Progress} {
-			var holes []audit.Hole
-			for _, h := range p.Holes {
-				holes = append(holes, h.Hole)
-			}
-			if got := fmt.Sprint(holes, p.Covers.FirstSeq); got != want {
-				t.Errorf("from %s: %s, want %s", from, got, want)
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		log := sampleLog(t, dir)
+		compressFirst(t, log, dir)
+		must(t, os.Remove(filepath.Join(dir, fmt.Sprintf("audit-%020d.log.gz", 1))))
+		for from, want := range map[time.Time]string{{}: "[{1 10 missing}] 1", time.Unix(1, 0): "[{1 10 missing}] 1", time.Now(): "[] 11"} {
+			c, err := Count(t.Context(), log, CountQuery{Filter: Filter{From: from}})
+			must(t, err)
+			for _, p := range []Progress{c.Progress, find(t.Context(), t, log, Query{Filter: Filter{From: from}, NewestFirst: true}).Progress} {
+				var holes []audit.Hole
+				for _, h := range p.Holes {
+					holes = append(holes, h.Hole)
+				}
+				if got := fmt.Sprint(holes, p.Covers.FirstSeq); got != want {
+					t.Errorf("from %s: %s, want %s", from, got, want)
+				}
 			}
 		}
-	}
+	})
 }
