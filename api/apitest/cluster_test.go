@@ -39,7 +39,7 @@ func TestEveryNodeOfAClusterServes(t *testing.T) {
 
 	lost := c.Leader()
 	lost.Kill()
-	for _, n := range c.Followers() {
+	for _, n := range append(c.Followers(), c.Leader()) {
 		n.Must("transit/keys/web"+lost.ID()+"/rotate", nil)
 	}
 	lost.Start()

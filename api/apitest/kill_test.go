@@ -84,7 +84,8 @@ func interrupt(t *testing.T, n *apitest.Node, round int, done map[string]int, ac
 		}
 		wg.Go(workers[i].run)
 	}
-	eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > 100 })
+	// A worker sends its first revocation after some 20 requests.
+	eventually(t, "the clients are at work", func() bool { return acknowledged.Load() > int64(30*len(workers)) })
 	time.Sleep(time.Duration(rand.IntN(200)) * time.Millisecond)
 	act()
 	wg.Wait()
