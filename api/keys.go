@@ -2,7 +2,6 @@ package api
 
 import (
 	"encoding/base64"
-	"encoding/pem"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -14,13 +13,6 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/transit"
 )
-
-// keyResponse is a key description that writes its own JSON. It implements selfEncoding.
-type keyResponse struct{ transit.KeyInfo }
-
-func (k keyResponse) appendData(b []byte) []byte { return k.AppendJSON(b) }
-
-func (k keyResponse) sizeHint() int { return k.JSONSize() }
 
 func readKey(rq *request, _ *nothing) (transit.KeyInfo, error) {
 	r, err := rq.versions()
@@ -148,12 +140,12 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	}
 	out := &wire.KeyExport{Name: k.Name, Type: k.VaultType(), Keys: make(map[string]string, len(k.Versions))}
 	for _, v := range k.Versions {
-		text := publicText(string(k.Type), v.Public)
+		text := transit.PublicText(k.Type, v.Public)
 		switch format {
 		case "der":
 			text = base64.StdEncoding.EncodeToString(v.Public)
 		case "pem":
-			text = publicPEM(v.Public)
+			text = transit.PublicPEM(v.Public)
 		}
 		out.Keys[strconv.Itoa(int(v.Number))] = text
 	}
@@ -172,19 +164,6 @@ func backupKey(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 }
 
-// publicText formats a public key as Vault does. Most types are PEM-encoded SPKI. For ed25519 and
-// ML-DSA it returns the base64 of the raw key.
-func publicText(typ string, spki []byte) string {
-	if bare := transit.BarePublicKey(typ, spki); bare != "" {
-		return bare
-	}
-	return publicPEM(spki)
-}
-
-func publicPEM(spki []byte) string {
-	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))
-}
-
 func wrappingKey(rq *request, _ *nothing) (*wire.WrappingKey, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -192,5 +171,5 @@ func wrappingKey(rq *request, _ *nothing) (*wire.WrappingKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &wire.WrappingKey{PublicKey: publicPEM(v.Public)}, nil
+	return &wire.WrappingKey{PublicKey: transit.PublicPEM(v.Public)}, nil
 }

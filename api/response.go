@@ -11,7 +11,6 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/transit"
 	"github.com/signet-kms/signet/kms/wrapping"
 )
 
@@ -61,12 +60,6 @@ func (rq *request) reply(out any) {
 			return
 		}
 		rq.writeHeader(http.StatusNoContent)
-	case transit.KeyInfo:
-		if rq.route.own { // a Signet-only route, where rq.enveloped may add fields to the response
-			rq.write(status, rq.enveloped(jsontext.Value(v.AppendJSON(nil))))
-			return
-		}
-		rq.send(status, appendEnvelope(keyResponse{v}, rq.origin.RequestID, rq.warnings()))
 	case selfEncoding:
 		rq.send(status, appendEnvelope(v, rq.origin.RequestID, rq.warnings()))
 	case interface{ bareValue() any }:

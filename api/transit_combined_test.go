@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // aesBackup returns Vault's backup of an AES key with the given settings and number of versions, as a
@@ -99,7 +101,7 @@ func TestTokensEncryptedToAPublicOnlyVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	spki, _ := x509.MarshalPKIXPublicKey(&key.PublicKey)
-	c.post("keys/a-public/import", `{"type":"rsa-2048","public_key":%q}`, publicPEM(spki))
+	c.post("keys/a-public/import", `{"type":"rsa-2048","public_key":%q}`, transit.PublicPEM(spki))
 	ask(t, c.s, "POST", "jwt/issuers/acme", `{"issuer":"https://acme.example"}`, 200)
 	const profile = `{"encrypt":{"transit_key":%q,"alg":"RSA-OAEP-256","enc":"A256GCM"}}`
 	ask(t, c.s, "POST", "jwt/issuers/acme/profiles/a", fmt.Sprintf(profile, "a-public"), 200)

@@ -2,6 +2,7 @@ package transit
 
 import (
 	"encoding/base64"
+	"encoding/pem"
 
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/client/wire"
@@ -56,10 +57,10 @@ func (k KeyInfo) VaultType() string {
 	return string(k.Type)
 }
 
-// BarePublicKey returns the standard base64 of the raw key in spki, for the types whose public keys
-// are not shown as PEM: Ed25519 (RFC 8410, section 4) and ML-DSA. For other types it returns "".
-func BarePublicKey(typ string, spki []byte) string {
-	switch t := stored.KeyType(typ); {
+// PublicText formats a public key as Vault does: as PEM, or for Ed25519 (RFC 8410, section 4) and
+// ML-DSA as the standard base64 of the raw key.
+func PublicText(t stored.KeyType, spki []byte) string {
+	switch {
 	case t == stored.Ed25519 && len(spki) > 32:
 		return base64.StdEncoding.EncodeToString(spki[len(spki)-32:])
 	case t.MLDSA():
@@ -67,5 +68,10 @@ func BarePublicKey(typ string, spki []byte) string {
 			return base64.StdEncoding.EncodeToString(k.Bytes())
 		}
 	}
-	return ""
+	return PublicPEM(spki)
+}
+
+// PublicPEM returns a DER SubjectPublicKeyInfo as PEM.
+func PublicPEM(spki []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))
 }

@@ -1,8 +1,6 @@
 package transit
 
 import (
-	"github.com/go-json-experiment/json/jsontext"
-
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
@@ -25,7 +23,7 @@ func KeyListing(mount string) node.Listing {
 			return c.View.KeyNamesAfter(m.UUID, after, limit), nil
 		},
 		Describe: func(c *node.Call, name string) any {
-			return jsontext.Value(summarizeKey(c.View.State, c.View.Key(m.UUID, name)).AppendJSON(nil))
+			return summarizeKey(c.View.State, c.View.Key(m.UUID, name))
 		},
 	}
 }

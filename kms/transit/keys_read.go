@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -14,30 +13,13 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// KeyInfo describes a key and holds no plaintext key material. AppendJSON encodes it as a
-// wire.KeyData.
+// KeyInfo describes a key and holds no plaintext key material. Its JSON is that of wire.KeyData.
 type KeyInfo struct {
 	*stored.Key
 	Versions []*stored.KeyVersion // the requested versions, in ascending order
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does
-}
-
-// SymmetricState returns the "version_states" entry for k.Versions[i], which tells why a symmetric
-// version cannot encrypt. The entry is the version's state, or wire.VersionSpent if an active
-// version has reached its encryption limit. It is "" for other active versions and for asymmetric
-// keys.
-func (k KeyInfo) SymmetricState(i int) string {
-	switch v := k.Versions[i]; {
-	case k.Type.Asymmetric():
-		return ""
-	case v.State != stored.Active:
-		return string(v.State)
-	case v.Encryptions >= stored.MaxEncryptions && v.Exhausted() && !k.Convergent:
-		return wire.VersionSpent
-	}
-	return ""
 }
 
 // VersionRange selects the versions in a KeyInfo. The zero value selects all versions, or only the
