@@ -3,14 +3,44 @@ package ship
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 )
+
+func elasticKind() kind {
+	return kind{name: Elastic, settings: basicSettings + "index", configure: (*Settings).configureElastic, transport: posting((*httpTransport).postElastic)}
+}
+
+func (c *Settings) configureElastic(s *Sink) error {
+	s.Index, s.ECS = c.Index, s.ECS || c.Format == ""
+	err := c.configureHTTP(s, func(u *url.URL) error {
+		if defaultPath(u, "/_bulk"); !strings.HasSuffix(u.Path, "/_bulk") {
+			return settingErrorf("url", "want no path, or one that ends in /_bulk; the index goes in the field index")
+		}
+		return refuseIf(u.Path != "/_bulk" && c.Index == "", "url", "has a path before /_bulk, which does not choose the index; set index")
+	})
+	if c.TokenFile != "" {
+		s.Secret = c.readAPIKey
+	}
+	return errors.Join(err, refuseIf(c.Index != strings.ToLower(c.Index) || strings.ContainsAny(c.Index, `\/*?"<>|,#:%{ `),
+		"index", "want the lower-case name of one index or data stream, without patterns"))
+}
+
+// readAPIKey also accepts id:api_key, as Beats and Logstash do.
+func (c *Settings) readAPIKey() (string, error) {
+	key, err := c.readSecret()
+	if strings.Contains(key, ":") {
+		key = base64.StdEncoding.EncodeToString([]byte(key))
+	}
+	return key, err
+}
 
 // postElastic sends events to the bulk API, which answers 200 even if items fail. A document's id
 // is the digest of its line, so a repeat is a harmless conflict. Node and seq would not do: a new

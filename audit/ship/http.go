@@ -22,6 +22,7 @@ const (
 // httpTransport posts batches, one at a time.
 type httpTransport struct {
 	Sink
+	post    postFunc
 	now     func() time.Time
 	skipped func(event) error // records that an event was replaced
 
@@ -29,6 +30,16 @@ type httpTransport struct {
 	maxBytes int    // size of the records in one request; lowered by a 413 or a timeout
 	suspect  uint64 // seq of the last record that was rejected on its own
 	strikes  int    // how often it was
+}
+
+// postFunc sends one batch. With an error it returns how many leading events were accepted.
+type postFunc func(*httpTransport, context.Context, []event) (int, error)
+
+// posting returns the transport of a kind that sends its batches with post.
+func posting(post postFunc) func(*worker) transport {
+	return func(w *worker) transport {
+		return &httpTransport{Sink: w.Sink, post: post, now: w.shipper.o.Audit.Now, skipped: w.recordRejected, maxBytes: maxBatchBytes}
+	}
 }
 
 // send posts the events. It halves a request that is rejected for its content, so that all records
@@ -40,7 +51,7 @@ func (t *httpTransport) send(ctx context.Context, events []event) (done int, _ e
 	}
 	for done < len(events) {
 		batch, size := t.fit(events[done:min(len(events), done+limit)])
-		accepted, err := t.post(ctx, batch)
+		accepted, err := t.post(t, ctx, batch)
 		if err == nil {
 			done, limit = done+len(batch), min(2*limit, len(events))
 			t.maxBytes = min(t.maxBytes+t.maxBytes/64+1, maxBatchBytes) // the receiver's limit may have been raised
@@ -97,22 +108,14 @@ func (t *httpTransport) replace(ctx context.Context, e event, cause error) error
 	if t.ECS {
 		placeholder.body = toECS(placeholder.body, placeholder)
 	}
-	if _, err := t.post(ctx, []event{placeholder}); err != nil {
+	if _, err := t.post(t, ctx, []event{placeholder}); err != nil {
 		return fmt.Errorf("record %d and its placeholder are rejected: %w", e.seq, err)
 	}
 	return t.skipped(e)
 }
 
-// post sends one batch. With an error it returns how many leading events were accepted.
-func (t *httpTransport) post(ctx context.Context, events []event) (int, error) {
-	switch t.Kind {
-	case Splunk:
-		return 0, t.postSplunk(ctx, events)
-	case Elastic:
-		return t.postElastic(ctx, events)
-	case Loki:
-		return 0, t.postLoki(ctx, events)
-	}
+// postLines sends events as newline-delimited JSON.
+func (t *httpTransport) postLines(ctx context.Context, events []event) (int, error) {
 	_, _, err := t.request(ctx, "application/x-ndjson", "Bearer", appendLines(nil, events))
 	return 0, err
 }

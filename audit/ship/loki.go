@@ -3,17 +3,40 @@ package ship
 import (
 	"bytes"
 	"context"
+	"errors"
 	"maps"
 	"net/http"
+	"net/url"
+	"regexp"
 	"strconv"
 
 	"github.com/go-json-experiment/json"
 )
 
+var lokiLabel = regexp.MustCompile(`^[A-Za-z]\w*$`)
+
+func lokiKind() kind {
+	return kind{name: Loki, settings: basicSettings + "tenant labels", configure: (*Settings).configureLoki, transport: posting((*httpTransport).postLoki)}
+}
+
+func (c *Settings) configureLoki(s *Sink) error {
+	s.Tenant, s.Labels = c.Tenant, c.Labels
+	found := []error{
+		c.configureHTTP(s, func(u *url.URL) error { defaultPath(u, "/loki/api/v1/push"); return nil }),
+		refuseIf(!visibleASCII.MatchString(c.Tenant), "tenant", "want ASCII without spaces"),
+	}
+	for name := range c.Labels {
+		if !lokiLabel.MatchString(name) || name == "node" || name == "restamped" {
+			found = append(found, settingErrorf("labels", "%q is not allowed; use letters, digits and _, but not node or restamped", name))
+		}
+	}
+	return errors.Join(found...)
+}
+
 // postLoki sends events to the push API. Loki refuses entries whose time is outside its limits, as
 // after a long outage. Such a batch is sent again with the current time, in a stream of its own so
 // that it does not move the main stream's limit. The lines keep their true time.
-func (t *httpTransport) postLoki(ctx context.Context, events []event) error {
+func (t *httpTransport) postLoki(ctx context.Context, events []event) (int, error) {
 	reply, err := t.pushLoki(ctx, events, false)
 	for _, phrase := range []string{"too far behind", "timestamp too old", "timestamp too new", "out of order"} {
 		if err != nil && bytes.Contains(reply, []byte(phrase)) {
@@ -21,7 +44,7 @@ func (t *httpTransport) postLoki(ctx context.Context, events []event) error {
 			break
 		}
 	}
-	return err
+	return 0, err
 }
 
 func (t *httpTransport) pushLoki(ctx context.Context, events []event, restamp bool) ([]byte, error) {

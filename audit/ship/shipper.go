@@ -3,6 +3,7 @@ package ship
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -37,7 +38,7 @@ type Shipper struct {
 	closed   sync.Once
 }
 
-// New prepares the sinks. It contacts no receiver.
+// New prepares the sinks. It contacts no receiver. An unknown kind is an error.
 func New(log *audit.Log, o Options) (*Shipper, error) {
 	o.Stdout, o.Audit.Mode = cmp.Or(o.Stdout, os.Stdout), cmp.Or(o.Audit.Mode, 0o600)
 	o.poll, o.flush = cmp.Or(o.poll, 250*time.Millisecond), cmp.Or(o.flush, 2*time.Second)
@@ -53,7 +54,11 @@ func New(log *audit.Log, o Options) (*Shipper, error) {
 	}
 	s := &Shipper{o: o, log: log, dir: dir, stopping: make(chan struct{})}
 	for _, sink := range o.Sinks {
-		s.workers = append(s.workers, newWorker(s, sink.withDefaults()))
+		k, err := findKind(sink.Kind)
+		if err != nil {
+			return nil, errors.Join(err, dir.Close())
+		}
+		s.workers = append(s.workers, newWorker(s, sink.withDefaults(), k))
 	}
 	return s, nil
 }

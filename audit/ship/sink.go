@@ -17,7 +17,7 @@ const (
 	Stdout  = "stdout"
 )
 
-// Sink configures one destination. The caller validates it. It holds no secrets: credentials are
+// Sink is one destination, usually the result of Configure. It holds no secrets: credentials are
 // loaded when they are needed, so they can be replaced without a restart.
 type Sink struct {
 	Kind      string

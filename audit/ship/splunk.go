@@ -4,12 +4,28 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 )
 
+func splunkKind() kind {
+	return kind{name: Splunk, settings: httpSettings + "index", configure: (*Settings).configureSplunk, transport: posting((*httpTransport).postSplunk)}
+}
+
+func (c *Settings) configureSplunk(s *Sink) error {
+	s.Index = c.Index
+	err := c.configureHTTP(s, func(u *url.URL) error {
+		defaultPath(u, "/services/collector/event")
+		return refuseIf(strings.Contains(u.Path, "/collector/raw"),
+			"url", "the raw endpoint would ignore the time and index of records; use /services/collector/event")
+	})
+	return errors.Join(err, refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"))
+}
+
 // postSplunk sends events to the HTTP Event Collector's JSON endpoint.
-func (t *httpTransport) postSplunk(ctx context.Context, events []event) error {
+func (t *httpTransport) postSplunk(ctx context.Context, events []event) (int, error) {
 	var body []byte
 	index := ""
 	if t.Index != "" {
@@ -27,14 +43,14 @@ func (t *httpTransport) postSplunk(ctx context.Context, events []event) error {
 		if err == nil {
 			err = errors.New("the response is not that of an HTTP Event Collector; check the url")
 		}
-		return err
+		return 0, err
 	}
 	if *result.Code == 17 {
-		return errors.New("the response is that of the collector's health check; check the url")
+		return 0, errors.New("the response is that of the collector's health check; check the url")
 	}
 	refusal, ok := errors.AsType[*httpError](err)
 	if !ok {
-		return err // a 2xx can have a code other than 0, which warns of a queue that is filling
+		return 0, err // a 2xx can have a code other than 0, which warns of a queue that is filling
 	}
 	refusal.detail = fmt.Sprintf("HEC code %d", *result.Code)
 	switch *result.Code {
@@ -43,5 +59,5 @@ func (t *httpTransport) postSplunk(ctx context.Context, events []event) error {
 	case 10, 28: // Splunk Enterprise, Splunk Cloud
 		refusal.detail, refusal.setup = "turn off indexer acknowledgment for this token", true
 	}
-	return refusal
+	return 0, refusal
 }

@@ -8,6 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+func stdoutKind() kind {
+	return kind{
+		name: Stdout, settings: commonSettings, exclusive: true,
+		configure: func(*Settings, *Sink) error { return nil },
+		transport: func(w *worker) transport { return &stdoutTransport{file: w.shipper.o.Stdout} },
+	}
+}
+
 // pipeShare is how many bytes may wait in a pipe before the next line is held back.
 const pipeShare = 16 << 10
 

@@ -28,18 +28,6 @@ type transport interface {
 	reset()
 }
 
-func (w *worker) newTransport() transport {
-	switch w.Kind {
-	case Syslog:
-		return &syslogTransport{Sink: w.Sink}
-	case File:
-		return &fileTransport{Sink: w.Sink, log: w.shipper.o.Audit}
-	case Stdout:
-		return &stdoutTransport{file: w.shipper.o.Stdout}
-	}
-	return &httpTransport{Sink: w.Sink, now: w.shipper.o.Audit.Now, skipped: w.recordRejected, maxBytes: maxBatchBytes}
-}
-
 // window delays confirmation by one full period, for receivers that acknowledge nothing.
 type window struct {
 	began   time.Time // start of the current period

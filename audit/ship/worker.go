@@ -37,10 +37,10 @@ type worker struct {
 	savedAt, warnedAt         time.Time
 }
 
-func newWorker(s *Shipper, sink Sink) *worker {
+func newWorker(s *Shipper, sink Sink, k kind) *worker {
 	w := &worker{Sink: sink, shipper: s, logger: s.o.Audit.Logger.With("sink", sink.Name)}
 	w.lost = map[string]*atomic.Uint64{audit.HolePruned: {}, audit.HoleMissing: {}, audit.HoleDamaged: {}, causeRejected: {}}
-	w.transport = w.newTransport()
+	w.transport = k.transport(w)
 	return w
 }
 

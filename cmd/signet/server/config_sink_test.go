@@ -10,8 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
 // In each case ";" ends a line, and the error must name the last line of the case.
@@ -98,69 +96,6 @@ func TestSinkWithoutATypeIsRefused(t *testing.T) {
 		c := &serverConfig{file: filepath.Join(t.TempDir(), "signet.hcl")}
 		if err := errors.Join(os.WriteFile(c.file, []byte("audit {\n"+block+"\n}\n"), 0o600), c.read()); lineOf(err) != 2 {
 			t.Errorf("%s: %v", block, err)
-		}
-	}
-}
-
-func TestSinkCredentialsAsPeopleSaveThem(t *testing.T) {
-	t.Parallel()
-	file := filepath.Join(t.TempDir(), "secret")
-	for content, want := range map[string][2]string{ // as a token and as a password; "" if refused
-		"\ufeffYQ==\r\n":                 {"YQ==", "YQ=="},
-		"\xff\xfea\x00b\x00\r\x00\n\x00": {"ab", "ab"},
-		"\"ab\" \n":                      {"ab", `"ab" `},
-		"Authorization: Splunk ab":       {"ab", "Authorization: Splunk ab"},
-		"Splunk \n":                      {"", "Splunk "},
-		"\u200bab\u00a0\n":               {"ab", "\u200bab\u00a0"},
-		"a b":                            {"", "a b"},
-		"a\nb":                           {},
-		"\n":                             {},
-	} {
-		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		for i, b := range []sinkConfig{{TokenFile: file}, {PasswordFile: file}} {
-			if got, err := b.readSecret(); got != want[i] || (err != nil) != (got == "") {
-				t.Errorf("%q: %q, %v", content, got, err)
-			}
-		}
-	}
-}
-
-func TestElasticKeyAsBeatsWritesIt(t *testing.T) {
-	t.Parallel()
-	b := sinkConfig{Kind: "elastic", TokenFile: filepath.Join(t.TempDir(), "secret")}
-	for _, content := range []string{"id:key\n", "ApiKey aWQ6a2V5\n"} {
-		if err := os.WriteFile(b.TokenFile, []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := b.readSecret(); got != "aWQ6a2V5" {
-			t.Errorf("%q: %q, %v", content, got, err)
-		}
-	}
-}
-
-func TestSinkTargetsAsPeopleTypeThem(t *testing.T) {
-	t.Parallel()
-	home, err := os.UserHomeDir()
-	if err != nil {
-		t.Skip(err)
-	}
-	c := &serverConfig{DataDir: t.TempDir(), Audit: &auditConfig{Path: t.TempDir()}, file: "signet.hcl"}
-	for want, b := range map[string]sinkConfig{
-		"localhost:6514":          {Kind: "syslog", Address: " localhost "},
-		"[::1]:514":               {Kind: "syslog", Address: "[::1]", TLSDisable: true},
-		"http://[::1]:81/in/?a=b": {Kind: "http", URL: "http://[::1]:81/in/?a=b"},
-		"https://localhost/services/collector/event": {Kind: "splunk", URL: "HTTPS://localhost/", TokenFile: "t"},
-		"https://localhost/services/collector":       {Kind: "splunk", URL: "https://localhost/services/collector", TokenFile: "t"},
-		"https://localhost/_bulk?pipeline=p":         {Kind: "elastic", URL: "https://localhost?pipeline=p"},
-		"https://localhost/_bulk":                    {Kind: "elastic", URL: "https://localhost/_bulk/"},
-		"https://localhost/loki/api/v1/push":         {Kind: "loki", URL: "https://localhost/loki/api/v1/push/"},
-		resolvePath(home + "/out"):                   {Kind: "file", Path: "~/out"},
-	} {
-		b.Body = &hclsyntax.Body{}
-		if s, err := c.newSink(&b); err != nil || s.Target != want {
-			t.Errorf("got %q, %v; want %q", s.Target, err, want)
 		}
 	}
 }

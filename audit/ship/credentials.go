@@ -1,0 +1,111 @@
+package ship
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+var visibleASCII = regexp.MustCompile(`^[!-~]*$`)
+
+func (c *Settings) configureTLS(s *Sink, plain bool) error {
+	switch {
+	case plain && c.CACert+c.ClientCert+c.ClientKey+c.ServerName != "":
+		return settingErrorf("tls_disable", "the sink does not use TLS, but has fields for it")
+	case (c.ClientCert == "") != (c.ClientKey == ""):
+		return settingErrorf("tls_client_cert", "and tls_client_key are needed together")
+	case !plain:
+		s.TLS = c.loadTLS
+	}
+	return nil
+}
+
+func (c *Settings) loadTLS() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName}
+	var found []error
+	if c.CACert != "" {
+		config.RootCAs = x509.NewCertPool()
+		if pem, err := savedtext.ReadPEM(c.CACert); err != nil {
+			found = append(found, settingErrorf("tls_ca_cert", "%w", withoutPath(err)))
+		} else if !config.RootCAs.AppendCertsFromPEM(pem) {
+			found = append(found, settingErrorf("tls_ca_cert", "%s holds no certificate in PEM", c.CACert))
+		}
+	}
+	if c.ClientCert != "" {
+		if err := savedtext.AddKeyPair(config, c.ClientCert, c.ClientKey); err != nil {
+			found = append(found, settingErrorf("tls_client_cert", "or tls_client_key: %w", withoutPath(err)))
+		} else if leaf := config.Certificates[0].Leaf; leaf != nil && c.host.Now().After(leaf.NotAfter) {
+			found = append(found, settingErrorf("tls_client_cert", "%s has expired", c.ClientCert))
+		}
+	}
+	return config, errors.Join(found...)
+}
+
+// authScheme matches the start of a header that was saved along with its token.
+var authScheme = regexp.MustCompile(`(?i)^(authorization:\s*)?(bearer|splunk|apikey)(\s+|$)`)
+
+// readSecret returns the sink's token or password. A password loses only its line ending.
+func (c *Settings) readSecret() (string, error) {
+	if c.TokenFile == "" {
+		password, err := readCredential(c.PasswordFile)
+		if err != nil {
+			return "", settingErrorf("password_file", "%w", err)
+		}
+		return password, nil
+	}
+	const wrapping = " \t\u00a0\u200b\"'“”‘’"
+	token, err := readCredential(c.TokenFile)
+	if err != nil {
+		return "", settingErrorf("token_file", "%w", err)
+	}
+	token = strings.Trim(token, wrapping)
+	checked := strings.ReplaceAll(token, " ", "") // with token_header, the file has the header's whole value
+	if c.TokenHeader == "" {
+		token = strings.Trim(authScheme.ReplaceAllString(token, ""), wrapping)
+		checked = token
+	}
+	if checked == "" || !visibleASCII.MatchString(checked) {
+		return "", settingErrorf("token_file", "%s must hold only the token, in ASCII without spaces", c.TokenFile)
+	}
+	return token, nil
+}
+
+// readCredential returns the one line of a private file. Its group may read it, as with a
+// Kubernetes secret under fsGroup.
+func readCredential(path string) (string, error) {
+	switch info, err := os.Stat(path); {
+	case err != nil:
+		return "", withoutPath(err)
+	case !info.Mode().IsRegular() || info.Size() > 64<<10:
+		return "", fmt.Errorf("%s is not a regular file of at most 64 KiB", path)
+	case info.Mode().Perm()&0o007 != 0:
+		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", path, info.Mode().Perm())
+	}
+	raw, err := os.ReadFile(path)
+	if err == nil {
+		raw, err = savedtext.Decode(raw)
+	}
+	if err != nil {
+		return "", err
+	}
+	line := strings.Trim(string(raw), "\r\n")
+	if line == "" || strings.ContainsAny(line, "\r\n") {
+		return "", fmt.Errorf("%s must have exactly one line", path)
+	}
+	return line, nil
+}
+
+// withoutPath drops the file name from err. It may be the secret itself, pasted into the field.
+func withoutPath(err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%w; want the path of a readable file", pathErr.Err)
+	}
+	return err
+}
