@@ -89,7 +89,7 @@ func (b *bench) findBinaries(signetBinary, libcryptoBinary string) (err error) {
 		return fmt.Errorf("%s does not print Signet's version", signetBinary)
 	}
 	// A libcrypto build falls back to Go if it finds no OpenSSL.
-	if b.OpenSSLVersion = find(`"rsa": "libcrypto (.*)"`, exec.Command(libcryptoBinary, "version", "-o", "json")); b.OpenSSLVersion != "" {
+	if b.OpenSSLVersion = find(`"rsa": "libcrypto \((.*)\)"`, exec.Command(libcryptoBinary, "version", "-o", "json")); b.OpenSSLVersion != "" {
 		b.binaries[libcrypto] = libcryptoBinary
 	}
 	version := exec.Command("vault", "version")
