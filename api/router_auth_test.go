@@ -12,6 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -21,11 +23,11 @@ type guestMethod struct{ logins *auth.Service }
 
 func (guestMethod) Type() string { return "guest" }
 
-func (guestMethod) Role(_ *kms.Call, m *stored.Mount, name string) (*auth.Role, state.Basis) {
+func (guestMethod) Role(_ *kms.Call, m *mounts.Mount, name string) (*auth.Role, stored.Basis) {
 	if name != "web" {
-		return nil, state.Basis{}
+		return nil, stored.Basis{}
 	}
-	return &auth.Role{Name: m.RoleName(name)}, state.Basis{}
+	return &auth.Role{Name: m.RoleName(name)}, stored.Basis{}
 }
 
 type guestLogin struct {
@@ -33,12 +35,12 @@ type guestLogin struct {
 }
 
 func (g guestMethod) login(ctx context.Context, c *kms.Call, in guestLogin) (kms.Token, auth.TokenInfo, error) {
-	return g.logins.Login(ctx, c, g, strings.TrimSuffix(c.Path, "/login"), func(m *stored.Mount) (*auth.Login, error) {
+	return g.logins.Login(ctx, c, g, strings.TrimSuffix(c.Path, "/login"), func(m *mounts.Mount) (*auth.Login, error) {
 		r, _ := g.Role(c, m, in.Role)
 		if r == nil {
 			return nil, errs.InvalidCredentials
 		}
-		return &auth.Login{Role: *r, Command: func(t stored.Token, _ bool) state.Command { return &state.CreateToken{Token: t} }}, nil
+		return &auth.Login{Role: *r, Command: func(t authstate.Token, _ bool) state.Command { return &authstate.CreateToken{Token: t} }}, nil
 	})
 }
 

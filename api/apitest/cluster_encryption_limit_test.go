@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // The nodes of this test count each encryption half a million times, so that it can reach the limits.
 const (
 	encryptionWeight = 1 << 19
-	encryptionLimit  = stored.MaxEncryptions / encryptionWeight
-	rotateThreshold  = stored.RotateEncryptions / encryptionWeight
+	encryptionLimit  = keystate.MaxEncryptions / encryptionWeight
+	rotateThreshold  = keystate.RotateEncryptions / encryptionWeight
 	encryptionBlock  = 32
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/kms/backup"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/logentry"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -122,7 +122,7 @@ func (h *holder) wantNothing(t *testing.T, nodes ...*apitest.Node) {
 
 // privateKeys returns how many private keys in st the holder can decrypt.
 func (h *holder) privateKeys(st *state.State) (count int) {
-	try := func(v *stored.KeyVersion) {
+	try := func(v *keystate.KeyVersion) {
 		if v == nil {
 			return
 		}
@@ -130,7 +130,7 @@ func (h *holder) privateKeys(st *state.State) (count int) {
 			count++
 		}
 	}
-	st.Keys(func(k *stored.Key) { st.EachVersion(k, try) })
+	st.Keys(func(k *keystate.Key) { st.EachVersion(k, try) })
 	for _, m := range st.Mounts().All() {
 		try(st.WrappingKey(m.UUID))
 	}

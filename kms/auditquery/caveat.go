@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -95,7 +96,7 @@ func (f *fanout) checkMount() {
 // checkHashes accounts for a destroyed issuer, whose hashes depended on an id that is gone.
 func (f *fanout) checkHashes() {
 	v := f.call.View
-	if len(f.filter.Hashes) == 0 || f.filter.Mount != "" && f.filter.Mount+"/" != state.IssuerMount {
+	if len(f.filter.Hashes) == 0 || f.filter.Mount != "" && f.filter.Mount+"/" != mounts.IssuerMount {
 		return
 	}
 	for _, m := range v.Mounts().All() {
@@ -122,12 +123,12 @@ func resolveKID(c *node.Call, filter *search.Filter) int {
 	if filter.KID == "" {
 		return 0
 	}
-	var found []*stored.KeyVersion
-	c.View.Keys(func(k *stored.Key) {
+	var found []*keystate.KeyVersion
+	c.View.Keys(func(k *keystate.Key) {
 		if filter.Key != "" && filter.Key != k.Name {
 			return
 		}
-		c.View.EachVersion(k, func(v *stored.KeyVersion) {
+		c.View.EachVersion(k, func(v *keystate.KeyVersion) {
 			if v.KID == filter.KID {
 				found = append(found, v)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
 // maxClaimValue bounds the memory of claimSpellings, in bytes of its input.
@@ -56,7 +56,7 @@ func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 		return true
 	}
 	var names []string
-	c.View.Profiles(issuer, func(p *stored.Profile) {
+	c.View.Profiles(issuer, func(p *issuerstate.Profile) {
 		var profile struct {
 			Clear []string `json:"audit_claims"`
 		}

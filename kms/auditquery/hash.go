@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // The rate of sys/audit-hash on one node. All callers share it, because a limit for each token
@@ -182,11 +182,11 @@ func ownersOf(c *node.Call, path, key string) (owners []hashOwner, _ error) {
 // mountsOfKey returns the mounts that may have had a key at a path, or else the mount that is there.
 // Records outlive their keys and mounts, and a mount that was moved may have had any path. An empty
 // path stands for all paths, but only one mount may have the key now.
-func mountsOfKey(c *node.Call, path, key string) ([]*stored.Mount, error) {
+func mountsOfKey(c *node.Call, path, key string) ([]*mounts.Mount, error) {
 	if n := len(mountsWith(c, key)); path == "" && n > 1 {
 		return nil, badRequest("%d mounts have a key with this name, each with other hashes; name the mount", n)
 	}
-	var there, others []*stored.Mount
+	var there, others []*mounts.Mount
 	for _, m := range c.View.Mounts().All() {
 		switch {
 		case !hasHad(c, m, key):
@@ -198,18 +198,18 @@ func mountsOfKey(c *node.Call, path, key string) ([]*stored.Mount, error) {
 	}
 	current := c.View.Mount(cmp.Or(path, "transit") + "/")
 	if len(there)+len(others) == 0 && current != nil {
-		return []*stored.Mount{current}, nil
+		return []*mounts.Mount{current}, nil
 	}
 	if len(there) > 1 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%d mounts at this path have had a key with this name; the hashes are those of all", len(there)))
 	}
-	left := func(m *stored.Mount) int64 {
+	left := func(m *mounts.Mount) int64 {
 		if m == current {
 			return math.MaxInt64
 		}
 		return cmp.Or(m.Deleted, m.Enabled)
 	}
-	slices.SortStableFunc(there, func(a, b *stored.Mount) int { return cmp.Compare(left(b), left(a)) })
+	slices.SortStableFunc(there, func(a, b *mounts.Mount) int { return cmp.Compare(left(b), left(a)) })
 	return append(there, others...), nil
 }
 

@@ -9,7 +9,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -39,13 +41,13 @@ func (s *Service) Inventory(_ context.Context, c *node.Call, rawQuery string) (o
 
 func inventory(st *state.State, now time.Time) wire.AuditInventory {
 	out := wire.AuditInventory{Time: now}
-	check := func(name, kind string, step schedule.Step, due int64) {
+	check := func(name, kind string, step state.Step, due int64) {
 		if due > 0 && now.Sub(timeOf(due)) > rotationGrace {
 			out.LateRotations = append(out.LateRotations, wire.AuditLateRotation{Name: name, Kind: kind, Step: string(step), Due: timeOf(due)})
 		}
 	}
 	displaced := displacedNames(st)
-	st.Keys(func(k *stored.Key) {
+	st.Keys(func(k *keystate.Key) {
 		kind, issuer := "transit", st.Issuer(k.Issuer)
 		if issuer != nil {
 			kind = "issuer"
@@ -57,7 +59,7 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 				key.Moved, others = timeOf(m.Enabled), others-1
 				switch m.MovedFrom {
 				case m.Path:
-				case state.IssuerMount:
+				case mounts.IssuerMount:
 					key.FormerName = k.Name
 				default:
 					key.FormerName = m.MovedFrom + k.Name
@@ -70,7 +72,7 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 		}
 	})
 	if r := st.RotationNow(); !r.Disabled && r.Interval > 0 {
-		check("barrier", "barrier", schedule.StepRotate, st.TermSince+r.Interval)
+		check("barrier", "barrier", state.StepRotate, st.TermSince+r.Interval)
 	}
 	for _, accessor := range st.Accessors() {
 		if t := st.TokenByAccessor(accessor); t != nil && t.Root() && !t.Expired(now.UnixNano()) {
@@ -85,12 +87,12 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 // displacedNames counts, by name, the keys that were moved, deleted or destroyed.
 func displacedNames(st *state.State) map[string]int {
 	names := map[string]int{}
-	st.Keys(func(k *stored.Key) {
+	st.Keys(func(k *keystate.Key) {
 		if m := st.Mounts().Find(k.Mount); k.Deleted != 0 || m == nil || movedSince(m, k.Created) {
 			names[k.Name]++
 		}
 	})
-	st.Trees.Tombstones.Root().Walk(func(_ []byte, t *stored.Tombstone) bool {
+	st.TombstoneTree.Root().Walk(func(_ []byte, t *keystate.Tombstone) bool {
 		names[t.Name]++
 		return false
 	})
@@ -99,9 +101,9 @@ func displacedNames(st *state.State) map[string]int {
 
 // nextStep returns when the signing version should be replaced, in Unix nanoseconds, or 0 if the key
 // has no rule. Unlike the scheduler, it makes no allowance for a restore or a cancelled rotation.
-func nextStep(st *state.State, k *stored.Key, issuer *stored.Issuer) (step schedule.Step, due int64) {
-	if latest := st.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == stored.Pending {
-		return schedule.StepActivate, latest.ActiveAt
+func nextStep(st *state.State, k *keystate.Key, issuer *issuerstate.Issuer) (step state.Step, due int64) {
+	if latest := st.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == keystate.Pending {
+		return state.StepActivate, latest.ActiveAt
 	}
 	period := k.AutoRotate
 	if issuer != nil {
@@ -110,7 +112,7 @@ func nextStep(st *state.State, k *stored.Key, issuer *stored.Issuer) (step sched
 	if signer := st.Version(k.Mount, k.Name, k.SignerNumber()); signer != nil && period != 0 {
 		due = max(signer.Created, signer.Activated) + stored.Nanos(period)
 	}
-	return schedule.StepRotate, due
+	return state.StepRotate, due
 }
 
 func timeOf(nanos int64) time.Time {

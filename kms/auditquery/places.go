@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // place is a request in progress.
@@ -31,7 +31,7 @@ func placeOf(c *node.Call, follows bool) place {
 // familyOf names the tokens that the holder of t may be able to make more of: those of its
 // application or role, or the descendants of its first ancestor. Root tokens are no ancestors here,
 // or most tokens would be one family.
-func familyOf(c *node.Call, t *stored.Token) string {
+func familyOf(c *node.Call, t *authstate.Token) string {
 	for len(t.Parent) > 0 {
 		parent := c.View.Token(t.Parent)
 		if parent == nil || parent.Root() {
@@ -43,7 +43,7 @@ func familyOf(c *node.Call, t *stored.Token) string {
 	case t.Application != "":
 		return "application " + t.Application
 	case t.FromLogin():
-		return "role " + strings.TrimSuffix(t.Path, "login") + t.Meta[stored.LoginRole]
+		return "role " + strings.TrimSuffix(t.Path, "login") + t.Meta[authstate.LoginRole]
 	case t.Role != "" && len(t.Parent) == 0:
 		return "token role " + t.Role
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func searchCall(n *kmstest.Node, token string) *node.Call {
@@ -53,10 +53,10 @@ func TestRelatedTokensTakeHalfOfThePlaces(t *testing.T) {
 	for family := range 2 {
 		first, info := n.Token(auth.TokenRequest{Policies: []string{"p"}})
 		second := child(first, "")
-		for _, token := range []string{first, second, child(second, ""), child(second, stored.BatchType)} {
+		for _, token := range []string{first, second, child(second, ""), child(second, authstate.BatchType)} {
 			takePlaces(n, token, true)
 		}
-		_, err := n.AuditQuery.Enter(searchCall(n, child(first, stored.BatchType)), false)
+		_, err := n.AuditQuery.Enter(searchCall(n, child(first, authstate.BatchType)), false)
 		wantError(t, err, errs.RateLimited, "tokens of token "+info.Accessor)
 		if accessors = append(accessors, info.Accessor); family == 0 {
 			out, err := n.AuditQuery.Inventory(t.Context(), n.RootCall("sys/audit/inventory"), "")

@@ -10,8 +10,8 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Operations in audit records.
@@ -129,10 +129,10 @@ func mountsWith(c *node.Call, key string) (paths []string) {
 }
 
 // hasHad reports whether a mount has a key with the given name, or had one that is destroyed.
-func hasHad(c *node.Call, m *stored.Mount, key string) bool {
+func hasHad(c *node.Call, m *mounts.Mount, key string) bool {
 	return c.View.Key(m.UUID, key) != nil || c.View.Tombstone(m.UUID, key) != nil
 }
 
 // movedSince reports whether m was moved or undeleted at or after a time in Unix nanoseconds. The state
 // keeps only the latest of these steps, so before m.Enabled the mount may have had any path.
-func movedSince(m *stored.Mount, nanos int64) bool { return m.MovedFrom != "" && m.Enabled >= nanos }
+func movedSince(m *mounts.Mount, nanos int64) bool { return m.MovedFrom != "" && m.Enabled >= nanos }

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -42,7 +43,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 			return nil, field.ErrSecretName
 		}
 		a.Record.Fields = map[string]string{"application": name}
-		next := stored.Application{Name: name}
+		next := authstate.Application{Name: name}
 		if old != nil {
 			next = *old
 		}
@@ -53,12 +54,12 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		if req.Policies != nil {
 			warnOfPolicies(c, &c.Warnings, next.Policies)
 		}
-		return &state.PutApplication{Application: next, Basis: state.BasedOn(old)}, nil
+		return &authstate.PutApplication{Application: next, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
 }
 
-func applyApplication(r *wire.ApplicationRequest, a *stored.Application) error {
+func applyApplication(r *wire.ApplicationRequest, a *authstate.Application) error {
 	for _, text := range []struct {
 		field string
 		from  wire.String
@@ -124,16 +125,16 @@ func loginPolicies(setting string, names []string) ([]string, error) {
 // updates the reason. The caller needs the update capability. Errors: errs.NotFound, and
 // errs.BadRequest if req.Reason is empty.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
-	return s.setBlocked(ctx, c, "identity/applications/block", &state.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
+	return s.setBlocked(ctx, c, "identity/applications/block", &authstate.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
 }
 
 // UnblockApplication lifts a block, making unexpired tokens valid again. The caller needs the
 // update capability. Errors: errs.NotFound, errs.BadTransition if the application is not blocked.
 func (s *Service) UnblockApplication(ctx context.Context, c *node.Call, name string) error {
-	return s.setBlocked(ctx, c, "identity/applications/unblock", &state.SetApplicationState{Name: name})
+	return s.setBlocked(ctx, c, "identity/applications/unblock", &authstate.SetApplicationState{Name: name})
 }
 
-func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string, cmd *state.SetApplicationState) error {
+func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string, cmd *authstate.SetApplicationState) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {
@@ -168,7 +169,7 @@ func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationDa
 	return out, err
 }
 
-func describeApplication(c *node.Call, a *stored.Application, roles []string) wire.ApplicationData {
+func describeApplication(c *node.Call, a *authstate.Application, roles []string) wire.ApplicationData {
 	return wire.ApplicationData{
 		Name: a.Name, State: a.State(), Owner: a.Owner, Description: a.Description,
 		Policies: a.Policies, Metadata: a.Metadata, Roles: roleLabels(c, roles), Reason: a.Reason,

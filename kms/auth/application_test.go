@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func TestBlockedApplication(t *testing.T) {
@@ -243,7 +243,7 @@ func TestQuotasByApplication(t *testing.T) {
 	// A request with Basic authentication counts once against the application's limit.
 	basic := func() error {
 		c := n.LoginCall("127.0.0.1")
-		c.Path = stored.LoginPath
+		c.Path = authstate.LoginPath
 		err := n.AppRole.AuthenticateApplication(c, ids["b"], secrets["b"])
 		if err == nil {
 			err = n.Core.LimitToken(c)

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // A console session is a child token with its parent's policies. It can do nothing that its parent
@@ -36,13 +36,13 @@ var errNoSession = errs.Errorf(errs.BadRequest, "the caller is not a console ses
 func (s *Service) OpenSession(ctx context.Context, c *node.Call) (credential.Token, *wire.ConsoleSession, error) {
 	op := node.Operation{Name: "sys/console/session/open", Need: policy.Update}
 	// Without the lock, any number of concurrent requests would each see room for one more session.
-	unlock, err := s.node.LockToWrite(ctx, c, op.Name, stored.SessionPath+"/"+c.Token.ID(), op.Need)
+	unlock, err := s.node.LockToWrite(ctx, c, op.Name, authstate.SessionPath+"/"+c.Token.ID(), op.Need)
 	if err != nil {
 		return credential.Token{}, nil, err
 	}
 	defer unlock()
 	token := credential.NewToken(c.View.Cluster.TokenKey)
-	var record stored.Token
+	var record authstate.Token
 	_, err = s.node.Write(ctx, c, op, func(a *gate.Admission) (_ state.Command, err error) {
 		if err := checkSessionParent(c); err != nil {
 			return nil, err
@@ -51,11 +51,11 @@ func (s *Service) OpenSession(ctx context.Context, c *node.Call) (credential.Tok
 			return nil, err
 		}
 		// With its parent's name, the session is the same caller in the audit log.
-		record.Path, record.DisplayName, record.Meta = stored.SessionPath, c.Token.DisplayName, map[string]string{stored.SessionParent: c.Token.Accessor}
+		record.Path, record.DisplayName, record.Meta = authstate.SessionPath, c.Token.DisplayName, map[string]string{authstate.SessionParent: c.Token.Accessor}
 		record.Hash = token.Hash()
-		record.Accessor = stored.AccessorFor(record.Hash, random.Text(8))
+		record.Accessor = authstate.AccessorFor(record.Hash, random.Text(8))
 		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": strings.Join(record.Policies, ", ")}
-		return &state.CreateToken{Token: record}, nil
+		return &authstate.CreateToken{Token: record}, nil
 	})
 	if err == nil {
 		err = s.node.ConfirmSecret(c, "session")
@@ -92,7 +92,7 @@ func (s *Service) RenewSession(ctx context.Context, c *node.Call) (*wire.Console
 	if err != nil {
 		return nil, err
 	}
-	t, ok := result.(*stored.Token)
+	t, ok := result.(*authstate.Token)
 	if !ok { // a repeated request, whose session has ended since
 		return nil, errs.InvalidToken
 	}
@@ -106,12 +106,12 @@ func (s *Service) CloseSession(ctx context.Context, c *node.Call) error {
 		if !c.Token.IsSession() {
 			return nil, errNoSession
 		}
-		return &state.RevokeToken{Hash: c.Token.Hash}, nil
+		return &authstate.RevokeToken{Hash: c.Token.Hash}, nil
 	})
 	return err
 }
 
-func sessionOf(c *node.Call, t *stored.Token) *wire.ConsoleSession {
+func sessionOf(c *node.Call, t *authstate.Token) *wire.ConsoleSession {
 	end := t.Created + int64(min(SessionMaxTTL, LongestTTL(tokenMount(c))))
 	for p := c.View.Token(t.Parent); p != nil; p = c.View.Token(p.Parent) {
 		if p.Expire != 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func TestConcurrentLoginsKeepTheLimitOnSessions(t *testing.T) {
@@ -16,7 +16,7 @@ func TestConcurrentLoginsKeepTheLimitOnSessions(t *testing.T) {
 	token, _ := n.Token(auth.TokenRequest{})
 	var logins sync.WaitGroup
 	for range 200 {
-		c := n.Call(token, "POST", stored.SessionPath)
+		c := n.Call(token, "POST", authstate.SessionPath)
 		logins.Go(func() { _, _, _ = n.Auth.OpenSession(t.Context(), c) })
 	}
 	logins.Wait()

@@ -20,7 +20,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // Login describes credentials that a method has verified.
@@ -32,7 +33,7 @@ type Login struct {
 
 	// Command returns the command that checks the login again in the state machine, activates the
 	// application, and stores t unless it is a batch token.
-	Command func(t stored.Token, batch bool) state.Command
+	Command func(t authstate.Token, batch bool) state.Command
 	// Unchanged takes the command's place in a login that writes nothing. It returns an error if the
 	// role or the credentials are no longer those that were verified, and the login then starts over.
 	Unchanged func(latest *state.State) error
@@ -52,7 +53,7 @@ type Login struct {
 // Only valid credentials can give errs.ApplicationBlocked. If the settings of the role or its
 // application are tightened meanwhile, the error is marked by errs.Stale. Other errors: errs.NoMount,
 // errs.AuditUnavailable, errs.RateLimited and write errors.
-func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path string, verify func(*stored.Mount) (*Login, error)) (credential.Token, TokenInfo, error) {
+func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path string, verify func(*mounts.Mount) (*Login, error)) (credential.Token, TokenInfo, error) {
 	var l *Login
 	m, err := s.Mount(c, method, path)
 	if err = errs.First(s.CheckSpace(), err); err == nil {
@@ -77,7 +78,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	warnOfPolicies(c, &c.Warnings, record.Policies)
 	rec := l.record(c, "auth/"+m.Type+"/login")
 	issued := &record
-	if m.IssuesBatch(l.Role.rules()) {
+	if l.Role.rules().YieldsBatch(m) {
 		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
 	} else {
 		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
@@ -171,7 +172,7 @@ func (s *Service) checkLatest(check func(*state.State) error) error {
 
 // loginToken builds the token for a login: an orphan with the policies of the role and its
 // application.
-func loginToken(c *node.Call, m *stored.Mount, l *Login, token credential.Token) stored.Token {
+func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token) authstate.Token {
 	r, now := &l.Role, c.Now()
 	requested := clock.Seconds(r.TTL)
 	if requested == 0 {
@@ -184,17 +185,17 @@ func loginToken(c *node.Call, m *stored.Mount, l *Login, token credential.Token)
 	}
 	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
 	c.Warnings = append(c.Warnings, warnings...)
-	t := stored.Token{
-		Hash: token.Hash(), Accessor: stored.AccessorFor(token.Hash(), random.Text(8)), Policies: r.rules().LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
+	t := authstate.Token{
+		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.rules().LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
 		DisplayName: loginDisplayName(m), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}
 	maps.Copy(t.Meta, l.Meta)
-	_, t.Meta[stored.LoginRole] = stored.CutRoleName(r.Name)
+	_, t.Meta[authstate.LoginRole] = mounts.CutRoleName(r.Name)
 	return t
 }
 
 // loginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
-func loginDisplayName(m *stored.Mount) string {
+func loginDisplayName(m *mounts.Mount) string {
 	return strings.ReplaceAll(strings.TrimPrefix(m.Name(), "auth/"), "/", "-")
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // loginBatch finishes a login with the batch token that record describes and the audit record rec. It
 // writes only to use up the credentials or to activate the application.
-func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *stored.Mount, l *Login, record stored.Token, rec *audit.Record) (credential.Token, *stored.Token, error) {
+func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *mounts.Mount, l *Login, record authstate.Token, rec *audit.Record) (credential.Token, *authstate.Token, error) {
 	// Make the token first, so that one that is too long consumes no use.
 	token, opened, err := s.node.NewBatchToken(c, &record, l.Role.Name)
 	if l.Role.Uses != 0 {
@@ -34,7 +35,7 @@ func (s *Service) loginBatch(ctx context.Context, c *node.Call, m *stored.Mount,
 }
 
 // recordBatchLogin audits and confirms a login that writes nothing, like [node.Node.Finish].
-func (s *Service) recordBatchLogin(c *node.Call, m *stored.Mount, l *Login, rec *audit.Record) error {
+func (s *Service) recordBatchLogin(c *node.Call, m *mounts.Mount, l *Login, rec *audit.Record) error {
 	began := time.Now()
 	done := *rec
 	done.Type, done.Outcome = audit.TypeRequest, audit.OutcomeOK
@@ -52,7 +53,7 @@ func (s *Service) recordBatchLogin(c *node.Call, m *stored.Mount, l *Login, rec 
 // confirmBatchLogin makes the checks on the latest view that the state machine makes for other logins.
 // If the credentials, the role, the mount or the application is no longer the same, the error is marked
 // by errs.Stale, and the login is evaluated again.
-func (s *Service) confirmBatchLogin(c *node.Call, m *stored.Mount, l *Login) error {
+func (s *Service) confirmBatchLogin(c *node.Call, m *mounts.Mount, l *Login) error {
 	if err := s.node.Confirm(c); err != nil {
 		return err
 	}

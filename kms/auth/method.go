@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -25,7 +25,7 @@ type Method interface {
 
 	// Role returns the role with the given name at the mount m, or nil, and the basis of its stored
 	// record. A renewal follows the limits that the role has now.
-	Role(c *node.Call, m *stored.Mount, name string) (*Role, state.Basis)
+	Role(c *node.Call, m *mounts.Mount, name string) (*Role, stored.Basis)
 }
 
 // Register lets operators enable a method. Call it before the node serves requests.
@@ -51,7 +51,7 @@ func (s *Service) MountAt(ctx context.Context, path string, latest bool) (mount,
 
 // Mount returns the method's mount at path, or errs.NoMount. A method takes path from the call's
 // path, which ties the operation to the policy that allowed it.
-func (s *Service) Mount(c *node.Call, method Method, path string) (*stored.Mount, error) {
+func (s *Service) Mount(c *node.Call, method Method, path string) (*mounts.Mount, error) {
 	if m := c.View.Mounts().At(path + "/"); m != nil && m.Type == method.Type() {
 		c.UsesMount(m)
 		return m, nil
@@ -61,12 +61,12 @@ func (s *Service) Mount(c *node.Call, method Method, path string) (*stored.Mount
 }
 
 // LongestTTL returns the limit that an auth method sets on the lifetime of its tokens.
-func LongestTTL(m *stored.Mount) time.Duration { return cmp.Or(clock.Seconds(m.MaxTTL), MaxTTL) }
+func LongestTTL(m *mounts.Mount) time.Duration { return cmp.Or(clock.Seconds(m.MaxTTL), MaxTTL) }
 
 // defaultTTL returns the lifetime of an auth method's tokens if nothing else sets one.
-func defaultTTL(m *stored.Mount) time.Duration {
+func defaultTTL(m *mounts.Mount) time.Duration {
 	return min(cmp.Or(clock.Seconds(m.DefaultTTL), DefaultTTL), LongestTTL(m))
 }
 
 // tokenMount returns the auth method that creates tokens without a login.
-func tokenMount(c *node.Call) *stored.Mount { return c.View.Mounts().Find(stored.TokenMount) }
+func tokenMount(c *node.Call) *mounts.Mount { return c.View.Mounts().Find(mounts.TokenMount) }

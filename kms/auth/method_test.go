@@ -16,6 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -25,12 +27,12 @@ type guestMethod struct{ n *kmstest.Node }
 
 func (guestMethod) Type() string { return "guest" }
 
-func (guestMethod) Role(c *node.Call, m *stored.Mount, name string) (*auth.Role, state.Basis) {
+func (guestMethod) Role(c *node.Call, m *mounts.Mount, name string) (*auth.Role, stored.Basis) {
 	r := c.View.AppRole(m.RoleName(name))
 	if r == nil {
-		return nil, state.Basis{}
+		return nil, stored.Basis{}
 	}
-	return &auth.Role{Name: r.Name, Application: r.Application, Policies: r.Policies, TTL: r.TTL, MaxTTL: r.MaxTTL}, state.BasedOn(r)
+	return &auth.Role{Name: r.Name, Application: r.Application, Policies: r.Policies, TTL: r.TTL, MaxTTL: r.MaxTTL}, stored.BasedOn(r)
 }
 
 func (g guestMethod) writeRole(path, name string, req auth.RoleRequest) error {
@@ -43,7 +45,7 @@ func (g guestMethod) writeRole(path, name string, req auth.RoleRequest) error {
 		}
 		r := auth.Role{Name: m.RoleName(name)}
 		err = g.n.Auth.ChangeRole(ctx, c, a, m, &r, req)
-		return &state.PutAppRole{Role: stored.AppRole{
+		return &authstate.PutAppRole{Role: authstate.AppRole{
 			Name: r.Name, RoleID: r.Name, NoSecretID: true, Application: r.Application, Policies: r.Policies, TTL: r.TTL, MaxTTL: r.MaxTTL,
 		}}, err
 	})
@@ -52,18 +54,18 @@ func (g guestMethod) writeRole(path, name string, req auth.RoleRequest) error {
 
 func (g guestMethod) login(path, name string) (*node.Call, string, auth.TokenInfo, error) {
 	c := g.n.Begin("POST", path+"/login", "127.0.0.1")
-	token, info, err := g.n.Auth.Login(g.n.T.Context(), c, g, path, func(m *stored.Mount) (*auth.Login, error) {
+	token, info, err := g.n.Auth.Login(g.n.T.Context(), c, g, path, func(m *mounts.Mount) (*auth.Login, error) {
 		r, _ := g.Role(c, m, name)
 		if r == nil {
 			return nil, errs.InvalidCredentials
 		}
 		return &auth.Login{
 			Role: *r, Meta: map[string]string{"door": "front"}, Fields: map[string]string{"door": "front"},
-			Command: func(t stored.Token, batch bool) state.Command {
+			Command: func(t authstate.Token, batch bool) state.Command {
 				if batch {
-					return &state.LoginBatch{Role: r.Name, RoleID: r.Name, Token: t}
+					return &authstate.LoginBatch{Role: r.Name, RoleID: r.Name, Token: t}
 				}
-				return &state.LoginAppRole{Role: r.Name, RoleID: r.Name, Token: t}
+				return &authstate.LoginAppRole{Role: r.Name, RoleID: r.Name, Token: t}
 			},
 			Unchanged: func(*state.State) error { return nil },
 		}, nil

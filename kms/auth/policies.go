@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -42,15 +43,15 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 		if err != nil {
 			return nil, err
 		}
-		if parsed.UsesWrapping() && c.View.Membership.Level < state.VaultLevel { // older nodes would refuse every token with this policy
-			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", state.VaultLevel)
+		if parsed.UsesWrapping() && c.View.Membership.Level < stored.VaultLevel { // older nodes would refuse every token with this policy
+			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", stored.VaultLevel)
 		}
 		if c.View.Membership.Level < asWrittenLevel {
 			if text, err = policyForOlderNodes(c, parsed, text); err != nil {
 				return nil, err
 			}
 		}
-		return &state.PutPolicy{Policy: stored.Policy{Name: name, Text: text}}, nil
+		return &authstate.PutPolicy{Policy: authstate.Policy{Name: name, Text: text}}, nil
 	})
 	return err
 }
@@ -158,7 +159,7 @@ func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) e
 			return nil, err
 		}
 		a.Record.Fields = map[string]string{"policy": name}
-		return &state.DeletePolicy{Name: name}, nil
+		return &authstate.DeletePolicy{Name: name}, nil
 	})
 	return err
 }

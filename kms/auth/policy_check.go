@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // maxCheckedPath limits the length in bytes of a path to check. No real request path is this long.
@@ -186,7 +186,7 @@ func (s *Service) policiesToCheck(c *node.Call, a *gate.Admission, q PolicyCheck
 // tokenToCheck looks up the token that a policy check is about. Callers may check their own token,
 // or one whose policies they may inspect. A caller without sudo gets the same error for a missing
 // token as for a forbidden one.
-func (s *Service) tokenToCheck(c *node.Call, ref TokenRef) (*stored.Token, error) {
+func (s *Service) tokenToCheck(c *node.Call, ref TokenRef) (*authstate.Token, error) {
 	t, err := s.resolve(c, ref)
 	switch {
 	case err == nil && (bytes.Equal(t.Hash, c.Token.Hash) || requireInspect(c, t.Policies)):

@@ -11,14 +11,15 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Role is what the roles of all methods have in common: the settings of the tokens that a login
 // yields. Lifetimes are in seconds, and 0 sets no limit.
 type Role struct {
-	Name        string   // see stored.Mount.RoleName
+	Name        string   // see mounts.Mount.RoleName
 	Application string   // the application that owns the tokens, or ""
 	Policies    []string // as the operator wrote them
 	NoDefault   bool     // the tokens do not get the policy "default"
@@ -42,12 +43,12 @@ type RoleRequest struct {
 // The method stores the role.
 //
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
-func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *stored.Mount, r *Role, req RoleRequest) error {
+func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *mounts.Mount, r *Role, req RoleRequest) error {
 	oldPeriod := r.Period
 	if err := errs.First(r.apply(c, &req), r.checkBatch(c)); err != nil {
 		return err
 	}
-	if r.TokenType == stored.BatchType {
+	if r.TokenType == authstate.BatchType {
 		if err := checkBatchLevel(ctx, s, c); err != nil {
 			return err
 		}
@@ -105,21 +106,21 @@ func (r *Role) apply(c *node.Call, req *RoleRequest) error {
 func (r *Role) checkBatch(c *node.Call) error {
 	const text = "'token_type' cannot be 'batch' or 'default_batch' when set to generate %s"
 	switch {
-	case !stored.NamesBatch(r.TokenType):
+	case !authstate.NamesBatch(r.TokenType):
 	case r.Period != 0:
 		return errs.Errorf(errs.BadRequest, text, "periodic tokens")
 	case r.Uses != 0:
 		return errs.Errorf(errs.BadRequest, text, "tokens with limited use count")
-	case r.TokenType == stored.DefaultBatch:
-		r.TokenType = stored.BatchType
+	case r.TokenType == authstate.DefaultBatch:
+		r.TokenType = authstate.BatchType
 		c.Warnings = append(c.Warnings, "default-batch has no useful meaning; adjusting to batch")
 	}
 	return nil
 }
 
 // rules returns the record with which the state machine decides a login's policies and type of token.
-func (r *Role) rules() *stored.AppRole {
-	return &stored.AppRole{Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType}
+func (r *Role) rules() *authstate.AppRole {
+	return &authstate.AppRole{Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType}
 }
 
 // setTokenType sets a role's token_type, if the request has one.
@@ -128,7 +129,7 @@ func setTokenType(to *string, from wire.String) error {
 	case !from.Set:
 	case from.Value == "" || from.Value == "default":
 		*to = ""
-	case from.Value == stored.ServiceType || from.Value == stored.DefaultService || stored.NamesBatch(from.Value):
+	case from.Value == authstate.ServiceType || from.Value == authstate.DefaultService || authstate.NamesBatch(from.Value):
 		*to = from.Value
 	default:
 		return errs.Errorf(errs.Unsupported, "invalid 'token_type' value %s: use service, batch, default-service or default-batch", stateerr.Quote(gate.Scrub(from.Value)))

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // TokenInfo describes a token without revealing it.
@@ -58,7 +58,7 @@ func (t TokenInfo) Data() *wire.TokenData {
 	return d
 }
 
-func infoOf(t *stored.Token, now int64) TokenInfo {
+func infoOf(t *authstate.Token, now int64) TokenInfo {
 	i := TokenInfo{
 		Accessor: t.Accessor, Batch: t.Batch() != nil, Policies: t.Policies, Meta: t.Meta, DisplayName: t.DisplayName, Path: t.Path,
 		Orphan: len(t.Parent) == 0, Renewable: t.Renewable, Created: time.Unix(0, t.Created).UTC(), TTL: clock.Seconds(t.TTL),
@@ -76,7 +76,7 @@ func infoOf(t *stored.Token, now int64) TokenInfo {
 
 // describe returns a token's details for a response. If this request consumed the token's last use,
 // the remaining uses are reported as -1, because 0 means unlimited.
-func describe(c *node.Call, t *stored.Token) TokenInfo {
+func describe(c *node.Call, t *authstate.Token) TokenInfo {
 	info := infoOf(t, c.Now())
 	if c.LastUse() && t.ID() == c.Token.ID() {
 		info.Uses = -1
@@ -91,14 +91,14 @@ type TokenRef struct {
 	Accessor string
 }
 
-func (s *Service) resolve(c *node.Call, ref TokenRef) (*stored.Token, error) {
+func (s *Service) resolve(c *node.Call, ref TokenRef) (*authstate.Token, error) {
 	return s.resolveAt(c, ref, c.Now())
 }
 
 // resolveAt looks up a token that is valid at the given time, in Unix nanoseconds. With a time of
 // 0, it also finds tokens that have expired or have no uses left.
-func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*stored.Token, error) {
-	var t *stored.Token
+func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*authstate.Token, error) {
+	var t *authstate.Token
 	switch {
 	case ref.Self:
 		t = c.Token

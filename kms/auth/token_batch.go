@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -26,23 +26,23 @@ var (
 
 // wantsBatch reports whether the request yields a batch token. As in Vault, a role's type overrides
 // the request's unless it is only a default. role is nil if the request names none or an unknown one.
-func (r *TokenRequest) wantsBatch(role *stored.TokenRole) bool {
+func (r *TokenRequest) wantsBatch(role *authstate.TokenRole) bool {
 	switch {
 	case role == nil:
-		return r.Role == "" && r.Type == stored.BatchType
-	case role.TokenType == stored.BatchType, role.TokenType == stored.ServiceType:
-		return role.TokenType == stored.BatchType
+		return r.Role == "" && r.Type == authstate.BatchType
+	case role.TokenType == authstate.BatchType, role.TokenType == authstate.ServiceType:
+		return role.TokenType == authstate.BatchType
 	case r.Type == "":
-		return role.TokenType == stored.DefaultBatch
+		return role.TokenType == authstate.DefaultBatch
 	}
-	return r.Type == stored.BatchType
+	return r.Type == authstate.BatchType
 }
 
 // createBatchToken is CreateToken for a batch token. It writes only an audit record, so a request
 // that is repeated under an idempotency key gets another token.
-func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRequest, role *stored.TokenRole) (credential.Token, TokenInfo, error) {
+func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRequest, role *authstate.TokenRole) (credential.Token, TokenInfo, error) {
 	var token credential.Token
-	var opened *stored.Token
+	var opened *authstate.Token
 	err := s.node.Read(c, node.Operation{Name: createTokenOperation, Need: policy.Update}, func(a *gate.Admission) error {
 		if _, _, err := c.Repeated(a); err != nil { // the key was used for a write
 			return err
@@ -90,7 +90,7 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 
 // grantUnchanged returns a check that the caller's policies, the role and the auth method's settings are
 // still those that allowed a new token. For a service token, the state machine checks them.
-func grantUnchanged(c *node.Call, role *stored.TokenRole) func(now *node.Call) error {
+func grantUnchanged(c *node.Call, role *authstate.TokenRole) func(now *node.Call) error {
 	rights, method := c.View.Rights(c.Token), tokenMount(c)
 	return func(now *node.Call) error {
 		if tokenMount(now) != method {
@@ -107,7 +107,7 @@ func grantUnchanged(c *node.Call, role *stored.TokenRole) func(now *node.Call) e
 }
 
 // checkBatch refuses the options that need a stored token.
-func (r *TokenRequest) checkBatch(role *stored.TokenRole) error {
+func (r *TokenRequest) checkBatch(role *authstate.TokenRole) error {
 	const text = "batch tokens cannot have %q set"
 	switch {
 	case r.ExplicitMax != 0:
@@ -124,31 +124,31 @@ func (r *TokenRequest) checkBatch(role *stored.TokenRole) error {
 
 // checkBatchLevel returns errs.ClusterLevel until every node knows batch tokens.
 func checkBatchLevel(ctx context.Context, s *Service, c *node.Call) error {
-	if c.View.Membership.Level >= state.VaultLevel {
+	if c.View.Membership.Level >= stored.VaultLevel {
 		return nil
 	}
-	if err := s.replica.AwaitLevel(ctx, &state.LoginBatch{}); err != nil {
+	if err := s.replica.AwaitLevel(ctx, &authstate.LoginBatch{}); err != nil {
 		return fmt.Errorf("batch tokens are not available yet: %w", err)
 	}
 	// The level has risen since the request began.
-	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need feature level %d of the cluster", state.VaultLevel))
+	return errs.Stale(errs.Errorf(errs.ClusterLevel, "batch tokens need feature level %d of the cluster", stored.VaultLevel))
 }
 
 // noteBatchToken adds a new batch token to the fields of an audit record. The record is the only
 // trace of the token, so it has the expiry too.
-func noteBatchToken(fields map[string]string, t *stored.Token) {
+func noteBatchToken(fields map[string]string, t *authstate.Token) {
 	fields["new_accessor"], fields["new_policies"] = t.Accessor, strings.Join(t.Policies, ", ")
-	fields["token_type"], fields["ttl"] = stored.BatchType, fmt.Sprint(t.TTL)
+	fields["token_type"], fields["ttl"] = authstate.BatchType, fmt.Sprint(t.TTL)
 }
 
 // checkBatchTokenRole refuses a token role whose settings contradict its type.
-func checkBatchTokenRole(ctx context.Context, s *Service, c *node.Call, r *stored.TokenRole) error {
-	if !stored.NamesBatch(r.TokenType) {
+func checkBatchTokenRole(ctx context.Context, s *Service, c *node.Call, r *authstate.TokenRole) error {
+	if !authstate.NamesBatch(r.TokenType) {
 		return nil
 	}
 	var conflict string
 	switch {
-	case r.TokenType == stored.DefaultBatch:
+	case r.TokenType == authstate.DefaultBatch:
 	case !r.Orphan:
 		conflict = "non-orphan tokens"
 	case r.Period != 0:

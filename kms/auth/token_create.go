@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -34,7 +35,7 @@ type TokenRequest struct {
 	Orphan          bool   // create the token without a parent; ignored if Role is set
 	OrphanPath      bool   // the request came through auth/token/create-orphan
 	Role            string // token role named in the path auth/token/create/<role>, if any
-	Type            string // stored.ServiceType or stored.BatchType; "" selects the role's type, or else service
+	Type            string // authstate.ServiceType or authstate.BatchType; "" selects the role's type, or else service
 }
 
 const createTokenOperation = "auth/token/create"
@@ -61,7 +62,7 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		return createBatchToken(ctx, s, c, req, role)
 	}
 	token := credential.NewToken(c.View.Cluster.TokenKey)
-	var record stored.Token
+	var record authstate.Token
 	_, err := s.node.Write(ctx, c, node.Operation{Name: createTokenOperation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		if err := checkCreator(c); err != nil {
 			return nil, err
@@ -81,12 +82,12 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 			return nil, err
 		}
 		record.Hash = token.Hash()
-		record.Accessor = stored.AccessorFor(record.Hash, random.Text(8))
+		record.Accessor = authstate.AccessorFor(record.Hash, random.Text(8))
 		warnOfPolicies(c, &c.Warnings, policies)
 		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": strings.Join(policies, ", ")}
-		cmd := &state.CreateToken{Token: record}
+		cmd := &authstate.CreateToken{Token: record}
 		if role != nil {
-			a.Record.Fields["role"], cmd.Basis = role.Name, state.BasedOn(role)
+			a.Record.Fields["role"], cmd.Basis = role.Name, stored.BasedOn(role)
 		}
 		return cmd, nil
 	})
@@ -113,7 +114,7 @@ func checkCreator(c *node.Call) error {
 // checkSudo rejects the orphan and period options if they need sudo and the caller lacks it. As in
 // Vault, the error is "bad request" rather than "permission denied", since the caller could create
 // a token without those options.
-func (r *TokenRequest) checkSudo(c *node.Call, role *stored.TokenRole) error {
+func (r *TokenRequest) checkSudo(c *node.Call, role *authstate.TokenRole) error {
 	switch {
 	case maySudo(c):
 	case r.Orphan && !r.OrphanPath && role == nil:
@@ -126,7 +127,7 @@ func (r *TokenRequest) checkSudo(c *node.Call, role *stored.TokenRole) error {
 
 // applyRole merges a role's settings into the request. The role decides whether the token is an
 // orphan. If the role and the request both set a limit, the lower value applies.
-func (r *TokenRequest) applyRole(role *stored.TokenRole) (warnings []string) {
+func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) {
 	if role == nil {
 		return nil
 	}
@@ -183,16 +184,16 @@ func (r *TokenRequest) check(policies []string) error {
 }
 
 // newTokenRecord describes a new token, except for its hash and accessor.
-func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, policies []string) (stored.Token, error) {
+func newTokenRecord(c *node.Call, req *TokenRequest, role *authstate.TokenRole, policies []string) (authstate.Token, error) {
 	if err := req.check(policies); err != nil {
-		return stored.Token{}, err
+		return authstate.Token{}, err
 	}
 	ttl, period, explicit, err := lifetime(c, req, slices.Contains(policies, policy.RootName))
 	if err != nil {
-		return stored.Token{}, err
+		return authstate.Token{}, err
 	}
 	now := c.Now()
-	t := stored.Token{
+	t := authstate.Token{
 		Policies: policies, Meta: req.Meta, Path: "auth/token/create",
 		DisplayName: displayName(req.DisplayName), Created: now, TTL: int64(ttl / time.Second), Renewable: !req.NotRenewable && ttl != 0,
 		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
@@ -218,7 +219,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *stored.TokenRole, pol
 	if !req.Orphan {
 		t.Parent = c.Token.Hash
 		if generation(c) >= maxGenerations {
-			return stored.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
+			return authstate.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
 		}
 	}
 	return t, nil

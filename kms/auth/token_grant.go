@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // grantable returns the sorted policies for a new token, or an error if the caller may not grant
@@ -19,9 +19,9 @@ import (
 //   - Otherwise the caller can grant its own policies, or any policy if it has sudo on the path.
 //   - The role's disallowed policies are always refused.
 //   - Only a root token can grant the root policy, and never through a glob.
-func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]string, error) {
+func grantable(c *node.Call, req *TokenRequest, role *authstate.TokenRole) ([]string, error) {
 	if role == nil {
-		role = &stored.TokenRole{}
+		role = &authstate.TokenRole{}
 	}
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	requested := req.Policies
@@ -63,7 +63,7 @@ func grantable(c *node.Call, req *TokenRequest, role *stored.TokenRole) ([]strin
 //
 // If the caller does not hold "default" itself, the policy is added in only two cases: the role
 // lists allowed policies, or the caller has sudo and names the token's policies explicitly.
-func applyDefaultPolicy(c *node.Call, req *TokenRequest, role *stored.TokenRole, set map[string]bool) {
+func applyDefaultPolicy(c *node.Call, req *TokenRequest, role *authstate.TokenRole, set map[string]bool) {
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
 	has := listed || req.Policies != nil && maySudo(c) || slices.Contains(c.Caller.Policies, policy.DefaultName)
 	switch {
@@ -77,7 +77,7 @@ func applyDefaultPolicy(c *node.Call, req *TokenRequest, role *stored.TokenRole,
 
 func maySudo(c *node.Call) bool { return c.Caller.Capabilities(c.Path).Has(policy.Sudo) }
 
-func checkGrant(c *node.Call, role *stored.TokenRole, listed bool, name string) error {
+func checkGrant(c *node.Call, role *authstate.TokenRole, listed bool, name string) error {
 	switch {
 	case name == policy.RootName && !c.Caller.Root:
 		return errs.Errorf(errs.BadRequest, "root tokens may not be created without parent token being root")
@@ -93,7 +93,7 @@ func checkGrant(c *node.Call, role *stored.TokenRole, listed bool, name string) 
 
 // allows reports whether the role's lists of allowed policies permit the named policy. The
 // "default" policy is permitted unless the role opts out.
-func allows(role *stored.TokenRole, name string) bool {
+func allows(role *authstate.TokenRole, name string) bool {
 	switch {
 	case slices.Contains(role.Allowed, name):
 		return true
@@ -105,7 +105,7 @@ func allows(role *stored.TokenRole, name string) bool {
 	return anyGlob(role.AllowedGlobs, name)
 }
 
-func disallows(role *stored.TokenRole, name string) bool {
+func disallows(role *authstate.TokenRole, name string) bool {
 	return slices.Contains(role.Disallowed, name) || anyGlob(role.DisallowedGlobs, name)
 }
 

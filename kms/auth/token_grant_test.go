@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // globRegexp translates a glob to a regular expression, as a reference implementation.
@@ -54,45 +54,45 @@ func TestTokenRoleGrantedPolicies(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name      string
-		role      stored.TokenRole
+		role      authstate.TokenRole
 		caller    string // the caller's policy names; the word "sudo" grants the sudo capability
 		requested any    // requested policy names as one string, or nil
 		want      string // expected policy names; "" if the request must be refused
 	}{
-		{"no lists, caller's policy", stored.TokenRole{}, "a b", "a", "a"},
-		{"no lists, policy that the caller lacks", stored.TokenRole{}, "a", "b", ""},
-		{"no lists, all with sudo", stored.TokenRole{}, "a sudo", "b", "b default"},
-		{"no lists, none requested", stored.TokenRole{}, "a default", nil, "a default"},
-		{"no lists, none requested, caller without default", stored.TokenRole{}, "a sudo", nil, "a"},
-		{"allowed beyond the caller", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", "x", "default x"},
-		{"all allowed when nothing is asked", stored.TokenRole{Allowed: []string{"x", "y"}}, "a", nil, "default x y"},
-		{"caller's policy not listed by the role", stored.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
-		{"unlisted policy with sudo", stored.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
-		{"glob", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "team-x", "default team-x"},
-		{"glob, outside", stored.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "teamx", ""},
-		{"glob alone gives nothing by itself", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", nil, "default"},
-		{"disallowed wins over allowed", stored.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"x"}}, "x", "x", ""},
-		{"disallowed wins over sudo", stored.TokenRole{Disallowed: []string{"x"}}, "a sudo", "x", ""},
-		{"disallowed alone gives nothing more", stored.TokenRole{Disallowed: []string{"x"}}, "a", "b", ""},
-		{"disallowed glob wins over glob", stored.TokenRole{AllowedGlobs: []string{"*"}, DisallowedGlobs: []string{"*-admin"}}, "a", "web-admin", ""},
-		{"disallowed applies to inherited policies", stored.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
-		{"one refused policy fails the request", stored.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
-		{"other spellings are the same", stored.TokenRole{Disallowed: []string{"x"}, AllowedGlobs: []string{"*"}}, "a", "X", ""},
-		{"root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a sudo", "root", ""},
-		{"root by name", stored.TokenRole{Allowed: []string{"root"}}, "a sudo", "root", ""},
-		{"root by name, inherited", stored.TokenRole{Allowed: []string{"root"}}, "a", nil, ""},
-		{"root in another spelling", stored.TokenRole{AllowedGlobs: []string{"*"}}, "a", " ROOT", ""},
-		{"root gives root by name", stored.TokenRole{Allowed: []string{"root"}}, "root", "root", "root"},
-		{"root cannot grant root by glob", stored.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
-		{"root is disallowed to root", stored.TokenRole{Disallowed: []string{"root"}}, "root", nil, ""},
-		{"default disallowed is not added", stored.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"default"}}, "a", "x", "x"},
-		{"default disallowed by a glob is not added", stored.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
-		{"default disallowed and asked for", stored.TokenRole{Disallowed: []string{"default"}}, "default", "default", ""},
-		{"role without default", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", nil, "x"},
-		{"role without default, asked for", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", "default x", ""},
-		{"role without default, inherited", stored.TokenRole{NoDefault: true}, "a default", nil, "a"},
-		{"role without default, but it lists it", stored.TokenRole{Allowed: []string{"default", "x"}, NoDefault: true}, "a", nil, "default x"},
-		{"nothing left", stored.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "a", []string{}, ""},
+		{"no lists, caller's policy", authstate.TokenRole{}, "a b", "a", "a"},
+		{"no lists, policy that the caller lacks", authstate.TokenRole{}, "a", "b", ""},
+		{"no lists, all with sudo", authstate.TokenRole{}, "a sudo", "b", "b default"},
+		{"no lists, none requested", authstate.TokenRole{}, "a default", nil, "a default"},
+		{"no lists, none requested, caller without default", authstate.TokenRole{}, "a sudo", nil, "a"},
+		{"allowed beyond the caller", authstate.TokenRole{Allowed: []string{"x", "y"}}, "a", "x", "default x"},
+		{"all allowed when nothing is asked", authstate.TokenRole{Allowed: []string{"x", "y"}}, "a", nil, "default x y"},
+		{"caller's policy not listed by the role", authstate.TokenRole{Allowed: []string{"x"}}, "a", "a", ""},
+		{"unlisted policy with sudo", authstate.TokenRole{Allowed: []string{"x"}}, "a sudo", "a", ""},
+		{"glob", authstate.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "team-x", "default team-x"},
+		{"glob, outside", authstate.TokenRole{AllowedGlobs: []string{"team-*"}}, "a", "teamx", ""},
+		{"glob alone gives nothing by itself", authstate.TokenRole{AllowedGlobs: []string{"*"}}, "a", nil, "default"},
+		{"disallowed wins over allowed", authstate.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"x"}}, "x", "x", ""},
+		{"disallowed wins over sudo", authstate.TokenRole{Disallowed: []string{"x"}}, "a sudo", "x", ""},
+		{"disallowed alone gives nothing more", authstate.TokenRole{Disallowed: []string{"x"}}, "a", "b", ""},
+		{"disallowed glob wins over glob", authstate.TokenRole{AllowedGlobs: []string{"*"}, DisallowedGlobs: []string{"*-admin"}}, "a", "web-admin", ""},
+		{"disallowed applies to inherited policies", authstate.TokenRole{Disallowed: []string{"b"}}, "a b", nil, ""},
+		{"one refused policy fails the request", authstate.TokenRole{Allowed: []string{"x"}}, "a", "x z", ""},
+		{"other spellings are the same", authstate.TokenRole{Disallowed: []string{"x"}, AllowedGlobs: []string{"*"}}, "a", "X", ""},
+		{"root by glob", authstate.TokenRole{AllowedGlobs: []string{"*"}}, "a sudo", "root", ""},
+		{"root by name", authstate.TokenRole{Allowed: []string{"root"}}, "a sudo", "root", ""},
+		{"root by name, inherited", authstate.TokenRole{Allowed: []string{"root"}}, "a", nil, ""},
+		{"root in another spelling", authstate.TokenRole{AllowedGlobs: []string{"*"}}, "a", " ROOT", ""},
+		{"root gives root by name", authstate.TokenRole{Allowed: []string{"root"}}, "root", "root", "root"},
+		{"root cannot grant root by glob", authstate.TokenRole{AllowedGlobs: []string{"*"}}, "root", "root", ""},
+		{"root is disallowed to root", authstate.TokenRole{Disallowed: []string{"root"}}, "root", nil, ""},
+		{"default disallowed is not added", authstate.TokenRole{Allowed: []string{"x"}, Disallowed: []string{"default"}}, "a", "x", "x"},
+		{"default disallowed by a glob is not added", authstate.TokenRole{Allowed: []string{"x"}, DisallowedGlobs: []string{"def*"}}, "a", "x", "x"},
+		{"default disallowed and asked for", authstate.TokenRole{Disallowed: []string{"default"}}, "default", "default", ""},
+		{"role without default", authstate.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", nil, "x"},
+		{"role without default, asked for", authstate.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "default", "default x", ""},
+		{"role without default, inherited", authstate.TokenRole{NoDefault: true}, "a default", nil, "a"},
+		{"role without default, but it lists it", authstate.TokenRole{Allowed: []string{"default", "x"}, NoDefault: true}, "a", nil, "default x"},
+		{"nothing left", authstate.TokenRole{Allowed: []string{"x"}, NoDefault: true}, "a", []string{}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var req TokenRequest
@@ -145,7 +145,7 @@ func TestGrantedPoliciesComeFromRoleOrCreator(t *testing.T) {
 		rounds = 5000
 	}
 	for range rounds {
-		role := stored.TokenRole{Allowed: pick(names, 4), Disallowed: pick(names, 8), NoDefault: r.IntN(3) == 0}
+		role := authstate.TokenRole{Allowed: pick(names, 4), Disallowed: pick(names, 8), NoDefault: r.IntN(3) == 0}
 		if r.IntN(2) == 0 {
 			role.AllowedGlobs, role.DisallowedGlobs = pick(globs, 5), pick(globs, 12)
 		}
@@ -156,7 +156,7 @@ func TestGrantedPoliciesComeFromRoleOrCreator(t *testing.T) {
 		req := TokenRequest{Policies: pick(spelled, 5), NoDefaultPolicy: r.IntN(3) == 0}
 		through := &role
 		if r.IntN(4) == 0 {
-			through, role = nil, stored.TokenRole{}
+			through, role = nil, authstate.TokenRole{}
 		}
 		c := callerOf(t, sudo, has...)
 		got, err := grantable(c, &req, through)

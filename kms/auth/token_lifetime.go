@@ -12,6 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -36,7 +38,7 @@ const (
 //
 // The result is not rounded to seconds. A fraction of a second could round to 0, which elsewhere
 // means "never expires".
-func grantTTL(m *stored.Mount, limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
+func grantTTL(m *mounts.Mount, limit, requested, period, explicit, age time.Duration) (ttl time.Duration, warnings []string) {
 	longest := LongestTTL(m)
 	if limit > 0 {
 		longest = min(longest, limit)
@@ -79,14 +81,14 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	if err != nil {
 		return TokenInfo{}, err
 	}
-	t, ok := result.(*stored.Token)
+	t, ok := result.(*authstate.Token)
 	if !ok { // the result has no token only if this is a retried renewal and the token has since been removed
 		return TokenInfo{}, errs.Errorf(errs.TokenNotFound, "token not found")
 	}
 	return describe(c, t), nil
 }
 
-func (s *Service) renewal(c *node.Call, t *stored.Token, increment time.Duration) (state.Command, error) {
+func (s *Service) renewal(c *node.Call, t *authstate.Token, increment time.Duration) (state.Command, error) {
 	switch {
 	case t.Batch() != nil:
 		return nil, errBatchRenewed
@@ -113,29 +115,29 @@ func (s *Service) renewal(c *node.Call, t *stored.Token, increment time.Duration
 		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew")
 	}
 	c.Warnings = append(c.Warnings, warnings...)
-	return &state.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
+	return &authstate.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
 }
 
 // renewalLimits holds the durations that govern a renewal, in seconds.
 type renewalLimits struct {
 	ttl, maxTTL, period int64
-	mount               *stored.Mount // auth method that issued the token
+	mount               *mounts.Mount // auth method that issued the token
 	role                string        // stored name of the role that supplied the limits, if the token came from a login
-	basis               state.Basis   // of that role
+	basis               stored.Basis  // of that role
 }
 
 // renewalLimitsOf returns the limits for renewing t, which are normally stored in the token. A
 // token from a login uses its role's current limits instead, as in Vault. Tightening or
 // deleting a role therefore also affects clients that are already logged in. A renewal never
 // changes a token's policies.
-func (s *Service) renewalLimitsOf(c *node.Call, t *stored.Token) (renewalLimits, error) {
+func (s *Service) renewalLimitsOf(c *node.Call, t *authstate.Token) (renewalLimits, error) {
 	limits := renewalLimits{ttl: t.TTL, period: t.Period, mount: tokenMount(c)}
 	if !t.FromLogin() {
 		return limits, nil
 	}
 	var r *Role
-	if limits.mount = c.View.Mounts().OfLogin(t); limits.mount != nil && s.methods[limits.mount.Type] != nil {
-		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[stored.LoginRole])
+	if limits.mount = t.LoginMount(c.View.Mounts()); limits.mount != nil && s.methods[limits.mount.Type] != nil {
+		r, limits.basis = s.methods[limits.mount.Type].Role(c, limits.mount, t.Meta[authstate.LoginRole])
 	}
 	if r == nil || r.Application != t.Application {
 		return limits, errs.Errorf(errs.TokenNotRenewable, "the role of the login does not exist any more; the token cannot be renewed")

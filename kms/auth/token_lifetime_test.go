@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 const day = 24 * time.Hour
@@ -73,17 +74,17 @@ func TestLateRenewalRespectsMaxTTL(t *testing.T) {
 		record := n.Core.Replica.View().Token(credential.TokenFrom(text).Hash())
 		end := record.Created + int64(c.limit)
 		for _, before := range []time.Duration{time.Second + 1, time.Second, time.Second - 1, time.Millisecond, 1} {
-			call := &node.Call{View: &replica.View{State: &state.State{Tables: state.New().Tables, Time: end - int64(before)}}, Token: record}
+			call := &node.Call{View: &replica.View{State: stateAt(end - int64(before))}, Token: record}
 			cmd, err := auth.Renewal(n.Auth, call, record, 1000*time.Hour)
 			if err != nil {
 				t.Fatalf("%s, %s before: %v", c.name, before, err)
 			}
-			if got := cmd.(*state.RenewToken).Expire; got != end {
+			if got := cmd.(*authstate.RenewToken).Expire; got != end {
 				t.Errorf("%s, %s before its end: renewed to %d, want %d", c.name, before, got, end)
 			}
 		}
 		for _, after := range []time.Duration{0, 1, time.Second, 90 * day} {
-			call := &node.Call{View: &replica.View{State: &state.State{Tables: state.New().Tables, Time: end + int64(after)}}, Token: record}
+			call := &node.Call{View: &replica.View{State: stateAt(end + int64(after))}, Token: record}
 			if cmd, err := auth.Renewal(n.Auth, call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
 				t.Errorf("%s, %s after its end: %+v, %v", c.name, after, cmd, err)
 			}
@@ -189,4 +190,11 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	if gained := time.Duration(n.Core.Replica.View().Token(before.Hash).Expire - before.Expire); !errs.IsStale(err) || gained != 0 {
 		t.Errorf("the token gained %v: %v", gained, err)
 	}
+}
+
+// stateAt returns an empty state with the given replicated time.
+func stateAt(now int64) *state.State {
+	s := state.New()
+	s.Time = now
+	return s
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 const day = 24 * time.Hour
@@ -36,7 +36,7 @@ func TestGrantedLifetimes(t *testing.T) {
 		{"period near its end", 0, time.Hour, 90 * day, 90*day - time.Minute, time.Minute, 1},
 		{"period after its end", 0, time.Hour, 90 * day, 90*day + time.Minute, -time.Minute, 1},
 	} {
-		got, warnings := grantTTL(&stored.Mount{}, 0, c.requested, c.period, c.explicit, c.age)
+		got, warnings := grantTTL(&mounts.Mount{}, 0, c.requested, c.period, c.explicit, c.age)
 		if got != c.want || len(warnings) != c.warnings {
 			t.Errorf("%s: got %s and %q, want %s", c.name, got, warnings, c.want)
 		}
@@ -58,7 +58,7 @@ func TestRenewalsNeverExceedMaxTTL(t *testing.T) {
 		period, explicit := some(60*day), some(400*day)
 		age := time.Duration(0)
 		for range 10 {
-			ttl, _ := grantTTL(&stored.Mount{}, 0, some(60*day), period, explicit, age)
+			ttl, _ := grantTTL(&mounts.Mount{}, 0, some(60*day), period, explicit, age)
 			if ttl <= 0 {
 				break
 			}

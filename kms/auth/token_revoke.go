@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // RevokeToken removes a token and all its descendants in one command. Once it returns, no new
@@ -28,7 +29,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 	}
 	proposed := false
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/revoke", Need: need}, func(a *gate.Admission) (state.Command, error) {
-		if stored.IsBatchAccessor(ref.Accessor) {
+		if authstate.IsBatchAccessor(ref.Accessor) {
 			return nil, errBatchRevoked
 		}
 		t, err := s.resolve(c, ref)
@@ -59,7 +60,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 			return nil, nil // the token is already gone: below feature level 2, it is removed as soon as its last allowed use begins
 		}
 		proposed = true
-		return &state.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
+		return &authstate.RevokeToken{Hash: t.Hash, Orphan: orphan}, nil
 	})
 	if proposed && errors.Is(err, errs.TokenNotFound) { // another request revoked the token first; start over, to respond as for any missing token
 		s.node.Refresh(c)
@@ -71,7 +72,7 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 // resolveExpired finds a token even though it has expired by this node's clock. Such a token must
 // still be revoked, because this clock may be ahead and other nodes may still accept it. The lookup
 // fails if the token has also expired by the time in the replicated state.
-func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*stored.Token, error) {
+func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef) (*authstate.Token, error) {
 	t, err := s.resolveAt(c, ref, 0)
 	if err == nil && t.Batch() != nil { // it is never removed, so do not write again once it has expired everywhere
 		t, err = s.resolveAt(c, ref, c.View.Time)
@@ -79,7 +80,7 @@ func (s *Service) resolveExpired(ctx context.Context, c *node.Call, ref TokenRef
 	if err != nil {
 		return t, err
 	}
-	done, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}) // a Tick removes expired tokens from the state
+	done, err := s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}) // a Tick removes expired tokens from the state
 	if err != nil {
 		return nil, err
 	}

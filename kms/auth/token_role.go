@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -41,7 +42,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
 		a.Record.Fields = map[string]string{"role": name}
-		role := stored.TokenRole{Name: name}
+		role := authstate.TokenRole{Name: name}
 		if old != nil {
 			role = *old
 		}
@@ -57,7 +58,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			warnOfPolicies(c, &c.MinorWarnings, role.Allowed)
 		}
 		warnOfTokenType(c, role.TokenType)
-		return &state.PutTokenRole{Role: role, Basis: state.BasedOn(old)}, nil
+		return &authstate.PutTokenRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
 }
@@ -78,7 +79,7 @@ func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
 	return nil
 }
 
-func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
+func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	for _, list := range []struct {
 		field string
 		from  []string
@@ -115,7 +116,7 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
 	return applyTokenRoleLimits(r, role)
 }
 
-func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *stored.TokenRole) error {
+func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	for _, d := range []struct {
 		field string
 		from  wire.Duration
@@ -159,12 +160,12 @@ func validSuffix(s string) bool {
 }
 
 // roleWarnings returns warnings about role settings with surprising effects.
-func roleWarnings(r *stored.TokenRole, longest time.Duration) (out []string) {
+func roleWarnings(r *authstate.TokenRole, longest time.Duration) (out []string) {
 	listed := len(r.Allowed)+len(r.AllowedGlobs) != 0
 	if !listed && len(r.Disallowed)+len(r.DisallowedGlobs) != 0 {
 		out = append(out, `without allowed policies the role's tokens are limited to their creator's policies; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
 	}
-	if r.TokenType == stored.DefaultBatch && r.Uses != 0 {
+	if r.TokenType == authstate.DefaultBatch && r.Uses != 0 {
 		out = append(out, "batch tokens cannot count uses, so with token_num_uses this role serves only requests for type=service")
 	}
 	if clock.Seconds(r.Period) > longest || clock.Seconds(r.TTL) > longest {
@@ -184,7 +185,7 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 		role = wire.TokenRoleData{
 			Name: r.Name, AllowedPolicies: r.Allowed, DisallowedPolicies: r.Disallowed,
 			AllowedPoliciesGlob: r.AllowedGlobs, DisallowedPoliciesGlob: r.DisallowedGlobs,
-			Orphan: r.Orphan, Renewable: !r.NotRenewable, PathSuffix: r.PathSuffix, TokenType: cmp.Or(r.TokenType, stored.DefaultService),
+			Orphan: r.Orphan, Renewable: !r.NotRenewable, PathSuffix: r.PathSuffix, TokenType: cmp.Or(r.TokenType, authstate.DefaultService),
 			TokenTTL: r.TTL, TokenExplicitMaxTTL: r.ExplicitMax, ExplicitMaxTTL: r.ExplicitMax, TokenPeriod: r.Period, Period: r.Period,
 			TokenNumUses: r.Uses, TokenBoundCIDRs: r.BoundCIDRs, BoundCIDRs: r.BoundCIDRs, TokenNoDefaultPolicy: r.NoDefault,
 		}
@@ -217,7 +218,7 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
-		return &state.DeleteTokenRole{Name: name}, nil
+		return &authstate.DeleteTokenRole{Name: name}, nil
 	})
 	return err
 }

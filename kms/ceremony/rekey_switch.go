@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/rootkey"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
@@ -70,7 +70,7 @@ func (s *Service) switchTo(ctx context.Context, c *node.Call, d *seal.Draft, t *
 // ruleOutSwitch returns nil once it is certain that an earlier switch had no effect. It commits an
 // empty command, which the leader orders after any rekey in flight.
 func (s *Service) ruleOutSwitch(ctx context.Context) error {
-	if _, err := s.node.Proposer.Propose(ctx, random.ProposalID(), &state.Tick{}); err != nil {
+	if _, err := s.node.Proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); err != nil {
 		return errSwitchUnknown
 	}
 	if s.rekey.plan.tookEffect(s.node.Machine.SharesRecord()) {

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/pgp"
 )
@@ -136,7 +137,7 @@ func (s *Service) createRootToken(ctx context.Context, c *node.Call, share int) 
 		a.Note("nonce", shares.nonce)
 		a.Note("accessor", record.Accessor)
 		encoded, err = s.root.plan.encode(token)
-		return &state.CreateToken{Token: record}, err
+		return &authstate.CreateToken{Token: record}, err
 	})
 	if err != nil {
 		return wire.Secret{}, err

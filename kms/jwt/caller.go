@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // callerFacts returns the details of the issuer and the caller that go into a token's claims. It
@@ -29,7 +29,7 @@ func callerFacts(c *node.Call, i *IssuerView) *profile.Facts {
 
 // callerToken returns the API token that identifies the caller in claims. For a console session that
 // is the token that opened it, or revoking a client's JWTs would miss those of its sessions.
-func callerToken(c *node.Call) *stored.Token {
+func callerToken(c *node.Call) *authstate.Token {
 	if c.Token.IsSession() {
 		if parent := c.View.Token(c.Token.Parent); parent != nil {
 			return parent

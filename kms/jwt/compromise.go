@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -54,7 +55,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		if err != nil {
 			return nil, s.transit.AwaitIfBadTransition(ctx, c, err)
 		}
-		cmd := &state.CompromiseVersion{Issuer: name, Number: v.Number}
+		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
 			k := c.View.Key(mount, name)
 			if cmd.Next, err = s.transit.Generate(ctx, a, mount, name, k.Latest+1, k.Type, int(k.KeySize)); err != nil {
@@ -84,7 +85,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 
 // findCompromised looks up an issuer and its key version with the request's kid, and records the
 // reason. It fails if that version cannot be marked compromised.
-func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.CompromiseRequest) (*IssuerView, *stored.KeyVersion, error) {
+func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.CompromiseRequest) (*IssuerView, *keystate.KeyVersion, error) {
 	a.Record.Key = name
 	kid, reason := req.KID.Value, req.Reason.Value
 	if len(reason) > transit.MaxReason {
@@ -106,7 +107,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("state", string(v.State))
-	if !v.State.MayBecome(stored.Compromised) {
+	if !v.State.MayBecome(keystate.Compromised) {
 		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already %s", v.Number, name, v.State)
 	}
 	return iv, v, nil
@@ -114,7 +115,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 
 // compromiseImpact describes the effects of marking version v as compromised. It may be called
 // before v is marked, as in a dry run, or afterwards.
-func compromiseImpact(c *node.Call, iv *IssuerView, v *stored.KeyVersion) wire.CompromiseData {
+func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire.CompromiseData {
 	at := v.Compromised
 	if at == 0 {
 		at = max(clock.Now().UnixNano(), c.View.Time)
@@ -123,7 +124,7 @@ func compromiseImpact(c *node.Call, iv *IssuerView, v *stored.KeyVersion) wire.C
 		Version: int(v.Number), KID: v.KID, State: string(v.State), SignedSince: timeOf(v.Activated),
 		CachedUntil: timeOf(max(at+iv.MaxAge*int64(time.Second), iv.MaxAgeUntil)), Profiles: []string{}, Rotation: scheduleOf(c.View, iv),
 	}
-	c.View.Profiles(iv.Name, func(p *stored.Profile) { out.Profiles = append(out.Profiles, p.Name) })
+	c.View.Profiles(iv.Name, func(p *issuerstate.Profile) { out.Profiles = append(out.Profiles, p.Name) })
 	if v.Activated != 0 {
 		out.SignedUntil = timeOf(cmp.Or(v.Retired, at))
 		out.TokensEnd = timeOf(cmp.Or(v.RemoveAt, at+c.View.Lifetime(iv.Issuer, v)))

@@ -16,7 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -138,7 +139,7 @@ type decryptionKey struct {
 
 // listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted. If client
 // is not nil, only its profiles count.
-func listDecryptionKeys(i *IssuerView, client *stored.Client) ([]decryptionKey, error) {
+func listDecryptionKeys(i *IssuerView, client *grant.Client) ([]decryptionKey, error) {
 	var out []decryptionKey
 	for name, p := range i.profiles {
 		if client != nil && !slices.Contains(client.Profiles, name) {
@@ -206,7 +207,7 @@ func stillDecrypts(now *node.Call, issuer string, with decryptionKey) error {
 
 // decryptionVersion is the key version and algorithm that decrypt a JWE.
 type decryptionVersion struct {
-	version *stored.KeyVersion
+	version *keystate.KeyVersion
 	alg     jose.KeyAlg
 }
 
@@ -235,21 +236,21 @@ func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptio
 }
 
 // kidIndex indexes a transit key's versions by kid. Adding or removing a version replaces the
-// *stored.Key, so a different pointer means that the index is out of date.
+// *keystate.Key, so a different pointer means that the index is out of date.
 type kidIndex struct {
-	key   *stored.Key
+	key   *keystate.Key
 	byKID map[string]uint32 // kid → version number
 }
 
 // numberOf returns the number of the version of k that has the given kid. It uses a cached map,
 // because a key may have ten thousand versions.
-func (i *IssuerView) numberOf(v *replica.View, k *stored.Key, kid string) (uint32, bool) {
+func (i *IssuerView) numberOf(v *replica.View, k *keystate.Key, kid string) (uint32, bool) {
 	if found, ok := i.kids.Load(k.Name); ok && found.(*kidIndex).key == k {
 		number, ok := found.(*kidIndex).byKID[kid]
 		return number, ok
 	}
 	index := &kidIndex{key: k, byKID: map[string]uint32{}}
-	v.EachVersion(k, func(version *stored.KeyVersion) { index.byKID[version.KID] = version.Number })
+	v.EachVersion(k, func(version *keystate.KeyVersion) { index.byKID[version.KID] = version.Number })
 	i.kids.Store(k.Name, index)
 	number, ok := index.byKID[kid]
 	return number, ok

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -350,7 +350,7 @@ func TestNestedTokensRespectKeyVersionState(t *testing.T) {
 				t.Errorf("%s: %+v, want %q", name, v, reason)
 			}
 		}
-		move := func(version int64, to stored.VersionState) {
+		move := func(version int64, to keystate.VersionState) {
 			t.Helper()
 			if _, err := n.Transit.SetKeyState(t.Context(), n.RootCall("transit/keys/"+name+"/state"), ref, wire.VersionStateRequest{Version: wire.IntOf(int(version)), State: wire.StringOf(string(to))}); err != nil {
 				t.Fatal(err)
@@ -358,20 +358,20 @@ func TestNestedTokensRespectKeyVersionState(t *testing.T) {
 		}
 		want(first, "")
 		want(second, "")
-		move(2, stored.Suspended)
+		move(2, keystate.Suspended)
 		if _, err := n.Nested("acme", name); !errors.Is(err, errs.VersionState) {
 			t.Errorf("%s: a suspended version encrypts: %v", name, err)
 		}
 		want(second, "unknown_key")
 		want(first, "")
-		move(2, stored.Active)
+		move(2, keystate.Active)
 		want(second, "")
 		minimum := int64(2)
 		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{MinDecryptionVersion: wire.IntOf(int(minimum))}); err != nil {
 			t.Fatal(err)
 		}
 		want(first, "unknown_key")
-		move(2, stored.Compromised)
+		move(2, keystate.Compromised)
 		want(second, "unknown_key")
 		deletable := true
 		if _, err := n.Transit.ConfigKey(t.Context(), n.RootCall("transit/keys/"+name+"/config"), ref, wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(deletable)}); err != nil {

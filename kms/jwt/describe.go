@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
 // describeIssuer returns an issuer's settings and key versions, without key material.
@@ -36,7 +36,7 @@ func describeIssuer(i *IssuerView) wire.IssuerData {
 	return d
 }
 
-func describeProfile(p *stored.Profile) (wire.ProfileData, error) {
+func describeProfile(p *issuerstate.Profile) (wire.ProfileData, error) {
 	d := wire.ProfileData{Name: p.Name, Issuer: p.Issuer, CreationTime: timeOf(p.Created), UpdateTime: timeOf(p.Updated)}
 	err := json.Unmarshal(p.Definition, &d.Profile)
 	return d, err

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -64,9 +64,9 @@ type encrypter struct {
 	s       *Service
 	c       *node.Call
 	to      *recipient
-	jwk     *jose.JWK          // public key; nil when encrypting with an AES key
-	use     *keyring.Use       // handle for the AES key; nil when encrypting to a public key
-	version *stored.KeyVersion // transit key version; nil for an external recipient
+	jwk     *jose.JWK            // public key; nil when encrypting with an AES key
+	use     *keyring.Use         // handle for the AES key; nil when encrypting to a public key
+	version *keystate.KeyVersion // transit key version; nil for an external recipient
 }
 
 // newEncrypter looks up the encryption key and names that key in the audit record. For a transit

@@ -7,8 +7,8 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // An explanation is made after the verdict, from the same view of the state, and changes nothing.
@@ -117,7 +117,7 @@ func withRestUnchecked(done ...wire.JWTCheck) []wire.JWTCheck {
 
 // explainVerified lists the checks of a token with a valid signature, in the order of checkClaims.
 func (w *verifier) explainVerified(t *checkedToken, form wire.JWTCheck, signed string) []wire.JWTCheck {
-	found := w.issuer.revocationStatus(w.c.View, &issued.Claims{
+	found := w.issuer.revocationStatus(w.c.View, &revocation.Claims{
 		JTI: t.claims.JTI, Payload: t.claims.Raw, Subject: t.claims.Subject, Application: t.claims.ClientID,
 	})
 	stateChecks := []wire.JWTCheck{w.explainRevoked(t, found), w.explainSingleUse(t, found)}
@@ -200,7 +200,7 @@ func (w *verifier) explainProfile(t *checkedToken) wire.JWTCheck {
 	return passed(wire.JWTCheckProfile, "the token's claims fit the required profile")
 }
 
-func (w *verifier) explainRevoked(t *checkedToken, found issued.Status) wire.JWTCheck {
+func (w *verifier) explainRevoked(t *checkedToken, found revocation.Status) wire.JWTCheck {
 	var why string
 	switch {
 	case found.Revoked:
@@ -215,7 +215,7 @@ func (w *verifier) explainRevoked(t *checkedToken, found issued.Status) wire.JWT
 	return failed(wire.JWTCheckRevoked, jose.ReasonRevoked, why)
 }
 
-func (w *verifier) explainSingleUse(t *checkedToken, found issued.Status) wire.JWTCheck {
+func (w *verifier) explainSingleUse(t *checkedToken, found revocation.Status) wire.JWTCheck {
 	switch {
 	case w.singleUse && t.reason == jose.ReasonNone:
 		return passed(wire.JWTCheckSingleUse, "this request used the token up")
@@ -228,7 +228,7 @@ func (w *verifier) explainSingleUse(t *checkedToken, found issued.Status) wire.J
 }
 
 func explainKey(t *checkedToken) wire.JWTCheck {
-	if t.version.State == stored.Compromised {
+	if t.version.State == keystate.Compromised {
 		return failed(wire.JWTCheckKey, jose.ReasonKeyCompromised, "the key that signed the token is compromised, so anybody may have made it")
 	}
 	return passed(wire.JWTCheckKey, "the key that signed the token is not marked as compromised")

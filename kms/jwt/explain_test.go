@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // withAndWithoutExplain returns the verdict of ask for the options d. It then asks again with
@@ -133,7 +133,7 @@ func TestExplainRevealsNoStateWithoutASignature(t *testing.T) {
 	good, revoked := n.MustIssue("acme", "user:1"), n.MustIssue("acme", "user:2")
 	mustRevoke(n, "acme", jwt.RevokeRequest{Token: revoked})
 	seen := map[string][]wire.JWTCheck{}
-	for _, s := range stored.VersionStates() {
+	for _, s := range keystate.VersionStates() {
 		tokens := []string{good, withZeroSignature(good), withZeroSignature(revoked), ""}
 		got, err := n.JWT.Verify(callWith(n, "acme", "jwt/verify/acme", s), "acme", jwt.VerifyOptions{Explain: true}, tokens, true)
 		n.Succeeds(err)
@@ -146,7 +146,7 @@ func TestExplainRevealsNoStateWithoutASignature(t *testing.T) {
 			}
 			seen[v.Reason] = v.Checks
 		}
-		if s == stored.Compromised && failures(got[0]) != "key:key_compromised" || got[3].Err == nil || got[3].Checks != nil {
+		if s == keystate.Compromised && failures(got[0]) != "key:key_compromised" || got[3].Err == nil || got[3].Checks != nil {
 			t.Errorf("%s: %+v", s, got)
 		}
 	}

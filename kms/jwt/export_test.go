@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // This file exports internals to the external test package, whose tests run a whole node.
@@ -25,14 +25,14 @@ var (
 
 // OverrideFirstVersion changes c.View so that the issuer's key has only its first version, and sets
 // that version's State to s.
-func OverrideFirstVersion(c *node.Call, i *IssuerView, s stored.VersionState) {
+func OverrideFirstVersion(c *node.Call, i *IssuerView, s keystate.VersionState) {
 	v := *i.versions[0]
 	v.State = s
-	if s == stored.Destroyed {
+	if s == keystate.Destroyed {
 		v.Sealed = nil
 	}
 	mine := *i
-	mine.versions, mine.byKID, mine.signer = []*stored.KeyVersion{&v}, map[string]*stored.KeyVersion{v.KID: &v}, nil
+	mine.versions, mine.byKID, mine.signer = []*keystate.KeyVersion{&v}, map[string]*keystate.KeyVersion{v.KID: &v}, nil
 	if s.Produces() {
 		mine.signer = &v
 	}
@@ -65,12 +65,12 @@ func (s *Service) SignPayload(c *node.Call, payload []byte) (token string, err e
 	return token, err
 }
 
-func (i *IssuerView) Signer() *stored.KeyVersion { return i.signer }
+func (i *IssuerView) Signer() *keystate.KeyVersion { return i.signer }
 
-func (i *IssuerView) EntryOfJTI(jti string) issued.ID { return i.issued.Token(jti) }
+func (i *IssuerView) EntryOfJTI(jti string) revocation.ID { return i.issued.Token(jti) }
 
-func (i *IssuerView) SetOnlyVersion(v *stored.KeyVersion) {
-	i.byKID = map[string]*stored.KeyVersion{v.KID: v}
+func (i *IssuerView) SetOnlyVersion(v *keystate.KeyVersion) {
+	i.byKID = map[string]*keystate.KeyVersion{v.KID: v}
 }
 
 // SetMemberLevel pretends that a member of profiles came with the given feature level.

@@ -10,7 +10,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // OpenGrantToken decrypts a code or a refresh token of the issuer. It returns nil for any other text.
@@ -35,7 +34,7 @@ func (i *IssuerView) JoinWrapped(c *node.Call, text string) (string, error) {
 }
 
 // Grant returns a user's grant to a client, or nil. client may be nil.
-func (i *IssuerView) Grant(c *node.Call, client *stored.Client, subject string) *grant.Grant {
+func (i *IssuerView) Grant(c *node.Call, client *grant.Client, subject string) *grant.Grant {
 	if client == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -37,7 +37,7 @@ func checkKID(kid string) error {
 
 // issuerVersion creates a version of an issuer's key by importing the supplied key, or by
 // generating one if the import request is nil. It also returns the key's actual size in bytes.
-func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ stored.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*stored.KeyVersion, int, error) {
+func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ keystate.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
 	if i == nil {
 		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)
 		return v, size, err

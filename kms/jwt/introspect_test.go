@@ -11,8 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func TestIntrospectionOfTokens(t *testing.T) {
@@ -38,7 +37,7 @@ func TestIntrospectionOfTokens(t *testing.T) {
 	// An application whose metadata lists audiences sees the token as active only if the list
 	// includes the token's audience, api://orders.
 	for list, want := range map[string]bool{"api://orders": true, "api://a api://orders": true, "api://a": false, "": false} {
-		app := &state.PutApplication{Application: stored.Application{Name: "rs", Metadata: map[string]string{jwt.AudienceMetadata: list}}}
+		app := &authstate.PutApplication{Application: authstate.Application{Name: "rs", Metadata: map[string]string{jwt.AudienceMetadata: list}}}
 		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), app); err != nil {
 			t.Fatal(err)
 		}

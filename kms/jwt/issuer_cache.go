@@ -9,22 +9,24 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // IssuerView is a stored issuer with precomputed lookups. Each change to the issuer produces a new
 // view. A view is immutable except for its lazily built fields.
 type IssuerView struct {
-	*stored.Issuer
-	key      *stored.Key
-	signer   *stored.KeyVersion            // key version that signs new tokens; nil if none is active
-	versions []*stored.KeyVersion          // all stored key versions, oldest first
-	byKID    map[string]*stored.KeyVersion // kid → version, including compromised ones
-	imported []*stored.KeyVersion          // imported versions, newest first
-	pending  *stored.KeyVersion            // key version that is published but does not sign yet, or nil
-	profiles map[string]*profileView       // name → profile
-	issued   issued.Key                    // key for deriving the IDs under which revoked and used tokens are stored
+	*issuerstate.Issuer
+	key      *keystate.Key
+	signer   *keystate.KeyVersion            // key version that signs new tokens; nil if none is active
+	versions []*keystate.KeyVersion          // all stored key versions, oldest first
+	byKID    map[string]*keystate.KeyVersion // kid → version, including compromised ones
+	imported []*keystate.KeyVersion          // imported versions, newest first
+	pending  *keystate.KeyVersion            // key version that is published but does not sign yet, or nil
+	profiles map[string]*profileView         // name → profile
+	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
 
 	documents      func() *documents               // returns the JWKS and the other public documents, built on first use
 	decryptionKeys func() ([]decryptionKey, error) // lazily lists the transit keys that can decrypt this issuer's tokens
@@ -33,13 +35,13 @@ type IssuerView struct {
 
 // profileView is a stored profile with its cached, compiled forms. It belongs to one IssuerView.
 type profileView struct {
-	*stored.Profile
+	*issuerstate.Profile
 	rules    func() (*profile.Rules, error)   // returns the claim rules, compiled on first use
 	compiled func() (*compiledProfile, error) // returns the data needed for signing, built on first use
 }
 
 // issuerCache caches an IssuerView for each issuer. An entry is used only for the exact
-// *stored.Issuer it was built from, and every change to an issuer creates a new pointer. Older and
+// *issuerstate.Issuer it was built from, and every change to an issuer creates a new pointer. Older and
 // newer states can therefore share the cache safely.
 type issuerCache struct {
 	byName sync.Map // name → *IssuerView
@@ -51,7 +53,7 @@ func carryIssuers(prev, next *replica.View) {
 	switch {
 	case prev == nil || prev.Membership.Level != next.Membership.Level: // the metadata depends on the feature level
 		next.IssuerCache = &issuerCache{}
-	case prev.SameIssuers(&next.Tables):
+	case prev.SameIssuers(&next.IssuerTable):
 		next.IssuerCache = prev.IssuerCache
 	default:
 		next.IssuerCache = prev.IssuerCache.(*issuerCache).carryOver(next.State)
@@ -96,7 +98,7 @@ func missingIssuer(v *replica.View, name string) error {
 
 // wasLost reports whether a disaster recovery lost an issuer of this name, which a backup can still bring back.
 func wasLost(v *replica.View, name string) bool {
-	m := v.Mount(state.IssuerMount)
+	m := v.Mount(mounts.IssuerMount)
 	if m == nil {
 		return false
 	}
@@ -106,7 +108,7 @@ func wasLost(v *replica.View, name string) bool {
 
 // viewOf returns the IssuerView for i, which must come from the state in v. It also accepts a
 // deleted issuer.
-func viewOf(v *replica.View, i *stored.Issuer) *IssuerView {
+func viewOf(v *replica.View, i *issuerstate.Issuer) *IssuerView {
 	cache, ok := v.IssuerCache.(*issuerCache)
 	if !ok {
 		return newIssuerView(v.State, i)
@@ -119,12 +121,12 @@ func viewOf(v *replica.View, i *stored.Issuer) *IssuerView {
 	return made
 }
 
-func newIssuerView(st *state.State, i *stored.Issuer) *IssuerView {
-	out := &IssuerView{Issuer: i, byKID: map[string]*stored.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
+func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
+	out := &IssuerView{Issuer: i, byKID: map[string]*keystate.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
 	if out.key = st.Key(i.Mount, i.Name); out.key != nil {
-		st.EachVersion(out.key, func(v *stored.KeyVersion) {
+		st.EachVersion(out.key, func(v *keystate.KeyVersion) {
 			out.versions, out.byKID[v.KID] = append(out.versions, v), v
-			if v.State == stored.Pending {
+			if v.State == keystate.Pending {
 				out.pending = v
 			}
 			if v.Imported {
@@ -136,7 +138,7 @@ func newIssuerView(st *state.State, i *stored.Issuer) *IssuerView {
 			out.signer = v
 		}
 	}
-	st.Profiles(i.Name, func(p *stored.Profile) {
+	st.Profiles(i.Name, func(p *issuerstate.Profile) {
 		view := &profileView{Profile: p, rules: sync.OnceValues(func() (*profile.Rules, error) { return compileProfile(p.Definition) })}
 		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
@@ -152,8 +154,8 @@ func newIssuerView(st *state.State, i *stored.Issuer) *IssuerView {
 // set any exp.
 func (i *IssuerView) maxTokenLifetime() int64 {
 	for _, v := range i.versions {
-		if v.Imported && v.State != stored.Compromised && v.State != stored.Destroyed {
-			return state.MaxCutOff
+		if v.Imported && v.State != keystate.Compromised && v.State != keystate.Destroyed {
+			return issuerstate.MaxCutOff
 		}
 	}
 	return i.Marks.TTL + i.Marks.NotBefore

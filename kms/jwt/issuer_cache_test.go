@@ -10,7 +10,11 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // issuerState returns a view with one issuer, and a function that applies a command to the view.
@@ -29,13 +33,13 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 		st = next
 	}
 	do(&state.Genesis{
-		Cluster: stored.Cluster{ID: "c", TokenKey: random.Bytes(32), AuditKey: random.Bytes(32)},
-		Mount:   stored.Mount{UUID: "m", Path: "transit/", Type: "transit"}, Default: stored.Policy{Name: "default"},
-		Root: stored.Token{Hash: random.Bytes(32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: clusterstate.Cluster{ID: "c", TokenKey: random.Bytes(32), AuditKey: random.Bytes(32)},
+		Mount:   mounts.Mount{UUID: "m", Path: "transit/", Type: "transit"}, Default: authstate.Policy{Name: "default"},
+		Root: authstate.Token{Hash: random.Bytes(32), Accessor: "a", Policies: []string{"root"}},
 	})
-	do(&state.CreateIssuer{
-		Issuer:  stored.Issuer{Name: "acme", UUID: "u", Mount: "m", URL: "https://acme.example", Alg: "HS256", MaxAge: age, Lead: 2 * age},
-		Key:     stored.Key{Mount: "m", Name: "acme", Type: stored.HMAC, Issuer: "acme"},
+	do(&issuerstate.CreateIssuer{
+		Issuer:  issuerstate.Issuer{Name: "acme", UUID: "u", Mount: "m", URL: "https://acme.example", Alg: "HS256", MaxAge: age, Lead: 2 * age},
+		Key:     keystate.Key{Mount: "m", Name: "acme", Type: keystate.HMAC, Issuer: "acme"},
 		Version: hmacVersion(1),
 	})
 	out := &replica.View{State: st, IssuerCache: &issuerCache{}}
@@ -45,8 +49,8 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 	}
 }
 
-func hmacVersion(n uint32) stored.KeyVersion {
-	return stored.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: stored.HMAC, State: stored.Active, KID: fmt.Sprint("k", n)}
+func hmacVersion(n uint32) keystate.KeyVersion {
+	return keystate.KeyVersion{Mount: "m", Name: "acme", Number: n, Type: keystate.HMAC, State: keystate.Active, KID: fmt.Sprint("k", n)}
 }
 
 // FindIssuer returns the same cached value until the stored issuer changes.
@@ -60,12 +64,12 @@ func TestIssuerCacheIsInvalidatedOnChange(t *testing.T) {
 	if again, _ := FindIssuer(v, "acme"); again != first {
 		t.Error("the view was rebuilt within one revision")
 	}
-	do(&state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "t"}})
+	do(&authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t"}})
 	if again, _ := FindIssuer(v, "acme"); again != first {
 		t.Error("a policy write invalidated the issuer's view")
 	}
 	before := *v
-	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
+	do(&issuerstate.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
 	next, _ := FindIssuer(v, "acme")
 	if next == first || next.signer.Number != 1 || next.pending == nil || next.byKID["k2"] != next.pending || len(next.versions) != 2 {
 		t.Errorf("%+v", next)
@@ -78,15 +82,15 @@ func TestIssuerCacheIsInvalidatedOnChange(t *testing.T) {
 	if i, _ := FindIssuer((&replica.View{State: v.State, IssuerCache: before.IssuerCache}), "acme"); i.Revision != next.Revision || i.pending == nil {
 		t.Error("a later state sees an earlier record")
 	}
-	do(&state.PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
+	do(&issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "p", Definition: []byte(`{"ttl":60}`)}})
 	if i, _ := FindIssuer(v, "acme"); i.profiles["p"] == nil || next.profiles["p"] != nil {
 		t.Error("the profiles do not match the revision")
 	}
 	if _, err := FindIssuer(v, "none"); !errors.Is(err, errs.IssuerNotFound) {
 		t.Errorf("%v", err)
 	}
-	do(&state.ConfigIssuer{Name: "acme", DeletionAllowed: new(true)})
-	do(&state.DeleteIssuer{Name: "acme", Grace: 0})
+	do(&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: new(true)})
+	do(&issuerstate.DeleteIssuer{Name: "acme", Grace: 0})
 	if _, err := FindIssuer(v, "acme"); !errors.Is(err, errs.KeyDeleted) {
 		t.Errorf("%v", err)
 	}
@@ -102,7 +106,7 @@ func TestIssuerCacheIsInvalidatedOnChange(t *testing.T) {
 func TestMaxAgeNeverPassesAnActivation(t *testing.T) {
 	t.Parallel()
 	v, do := issuerState(t, 300)
-	do(&state.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
+	do(&issuerstate.RotateIssuer{Issuer: "acme", Version: hmacVersion(2)})
 	i, _ := FindIssuer(v, "acme")
 	at := i.pending.ActiveAt
 	for left, want := range map[time.Duration]int64{

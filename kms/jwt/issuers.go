@@ -12,6 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -23,7 +25,7 @@ const (
 
 // writtenIssuer returns the description of an issuer that this request has just written.
 func writtenIssuer(c *node.Call, name string, result any) (wire.IssuerData, error) {
-	i, ok := result.(*stored.Issuer)
+	i, ok := result.(*issuerstate.Issuer)
 	if !ok {
 		if i = c.View.Issuer(name); i == nil {
 			return wire.IssuerData{}, errs.IssuerNotFound
@@ -130,20 +132,20 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	if err != nil {
 		return nil, err
 	}
-	return &state.CreateIssuer{
-		Issuer: stored.Issuer{
+	return &issuerstate.CreateIssuer{
+		Issuer: issuerstate.Issuer{
 			Name: name, UUID: random.UUID(), Mount: mount, URL: r.Issuer.Value, Alg: string(alg), JWKSURI: set.jwksURI, AuthorizationEndpoint: set.authorization,
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		Key:     stored.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
+		Key:     keystate.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
 		Version: *v,
 	}, nil
 }
 
 // changeIssuer returns the command that applies r to an existing issuer, or nil if nothing would
 // change.
-func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *gate.Admission) (state.Command, error) {
+func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, a *gate.Admission) (state.Command, error) {
 	if old.Deleted != 0 {
 		return nil, deletedIssuer(c.View, old)
 	}
@@ -171,7 +173,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *ga
 	if err := set.apply(r); err != nil {
 		return nil, err
 	}
-	cmd := &state.ConfigIssuer{
+	cmd := &issuerstate.ConfigIssuer{
 		Name: old.Name, MaxAge: ifChanged(was.maxAge, set.maxAge), Leeway: ifChanged(was.leeway, set.leeway),
 		Lead: ifChanged(was.lead, set.lead), Period: ifChanged(was.period, set.period), JWKSURI: ifChanged(was.jwksURI, set.jwksURI),
 		Authorization: ifChanged(was.authorization, set.authorization),
@@ -184,7 +186,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *stored.Issuer, a *ga
 	if set == was && cmd.DeletionAllowed == nil {
 		return nil, nil
 	}
-	cmd.Basis = state.BasedOn(old)
+	cmd.Basis = stored.BasedOn(old)
 	return cmd, nil
 }
 
@@ -221,7 +223,7 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 func (s *Service) ListIssuers(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, listIssuersOperation(), func(*gate.Admission) error {
-		c.View.Issuers(func(i *stored.Issuer) {
+		c.View.Issuers(func(i *issuerstate.Issuer) {
 			if i.Deleted == 0 {
 				names = append(names, i.Name)
 			}

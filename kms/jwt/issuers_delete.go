@@ -12,13 +12,14 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
 // deletedIssuer returns the error for a deleted issuer. The message includes when the issuer's key
 // will be destroyed.
-func deletedIssuer(v *replica.View, i *stored.Issuer) error {
+func deletedIssuer(v *replica.View, i *issuerstate.Issuer) error {
 	after := "its grace period"
 	if k := v.Key(i.Mount, i.Name); k != nil {
 		after = clock.Format(k.DestroyAt)
@@ -57,7 +58,7 @@ func (s *Service) DeleteIssuer(ctx context.Context, c *node.Call, name string, g
 			return nil, errs.Errorf(errs.DeletionNotAllowed, "deletion is not allowed for the issuer %s; set deletion_allowed first", name)
 		}
 		mount = i.Mount
-		return &state.DeleteIssuer{Name: name, Grace: int64(wait), Basis: state.BasedOn(c.View.Mount(issuerMount + "/"))}, nil
+		return &issuerstate.DeleteIssuer{Name: name, Grace: int64(wait), Basis: stored.BasedOn(c.View.Mount(issuerMount + "/"))}, nil
 	})
 	if err == nil && mount != "" {
 		s.transit.Evict(mount, name)
@@ -78,7 +79,7 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 		case i.Deleted == 0:
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s is not deleted", name)
 		}
-		return &state.UndeleteIssuer{Name: name}, nil
+		return &issuerstate.UndeleteIssuer{Name: name}, nil
 	})
 	if err != nil {
 		return wire.IssuerData{}, err
@@ -91,7 +92,7 @@ func (s *Service) UndeleteIssuer(ctx context.Context, c *node.Call, name string)
 func (s *Service) DeletedIssuers(c *node.Call) (wire.DeletedIssuers, error) {
 	out := wire.DeletedIssuers{KeyInfo: map[string]wire.DeletedKey{}}
 	err := s.node.Read(c, node.Operation{Name: "jwt/issuers/list", Need: policy.List}, func(*gate.Admission) error {
-		c.View.Issuers(func(i *stored.Issuer) {
+		c.View.Issuers(func(i *issuerstate.Issuer) {
 			if i.Deleted != 0 {
 				out.Keys = append(out.Keys, i.Name)
 				out.KeyInfo[i.Name] = wire.DeletedKey{DeletionTime: timeOf(i.Deleted), DestroyTime: timeOf(viewOf(c.View, i).key.DestroyAt)}

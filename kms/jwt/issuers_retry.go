@@ -5,7 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // maySeeIssuer reports whether the caller may see the current settings of the issuer at the
@@ -24,18 +25,18 @@ func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (w
 		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was already applied; viewing the current issuer %s needs the read capability", current.Name)
 	}
 	out := &IssuerView{
-		Issuer: &stored.Issuer{
+		Issuer: &issuerstate.Issuer{
 			Name: current.Name, URL: current.Issuer, Alg: current.Alg, Created: created, Revision: 1,
 			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		key: &stored.Key{Type: stored.KeyType(current.KeyType)},
+		key: &keystate.Key{Type: keystate.KeyType(current.KeyType)},
 	}
 	if len(current.Versions) > 0 && current.Versions[0].CreationTime.Equal(current.CreationTime) {
 		// The oldest key version has the issuer's creation time, so it is the issuer's original
 		// signing key.
 		v := current.Versions[0]
-		out.versions = []*stored.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: stored.Active, Created: created, Activated: created}}
+		out.versions = []*keystate.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: keystate.Active, Created: created, Activated: created}}
 		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
 	}
 	return describeIssuer(out), nil

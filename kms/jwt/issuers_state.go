@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -40,7 +40,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 	}
 	s.transit.EvictUnusable()
 	s.node.WakeScheduler()
-	if req.State.Value == string(stored.Active) && !c.Replayed {
+	if req.State.Value == string(keystate.Active) && !c.Replayed {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(
 			"verifiers that fetched the JWKS while the version was suspended may reject its tokens for up to jwks_max_age (%d s); rotating instead avoids this", c.View.Issuer(name).MaxAge))
 	}
@@ -48,7 +48,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 }
 
 // requestedVersion returns the version that the request selects by kid or by number.
-func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*stored.KeyVersion, error) {
+func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*keystate.KeyVersion, error) {
 	switch {
 	case r.KID.Value != "" && r.Version.Value != 0:
 		return nil, errs.Errorf(errs.BadRequest, "send one of 'kid' and 'version', not both")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -18,12 +19,12 @@ func offerOf(st *state.State, issuer string) (o offer) {
 	for _, c := range st.Grants.Clients(issuer) {
 		o.grantTypes = append(o.grantTypes, c.GrantTypes...)
 		if c.Public() {
-			o.authMethods = append(o.authMethods, stored.NoSecret)
+			o.authMethods = append(o.authMethods, grant.NoSecret)
 		} else { // a client may send its secret either way
-			o.authMethods = append(o.authMethods, stored.SecretBasic, stored.SecretPost)
+			o.authMethods = append(o.authMethods, grant.SecretBasic, grant.SecretPost)
 		}
 	}
-	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= state.GrantLevel}
+	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= stored.GrantLevel}
 }
 
 func sortedSet(list []string) []string {
@@ -45,7 +46,7 @@ func (i *IssuerView) metadata(o offer, openID bool) []byte {
 	if !o.endpoints || checkWebURL("issuer", i.URL, false) != nil { // an imported key's iss need not be a URL
 		return encodeDocument(m)
 	}
-	base, secrets := strings.TrimSuffix(i.URL, "/"), []string{stored.SecretBasic, stored.SecretPost}
+	base, secrets := strings.TrimSuffix(i.URL, "/"), []string{grant.SecretBasic, grant.SecretPost}
 	m["introspection_endpoint"] = base + "/introspect"
 	m["introspection_endpoint_auth_methods_supported"] = append(secrets, "Bearer")
 	m["revocation_endpoint"] = base + "/revoke"
@@ -56,7 +57,7 @@ func (i *IssuerView) metadata(o offer, openID bool) []byte {
 	m["token_endpoint"] = base + "/token"
 	m["token_endpoint_auth_methods_supported"] = o.authMethods
 	m["grant_types_supported"] = o.grantTypes
-	if slices.Contains(o.grantTypes, stored.AuthorizationCode) {
+	if slices.Contains(o.grantTypes, grant.AuthorizationCode) {
 		m["code_challenge_methods_supported"] = []string{"S256"}
 		if i.AuthorizationEndpoint != "" {
 			m["authorization_endpoint"] = i.AuthorizationEndpoint

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // compiledProfile is a profile prepared for issuing tokens with the current signing key version. It
@@ -38,21 +38,21 @@ func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error)
 }
 
 // signatureSize returns the size of a key's signatures in bytes.
-func signatureSize(alg jose.Alg, t stored.KeyType) int {
+func signatureSize(alg jose.Alg, t keystate.KeyType) int {
 	switch t {
-	case stored.ECDSAP256, stored.Ed25519:
+	case keystate.ECDSAP256, keystate.Ed25519:
 		return 64
-	case stored.ECDSAP384:
+	case keystate.ECDSAP384:
 		return 96
-	case stored.ECDSAP521:
+	case keystate.ECDSAP521:
 		return 132
-	case stored.RSA2048:
+	case keystate.RSA2048:
 		return 256
-	case stored.RSA3072:
+	case keystate.RSA3072:
 		return 384
-	case stored.RSA4096:
+	case keystate.RSA4096:
 		return 512
-	case stored.MLDSA44, stored.MLDSA65, stored.MLDSA87:
+	case keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87:
 		return mldsakey.Parameters(alg).SignatureSize()
 	}
 	return alg.Hash().Size() // the remaining keys are HMAC keys, whose signatures are as long as the hash output

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -121,7 +122,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 
 // putProfile validates a definition, and returns the command that stores it in place of old, which may
 // be nil.
-func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, name string, old *stored.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
+func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, name string, old *issuerstate.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
 	p, err := newProfile(definition, func(e *profile.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
 	if err != nil {
 		return nil, change, err
@@ -137,12 +138,12 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 	if change.Widened != nil {
 		a.Note("widened", strings.Join(change.Widened, " "))
 	}
-	return &state.PutProfile{Profile: *p, Basis: state.BasedOn(old)}, change, nil
+	return &issuerstate.PutProfile{Profile: *p, Basis: stored.BasedOn(old)}, change, nil
 }
 
 // repeatedProfile rebuilds the original response for a retried write. It uses the definition from
 // the request, because the stored one may be newer and the caller may not be allowed to read it.
-func repeatedProfile(current *stored.Profile, definition []byte, written int64) (wire.ProfileData, error) {
+func repeatedProfile(current *issuerstate.Profile, definition []byte, written int64) (wire.ProfileData, error) {
 	// Skip the check of the profile's encryption key, because the original request already passed
 	// it.
 	p, err := newProfile(definition, func(*profile.Encrypt) error { return nil })
@@ -160,7 +161,7 @@ func noteProfile(a *gate.Admission, issuer, name string) {
 
 // newProfile validates a profile's JSON definition and returns the record to store. It calls
 // checkEncrypt to validate the encryption key.
-func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*stored.Profile, error) {
+func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*issuerstate.Profile, error) {
 	p, err := profile.Parse(definition)
 	if err != nil {
 		return nil, badProfile(err)
@@ -183,7 +184,7 @@ func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*
 	if len(canonical) > maxProfile {
 		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are allowed", len(canonical), maxProfile)
 	}
-	return &stored.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
+	return &issuerstate.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
 }
 
 // badProfile converts a *profile.Error to errs.BadRequest.
@@ -238,7 +239,7 @@ func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 // ReadProfile describes a profile. The caller needs the read capability. It returns errs.NotFound
 // if the profile is missing, or if its issuer is missing or deleted.
 func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileData, error) {
-	var out *stored.Profile
+	var out *issuerstate.Profile
 	err := s.node.Read(c, node.Operation{Name: "jwt/profiles/read", Need: policy.Read}, func(a *gate.Admission) error {
 		noteProfile(a, issuer, name)
 		i, p := c.View.Issuer(issuer), c.View.Profile(issuer, name)
@@ -263,7 +264,7 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 		if i := c.View.Issuer(issuer); i == nil || i.Deleted != 0 {
 			return errs.NotFound
 		}
-		c.View.Profiles(issuer, func(p *stored.Profile) { names = append(names, p.Name) })
+		c.View.Profiles(issuer, func(p *issuerstate.Profile) { names = append(names, p.Name) })
 		if names == nil {
 			return errs.NotFound
 		}
@@ -283,7 +284,7 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 		if c.View.Profile(issuer, name) == nil {
 			return nil, nil
 		}
-		return &state.DeleteProfile{Issuer: issuer, Name: name}, nil
+		return &issuerstate.DeleteProfile{Issuer: issuer, Name: name}, nil
 	})
 	return err
 }

@@ -4,13 +4,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // entryOf returns the ID under which a token's revocation or single use is stored. The ID is
 // derived from the jti. A token signed outside Signet may lack a jti, and is then identified by its
 // payload.
-func (i *IssuerView) entryOf(claims *jose.Claims) issued.ID {
+func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
 	if claims.JTI != "" {
 		return i.issued.Token(claims.JTI)
 	}
@@ -25,7 +25,7 @@ func (s *Service) revoked(c *node.Call, i *IssuerView, claims *jose.Claims) jose
 			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
 		}
 	}
-	found := i.revocationStatus(c.View, &issued.Claims{
+	found := i.revocationStatus(c.View, &revocation.Claims{
 		JTI: claims.JTI, Payload: claims.Raw, Subject: claims.Subject, Application: claims.ClientID,
 	})
 	switch {
@@ -46,7 +46,7 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 }
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
-func (i *IssuerView) revocationStatus(v *replica.View, claims *issued.Claims) issued.Status {
+func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims) revocation.Status {
 	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
@@ -57,5 +57,5 @@ func (i *IssuerView) revocationStatus(v *replica.View, claims *issued.Claims) is
 // RevokedBefore returns the earliest iat still accepted for a subject and an application, in Unix
 // seconds, or 0 if there is no limit.
 func (i *IssuerView) RevokedBefore(v *replica.View, subject, clientID string) int64 {
-	return i.revocationStatus(v, &issued.Claims{Subject: subject, Application: clientID}).RevokedBefore
+	return i.revocationStatus(v, &revocation.Claims{Subject: subject, Application: clientID}).RevokedBefore
 }

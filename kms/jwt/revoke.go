@@ -19,7 +19,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -65,7 +66,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 		}
 		return ""
 	}}
-	r := &revoker{s: s, c: c, items: items, batch: batch, found: make([]revocation, len(items))}
+	r := &revoker{s: s, c: c, items: items, batch: batch, found: make([]revokeItem, len(items))}
 	_, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
 		return r.command(a, issuer)
@@ -88,16 +89,16 @@ type revoker struct {
 	issuer *IssuerView
 	items  []RevokeRequest
 	batch  bool
-	found  []revocation
+	found  []revokeItem
 	named  []string // client ids in the request
 }
 
-// revocation holds what one RevokeRequest produces: the entry to store, the result and the audit
+// revokeItem holds what one RevokeRequest produces: the entry to store, the result and the audit
 // data.
-type revocation struct {
-	id      issued.ID
-	entry   state.Revocation // entry to store; its ID is empty if there is nothing to revoke
-	exp     int64            // the token's expiry in Unix seconds; 0 if unknown
+type revokeItem struct {
+	id      revocation.ID
+	entry   issuerstate.Revocation // entry to store; its ID is empty if there is nothing to revoke
+	exp     int64                  // the token's expiry in Unix seconds; 0 if unknown
 	out     RevokeResult
 	audited audit.ItemHash
 }
@@ -122,7 +123,7 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 	if err := r.find(issuer, u); err != nil {
 		return nil, err
 	}
-	cmd := &state.RevokeIssued{Issuer: r.issuer.Name, UUID: r.issuer.UUID}
+	cmd := &issuerstate.RevokeIssued{Issuer: r.issuer.Name, UUID: r.issuer.UUID}
 	for n := range r.found {
 		if f := &r.found[n]; len(f.entry.ID) != 0 {
 			cmd.Entries = append(cmd.Entries, f.entry)
@@ -145,12 +146,12 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 	}
 	for n := range r.items {
 		f := &r.found[n]
-		*f = revocation{}
+		*f = revokeItem{}
 		if err := f.find(r, u, &r.items[n]); err != nil {
 			if err = translate.Error(err); !r.batch || translate.Outcome(err) != audit.OutcomeRefused {
 				return err
 			}
-			*f = revocation{out: RevokeResult{Err: err}}
+			*f = revokeItem{out: RevokeResult{Err: err}}
 		}
 		f.audited.Index, f.audited.Code = n, errs.Code(f.out.Err)
 	}
@@ -160,7 +161,7 @@ func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
 // MaxRevokedName is the maximum size in bytes of a jti, subject or client id to revoke.
 const MaxRevokedName = 1024
 
-func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
+func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	named := 0
 	for _, name := range [...]string{it.Token, it.JTI, it.Subject, it.ClientID} {
 		if name != "" {
@@ -182,7 +183,7 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		return errs.Errorf(errs.BadRequest, "issued_before requires 'sub' or 'client_id'")
 	case it.Expires != 0 && it.JTI == "":
 		return errs.Errorf(errs.BadRequest, "exp requires 'jti'")
-	case it.IssuedBefore < 0 || it.Expires < 0 || it.IssuedBefore > state.MaxCutOff || it.Expires > state.MaxCutOff:
+	case it.IssuedBefore < 0 || it.Expires < 0 || it.IssuedBefore > issuerstate.MaxCutOff || it.Expires > issuerstate.MaxCutOff:
 		return errs.Errorf(errs.BadRequest, "issued_before and exp must be seconds since 1970")
 	}
 	if it.EmptySubject && it.ClientID != "" {
@@ -220,19 +221,19 @@ func (f *revocation) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 		if ahead := it.IssuedBefore - nowSeconds(r.c); ahead > 1 {
 			return errs.Errorf(errs.BadRequest, "issued_before is %d s ahead of the current time: omit it to revoke all tokens issued so far", ahead)
 		}
-		f.entry = state.Revocation{ID: f.id[:], CutOff: true, Before: it.IssuedBefore}
+		f.entry = issuerstate.Revocation{ID: f.id[:], CutOff: true, Before: it.IssuedBefore}
 	}
 	return nil
 }
 
-func (f *revocation) findJTI(r *revoker, it *RevokeRequest) {
+func (f *revokeItem) findJTI(r *revoker, it *RevokeRequest) {
 	f.id, f.out.JTI, f.audited.JTI = r.issuer.issued.Token(it.JTI), it.JTI, it.JTI
-	f.entry = state.Revocation{ID: f.id[:], Exp: it.Expires}
+	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: it.Expires}
 	switch {
 	case it.Expires > nowSeconds(r.c)+r.issuer.maxTokenLifetime()+jose.MaxLeeway:
 		f.entry.Exp = 0 // the given exp is impossibly late; 0 selects the issuer's longest token lifetime
 	case it.Expires != 0 && expiredEverywhere(r.c, it.Expires):
-		f.entry, f.out.Expired = state.Revocation{}, true
+		f.entry, f.out.Expired = issuerstate.Revocation{}, true
 	}
 	f.exp = it.Expires
 }
@@ -247,7 +248,7 @@ func expiredEverywhere(c *node.Call, exp int64) bool {
 // findToken checks a token's signature and builds the revocation for that token. It accepts tokens
 // signed by a suspended key version, because the version may be reactivated. Error:
 // errs.BadRequest.
-func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
+func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 	f.audited.Input = r.s.node.Hash(gate.HashToken, r.issuer.UUID, []byte(text))
 	t, err := r.issuer.signedBy(u, text)
 	switch {
@@ -270,7 +271,7 @@ func (f *revocation) findToken(r *revoker, u *keyring.Use, text string) error {
 		f.out.Expired = true
 		return nil
 	}
-	f.entry = state.Revocation{ID: f.id[:], Exp: min(exp, state.MaxCutOff)}
+	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: min(exp, issuerstate.MaxCutOff)}
 	return nil
 }
 

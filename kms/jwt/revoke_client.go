@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // RevokeByClient revokes a token as specified in RFC 7009, and returns once the revocation is
@@ -69,7 +70,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		// A token whose kid names a compromised key version can never verify, so it needs no
 		// revocation. A token without a kid still does: the same secret may have been imported as
 		// another version.
-		if err != nil || t.version.State == stored.Compromised && t.token.Header.KID != "" {
+		if err != nil || t.version.State == keystate.Compromised && t.token.Header.KID != "" {
 			return nil, err // revoking a token that can never be valid succeeds without a write (RFC 7009, section 2.2)
 		}
 		a.Record.JTI, a.Record.KeyVersion = t.jti(), t.number()
@@ -86,7 +87,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if revoked && c.View.KeptUntil(id)/int64(time.Second) >= exp+jose.MaxLeeway || expiredEverywhere(c, exp) {
 			return nil, nil
 		}
-		return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{{ID: id[:], Exp: min(exp, state.MaxCutOff)}}}, s.limitRevocation(c, i, t.claims.Subject, t.claims.ClientID)
+		return &issuerstate.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []issuerstate.Revocation{{ID: id[:], Exp: min(exp, issuerstate.MaxCutOff)}}}, s.limitRevocation(c, i, t.claims.Subject, t.claims.ClientID)
 	})
 	return err
 }

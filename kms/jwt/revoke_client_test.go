@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // revokedByClient revokes a token of the issuer acme through the RFC 7009 endpoint.
@@ -32,17 +32,17 @@ func TestAClientRevokesUnderASuspendedKey(t *testing.T) {
 	token := n.MustIssue("acme", "user:1")
 	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	kid := v.Signer().KID
-	set := func(s stored.VersionState) {
+	set := func(s keystate.VersionState) {
 		t.Helper()
 		if _, err := n.JWT.SetIssuerState(t.Context(), n.RootCall("jwt/issuers/acme/state"), "acme", wire.VersionStateRequest{KID: wire.StringOf(kid), State: wire.StringOf(string(s))}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	set(stored.Suspended)
+	set(keystate.Suspended)
 	if err := revokedByClient(n, token); err != nil {
 		t.Fatal(err)
 	}
-	set(stored.Active)
+	set(keystate.Active)
 	if r := reason(n, "acme", token); r != "revoked" {
 		t.Fatalf("a token that its client revoked under a suspended key is %q afterwards", r)
 	}
@@ -138,12 +138,12 @@ func TestRevocationByAClient(t *testing.T) {
 	}
 	call := func(application, rules string) *node.Call {
 		c := n.RootCall("jwt/revocation/acme")
-		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "client", Text: rules}}); err != nil {
+		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &authstate.PutPolicy{Policy: authstate.Policy{Name: "client", Text: rules}}); err != nil {
 			t.Fatal(err)
 		}
 		n.Core.Refresh(c)
 		c.Caller = policy.Caller{Application: application, Policies: []string{"client"}, ACL: access.PoliciesACL(c.View, []string{"client"})}
-		c.SetLogin(c.Login, &stored.Token{}, c.Caller)
+		c.SetLogin(c.Login, &authstate.Token{}, c.Caller)
 		return c
 	}
 	const may, mayAll = `path "jwt/revocation/acme" { capabilities = ["update"] }`, `path "jwt/rev*" { capabilities = ["update"] }`

@@ -8,19 +8,20 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // grantEntry returns the revocation that removes a user's grant to a client, and revokes the user's
 // access tokens at that client.
-func (i *IssuerView) grantEntry(subject, client string) state.Revocation {
+func (i *IssuerView) grantEntry(subject, client string) issuerstate.Revocation {
 	id, key := i.issued.Grant(subject, client), grant.KeyOf(&i.issued, subject, client)
-	return state.Revocation{ID: id[:], CutOff: true, Grant: key[:]}
+	return issuerstate.Revocation{ID: id[:], CutOff: true, Grant: key[:]}
 }
 
 // familyEntry is like grantEntry, but keeps the grant and ends only the token's family. That is nil if
 // it has ended already: an old token must not keep revoking the user's other logins.
-func (i *IssuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e state.Revocation, family *grant.Family) {
+func (i *IssuerView) familyEntry(c *node.Call, t *credential.GrantToken) (e issuerstate.Revocation, family *grant.Family) {
 	hash := t.FamilyHash()
 	if family = i.Grant(c, c.View.Grants.Client(i.Name, t.Client), t.Subject).Family(hash); family == nil {
 		c.NoteMissing()
@@ -35,14 +36,14 @@ func (s *Service) auditGrant(i *IssuerView, subject, client string) []audit.Clai
 	return append(s.AuditSubject(gate.HashClaim, i, subject), audit.Claim{Name: "client_id", Value: gate.Scrub(client)})
 }
 
-func (f *revocation) findGrant(r *revoker, it *RevokeRequest) {
+func (f *revokeItem) findGrant(r *revoker, it *RevokeRequest) {
 	f.entry = r.issuer.grantEntry(it.Subject, it.ClientID)
-	f.id, f.audited.Claims = issued.ID(f.entry.ID), r.s.auditGrant(r.issuer, it.Subject, it.ClientID)
+	f.id, f.audited.Claims = revocation.ID(f.entry.ID), r.s.auditGrant(r.issuer, it.Subject, it.ClientID)
 	r.named = append(r.named, it.ClientID)
 }
 
 // findFamily builds the revocation for a code or a refresh token. Error: errs.BadRequest.
-func (f *revocation) findFamily(r *revoker, text string) error {
+func (f *revokeItem) findFamily(r *revoker, text string) error {
 	t := r.issuer.OpenGrantToken(r.c, text)
 	if t == nil {
 		return errs.Errorf(errs.BadRequest, "this is not a code or a refresh token of the issuer %s, or it is damaged", r.issuer.Name)
@@ -50,7 +51,7 @@ func (f *revocation) findFamily(r *revoker, text string) error {
 	f.audited.Claims = r.s.auditGrant(r.issuer, t.Subject, t.Client)
 	entry, family := r.issuer.familyEntry(r.c, t)
 	if f.out.Expired = family == nil; family != nil {
-		f.entry, f.id = entry, issued.ID(entry.ID)
+		f.entry, f.id = entry, revocation.ID(entry.ID)
 	}
 	return nil
 }
@@ -75,5 +76,5 @@ func (s *Service) revokeFamily(c *node.Call, a *gate.Admission, i *IssuerView, t
 		// Codes stand in URLs, and so in histories and logs. Without its verifier, a used one proves nothing.
 		return nil, ignoreInvalid(c, a, "used_code")
 	}
-	return &state.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []state.Revocation{entry}}, s.limitRevocation(c, i, t.Subject, t.Client)
+	return &issuerstate.RevokeIssued{Issuer: i.Name, UUID: i.UUID, Entries: []issuerstate.Revocation{entry}}, s.limitRevocation(c, i, t.Subject, t.Client)
 }

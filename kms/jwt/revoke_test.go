@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func revoke(n *kmstest.Node, issuer string, items ...jwt.RevokeRequest) ([]jwt.RevokeResult, error) {
@@ -232,7 +232,7 @@ func TestExpiredRevocationEntriesArePruned(t *testing.T) {
 	n.Issuer("acme", "", `{}`)
 	view, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	id := view.EntryOfJTI("old")
-	cmd := &state.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []state.Revocation{{ID: id[:], Exp: time.Now().Unix() - 3600}}}
+	cmd := &issuerstate.RevokeIssued{Issuer: "acme", UUID: view.UUID, Entries: []issuerstate.Revocation{{ID: id[:], Exp: time.Now().Unix() - 3600}}}
 	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), cmd); err != nil {
 		t.Fatal(err)
 	}
@@ -253,13 +253,13 @@ func TestTokensOfASuspendedVersionAreRevoked(t *testing.T) {
 	token := n.MustIssue("acme", "user:1")
 	v, _ := jwt.FindIssuer(n.RootCall("x").View, "acme")
 	suspended := *v.Signer()
-	suspended.State = stored.Suspended
+	suspended.State = keystate.Suspended
 	view := *v
 	view.SetOnlyVersion(&suspended)
 	if got, err := jwt.SignedBy(&view, nil, token); err != nil || got == nil {
 		t.Fatal("a token of a suspended version was not recognized", err)
 	}
-	suspended.State = stored.Destroyed
+	suspended.State = keystate.Destroyed
 	if got, _ := jwt.SignedBy(&view, nil, token); got != nil {
 		t.Fatal("a token of a destroyed version was recognized")
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -57,9 +58,9 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		if old := iv.importedSigner(); old != nil {
 			a.Note("replaces_imported", old.KID)
 		}
-		cmd := &state.RotateIssuer{Issuer: name, Version: *v}
+		cmd := &issuerstate.RotateIssuer{Issuer: name, Version: *v}
 		if from != 0 {
-			cmd.Basis = state.BasedOn(iv.Issuer)
+			cmd.Basis = stored.BasedOn(iv.Issuer)
 		}
 		if v.Imported {
 			cmd.KeySize = uint32(size)
@@ -74,14 +75,14 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 
 // rotationDue reports whether it is time for an automatic rotation.
 func rotationDue(c *node.Call, iv *IssuerView) bool {
-	publish, _ := schedule.NextRotation(c.View, iv.Issuer)
+	publish, _ := c.View.NextRotation(iv.Issuer)
 	return publish != 0 && publish <= c.Now()
 }
 
 // importedSigner returns the version that signs, or would if it were not suspended, if it was imported.
-func (i *IssuerView) importedSigner() *stored.KeyVersion {
+func (i *IssuerView) importedSigner() *keystate.KeyVersion {
 	for _, v := range i.imported {
-		if v.Number == i.key.SignerNumber() && (v.State == stored.Active || v.State == stored.Suspended) {
+		if v.Number == i.key.SignerNumber() && (v.State == keystate.Active || v.State == keystate.Suspended) {
 			return v
 		}
 	}
@@ -95,7 +96,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 	if err != nil {
 		return
 	}
-	warn := func(when string, v *stored.KeyVersion, remedy string) {
+	warn := func(when string, v *keystate.KeyVersion, remedy string) {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s replaces the imported key %s, which can then never sign again; "+
 			"whoever has it on record, and does not fetch the published keys, will refuse the new tokens; to keep it, %s", when, v.KID, remedy))
 	}
@@ -108,7 +109,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 	}
 	if last != nil && last.Imported && iv.Period != 0 {
 		when := "the next automatic rotation"
-		if _, activate := schedule.NextRotation(c.View, iv.Issuer); activate != 0 {
+		if _, activate := c.View.NextRotation(iv.Issuer); activate != 0 {
 			when = "at " + clock.Format(max(activate, c.Now()+iv.LeadTime(c.Now()))) + ", automatic rotation"
 		}
 		warn(when, last, "set the rotation period to 0, and cancel a rotation that has begun")
@@ -130,7 +131,7 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 			return nil, errs.Errorf(errs.BadTransition, "no rotation of the issuer %s is under way", name)
 		}
 		a.Record.KeyVersion, a.Record.KID = p.Number, p.KID
-		return &state.CancelRotation{Issuer: name, Number: p.Number}, nil
+		return &issuerstate.CancelRotation{Issuer: name, Number: p.Number}, nil
 	})
 	return s.finishScheduleChange(c, name, err)
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func propose(n *kmstest.Node, cmd state.Command) error {
@@ -21,8 +23,8 @@ func TestAutomaticRotationYieldsToAChangeOfThePeriod(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "", `{}`)
 	stopped := make(chan error, 1)
-	beforeCommit(n, "jwt/rotate", func() { stopped <- propose(n, &state.ConfigIssuer{Name: "acme", Period: new(int64(0))}) })
-	n.Succeeds(propose(n, &state.ConfigIssuer{Name: "acme", Period: new(int64(time.Hour / time.Second))}))
+	beforeCommit(n, "jwt/rotate", func() { stopped <- propose(n, &issuerstate.ConfigIssuer{Name: "acme", Period: new(int64(0))}) })
+	n.Succeeds(propose(n, &issuerstate.ConfigIssuer{Name: "acme", Period: new(int64(time.Hour / time.Second))}))
 	n.AdvanceTime(time.Hour)
 	// The node's own scheduler may come first. The issuer's lock makes this call wait for it.
 	if _, err := n.JWT.RotateFrom(t.Context(), n.RootCall("jwt/rotate/acme"), "acme", 1, nil); err != nil && !errs.IsStale(err) {
@@ -40,7 +42,7 @@ func TestCancelErasesOnlyTheVersionInItsRecord(t *testing.T) {
 	n.Issuer("acme", "", `{}`)
 	n.StartRotation("acme")
 	beforeCommit(n, "jwt/rotation/cancel", func() {
-		n.Succeeds(propose(n, &state.CancelRotation{Issuer: "acme"}))
+		n.Succeeds(propose(n, &issuerstate.CancelRotation{Issuer: "acme"}))
 		n.StartRotation("acme")
 	})
 	if d, err := n.JWT.CancelRotation(t.Context(), n.RootCall("jwt/rotation/acme/cancel"), "acme"); err == nil {
@@ -52,8 +54,8 @@ func TestCancelErasesOnlyTheVersionInItsRecord(t *testing.T) {
 func TestRotationBasisReachesNoMemberOfLevel6(t *testing.T) {
 	t.Parallel()
 	for c, want := range map[state.Command]state.Command{
-		&state.RotateIssuer{Issuer: "acme", Basis: state.BasedOn(new(1))}: &state.RotateIssuer{Issuer: "acme"},
-		&state.CancelRotation{Issuer: "acme", Number: 2}:                  &state.CancelRotation{Issuer: "acme"},
+		&issuerstate.RotateIssuer{Issuer: "acme", Basis: stored.BasedOn(new(1))}: &issuerstate.RotateIssuer{Issuer: "acme"},
+		&issuerstate.CancelRotation{Issuer: "acme", Number: 2}:                   &issuerstate.CancelRotation{Issuer: "acme"},
 	} {
 		if got := state.At(c, 6); !reflect.DeepEqual(got, want) || state.LevelOf(c) != 7 {
 			t.Errorf("%T needs level %d, and is %+v at level 6", c, state.LevelOf(c), got)

@@ -9,8 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/schedule"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Rotation returns an issuer's key rotation schedule. The caller needs the read capability. Errors:
@@ -39,7 +38,7 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 	if p := iv.pending; p != nil {
 		out.PendingVersion, out.ActiveAt = int(p.Number), timeOf(p.ActiveAt)
 	}
-	add := func(at int64, event string, k *stored.KeyVersion, expected bool) {
+	add := func(at int64, event string, k *keystate.KeyVersion, expected bool) {
 		if at != 0 {
 			out.Timeline = append(out.Timeline, wire.RotationEvent{
 				Time: timeOf(at), Event: event, Version: int(k.Number), KID: k.KID, Expected: expected, Imported: k.Imported,
@@ -47,7 +46,7 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 		}
 	}
 	for _, k := range iv.versions {
-		if k.State == stored.Destroyed {
+		if k.State == keystate.Destroyed {
 			continue
 		}
 		add(k.Created, wire.EventPublished, k, false)
@@ -56,7 +55,7 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 		add(k.Retired, wire.EventRetired, k, false)
 		add(k.Compromised, wire.EventCompromised, k, false)
 		add(k.RemoveAt, wire.EventRemoved, k, true)
-		if k.State == stored.Pending {
+		if k.State == keystate.Pending {
 			add(k.ActiveAt, wire.EventActive, k, true)
 		}
 	}
@@ -65,9 +64,9 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 		add(p.ActiveAt, wire.EventRetired, before, true)
 		add(p.ActiveAt+v.Lifetime(iv.Issuer, before), wire.EventRemoved, before, true)
 	}
-	if publish, activate := schedule.NextRotation(v, iv.Issuer); publish != 0 {
+	if publish, activate := v.NextRotation(iv.Issuer); publish != 0 {
 		out.NextRotation = timeOf(publish)
-		next := &stored.KeyVersion{Number: iv.key.Latest + 1}
+		next := &keystate.KeyVersion{Number: iv.key.Latest + 1}
 		add(publish, wire.EventPublished, next, true)
 		add(activate, wire.EventActive, next, true)
 	}

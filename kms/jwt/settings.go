@@ -16,8 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -46,28 +46,28 @@ const (
 // keyTypeFor returns the key type to use with alg: the requested type, or the algorithm's default
 // if none was requested. For HMAC it also returns the key size in bytes.
 // Errors: errs.BadRequest, errs.UnknownKeyType.
-func keyTypeFor(alg jose.Alg, requested string) (typ stored.KeyType, size int, err error) {
+func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int, err error) {
 	if !alg.Known() {
 		return "", 0, errs.Errorf(errs.BadRequest, "'alg' must be one of %v", jose.Algs())
 	}
 	switch alg.Kty() {
 	case jose.KtyRSA:
-		typ = stored.RSA2048
+		typ = keystate.RSA2048
 	case jose.KtyOKP:
-		typ = stored.Ed25519
+		typ = keystate.Ed25519
 	case jose.KtyOct:
-		typ = stored.HMAC
+		typ = keystate.HMAC
 	case jose.KtyAKP:
-		typ, _ = stored.ParseMLDSA(string(alg))
+		typ, _ = keystate.ParseMLDSA(string(alg))
 	default:
-		typ = map[jose.Alg]stored.KeyType{jose.ES256: stored.ECDSAP256, jose.ES384: stored.ECDSAP384, jose.ES512: stored.ECDSAP521}[alg]
+		typ = map[jose.Alg]keystate.KeyType{jose.ES256: keystate.ECDSAP256, jose.ES384: keystate.ECDSAP384, jose.ES512: keystate.ECDSAP521}[alg]
 	}
-	switch named, isMLDSA := stored.ParseMLDSA(requested); {
+	switch named, isMLDSA := keystate.ParseMLDSA(requested); {
 	case named != "":
 		typ = named
 	case isMLDSA && typ.MLDSA(): // Vault's type ml-dsa; the alg gives the parameter set
 	case requested != "":
-		typ = stored.KeyType(requested)
+		typ = keystate.KeyType(requested)
 	}
 	if keyring.CheckAlg(typ, alg) != nil {
 		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(requested), alg)

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -136,18 +136,18 @@ func TestVersionStatesOfTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	forged := string(made.Token[:len(made.Token)-4]) + "AAAA"
-	want := map[stored.VersionState]struct {
+	want := map[keystate.VersionState]struct {
 		signs          bool
 		reason, forged string
 	}{
-		stored.Pending:     {false, "unknown_key", "unknown_key"},
-		stored.Active:      {true, "", "bad_signature"},
-		stored.Suspended:   {false, "unknown_key", "unknown_key"},
-		stored.Retired:     {false, "", "bad_signature"},
-		stored.Compromised: {false, "key_compromised", "bad_signature"},
-		stored.Destroyed:   {false, "unknown_key", "unknown_key"},
+		keystate.Pending:     {false, "unknown_key", "unknown_key"},
+		keystate.Active:      {true, "", "bad_signature"},
+		keystate.Suspended:   {false, "unknown_key", "unknown_key"},
+		keystate.Retired:     {false, "", "bad_signature"},
+		keystate.Compromised: {false, "key_compromised", "bad_signature"},
+		keystate.Destroyed:   {false, "unknown_key", "unknown_key"},
 	}
-	for _, s := range stored.VersionStates() {
+	for _, s := range keystate.VersionStates() {
 		t.Run(string(s), func(t *testing.T) {
 			as := func(path string) *node.Call { return callWith(n, "acme", path, s) }
 			_, err := n.JWT.Sign(as("jwt/sign/acme/access"), "acme", "access", []jwt.SignRequest{kmstest.Subject("user:1")}, nil, false)
@@ -166,7 +166,7 @@ func TestVersionStatesOfTokens(t *testing.T) {
 }
 
 // callWith returns a call that sees the issuer's first version in state s.
-func callWith(n *kmstest.Node, issuer, path string, s stored.VersionState) *node.Call {
+func callWith(n *kmstest.Node, issuer, path string, s keystate.VersionState) *node.Call {
 	n.T.Helper()
 	c := n.RootCall(path)
 	i, err := jwt.FindIssuer(c.View, issuer)

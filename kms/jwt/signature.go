@@ -3,14 +3,14 @@ package jwt
 import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // checkedToken is a parsed token and its verdict. The claims field is set only if the signature is
 // valid.
 type checkedToken struct {
 	token   *jose.Token
-	version *stored.KeyVersion // key version named by the token's kid; without a kid, the one that verifies its signature; may be nil
+	version *keystate.KeyVersion // key version named by the token's kid; without a kid, the one that verifies its signature; may be nil
 	claims  *jose.Claims
 	reason  jose.Reason
 
@@ -50,7 +50,7 @@ func (t *checkedToken) jti() string {
 // elsewhere and is tried against each imported key. This is safe because those keys are already
 // trusted, and all use the issuer's algorithm, which the token's header must name. An attacker
 // cannot strip a kid, because the signature covers it.
-func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*stored.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
+func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*keystate.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
@@ -58,7 +58,7 @@ func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*stored.K
 	if kid := t.token.Header.KID; kid != "" {
 		candidates = nil
 		if v := i.byKID[kid]; v != nil && eligible(v) {
-			t.version, candidates = v, []*stored.KeyVersion{v}
+			t.version, candidates = v, []*keystate.KeyVersion{v}
 		}
 	}
 	alg, reason := jose.Alg(i.Alg), jose.ReasonUnknownKey
@@ -102,11 +102,11 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 		return jose.ReasonNone, nil
 	}
 	for _, v := range w.issuer.imported {
-		if v == t.version || v.Compromised == 0 && v.State != stored.Suspended {
+		if v == t.version || v.Compromised == 0 && v.State != keystate.Suspended {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != stored.Destroyed {
+		if !same && v.State != keystate.Destroyed {
 			// SameKey cannot compare keys imported below feature level 3. If v also verifies the
 			// token's signature, it holds the same key.
 			var err error
@@ -128,7 +128,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 // signedBy returns the parsed token if any undestroyed version of the issuer's key signed it, and
 // nil otherwise. It ignores expiry and revocation. If u is nil, the signature is assumed valid.
 func (i *IssuerView) signedBy(u *keyring.Use, text string) (*checkedToken, error) {
-	t, reason, err := i.signed(u, text, func(v *stored.KeyVersion) bool { return v.State != stored.Destroyed })
+	t, reason, err := i.signed(u, text, func(v *keystate.KeyVersion) bool { return v.State != keystate.Destroyed })
 	if err != nil || reason != jose.ReasonNone {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -38,8 +39,8 @@ func (s *Service) consumeUse(c *node.Call, i *IssuerView, t *checkedToken) (jose
 	// disconnects.
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
-	done, err := s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: proposal, Caller: c.Authority(), Rights: c.Rights(), Command: &state.SpendIssued{
-		Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: min(max(1, t.claims.Expires.Unix()+1), state.MaxCutOff),
+	done, err := s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: proposal, Caller: c.Authority(), Rights: c.Rights(), Command: &issuerstate.SpendIssued{
+		Issuer: i.Name, UUID: i.UUID, ID: id[:], Exp: min(max(1, t.claims.Expires.Unix()+1), issuerstate.MaxCutOff),
 	}})
 	reason := jose.ReasonNone
 	switch {

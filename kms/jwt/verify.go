@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // VerifyOptions lists additional requirements for a token. The zero value accepts any token type.
@@ -155,7 +155,7 @@ func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	}
 	// Compromised versions are tried too, so that their tokens get the reason key_compromised.
 	// Pending and suspended versions are not tried, which gives unknown_key.
-	t, reason, err := w.issuer.signed(w.use, text, func(v *stored.KeyVersion) bool { return v.State.Accepts() || v.State == stored.Compromised })
+	t, reason, err := w.issuer.signed(w.use, text, func(v *keystate.KeyVersion) bool { return v.State.Accepts() || v.State == keystate.Compromised })
 	if reason == jose.ReasonUnknownKey && w.issuer.byKID[t.token.Header.KID] == nil {
 		w.c.NoteMissing()
 	}
@@ -184,7 +184,7 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 		return reason, nil
 	}
 	switch {
-	case t.version.State == stored.Compromised:
+	case t.version.State == keystate.Compromised:
 		return jose.ReasonKeyCompromised, nil
 	case !t.claims.HasScope(w.required.Scope):
 		return jose.ReasonInsufficientScope, nil

@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/members"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // An announced API address is published to all clients, so it must be validated.
@@ -33,8 +32,8 @@ func TestMemberAPIAddressIsValidated(t *testing.T) {
 func TestJoiningNodeAPIAddressIsValidated(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	token := stored.JoinToken{ID: "j", Hash: random.Bytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
-	if _, err := n.Core.Proposer.Propose(t.Context(), random.Bytes(16), &state.CreateJoinToken{Token: token}); err != nil {
+	token := clusterstate.JoinToken{ID: "j", Hash: random.Bytes(32), NodeID: "n2", Suffrage: "voter", Expire: time.Now().Add(time.Hour).UnixNano()}
+	if _, err := n.Core.Proposer.Propose(t.Context(), random.Bytes(16), &clusterstate.CreateJoinToken{Token: token}); err != nil {
 		t.Fatal(err)
 	}
 	req := &members.AdmitRequest{TokenID: "j", NodeID: "n2", Incarnation: "first", Address: "127.0.0.1:8201", APIAddress: "call me"}

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -148,7 +148,7 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		}
 		m.Rejoined = rejoined(membership, req.NodeID, clock.Now().UnixNano())
 		next = membership.With(m)
-		return s.membershipCommand(next, state.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation})
+		return s.membershipCommand(next, clusterstate.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation})
 	})
 	if err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 // checkAdmit validates a join request and returns its join token and the joining node's public key.
 // It checks the token first, so that a caller with an invalid token learns only that the token is
 // invalid.
-func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*stored.JoinToken, []byte, error) {
+func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.JoinToken, []byte, error) {
 	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: unknown, expired, used, or for another node id")
 	t := c.View.JoinToken(req.TokenID)
 	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||

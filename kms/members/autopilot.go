@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // memberHealth is the leader's view of one member, built up over successive polls.
@@ -27,7 +27,7 @@ type memberHealth struct {
 
 // evaluateHealth derives each member's health from the latest poll (seen), the previous result
 // (before) and the leader's own status. It does not read the clock.
-func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg stored.Autopilot, now time.Time) []memberHealth {
+func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.MemberStatus, cfg clusterstate.Autopilot, now time.Time) []memberHealth {
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
@@ -60,7 +60,7 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 // one removal per poll, so that the next decision sees the reduced cluster. A voter is removed only
 // if a majority of voters respond and at least cfg.MinQuorum voters would remain. The caller
 // supplies the current time.
-func planChanges(members []memberHealth, cfg stored.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
+func planChanges(members []memberHealth, cfg clusterstate.Autopilot, now time.Time) (promote []string, remove *memberHealth) {
 	voters, alive := 0, 0
 	for i := range members {
 		m := &members[i]

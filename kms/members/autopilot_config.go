@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
@@ -74,7 +75,7 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 		a.Note("min_quorum", fmt.Sprint(set.MinQuorum))
 		a.Note("dead_server_last_contact_threshold", time.Duration(set.DeadAfter).String())
 		a.Note("server_stabilization_time", time.Duration(set.Stabilization).String())
-		return &state.SetAutopilot{Config: set, Basis: state.BasedOn(c.View.Membership.Autopilot)}, nil
+		return &clusterstate.SetAutopilot{Config: set, Basis: stored.BasedOn(c.View.Membership.Autopilot)}, nil
 	})
 	return err
 }
@@ -105,7 +106,7 @@ const (
 	minLastContact       = time.Millisecond
 )
 
-func checkAutopilot(a stored.Autopilot) error {
+func checkAutopilot(a clusterstate.Autopilot) error {
 	bad := func(text string, args ...any) error {
 		return fmt.Errorf("%w: "+text, append([]any{errs.BadRequest}, args...)...)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 var autopilotNow = time.Unix(1_800_000_000, 0)
@@ -24,7 +24,7 @@ func liveMember(id string, voter bool, change func(*replica.MemberStatus)) Membe
 
 func TestAutopilotMemberHealth(t *testing.T) {
 	t.Parallel()
-	cfg := stored.DefaultAutopilot()
+	cfg := clusterstate.DefaultAutopilot()
 	leader := replica.MemberStatus{Healthy: true, LastIndex: 6000, Term: 7}
 	for name, c := range map[string]struct {
 		seen MemberInfo
@@ -50,7 +50,7 @@ func TestAutopilotMemberHealth(t *testing.T) {
 
 func TestHealthStableSinceAndLastContact(t *testing.T) {
 	t.Parallel()
-	cfg := stored.DefaultAutopilot()
+	cfg := clusterstate.DefaultAutopilot()
 	leader := replica.MemberStatus{LastIndex: 5000, Term: 7}
 	up, down := liveMember("a", true, nil), MemberInfo{NodeID: "a", Voter: true}
 	at := func(seconds int) time.Time { return autopilotNow.Add(time.Duration(seconds) * time.Second) }
@@ -78,7 +78,7 @@ func TestHealthStableSinceAndLastContact(t *testing.T) {
 // A node that reuses a dead node's id does not inherit its health history.
 func TestReusedNodeIDResetsHealthHistory(t *testing.T) {
 	t.Parallel()
-	cfg := stored.DefaultAutopilot()
+	cfg := clusterstate.DefaultAutopilot()
 	cfg.Cleanup, cfg.MinQuorum = true, 3
 	poll := func(before []memberHealth, incarnation string, at time.Duration) []memberHealth {
 		dead := MemberInfo{NodeID: "a", Incarnation: incarnation}
@@ -105,7 +105,7 @@ func TestReusedNodeIDResetsHealthHistory(t *testing.T) {
 //   - r: a dead replica
 //   - A: a voter that responds again after a long silence
 //   - a: a replica that responds again after a long silence
-func membersOf(text string, cfg stored.Autopilot) []memberHealth {
+func membersOf(text string, cfg clusterstate.Autopilot) []memberHealth {
 	out := []memberHealth{{NodeID: "leader", Voter: true, WillVote: true, Leader: true, Status: &replica.MemberStatus{}, Healthy: true}}
 	for i, c := range text {
 		m := memberHealth{NodeID: fmt.Sprintf("n%d%c", i, c), lastResponse: autopilotNow, Since: autopilotNow.Add(-time.Hour)}
@@ -129,14 +129,14 @@ func membersOf(text string, cfg stored.Autopilot) []memberHealth {
 
 func TestAutopilotPromotionsAndRemovals(t *testing.T) {
 	t.Parallel()
-	off := stored.DefaultAutopilot()
-	on := func(quorum uint64) stored.Autopilot {
+	off := clusterstate.DefaultAutopilot()
+	on := func(quorum uint64) clusterstate.Autopilot {
 		cfg := off
 		cfg.Cleanup, cfg.MinQuorum = true, quorum
 		return cfg
 	}
 	for name, c := range map[string]struct {
-		cfg     stored.Autopilot
+		cfg     clusterstate.Autopilot
 		members string
 		promote []string
 		remove  string
@@ -180,7 +180,7 @@ func TestTheCleanUpKeepsTheQuorum(t *testing.T) {
 	for voters := 2; voters <= 7; voters++ {
 		for dead := range voters {
 			for quorum := uint64(3); quorum <= 7; quorum++ {
-				cfg := stored.DefaultAutopilot()
+				cfg := clusterstate.DefaultAutopilot()
 				cfg.Cleanup, cfg.MinQuorum = true, quorum
 				members := membersOf(strings.Repeat("V", voters-1-min(dead, voters-1))+strings.Repeat("v", min(dead, voters-1)), cfg)
 				removed := 0
@@ -206,7 +206,7 @@ func TestFailureTolerance(t *testing.T) {
 		tolerance int
 		healthy   bool
 	}{"": {0, true}, "V": {0, true}, "VV": {1, true}, "Vv": {0, false}, "VVV": {1, true}, "VVVV": {2, true}, "VVVv": {1, false}, "vv": {0, false}, "VVR": {1, true}, "VVr": {1, false}} {
-		st := summarizeHealth(membersOf(members, stored.DefaultAutopilot()))
+		st := summarizeHealth(membersOf(members, clusterstate.DefaultAutopilot()))
 		if st.FailureTolerance != want.tolerance || st.Healthy != want.healthy || st.Leader != "leader" {
 			t.Errorf("%q: %+v", members, st)
 		}
@@ -215,26 +215,26 @@ func TestFailureTolerance(t *testing.T) {
 
 func TestSettingsOfAutopilotAreChecked(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*stored.Autopilot){
-		"dead threshold too short":   func(a *stored.Autopilot) { a.DeadAfter = int64(time.Minute) - 1 },
-		"over a year":                func(a *stored.Autopilot) { a.DeadAfter = int64(366 * 24 * time.Hour) },
-		"zero contact threshold":     func(a *stored.Autopilot) { a.LastContact = 0 },
-		"negative":                   func(a *stored.Autopilot) { a.Stabilization = -1 },
-		"zero trailing logs":         func(a *stored.Autopilot) { a.MaxTrailing = 0 },
-		"too many trailing logs":     func(a *stored.Autopilot) { a.MaxTrailing = 1 << 40 },
-		"cleanup without min_quorum": func(a *stored.Autopilot) { a.Cleanup = true },
-		"cleanup down to two":        func(a *stored.Autopilot) { a.Cleanup, a.MinQuorum = true, 2 },
-		"min_quorum above the limit": func(a *stored.Autopilot) { a.MinQuorum = maxVoters + 1 },
+	for name, change := range map[string]func(*clusterstate.Autopilot){
+		"dead threshold too short":   func(a *clusterstate.Autopilot) { a.DeadAfter = int64(time.Minute) - 1 },
+		"over a year":                func(a *clusterstate.Autopilot) { a.DeadAfter = int64(366 * 24 * time.Hour) },
+		"zero contact threshold":     func(a *clusterstate.Autopilot) { a.LastContact = 0 },
+		"negative":                   func(a *clusterstate.Autopilot) { a.Stabilization = -1 },
+		"zero trailing logs":         func(a *clusterstate.Autopilot) { a.MaxTrailing = 0 },
+		"too many trailing logs":     func(a *clusterstate.Autopilot) { a.MaxTrailing = 1 << 40 },
+		"cleanup without min_quorum": func(a *clusterstate.Autopilot) { a.Cleanup = true },
+		"cleanup down to two":        func(a *clusterstate.Autopilot) { a.Cleanup, a.MinQuorum = true, 2 },
+		"min_quorum above the limit": func(a *clusterstate.Autopilot) { a.MinQuorum = maxVoters + 1 },
 	} {
-		set := stored.DefaultAutopilot()
+		set := clusterstate.DefaultAutopilot()
 		change(&set)
 		if err := checkAutopilot(set); err == nil || errs.Code(err) != "bad_request" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	good := stored.DefaultAutopilot()
+	good := clusterstate.DefaultAutopilot()
 	good.Cleanup, good.MinQuorum, good.DeadAfter, good.Stabilization = true, 3, int64(time.Minute), 0
-	if err := checkAutopilot(good); err != nil || checkAutopilot(stored.DefaultAutopilot()) != nil {
+	if err := checkAutopilot(good); err != nil || checkAutopilot(clusterstate.DefaultAutopilot()) != nil {
 		t.Error(err)
 	}
 }

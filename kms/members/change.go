@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -166,7 +167,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, translate.Error(err)
 	}
 	m.begun = true
-	cmd, err := s.membershipCommand(membership.With(next), state.SetMembership{})
+	cmd, err := s.membershipCommand(membership.With(next), clusterstate.SetMembership{})
 	if err != nil {
 		return machine.Applied{}, err
 	}

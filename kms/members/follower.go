@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -101,5 +101,5 @@ func (s *Service) handleAnnounce(ctx context.Context, from string, body []byte) 
 	}
 	moved := *m
 	moved.Address, moved.APIAddress = in.Address, in.APIAddress
-	return nil, s.updateMembership(ctx, "cluster/address", membership.With(moved), state.SetMembership{})
+	return nil, s.updateMembership(ctx, "cluster/address", membership.With(moved), clusterstate.SetMembership{})
 }

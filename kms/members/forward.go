@@ -15,8 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal/barrier"
 )
@@ -24,15 +24,15 @@ import (
 // memberChange asks the leader for a membership change or a leadership transfer on behalf of a
 // caller. Its JSON is part of the peer protocol.
 type memberChange struct {
-	Kind     string       `json:"what"`
-	NodeID   string       `json:"node_id"`
-	Proposal []byte       `json:"proposal,omitempty"`
-	Once     *stored.Once `json:"once,omitempty"`
-	Origin   node.Origin  `json:"origin"`
-	Name     string       `json:"name"`             // caller's display name, for the leader's audit record
-	Accessor string       `json:"accessor"`         // accessor of the caller's token
-	Caller   []byte       `json:"caller"`           // hash of the token that authorized the change; it must still be valid on the leader
-	Rights   uint64       `json:"rights,omitempty"` // revision of the policies that allowed the change; 0 from older releases
+	Kind     string      `json:"what"`
+	NodeID   string      `json:"node_id"`
+	Proposal []byte      `json:"proposal,omitempty"`
+	Once     *dedup.Once `json:"once,omitempty"`
+	Origin   node.Origin `json:"origin"`
+	Name     string      `json:"name"`             // caller's display name, for the leader's audit record
+	Accessor string      `json:"accessor"`         // accessor of the caller's token
+	Caller   []byte      `json:"caller"`           // hash of the token that authorized the change; it must still be valid on the leader
+	Rights   uint64      `json:"rights,omitempty"` // revision of the policies that allowed the change; 0 from older releases
 
 	minVoters int  // number of voters that must remain; 0 requires only a majority
 	begun     bool // true once raft's configuration has changed; the caller's authorization is then no longer rechecked

@@ -18,8 +18,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -70,14 +70,14 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		secret, id := random.Bytes(32), random.Text(12)
 		defer clear(secret)
 		now := clock.Now()
-		t := stored.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
+		t := clusterstate.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
 		out = &wire.JoinTokenData{
 			JoinToken: wire.SecretOf(strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, ".")),
 			ID:        id, NodeID: req.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: now.Add(ttl).UTC(),
 		}
 		a.Note("node_id", req.NodeID)
 		a.Note("join_token", id)
-		return &state.CreateJoinToken{Token: t}, nil
+		return &clusterstate.CreateJoinToken{Token: t}, nil
 	})
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) 
 			return nil, fmt.Errorf("%w: no join token %s", errs.NotFound, stateerr.Quote(id))
 		}
 		a.Note("node_id", t.NodeID)
-		return &state.DeleteJoinToken{ID: id}, nil
+		return &clusterstate.DeleteJoinToken{ID: id}, nil
 	})
 	return err
 }

@@ -13,11 +13,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // membershipCommand builds the command that replaces the membership with next.
-func (s *Service) membershipCommand(next *raftstore.MemberList, change state.SetMembership) (*machine.WithMembership, error) {
+func (s *Service) membershipCommand(next *raftstore.MemberList, change clusterstate.SetMembership) (*machine.WithMembership, error) {
 	change.Version = next.Version
 	return s.attachMembership(next, &change)
 }
@@ -90,7 +91,7 @@ func (s *Service) ensureCA(ctx context.Context) error {
 		defer clear(key)
 		next := membership.With(want)
 		next.ClusterID, next.CA, next.Epoch = v.Cluster.ID, cert, max(1, membership.Epoch)
-		return s.updateMembership(ctx, "cluster/ca", next, state.SetMembership{CAKey: key})
+		return s.updateMembership(ctx, "cluster/ca", next, clusterstate.SetMembership{CAKey: key})
 	}
 	if !s.store.HasCertificate() {
 		cert, err := clusterca.SignMember(membership.CA, v.Membership.CAKey, want.NodeID, want.TLSKey)
@@ -102,13 +103,13 @@ func (s *Service) ensureCA(ctx context.Context) error {
 	if own != nil && (own.Address != want.Address || own.APIAddress != want.APIAddress) {
 		moved := *own
 		moved.Address, moved.APIAddress = want.Address, want.APIAddress
-		return s.updateMembership(ctx, "cluster/address", membership.With(moved), state.SetMembership{})
+		return s.updateMembership(ctx, "cluster/address", membership.With(moved), clusterstate.SetMembership{})
 	}
 	return nil
 }
 
 // updateMembership commits and audits a membership change that the node itself initiates.
-func (s *Service) updateMembership(ctx context.Context, operation string, next *raftstore.MemberList, change state.SetMembership) error {
+func (s *Service) updateMembership(ctx context.Context, operation string, next *raftstore.MemberList, change clusterstate.SetMembership) error {
 	return s.commitMembership(ctx, operation, next, func() (*machine.WithMembership, error) { return s.membershipCommand(next, change) })
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -92,5 +92,5 @@ func (s *Service) ensureRecovered(ctx context.Context) error {
 			m.Suffrage = raftstore.Voter // this node is the leader, so it must be a voter
 		}
 	}
-	return s.updateMembership(ctx, "cluster/recovered", &next, state.SetMembership{})
+	return s.updateMembership(ctx, "cluster/recovered", &next, clusterstate.SetMembership{})
 }

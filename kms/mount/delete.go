@@ -16,6 +16,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -49,15 +51,15 @@ func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 		if err != nil {
 			return nil, err
 		}
-		cmd := &state.DeleteMount{UUID: m.UUID, Fresh: fresh, Basis: state.BasedOn(m)}
-		if m.Type != stored.TransitMount {
+		cmd := &state.DeleteMount{UUID: m.UUID, Fresh: fresh, Basis: stored.BasedOn(m)}
+		if m.Type != mounts.TransitMount {
 			if grace != nil {
 				return nil, errs.Errorf(errs.BadRequest, "an auth method has no grace period: its roles and tokens are removed at once")
 			}
 			return cmd, nil
 		}
 		keys := c.View.KeysOf(m.UUID)
-		least := stored.DefaultGrace
+		least := mounts.DefaultGrace
 		if cmd.IfUnprotected = grace == nil && m.GracePeriod() < least && !c.View.ProtectsKeys(m); cmd.IfUnprotected {
 			least = 0
 		}
@@ -89,7 +91,7 @@ func (s *Service) Deleted(c *node.Call) (out wire.DeletedMounts, err error) {
 			if len(keys) == 0 {
 				continue
 			}
-			first := slices.MinFunc(keys, func(a, b *stored.Key) int { return cmp.Compare(a.DestroyAt, b.DestroyAt) })
+			first := slices.MinFunc(keys, func(a, b *keystate.Key) int { return cmp.Compare(a.DestroyAt, b.DestroyAt) })
 			out.Mounts = append(out.Mounts, wire.DeletedMount{
 				Path: m.Path, Accessor: m.Accessor, Description: m.Description, Keys: len(keys),
 				DeletionTime: time.Unix(0, m.Deleted).UTC(), DestroyTime: time.Unix(0, first.DestroyAt).UTC(),
@@ -101,14 +103,14 @@ func (s *Service) Deleted(c *node.Call) (out wire.DeletedMounts, err error) {
 }
 
 // recoverable returns the keys that a deleted mount still has.
-func recoverable(c *node.Call, m *stored.Mount) []*stored.Key {
+func recoverable(c *node.Call, m *mounts.Mount) []*keystate.Key {
 	if m.Deleted == 0 {
 		return nil
 	}
 	return c.View.KeysOf(m.UUID)
 }
 
-func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*stored.Mount, error) {
+func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*mounts.Mount, error) {
 	for _, m := range c.View.Mounts().All() {
 		if m.Accessor == accessor && len(recoverable(c, m)) != 0 {
 			a.Note("mount", m.Name())
@@ -125,7 +127,7 @@ func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*stored.Moun
 //
 // Errors: errs.NotFound, errs.BadRequest.
 func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, req wire.UndeleteMountRequest) error {
-	var m *stored.Mount
+	var m *mounts.Mount
 	var limits []string
 	err := s.write(ctx, c, "sys/mounts/undelete", policy.Update|policy.Sudo, Ref{}, func(a *gate.Admission) (_ state.Command, err error) {
 		if m, err = findDeleted(c, a, accessor); err != nil {
@@ -140,7 +142,7 @@ func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, r
 		}
 		a.Note("to", to.Path)
 		limits = strandedLimits(c.View.State, m, to.Path+"/")
-		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: random.UUID(), Basis: state.BasedOn(m)}, nil
+		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: random.UUID(), Basis: stored.BasedOn(m)}, nil
 	})
 	if err == nil && m != nil { // m is nil for a repeated request
 		c.MinorWarnings = slices.Concat(c.MinorWarnings, limits, strandedKeys(c.View.State, m))
@@ -157,6 +159,6 @@ func (s *Service) Destroy(ctx context.Context, c *node.Call, accessor string) er
 			return nil, err
 		}
 		a.Note("keys", fmt.Sprint(len(recoverable(c, m))))
-		return &state.DeleteMount{UUID: m.UUID, Basis: state.BasedOn(m)}, nil
+		return &state.DeleteMount{UUID: m.UUID, Basis: stored.BasedOn(m)}, nil
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -50,22 +51,22 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		if err := applySettings(c, a, m, &settings, &req); err != nil {
 			return nil, err
 		}
-		return &state.PutMount{Mount: *m, Enable: true, Basis: state.BasedOn(old)}, nil
+		return &state.PutMount{Mount: *m, Enable: true, Basis: stored.BasedOn(old)}, nil
 	})
 }
 
 // mayClaim reports whether a request to enable a mount of the given type succeeds although m is there.
-func mayClaim(c *node.Call, r Ref, m *stored.Mount, typ string) bool {
+func mayClaim(c *node.Call, r Ref, m *mounts.Mount, typ string) bool {
 	return m != system && m.Type == typ && !c.View.MountUsed(m) &&
-		c.View.Membership.Level >= state.VaultLevel && (r.Kind != AuthMethods || maySudo(c))
+		c.View.Membership.Level >= stored.VaultLevel && (r.Kind != AuthMethods || maySudo(c))
 }
 
-func inUse(m *stored.Mount) error {
+func inUse(m *mounts.Mount) error {
 	return errs.Errorf(errs.BadRequest, "path is already in use at %s", strings.TrimPrefix(m.Path, "auth/"))
 }
 
 func (s *Service) checkType(r Ref, typ string) error {
-	types, noun := []string{stored.TransitMount}, "secrets engine"
+	types, noun := []string{mounts.TransitMount}, "secrets engine"
 	if r.isAuth() {
 		types, noun = s.auth.Types(), "auth method"
 	}
@@ -80,7 +81,7 @@ func (s *Service) checkType(r Ref, typ string) error {
 }
 
 // checkFree checks that a mount can be put at path. moving is that mount, or nil for a new one.
-func checkFree(c *node.Call, path string, moving *stored.Mount) error {
+func checkFree(c *node.Call, path string, moving *mounts.Mount) error {
 	if gate.LooksSecret(path + "/") {
 		return errs.Errorf(errs.BadRequest, "the mount's path looks like a token or a share, and would be visible to anyone who can list mounts")
 	}
@@ -114,6 +115,6 @@ func (s *Service) Tune(ctx context.Context, c *node.Call, r Ref, req wire.MountS
 		case old == system:
 			return nil, errs.Errorf(errs.Unsupported, "sys/ is built in and cannot be tuned")
 		}
-		return &state.PutMount{Mount: m, Basis: state.BasedOn(old)}, nil
+		return &state.PutMount{Mount: m, Basis: stored.BasedOn(old)}, nil
 	})
 }

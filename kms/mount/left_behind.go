@@ -6,16 +6,17 @@ import (
 
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // strandedLimits returns a warning for each rate limit that applies to m at its present path, and
 // will not once m is moved or undeleted to the path to, which ends in a slash.
-func strandedLimits(s *state.State, m *stored.Mount, to string) (warnings []string) {
+func strandedLimits(s *state.State, m *mounts.Mount, to string) (warnings []string) {
 	if to == m.Path {
 		return nil
 	}
-	s.Quotas(func(q *stored.Quota) {
+	s.Quotas(func(q *authstate.Quota) {
 		owner := s.Mounts().Covering(q.Path + "/")
 		switch {
 		case owner != nil && owner.UUID == m.UUID: // it moves along
@@ -28,7 +29,7 @@ func strandedLimits(s *state.State, m *stored.Mount, to string) (warnings []stri
 }
 
 // strandedKeys returns a warning if the keys of the undeleted mount m include deleted ones.
-func strandedKeys(s *state.State, m *stored.Mount) []string {
+func strandedKeys(s *state.State, m *mounts.Mount) []string {
 	keys := s.DeletedKeys(m.UUID)
 	if len(keys) == 0 {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Move gives a mount another path. Its keys, roles and rate limits move with it; policies do not, and
@@ -41,7 +42,7 @@ func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountReques
 		a.Note("to", to.Path)
 		warnings = strandedLimits(c.View.State, m, to.Path+"/")
 		out.MigrationID = random.UUID()
-		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: out.MigrationID, Fresh: fresh, Basis: state.BasedOn(m)}, nil
+		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: out.MigrationID, Fresh: fresh, Basis: stored.BasedOn(m)}, nil
 	})
 	if err == nil {
 		c.Warnings = append(c.Warnings, warnings...)

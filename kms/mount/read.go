@@ -11,7 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // List describes the mounts of a kind. It requires the read capability, and sudo for audit devices.
@@ -60,7 +61,7 @@ func (s *Service) ReadTune(c *node.Call, r Ref) (wire.MountTune, error) {
 	return out, err
 }
 
-func describe(m *stored.Mount) wire.Mount {
+func describe(m *mounts.Mount) wire.Mount {
 	out := reportedOf(m)
 	out.Type, out.Description, out.Accessor = m.Type, m.Description, m.Accessor
 	if m.UUID != m.Type {
@@ -68,13 +69,13 @@ func describe(m *stored.Mount) wire.Mount {
 	}
 	out.Config.DefaultLeaseTTL, out.Config.MaxLeaseTTL = m.DefaultTTL, m.MaxTTL
 	if strings.HasPrefix(m.Path, "auth/") {
-		out.Config.TokenType = cmp.Or(m.TokenType, stored.DefaultService)
+		out.Config.TokenType = cmp.Or(m.TokenType, authstate.DefaultService)
 	}
 	return out
 }
 
 // reportedOf returns the settings that m stores only to report them.
-func reportedOf(m *stored.Mount) (out wire.Mount) {
+func reportedOf(m *mounts.Mount) (out wire.Mount) {
 	if len(m.Reported) != 0 {
 		_ = json.Unmarshal(m.Reported, &out) // cannot fail: applySettings wrote it
 	}

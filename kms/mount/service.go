@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // Service manages mounts. It is safe for concurrent use.
@@ -54,18 +54,18 @@ func (r Ref) full() string {
 }
 
 // isMethod reports whether m is an auth method with a login, unlike the token store.
-func isMethod(m *stored.Mount) bool {
-	return strings.HasPrefix(m.Path, "auth/") && m.Type != stored.TokenMount
+func isMethod(m *mounts.Mount) bool {
+	return strings.HasPrefix(m.Path, "auth/") && m.Type != mounts.TokenMount
 }
 
 // Mounts that are in no table.
 var (
-	system   = &stored.Mount{Path: "sys/", Type: "system", Description: "the server itself", Accessor: "system_0"}
-	auditLog = &stored.Mount{Path: "file/", Type: "file", Description: "the audit log, which the configuration places"}
+	system   = &mounts.Mount{Path: "sys/", Type: "system", Description: "the server itself", Accessor: "system_0"}
+	auditLog = &mounts.Mount{Path: "file/", Type: "file", Description: "the audit log, which the configuration places"}
 )
 
 // find returns the mount that r names, or nil.
-func find(c *node.Call, r Ref) *stored.Mount {
+func find(c *node.Call, r Ref) *mounts.Mount {
 	switch path := r.full() + "/"; {
 	case r.Kind == AuditDevices && path == auditLog.Path:
 		return auditLog
@@ -108,22 +108,22 @@ func (s *Service) write(ctx context.Context, c *node.Call, operation string, nee
 func maySudo(c *node.Call) bool { return c.Caller.Allow(c.Path, policy.Sudo) }
 
 // newMount returns a mount with a new identity.
-func newMount(path, typ string) *stored.Mount {
+func newMount(path, typ string) *mounts.Mount {
 	accessor := typ + "_" + random.Text(8)
-	if typ != stored.TransitMount {
+	if typ != mounts.TransitMount {
 		accessor = "auth_" + accessor
 	}
-	return &stored.Mount{UUID: random.UUID(), Path: path, Type: typ, Accessor: accessor}
+	return &mounts.Mount{UUID: random.UUID(), Path: path, Type: typ, Accessor: accessor}
 }
 
 // leftBehind checks that m can be moved or deleted. It returns the mount that must take its place, if any.
-func leftBehind(c *node.Call, m *stored.Mount) (*stored.Mount, error) {
+func leftBehind(c *node.Call, m *mounts.Mount) (*mounts.Mount, error) {
 	switch {
-	case m.Type != stored.TransitMount && !isMethod(m):
+	case m.Type != mounts.TransitMount && !isMethod(m):
 		return nil, errs.Errorf(errs.Unsupported, "%s is built in and cannot be disabled or moved", strings.TrimPrefix(m.Path, "auth/"))
 	case c.View.HoldsIssuers(m):
 		return nil, errs.Errorf(errs.Unsupported, "%s has, or had, the keys of JWT issuers and cannot be disabled or moved; delete its transit keys one by one", m.Path)
-	case m.Path != state.IssuerMount || m.Deleted != 0:
+	case m.Path != mounts.IssuerMount || m.Deleted != 0:
 		return nil, nil
 	}
 	fresh := newMount(m.Path, m.Type)

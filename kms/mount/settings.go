@@ -17,7 +17,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // Limits on a mount's settings.
@@ -29,7 +30,7 @@ const (
 
 // applySettings validates the settings of a request and sets them in m. fixed has those that only
 // Enable takes. Error: errs.BadRequest.
-func applySettings(c *node.Call, a *gate.Admission, m *stored.Mount, req *wire.MountSettings, fixed *wire.EnableMountRequest) error {
+func applySettings(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.MountSettings, fixed *wire.EnableMountRequest) error {
 	if d := req.Description; d.Set {
 		if err := checkDescription(d.Value); err != nil {
 			return err
@@ -46,7 +47,7 @@ func checkDescription(text string) error {
 	return nil
 }
 
-func applyLifetimes(a *gate.Admission, m *stored.Mount, req *wire.MountSettings) error {
+func applyLifetimes(a *gate.Admission, m *mounts.Mount, req *wire.MountSettings) error {
 	for _, d := range []struct {
 		field  string
 		from   wire.MountTTL
@@ -68,16 +69,16 @@ func applyLifetimes(a *gate.Admission, m *stored.Mount, req *wire.MountSettings)
 	return nil
 }
 
-func applyTokenType(a *gate.Admission, m *stored.Mount, typ wire.String) error {
+func applyTokenType(a *gate.Admission, m *mounts.Mount, typ wire.String) error {
 	switch {
 	case typ.Value == "":
 		return nil
-	case typ.Value == stored.DefaultService || typ.Value == "default":
+	case typ.Value == authstate.DefaultService || typ.Value == "default":
 		m.TokenType = ""
 		return nil
 	case !isMethod(m):
 		return errs.Errorf(errs.BadRequest, "token_type can be set only for AppRole mounts; for tokens, set it on a token role")
-	case !slices.Contains([]string{stored.DefaultBatch, stored.ServiceType, stored.BatchType}, typ.Value):
+	case !slices.Contains([]string{authstate.DefaultBatch, authstate.ServiceType, authstate.BatchType}, typ.Value):
 		return errs.Errorf(errs.BadRequest, "token_type must be default-service, default-batch, service or batch")
 	}
 	m.TokenType = typ.Value
@@ -87,7 +88,7 @@ func applyTokenType(a *gate.Admission, m *stored.Mount, typ wire.String) error {
 
 // applyReported stores the settings that have no effect here. They are kept because Terraform reads
 // them back, and the response names them.
-func applyReported(c *node.Call, m *stored.Mount, req *wire.MountSettings, fixed *wire.EnableMountRequest) error {
+func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed *wire.EnableMountRequest) error {
 	out, idle := reportedOf(m), []string(nil)
 	note := func(field string, set bool) {
 		if set {
@@ -144,7 +145,7 @@ func applyReported(c *node.Call, m *stored.Mount, req *wire.MountSettings, fixed
 	return nil
 }
 
-// encodeReported returns the value of stored.Mount.Reported, which is nil if nothing is set.
+// encodeReported returns the value of mounts.Mount.Reported, which is nil if nothing is set.
 func encodeReported(m wire.Mount) []byte {
 	data, _ := json.Marshal(m, json.Deterministic(true)) // cannot fail: all text came from JSON
 	if none, _ := json.Marshal(wire.Mount{}); bytes.Equal(data, none) {
@@ -154,7 +155,7 @@ func encodeReported(m wire.Mount) []byte {
 }
 
 // sameSettings reports whether a and b have the same effect and read the same in ReadTune.
-func sameSettings(a, b *stored.Mount) bool {
+func sameSettings(a, b *mounts.Mount) bool {
 	same := func(x, y int64, system time.Duration) bool {
 		return x == y || x == 0 && clock.Seconds(y) == system
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
 // WriteClient creates an OAuth client or replaces it entirely. name is that of its application. The
@@ -69,7 +69,7 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	return describeClient(&described), nil
 }
 
-func issuerRef(i *stored.Issuer) state.IssuerRef {
+func issuerRef(i *issuerstate.Issuer) state.IssuerRef {
 	return state.IssuerRef{Issuer: i.Name, UUID: i.UUID}
 }
 
@@ -78,7 +78,7 @@ func noteClient(a *gate.Admission, issuer, name string) {
 	a.Note("client_id", name)
 }
 
-func describeClient(c *stored.Client) wire.OAuthClientData {
+func describeClient(c *grant.Client) wire.OAuthClientData {
 	return wire.OAuthClientData{
 		Name: c.Name, Issuer: c.Issuer, CreationTime: time.Unix(0, c.Created).UTC(), UpdateTime: time.Unix(0, c.Updated).UTC(),
 		OAuthClient: wire.OAuthClient{
@@ -89,7 +89,7 @@ func describeClient(c *stored.Client) wire.OAuthClientData {
 }
 
 // describeStoredClient is describeClient for a record of the state, whose role has its stored name.
-func describeStoredClient(c *node.Call, client *stored.Client) wire.OAuthClientData {
+func describeStoredClient(c *node.Call, client *grant.Client) wire.OAuthClientData {
 	out := describeClient(client)
 	if !client.Public() {
 		out.AppRole = c.View.Mounts().RoleLabel(client.AppRole)

@@ -12,23 +12,23 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // maxClientList is the maximum number of a client's profiles, and of its redirect URIs.
 const maxClientList = 64
 
 // withDefaults returns the client that a request describes, with the defaults of RFC 7591, section 2.
-func withDefaults(issuer, name string, r *wire.OAuthClient) *stored.Client {
-	c := &stored.Client{
-		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles, AuthMethod: cmp.Or(r.AuthMethod, stored.SecretBasic), AppRole: r.AppRole,
+func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
+	c := &grant.Client{
+		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles, AuthMethod: cmp.Or(r.AuthMethod, grant.SecretBasic), AppRole: r.AppRole,
 	}
 	if len(r.RedirectURIs) != 0 {
 		c.RedirectURIs = r.RedirectURIs
 	}
 	if c.GrantTypes == nil {
-		c.GrantTypes = []string{stored.AuthorizationCode}
+		c.GrantTypes = []string{grant.AuthorizationCode}
 	}
 	if !c.Public() {
 		c.AppRole = cmp.Or(c.AppRole, name)
@@ -37,7 +37,7 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *stored.Client {
 }
 
 // checkClient validates a client. Errors: errs.BadRequest, errs.Unsupported.
-func checkClient(c *node.Call, i *jwt.IssuerView, client *stored.Client, dpop wire.Bool) error {
+func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wire.Bool) error {
 	if c.View.Application(client.Name) == nil {
 		return errs.Errorf(errs.BadRequest, "there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name))
 	}
@@ -49,7 +49,7 @@ func checkClient(c *node.Call, i *jwt.IssuerView, client *stored.Client, dpop wi
 			}
 			return nil
 		}),
-		checkList("redirect_uris", client.RedirectURIs, client.May(stored.AuthorizationCode), checkRedirectURI),
+		checkList("redirect_uris", client.RedirectURIs, client.May(grant.AuthorizationCode), checkRedirectURI),
 		checkAuthMethod(c, client, dpop),
 	)
 }
@@ -73,7 +73,7 @@ func checkList(field string, list []string, required bool, check func(string) er
 }
 
 func knownGrantType(name string) bool {
-	return name == stored.AuthorizationCode || name == stored.RefreshToken || name == stored.ClientCredentials
+	return name == grant.AuthorizationCode || name == grant.RefreshToken || name == grant.ClientCredentials
 }
 
 func checkGrantType(name string) error {
@@ -83,7 +83,7 @@ func checkGrantType(name string) error {
 	return nil
 }
 
-func checkAuthMethod(c *node.Call, client *stored.Client, dpop wire.Bool) error {
+func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 	switch {
 	case dpop.Value:
 		return errs.Errorf(errs.Unsupported, "'dpop_bound_access_tokens' must be false: tokens cannot be bound to a key yet")
@@ -91,11 +91,11 @@ func checkAuthMethod(c *node.Call, client *stored.Client, dpop wire.Bool) error 
 		return errs.Errorf(errs.BadRequest, "a client without a secret must set 'dpop_bound_access_tokens' to false, to accept that whoever steals its tokens can use them")
 	case client.Public() && client.AppRole != "":
 		return errs.Errorf(errs.BadRequest, "'approle' is for a client with a secret, and 'token_endpoint_auth_method' is none")
-	case client.Public() && client.May(stored.ClientCredentials):
+	case client.Public() && client.May(grant.ClientCredentials):
 		return errs.Errorf(errs.BadRequest, "client_credentials needs a client with a secret (RFC 6749, section 4.4), and 'token_endpoint_auth_method' is none")
 	case client.Public():
 		return nil
-	case client.AuthMethod != stored.SecretBasic && client.AuthMethod != stored.SecretPost:
+	case client.AuthMethod != grant.SecretBasic && client.AuthMethod != grant.SecretPost:
 		return errs.Errorf(errs.BadRequest, "'token_endpoint_auth_method' must be client_secret_basic, client_secret_post or none, not %s", stateerr.Quote(client.AuthMethod))
 	}
 	switch role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole)); {
@@ -109,23 +109,23 @@ func checkAuthMethod(c *node.Call, client *stored.Client, dpop wire.Bool) error 
 
 // warnOfClient warns of settings of a valid client that do less than people expect. It runs
 // after the write, so that the response to a retry has the warnings too.
-func warnOfClient(c *node.Call, client *stored.Client) {
+func warnOfClient(c *node.Call, client *grant.Client) {
 	i := c.View.Issuer(client.Issuer)
 	if i == nil {
 		return
 	}
 	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
-	if client.Public() && client.May(stored.RefreshToken) {
+	if client.Public() && client.May(grant.RefreshToken) {
 		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out")
 	}
-	if client.May(stored.AuthorizationCode) && i.AuthorizationEndpoint == "" {
+	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)
 	}
-	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil && client.May(stored.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
+	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil && client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
 		warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
 	}
 	role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole))
-	if role == nil || !client.May(stored.ClientCredentials) {
+	if role == nil || !client.May(grant.ClientCredentials) {
 		return
 	}
 	acl := access.PoliciesACL(c.View, role.LoginPolicies(c.View.Application(client.Name)))

@@ -20,7 +20,6 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 var errConsentSpent = errs.Errorf(errs.IdempotencySpent, "this login was recorded before, and its code or tokens are shown once; ask again under another idempotency key")
@@ -99,9 +98,9 @@ func (w *session) consent(a *gate.Admission, profileName string, r *wire.Consent
 		return nil, err
 	}
 	hash := w.token.FamilyHash()
-	w.former = w.issuer.Grant(w.c, w.client, r.Subject).RightsInUse(w.client.May(stored.RefreshToken))
+	w.former = w.issuer.Grant(w.c, w.client, r.Subject).RightsInUse(w.client.May(grant.RefreshToken))
 	return &state.AddConsent{IssuerRef: issuerRef(w.issuer.Issuer), Consent: grant.Consent{
-		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(stored.RefreshToken),
+		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(grant.RefreshToken),
 	}}, nil
 }
 
@@ -129,7 +128,7 @@ func (s *Service) awaitGrantLevel(ctx context.Context) error {
 }
 
 // findClient returns the client that a request about a user's grant names. Error: errs.BadRequest.
-func findClient(c *node.Call, i *jwt.IssuerView, name, subject string) (*stored.Client, error) {
+func findClient(c *node.Call, i *jwt.IssuerView, name, subject string) (*grant.Client, error) {
 	client := c.View.Grants.Client(i.Name, name)
 	switch {
 	case name == "":
@@ -152,7 +151,7 @@ func (w *session) mayConsent(profileName string, code bool, r *wire.ConsentReque
 	switch client := w.client; {
 	case !slices.Contains(client.Profiles, profileName):
 		return errs.Errorf(errs.BadRequest, "the profile %s is not among the profiles of the client %s", profileName, client.Name)
-	case !client.May(stored.AuthorizationCode) && !client.May(stored.RefreshToken):
+	case !client.May(grant.AuthorizationCode) && !client.May(grant.RefreshToken):
 		return errs.Errorf(errs.BadRequest, "the client %s does not act for users: it has neither the grant type authorization_code nor refresh_token", client.Name)
 	case r.Subject == client.Name:
 		return errs.Errorf(errs.BadRequest, "'sub' must differ from 'client_id', or the user's tokens would pass for the client's own (RFC 9700, section 4.15)")

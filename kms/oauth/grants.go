@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // ListGrants returns a user's grants, from a state that has every acknowledged write. The caller
@@ -39,7 +38,7 @@ func (s *Service) ListGrants(c *node.Call, issuer string, req wire.GrantsRequest
 	return out, err
 }
 
-func describeGrant(g *grant.Grant, client *stored.Client) wire.Grant {
+func describeGrant(g *grant.Grant, client *grant.Client) wire.Grant {
 	d := wire.Grant{
 		ClientID: g.Client, Scope: g.Scope, Claims: jsontext.Value("{}"),
 		Created: time.Unix(int64(g.Created), 0).UTC(), Used: time.Unix(int64(g.Used), 0).UTC(),
@@ -48,7 +47,7 @@ func describeGrant(g *grant.Grant, client *stored.Client) wire.Grant {
 		d.Claims = g.Rights
 	}
 	for _, f := range g.Families {
-		if f.Generation != 0 && client.May(stored.RefreshToken) {
+		if f.Generation != 0 && client.May(grant.RefreshToken) {
 			d.RefreshTokens++
 		}
 	}
@@ -105,7 +104,7 @@ var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this clien
 
 // termsOf validates a grant's new scope and rights against the client's profiles. Errors:
 // errs.BadRequest, *profile.ClaimError.
-func termsOf(i *jwt.IssuerView, client *stored.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
+func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
 	if r.Scope == nil {
 		return t, errs.Errorf(errs.BadRequest, "'scope' is missing: it replaces the grant's scope, as 'claims' replaces its rights")
 	}

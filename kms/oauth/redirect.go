@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/grant"
 )
 
 // checkRedirectURI validates a URI that a client registers: https, http to a loopback host, or the
@@ -43,7 +43,7 @@ func checkRedirectURI(text string) error {
 
 // mayRedirect reports whether a URI is one of the client's. The port of a loopback address may
 // differ, because a native application listens on any free one (RFC 9700, section 2.1).
-func mayRedirect(client *stored.Client, uri string) bool {
+func mayRedirect(client *grant.Client, uri string) bool {
 	portless := withoutLoopbackPort(uri)
 	return slices.ContainsFunc(client.RedirectURIs, func(registered string) bool { return withoutLoopbackPort(registered) == portless })
 }
@@ -61,10 +61,10 @@ func withoutLoopbackPort(uri string) string {
 }
 
 // checkCodeRequest validates the fields of a request for an authorization code. Error: errs.BadRequest.
-func checkCodeRequest(client *stored.Client, r *wire.ConsentRequest) error {
+func checkCodeRequest(client *grant.Client, r *wire.ConsentRequest) error {
 	challenge, err := base64.RawURLEncoding.Strict().DecodeString(r.CodeChallenge)
 	switch {
-	case !client.May(stored.AuthorizationCode):
+	case !client.May(grant.AuthorizationCode):
 		return errs.Errorf(errs.BadRequest, "the client %s lacks the grant type authorization_code", client.Name)
 	case r.RedirectURI == "":
 		return errs.Errorf(errs.BadRequest, "'redirect_uri' is missing: a code needs it beside 'code_challenge'")

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // session issues the tokens of one consent or turn. Everything that can be refused is checked before
@@ -25,14 +25,14 @@ type session struct {
 	c      *node.Call
 	signer *jwt.Signer
 	issuer *jwt.IssuerView
-	client *stored.Client
+	client *grant.Client
 	token  *credential.GrantToken // the code or refresh token that was presented, or the family's first
 	minter *jwt.Minter
 	login  bool // the request is the login itself, and not a turn
 	reused bool // the presented token was outdated already before the command was proposed
 
-	app    stored.Application // the client's application, as the claims' templates saw it
-	former []byte             // rights of the user's other logins, which this login replaces; nil if there is none
+	app    authstate.Application // the client's application, as the claims' templates saw it
+	former []byte                // rights of the user's other logins, which this login replaces; nil if there is none
 
 	scope    string   // scope that the request narrows the access token to; empty for all
 	audience []string // audiences of the access token
@@ -45,7 +45,7 @@ type session struct {
 func (w *session) close() { w.signer.Close() }
 
 // grantRef names a user's grant in a command that holds only while the client stays as it is.
-func grantRef(client *stored.Client, subject string) grant.Ref {
+func grantRef(client *grant.Client, subject string) grant.Ref {
 	return grant.Ref{Subject: subject, Client: client.Name, ClientUpdated: client.Updated}
 }
 
@@ -119,7 +119,7 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 		return err
 	}
 	w.out = wire.ConsentData{Token: wire.SecretOf(string(access.Token)), JTI: access.JTI, KID: access.KID, ExpiresAt: access.Expires}
-	if w.client.May(stored.RefreshToken) {
+	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/grant"
 )
 
 // clientCredentials issues a token to a client for itself (RFC 6749, section 4.4). Like jwt/sign, it
@@ -21,7 +21,7 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 	if req.Resource != "" {
 		sign.Audience = []string{req.Resource}
 	}
-	var client *stored.Client
+	var client *grant.Client
 	var profileName string
 	var refused error
 	choose := func() {
@@ -79,7 +79,7 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 // chooseProfile returns the first of the client's profiles that allows the request's audience, scope
 // and subject, if the client may sign with it. Errors: errs.InvalidTarget, errs.InvalidScope,
 // errs.UnauthorizedClient.
-func chooseProfile(c *node.Call, client *stored.Client, req *profile.Request) (string, error) {
+func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (string, error) {
 	i, err := jwt.FindIssuer(c.View, client.Issuer)
 	if err != nil {
 		return "", err

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/grant"
 )
 
 // tokenOperation names the token endpoint in audit records.
@@ -49,7 +49,7 @@ func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *T
 		err = errs.UnsupportedGrantType
 	case !ok:
 		err = errs.Errorf(errs.InvalidScope, "scope must be at most 256 scopes with spaces between them (RFC 6749, section 3.3)")
-	case req.GrantType == stored.ClientCredentials:
+	case req.GrantType == grant.ClientCredentials:
 		return s.clientCredentials(c, issuer, req)
 	default:
 		if err = req.joinWrapped(c, issuer); err == nil {
@@ -62,7 +62,7 @@ func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *T
 
 // presented returns the name and the field of the parameter that the grant type exchanges.
 func (req *TokenRequest) presented() (name string, text *string) {
-	if req.GrantType == stored.AuthorizationCode {
+	if req.GrantType == grant.AuthorizationCode {
 		return "code", &req.Code
 	}
 	return "refresh_token", &req.RefreshToken
@@ -91,7 +91,7 @@ func missingParameter(name string) error {
 
 // callingClient returns the caller's client record, if it allows the grant type. Errors:
 // errs.InvalidCredentials, errs.UnauthorizedClient.
-func callingClient(c *node.Call, issuer, grantType string) (*stored.Client, error) {
+func callingClient(c *node.Call, issuer, grantType string) (*grant.Client, error) {
 	client := c.View.Grants.Client(issuer, c.Caller.Application)
 	switch {
 	case client == nil || c.Caller.Endpoint == "":

@@ -15,7 +15,6 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
@@ -57,7 +56,7 @@ func presentedToken(c *node.Call, issuer string, req *TokenRequest) *credential.
 	if err != nil {
 		return nil
 	}
-	text, code := req.RefreshToken, req.GrantType == stored.AuthorizationCode
+	text, code := req.RefreshToken, req.GrantType == grant.AuthorizationCode
 	if code {
 		text = req.Code
 	}
@@ -90,7 +89,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 		return nil, refuseGrant(a, "ended")
 	}
 	cmd = &state.TurnRefresh{IssuerRef: issuerRef(w.issuer.Issuer), Turn: grant.Turn{
-		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(stored.RefreshToken),
+		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(grant.RefreshToken),
 	}}
 	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time)); w.reused {
 		return cmd, nil // no other fault of the request, and no rate limit, may hide a reuse
@@ -121,9 +120,9 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 
 func (req *TokenRequest) checkTurnParameters() error {
 	switch {
-	case req.GrantType == stored.RefreshToken && req.RefreshToken == "":
+	case req.GrantType == grant.RefreshToken && req.RefreshToken == "":
 		return missingParameter("refresh_token")
-	case req.GrantType == stored.RefreshToken:
+	case req.GrantType == grant.RefreshToken:
 	case req.Code == "":
 		return missingParameter("code")
 	case req.RedirectURI == "":

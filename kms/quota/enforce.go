@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // quotaSet holds a limiter for each quota. It is rebuilt only when a quota changes.
@@ -29,9 +29,9 @@ type quotaSet struct {
 
 func (q *quotaSet) add(l *limiter) {
 	switch l.quota.Per {
-	case stored.QuotaPerToken:
+	case authstate.QuotaPerToken:
 		q.token = append(q.token, l)
-	case stored.QuotaPerApplication:
+	case authstate.QuotaPerApplication:
 		q.application = append(q.application, l)
 	default:
 		q.source = append(q.source, l)
@@ -52,7 +52,7 @@ func carryQuotas(prev, next *replica.View) {
 	switch {
 	case prev == nil:
 		next.QuotaCache = compileQuotas(next.State, nil)
-	case prev.SameQuotas(&next.Tables):
+	case prev.SameQuotas(&next.AuthTable):
 		next.QuotaCache = prev.QuotaCache
 	default:
 		next.QuotaCache = compileQuotas(next.State, quotasOf(prev))
@@ -69,7 +69,7 @@ func compileQuotas(st *state.State, old *quotaSet) *quotaSet {
 		}
 	}
 	var set quotaSet
-	st.Quotas(func(q *stored.Quota) {
+	st.Quotas(func(q *authstate.Quota) {
 		l := known[q.Name]
 		if l == nil || l.quota != *q {
 			l = newLimiter(*q, maxBuckets)
@@ -132,7 +132,7 @@ func (q *quotaSet) sourceScope(o *node.Origin) scope {
 
 func (q *quotaSet) tokenScope(c *node.Call, accessor string) scope {
 	if c.Token != nil && c.Token.IsSession() { // or any token could multiply its limit by opening sessions
-		accessor = c.Token.Meta[stored.SessionParent]
+		accessor = c.Token.Meta[authstate.SessionParent]
 	}
 	return scope{q.token, accessor, "with this token"}
 }

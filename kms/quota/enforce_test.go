@@ -8,13 +8,16 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestUnchangedQuotasKeepTheirLimiters(t *testing.T) {
 	t.Parallel()
 	a, b := quotaOf("a", 1, sec), quotaOf("b", 1, sec)
-	b.Per = stored.QuotaPerToken
+	b.Per = authstate.QuotaPerToken
 	one := compileQuotas(stateWith(t, a, b), nil)
 	two := compileQuotas(stateWith(t, b, a), one)
 	if len(one.source) != 1 || len(one.token) != 1 || one.source[0] != two.source[0] || one.token[0] != two.token[0] {
@@ -43,17 +46,17 @@ func TestSourcesAreAddressesAndSlash64(t *testing.T) {
 }
 
 // stateWith builds a state with the given quotas by applying commands.
-func stateWith(tb testing.TB, quotas ...stored.Quota) *state.State {
+func stateWith(tb testing.TB, quotas ...authstate.Quota) *state.State {
 	tb.Helper()
 	key := stored.Secret(make([]byte, 32))
 	commands := []state.Command{&state.Genesis{
-		Cluster: stored.Cluster{ID: random.UUID(), Name: "test", Created: 1, TokenKey: key, AuditKey: key},
-		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit"},
-		Default: stored.Policy{Name: "default", Text: "# none"},
-		Root:    stored.Token{Hash: make([]byte, 32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: clusterstate.Cluster{ID: random.UUID(), Name: "test", Created: 1, TokenKey: key, AuditKey: key},
+		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit"},
+		Default: authstate.Policy{Name: "default", Text: "# none"},
+		Root:    authstate.Token{Hash: make([]byte, 32), Accessor: "a", Policies: []string{"root"}},
 	}}
 	for _, q := range quotas {
-		commands = append(commands, &state.PutQuota{Quota: q})
+		commands = append(commands, &authstate.PutQuota{Quota: q})
 	}
 	st := state.New()
 	for i, cmd := range commands {
@@ -70,7 +73,7 @@ func stateWith(tb testing.TB, quotas ...stored.Quota) *state.State {
 // quotas, 10 cover the request's path.
 func BenchmarkQuotas(b *testing.B) {
 	for _, n := range []int{2, 20} {
-		var quotas []stored.Quota
+		var quotas []authstate.Quota
 		for i := range n {
 			q := quotaOf(fmt.Sprint("q", i), maxQuotaBurst, ms)
 			q.Path = []string{"transit", "transit/sign/web", "transit/sign/other", "auth"}[i%4]

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // limiter enforces one quota, with a bucket for each source, token or application. All times are
@@ -17,7 +17,7 @@ import (
 // allows a burst of one interval's requests. A caller therefore gets at most burst + w/cost
 // requests in any window of length w.
 type limiter struct {
-	quota       stored.Quota
+	quota       authstate.Quota
 	path        quotaPath
 	cost        int64 // nanoseconds that a bucket needs to refill after one request
 	capacity    int64 // nanoseconds that an empty bucket needs to refill completely
@@ -49,7 +49,7 @@ const sweepEvery = int64(time.Second)
 // arithmetic cannot overflow. A node cannot serve nearly that many at once.
 const maxQuotaBurst = 1e9
 
-func newLimiter(q stored.Quota, bucketLimit int) *limiter {
+func newLimiter(q authstate.Quota, bucketLimit int) *limiter {
 	// Round the refill time per request up to a whole nanosecond, so that the limiter never allows
 	// more than q.Rate.
 	cost := int64(math.Ceil(min(float64(q.Interval)/q.Rate, float64(maxQuotaTime))))

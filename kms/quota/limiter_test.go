@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 const (
@@ -19,11 +19,11 @@ const (
 	sec = int64(time.Second)
 )
 
-func quotaOf(name string, rate float64, interval int64) stored.Quota {
-	return stored.Quota{Name: name, Per: stored.QuotaPerSource, Rate: rate, Interval: interval}
+func quotaOf(name string, rate float64, interval int64) authstate.Quota {
+	return authstate.Quota{Name: name, Per: authstate.QuotaPerSource, Rate: rate, Interval: interval}
 }
 
-func limiters(quotas ...stored.Quota) []*limiter {
+func limiters(quotas ...authstate.Quota) []*limiter {
 	var out []*limiter
 	for _, q := range quotas {
 		out = append(out, newLimiter(q, maxBuckets))
@@ -56,7 +56,7 @@ func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(24) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		quotas := []stored.Quota{
+		quotas := []authstate.Quota{
 			quotaOf("a", 0.3+20*rng.Float64(), ms*(1+rng.Int64N(3000))),
 			quotaOf("b", 1+200*rng.Float64(), ms*(1000+rng.Int64N(60_000))),
 		}
@@ -103,7 +103,7 @@ func TestNoWindowHoldsMoreThanItsQuota(t *testing.T) {
 
 // checkEveryWindow checks the rate limit in every time window that starts and ends with a request.
 // Other windows need no check, because they only add time without adding requests.
-func checkEveryWindow(t *testing.T, name string, q stored.Quota, passed []int64) {
+func checkEveryWindow(t *testing.T, name string, q authstate.Quota, passed []int64) {
 	t.Helper()
 	burst := math.Ceil(q.Rate)
 	for i := range passed {
@@ -119,7 +119,7 @@ func checkEveryWindow(t *testing.T, name string, q stored.Quota, passed []int64)
 // A caller that honors the retry time, or keeps to the allowed rate, is never refused.
 func TestCompliantCallerIsNeverRefused(t *testing.T) {
 	t.Parallel()
-	for _, q := range []stored.Quota{quotaOf("a", 10, sec), quotaOf("b", 0.5, sec), quotaOf("c", 1, 24*3600*sec), quotaOf("d", 7, 3*ms), quotaOf("e", maxQuotaBurst, ms)} {
+	for _, q := range []authstate.Quota{quotaOf("a", 10, sec), quotaOf("b", 0.5, sec), quotaOf("c", 1, 24*3600*sec), quotaOf("d", 7, 3*ms), quotaOf("e", maxQuotaBurst, ms)} {
 		list := limiters(q)
 		now := int64(0)
 		for range int64(min(math.Ceil(q.Rate), 1000)) {
@@ -273,7 +273,7 @@ func TestLimiterUnderRace(t *testing.T) {
 // quota must not block that bucket for the rest.
 func TestTheSharedBucketIsNeverBlocked(t *testing.T) {
 	t.Parallel()
-	l := newLimiter(stored.Quota{Name: "q", Per: stored.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)
+	l := newLimiter(authstate.Quota{Name: "q", Per: authstate.QuotaPerSource, Rate: 1, Interval: int64(time.Second), Block: int64(time.Hour)}, 1)
 	now := int64(time.Hour)
 	own := l.bucket("first", now)
 	l.consume(own, now, 1)

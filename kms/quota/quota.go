@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // Limits on the number of quotas and their settings.
@@ -34,8 +34,8 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
-	q := stored.Quota{
-		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, stored.QuotaPerSource), Rate: req.Rate.Value,
+	q := authstate.Quota{
+		Name: name, Path: req.Path.Value, Per: cmp.Or(req.Per.Value, authstate.QuotaPerSource), Rate: req.Rate.Value,
 		Interval: int64(cmp.Or(req.Interval.Value, time.Second)), Block: int64(req.BlockInterval.Value), Items: req.CountItems.Value,
 	}
 	v := node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}
@@ -62,12 +62,12 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		} else if old := c.View.Quota(q.Name); old != nil && old.Items && !req.CountItems.Set {
 			c.MinorWarnings = append(c.MinorWarnings, "the write has replaced the whole limit, which counted the items of a batch and now counts requests; send count_items to keep that")
 		}
-		return &state.PutQuota{Quota: q}, nil
+		return &authstate.PutQuota{Quota: q}, nil
 	})
 	return err
 }
 
-func checkQuota(q *stored.Quota) error {
+func checkQuota(q *authstate.Quota) error {
 	interval, block := time.Duration(q.Interval), time.Duration(q.Block)
 	switch {
 	case q.Name == "":
@@ -112,7 +112,7 @@ func checkSupported(name string, req *wire.QuotaRequest) error {
 }
 
 func quotaCount(st *state.State) (n int) {
-	st.Quotas(func(*stored.Quota) { n++ })
+	st.Quotas(func(*authstate.Quota) { n++ })
 	return n
 }
 
@@ -138,7 +138,7 @@ func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 func (s *Service) List(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "sys/quotas/list", Need: policy.List | policy.Sudo}, func(*gate.Admission) error {
-		c.View.Quotas(func(q *stored.Quota) { names = append(names, q.Name) })
+		c.View.Quotas(func(q *authstate.Quota) { names = append(names, q.Name) })
 		if names == nil {
 			return errs.NotFound
 		}
@@ -151,7 +151,7 @@ func (s *Service) List(c *node.Call) ([]string, error) {
 func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"quota": name}
-		return &state.DeleteQuota{Name: name}, nil
+		return &authstate.DeleteQuota{Name: name}, nil
 	})
 	return err
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 const (
@@ -156,7 +158,7 @@ func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.Rot
 		a.Record.Fields = map[string]string{
 			"enabled": fmt.Sprint(!r.Disabled), "max_operations": fmt.Sprint(r.Commands), "interval": time.Duration(r.Interval).String(),
 		}
-		return &state.ConfigRotation{Rotation: r, Basis: state.BasedOn(&c.View.Rotation)}, nil
+		return &clusterstate.ConfigRotation{Rotation: r, Basis: stored.BasedOn(&c.View.Rotation)}, nil
 	})
 	return err
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 func TestBarrierKeyRotationDue(t *testing.T) {
@@ -21,7 +21,7 @@ func TestBarrierKeyRotationDue(t *testing.T) {
 		"fresh":                  {func(*state.State) {}, 0, false},
 		"young":                  {func(*state.State) {}, 90*day - 1, false},
 		"old":                    {func(*state.State) {}, 90 * day, true},
-		"old but off":            {func(s *state.State) { s.Rotation = stored.Rotation{Disabled: true, Commands: 1000} }, 900 * day, false},
+		"old but off":            {func(s *state.State) { s.Rotation = clusterstate.Rotation{Disabled: true, Commands: 1000} }, 900 * day, false},
 		"age does not count":     {func(s *state.State) { s.Rotation.Commands = 1000 }, 900 * day, false},
 		"nearly used":            {func(s *state.State) { s.Rotation.Commands, s.TermUses = 1000, 999 }, 0, false},
 		"used":                   {func(s *state.State) { s.Rotation.Commands, s.TermUses = 1000, 1000 }, 0, true},

@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/sealing"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -222,7 +222,7 @@ func TestRotationRefusals(t *testing.T) {
 			t.Errorf("%+v: %v", bad, err)
 		}
 	}
-	if r, err := n.Sealing.ReadRotation(n.Call(weak, "GET", "sys/rotate/config")); err != nil || r != (wire.RotationConfig{Enabled: true, MaxOperations: state.DefaultRotationCommands, Interval: int64(state.DefaultRotationInterval / time.Second)}) {
+	if r, err := n.Sealing.ReadRotation(n.Call(weak, "GET", "sys/rotate/config")); err != nil || r != (wire.RotationConfig{Enabled: true, MaxOperations: clusterstate.DefaultRotationCommands, Interval: int64(clusterstate.DefaultRotationInterval / time.Second)}) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	if st := keyStatus(n); st.Term != 1 {
@@ -250,7 +250,7 @@ func TestConfigRotation(t *testing.T) {
 		}
 		return r
 	}
-	want := wire.RotationConfig{Enabled: true, MaxOperations: state.DefaultRotationCommands, Interval: int64(state.DefaultRotationInterval / time.Second)}
+	want := wire.RotationConfig{Enabled: true, MaxOperations: clusterstate.DefaultRotationCommands, Interval: int64(clusterstate.DefaultRotationInterval / time.Second)}
 	if got := set(wire.RotationRequest{}); got != want {
 		t.Errorf("empty request: %+v", got)
 	}
@@ -284,7 +284,7 @@ func TestBarrierKeyRotatesByUse(t *testing.T) {
 	for range 50 {
 		wg.Go(func() {
 			for range 20 {
-				if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.Tick{}); err != nil {
+				if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &clusterstate.Tick{}); err != nil {
 					t.Error(err)
 					return
 				}

@@ -18,8 +18,10 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -116,7 +118,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 		ctx = context.WithoutCancel(ctx) // a dev server keeps its own share, so init may finish without the client
 	}
 	now := clock.Now().UnixNano()
-	cluster := stored.Cluster{
+	cluster := clusterstate.Cluster{
 		ID: random.UUID(), Name: s.cfg.ClusterName, Created: now,
 		TokenKey: random.Bytes(32), AuditKey: random.Bytes(32), Dev: s.cfg.Dev,
 	}
@@ -142,8 +144,8 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	}
 	entry, err := s.genesisEntry(record, opened.Barrier(), &state.Genesis{
 		Cluster: cluster, Level: machine.BuildLevel(),
-		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
-		Default: stored.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
+		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
+		Default: authstate.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
 		Root:    root.AsRoot(now),
 	}, now)
 	if err != nil {

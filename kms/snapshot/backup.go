@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -163,7 +164,7 @@ func (b *Backup) Warning() string {
 // The limit applies only to the part that st.Restorable writes. Measuring that part is expensive,
 // so it is done only if the whole state exceeds the limit.
 func sizeWarning(st *state.State, size int64, level uint64) string {
-	limit := testhook.Limit(testhook.MaxRestorable, state.MaxRestorable(level))
+	limit := testhook.Limit(testhook.MaxRestorable, clusterstate.MaxRestorable(level))
 	if size <= limit {
 		return ""
 	}

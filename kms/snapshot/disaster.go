@@ -16,9 +16,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/report"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -219,7 +219,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 		}
 	}
 	// This is a dry run, so use placeholders for the values that Commit will create.
-	_, report, err := state.DisasterRestore(r.state, r.params(stored.Token{Hash: make([]byte, 32), Accessor: "none"}))
+	_, report, err := state.DisasterRestore(r.state, r.params(authstate.Token{Hash: make([]byte, 32), Accessor: "none"}))
 	return report, r.classify(err)
 }
 
@@ -231,8 +231,8 @@ func (r *DisasterRestore) classify(err error) error {
 }
 
 // params returns the restore parameters that are known before the new data directory exists.
-func (r *DisasterRestore) params(root stored.Token) *state.DisasterRestoreParams {
-	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: stored.DisasterRecovery{Backup: r.info.SHA256, Epoch: r.epoch()}}
+func (r *DisasterRestore) params(root authstate.Token) *state.DisasterRestoreParams {
+	out := &state.DisasterRestoreParams{Now: r.now.UnixNano(), Root: root, DisasterRecovery: clusterstate.DisasterRecovery{Backup: r.info.SHA256, Epoch: r.epoch()}}
 	if r.tombstones != nil {
 		out.Tombstones, out.Known = r.tombstones.set, r.tombstones.position()
 	}
@@ -339,4 +339,4 @@ func (r *DisasterRestore) Wipe() {
 }
 
 // Changes lists the effects of a disaster-recovery restore.
-type Changes = report.Disaster
+type Changes = clusterstate.DisasterReport

@@ -20,7 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/report"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -91,11 +91,13 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 
 // describeChanges converts the result of a merge to its API form. A nil slice means that the
 // changes are unknown, and is returned as nil.
-func describeChanges(changes []report.Change) []wire.SnapshotChange {
+func describeChanges(changes []clusterstate.Change) []wire.SnapshotChange {
 	if changes == nil {
 		return nil
 	}
-	names := func(n report.Names) wire.SnapshotNames { return wire.SnapshotNames{Count: n.Count, Names: n.First} }
+	names := func(n clusterstate.Names) wire.SnapshotNames {
+		return wire.SnapshotNames{Count: n.Count, Names: n.First}
+	}
 	out := make([]wire.SnapshotChange, len(changes))
 	for i, c := range changes {
 		out[i] = wire.SnapshotChange{
@@ -141,7 +143,7 @@ func (j *restoreJob) read(ctx context.Context, r io.Reader) error {
 	}
 	// The backup's state will be replicated in this build's format, so wait until every node
 	// supports that format.
-	if err := j.s.replica.AwaitLevel(ctx, &state.StageRestore{}); err != nil {
+	if err := j.s.replica.AwaitLevel(ctx, &clusterstate.StageRestore{}); err != nil {
 		return err
 	}
 	if j.o.IdempotencyKey != "" && !j.o.DryRun {
@@ -199,10 +201,10 @@ func (j *restoreJob) encode(ctx context.Context) error {
 		return err
 	}
 	j.b.state = st
-	j.pieces = state.Pieces(buf.Bytes())
+	j.pieces = clusterstate.Pieces(buf.Bytes())
 	sum := sha256.Sum256(buf.Bytes())
 	j.sum = sum[:]
-	return j.s.replica.AwaitLevel(ctx, &state.StageRestore{Of: uint32(len(j.pieces))})
+	return j.s.replica.AwaitLevel(ctx, &clusterstate.StageRestore{Of: uint32(len(j.pieces))})
 }
 
 // caller returns the hash of the token that must stay valid after the restore, so that the operator
@@ -271,7 +273,7 @@ const (
 // applies them, so a failure here changes nothing.
 func (j *restoreJob) stage(ctx context.Context, id []byte) error {
 	for i, piece := range j.pieces {
-		err := j.stageOne(ctx, &state.StageRestore{ID: id, Number: uint32(i), Of: uint32(len(j.pieces)), Data: piece})
+		err := j.stageOne(ctx, &clusterstate.StageRestore{ID: id, Number: uint32(i), Of: uint32(len(j.pieces)), Data: piece})
 		switch {
 		case ctx.Err() != nil:
 			return errs.Errorf(errs.Busy, "the request ended while the restore was being prepared; nothing was changed")
@@ -284,7 +286,7 @@ func (j *restoreJob) stage(ctx context.Context, id []byte) error {
 	return nil
 }
 
-func (j *restoreJob) stageOne(ctx context.Context, piece *state.StageRestore) error {
+func (j *restoreJob) stageOne(ctx context.Context, piece *clusterstate.StageRestore) error {
 	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	_, err := j.s.proposer.ProposeFor(ctx, &state.Numbered{Proposal: random.ProposalID(), Caller: j.c.Authority(), Command: piece})
@@ -296,7 +298,7 @@ func (j *restoreJob) stageOne(ctx context.Context, piece *state.StageRestore) er
 func (j *restoreJob) abort(ctx context.Context, id []byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
-	if _, err := j.s.proposer.Propose(ctx, random.ProposalID(), &state.AbortRestore{ID: id}); err != nil {
+	if _, err := j.s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.AbortRestore{ID: id}); err != nil {
 		j.s.log.Warn("could not discard the staged restore; it will expire", "error", err)
 	}
 }
@@ -307,7 +309,7 @@ func (s *Service) RestoreStatus(c *node.Call) (*wire.SnapshotStatus, error) {
 	var out *wire.SnapshotStatus
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/snapshot-status", Need: policy.Read}, func(*gate.Admission) error {
 		out = &wire.SnapshotStatus{Generation: c.View.Generation}
-		if g := c.View.Staging(); g != nil {
+		if g := c.View.Upload; g != nil {
 			out.Restoring = &wire.SnapshotStaging{Pieces: g.Pieces, Of: g.Of, Touched: time.Unix(0, g.Touched).UTC()}
 		}
 		return nil

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // restoreAdvice returns warnings about the backup's keys that a restore leaves unusable, each with
 // its remedy. The restore turns the state before into after.
 func restoreAdvice(before, after, backup *state.State) (warnings []string) {
 	var keys, issuers, mounts, waiting, displaced, pathTaken, urlTaken []string
-	backup.Keys(func(o *stored.Key) {
+	backup.Keys(func(o *keystate.Key) {
 		k, label := after.Key(o.Mount, o.Name), after.Mounts().Label(o.Mount, o.Name)
 		switch m, t := after.Mounts().Find(o.Mount), after.Tombstone(o.Mount, o.Name); {
 		case m == nil:
@@ -28,7 +28,7 @@ func restoreAdvice(before, after, backup *state.State) (warnings []string) {
 			}
 		case k.Deleted == 0:
 			gained := false
-			after.EachVersion(k, func(v *stored.KeyVersion) {
+			after.EachVersion(k, func(v *keystate.KeyVersion) {
 				if old := before.Version(v.Mount, v.Name, v.Number); after.AwaitsEnable(v) && (old == nil || old.IsLost()) {
 					gained = true
 				}

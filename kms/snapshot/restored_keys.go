@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -21,7 +21,7 @@ import (
 func (s *Service) RestoredKeys(c *node.Call) (*wire.RestoredKeys, error) {
 	out := &wire.RestoredKeys{Keys: []wire.RestoredKey{}}
 	err := s.node.Read(c, node.Operation{Name: "sys/storage/raft/restored", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error {
-		c.View.Restored(func(k *stored.Key, versions int) {
+		c.View.Restored(func(k *keystate.Key, versions int) {
 			out.Keys = append(out.Keys, wire.RestoredKey{Mount: transit.MountPath(c.View, k), Name: k.Name, Issuer: k.Issuer, Versions: versions})
 		})
 		return nil
@@ -55,7 +55,7 @@ func (s *Service) EnableRestored(ctx context.Context, c *node.Call, req wire.Res
 			return nil, errs.KeyDeleted
 		}
 		waiting := 0
-		c.View.Restored(func(o *stored.Key, versions int) {
+		c.View.Restored(func(o *keystate.Key, versions int) {
 			if o.ID() == k.ID() {
 				waiting = versions
 			}

@@ -7,28 +7,29 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func application(name string) *PutApplication {
-	return &PutApplication{Application: stored.Application{Name: name, Owner: "team", Policies: []string{"p"}, Metadata: map[string]string{"k": "v"}}}
+func application(name string) *authstate.PutApplication {
+	return &authstate.PutApplication{Application: authstate.Application{Name: name, Owner: "team", Policies: []string{"p"}, Metadata: map[string]string{"k": "v"}}}
 }
 
-func approle(name, app string) *PutAppRole {
-	return &PutAppRole{Role: stored.AppRole{Name: name, RoleID: "id-" + name, Application: app, Policies: []string{"p"}}}
+func approle(name, app string) *authstate.PutAppRole {
+	return &authstate.PutAppRole{Role: authstate.AppRole{Name: name, RoleID: "id-" + name, Application: app, Policies: []string{"p"}}}
 }
 
-func secretID(role, name string, uses, expire int64) *CreateSecretID {
-	return &CreateSecretID{SecretID: stored.SecretID{
-		Role: role, Hash: hash(name), Accessor: stored.SecretIDAccessor(hash(name), hash(name)[24:]), Uses: uses, Expire: expire,
+func secretID(role, name string, uses, expire int64) *authstate.CreateSecretID {
+	return &authstate.CreateSecretID{SecretID: authstate.SecretID{
+		Role: role, Hash: hash(name), Accessor: authstate.SecretIDAccessor(hash(name), hash(name)[24:]), Uses: uses, Expire: expire,
 	}}
 }
 
 // login returns a command that logs in with the given secret ID and creates a token with the given
 // name.
-func login(role, secret, name, app string) *LoginAppRole {
-	c := &LoginAppRole{Role: role, RoleID: "id-" + role, Token: stored.Token{Hash: hash(name), Accessor: "acc-" + name, Application: app}}
+func login(role, secret, name, app string) *authstate.LoginAppRole {
+	c := &authstate.LoginAppRole{Role: role, RoleID: "id-" + role, Token: authstate.Token{Hash: hash(name), Accessor: "acc-" + name, Application: app}}
 	if secret != "" {
 		c.Hash = hash(secret)
 	}
@@ -42,7 +43,7 @@ func randomCredentials(rt *rapid.T, name string) Command {
 	case 0:
 		return application(name)
 	case 1:
-		return &SetApplicationState{Name: name, Blocked: rapid.Bool().Draw(rt, "blocked"), Reason: "r"}
+		return &authstate.SetApplicationState{Name: name, Blocked: rapid.Bool().Draw(rt, "blocked"), Reason: "r"}
 	case 2:
 		return &DeleteApplication{Name: name}
 	case 3:
@@ -50,15 +51,15 @@ func randomCredentials(rt *rapid.T, name string) Command {
 		c.Role.NoSecretID = rapid.Bool().Draw(rt, "none")
 		return c
 	case 4:
-		return &DeleteAppRole{Name: name}
+		return &authstate.DeleteAppRole{Name: name}
 	case 5, 6:
 		return secretID(name, secret, rapid.Int64Range(0, 2).Draw(rt, "uses"), rapid.Int64Range(0, 900).Draw(rt, "expire"))
 	case 7:
-		return &DeleteSecretID{Role: name, Hash: hash(secret)}
+		return &authstate.DeleteSecretID{Role: name, Hash: hash(secret)}
 	case 8:
 		return login(name, secret, fmt.Sprint("t", rapid.IntRange(0, 3).Draw(rt, "token")), app)
 	}
-	return &UseSecretID{Role: name, RoleID: "id-" + name, Hash: hash(secret)}
+	return &authstate.UseSecretID{Role: name, RoleID: "id-" + name, Hash: hash(secret)}
 }
 
 func TestApplicationStates(t *testing.T) {
@@ -70,30 +71,30 @@ func TestApplicationStates(t *testing.T) {
 			t.Fatalf("state %s, want %s", got, want)
 		}
 	}
-	m.refused(&SetApplicationState{Name: "web", Blocked: true}, stateerr.ErrApplicationMissing)
-	if a := m.ok(application("web")).(*stored.Application); a.Created != m.now || a.Updated != m.now {
+	m.refused(&authstate.SetApplicationState{Name: "web", Blocked: true}, stateerr.ErrApplicationMissing)
+	if a := m.ok(application("web")).(*authstate.Application); a.Created != m.now || a.Updated != m.now {
 		t.Fatalf("%+v", a)
 	}
-	state(stored.ApplicationRegistered)
-	m.refused(&SetApplicationState{Name: "web"}, stateerr.ErrNotBlocked)
-	m.ok(&SetApplicationState{Name: "web", Blocked: true, Reason: "one"})
-	state(stored.ApplicationBlocked)
-	m.ok(&SetApplicationState{Name: "web"})
-	state(stored.ApplicationRegistered)
+	state(authstate.ApplicationRegistered)
+	m.refused(&authstate.SetApplicationState{Name: "web"}, stateerr.ErrNotBlocked)
+	m.ok(&authstate.SetApplicationState{Name: "web", Blocked: true, Reason: "one"})
+	state(authstate.ApplicationBlocked)
+	m.ok(&authstate.SetApplicationState{Name: "web"})
+	state(authstate.ApplicationRegistered)
 	m.ok(approle("role", "web"))
 	m.ok(secretID("role", "s", 0, 0))
 	first := m.now
 	m.ok(login("role", "s", "a", "web"))
-	state(stored.ApplicationActive)
+	state(authstate.ApplicationActive)
 	m.now++
 	m.ok(login("role", "s", "b", "web"))
 	if a := m.s.Application("web"); a.Activated != first {
 		t.Errorf("active since %d, want %d", a.Activated, first)
 	}
 	at := m.now
-	m.ok(&SetApplicationState{Name: "web", Blocked: true, Reason: "one"})
+	m.ok(&authstate.SetApplicationState{Name: "web", Blocked: true, Reason: "one"})
 	m.now++
-	m.ok(&SetApplicationState{Name: "web", Blocked: true, Reason: "two"})
+	m.ok(&authstate.SetApplicationState{Name: "web", Blocked: true, Reason: "two"})
 	if a := m.s.Application("web"); a.Blocked != at || a.Reason != "two" {
 		t.Errorf("blocked again: %+v", a)
 	}
@@ -102,14 +103,14 @@ func TestApplicationStates(t *testing.T) {
 	c := application("web")
 	c.Application.Activated, c.Application.Created = 7, 7
 	m.ok(c)
-	state(stored.ApplicationBlocked)
+	state(authstate.ApplicationBlocked)
 	m.refused(login("role", "s", "c", "web"), stateerr.ErrApplicationBlocked)
-	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrApplicationBlocked)
-	m.ok(&SetApplicationState{Name: "web"})
+	m.refused(&authstate.UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrApplicationBlocked)
+	m.ok(&authstate.SetApplicationState{Name: "web"})
 	if a := m.s.Application("web"); a.Activated != first || a.Reason != "" || a.Created == 7 {
 		t.Errorf("unblocked: %+v", a)
 	}
-	state(stored.ApplicationActive)
+	state(authstate.ApplicationActive)
 	m.ok(login("role", "s", "c", "web"))
 }
 
@@ -131,7 +132,7 @@ func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
 	orphan.Token.Application = "web"
 	m.ok(orphan)
 	m.refused(&DeleteApplication{Name: "web"}, stateerr.ErrApplicationInUse)
-	m.ok(&DeleteAppRole{Name: "role"})
+	m.ok(&authstate.DeleteAppRole{Name: "role"})
 	if m.s.Token(hash("a")) == nil {
 		t.Fatal("deleting a role revoked its tokens")
 	}
@@ -147,7 +148,7 @@ func TestADeletedApplicationLeavesNoTokenBehind(t *testing.T) {
 		t.Error("another application was affected")
 	}
 	// An in-flight request can no longer create a token for the deleted application.
-	m.refused(&CreateToken{Token: stored.Token{Hash: hash("late"), Accessor: "acc-late", Application: "web"}}, stateerr.ErrApplicationMissing)
+	m.refused(&authstate.CreateToken{Token: authstate.Token{Hash: hash("late"), Accessor: "acc-late", Application: "web"}}, stateerr.ErrApplicationMissing)
 	m.refused(approle("role", "web"), stateerr.ErrApplicationMissing)
 	if n := m.ok(&DeleteApplication{Name: "web"}); n != 0 {
 		t.Errorf("deleted again: %v", n)
@@ -168,10 +169,10 @@ func TestRolesAndTheirRoleIDs(t *testing.T) {
 		t.Fatal("the old role id still leads there")
 	}
 	m.ok(taken) // the role ID "id-a" is free now
-	if m.ok(&DeleteAppRole{Name: "b"}) != true || m.ok(&DeleteAppRole{Name: "b"}) != false || m.s.AppRoleByID("id-a") != nil {
+	if m.ok(&authstate.DeleteAppRole{Name: "b"}) != true || m.ok(&authstate.DeleteAppRole{Name: "b"}) != false || m.s.AppRoleByID("id-a") != nil {
 		t.Fatal("deleting a role")
 	}
-	for _, c := range []Command{&PutAppRole{}, &PutApplication{}, &CreateSecretID{}} {
+	for _, c := range []Command{&authstate.PutAppRole{}, &authstate.PutApplication{}, &authstate.CreateSecretID{}} {
 		_, err := m.do(c)
 		if bad := (*stateerr.Corruption)(nil); !errors.As(err, &bad) {
 			t.Errorf("%T without its fields: %v", c, err)
@@ -187,23 +188,23 @@ func TestLoginConsumesSecretIDUseAtomically(t *testing.T) {
 	m.refused(secretID("none", "s", 0, 0), stateerr.ErrRoleMissing)
 	m.ok(secretID("role", "s", 2, 0))
 	m.refused(secretID("role", "s", 2, 0), stateerr.ErrSecretIDExists)
-	for desc, c := range map[string]*LoginAppRole{
+	for desc, c := range map[string]*authstate.LoginAppRole{
 		"another role": login("none", "s", "a", "web"), "another secret": login("role", "t", "a", "web"), "no secret": login("role", "", "a", "web"),
 		"another application": login("role", "s", "a", ""),
-		"an old role id":      {Role: "role", RoleID: "old", Hash: hash("s"), Token: stored.Token{Hash: hash("a"), Accessor: "acc-a", Application: "web"}},
+		"an old role id":      {Role: "role", RoleID: "old", Hash: hash("s"), Token: authstate.Token{Hash: hash("a"), Accessor: "acc-a", Application: "web"}},
 	} {
 		t.Log(desc)
 		m.refused(c, stateerr.ErrLogin)
 	}
-	if s := m.ok(login("role", "s", "a", "web")).(*stored.SecretID); s.Uses != 1 {
+	if s := m.ok(login("role", "s", "a", "web")).(*authstate.SecretID); s.Uses != 1 {
 		t.Fatalf("%+v", s)
 	}
 	m.refused(login("role", "s", "a", "web"), stateerr.ErrTokenExists)
-	if s := m.ok(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}).(*stored.SecretID); s.Uses != 0 {
+	if s := m.ok(&authstate.UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}).(*authstate.SecretID); s.Uses != 0 {
 		t.Fatalf("%+v", s)
 	}
 	m.refused(login("role", "s", "b", "web"), stateerr.ErrLogin)
-	m.refused(&UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrLogin)
+	m.refused(&authstate.UseSecretID{Role: "role", RoleID: "id-role", Hash: hash("s")}, stateerr.ErrLogin)
 	if m.s.SecretID("role", hash("s")) != nil {
 		t.Fatal("a spent secret id is still there")
 	}
@@ -240,13 +241,13 @@ func TestSecretIDsExpireByReplicatedTimeOnly(t *testing.T) {
 	if m.s.SecretID("role", hash("s")) != nil || m.s.NextExpiry() != 900 {
 		t.Fatal("an expired secret id is still there")
 	}
-	// The state machine removes at most expireBatch expired secret IDs per applied command. Create
+	// The state machine removes at most authstate.ExpireBatch expired secret IDs per applied command. Create
 	// one more than that: the one left over must still be refused.
-	for i := range expireBatch + 1 {
+	for i := range authstate.ExpireBatch + 1 {
 		m.ok(secretID("role", fmt.Sprint("s", i), 0, 600+int64(i)))
 	}
 	m.now = 1 << 40
-	if _, err := m.do(login("role", fmt.Sprint("s", expireBatch), "c", "")); !errors.Is(err, stateerr.ErrLogin) {
+	if _, err := m.do(login("role", fmt.Sprint("s", authstate.ExpireBatch), "c", "")); !errors.Is(err, stateerr.ErrLogin) {
 		t.Fatal(err)
 	}
 }
@@ -270,14 +271,14 @@ func TestSecretIDsByAccessor(t *testing.T) {
 	if m.s.SecretIDByAccessor("ab", c.SecretID.Accessor) != nil {
 		t.Error("found under another role")
 	}
-	count := func(role string) (n int) { m.s.SecretIDs(role, func(*stored.SecretID) { n++ }); return n }
+	count := func(role string) (n int) { m.s.SecretIDs(role, func(*authstate.SecretID) { n++ }); return n }
 	if count("a") != 1 || count("ab") != 1 {
 		t.Error("the secret ids of two roles are mixed up")
 	}
-	if m.ok(&DeleteSecretID{Role: "a", Hash: hash("s")}) != true || m.ok(&DeleteSecretID{Role: "a", Hash: hash("s")}) != false || m.s.NextExpiry() != 0 {
+	if m.ok(&authstate.DeleteSecretID{Role: "a", Hash: hash("s")}) != true || m.ok(&authstate.DeleteSecretID{Role: "a", Hash: hash("s")}) != false || m.s.NextExpiry() != 0 {
 		t.Error("deleting one")
 	}
-	m.ok(&DeleteAppRole{Name: "a"})
+	m.ok(&authstate.DeleteAppRole{Name: "a"})
 	if count("ab") != 1 {
 		t.Error("a role took the secret ids of another along")
 	}
@@ -315,8 +316,8 @@ func TestDeletingApplicationRevokesItsJWTs(t *testing.T) {
 	m, acme := issuing(t, "acme")
 	gone := m.issue("gone", "u-gone")
 	allow := true
-	m.ok(&ConfigIssuer{Name: "gone", DeletionAllowed: &allow})
-	m.ok(&DeleteIssuer{Name: "gone", Grace: 600 * 1e9})
+	m.ok(&issuerstate.ConfigIssuer{Name: "gone", DeletionAllowed: &allow})
+	m.ok(&issuerstate.DeleteIssuer{Name: "gone", Grace: 600 * 1e9})
 	cutOffs := func(name string) [2]int64 {
 		return [2]int64{m.s.RevokedBefore(m.key(acme).Application(name)), m.s.RevokedBefore(m.key(gone).Application(name))}
 	}
@@ -332,7 +333,7 @@ func TestDeletingApplicationRevokesItsJWTs(t *testing.T) {
 		t.Fatalf("deleting a missing application revoked tokens before %d", got)
 	}
 	now := m.now / 1e9
-	for dated, want := range map[int64]int64{0: now + 1 + stored.RetirementLag, now + 7: now + 8 + stored.RetirementLag} {
+	for dated, want := range map[int64]int64{0: now + 1 + issuerstate.RetirementLag, now + 7: now + 8 + issuerstate.RetirementLag} {
 		m.ok(application("web"))
 		m.ok(&DeleteApplication{Name: "web", Dated: dated})
 		if got := cutOffs("web"); dated != 0 && got != [2]int64{want, want} || got[0] < want || got[1] < want {
@@ -350,7 +351,7 @@ func TestRevokedBeforeTimeCoversFutureIat(t *testing.T) {
 	t.Parallel()
 	m, i := issuing(t, "acme")
 	id := m.key(i).Subject("user:1")
-	c := revoking(i, Revocation{ID: id[:], CutOff: true})
+	c := revoking(i, issuerstate.Revocation{ID: id[:], CutOff: true})
 	now := m.now / 1e9
 	m.ok(c.DatedUntil(now - 5))
 	if got := m.s.RevokedBefore(id); got != now+1 {
@@ -360,7 +361,7 @@ func TestRevokedBeforeTimeCoversFutureIat(t *testing.T) {
 	if got := m.s.RevokedBefore(id); got != now+6 {
 		t.Errorf("cut off at %d, %d from now", got, got-now)
 	}
-	if older := At(c.DatedUntil(now+5), 1); LevelOf(older) != 0 || older.(*RevokeIssued).Dated != 0 || len(older.(*RevokeIssued).Entries) != 1 {
+	if older := At(c.DatedUntil(now+5), 1); LevelOf(older) != 0 || older.(*issuerstate.RevokeIssued).Dated != 0 || len(older.(*issuerstate.RevokeIssued).Entries) != 1 {
 		t.Errorf("for an older member: %+v", older)
 	}
 }

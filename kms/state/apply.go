@@ -4,14 +4,16 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/internal/dedup"
-	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
@@ -56,8 +58,8 @@ func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	err := tx.checkDuplicate(n)
 	if err == nil && !tx.replayed {
 		// There is no rollback: a command must finish its checks before it changes anything.
-		if err = cmp.Or(tx.checkCaller(n), tx.checkMount(n)); err == nil {
-			err = n.Command.apply(tx)
+		if err = cmp.Or(tx.next.CheckCaller(n.Caller, n.Rights), tx.checkMount(n)); err == nil {
+			err = tx.apply(n.Command)
 		}
 		if err == nil {
 			tx.recordSuccess(n)
@@ -66,7 +68,7 @@ func (a *Applier) Apply(index uint64, n *Numbered) (any, error) {
 	var refusal stateerr.Refusal
 	switch {
 	case err == nil:
-		return tx.result, nil
+		return tx.Result, nil
 	case errors.As(err, &refusal):
 		tx.recordProposal(n, refusal)
 	}
@@ -87,26 +89,36 @@ func (a *Applier) State() *State { return a.tx.commit() }
 
 // begin advances the state to n's position and time, and removes expired records.
 func (tx *txn) begin(index uint64, n *Numbered) {
-	tx.result, tx.replayed = nil, false
-	tx.next.Index, tx.next.Epoch, tx.next.Seq = index, n.Epoch, n.Seq
-	before := tx.next.Time
-	tx.next.Time = max(before, n.At)
-	if before != 0 && n.At-before > Leap {
-		tx.next.Leapt = n.At
-	}
-	tx.next.TermUses++
-	tx.tokens.Expire(tx.next.Time, expireBatch)
-	tx.expireSecretIDs()
-	tx.dedup.Expire(tx.next.Time)
-	tx.issued.Expire(tx.next.Time)
-	tx.grants.Expire(tx.next.Time)
-	tx.wrapped.Expire(tx.next.Time)
-	tx.expireStaging()
+	tx.replayed = false
+	tx.Begin(index, n.Epoch, n.Seq, n.At)
+	tx.auth.Expire()
+	tx.dedup.Expire(tx.Time)
+	tx.revocations.Expire(tx.Time)
+	tx.grants.Expire(tx.Time)
+	tx.wrapped.Expire(tx.Time)
 }
 
-// Leap is a threshold in nanoseconds. If replicated time advances by more than this between two commands, the jump is
-// recorded in State.Leapt. Such a jump means that the cluster was idle or that a clock was changed.
-const Leap = 10 * 60 * 1e9
+// applier is a command of the subject with the given Txn.
+type applier[Txn any] interface {
+	Apply(tx Txn) error
+}
+
+// apply runs c on its subject.
+func (tx *txn) apply(c Command) error {
+	switch c := c.(type) {
+	case applier[*txn]:
+		return c.Apply(tx)
+	case applier[*keystate.Txn]:
+		return c.Apply(tx.keys)
+	case applier[*issuerstate.Txn]:
+		return c.Apply(tx.issuers)
+	case applier[*authstate.Txn]:
+		return c.Apply(tx.auth)
+	case applier[*clusterstate.Txn]:
+		return c.Apply(tx.Txn)
+	}
+	return stateerr.Corruptf("command %T belongs to no subject", c)
+}
 
 // checkOrder checks that command numbers, which are (Epoch, Seq) pairs, always increase. Each new leader starts a new
 // epoch. Gaps are allowed, because a leader may lose a proposal after numbering it.
@@ -119,7 +131,7 @@ func checkOrder(s *State, n *Numbered) error {
 	if s.Cluster.ID == "" && !genesis {
 		return stateerr.Corruptf("command %T before genesis", n.Command)
 	}
-	_, epoch := n.Command.(*Epoch)
+	_, epoch := n.Command.(*clusterstate.Epoch)
 	if n.Epoch < s.Epoch || n.Epoch == s.Epoch && epoch {
 		return stateerr.ErrOvertaken
 	}
@@ -132,106 +144,49 @@ func checkOrder(s *State, n *Numbered) error {
 	return nil
 }
 
-// txn holds the next state while an Applier builds it. Its trees are the mutable counterparts of
-// those in State.
+// txn builds the next state. The Txn of each subject changes its table in next, so lookups there see
+// every change. Only next.revocations waits for the commit.
 type txn struct {
 	next     State
-	result   any
+	batch    btree.Batch
 	replayed bool // the current command is a duplicate
 
-	mounts     mounts.Txn
-	keys       *btree.Txn[*stored.Key]
-	versions   *btree.Txn[*stored.KeyVersion]
-	tombstones *btree.Txn[*stored.Tombstone]
-	policies   *btree.Txn[*stored.Policy]
-	roles      *btree.Txn[*stored.TokenRole]
-	quotas     *btree.Txn[*stored.Quota]
-	deleted    *btree.Txn[struct{}]
-
-	wrapping       *btree.Txn[*stored.KeyVersion]
-	issuers        *btree.Txn[*stored.Issuer]
-	profiles       *btree.Txn[*stored.Profile]
-	issued         *issued.Txn
-	applications   *btree.Txn[*stored.Application]
-	approles       *btree.Txn[*stored.AppRole]
-	roleIDs        *btree.Txn[string]
-	secretIDs      *btree.Txn[*stored.SecretID]
-	secretExpiries *btree.Txn[struct{}]
-
-	tokens  tokenstore.Txn
-	dedup   dedup.Txn
-	grants  grant.Txn
-	wrapped wrapped.Txn
+	*clusterstate.Txn
+	keys        *keystate.Txn
+	issuers     *issuerstate.Txn
+	auth        *authstate.Txn
+	mounts      mounts.Txn
+	revocations *revocation.Txn
+	grants      grant.Txn
+	wrapped     *wrapped.Txn
+	dedup       *dedup.Txn
 }
 
-func newTxn(s *State) *txn {
-	return &txn{
-		next:           *s,
-		mounts:         s.Trees.Mounts.Txn(),
-		keys:           s.Trees.Keys.Txn(),
-		versions:       s.Trees.Versions.Txn(),
-		tombstones:     s.Trees.Tombstones.Txn(),
-		deleted:        s.Trees.Deleted.Txn(),
-		wrapping:       s.Trees.Wrapping.Txn(),
-		policies:       s.Trees.Policies.Txn(),
-		roles:          s.Trees.Roles.Txn(),
-		quotas:         s.Trees.Quotas.Txn(),
-		issuers:        s.Trees.Issuers.Txn(),
-		profiles:       s.Trees.Profiles.Txn(),
-		applications:   s.Trees.Applications.Txn(),
-		approles:       s.Trees.AppRoles.Txn(),
-		roleIDs:        s.Trees.RoleIDs.Txn(),
-		secretIDs:      s.Trees.SecretIDs.Txn(),
-		secretExpiries: s.Trees.SecretExpiries.Txn(),
-		tokens:         s.Trees.Tokens.Txn(),
-		dedup:          s.Trees.Dedup.Txn(),
-		issued:         issued.NewTxn(s.issued),
-		grants:         s.Grants.Txn(),
-		wrapped:        s.Wrapped.Txn(),
-	}
+func newTxn(from *State) *txn {
+	tx := &txn{next: *from, revocations: revocation.NewTxn(from.revocations)}
+	s, b := &tx.next, &tx.batch
+	tx.Txn = &clusterstate.Txn{Table: &s.ClusterTable}
+	tx.mounts, tx.grants, tx.wrapped, tx.dedup = s.mounts.Edit(b), s.Grants.Edit(b), s.Wrapped.Edit(b), s.Dedup.Edit(b)
+	tx.keys = s.KeyTable.Edit(b, tx.Txn, &s.mounts, tx.revocations)
+	tx.issuers = s.IssuerTable.Edit(b, tx.keys, tx.grants)
+	tx.auth = s.AuthTable.Edit(b, tx.Txn, &s.mounts)
+	return tx
 }
 
+// commit returns the state so far. Later changes do not affect it.
 func (tx *txn) commit() *State {
-	n := tx.next
-	n.Trees.Mounts = tx.mounts.Commit()
-	n.Trees.Keys = tx.keys.Commit()
-	n.Trees.Versions = tx.versions.Commit()
-	n.Trees.Tombstones = tx.tombstones.Commit()
-	n.Trees.Deleted = tx.deleted.Commit()
-	n.Trees.Wrapping = tx.wrapping.Commit()
-	n.Trees.Policies = tx.policies.Commit()
-	n.Trees.Roles = tx.roles.Commit()
-	n.Trees.Quotas = tx.quotas.Commit()
-	n.Trees.Issuers = tx.issuers.Commit()
-	n.Trees.Profiles = tx.profiles.Commit()
-	n.Trees.Applications = tx.applications.Commit()
-	n.Trees.AppRoles = tx.approles.Commit()
-	n.Trees.RoleIDs = tx.roleIDs.Commit()
-	n.Trees.SecretIDs = tx.secretIDs.Commit()
-	n.Trees.SecretExpiries = tx.secretExpiries.Commit()
-	n.Trees.Tokens = tx.tokens.Commit()
-	n.Trees.Dedup = tx.dedup.Commit()
-	n.issued = tx.issued.Commit()
-	n.Grants = tx.grants.Commit()
-	n.Wrapped = tx.wrapped.Commit()
-	return &n
+	tx.batch.Commit()
+	tx.dedup.Commit()
+	tx.next.revocations = tx.revocations.Commit()
+	return new(tx.next)
 }
-
-// deleteAll deletes all entries under prefix. It collects them first, because a tree must not
-// change during a walk.
-func deleteAll[T any](tx *btree.Txn[T], prefix []byte) {
-	var paths [][]byte
-	tx.Root().WalkPrefix(prefix, func(path []byte, _ T) bool {
-		paths = append(paths, path)
-		return false
-	})
-	for _, path := range paths {
-		tx.Delete(path)
-	}
-}
-
-// expireBatch limits how many expired tokens (each with its descendants) one command removes.
-const expireBatch = 1000
 
 // SealRevision returns the number of seal migrations so far.
 func (a *Applier) SealRevision() uint64 { return a.tx.next.SealRevision }
+
+// Rekey activates the barrier key version of a rekey. A rekey is not a command, because it must never be refused. now is
+// in Unix nanoseconds.
+func (a *Applier) Rekey(index uint64, now int64) {
+	s := &a.tx.next
+	s.Index, s.Term, s.TermSince, s.TermUses = index, s.Term+1, max(s.Time, now), 0
+}

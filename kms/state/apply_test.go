@@ -7,23 +7,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestOutOfOrderCommandNumbersAreCorruption(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	for _, c := range []struct {
 		name       string
 		epoch, seq uint64
 		cmd        Command
 	}{
-		{"same number", 0, m.seq, &Tick{}},
-		{"lower number", 0, 1, &Tick{}},
-		{"epoch opened without an epoch command", 1, 1, &Tick{}},
+		{"same number", 0, m.seq, &clusterstate.Tick{}},
+		{"lower number", 0, 1, &clusterstate.Tick{}},
+		{"epoch opened without an epoch command", 1, 1, &clusterstate.Tick{}},
 		{"genesis again out of order", 0, 0, genesis()},
 	} {
 		_, _, err := Apply(m.s, 9, &Numbered{Epoch: c.epoch, Seq: c.seq, Command: c.cmd})
@@ -32,14 +34,14 @@ func TestOutOfOrderCommandNumbersAreCorruption(t *testing.T) {
 			t.Errorf("%s: got %v, want *Corruption", c.name, err)
 		}
 	}
-	if _, _, err := Apply(New(), 1, &Numbered{Seq: 1, Command: &Tick{}}); err == nil {
+	if _, _, err := Apply(New(), 1, &Numbered{Seq: 1, Command: &clusterstate.Tick{}}); err == nil {
 		t.Error("a command before genesis was applied")
 	}
-	next, _, err := Apply(m.s, 9, &Numbered{Epoch: 1, Command: &Epoch{}})
+	next, _, err := Apply(m.s, 9, &Numbered{Epoch: 1, Command: &clusterstate.Epoch{}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Apply(next, 10, &Numbered{Epoch: 1, Seq: 7, Command: &Tick{}}); err != nil {
+	if _, _, err := Apply(next, 10, &Numbered{Epoch: 1, Seq: 7, Command: &clusterstate.Tick{}}); err != nil {
 		t.Errorf("a gap is legal: %v", err)
 	}
 }
@@ -49,14 +51,14 @@ func TestOutOfOrderCommandNumbersAreCorruption(t *testing.T) {
 func TestDeposedLeaderCommandsAreRefused(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.ok(&Tick{})
-	next, _, err := Apply(m.s, 9, &Numbered{Epoch: 1, At: m.s.Time, Command: &Epoch{}})
+	m.ok(&clusterstate.Tick{})
+	next, _, err := Apply(m.s, 9, &Numbered{Epoch: 1, At: m.s.Time, Command: &clusterstate.Epoch{}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	late := &Numbered{Epoch: 0, Seq: 99, At: m.s.Time + 1<<50, Proposal: []byte("late"), Command: createKey("late", 1)}
 	for name, n := range map[string]*Numbered{
-		"a command": late, "an epoch": {Epoch: 1, At: m.s.Time + 1<<50, Command: &Epoch{}}, "an older epoch": {Epoch: 0, Command: &Epoch{}},
+		"a command": late, "an epoch": {Epoch: 1, At: m.s.Time + 1<<50, Command: &clusterstate.Epoch{}}, "an older epoch": {Epoch: 0, Command: &clusterstate.Epoch{}},
 	} {
 		after, _, err := Apply(next, 10, n)
 		if err != error(stateerr.ErrOvertaken) || after.Index != 10 || after.TermUses != next.TermUses+1 {
@@ -72,7 +74,7 @@ func TestDeposedLeaderCommandsAreRefused(t *testing.T) {
 	// new epoch.
 	again := *late
 	again.Epoch, again.Seq, again.At, again.Again = 1, 1, m.s.Time, true
-	if after, result, err := Apply(next, 10, &again); err != nil || after.Key(again.Command.(*CreateKey).Key.Mount, "late") == nil {
+	if after, result, err := Apply(next, 10, &again); err != nil || after.Key(again.Command.(*keystate.CreateKey).Key.Mount, "late") == nil {
 		t.Errorf("the command again: %v, %v", result, err)
 	}
 }
@@ -135,9 +137,9 @@ func TestApplyDoesNotMutateEarlierState(t *testing.T) {
 	m.ok(createKey("web", 1))
 	view := m.s
 	before, _ := view.Digest()
-	m.ok(&RotateKey{Version: version("web", 2)})
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
-	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web"})
 	if after, _ := view.Digest(); after != before {
 		t.Fatal("a command changed a state that readers hold")
 	}
@@ -151,10 +153,10 @@ func TestBatchApplyMatchesSequentialApply(t *testing.T) {
 	start := m.s
 	run := NewApplier(start)
 	for _, c := range []Command{
-		createKey("web", 1), &RotateKey{Version: version("web", 2)}, createKey("other", 1),
-		&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)}, &DeleteKey{Mount: testMount, Name: "web"},
-		createIssuer("acme", 1), &PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "p", Definition: []byte("{}")}}, &PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "q", Definition: []byte("{}")}},
-		&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)}, &DeleteIssuer{Name: "acme"}, &DestroyKey{Mount: testMount, Name: "acme"},
+		createKey("web", 1), &keystate.RotateKey{Version: version("web", 2)}, createKey("other", 1),
+		&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)}, &keystate.DeleteKey{Mount: testMount, Name: "web"},
+		createIssuer("acme", 1), &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "p", Definition: []byte("{}")}}, &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "q", Definition: []byte("{}")}},
+		&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)}, &issuerstate.DeleteIssuer{Name: "acme"}, &DestroyKey{Mount: testMount, Name: "acme"},
 	} {
 		m.ok(c)
 		n := &Numbered{Epoch: m.s.Epoch, Seq: m.seq, At: m.now, Proposal: fmt.Appendf(nil, "proposal %07d", m.seq-1), Command: c}
@@ -177,16 +179,16 @@ func TestTimeJumpsAreRecorded(t *testing.T) {
 	if m.s.Leapt != 0 {
 		t.Fatal("the first command is no leap")
 	}
-	m.now += Leap
-	m.ok(&Tick{})
+	m.now += clusterstate.Leap
+	m.ok(&clusterstate.Tick{})
 	if m.s.Leapt != 0 {
 		t.Fatal("ten minutes are no leap")
 	}
-	m.now += Leap + 1
-	m.ok(&Tick{})
+	m.now += clusterstate.Leap + 1
+	m.ok(&clusterstate.Tick{})
 	at := m.now
 	m.now++
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	if m.s.Leapt != at {
 		t.Fatalf("leapt at %d, want %d", m.s.Leapt, at)
 	}

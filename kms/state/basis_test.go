@@ -4,6 +4,11 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -12,60 +17,72 @@ import (
 // depends on. It also says how to compute that hash and how to change the record.
 type basisCase struct {
 	name   string
-	make   func(b Basis) Command
-	read   func(s *State) Basis
+	make   func(b stored.Basis) Command
+	read   func(s *State) stored.Basis
 	change []Command // commands that each modify the record
 }
 
 func basedCommands() []basisCase {
-	role := func(ttl int64) stored.TokenRole { return stored.TokenRole{Name: "r", Allowed: []string{"a"}, TTL: ttl} }
-	approle := func(ttl int64) stored.AppRole {
-		return stored.AppRole{Name: "r", RoleID: "i", Policies: []string{"a"}, TTL: ttl}
+	role := func(ttl int64) authstate.TokenRole {
+		return authstate.TokenRole{Name: "r", Allowed: []string{"a"}, TTL: ttl}
 	}
-	readAppRole := func(s *State) Basis { return BasedOn(s.AppRole("r")) }
-	changeAppRole := []Command{&PutAppRole{Role: approle(1)}, &PutAppRole{Role: approle(2)}, &DeleteAppRole{Name: "r"}, &PutAppRole{Role: approle(3)}}
-	profile := func(ttl int64) stored.Profile {
-		return stored.Profile{Issuer: "acme", Name: "p", Definition: []byte("{}"), MaxTTL: ttl}
+	approle := func(ttl int64) authstate.AppRole {
+		return authstate.AppRole{Name: "r", RoleID: "i", Policies: []string{"a"}, TTL: ttl}
 	}
-	readMount := func(s *State) Basis { return BasedOn(s.Mount("transit/")) }
+	readAppRole := func(s *State) stored.Basis { return stored.BasedOn(s.AppRole("r")) }
+	changeAppRole := []Command{&authstate.PutAppRole{Role: approle(1)}, &authstate.PutAppRole{Role: approle(2)}, &authstate.DeleteAppRole{Name: "r"}, &authstate.PutAppRole{Role: approle(3)}}
+	profile := func(ttl int64) issuerstate.Profile {
+		return issuerstate.Profile{Issuer: "acme", Name: "p", Definition: []byte("{}"), MaxTTL: ttl}
+	}
+	readMount := func(s *State) stored.Basis { return stored.BasedOn(s.Mount("transit/")) }
 	changeMount := []Command{&ConfigMount{UUID: testMount, Grace: 1}, &ConfigMount{UUID: testMount, Grace: 2}}
 	return []basisCase{
-		{"mount", func(b Basis) Command { return &ConfigMount{UUID: testMount, Grace: 9, Basis: b} }, readMount, changeMount},
-		{"deletion of a key", func(b Basis) Command { return &DeleteKey{Mount: testMount, Name: "web", Basis: b} }, readMount, changeMount},
-		{"deletion of an issuer", func(b Basis) Command { return &DeleteIssuer{Name: "acme", Basis: b} }, readMount, changeMount},
-		{"token role", func(b Basis) Command { return &PutTokenRole{Role: role(9), Basis: b} },
-			func(s *State) Basis { return BasedOn(s.TokenRole("r")) },
-			[]Command{&PutTokenRole{Role: role(1)}, &PutTokenRole{Role: role(2)}, &DeleteTokenRole{Name: "r"}}},
-		{"token of a role", func(b Basis) Command {
-			return &CreateToken{Token: stored.Token{Hash: hash("new"), Accessor: "acc-new", Role: "r"}, Basis: b}
-		}, func(s *State) Basis { return BasedOn(s.TokenRole("r")) },
-			[]Command{&PutTokenRole{Role: role(1)}, &PutTokenRole{Role: role(2)}, &DeleteTokenRole{Name: "r"}}},
-		{"AppRole role", func(b Basis) Command { return &PutAppRole{Role: approle(9), Basis: b} }, readAppRole, changeAppRole},
-		{"secret id", func(b Basis) Command {
-			return &CreateSecretID{SecretID: stored.SecretID{Role: "r", Hash: hash("s"), Accessor: "acc-s"}, Basis: b}
+		{"mount", func(b stored.Basis) Command { return &ConfigMount{UUID: testMount, Grace: 9, Basis: b} }, readMount, changeMount},
+		{"deletion of a key", func(b stored.Basis) Command { return &keystate.DeleteKey{Mount: testMount, Name: "web", Basis: b} }, readMount, changeMount},
+		{"deletion of an issuer", func(b stored.Basis) Command { return &issuerstate.DeleteIssuer{Name: "acme", Basis: b} }, readMount, changeMount},
+		{"token role", func(b stored.Basis) Command { return &authstate.PutTokenRole{Role: role(9), Basis: b} },
+			func(s *State) stored.Basis { return stored.BasedOn(s.TokenRole("r")) },
+			[]Command{&authstate.PutTokenRole{Role: role(1)}, &authstate.PutTokenRole{Role: role(2)}, &authstate.DeleteTokenRole{Name: "r"}}},
+		{"token of a role", func(b stored.Basis) Command {
+			return &authstate.CreateToken{Token: authstate.Token{Hash: hash("new"), Accessor: "acc-new", Role: "r"}, Basis: b}
+		}, func(s *State) stored.Basis { return stored.BasedOn(s.TokenRole("r")) },
+			[]Command{&authstate.PutTokenRole{Role: role(1)}, &authstate.PutTokenRole{Role: role(2)}, &authstate.DeleteTokenRole{Name: "r"}}},
+		{"AppRole role", func(b stored.Basis) Command { return &authstate.PutAppRole{Role: approle(9), Basis: b} }, readAppRole, changeAppRole},
+		{"secret id", func(b stored.Basis) Command {
+			return &authstate.CreateSecretID{SecretID: authstate.SecretID{Role: "r", Hash: hash("s"), Accessor: "acc-s"}, Basis: b}
 		}, readAppRole, changeAppRole},
-		{"renewal of a login", func(b Basis) Command { return &RenewToken{Hash: hash("login"), Expire: 5000, Role: "r", Basis: b} }, readAppRole, changeAppRole},
-		{"application", func(b Basis) Command { return &PutApplication{Application: stored.Application{Name: "a"}, Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Application("a")) },
-			[]Command{&PutApplication{Application: stored.Application{Name: "a", Owner: "o"}}, &SetApplicationState{Name: "a", Blocked: true}, &DeleteApplication{Name: "a"}}},
-		{"profile", func(b Basis) Command { return &PutProfile{Profile: profile(9), Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Profile("acme", "p")) },
-			[]Command{&PutProfile{Profile: profile(1)}, &PutProfile{Profile: profile(2)}, &DeleteProfile{Issuer: "acme", Name: "p"}}},
-		{"issuer", func(b Basis) Command { return &ConfigIssuer{Name: "acme", Leeway: ptr(int64(9)), Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
-			[]Command{&ConfigIssuer{Name: "acme", Leeway: ptr(int64(1))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}}},
-		{"automatic rotation of an issuer", func(b Basis) Command { return &RotateIssuer{Issuer: "acme", Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Issuer("acme")) },
-			[]Command{&ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}, &ConfigIssuer{Name: "acme", Period: ptr(int64(0))}}},
-		{"automatic rotation of a key", func(b Basis) Command { return &RotateKey{Version: version("web", 2), Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Key(testMount, "web")) },
-			[]Command{createKey("web", 1), &ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(3600))}}},
-		{"rotation of the barrier", func(b Basis) Command { return &ConfigRotation{Rotation: stored.Rotation{Interval: 9}, Basis: b} },
-			func(s *State) Basis { return BasedOn(&s.Rotation) },
-			[]Command{&ConfigRotation{Rotation: stored.Rotation{Interval: 1}}, &ConfigRotation{Rotation: stored.Rotation{Commands: 1}}}},
-		{"autopilot", func(b Basis) Command { return &SetAutopilot{Config: stored.Autopilot{MinQuorum: 9}, Basis: b} },
-			func(s *State) Basis { return BasedOn(s.Membership.Autopilot) },
-			[]Command{&SetAutopilot{Config: stored.Autopilot{MinQuorum: 1}}, &SetAutopilot{Config: stored.Autopilot{MinQuorum: 2}}}},
+		{"renewal of a login", func(b stored.Basis) Command {
+			return &authstate.RenewToken{Hash: hash("login"), Expire: 5000, Role: "r", Basis: b}
+		}, readAppRole, changeAppRole},
+		{"application", func(b stored.Basis) Command {
+			return &authstate.PutApplication{Application: authstate.Application{Name: "a"}, Basis: b}
+		},
+			func(s *State) stored.Basis { return stored.BasedOn(s.Application("a")) },
+			[]Command{&authstate.PutApplication{Application: authstate.Application{Name: "a", Owner: "o"}}, &authstate.SetApplicationState{Name: "a", Blocked: true}, &DeleteApplication{Name: "a"}}},
+		{"profile", func(b stored.Basis) Command { return &issuerstate.PutProfile{Profile: profile(9), Basis: b} },
+			func(s *State) stored.Basis { return stored.BasedOn(s.Profile("acme", "p")) },
+			[]Command{&issuerstate.PutProfile{Profile: profile(1)}, &issuerstate.PutProfile{Profile: profile(2)}, &issuerstate.DeleteProfile{Issuer: "acme", Name: "p"}}},
+		{"issuer", func(b stored.Basis) Command {
+			return &issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(9)), Basis: b}
+		},
+			func(s *State) stored.Basis { return stored.BasedOn(s.Issuer("acme")) },
+			[]Command{&issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(1))}, &issuerstate.ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}}},
+		{"automatic rotation of an issuer", func(b stored.Basis) Command { return &issuerstate.RotateIssuer{Issuer: "acme", Basis: b} },
+			func(s *State) stored.Basis { return stored.BasedOn(s.Issuer("acme")) },
+			[]Command{&issuerstate.ConfigIssuer{Name: "acme", Period: ptr(int64(1e6))}, &issuerstate.ConfigIssuer{Name: "acme", Period: ptr(int64(0))}}},
+		{"automatic rotation of a key", func(b stored.Basis) Command { return &keystate.RotateKey{Version: version("web", 2), Basis: b} },
+			func(s *State) stored.Basis { return stored.BasedOn(s.Key(testMount, "web")) },
+			[]Command{createKey("web", 1), &keystate.ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(3600))}}},
+		{"rotation of the barrier", func(b stored.Basis) Command {
+			return &clusterstate.ConfigRotation{Rotation: clusterstate.Rotation{Interval: 9}, Basis: b}
+		},
+			func(s *State) stored.Basis { return stored.BasedOn(&s.Rotation) },
+			[]Command{&clusterstate.ConfigRotation{Rotation: clusterstate.Rotation{Interval: 1}}, &clusterstate.ConfigRotation{Rotation: clusterstate.Rotation{Commands: 1}}}},
+		{"autopilot", func(b stored.Basis) Command {
+			return &clusterstate.SetAutopilot{Config: clusterstate.Autopilot{MinQuorum: 9}, Basis: b}
+		},
+			func(s *State) stored.Basis { return stored.BasedOn(s.Membership.Autopilot) },
+			[]Command{&clusterstate.SetAutopilot{Config: clusterstate.Autopilot{MinQuorum: 1}}, &clusterstate.SetAutopilot{Config: clusterstate.Autopilot{MinQuorum: 2}}}},
 	}
 }
 
@@ -76,7 +93,7 @@ func TestCommandWithStaleBasisIsRefused(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			m := newMachine(t)
 			m.ok(createIssuer("acme", 1))
-			m.ok(&CreateToken{Token: stored.Token{Hash: hash("login"), Accessor: "acc-login", Expire: 1000}})
+			m.ok(&authstate.CreateToken{Token: authstate.Token{Hash: hash("login"), Accessor: "acc-login", Expire: 1000}})
 			before := c.read(m.s)
 			for i, change := range c.change {
 				m.ok(change)
@@ -98,14 +115,14 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 	t.Parallel()
 	withBasis := map[reflect.Type]bool{}
 	for _, c := range basedCommands() {
-		cmd := c.make(BasedOn(&stored.Quota{}))
+		cmd := c.make(stored.BasedOn(&authstate.Quota{}))
 		withBasis[reflect.TypeOf(cmd)] = true
-		level := basisLevel
+		level := stored.BasisLevel
 		switch cmd.(type) {
-		case *ConfigMount, *DeleteKey, *DeleteIssuer:
-			level = mountBasisLevel
-		case *RotateIssuer, *RotateKey:
-			level = rotationBasisLevel
+		case *ConfigMount, *keystate.DeleteKey, *issuerstate.DeleteIssuer:
+			level = stored.MountBasisLevel
+		case *issuerstate.RotateIssuer, *keystate.RotateKey:
+			level = stored.RotationBasisLevel
 		}
 		if got := LevelOf(cmd); got != level {
 			t.Errorf("%T with a basis needs level %d", cmd, got)
@@ -114,7 +131,7 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 		if got := LevelOf(older); got >= level {
 			t.Errorf("%T without its basis needs level %d", cmd, got)
 		}
-		if want := c.make(Basis{}); reflect.TypeOf(older) != reflect.TypeOf(want) || LevelOf(cmd) != level {
+		if want := c.make(stored.Basis{}); reflect.TypeOf(older) != reflect.TypeOf(want) || LevelOf(cmd) != level {
 			t.Errorf("%T became %T, or was changed itself", cmd, older)
 		}
 		if At(cmd, level) != cmd {
@@ -122,7 +139,7 @@ func TestBasisIsOmittedBelowItsFeatureLevel(t *testing.T) {
 		}
 	}
 	for k := KindGenesis; k < 1000; k++ {
-		if c, known := newCommand(k); known && kinds[k].level < VaultLevel && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
+		if c, known := newCommand(k); known && kinds[k].level < stored.VaultLevel && reflect.ValueOf(c).Elem().FieldByName("Basis").IsValid() != withBasis[reflect.TypeOf(c)] {
 			t.Errorf("%T has a basis, and no test", c)
 		}
 	}
@@ -138,7 +155,7 @@ func TestDeletingMissingApplicationScansNoTokens(t *testing.T) {
 			m.ok(&SetClusterLevel{Level: uint64(level), Version: 1})
 		}
 		tx := newTxn(m.s)
-		tx.tokens.ByHash.Insert(hash("t"), &stored.Token{Hash: hash("t"), Accessor: "acc-t", Application: "none"})
+		btree.Edit(&tx.batch, &tx.next.TokenTree).Insert(hash("t"), &authstate.Token{Hash: hash("t"), Accessor: "acc-t", Application: "none"})
 		m.s = tx.commit()
 		if removed := m.ok(&DeleteApplication{Name: "none"}); removed != want {
 			t.Errorf("at level %d %v tokens were looked at and removed, want %d", level, removed, want)
@@ -149,13 +166,13 @@ func TestDeletingMissingApplicationScansNoTokens(t *testing.T) {
 // Older members support neither a role's token type nor mixed-case policy names.
 func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
 	t.Parallel()
-	typed := &PutAppRole{Role: stored.AppRole{Name: "r", RoleID: "id", Policies: []string{"Dev"}, TokenType: "service"}}
-	for _, c := range []Command{typed, &PutTokenRole{Role: stored.TokenRole{Name: "r", TokenType: "service"}}} {
-		if LevelOf(c) != basisLevel || LevelOf(At(c, basisLevel-1)) >= basisLevel {
-			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, basisLevel-1)))
+	typed := &authstate.PutAppRole{Role: authstate.AppRole{Name: "r", RoleID: "id", Policies: []string{"Dev"}, TokenType: "service"}}
+	for _, c := range []Command{typed, &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r", TokenType: "service"}}} {
+		if LevelOf(c) != stored.BasisLevel || LevelOf(At(c, stored.BasisLevel-1)) >= stored.BasisLevel {
+			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, stored.BasisLevel-1)))
 		}
 	}
-	if old := At(typed, basisLevel-1).(*PutAppRole).Role; old.Policies[0] != "dev" || typed.Role.Policies[0] != "Dev" {
+	if old := At(typed, stored.BasisLevel-1).(*authstate.PutAppRole).Role; old.Policies[0] != "dev" || typed.Role.Policies[0] != "Dev" {
 		t.Errorf("%+v of %+v", old, typed.Role)
 	}
 	if got := typed.Role.LoginPolicies(nil); !reflect.DeepEqual(got, []string{"default", "dev"}) {
@@ -166,7 +183,7 @@ func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
 func TestStaleMountUpdateIsRefused(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	before := BasedOn(m.s.Mount("transit/"))
+	before := stored.BasedOn(m.s.Mount("transit/"))
 	m.ok(&ConfigMount{UUID: testMount, Grace: 2, Basis: before})
 	m.refused(&ConfigMount{UUID: testMount, Grace: 1, Basis: before}, stateerr.ErrStale)
 }

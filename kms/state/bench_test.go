@@ -7,7 +7,8 @@ import (
 	"io"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // filler applies a sequence of commands to build a benchmark state.
@@ -43,8 +44,8 @@ func BenchmarkRead(b *testing.B) {
 	}
 	for i := range 100_000 {
 		h := sha256.Sum256(fmt.Append(nil, i))
-		f.send(&CreateToken{Token: stored.Token{
-			Hash: h[:], Accessor: stored.AccessorFor(h[:], "abcdefgh"), Parent: hash("root"), Policies: []string{"default", "web"},
+		f.send(&authstate.CreateToken{Token: authstate.Token{
+			Hash: h[:], Accessor: authstate.AccessorFor(h[:], "abcdefgh"), Parent: hash("root"), Policies: []string{"default", "web"},
 			DisplayName: "token-x", Path: "auth/token/create", Created: 5, TTL: 3600, Expire: 1e15 + int64(i), Renewable: true,
 		}})
 	}
@@ -71,7 +72,7 @@ func BenchmarkWrite(b *testing.B) {
 		for n := range 2 {
 			v := c.Version
 			v.Number = uint32(n + 2)
-			f.send(&RotateKey{Version: v})
+			f.send(&keystate.RotateKey{Version: v})
 		}
 	}
 	s := f.a.State()
@@ -87,19 +88,19 @@ func BenchmarkWrite(b *testing.B) {
 func BenchmarkRotations(b *testing.B) {
 	const keys, together, versions = 1024, 15, 8
 	f := newFiller(b)
-	var rotations []*RotateKey
+	var rotations []*keystate.RotateKey
 	for i := range keys {
 		c := createKey(fmt.Sprint("rotated-0-", i), 1)
 		c.Version.Sealed = make([]byte, 240)
 		f.send(c)
-		rotations = append(rotations, &RotateKey{Version: c.Version})
+		rotations = append(rotations, &keystate.RotateKey{Version: c.Version})
 	}
 	first := *f
 	s := f.a.State()
 	b.ReportAllocs()
 	b.ResetTimer()
 	at := 0
-	next := func() *RotateKey {
+	next := func() *keystate.RotateKey {
 		r := *rotations[at%keys]
 		r.Version.Number = uint32(at/keys + 2)
 		at++
@@ -120,8 +121,8 @@ func BenchmarkRotations(b *testing.B) {
 }
 
 func BenchmarkCommand(b *testing.B) {
-	n := &Numbered{Epoch: 3, Seq: 12345, At: 1 << 60, Proposal: make([]byte, 16), Command: &RotateKey{Version: stored.KeyVersion{
-		Mount: "0f0f0f0f-0f0f-0f0f-0f0f-0f0f0f0f0f0f", Name: "rotated-1-117", Number: 3, Type: stored.AES256GCM, State: stored.Active, KID: "abcdefghijklmnopqrstuv", Sealed: make([]byte, 240)}}}
+	n := &Numbered{Epoch: 3, Seq: 12345, At: 1 << 60, Proposal: make([]byte, 16), Command: &keystate.RotateKey{Version: keystate.KeyVersion{
+		Mount: "0f0f0f0f-0f0f-0f0f-0f0f-0f0f0f0f0f0f", Name: "rotated-1-117", Number: 3, Type: keystate.AES256GCM, State: keystate.Active, KID: "abcdefghijklmnopqrstuv", Sealed: make([]byte, 240)}}}
 	clear, err := Encode(n)
 	if err != nil {
 		b.Fatal(err)

@@ -4,8 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A command is refused once its caller's token is revoked. Without that check, the command in this
@@ -20,7 +21,7 @@ func TestCommandOfRevokedCallerIsRefused(t *testing.T) {
 	if _, err := m.send(orphan("b", "a")); err != nil {
 		t.Fatalf("with its token: %v", err)
 	}
-	m.ok(&RevokeToken{Hash: hash("a")})
+	m.ok(&authstate.RevokeToken{Hash: hash("a")})
 	if _, err := m.send(orphan("c", "a")); !errors.Is(err, stateerr.ErrCallerGone) || m.s.Token(hash("c")) != nil {
 		t.Fatalf("after the revocation: %v", err)
 	}
@@ -44,7 +45,7 @@ func TestACallerMayRevokeItself(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.ok(token("a", "root", 900))
-	revoke := &Numbered{Proposal: []byte("revoke"), Caller: hash("a"), Command: &RevokeToken{Hash: hash("a")}}
+	revoke := &Numbered{Proposal: []byte("revoke"), Caller: hash("a"), Command: &authstate.RevokeToken{Hash: hash("a")}}
 	if _, err := m.send(revoke); err != nil {
 		t.Fatal(err)
 	}
@@ -58,19 +59,19 @@ func TestACallerMayRevokeItself(t *testing.T) {
 func TestCommandOfExpiredOrBlockedCallerIsRefused(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.ok(&PutApplication{Application: stored.Application{Name: "web"}})
+	m.ok(&authstate.PutApplication{Application: authstate.Application{Name: "web"}})
 	made := token("a", "root", 900)
 	made.Token.Application = "web"
 	m.ok(made)
 	ask := func() error {
-		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{stored.Policy{Name: "p", Text: "t"}}})
+		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t"}}})
 		return err
 	}
-	m.ok(&SetApplicationState{Name: "web", Blocked: true})
+	m.ok(&authstate.SetApplicationState{Name: "web", Blocked: true})
 	if err := ask(); !errors.Is(err, stateerr.ErrApplicationBlocked) {
 		t.Errorf("of a blocked application: %v", err)
 	}
-	m.ok(&SetApplicationState{Name: "web"})
+	m.ok(&authstate.SetApplicationState{Name: "web"})
 	if err := ask(); err != nil {
 		t.Error(err)
 	}
@@ -88,9 +89,9 @@ func TestCommandOfExpiredOrBlockedCallerIsRefused(t *testing.T) {
 func TestGoldenCaller(t *testing.T) {
 	t.Parallel()
 	golden(t, "caller", &Numbered{
-		Epoch: 3, Seq: 300, At: 1790000000000000000, Proposal: []byte("0123456789abcdef"), Command: &Tick{}, Caller: hash("token"),
+		Epoch: 3, Seq: 300, At: 1790000000000000000, Proposal: []byte("0123456789abcdef"), Command: &clusterstate.Tick{}, Caller: hash("token"),
 	})
-	b, err := Encode(&Numbered{Epoch: 1, Seq: 1, Proposal: []byte("p"), Command: &Tick{}, Caller: []byte("short")})
+	b, err := Encode(&Numbered{Epoch: 1, Seq: 1, Proposal: []byte("p"), Command: &clusterstate.Tick{}, Caller: []byte("short")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,8 +106,8 @@ func TestCommandIsStaleAfterCallerPolicyChange(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.raise()
-	m.ok(&PutPolicy{stored.Policy{Name: "p", Text: "1"}})
-	m.ok(&PutPolicy{stored.Policy{Name: "q", Text: "1"}})
+	m.ok(&authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "1"}})
+	m.ok(&authstate.PutPolicy{Policy: authstate.Policy{Name: "q", Text: "1"}})
 	made := token("a", "", 0)
 	made.Token.Policies = []string{"p", "q"}
 	m.ok(made)
@@ -115,18 +116,18 @@ func TestCommandIsStaleAfterCallerPolicyChange(t *testing.T) {
 		return err
 	}
 	for i, change := range []Command{
-		&PutPolicy{stored.Policy{Name: "p", Text: "2"}},
-		&PutPolicy{stored.Policy{Name: "p", Text: "2"}},
-		&DeletePolicy{Name: "q"},
-		&PutPolicy{stored.Policy{Name: "q", Text: "1"}},
-		&DeletePolicy{Name: "p"},
+		&authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "2"}},
+		&authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "2"}},
+		&authstate.DeletePolicy{Name: "q"},
+		&authstate.PutPolicy{Policy: authstate.Policy{Name: "q", Text: "1"}},
+		&authstate.DeletePolicy{Name: "p"},
 	} {
 		before := m.s.Rights(m.s.Token(hash("a")))
 		m.ok(change)
 		if err := ask(string(rune('b'+i)), before); !errors.Is(err, stateerr.ErrStale) {
 			t.Errorf("after change %d: %v", i, err)
 		}
-		m.ok(&PutPolicy{stored.Policy{Name: "other", Text: "1"}})
+		m.ok(&authstate.PutPolicy{Policy: authstate.Policy{Name: "other", Text: "1"}})
 		if err := ask(string(rune('m'+i)), m.s.Rights(m.s.Token(hash("a")))); err != nil {
 			t.Errorf("decided again after change %d: %v", i, err)
 		}
@@ -143,57 +144,57 @@ func TestTheLastUseOfARevokedTokenWritesNothing(t *testing.T) {
 	begin := func() *machine {
 		m := newMachine(t)
 		m.raise()
-		m.ok(&PutApplication{Application: stored.Application{Name: "web"}})
+		m.ok(&authstate.PutApplication{Application: authstate.Application{Name: "web"}})
 		made := token("a", "", 0)
 		made.Token.Uses, made.Token.Application = 1, "web"
 		m.ok(made)
-		if after, ok := m.ok(&UseToken{Hash: hash("a")}).(*stored.Token); !ok || after.Uses != 0 {
+		if after, ok := m.ok(&authstate.UseToken{Hash: hash("a")}).(*authstate.Token); !ok || after.Uses != 0 {
 			t.Fatalf("after the last use: %+v", after)
 		}
 		return m
 	}
 	write := func(m *machine) error {
-		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &PutPolicy{stored.Policy{Name: "p", Text: "t"}}})
+		_, err := m.send(&Numbered{Proposal: []byte("p"), Caller: hash("a"), Command: &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t"}}})
 		return err
 	}
 	m := begin()
 	if err := write(m); err != nil {
 		t.Errorf("the last use: %v", err)
 	}
-	m.refused(&UseToken{Hash: hash("a")}, stateerr.ErrTokenMissing)
-	m.refused(&RenewToken{Hash: hash("a"), Expire: 1e15}, stateerr.ErrTokenMissing)
+	m.refused(&authstate.UseToken{Hash: hash("a")}, stateerr.ErrTokenMissing)
+	m.refused(&authstate.RenewToken{Hash: hash("a"), Expire: 1e15}, stateerr.ErrTokenMissing)
 	if !m.s.Token(hash("a")).Expired(m.now) || len(m.s.Accessors()) != 1 {
 		t.Error("an exhausted token is still usable or listed")
 	}
 	m = begin()
-	m.ok(&RevokeToken{Hash: hash("a")})
+	m.ok(&authstate.RevokeToken{Hash: hash("a")})
 	if err := write(m); !errors.Is(err, stateerr.ErrCallerGone) {
 		t.Errorf("of a revoked token: %v", err)
 	}
 	m = begin()
-	m.ok(&SetApplicationState{Name: "web", Blocked: true})
+	m.ok(&authstate.SetApplicationState{Name: "web", Blocked: true})
 	if err := write(m); !errors.Is(err, stateerr.ErrApplicationBlocked) {
 		t.Errorf("of a blocked application: %v", err)
 	}
 	m = begin()
 	m.now += 150 * 1e9 // the exhausted token must be kept for 150 s, which is longer than a normal request can last
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	if err := write(m); err != nil {
 		t.Errorf("a last use that takes long: %v", err)
 	}
 	m = begin()
-	m.now += exhaustedKept
-	m.ok(&Tick{})
+	m.now += authstate.ExhaustedKept
+	m.ok(&clusterstate.Tick{})
 	if m.s.Token(hash("a")) != nil {
 		t.Error("an exhausted token stays")
 	}
 	long := token("b", "", 0) // a long request, such as a restore, sets Keep to hold its exhausted token for longer
 	long.Token.Uses = 1
 	m.ok(long)
-	m.ok(&UseToken{Hash: hash("b"), Keep: 3600 * 1e9})
+	m.ok(&authstate.UseToken{Hash: hash("b"), Keep: 3600 * 1e9})
 	m.now += 3599 * 1e9
-	m.ok(&Tick{})
-	if _, err := m.send(&Numbered{Proposal: []byte("b"), Caller: hash("b"), Command: &Tick{}}); err != nil {
+	m.ok(&clusterstate.Tick{})
+	if _, err := m.send(&Numbered{Proposal: []byte("b"), Caller: hash("b"), Command: &clusterstate.Tick{}}); err != nil {
 		t.Errorf("the last use of an hour: %v", err)
 	}
 }

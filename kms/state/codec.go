@@ -3,40 +3,40 @@ package state
 import (
 	"crypto/sha256"
 
-	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Numbered is a command with its metadata: the number and time assigned by the leader, the proposal
 // ID, and the caller.
 type Numbered struct {
-	Epoch    uint64       // increases with each new leader; see the Epoch command
-	Seq      uint64       // sequence number of the command within its epoch, starting at 0
-	At       int64        // the leader's time, unix nanoseconds
-	Proposal []byte       // proposal ID (16 random bytes), used to detect duplicates
-	Again    bool         // the proposal is a retry and may already have been applied
-	Once     *stored.Once // idempotency key; nil if the request had none
-	Caller   []byte       // hash of the authorising token, an encoded stored.Batch, or nil; see checkCaller
-	Rights   uint64       // revision of the caller's policies (State.Rights) when authorised; 0 skips the check for changes
-	Mount    []byte       // the mount that the request resolved (MountBasis); nil skips the check for changes
+	Epoch    uint64      // increases with each new leader; see the Epoch command
+	Seq      uint64      // sequence number of the command within its epoch, starting at 0
+	At       int64       // the leader's time, unix nanoseconds
+	Proposal []byte      // proposal ID (16 random bytes), used to detect duplicates
+	Again    bool        // the proposal is a retry and may already have been applied
+	Once     *dedup.Once // idempotency key; nil if the request had none
+	Caller   []byte      // hash of the authorising token, an encoded authstate.Batch, or nil; see CheckCaller
+	Rights   uint64      // revision of the caller's policies (State.Rights) when authorised; 0 skips the check for changes
+	Mount    []byte      // the mount that the request resolved (MountBasis); nil skips the check for changes
 	Command  Command
 }
 
 // envelope is the encoded form of Numbered.
 type envelope struct {
-	Kind     Kind         `codec:"k"`
-	Epoch    uint64       `codec:"e"`
-	Seq      uint64       `codec:"s"`
-	At       int64        `codec:"t"`
-	Proposal []byte       `codec:"p"`
-	Body     []byte       `codec:"b"`
-	Once     *stored.Once `codec:"o,omitempty"`
-	Again    bool         `codec:"a,omitempty"`
-	Caller   []byte       `codec:"c,omitempty"` // since feature level 1
-	Rights   uint64       `codec:"r,omitempty"` // since feature level 2
-	Mount    []byte       `codec:"m,omitempty"` // since feature level 7
+	Kind     Kind        `codec:"k"`
+	Epoch    uint64      `codec:"e"`
+	Seq      uint64      `codec:"s"`
+	At       int64       `codec:"t"`
+	Proposal []byte      `codec:"p"`
+	Body     []byte      `codec:"b"`
+	Once     *dedup.Once `codec:"o,omitempty"`
+	Again    bool        `codec:"a,omitempty"`
+	Caller   []byte      `codec:"c,omitempty"` // since feature level 1
+	Rights   uint64      `codec:"r,omitempty"` // since feature level 2
+	Mount    []byte      `codec:"m,omitempty"` // since feature level 7
 }
 
 // Encode serializes n. The result must be encrypted before it is proposed to raft.
@@ -58,7 +58,7 @@ func Decode(b []byte) (*Numbered, error) {
 	if len(e.Proposal) > dedup.MaxProposalID {
 		return nil, stateerr.Corruptf("proposal id is too long: %d bytes", len(e.Proposal))
 	}
-	if len(e.Caller) != 0 && len(e.Caller) != 32 && stored.DecodeBatch(e.Caller) == nil {
+	if len(e.Caller) != 0 && len(e.Caller) != 32 && authstate.DecodeBatch(e.Caller) == nil {
 		return nil, stateerr.Corruptf("caller's token hash has %d bytes, want 32", len(e.Caller))
 	}
 	if len(e.Mount) != 0 && len(e.Mount) <= sha256.Size {
@@ -72,7 +72,7 @@ func Decode(b []byte) (*Numbered, error) {
 		return nil, err
 	}
 	if c, ok := c.(validator); ok {
-		if err := c.validate(); err != nil {
+		if err := c.Validate(); err != nil {
 			return nil, err
 		}
 	}

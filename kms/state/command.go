@@ -3,7 +3,12 @@ package state
 import (
 	"reflect"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Kind identifies a command type in the log. Numbers are never reused and never change meaning,
@@ -11,21 +16,13 @@ import (
 // proposed until every member supports it.
 type Kind uint16
 
-// Command is one change to the state.
-//
-// Fields are never renamed, retyped or removed. A new field needs a new codec name and "omitempty", so that old
-// encodings stay canonical. Its zero value must keep the old behaviour. It also needs a feature level, because older
-// members stop when they meet an unknown field; see LevelOf.
-//
-// A command may also implement validator, replayer, onceRecorder and downgrader.
-type Command interface {
-	apply(tx *txn) error
-}
+// Command is one change to the state. It may also implement validator, replayer, onceRecorder and downgrader.
+type Command = stored.Command
 
 // validator is implemented by commands that can be checked without the state. Decode calls
-// validate, so a leader rejects a malformed command before it reaches the log.
+// Validate, so a leader rejects a malformed command before it reaches the log.
 type validator interface {
-	validate() error
+	Validate() error
 }
 
 // The command kinds. A new command needs a constant and a row in kinds.
@@ -119,79 +116,79 @@ const withBarrier, noBarrier = true, false
 // kinds is indexed by Kind. Unassigned numbers have a zero row.
 var kinds = [...]kindInfo{
 	KindGenesis:             {empty[Genesis], 0, noBarrier},
-	KindEpoch:               {empty[Epoch], 0, noBarrier},
-	KindTick:                {empty[Tick], 0, noBarrier},
-	KindPutPolicy:           {empty[PutPolicy], 0, withBarrier},
-	KindDeletePolicy:        {empty[DeletePolicy], 0, withBarrier},
-	KindCreateToken:         {empty[CreateToken], 0, noBarrier},
-	KindRenewToken:          {empty[RenewToken], 0, noBarrier},
-	KindRevokeToken:         {empty[RevokeToken], 0, withBarrier},
-	KindCreateKey:           {empty[CreateKey], 0, noBarrier},
-	KindConfigKey:           {empty[ConfigKey], 0, withBarrier},
-	KindRotateKey:           {empty[RotateKey], 0, withBarrier},
-	KindDeleteKey:           {empty[DeleteKey], 0, withBarrier},
-	KindReserveEncryptions:  {empty[ReserveEncryptions], 0, noBarrier},
+	KindEpoch:               {empty[clusterstate.Epoch], 0, noBarrier},
+	KindTick:                {empty[clusterstate.Tick], 0, noBarrier},
+	KindPutPolicy:           {empty[authstate.PutPolicy], 0, withBarrier},
+	KindDeletePolicy:        {empty[authstate.DeletePolicy], 0, withBarrier},
+	KindCreateToken:         {empty[authstate.CreateToken], 0, noBarrier},
+	KindRenewToken:          {empty[authstate.RenewToken], 0, noBarrier},
+	KindRevokeToken:         {empty[authstate.RevokeToken], 0, withBarrier},
+	KindCreateKey:           {empty[keystate.CreateKey], 0, noBarrier},
+	KindConfigKey:           {empty[keystate.ConfigKey], 0, withBarrier},
+	KindRotateKey:           {empty[keystate.RotateKey], 0, withBarrier},
+	KindDeleteKey:           {empty[keystate.DeleteKey], 0, withBarrier},
+	KindReserveEncryptions:  {empty[keystate.ReserveEncryptions], 0, noBarrier},
 	KindDestroyKey:          {empty[DestroyKey], 0, withBarrier},
-	KindUndeleteKey:         {empty[UndeleteKey], 0, noBarrier},
-	KindTrimKey:             {empty[TrimKey], 0, withBarrier},
-	KindUseToken:            {empty[UseToken], 0, noBarrier},
-	KindPutTokenRole:        {empty[PutTokenRole], 0, withBarrier},
-	KindDeleteTokenRole:     {empty[DeleteTokenRole], 0, withBarrier},
-	KindPutQuota:            {empty[PutQuota], 0, noBarrier},
-	KindDeleteQuota:         {empty[DeleteQuota], 0, noBarrier},
-	KindRotateTerm:          {empty[RotateTerm], 0, noBarrier},
-	KindConfigRotation:      {empty[ConfigRotation], 0, noBarrier},
-	KindCreateIssuer:        {empty[CreateIssuer], 0, noBarrier},
-	KindConfigIssuer:        {empty[ConfigIssuer], 0, withBarrier},
-	KindDeleteIssuer:        {empty[DeleteIssuer], 0, withBarrier},
-	KindPutProfile:          {empty[PutProfile], 0, withBarrier},
-	KindDeleteProfile:       {empty[DeleteProfile], 0, withBarrier},
-	KindRotateIssuer:        {empty[RotateIssuer], 0, withBarrier},
-	KindActivateIssuer:      {empty[ActivateIssuer], 0, withBarrier},
-	KindCancelRotation:      {empty[CancelRotation], 0, withBarrier},
-	KindUnpublishVersion:    {empty[UnpublishVersion], 0, withBarrier},
-	KindCompromiseVersion:   {empty[CompromiseVersion], 0, withBarrier},
-	KindPutApplication:      {empty[PutApplication], 0, withBarrier},
-	KindSetApplicationState: {empty[SetApplicationState], 0, withBarrier},
+	KindUndeleteKey:         {empty[keystate.UndeleteKey], 0, noBarrier},
+	KindTrimKey:             {empty[keystate.TrimKey], 0, withBarrier},
+	KindUseToken:            {empty[authstate.UseToken], 0, noBarrier},
+	KindPutTokenRole:        {empty[authstate.PutTokenRole], 0, withBarrier},
+	KindDeleteTokenRole:     {empty[authstate.DeleteTokenRole], 0, withBarrier},
+	KindPutQuota:            {empty[authstate.PutQuota], 0, noBarrier},
+	KindDeleteQuota:         {empty[authstate.DeleteQuota], 0, noBarrier},
+	KindRotateTerm:          {empty[clusterstate.RotateTerm], 0, noBarrier},
+	KindConfigRotation:      {empty[clusterstate.ConfigRotation], 0, noBarrier},
+	KindCreateIssuer:        {empty[issuerstate.CreateIssuer], 0, noBarrier},
+	KindConfigIssuer:        {empty[issuerstate.ConfigIssuer], 0, withBarrier},
+	KindDeleteIssuer:        {empty[issuerstate.DeleteIssuer], 0, withBarrier},
+	KindPutProfile:          {empty[issuerstate.PutProfile], 0, withBarrier},
+	KindDeleteProfile:       {empty[issuerstate.DeleteProfile], 0, withBarrier},
+	KindRotateIssuer:        {empty[issuerstate.RotateIssuer], 0, withBarrier},
+	KindActivateIssuer:      {empty[issuerstate.ActivateIssuer], 0, withBarrier},
+	KindCancelRotation:      {empty[issuerstate.CancelRotation], 0, withBarrier},
+	KindUnpublishVersion:    {empty[issuerstate.UnpublishVersion], 0, withBarrier},
+	KindCompromiseVersion:   {empty[issuerstate.CompromiseVersion], 0, withBarrier},
+	KindPutApplication:      {empty[authstate.PutApplication], 0, withBarrier},
+	KindSetApplicationState: {empty[authstate.SetApplicationState], 0, withBarrier},
 	KindDeleteApplication:   {empty[DeleteApplication], 0, withBarrier},
-	KindPutAppRole:          {empty[PutAppRole], 0, withBarrier},
-	KindDeleteAppRole:       {empty[DeleteAppRole], 0, withBarrier},
-	KindCreateSecretID:      {empty[CreateSecretID], 0, noBarrier},
-	KindDeleteSecretID:      {empty[DeleteSecretID], 0, withBarrier},
-	KindLoginAppRole:        {empty[LoginAppRole], 0, noBarrier},
-	KindUseSecretID:         {empty[UseSecretID], 0, noBarrier},
-	KindRevokeIssued:        {empty[RevokeIssued], 0, withBarrier},
-	KindSpendIssued:         {empty[SpendIssued], 0, withBarrier},
+	KindPutAppRole:          {empty[authstate.PutAppRole], 0, withBarrier},
+	KindDeleteAppRole:       {empty[authstate.DeleteAppRole], 0, withBarrier},
+	KindCreateSecretID:      {empty[authstate.CreateSecretID], 0, noBarrier},
+	KindDeleteSecretID:      {empty[authstate.DeleteSecretID], 0, withBarrier},
+	KindLoginAppRole:        {empty[authstate.LoginAppRole], 0, noBarrier},
+	KindUseSecretID:         {empty[authstate.UseSecretID], 0, noBarrier},
+	KindRevokeIssued:        {empty[issuerstate.RevokeIssued], 0, withBarrier},
+	KindSpendIssued:         {empty[issuerstate.SpendIssued], 0, withBarrier},
 	KindSetVersionState:     {empty[SetVersionState], 0, withBarrier},
-	KindActivateVersion:     {empty[ActivateVersion], 0, withBarrier},
-	KindUndeleteIssuer:      {empty[UndeleteIssuer], 0, noBarrier},
-	KindPutWrappingKey:      {empty[PutWrappingKey], 0, noBarrier},
-	KindSetMembership:       {empty[SetMembership], 1, withBarrier},
-	KindCreateJoinToken:     {empty[CreateJoinToken], 1, noBarrier},
-	KindDeleteJoinToken:     {empty[DeleteJoinToken], 1, withBarrier},
-	KindSetAutopilot:        {empty[SetAutopilot], 1, noBarrier},
-	KindMigrateSeal:         {empty[MigrateSeal], 1, noBarrier},
-	KindAbortRestore:        {empty[AbortRestore], 1, noBarrier},
+	KindActivateVersion:     {empty[keystate.ActivateVersion], 0, withBarrier},
+	KindUndeleteIssuer:      {empty[issuerstate.UndeleteIssuer], 0, noBarrier},
+	KindPutWrappingKey:      {empty[keystate.PutWrappingKey], 0, noBarrier},
+	KindSetMembership:       {empty[clusterstate.SetMembership], 1, withBarrier},
+	KindCreateJoinToken:     {empty[clusterstate.CreateJoinToken], 1, noBarrier},
+	KindDeleteJoinToken:     {empty[clusterstate.DeleteJoinToken], 1, withBarrier},
+	KindSetAutopilot:        {empty[clusterstate.SetAutopilot], 1, noBarrier},
+	KindMigrateSeal:         {empty[clusterstate.MigrateSeal], 1, noBarrier},
+	KindAbortRestore:        {empty[clusterstate.AbortRestore], 1, noBarrier},
 	KindEnableRestored:      {empty[EnableRestored], 1, withBarrier},
 	KindSetClusterLevel:     {empty[SetClusterLevel], 0, noBarrier}, // every build that supports clusters knows this command
-	KindStageRestore:        {empty[StageRestore], 1, noBarrier},
+	KindStageRestore:        {empty[clusterstate.StageRestore], 1, noBarrier},
 	KindCommitRestore:       {empty[CommitRestore], 1, withBarrier},
 	KindConfigMount:         {empty[ConfigMount], 2, noBarrier},
-	KindResealKeys:          {empty[ResealKeys], 4, noBarrier},
+	KindResealKeys:          {empty[keystate.ResealKeys], 4, noBarrier},
 	KindPutClient:           {empty[PutClient], 5, withBarrier},
 	KindDeleteClient:        {empty[DeleteClient], 5, withBarrier},
 	KindAddConsent:          {empty[AddConsent], 5, noBarrier},
 	KindReplaceGrant:        {empty[ReplaceGrant], 5, withBarrier},
 	KindTurnRefresh:         {empty[TurnRefresh], 5, noBarrier}, // but see NeedsBarrier
-	KindRestoreKey:          {empty[RestoreKey], VaultLevel, withBarrier},
-	KindAmendVersion:        {empty[AmendVersion], VaultLevel, withBarrier},
-	KindPutWrapped:          {empty[PutWrapped], VaultLevel, noBarrier},
-	KindTakeWrapped:         {empty[TakeWrapped], VaultLevel, noBarrier},
-	KindRevokeWrapped:       {empty[RevokeWrapped], VaultLevel, withBarrier},
-	KindLoginBatch:          {empty[LoginBatch], VaultLevel, noBarrier},
-	KindPutMount:            {empty[PutMount], VaultLevel, withBarrier},
-	KindMoveMount:           {empty[MoveMount], VaultLevel, withBarrier},
-	KindDeleteMount:         {empty[DeleteMount], VaultLevel, withBarrier},
+	KindRestoreKey:          {empty[keystate.RestoreKey], stored.VaultLevel, withBarrier},
+	KindAmendVersion:        {empty[keystate.AmendVersion], stored.VaultLevel, withBarrier},
+	KindPutWrapped:          {empty[PutWrapped], stored.VaultLevel, noBarrier},
+	KindTakeWrapped:         {empty[TakeWrapped], stored.VaultLevel, noBarrier},
+	KindRevokeWrapped:       {empty[RevokeWrapped], stored.VaultLevel, withBarrier},
+	KindLoginBatch:          {empty[authstate.LoginBatch], stored.VaultLevel, noBarrier},
+	KindPutMount:            {empty[PutMount], stored.VaultLevel, withBarrier},
+	KindMoveMount:           {empty[MoveMount], stored.VaultLevel, withBarrier},
+	KindDeleteMount:         {empty[DeleteMount], stored.VaultLevel, withBarrier},
 	KindRevokeWrappedOwner:  {empty[RevokeWrappedOwner], wrappedShareLevel, withBarrier},
 }
 
@@ -247,12 +244,34 @@ func NeedsBarrier(c Command, result any) bool {
 // other, and "" for any other command. Commands with different IDs may be published as one state.
 func SingleRecordID(c Command) string {
 	switch c := c.(type) {
-	case *RotateKey:
+	case *keystate.RotateKey:
 		return c.Version.ID()
-	case *ReserveEncryptions:
+	case *keystate.ReserveEncryptions:
 		return c.Mount + "/" + c.Name
-	case *CreateToken:
+	case *authstate.CreateToken:
 		return c.Token.Accessor
 	}
 	return ""
 }
+
+// The commands that span subjects.
+
+func (*DeleteApplication) IsCommand()  {}
+func (*Genesis) IsCommand()            {}
+func (*SetClusterLevel) IsCommand()    {}
+func (*PutClient) IsCommand()          {}
+func (*DeleteClient) IsCommand()       {}
+func (*AddConsent) IsCommand()         {}
+func (*ReplaceGrant) IsCommand()       {}
+func (*TurnRefresh) IsCommand()        {}
+func (*DestroyKey) IsCommand()         {}
+func (*SetVersionState) IsCommand()    {}
+func (*EnableRestored) IsCommand()     {}
+func (*ConfigMount) IsCommand()        {}
+func (*PutMount) IsCommand()           {}
+func (*MoveMount) IsCommand()          {}
+func (*DeleteMount) IsCommand()        {}
+func (*PutWrapped) IsCommand()         {}
+func (*TakeWrapped) IsCommand()        {}
+func (*RevokeWrappedOwner) IsCommand() {}
+func (*CommitRestore) IsCommand()      {}

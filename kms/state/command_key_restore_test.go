@@ -4,21 +4,22 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // keyBackup returns the backup of a key with the versions first to latest.
-func keyBackup(name string, first, latest uint32) stored.KeyBackup {
-	b := stored.KeyBackup{Key: stored.Key{Mount: testMount, Name: name, Type: stored.ECDSAP256, MinAvailable: first, MinDecryption: first, Latest: latest, DeletionAllowed: true}}
+func keyBackup(name string, first, latest uint32) keystate.KeyBackup {
+	b := keystate.KeyBackup{Key: keystate.Key{Mount: testMount, Name: name, Type: keystate.ECDSAP256, MinAvailable: first, MinDecryption: first, Latest: latest, DeletionAllowed: true}}
 	for n := first; n <= latest; n++ {
 		id := fmt.Sprint(name, n)
-		b.Versions = append(b.Versions, stored.KeyVersion{Number: n, State: stored.Active, Imported: true, KID: id, Public: []byte(id), Sealed: []byte("sealed"), Fingerprint: []byte(id), Created: 7})
+		b.Versions = append(b.Versions, keystate.KeyVersion{Number: n, State: keystate.Active, Imported: true, KID: id, Public: []byte(id), Sealed: []byte("sealed"), Fingerprint: []byte(id), Created: 7})
 	}
 	return b
 }
 
-func publicOnlyKey(name string) *CreateKey {
+func publicOnlyKey(name string) *keystate.CreateKey {
 	c := createKey(name, 1)
 	c.Key.Imported, c.Version.Imported, c.Version.Public, c.Version.Sealed = true, true, []byte("public"), nil
 	return c
@@ -28,28 +29,28 @@ func publicOnlyKey(name string) *CreateKey {
 func TestRestoreKeyRechecksItsTarget(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
-	restore := func(name string, first, latest uint32, force bool) *RestoreKey {
-		return &RestoreKey{Backup: keyBackup(name, first, latest), Force: force}
+	restore := func(name string, first, latest uint32, force bool) *keystate.RestoreKey {
+		return &keystate.RestoreKey{Backup: keyBackup(name, first, latest), Force: force}
 	}
 	m.ok(restore("k", 1, 2, false))
 	m.refused(restore("k", 1, 3, false), stateerr.ErrKeyExists)
 	m.refused(restore("k", 3, 4, true), stateerr.ErrVersionConflict)
-	m.ok(&ConfigKey{Mount: testMount, Name: "k", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2)), Lead: ptr(int64(60))})
-	m.ok(&TrimKey{Mount: testMount, Name: "k", MinAvailable: 2})
-	if k := m.ok(restore("k", 1, 3, true)).(*stored.Key); k.Latest != 3 || k.MinAvailable != 2 || k.Lead != 60 || m.s.Version(testMount, "k", 1) != nil {
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "k", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2)), Lead: ptr(int64(60))})
+	m.ok(&keystate.TrimKey{Mount: testMount, Name: "k", MinAvailable: 2})
+	if k := m.ok(restore("k", 1, 3, true)).(*keystate.Key); k.Latest != 3 || k.MinAvailable != 2 || k.Lead != 60 || m.s.Version(testMount, "k", 1) != nil {
 		t.Errorf("updated to %+v, or a trimmed version came back", k)
 	}
-	for _, to := range []stored.VersionState{stored.Retired, stored.Destroyed} {
+	for _, to := range []keystate.VersionState{keystate.Retired, keystate.Destroyed} {
 		m.ok(&SetVersionState{Mount: testMount, Name: "k", Number: 2, State: to})
 	}
 	m.ok(restore("k", 1, 3, true))
-	if v := m.s.Version(testMount, "k", 2); v.State != stored.Destroyed || v.Sealed != nil {
+	if v := m.s.Version(testMount, "k", 2); v.State != keystate.Destroyed || v.Sealed != nil {
 		t.Errorf("a destroyed version came back: %+v", v)
 	}
-	m.ok(&RotateKey{Version: version("k", 4)})
+	m.ok(&keystate.RotateKey{Version: version("k", 4)})
 	pending := restore("k", 1, 5, true)
 	m.refused(pending, stateerr.ErrVersionConflict)
-	m.ok(&DeleteKey{Mount: testMount, Name: "k", Grace: second})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "k", Grace: second})
 	m.refused(restore("k", 1, 3, true), stateerr.ErrKeyDeleted)
 	m.ok(&DestroyKey{Mount: testMount, Name: "k", Early: true})
 	m.refused(restore("k", 4, 5, true), stateerr.ErrVersionConflict)
@@ -58,7 +59,7 @@ func TestRestoreKeyRechecksItsTarget(t *testing.T) {
 	m.refused(elsewhere, stateerr.ErrMountMissing)
 
 	pending.Backup.Versions = pending.Backup.Versions[1:]
-	if pending.validate() == nil || (&AmendVersion{}).validate() == nil {
+	if pending.Validate() == nil || (&keystate.AmendVersion{}).Validate() == nil {
 		t.Error("a malformed command is valid")
 	}
 }
@@ -67,12 +68,12 @@ func TestAmendedVersionsSurviveRestores(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	create := publicOnlyKey("k")
-	if LevelOf(create) != VaultLevel || LevelOf(&RotateKey{Version: create.Version}) != VaultLevel {
+	if LevelOf(create) != stored.VaultLevel || LevelOf(&keystate.RotateKey{Version: create.Version}) != stored.VaultLevel {
 		t.Error("a public-only version is proposed to nodes that do not know it")
 	}
 	m.ok(create)
 	early, lost := backupOf(t, m.s), m.s
-	amend := AmendVersion{Mount: testMount, Name: "k", Number: 1, Public: []byte("other"), Sealed: []byte("private"), Certificates: [][]byte{[]byte("leaf")}}
+	amend := keystate.AmendVersion{Mount: testMount, Name: "k", Number: 1, Public: []byte("other"), Sealed: []byte("private"), Certificates: [][]byte{[]byte("leaf")}}
 	m.refused(&amend, stateerr.ErrVersionConflict)
 	amend.Public = create.Version.Public
 	m.ok(&amend)
@@ -80,7 +81,7 @@ func TestAmendedVersionsSurviveRestores(t *testing.T) {
 
 	other := raised(t)
 	other.ok(create)
-	other.ok(&SetVersionState{Mount: testMount, Name: "k", Number: 1, State: stored.Retired})
+	other.ok(&SetVersionState{Mount: testMount, Name: "k", Number: 1, State: keystate.Retired})
 	for name, pair := range map[string][2]*State{
 		"an earlier backup":        {m.s, early},
 		"a later state, unamended": {m.s, backupOf(t, other.s)},
@@ -97,9 +98,9 @@ func TestPublicOnlyVersionSurvivesRekeyAndDisaster(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	m.ok(publicOnlyKey("k"))
-	m.ok(&AmendVersion{Mount: testMount, Name: "k", Number: 1, Public: []byte("public"), Certificates: [][]byte{[]byte("leaf")}})
+	m.ok(&keystate.AmendVersion{Mount: testMount, Name: "k", Number: 1, Public: []byte("public"), Certificates: [][]byte{[]byte("leaf")}})
 	sum := m.s.Version(testMount, "k", 1).SealedSum()
-	m.ok(&ResealKeys{Keys: []stored.Resealed{{Mount: testMount, Name: "k", Number: 1, Old: sum, New: []byte("new")}}})
+	m.ok(&keystate.ResealKeys{Keys: []keystate.Resealed{{Mount: testMount, Name: "k", Number: 1, Old: sum, New: []byte("new")}}})
 	s, _ := disasterRestore(t, throughSnapshot(t, m.s), m.s)
 	if v := s.Version(testMount, "k", 1); !v.PublicOnly() || !s.AwaitsEnable(v) || len(v.Certificates) != 1 {
 		t.Errorf("restored as %+v", v)
@@ -107,7 +108,7 @@ func TestPublicOnlyVersionSurvivesRekeyAndDisaster(t *testing.T) {
 }
 
 // publicBackup returns a backup without private keys, whose first version is that of publicOnlyKey.
-func publicBackup(name string, latest uint32) stored.KeyBackup {
+func publicBackup(name string, latest uint32) keystate.KeyBackup {
 	b := keyBackup(name, 1, latest)
 	for i := range b.Versions {
 		b.Versions[i].Sealed, b.Versions[i].Fingerprint = nil, nil
@@ -119,19 +120,19 @@ func publicBackup(name string, latest uint32) stored.KeyBackup {
 // Anyone may know a public key, so having it in a backup gives no right to change the key.
 func TestPublicKeyProvesNoRestore(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(b *stored.KeyBackup){
-		"a public version": func(b *stored.KeyBackup) { *b = publicBackup("k", 2) },
-		"a private version": func(b *stored.KeyBackup) {
+	for name, change := range map[string]func(b *keystate.KeyBackup){
+		"a public version": func(b *keystate.KeyBackup) { *b = publicBackup("k", 2) },
+		"a private version": func(b *keystate.KeyBackup) {
 			b.Key.Latest, b.Versions = 2, append(b.Versions, keyBackup("k", 2, 2).Versions...)
 		},
-		"a minimum":        func(b *stored.KeyBackup) { b.Key.MinEncryption = 1 },
-		"deletion_allowed": func(b *stored.KeyBackup) { b.Key.DeletionAllowed = false },
-		"certificates":     func(b *stored.KeyBackup) { b.Versions[0].Certificates = [][]byte{[]byte("leaf")} },
+		"a minimum":        func(b *keystate.KeyBackup) { b.Key.MinEncryption = 1 },
+		"deletion_allowed": func(b *keystate.KeyBackup) { b.Key.DeletionAllowed = false },
+		"certificates":     func(b *keystate.KeyBackup) { b.Versions[0].Certificates = [][]byte{[]byte("leaf")} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			create, c := publicOnlyKey("k"), &RestoreKey{Backup: publicBackup("k", 1), Force: true}
+			create, c := publicOnlyKey("k"), &keystate.RestoreKey{Backup: publicBackup("k", 1), Force: true}
 			create.Key.DeletionAllowed = true
-			m, old := raised(t), atLevel(t, VaultLevel)
+			m, old := raised(t), AtLevel(t, stored.VaultLevel)
 			m.ok(create)
 			m.ok(c)
 			change(&c.Backup)

@@ -19,20 +19,20 @@ type PutWrapped struct {
 	Replaces []byte        `codec:"r,omitempty"` // for a rewrap, the hash of the token that this uses up
 }
 
-func (c *PutWrapped) apply(tx *txn) error {
+func (c *PutWrapped) Apply(tx *txn) error {
 	var ended wrapped.Ended
-	if tx.atLevel(wrappedShareLevel) {
-		ended = tx.callerEnded
+	if tx.AtLevel(wrappedShareLevel) {
+		ended = tx.next.callerEnded
 	}
-	dropped, err := tx.wrapped.Put(new(c.Entry), c.Replaces, tx.next.Time, ended)
+	dropped, err := tx.wrapped.Put(new(c.Entry), c.Replaces, tx.Time, ended)
 	if len(dropped) != 0 {
-		tx.result = dropped
+		tx.Result = dropped
 	}
 	return err
 }
 
-func (tx *txn) callerEnded(caller []byte) bool {
-	return errors.Is(tx.checkCaller(&Numbered{Caller: caller}), stateerr.ErrCallerGone)
+func (s *State) callerEnded(caller []byte) bool {
+	return errors.Is(s.CheckCaller(caller, 0), stateerr.ErrCallerGone)
 }
 
 // CheckWrappedRoom returns the refusal that PutWrapped would get for a new entry of this owner and maker:
@@ -40,22 +40,24 @@ func (tx *txn) callerEnded(caller []byte) bool {
 func (s *State) CheckWrappedRoom(owner string, maker []byte) error {
 	var ended wrapped.Ended
 	if s.Membership.Level >= wrappedShareLevel {
-		ended = newTxn(s).callerEnded
+		ended = s.callerEnded
 	}
 	return s.Wrapped.CheckRoom(owner, maker, ended)
 }
 
-func (c *PutWrapped) minLevel() uint64 { return levelIf(len(c.Entry.Maker) != 0, wrappedShareLevel) }
+func (c *PutWrapped) MinLevel() uint64 {
+	return stored.LevelIf(len(c.Entry.Maker) != 0, wrappedShareLevel)
+}
 
-func (c *PutWrapped) downgrade(uint64) Command {
+func (c *PutWrapped) Downgrade(uint64) Command {
 	older := *c
 	older.Entry.Maker = nil
 	return &older
 }
 
-func (c *PutWrapped) recordOnce(r *stored.OnceRecord) { r.Accessor = c.Entry.Accessor() }
+func (c *PutWrapped) OnceResult() (accessor string, token []byte) { return c.Entry.Accessor(), nil }
 
-func (c *PutWrapped) validate() error {
+func (c *PutWrapped) Validate() error {
 	if err := c.Entry.Validate(); err != nil || len(c.Replaces) == 0 {
 		return err
 	}
@@ -68,9 +70,9 @@ type TakeWrapped struct {
 	Hash []byte `codec:"h"`
 }
 
-func (c *TakeWrapped) apply(tx *txn) error { return tx.wrapped.Take(c.Hash, tx.next.Time) }
+func (c *TakeWrapped) Apply(tx *txn) error { return tx.wrapped.Take(c.Hash, tx.Time) }
 
-func (c *TakeWrapped) validate() error { return wrapped.ValidateHash(c.Hash) }
+func (c *TakeWrapped) Validate() error { return wrapped.ValidateHash(c.Hash) }
 
 // RevokeWrapped is TakeWrapped with the revocation barrier. Result: nil.
 type RevokeWrapped struct{ TakeWrapped }
@@ -80,7 +82,7 @@ type RevokeWrappedOwner struct {
 	Owner string `codec:"o"`
 }
 
-func (c *RevokeWrappedOwner) apply(tx *txn) error {
+func (c *RevokeWrappedOwner) Apply(tx *txn) error {
 	tx.wrapped.RemoveOwner(c.Owner)
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
@@ -58,7 +60,7 @@ func TestWrappedResponsesExpireByReplicatedTime(t *testing.T) {
 	m.ok(&RevokeWrapped{TakeWrapped{wrappedHash("0")}})
 	m.now++
 	before := m.s
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	for i := range 1002 {
 		if hash := wrappedHash(fmt.Sprint(i)); m.s.Wrapped.ByHash(hash) != nil {
 			m.s = before
@@ -68,7 +70,7 @@ func TestWrappedResponsesExpireByReplicatedTime(t *testing.T) {
 			break
 		}
 	}
-	if m.ok(&Tick{}); m.s.Wrapped.Len() != 0 || m.s.NextExpiry() != 0 {
+	if m.ok(&clusterstate.Tick{}); m.s.Wrapped.Len() != 0 || m.s.NextExpiry() != 0 {
 		t.Errorf("%d entries are left", m.s.Wrapped.Len())
 	}
 }
@@ -77,7 +79,7 @@ func TestLimitsOfWrappedResponses(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	entry := putWrapped(m, "", "", wrapped.MaxResponse).Entry // all entries share these bytes
-	x := m.s.Wrapped.Txn()
+	x := new(m.s.Wrapped).Edit(new(btree.Batch))
 	put := func(name, owner string, replaces []byte) error {
 		e := entry
 		e.Hash, e.Owner = wrappedHash(name), owner
@@ -106,7 +108,7 @@ func TestLimitsOfWrappedResponses(t *testing.T) {
 		"size": func(c *PutWrapped) { c.Entry.Sealed = make([]byte, 2*wrapped.MaxResponse) },
 	} {
 		c := putWrapped(m, "a", "o", 1)
-		if spoil(c); c.validate() == nil {
+		if spoil(c); c.Validate() == nil {
 			t.Errorf("a command with a bad %s is valid", name)
 		}
 	}

@@ -3,13 +3,14 @@ package state
 import (
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/internal/dedup"
-	"github.com/signet-kms/signet/kms/state/internal/tokenstore"
-	"github.com/signet-kms/signet/kms/state/report"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
+	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
 // DisasterRestoreParams holds the inputs to DisasterRestore other than the backup, including the
@@ -19,12 +20,12 @@ type DisasterRestoreParams struct {
 	Tombstones *tombstone.Set // changes since the backup that must not be undone, or nil
 	Known      Position       // the lost cluster's position when Tombstones was exported
 
-	Term              uint64        // new barrier key version
-	SealRevision      uint64        // revision of the new seal record
-	MembershipVersion uint64        // version of the new membership record
-	CAKey             stored.Secret // private key of the new cluster CA
-	Root              stored.Token  // new root token, the only token in the restored state
-	DisasterRecovery  stored.DisasterRecovery
+	Term              uint64          // new barrier key version
+	SealRevision      uint64          // revision of the new seal record
+	MembershipVersion uint64          // version of the new membership record
+	CAKey             stored.Secret   // private key of the new cluster CA
+	Root              authstate.Token // new root token, the only token in the restored state
+	DisasterRecovery  clusterstate.DisasterRecovery
 }
 
 // Position is a point in the history of the cluster that was lost.
@@ -39,15 +40,11 @@ type Position struct {
 // Otherwise nodes would stall on requests from clients that had already seen a higher index.
 const indexStep = 1_000_000_000
 
-// restoredGrace is the minimum delay, in nanoseconds, before deleted keys are destroyed after a restore without
-// tombstones.
-const restoredGrace = 7 * 24 * 60 * 60 * 1e9
-
 // DisasterRestore performs a disaster-recovery restore: it builds the initial state for an empty
 // data directory from a backup. It applies the tombstones, suspends every usable key version, and
 // replaces all credentials with r.Root. If keys or versions are lost, the state has at least
 // LostLevel. It does not modify backup. Errors: ErrOlderTombstones, *stateerr.Corruption.
-func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.Disaster, error) {
+func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusterstate.DisasterReport, error) {
 	known := Position{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
 	if r.Tombstones != nil {
 		if k := r.Known; k.Generation < known.Generation || k.Generation == known.Generation && k.Index < known.Index {
@@ -55,9 +52,10 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.D
 		}
 		known = r.Known
 	}
-	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &report.Disaster{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}, LostVersionNames: []string{}, DeletedKeys: []string{}}}
+	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &clusterstate.DisasterReport{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}, LostVersionNames: []string{}, DeletedKeys: []string{}}}
 	b.begin(backup, known)
-	b.dropCredentials(backup)
+	b.tx.auth.DropCredentials(b.report)
+	b.tx.next.Dedup, b.tx.next.Wrapped = dedup.New(), wrapped.NewTable() // these belong to the credentials
 	if r.Tombstones != nil {
 		b.applyTombstones(r.Tombstones)
 	}
@@ -67,7 +65,7 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.D
 	if err := b.raiseLevel(); err != nil {
 		return nil, nil, err
 	}
-	if err := b.tx.insertToken(r.Root); err != nil {
+	if err := b.tx.auth.InsertToken(r.Root); err != nil {
 		return nil, nil, err
 	}
 	return b.tx.commit(), b.report, nil
@@ -77,8 +75,8 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *report.D
 type restorer struct {
 	tx      *txn
 	params  *DisasterRestoreParams
-	earlier *stored.DisasterRecovery // the backup's record of an earlier disaster recovery, or nil
-	report  *report.Disaster
+	earlier *clusterstate.DisasterRecovery // the backup's record of an earlier disaster recovery, or nil
+	report  *clusterstate.DisasterReport
 }
 
 // begin advances the index, epoch, generation and time past any value the lost cluster may have used.
@@ -90,7 +88,7 @@ func (b *restorer) begin(backup *State, known Position) {
 	s.Index = (max(backup.Index, known.Index)/indexStep + 1) * indexStep
 	s.Epoch, s.Seq = max(backup.Epoch, known.Epoch)+1, 0
 	s.Generation = max(backup.Generation, known.Generation) + 1
-	s.staging = nil
+	s.Upload = nil
 	s.Cluster.Dev = false
 	b.report.JoinTokens = len(s.Membership.JoinTokens)
 	s.Membership.Version, s.Membership.CAKey, s.Membership.JoinTokens = b.params.MembershipVersion, b.params.CAKey, nil
@@ -104,75 +102,57 @@ func (b *restorer) begin(backup *State, known Position) {
 	s.DisasterRecovery = &revival
 }
 
-// dropCredentials removes all credentials, and the records used to deduplicate their requests.
-func (b *restorer) dropCredentials(backup *State) {
-	tx := b.tx
-	b.report.Tokens, b.report.SecretIDs = backup.Trees.Tokens.ByHash.Len(), backup.Trees.SecretIDs.Len()
-	tx.tokens, tx.dedup = tokenstore.New().Txn(), dedup.New().Txn()
-	tx.wrapped.Clear()
-	tx.secretIDs, tx.secretExpiries = emptyTxn[*stored.SecretID](), emptyTxn[struct{}]()
-	backup.Trees.AppRoles.Root().Walk(func(path []byte, old *stored.AppRole) bool {
-		if old.NoSecretID {
-			role := *old
-			role.NoSecretID = false
-			tx.approles.Insert(path, &role)
-			b.report.Roles++
-		}
-		return false
-	})
-}
-
 // suspendAll suspends every usable key version and stamps it with the time of this restore. It also restamps versions that
 // an earlier restore left suspended. EnableRestored enables only versions with that timestamp, so it never undoes an
 // operator's suspension.
 func (b *restorer) suspendAll() {
-	now := b.tx.next.Time
+	now := b.tx.Time
 	last := ""
-	for _, v := range b.allVersions() {
-		issuer, _ := b.tx.issuers.Get([]byte(v.Name))
-		v = b.tx.retiredIfDue(issuer, v)
+	for _, v := range b.tx.next.VersionTree.Values(nil) {
+		issuer, _ := b.tx.next.IssuerTree.Get([]byte(v.Name))
+		v = b.tx.issuers.RetiredIfDue(issuer, v)
 		next := *v
 		switch {
-		case v.State == stored.Pending:
+		case v.State == keystate.Pending:
 			b.report.Cancelled++
-			b.tx.erase(v)
+			b.tx.keys.Erase(v)
 			continue
-		case v.State.Accepts(), b.earlier.Suspended(v):
-			next.State, next.Suspended = stored.Suspended, b.tx.next.DisasterRecovery.Time
+		case v.State.Accepts(), v.SuspendedBy(b.earlier):
+			next.State, next.Suspended = keystate.Suspended, b.tx.next.DisasterRecovery.Time
 			b.report.Suspended++
-			b.report.Names = report.AppendName(b.report.Names, b.label(v.Mount, v.Name))
+			b.report.Names = clusterstate.AppendName(b.report.Names, b.label(v.Mount, v.Name))
 			if id := v.ID(); id != last {
 				b.report.Keys, last = b.report.Keys+1, id
 			}
-		case v.State == stored.Suspended:
+		case v.State == keystate.Suspended:
 			b.report.Kept++
 		default:
 			continue
 		}
-		if k, _ := b.tx.key(v.Mount, v.Name); v.Type.ShortNonce() && !k.Convergent { // convergent keys are not counted
-			next.Encryptions = stored.MaxEncryptions
+		if k, _ := b.tx.keys.FindKey(v.Mount, v.Name); v.Type.ShortNonce() && !k.Convergent { // convergent keys are not counted
+			next.Encryptions = keystate.MaxEncryptions
 			b.report.Marked++
 		}
-		b.tx.putVersion(&next)
+		b.tx.keys.PutVersion(&next)
 	}
 	if b.params.Tombstones != nil {
 		return
 	}
-	for _, old := range b.allKeys() { // postpone destructions: a key may have been undeleted after the backup
-		if old.Deleted != 0 && old.DestroyAt < now+restoredGrace {
-			setDeletion(b.tx, old, old.Deleted, now+restoredGrace)
+	for _, old := range b.tx.next.KeyTree.Values(nil) { // postpone destructions: a key may have been undeleted after the backup
+		if old.Deleted != 0 && old.DestroyAt < now+keystate.RestoredGrace {
+			b.tx.keys.SetDeletion(old, old.Deleted, now+keystate.RestoredGrace)
 		}
 	}
 }
 
 // reportDeleted lists the keys that are on their way to destruction.
 func (b *restorer) reportDeleted() {
-	for _, k := range b.allKeys() {
+	for _, k := range b.tx.next.KeyTree.Values(nil) {
 		if k.Deleted == 0 {
 			continue
 		}
 		b.report.Deleted++
-		b.report.DeletedKeys = report.AppendName(b.report.DeletedKeys, b.label(k.Mount, k.Name))
+		b.report.DeletedKeys = clusterstate.AppendName(b.report.DeletedKeys, b.label(k.Mount, k.Name))
 		if at := time.Unix(0, k.DestroyAt).UTC(); b.report.Deleted == 1 || at.Before(b.report.FirstDestroy) {
 			b.report.FirstDestroy = at
 		}
@@ -183,52 +163,19 @@ func (b *restorer) reportDeleted() {
 // at its first unseal.
 func (b *restorer) raiseLevel() error {
 	m := &b.tx.next.Membership
-	if m.Level >= LostLevel || b.report.Lost+b.report.LostVersions == 0 {
+	if m.Level >= keystate.LostLevel || b.report.Lost+b.report.LostVersions == 0 {
 		return nil
 	}
 	m.Version-- // the raise is part of the new membership record
-	return (&SetClusterLevel{Level: LostLevel, Version: m.Version + 1}).apply(b.tx)
+	return (&SetClusterLevel{Level: keystate.LostLevel, Version: m.Version + 1}).Apply(b.tx)
 }
 
-// retiredIfDue returns a retired copy of a pending version whose activation time has passed. The lost cluster may have used
-// that version, so it must be kept for decryption and verification. Other versions are returned unchanged. The argument i is
-// the issuer named v.Name, or nil.
-func (tx *txn) retiredIfDue(i *stored.Issuer, v *stored.KeyVersion) *stored.KeyVersion {
-	if v.State != stored.Pending || tx.next.Time < v.ActiveAt {
-		return v
-	}
-	r := *v
-	r.State, r.Activated = stored.Retired, v.ActiveAt
-	if r.Retired == 0 { // the tombstones supplied no retirement time
-		r.Retired = tx.next.Time
-	}
-	if i != nil && i.Mount == v.Mount && r.RemoveAt == 0 {
-		r.RemoveAt = tx.next.Time + tx.next.Lifetime(i, v)
-	}
-	return &r
-}
-
-func (b *restorer) label(mount, name string) string { return b.tx.mounts.Read().Label(mount, name) }
-
-func (b *restorer) allVersions() (all []*stored.KeyVersion) {
-	b.tx.versions.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool { all = append(all, v); return false })
-	return all
-}
-
-func (b *restorer) allKeys() (all []*stored.Key) {
-	b.tx.keys.Root().Walk(func(_ []byte, k *stored.Key) bool { all = append(all, k); return false })
-	return all
-}
+func (b *restorer) label(mount, name string) string { return b.tx.next.mounts.Label(mount, name) }
 
 // resetIssuers ends all refresh tokens, and increments every issuer's revision, since their key versions changed.
 func (b *restorer) resetIssuers(backup *State) {
-	var all []*stored.Issuer
-	b.tx.issuers.Root().Walk(func(_ []byte, i *stored.Issuer) bool { all = append(all, i); return false })
-	for _, old := range all {
-		b.report.Families += grantsOf(b.tx, old).EndAllFamilies(backup.issued)
-		b.tx.putIssuer(new(*old))
+	for _, old := range b.tx.next.IssuerTree.Values(nil) {
+		b.report.Families += b.tx.issuers.GrantsOf(old).EndAllFamilies(backup.revocations)
+		b.tx.issuers.PutIssuer(new(*old))
 	}
 }
-
-// emptyTxn returns a transaction on a new, empty tree.
-func emptyTxn[T any]() *btree.Txn[T] { return btree.New[T]().Txn() }

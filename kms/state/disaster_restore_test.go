@@ -9,20 +9,21 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/signet-kms/signet/kms/state/report"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
 // disasterRestore calls DisasterRestore with standard parameters. The last argument is the state to
 // take tombstones from, or nil for no tombstones.
-func disasterRestore(t testing.TB, backup *State, of *State) (*State, *report.Disaster) {
+func disasterRestore(t testing.TB, backup *State, of *State) (*State, *clusterstate.DisasterReport) {
 	t.Helper()
 	r := &DisasterRestoreParams{
 		Now: backup.Time + 5, Term: 7, SealRevision: 3, MembershipVersion: 9, CAKey: secret(9),
-		Root: stored.Token{Hash: hash("new-root"), Accessor: "acc-new", Policies: []string{"root"}}, DisasterRecovery: stored.DisasterRecovery{Backup: hash("sum"), Epoch: 2},
+		Root: authstate.Token{Hash: hash("new-root"), Accessor: "acc-new", Policies: []string{"root"}}, DisasterRecovery: clusterstate.DisasterRecovery{Backup: hash("sum"), Epoch: 2},
 	}
 	if of != nil {
 		r.Tombstones = throughText(t, of.Tombstones())
@@ -79,12 +80,12 @@ func throughSnapshot(t testing.TB, s *State) *State {
 	return back
 }
 
-func states(s *State, name string) (out []stored.VersionState) {
-	s.EachVersion(s.Key(testMount, name), func(v *stored.KeyVersion) { out = append(out, v.State) })
+func states(s *State, name string) (out []keystate.VersionState) {
+	s.EachVersion(s.Key(testMount, name), func(v *keystate.KeyVersion) { out = append(out, v.State) })
 	return out
 }
 
-func setState(name string, number uint32, to stored.VersionState) *SetVersionState {
+func setState(name string, number uint32, to keystate.VersionState) *SetVersionState {
 	return &SetVersionState{Mount: testMount, Name: name, Number: number, State: to}
 }
 
@@ -93,14 +94,14 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 	m.ok(createKey("quiet", 1))
-	m.ok(setState("quiet", 1, stored.Suspended))
+	m.ok(setState("quiet", 1, keystate.Suspended))
 	m.ok(createKey("lead", 1))
-	m.ok(&ConfigKey{Mount: testMount, Name: "lead", Lead: ptr(int64(60))})
-	m.ok(&RotateKey{Version: version("lead", 2)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "lead", Lead: ptr(int64(60))})
+	m.ok(&keystate.RotateKey{Version: version("lead", 2)})
 	gcm := createKey("gcm", 1)
-	gcm.Key.Type, gcm.Version.Type = stored.AES256GCM, stored.AES256GCM
+	gcm.Key.Type, gcm.Version.Type = keystate.AES256GCM, keystate.AES256GCM
 	m.ok(gcm)
 	i := m.issue("acme", "u-acme")
 	m.ok(token("t1", "", 0))
@@ -110,14 +111,14 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	open.Role.NoSecretID, open.Role.RoleID = true, "id-closed"
 	m.ok(open)
 	m.ok(secretID("open", "s1", 0, 0))
-	m.ok(&CreateJoinToken{stored.JoinToken{ID: "j", Hash: hash("j"), NodeID: "n", Suffrage: "voter", Expire: 1 << 62}})
+	m.ok(&clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j", Hash: hash("j"), NodeID: "n", Suffrage: "voter", Expire: 1 << 62}})
 	quiet := m.s.Version(testMount, "quiet", 1).Suspended
 
 	m.now += 1000
 	s, report := disasterRestore(t, m.s, nil)
-	s.Keys(func(k *stored.Key) {
-		s.EachVersion(k, func(v *stored.KeyVersion) {
-			if v.State.Produces() || v.State.Accepts() || v.State == stored.Pending {
+	s.Keys(func(k *keystate.Key) {
+		s.EachVersion(k, func(v *keystate.KeyVersion) {
+			if v.State.Produces() || v.State.Accepts() || v.State == keystate.Pending {
 				t.Errorf("version %d of %s is %s", v.Number, k.Name, v.State)
 			}
 		})
@@ -128,13 +129,13 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	if s.Version(testMount, "quiet", 1).Suspended != quiet || s.Version(testMount, "web", 1).Suspended != s.DisasterRecovery.Time {
 		t.Error("earlier suspensions are indistinguishable from the restore's")
 	}
-	if v := s.Version(testMount, "gcm", 1); v.Encryptions != stored.MaxEncryptions {
+	if v := s.Version(testMount, "gcm", 1); v.Encryptions != keystate.MaxEncryptions {
 		t.Errorf("%d encryptions are booked", v.Encryptions)
 	}
-	if n := s.Trees.Tokens.ByHash.Len(); n != 1 || s.Token(hash("new-root")) == nil || s.Trees.Tokens.ByAccessor.Len() != 1 || s.Trees.Tokens.Expiries.Len() != 0 || s.Trees.Tokens.Children.Len() != 0 {
+	if n := s.TokenTree.Len(); n != 1 || s.Token(hash("new-root")) == nil || s.AccessorIndex.Len() != 1 || s.TokenExpiryIndex.Len() != 0 || s.ChildIndex.Len() != 0 {
 		t.Errorf("%d tokens", n)
 	}
-	if s.Trees.SecretIDs.Len() != 0 || s.Trees.SecretExpiries.Len() != 0 || s.Trees.Dedup.Proposals.Len() != 0 || s.Trees.Dedup.Once.Len() != 0 || len(s.Membership.JoinTokens) != 0 {
+	if s.SecretIDTree.Len() != 0 || s.SecretExpiryIndex.Len() != 0 || s.Dedup.Proposals.Len() != 0 || s.Dedup.Once.Len() != 0 || len(s.Membership.JoinTokens) != 0 {
 		t.Error("credentials are left")
 	}
 	if s.AppRole("closed").NoSecretID || s.AppRole("open") == nil {
@@ -153,12 +154,12 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	}
 	// The restored state accepts commands.
 	next := &machine{t: t, s: s, index: s.Index, now: s.Time}
-	if _, _, err := Apply(s, s.Index+1, &Numbered{Epoch: s.Epoch + 1, At: s.Time, Proposal: []byte("p"), Command: &Epoch{}}); err != nil {
+	if _, _, err := Apply(s, s.Index+1, &Numbered{Epoch: s.Epoch + 1, At: s.Time, Proposal: []byte("p"), Command: &clusterstate.Epoch{}}); err != nil {
 		t.Error(err)
 	}
-	next.ok(setState("web", 2, stored.Active))
-	next.ok(&RotateKey{Version: version("lead", 3)})
-	next.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: stored.Active})
+	next.ok(setState("web", 2, keystate.Active))
+	next.ok(&keystate.RotateKey{Version: version("lead", 3)})
+	next.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: keystate.Active})
 	s.Generation = 5
 	if again, _ := disasterRestore(t, s, nil); again.Generation != 6 || again.Index <= s.Index {
 		t.Errorf("a second restore is of generation %d, index %d", again.Generation, again.Index)
@@ -174,9 +175,9 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 		deletable(m, name)
 	}
 	for _, name := range []string{"erased", "trimmed", "held"} {
-		m.ok(&RotateKey{Version: version(name, 2)})
+		m.ok(&keystate.RotateKey{Version: version(name, 2)})
 	}
-	m.ok(&DeleteKey{Mount: testMount, Name: "undeleted", Grace: 1e9})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "undeleted", Grace: 1e9})
 	for _, name := range []string{"app", "left", "served"} {
 		m.ok(application(name))
 	}
@@ -184,29 +185,29 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 
 	m.now += 5e8
 	m.ok(&DeleteApplication{Name: "left"})
-	m.ok(&UndeleteKey{Mount: testMount, Name: "undeleted"})
+	m.ok(&keystate.UndeleteKey{Mount: testMount, Name: "undeleted"})
 	for _, name := range []string{"destroyed", "again"} {
-		m.ok(&DeleteKey{Mount: testMount, Name: name})
+		m.ok(&keystate.DeleteKey{Mount: testMount, Name: name})
 	}
 	m.ok(createKey("again", 2))
 	m.ok(createKey("new", 1))
-	m.ok(setState("compromised", 1, stored.Compromised))
-	m.ok(setState("erased", 1, stored.Retired))
-	m.ok(setState("erased", 1, stored.Destroyed))
-	m.ok(setState("retired", 1, stored.Retired))
-	m.ok(setState("held", 2, stored.Suspended))
-	m.ok(&ConfigKey{Mount: testMount, Name: "trimmed", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2))})
-	m.ok(&TrimKey{Mount: testMount, Name: "trimmed", MinAvailable: 2})
+	m.ok(setState("compromised", 1, keystate.Compromised))
+	m.ok(setState("erased", 1, keystate.Retired))
+	m.ok(setState("erased", 1, keystate.Destroyed))
+	m.ok(setState("retired", 1, keystate.Retired))
+	m.ok(setState("held", 2, keystate.Suspended))
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "trimmed", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2))})
+	m.ok(&keystate.TrimKey{Mount: testMount, Name: "trimmed", MinAvailable: 2})
 	for n := uint32(2); n <= 4; n++ {
-		m.ok(&RotateKey{Version: version("rotated", n)})
+		m.ok(&keystate.RotateKey{Version: version("rotated", n)})
 	}
-	m.ok(&ConfigKey{Mount: testMount, Name: "rotated", MinDecryption: ptr(uint32(3))})
-	m.ok(&DeleteKey{Mount: testMount, Name: "deleted", Grace: 1e12})
-	m.ok(&SetApplicationState{Name: "app", Blocked: true, Reason: "x"})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "rotated", MinDecryption: ptr(uint32(3))})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "deleted", Grace: 1e12})
+	m.ok(&authstate.SetApplicationState{Name: "app", Blocked: true, Reason: "x"})
 	id, sub := m.key(i).Token("jti"), m.key(i).Subject("joe")
-	m.ok(revoking(i, Revocation{ID: id[:], Exp: m.now/1e9 + 600}, Revocation{ID: sub[:], CutOff: true}))
-	next := stored.KeyVersion{Mount: testMount, Name: "acme", Number: 2, Type: stored.ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-2"}
-	m.ok(&CompromiseVersion{Issuer: "acme", Number: 1, Next: &next})
+	m.ok(revoking(i, issuerstate.Revocation{ID: id[:], Exp: m.now/1e9 + 600}, issuerstate.Revocation{ID: sub[:], CutOff: true}))
+	next := keystate.KeyVersion{Mount: testMount, Name: "acme", Number: 2, Type: keystate.ECDSAP256, Public: []byte{1}, Sealed: []byte{2}, KID: "kid-2"}
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "acme", Number: 1, Next: &next})
 
 	s, report := disasterRestore(t, backup, m.s)
 	for name, want := range map[string]string{
@@ -225,7 +226,7 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 	if v := s.Version(testMount, "erased", 1); len(v.Sealed) != 0 {
 		t.Error("an erased private half came back")
 	}
-	if v := s.Version(testMount, "retired", 1); v.Retired == 0 || s.Key(testMount, "retired").CheckMove(v, stored.Active) == nil {
+	if v := s.Version(testMount, "retired", 1); v.Retired == 0 || s.Key(testMount, "retired").CheckMove(v, keystate.Active) == nil {
 		t.Error("a retired version comes back as an active one")
 	}
 	if v := s.Version(testMount, "held", 2); v.Suspended == s.DisasterRecovery.Time {
@@ -235,13 +236,13 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 	if k.Latest != 4 || k.SignerNumber() != 1 || k.MinDecryption != 3 {
 		t.Errorf("%+v", k)
 	}
-	if s.Key(testMount, "trimmed").MinAvailable != 2 || s.Key(testMount, "deleted").Deleted == 0 || s.Key(testMount, "undeleted").Deleted != 0 || s.Trees.Deleted.Len() != 1 {
+	if s.Key(testMount, "trimmed").MinAvailable != 2 || s.Key(testMount, "deleted").Deleted == 0 || s.Key(testMount, "undeleted").Deleted != 0 || s.DeletedIndex.Len() != 1 {
 		t.Error("minima and deletions are not those of the tombstones")
 	}
 	if s.Application("app").Blocked == 0 {
 		t.Error("a blocked application is not blocked")
 	}
-	if a := s.Application("left"); a.Blocked == 0 || a.Reason != restoredBlock || s.Application("served").Blocked != 0 {
+	if a := s.Application("left"); a.Blocked == 0 || a.Reason != authstate.RestoredBlock || s.Application("served").Blocked != 0 {
 		t.Errorf("a deleted application is served again, or one that is there is not: %+v", a)
 	}
 	if revoked, _ := s.Issued(id); !revoked || s.RevokedBefore(sub) == 0 {
@@ -257,7 +258,7 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 	// EnableRestored enables exactly the versions that the restore suspended.
 	m2 := &machine{t: t, s: s, index: s.Index, now: s.Time}
 	waiting := map[string]int{}
-	s.Restored(func(k *stored.Key, versions int) { waiting[k.Name] = versions })
+	s.Restored(func(k *keystate.Key, versions int) { waiting[k.Name] = versions })
 	if fmt.Sprint(waiting) != "map[erased:1 held:1 retired:1 rotated:1 trimmed:1 undeleted:1]" {
 		t.Errorf("%v wait to be enabled", waiting)
 	}
@@ -277,7 +278,7 @@ func TestTombstonesPreserveDestructionsAndRevocations(t *testing.T) {
 	// Without tombstones, keys destroyed after the backup are restored, and deleted keys get a new
 	// grace period.
 	s, _ = disasterRestore(t, backup, nil)
-	if s.Key(testMount, "destroyed") == nil || s.Version(testMount, "erased", 1).State != stored.Suspended || s.Key(testMount, "undeleted").DestroyAt < s.Time+restoredGrace || s.Trees.Deleted.Len() != 1 {
+	if s.Key(testMount, "destroyed") == nil || s.Version(testMount, "erased", 1).State != keystate.Suspended || s.Key(testMount, "undeleted").DestroyAt < s.Time+keystate.RestoredGrace || s.DeletedIndex.Len() != 1 {
 		t.Error("it is not as the backup has it")
 	}
 }
@@ -287,7 +288,7 @@ func TestTombstonesFromBeforeTheBackupAreRefused(t *testing.T) {
 	m := newMachine(t)
 	old := m.s
 	m.ok(createKey("web", 1))
-	r := &DisasterRestoreParams{Now: 1, Tombstones: old.Tombstones(), Known: Position{Index: old.Index}, Root: stored.Token{Hash: hash("r"), Accessor: "a"}}
+	r := &DisasterRestoreParams{Now: 1, Tombstones: old.Tombstones(), Known: Position{Index: old.Index}, Root: authstate.Token{Hash: hash("r"), Accessor: "a"}}
 	if _, _, err := DisasterRestore(m.s, r); !errors.Is(err, stateerr.ErrOlderTombstones) {
 		t.Errorf("%v", err)
 	}
@@ -315,29 +316,29 @@ func TestRestoreNeverLiftsTombstoneRestrictions(t *testing.T) {
 		backup := m.s
 		step(rapid.IntRange(0, 60).Draw(rt, "after"))
 		s, _ := disasterRestore(t, backup, m.s)
-		s.Keys(func(k *stored.Key) {
+		s.Keys(func(k *keystate.Key) {
 			if now := m.s.Key(k.Mount, k.Name); now == nil {
 				rt.Fatalf("%s is back", k.Name)
 			} else if k.Latest < now.Latest || k.MinAvailable < now.MinAvailable || k.MinDecryption < now.MinDecryption || (k.Deleted == 0) != (now.Deleted == 0) {
 				rt.Fatalf("%+v, and it was %+v", k, now)
 			}
-			s.EachVersion(k, func(v *stored.KeyVersion) {
+			s.EachVersion(k, func(v *keystate.KeyVersion) {
 				then := m.s.Version(v.Mount, v.Name, v.Number)
-				if v.State != stored.Suspended && v.State != stored.Compromised && v.State != stored.Destroyed {
+				if v.State != keystate.Suspended && v.State != keystate.Compromised && v.State != keystate.Destroyed {
 					rt.Fatalf("version %d of %s is %s", v.Number, v.Name, v.State)
 				}
-				if then == nil || v.State == stored.Suspended && (then.State == stored.Destroyed || then.State == stored.Compromised) || v.State == stored.Destroyed && len(v.Sealed) != 0 {
+				if then == nil || v.State == keystate.Suspended && (then.State == keystate.Destroyed || then.State == keystate.Compromised) || v.State == keystate.Destroyed && len(v.Sealed) != 0 {
 					rt.Fatalf("version %d of %s is %s, and was %+v", v.Number, v.Name, v.State, then)
 				}
 			})
 		})
-		m.s.Trees.Tombstones.Root().Walk(func(_ []byte, d *stored.Tombstone) bool {
+		m.s.TombstoneTree.Root().Walk(func(_ []byte, d *keystate.Tombstone) bool {
 			if s.FirstVersion(d.Mount, d.Name) <= d.Last && s.Key(d.Mount, d.Name) == nil {
 				rt.Fatalf("numbers of %s are used again", d.Name)
 			}
 			return false
 		})
-		if _, _, err := Apply(s, s.Index+1, &Numbered{Epoch: s.Epoch + 1, At: s.Time, Proposal: []byte("p"), Command: &Epoch{}}); err != nil {
+		if _, _, err := Apply(s, s.Index+1, &Numbered{Epoch: s.Epoch + 1, At: s.Time, Proposal: []byte("p"), Command: &clusterstate.Epoch{}}); err != nil {
 			rt.Fatal(err)
 		}
 	})
@@ -353,7 +354,7 @@ func TestOperatorSuspensionSurvivesRestoreWithSlowClock(t *testing.T) {
 	s, _ := disasterRestore(t, m.s, nil)
 	next := &machine{t: t, s: s, index: s.Index, now: s.Time - 3600e9}
 	next.ok(&EnableRestored{Mount: testMount, Name: "web"})
-	next.ok(setState("web", 1, stored.Suspended))
+	next.ok(setState("web", 1, keystate.Suspended))
 	next.refused(&EnableRestored{Mount: testMount, Name: "web"}, stateerr.ErrNotRestored)
 }
 
@@ -363,14 +364,14 @@ func TestRestoreSuspendedKeyDoesNotAutoRotate(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(3600))})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(3600))})
 	m.issue("acme", "u-acme")
-	m.ok(&ConfigIssuer{Name: "acme", Period: ptr(int64(3600))})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", Period: ptr(int64(3600))})
 	s, _ := disasterRestore(t, m.s, nil)
 	late := s.Time + 7200e9
 	rotates := func(s *State) (out []bool) {
-		out = append(out, schedule.RotationDue(s, s.Key(testMount, "web"), late))
-		at, _ := schedule.NextRotation(s, s.Issuer("acme"))
+		out = append(out, s.RotationDue(s.Key(testMount, "web"), late))
+		at, _ := s.NextRotation(s.Issuer("acme"))
 		return append(out, at != 0)
 	}
 	if got := fmt.Sprint(rotates(m.s), rotates(s)); got != "[true true] [false false]" {
@@ -390,23 +391,23 @@ func TestEnableRestoredAfterTwoRestores(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
-	m.ok(&RotateKey{Version: version("web", 2)})
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(1))})
-	m.ok(setState("web", 1, stored.Retired))
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", AutoRotate: ptr(int64(1))})
+	m.ok(setState("web", 1, keystate.Retired))
 	m.ok(createKey("quiet", 1))
-	m.ok(setState("quiet", 1, stored.Suspended))
+	m.ok(setState("quiet", 1, keystate.Suspended))
 	original := m.s
 	first, _ := disasterRestore(t, m.s, nil)
-	for desc, again := range map[string]func() (*State, *report.Disaster){
-		"a backup of the restored cluster":                  func() (*State, *report.Disaster) { return disasterRestore(t, first, nil) },
-		"the first backup, with tombstones of that":         func() (*State, *report.Disaster) { return disasterRestore(t, original, first) },
-		"a backup of the restored cluster, with tombstones": func() (*State, *report.Disaster) { return disasterRestore(t, first, first) },
+	for desc, again := range map[string]func() (*State, *clusterstate.DisasterReport){
+		"a backup of the restored cluster":                  func() (*State, *clusterstate.DisasterReport) { return disasterRestore(t, first, nil) },
+		"the first backup, with tombstones of that":         func() (*State, *clusterstate.DisasterReport) { return disasterRestore(t, original, first) },
+		"a backup of the restored cluster, with tombstones": func() (*State, *clusterstate.DisasterReport) { return disasterRestore(t, first, first) },
 	} {
 		s, report := again()
 		if report.Suspended != 2 || report.Keys != 1 || report.Kept != 1 || report.Ended != 0 {
 			t.Errorf("%s: %+v", desc, report)
 		}
-		if k := s.Key(testMount, "web"); schedule.RotationDue(s, k, s.Time+1e15) {
+		if k := s.Key(testMount, "web"); s.RotationDue(k, s.Time+1e15) {
 			t.Errorf("%s: the key rotates before it is enabled", desc)
 		}
 		next := &machine{t: t, s: s, index: s.Index, now: s.Time}

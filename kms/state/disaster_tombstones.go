@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/state/report"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -19,84 +20,49 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 		b.applyKeyHistory(k, t)
 	}
 	b.applyMounts(t)
-	b.blockApplications(t)
-	before := b.tx.issued.Table().Counts().All()
-	t.Issued.Each(func(e []byte) { b.tx.issued.PutEntry(e) })
-	b.report.Issued = b.tx.issued.Table().Counts().All() - before
+	b.tx.auth.BlockApplications(t, b.report)
+	before := b.tx.revocations.Table().Counts().All()
+	t.Issued.Each(func(e []byte) { b.tx.revocations.PutEntry(e) })
+	b.report.Issued = b.tx.revocations.Table().Counts().All() - before
 }
-
-// blockApplications blocks applications that were blocked or deleted after the backup.
-func (b *restorer) blockApplications(t *tombstone.Set) {
-	since := make(map[string]int64, len(t.Blocked)+len(t.Allowed)) // application → time it was blocked, or 0 if it is not
-	for _, a := range t.Blocked {
-		since[a.Name] = a.Since
-	}
-	for _, name := range t.Allowed {
-		since[name] = 0
-	}
-	var all []*stored.Application
-	b.tx.applications.Root().Walk(func(_ []byte, a *stored.Application) bool { all = append(all, a); return false })
-	for _, old := range all {
-		at, known := since[old.Name]
-		next := *old
-		next.Blocked, next.Reason = at, "blocked after the backup that was restored"
-		if !known {
-			next.Blocked, next.Reason = b.tx.next.Time, restoredBlock
-		}
-		if next.Blocked != 0 && old.Blocked == 0 {
-			b.tx.applications.Insert([]byte(old.Name), &next)
-			b.report.Blocked++
-		}
-	}
-	// Recreate blocked applications that the backup lacks, so that their existing JWTs are still rejected.
-	for _, a := range t.Blocked {
-		if _, there := b.tx.applications.Get([]byte(a.Name)); !there {
-			b.tx.applications.Insert([]byte(a.Name), &stored.Application{Name: a.Name, Created: a.Since, Updated: b.tx.next.Time, Blocked: a.Since, Reason: lostBlock})
-			b.report.Blocked++
-		}
-	}
-}
-
-// lostBlock is the block reason for an application that the tombstones list as blocked but the backup lacks.
-const lostBlock = "made and blocked after the backup that was restored; its settings are lost"
 
 // applyDestroyedKey records the tombstone d and destroys its key. A newer key that reuses the name is kept.
-func (b *restorer) applyDestroyedKey(d *stored.Tombstone) {
+func (b *restorer) applyDestroyedKey(d *keystate.Tombstone) {
 	tx := b.tx
-	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
-	if k, ok := tx.keys.Get(path); ok && k.Latest <= d.Last {
+	path := keystate.AppendKeyPath(nil, d.Mount, d.Name)
+	if k, ok := tx.next.KeyTree.Get(path); ok && k.Latest <= d.Last {
 		b.report.Destroyed++
-		b.report.DestroyedKeys = report.AppendName(b.report.DestroyedKeys, b.label(k.Mount, k.Name))
-		tx.destroyKey(k)
+		b.report.DestroyedKeys = clusterstate.AppendName(b.report.DestroyedKeys, b.label(k.Mount, k.Name))
+		tx.issuers.DestroyKey(k)
 	}
-	b.putTombstone(stored.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.Destroyed, KIDs: d.KIDs})
+	b.putTombstone(keystate.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.Destroyed, KIDs: d.KIDs})
 }
 
 // putTombstone stores d, merged with any existing tombstone for the name.
-func (b *restorer) putTombstone(d stored.Tombstone) {
-	path := stored.AppendKeyPath(nil, d.Mount, d.Name)
-	if old, ok := b.tx.tombstones.Get(path); ok {
+func (b *restorer) putTombstone(d keystate.Tombstone) {
+	path := keystate.AppendKeyPath(nil, d.Mount, d.Name)
+	if old, ok := b.tx.next.TombstoneTree.Get(path); ok {
 		d.Lost = d.StillLost(old)
 		if old.Last > d.Last {
 			d.Last, d.Destroyed = old.Last, old.Destroyed
 		}
 		d.KIDs = unionKIDs(old.KIDs, d.KIDs)
 	}
-	b.tx.tombstones.Insert(path, &d)
+	b.tx.keys.PutTombstone(&d)
 }
 
 // unionKIDs concatenates two kid lists without duplicates, and keeps the last MaxTombstoneKIDs entries.
 func unionKIDs(a, b []string) []string {
 	out := slices.DeleteFunc(slices.Clone(a), func(kid string) bool { return slices.Contains(b, kid) })
 	out = append(out, b...)
-	return out[max(0, len(out)-stored.MaxTombstoneKIDs):]
+	return out[max(0, len(out)-keystate.MaxTombstoneKIDs):]
 }
 
 // applyKeyHistory updates a key from the tombstones. Keys and versions created after the backup are
 // lost, but their version numbers stay reserved.
 func (b *restorer) applyKeyHistory(l *tombstone.Key, t *tombstone.Set) {
 	tx := b.tx
-	old, ok := tx.keys.Get(stored.AppendKeyPath(nil, l.Mount, l.Name))
+	old, ok := tx.next.KeyTree.Get(keystate.AppendKeyPath(nil, l.Mount, l.Name))
 	if !ok {
 		b.loseKey(l, t)
 		return
@@ -104,74 +70,68 @@ func (b *restorer) applyKeyHistory(l *tombstone.Key, t *tombstone.Set) {
 	k := *old
 	for _, e := range t.VersionsOf(l.Mount, l.Name) {
 		// A version without a record was erased before the backup was taken, or gets a placeholder below.
-		if v := tx.version(&k, e.Number); v != nil {
+		if v := tx.next.VersionOf(&k, e.Number); v != nil {
 			next := endVersion(v, e)
 			if next.State != v.State {
 				b.report.Ended++
-				b.report.EndedKeys = report.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), v.Number))
+				b.report.EndedKeys = clusterstate.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), v.Number))
 			}
-			tx.putVersion(next)
+			tx.keys.PutVersion(next)
 			// The lost cluster activated this version and then suspended it. Here it never becomes the
 			// signer, so resuming it must not give the issuer a second active version.
-			if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok && v.State == stored.Pending && next.Retired == 0 {
-				tx.retire(i, next)
+			if i, ok := tx.next.IssuerTree.Get([]byte(k.Issuer)); ok && v.State == keystate.Pending && next.Retired == 0 {
+				tx.issuers.Retire(i, next)
 			}
 		}
 	}
 	for _, v := range b.placeholders(l, k.Latest+1, t) {
 		v.Type = k.Type
-		tx.putVersion(&v)
+		tx.keys.PutVersion(&v)
 		if v.IsLost() {
 			b.report.LostVersions++
-			b.report.LostVersionNames = report.AppendName(b.report.LostVersionNames, versionText(b.label(k.Mount, k.Name), v.Number))
+			b.report.LostVersionNames = clusterstate.AppendName(b.report.LostVersionNames, versionText(b.label(k.Mount, k.Name), v.Number))
 		}
 	}
 	if l.Latest > k.Latest {
 		k.Signer, k.Latest = k.SignerNumber(), l.Latest
 	}
 	for n := k.MinAvailable; n < min(l.MinAvailable, old.Latest+1); n++ {
-		if _, erased := tx.versions.Delete(stored.AppendVersionPath(nil, k.Mount, k.Name, n)); erased {
+		if tx.keys.DropVersion(&k, n) {
 			b.report.Ended++
-			b.report.EndedKeys = report.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), n))
+			b.report.EndedKeys = clusterstate.AppendName(b.report.EndedKeys, versionText(b.label(k.Mount, k.Name), n))
 		}
 	}
 	k.MinAvailable = max(k.MinAvailable, l.MinAvailable)
 	k.MinDecryption = max(k.MinDecryption, l.MinDecryption)
 	k.MinEncryption = max(k.MinEncryption, l.MinEncryption)
-	if i, ok := tx.issuers.Get([]byte(k.Issuer)); ok {
-		next := *i
-		next.Deleted = l.Deleted
-		// Marks holds the issuer's highest TTL limits. They may have been raised after the backup, so keep the higher ones.
-		if l.Marks != nil {
-			next.Marks = next.Marks.Max(*l.Marks)
-		}
-		tx.issuers.Insert([]byte(next.Name), &next)
+	if i, ok := tx.next.IssuerTree.Get([]byte(k.Issuer)); ok {
+		tx.issuers.ApplyHistory(i, l.Deleted, l.Marks)
 	}
-	setDeletion(tx, &k, l.Deleted, l.DestroyAt)
+	tx.keys.SetDeletion(&k, l.Deleted, l.DestroyAt)
 }
 
 // loseKey records a key that the backup lacks. A key that was deleted counts as destroyed.
 func (b *restorer) loseKey(l *tombstone.Key, t *tombstone.Set) {
-	d := stored.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: b.tx.next.Time}
+	d := keystate.Tombstone{Mount: l.Mount, Name: l.Name, Last: l.Latest, Destroyed: b.tx.Time}
 	if l.Issuer != "" {
 		for _, v := range t.VersionsOf(l.Mount, l.Name) {
 			if v.KID != "" { // the tombstones do not record a kid for every version
 				d.KIDs = append(d.KIDs, v.KID)
 			}
 		}
-		d.KIDs = d.KIDs[max(0, len(d.KIDs)-stored.MaxTombstoneKIDs):]
+		d.KIDs = d.KIDs[max(0, len(d.KIDs)-keystate.MaxTombstoneKIDs):]
 	}
 	before := uint32(0)
-	if old, ok := b.tx.tombstones.Get(stored.AppendKeyPath(nil, l.Mount, l.Name)); ok {
+	if old, ok := b.tx.next.TombstoneTree.Get(keystate.AppendKeyPath(nil, l.Mount, l.Name)); ok {
 		before = old.LastDestroyed()
 	}
 	if l.Deleted != 0 || before >= l.MinAvailable {
 		b.report.Destroyed++
-		b.report.DestroyedKeys = report.AppendName(b.report.DestroyedKeys, b.label(l.Mount, l.Name))
+		b.report.DestroyedKeys = clusterstate.AppendName(b.report.DestroyedKeys, b.label(l.Mount, l.Name))
 	} else {
 		b.report.Lost++
-		b.report.LostKeys = report.AppendName(b.report.LostKeys, b.label(l.Mount, l.Name))
-		d.Lost = &stored.LostKey{Before: before, Marks: l.Marks, Versions: b.placeholders(l, 1, t), Key: stored.Key{
+		b.report.LostKeys = clusterstate.AppendName(b.report.LostKeys, b.label(l.Mount, l.Name))
+		d.Lost = &keystate.LostKey{Before: before, Marks: l.Marks, Versions: b.placeholders(l, 1, t), Key: keystate.Key{
 			Mount: l.Mount, Name: l.Name, Issuer: l.Issuer, Created: l.Created,
 			Latest: l.Latest, MinAvailable: l.MinAvailable, MinDecryption: l.MinDecryption, MinEncryption: l.MinEncryption,
 		}}
@@ -181,11 +141,11 @@ func (b *restorer) loseKey(l *tombstone.Key, t *tombstone.Set) {
 
 // placeholders returns records without key material or type for l's versions from first on. Each is
 // lost, unless the tombstones list it as compromised or destroyed.
-func (b *restorer) placeholders(l *tombstone.Key, first uint32, t *tombstone.Set) (out []stored.KeyVersion) {
-	now := b.tx.next.Time
+func (b *restorer) placeholders(l *tombstone.Key, first uint32, t *tombstone.Set) (out []keystate.KeyVersion) {
+	now := b.tx.Time
 	first = max(first, l.MinAvailable)
 	for n := first; n <= l.Latest && n != 0; n++ {
-		v := stored.KeyVersion{Mount: l.Mount, Name: l.Name, Number: n, State: stored.Destroyed, Created: now, Destroyed: now, Lost: stored.Active}
+		v := keystate.KeyVersion{Mount: l.Mount, Name: l.Name, Number: n, State: keystate.Destroyed, Created: now, Destroyed: now, Lost: keystate.Active}
 		if id := t.IdentityOf(l.Mount, l.Name, n); id != nil {
 			v.LostKID, v.Fingerprint, v.Imported = id.KID, id.Fingerprint, id.PublicOnly
 		}
@@ -208,7 +168,7 @@ func (b *restorer) applyMounts(t *tombstone.Set) {
 	// Tombstones from below LostLevel list no mounts. A disabled one has no key in use, and has the
 	// deletion time of its last keys.
 	for _, l := range t.Keys {
-		if m := tx.mounts.Read().Find(l.Mount); m != nil && m.Deleted != 0 {
+		if m := tx.next.mounts.Find(l.Mount); m != nil && m.Deleted != 0 {
 			if at, seen := deleted[m.UUID]; l.Deleted == 0 || seen && at == 0 {
 				deleted[m.UUID] = 0
 			} else {
@@ -218,19 +178,19 @@ func (b *restorer) applyMounts(t *tombstone.Set) {
 	}
 	for _, l := range t.Mounts {
 		deleted[l.UUID] = l.Deleted
-		if v, ok := tx.wrapping.Get([]byte(l.UUID)); ok && v.KID != l.Wrapping {
-			tx.wrapping.Delete([]byte(l.UUID))
+		if v, ok := tx.next.WrappingTree.Get([]byte(l.UUID)); ok && v.KID != l.Wrapping {
+			tx.keys.DropWrappingKey(l.UUID)
 		}
 	}
-	for _, old := range tx.mounts.Read().All() {
+	for _, old := range tx.next.mounts.All() {
 		m := *old
 		switch at, known := deleted[m.UUID]; {
-		case !known, at == m.Deleted, m.Deleted == 0 && m.Path == IssuerMount: // there is always a mount at IssuerMount
+		case !known, at == m.Deleted, m.Deleted == 0 && m.Path == mounts.IssuerMount: // there is always a mount at IssuerMount
 			continue
 		case at != 0:
 			m.Deleted = at // an undelete brings back the keys with this deletion time
 		default: // its path is unknown, and a guess could put its keys under another's policies
-			m.Path, m.Deleted, m.MovedFrom, m.Enabled = "restored-"+m.Accessor+"/", 0, m.Path, tx.next.Time
+			m.Path, m.Deleted, m.MovedFrom, m.Enabled = "restored-"+m.Accessor+"/", 0, m.Path, tx.Time
 		}
 		tx.mounts.Put(&m)
 	}
@@ -238,7 +198,7 @@ func (b *restorer) applyMounts(t *tombstone.Set) {
 
 // endVersion returns v in the state recorded in the tombstones. It never re-enables a version that the backup already shows
 // as destroyed or compromised.
-func endVersion(v *stored.KeyVersion, e *tombstone.EndedVersion) *stored.KeyVersion {
+func endVersion(v *keystate.KeyVersion, e *tombstone.EndedVersion) *keystate.KeyVersion {
 	next := *v
 	next.KID = cmp.Or(v.KID, e.KID) // v has no kid if it is only a placeholder for a version created after the backup
 	set := func(to *int64, from int64) {
@@ -250,22 +210,22 @@ func endVersion(v *stored.KeyVersion, e *tombstone.EndedVersion) *stored.KeyVers
 	set(&next.RemoveAt, e.RemoveAt)
 	set(&next.Compromised, e.Compromised)
 	switch {
-	case v.IsLost() && e.State == stored.Suspended:
-		next.Lost, next.Suspended = stored.Suspended, e.Suspended
-	case v.Lost == stored.Active && e.State == stored.Retired:
-		next.Lost = stored.Retired
-	case v.IsLost() && e.State != stored.Retired:
+	case v.IsLost() && e.State == keystate.Suspended:
+		next.Lost, next.Suspended = keystate.Suspended, e.Suspended
+	case v.Lost == keystate.Active && e.State == keystate.Retired:
+		next.Lost = keystate.Retired
+	case v.IsLost() && e.State != keystate.Retired:
 		next.Lost, next.LostKID = "", ""
-	case v.State == stored.Destroyed:
-	case e.State == stored.Destroyed:
-		next.State, next.Sealed, next.Destroyed = stored.Destroyed, nil, e.Destroyed
-	case v.State == stored.Compromised:
-	case e.State == stored.Compromised:
-		next.State, next.Suspended = stored.Compromised, 0
-	case e.State == stored.Suspended:
-		next.State, next.Suspended = stored.Suspended, e.Suspended
-	case v.State == stored.Active && e.State == stored.Retired:
-		next.State = stored.Retired
+	case v.State == keystate.Destroyed:
+	case e.State == keystate.Destroyed:
+		next.State, next.Sealed, next.Destroyed = keystate.Destroyed, nil, e.Destroyed
+	case v.State == keystate.Compromised:
+	case e.State == keystate.Compromised:
+		next.State, next.Suspended = keystate.Compromised, 0
+	case e.State == keystate.Suspended:
+		next.State, next.Suspended = keystate.Suspended, e.Suspended
+	case v.State == keystate.Active && e.State == keystate.Retired:
+		next.State = keystate.Retired
 	}
 	return &next
 }

@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // A key version that was compromised and destroyed after the backup stays destroyed after a
@@ -19,19 +20,19 @@ func TestCompromisedVersionStaysDestroyedWithoutRecord(t *testing.T) {
 	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.rotated("acme")
 	m.after(20)
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s
 	m.rotated("acme")
-	m.ok(&CompromiseVersion{Issuer: "acme", Number: 2})
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: stored.Destroyed})
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "acme", Number: 2})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: keystate.Destroyed})
 	for m.s.Version(testMount, "acme", 2) != nil {
 		m.rotated("acme")
-		m.ok(&CancelRotation{Issuer: "acme"})
+		m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	}
 	restored, _ := disasterRestore(t, before, m.s)
 	merged, _ := Merge(before, backupOf(t, m.s), hash("root"))
 	for how, s := range map[string]*State{"tombstones": restored, "a later backup": merged} {
-		if v := s.Version(testMount, "acme", 2); v.State != stored.Destroyed || v.Sealed != nil {
+		if v := s.Version(testMount, "acme", 2); v.State != keystate.Destroyed || v.Sealed != nil {
 			t.Errorf("with %s the compromised version is %s", how, v.State)
 		}
 		if v := s.Version(testMount, "acme", 1); v.Sealed == nil {
@@ -51,10 +52,10 @@ func TestALostIssuerKeepsItsKIDsAfterManyRotations(t *testing.T) {
 	before := m.s
 	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.rotated("acme")
-	m.ok(&CompromiseVersion{Issuer: "acme", Number: 1})
-	for range stored.MaxTombstoneKIDs {
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "acme", Number: 1})
+	for range keystate.MaxTombstoneKIDs {
 		m.rotated("acme")
-		m.ok(&CancelRotation{Issuer: "acme"})
+		m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	}
 	if restored, _ := disasterRestore(t, before, m.s); !restored.KIDTaken(testMount, "acme", "old") {
 		t.Error("the kid of the first version is free again")
@@ -68,21 +69,21 @@ func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 	m := upgraded(t)
 	for _, name := range []string{"web", "retired", "cancelled"} {
 		m.ok(createKey(name, 1))
-		m.ok(&ConfigKey{Mount: testMount, Name: name, Lead: ptr(int64(60))})
+		m.ok(&keystate.ConfigKey{Mount: testMount, Name: name, Lead: ptr(int64(60))})
 	}
 	m.ok(createIssuer("acme", 1))
 	first := m.s
 	for _, name := range []string{"web", "retired", "cancelled"} {
-		m.ok(&RotateKey{Version: version(name, 2)})
+		m.ok(&keystate.RotateKey{Version: version(name, 2)})
 	}
-	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	backup := m.s
-	m.ok(setState("cancelled", 2, stored.Destroyed))
+	m.ok(setState("cancelled", 2, keystate.Destroyed))
 	m.now += 3600e9
-	m.ok(&ActivateVersion{Mount: testMount, Name: "web", Number: 2})
-	m.ok(&ActivateVersion{Mount: testMount, Name: "retired", Number: 2})
-	m.ok(setState("retired", 2, stored.Retired))
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&keystate.ActivateVersion{Mount: testMount, Name: "web", Number: 2})
+	m.ok(&keystate.ActivateVersion{Mount: testMount, Name: "retired", Number: 2})
+	m.ok(setState("retired", 2, keystate.Retired))
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 
 	anHourLater := func(s State) *State { s.Time = m.now; return &s }
 	with, _ := disasterRestore(t, backup, m.s)
@@ -100,12 +101,12 @@ func TestAVersionActivatedAfterTheBackupIsKept(t *testing.T) {
 			}
 			next.ok(&EnableRestored{Mount: testMount, Name: name})
 			v := next.s.Version(testMount, name, 2)
-			if v.State != stored.Retired || !bytes.Equal(v.Sealed, version(name, 2).Sealed) || (v.RemoveAt > s.Time) != (name == "acme") {
+			if v.State != keystate.Retired || !bytes.Equal(v.Sealed, version(name, 2).Sealed) || (v.RemoveAt > s.Time) != (name == "acme") {
 				t.Errorf("%s, %s enabled: %s, removed at %d", how, name, v.State, v.RemoveAt)
 			}
 		}
-		next.ok(&RotateKey{Version: version("web", 3)})
-		next.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
+		next.ok(&keystate.RotateKey{Version: version("web", 3)})
+		next.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
 	}
 }
 
@@ -115,10 +116,10 @@ func TestTombstonesKeepMinDecryptionOfRecreatedKey(t *testing.T) {
 	t.Parallel()
 	m := upgraded(t)
 	m.ok(createKey("web", 1))
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
-	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web"})
 	m.ok(createKey("web", 2))
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(1)), MinEncryption: ptr(uint32(1))})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(1)), MinEncryption: ptr(uint32(1))})
 	s, _ := disasterRestore(t, m.s, m.s)
 	if k := s.Key(testMount, "web"); k.MinDecryption != 1 {
 		t.Errorf("the minimum for decryption is %d, that for encryption %d", k.MinDecryption, k.MinEncryption)

@@ -1,6 +1,6 @@
-// Package state implements the cluster's replicated state machine: the State value, the commands
-// that change it, snapshots, and restoring from a backup. The record types are in package stored,
-// and the errors in package stateerr.
+// Package state implements the cluster's replicated state machine: the State value, Apply, the kinds
+// and feature levels of commands, the order of a snapshot, and the commands and restores that span
+// subjects. Each subject has a package below this one; DESIGN.md lists them.
 //
 // It never reads a clock, generates randomness or does I/O. Time and random values arrive in
 // commands, so every node that applies the same commands has the same state. It never sees a
@@ -10,6 +10,6 @@
 // stops the node instead of being skipped. A published State is immutable; Apply returns a new one
 // that shares the unchanged parts.
 //
-// Start with Apply in apply.go, then the table of commands in command.go. Each command is defined,
-// with all its behaviour, in a command_*.go file. Lookups are in state*.go.
+// Start with Apply in apply.go, then the table of commands in command.go. Most commands and
+// lookups are in clusterstate, keystate, issuerstate and authstate, whose tables State embeds.
 package state

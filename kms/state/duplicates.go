@@ -1,8 +1,12 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Replay is the result of a duplicate command. It holds the original result, as far as that can be
@@ -13,43 +17,44 @@ type Replay struct {
 }
 
 // replayer is implemented by commands that can reconstruct their result from the state, to answer a duplicate.
-// replayResult returns nil if the object that the command wrote no longer exists.
-type replayer interface {
-	replayResult(tx *txn) any
+// ReplayResult returns nil if the object that the command wrote no longer exists.
+type replayer[Txn any] interface {
+	ReplayResult(tx Txn) any
 }
 
 // onceRecorder is implemented by commands that choose what to store in their idempotency record. By default, a
-// *stored.Key result is stored and any other result is not.
+// *keystate.Key result is stored and any other result is not.
 type onceRecorder interface {
-	recordOnce(r *stored.OnceRecord)
+	// OnceResult returns the accessor of the credential that the command created, or the hash of the token that it renewed.
+	OnceResult() (accessor string, token []byte)
 }
 
 // checkDuplicate detects a repeated proposal or idempotency key and makes the result a Replay. It
 // returns an error if the earlier command was refused or the earlier result cannot be reused.
 func (tx *txn) checkDuplicate(n *Numbered) error {
 	if n.Again {
-		if refusal, known := tx.dedup.FindProposal(tx.next.Time, n.Proposal); known {
+		if refusal, known := tx.dedup.FindProposal(tx.Time, n.Proposal); known {
 			tx.replayed = true
 			if refusal != "" {
 				return refusal
 			}
-			tx.result = Replay{Result: tx.replayResult(n)}
+			tx.Result = Replay{Result: tx.replayResult(n)}
 			return nil
 		}
 	}
 	if n.Once == nil {
 		return nil
 	}
-	r, known := tx.dedup.Once.Get(stored.OncePath(n.Once.Caller, n.Once.Key))
-	if !known {
+	r := tx.next.Once(n.Once.Caller, n.Once.Key)
+	if r == nil {
 		return nil
 	}
 	tx.replayed = true
 	if err := r.Repeats(n.Once.Request); err != nil {
 		return err
 	}
-	result, err := r.Result(&tx.tokens)
-	tx.result = Replay{Result: result, Asked: true}
+	result, err := r.Result(&tx.next)
+	tx.Result = Replay{Result: result, Asked: true}
 	return err
 }
 
@@ -57,12 +62,21 @@ func (tx *txn) checkDuplicate(n *Numbered) error {
 // idempotency record, and otherwise reconstructs the result from the current state.
 func (tx *txn) replayResult(n *Numbered) any {
 	if n.Once != nil {
-		if r, known := tx.dedup.Once.Get(stored.OncePath(n.Once.Caller, n.Once.Key)); known && r.Key != nil && r.Repeats(n.Once.Request) == nil {
+		if r := tx.next.Once(n.Once.Caller, n.Once.Key); r != nil && r.Key != nil && r.Repeats(n.Once.Request) == nil {
 			return r.Key
 		}
 	}
-	if c, ok := n.Command.(replayer); ok {
-		return c.replayResult(tx)
+	switch c := n.Command.(type) {
+	case replayer[*txn]:
+		return c.ReplayResult(tx)
+	case replayer[*keystate.Txn]:
+		return c.ReplayResult(tx.keys)
+	case replayer[*issuerstate.Txn]:
+		return c.ReplayResult(tx.issuers)
+	case replayer[*authstate.Txn]:
+		return c.ReplayResult(tx.auth)
+	case replayer[*clusterstate.Txn]:
+		return c.ReplayResult(tx.Txn)
 	}
 	return nil
 }
@@ -73,11 +87,11 @@ func (tx *txn) recordSuccess(n *Numbered) {
 	if n.Once == nil {
 		return
 	}
-	r := &stored.OnceRecord{Once: *n.Once, Time: tx.next.Time}
+	r := &dedup.OnceRecord{Once: *n.Once, Time: tx.Time}
 	if c, ok := n.Command.(onceRecorder); ok {
-		c.recordOnce(r)
+		r.Accessor, r.Token = c.OnceResult()
 	} else {
-		r.Key, _ = tx.result.(*stored.Key)
+		r.Key, _ = tx.Result.(*keystate.Key)
 	}
 	tx.dedup.AddOnce(r)
 }
@@ -86,11 +100,16 @@ func (tx *txn) recordSuccess(n *Numbered) {
 // those are never resent.
 func (tx *txn) recordProposal(n *Numbered, refusal stateerr.Refusal) {
 	switch n.Command.(type) {
-	case *Genesis, *Epoch, *Tick:
+	case *Genesis, *clusterstate.Epoch, *clusterstate.Tick:
 		return
 	}
 	if len(n.Proposal) == 0 || tx.replayed {
 		return
 	}
-	tx.dedup.AddProposal(tx.next.Time, n.Proposal, refusal)
+	tx.dedup.AddProposal(tx.Time, n.Proposal, refusal)
+}
+
+// Once returns the record for a caller's idempotency key, or nil if the key is new or has expired.
+func (s *State) Once(caller string, key []byte) *dedup.OnceRecord {
+	return s.Dedup.Once.At(dedup.OncePath(caller, key))
 }

@@ -7,14 +7,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/internal/dedup"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func once(caller, key, request string) *stored.Once {
-	return &stored.Once{Caller: caller, Key: hash(key), Request: hash(request)}
+func once(caller, key, request string) *dedup.Once {
+	return &dedup.Once{Caller: caller, Key: hash(key), Request: hash(request)}
 }
 
 func TestAProposalSentTwiceHasOneEffect(t *testing.T) {
@@ -22,7 +24,7 @@ func TestAProposalSentTwiceHasOneEffect(t *testing.T) {
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
 	rotate := func(again bool) *Numbered {
-		return &Numbered{Proposal: []byte("the one proposal"), Again: again, Command: &RotateKey{Version: version("web", 2)}}
+		return &Numbered{Proposal: []byte("the one proposal"), Again: again, Command: &keystate.RotateKey{Version: version("web", 2)}}
 	}
 	if _, err := m.send(rotate(true)); err != nil {
 		t.Fatal(err)
@@ -31,17 +33,17 @@ func TestAProposalSentTwiceHasOneEffect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if k := again.(Replay).Result.(*stored.Key); k.Latest != 2 || m.s.Key(testMount, "web").Latest != 2 {
+	if k := again.(Replay).Result.(*keystate.Key); k.Latest != 2 || m.s.Key(testMount, "web").Latest != 2 {
 		t.Fatalf("after the second: %+v", k)
 	}
 	// A resent proposal gets its original refusal, even if the command would now succeed.
 	refused := func() *Numbered {
-		return &Numbered{Proposal: []byte("a refused one"), Again: true, Command: &DeleteKey{Mount: testMount, Name: "web"}}
+		return &Numbered{Proposal: []byte("a refused one"), Again: true, Command: &keystate.DeleteKey{Mount: testMount, Name: "web"}}
 	}
 	if _, err := m.send(refused()); !errors.Is(err, stateerr.ErrDeletionNotAllowed) {
 		t.Fatal(err)
 	}
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
 	if _, err := m.send(refused()); !errors.Is(err, stateerr.ErrDeletionNotAllowed) || m.s.Key(testMount, "web") == nil {
 		t.Fatalf("the same proposal was refused and then taken: %v", err)
 	}
@@ -56,20 +58,20 @@ func TestProposalsAreForgottenAfterTenMinutesOfReplicatedTime(t *testing.T) {
 		return known
 	}
 	m.now += 10*60*1e9 - 1
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	if !known() {
 		t.Fatal("forgotten early")
 	}
 	m.now++
-	m.ok(&Tick{})
-	if known() || countProposals(m.s.Trees.Dedup.Proposals) != 0 {
-		t.Fatalf("%d are kept", countProposals(m.s.Trees.Dedup.Proposals))
+	m.ok(&clusterstate.Tick{})
+	if known() || countProposals(m.s.Dedup.Proposals) != 0 {
+		t.Fatalf("%d are kept", countProposals(m.s.Dedup.Proposals))
 	}
 	for range 3 * dedup.PageSize { // fill several pages, because proposals expire a page at a time
-		m.ok(&PutPolicy{stored.Policy{Name: "p", Text: "t"}})
+		m.ok(&authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t"}})
 		m.now += 60 * 1e9
 	}
-	if n := countProposals(m.s.Trees.Dedup.Proposals); n < 10 || n > 10+2*dedup.PageSize {
+	if n := countProposals(m.s.Dedup.Proposals); n < 10 || n > 10+2*dedup.PageSize {
 		t.Fatalf("%d are kept of ten minutes with one each", n)
 	}
 }
@@ -81,7 +83,7 @@ func TestIdempotentCommandAppliesOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 	// The retry generated a different key pair, which must not be stored.
 	other := createKey("web", 1)
 	other.Version.Sealed = []byte("another private half")
@@ -106,7 +108,7 @@ func TestIdempotentCommandAppliesOnce(t *testing.T) {
 func TestRefusalDoesNotConsumeIdempotencyKey(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	ask := &Numbered{Proposal: []byte("p1"), Once: once("acc-root", "k", "r"), Command: &RotateKey{Version: version("web", 2)}}
+	ask := &Numbered{Proposal: []byte("p1"), Once: once("acc-root", "k", "r"), Command: &keystate.RotateKey{Version: version("web", 2)}}
 	if _, err := m.send(ask); !errors.Is(err, stateerr.ErrKeyMissing) {
 		t.Fatal(err)
 	}
@@ -137,7 +139,7 @@ func TestIdempotencyKeyRetention(t *testing.T) {
 	m := newMachine(t)
 	put := func(key string) {
 		t.Helper()
-		c := &PutPolicy{stored.Policy{Name: "p", Text: "t"}}
+		c := &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t"}}
 		if _, err := m.send(&Numbered{Proposal: []byte("of " + key), Once: once("acc-root", key, "r"), Command: c}); err != nil {
 			t.Fatal(err)
 		}
@@ -150,28 +152,28 @@ func TestIdempotencyKeyRetention(t *testing.T) {
 		}
 		put(fmt.Sprint(i))
 	}
-	if m.s.Once("acc-root", hash("first")) != nil || m.s.Once("acc-root", hash("0")) == nil || m.s.Trees.Dedup.Once.Len() != dedup.MaxOnce {
-		t.Fatalf("%d are kept; the oldest goes first", m.s.Trees.Dedup.Once.Len())
+	if m.s.Once("acc-root", hash("first")) != nil || m.s.Once("acc-root", hash("0")) == nil || m.s.Dedup.Once.Len() != dedup.MaxOnce {
+		t.Fatalf("%d are kept; the oldest goes first", m.s.Dedup.Once.Len())
 	}
 	m.now += 24*60*60*1e9 - 1
-	m.ok(&Tick{})
-	if m.s.Trees.Dedup.Once.Len() != dedup.MaxOnce {
+	m.ok(&clusterstate.Tick{})
+	if m.s.Dedup.Once.Len() != dedup.MaxOnce {
 		t.Fatal("forgotten early")
 	}
-	for m.now++; m.s.Trees.Dedup.Once.Len() > 0; m.ok(&Tick{}) {
+	for m.now++; m.s.Dedup.Once.Len() > 0; m.ok(&clusterstate.Tick{}) {
 		if m.seq > 2*dedup.MaxOnce {
 			t.Fatal("never forgotten")
 		}
 	}
-	if m.s.Trees.Dedup.OnceTimes.Len()+m.s.Trees.Dedup.OnceOrder.Len()+m.s.Trees.Dedup.OnceCount.Len() != 0 {
+	if m.s.Dedup.OnceTimes.Len()+m.s.Dedup.OnceOrder.Len()+m.s.Dedup.OnceCount.Len() != 0 {
 		t.Fatal("an index still has expired records")
 	}
 }
 
 func TestIdempotencyKeyWithoutHashesIsCorruption(t *testing.T) {
 	t.Parallel()
-	for _, o := range []*stored.Once{{}, {Caller: "a", Key: []byte("short"), Request: hash("r")}, {Key: hash("k"), Request: hash("r")}} {
-		b, err := Encode(&Numbered{Epoch: 1, Seq: 1, Proposal: []byte("p"), Once: o, Command: &Tick{}})
+	for _, o := range []*dedup.Once{{}, {Caller: "a", Key: []byte("short"), Request: hash("r")}, {Key: hash("k"), Request: hash("r")}} {
+		b, err := Encode(&Numbered{Epoch: 1, Seq: 1, Proposal: []byte("p"), Once: o, Command: &clusterstate.Tick{}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +198,7 @@ func TestResentIdempotentProposalGetsOriginalResult(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 	again, err := m.send(create())
 	if got, ok := again.(Replay); err != nil || !ok || got.Result != first || got.Asked {
 		t.Fatalf("%+v, %v: the same proposal, and not another request", again, err)
@@ -222,15 +224,15 @@ func TestRenewalReplayAfterRevocation(t *testing.T) {
 	m := newMachine(t)
 	m.ok(token("a", "root", 900))
 	renew := func(p string) *Numbered {
-		return &Numbered{Proposal: []byte(p), Once: once("acc-root", "k", "r"), Command: &RenewToken{Hash: hash("a"), Expire: 950}}
+		return &Numbered{Proposal: []byte(p), Once: once("acc-root", "k", "r"), Command: &authstate.RenewToken{Hash: hash("a"), Expire: 950}}
 	}
 	if _, err := m.send(renew("p1")); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := m.send(renew("p2")); err != nil || got.(Replay).Result.(*stored.Token).Accessor != "acc-a" {
+	if got, err := m.send(renew("p2")); err != nil || got.(Replay).Result.(*authstate.Token).Accessor != "acc-a" {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	m.ok(&RevokeToken{Hash: hash("a")})
+	m.ok(&authstate.RevokeToken{Hash: hash("a")})
 	if _, err := m.send(renew("p3")); !errors.Is(err, stateerr.ErrTokenMissing) {
 		t.Fatal(err)
 	}
@@ -256,13 +258,13 @@ func TestDeduplicationSurvivesSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, _ := read.Trees.Dedup.OnceCount.Get([]byte("acc-root")); n != 2 || read.Trees.Dedup.OnceTimes.Len() != 2 || read.Trees.Dedup.OnceOrder.Len() != 2 || countProposals(read.Trees.Dedup.Proposals) != countProposals(m.s.Trees.Dedup.Proposals) {
-		t.Errorf("%d of the caller, %d by time, %d in order", n, read.Trees.Dedup.OnceTimes.Len(), read.Trees.Dedup.OnceOrder.Len())
+	if n, _ := read.Dedup.OnceCount.Get([]byte("acc-root")); n != 2 || read.Dedup.OnceTimes.Len() != 2 || read.Dedup.OnceOrder.Len() != 2 || countProposals(read.Dedup.Proposals) != countProposals(m.s.Dedup.Proposals) {
+		t.Errorf("%d of the caller, %d by time, %d in order", n, read.Dedup.OnceTimes.Len(), read.Dedup.OnceOrder.Len())
 	}
 	m.s = read
 	for _, proposal := range []string{"p0", "p9"} { // p0 repeats the original proposal ID; p9 repeats only the idempotency key
 		got, err := m.send(&Numbered{Proposal: []byte(proposal), Once: once("acc-root", "a", "r"), Command: createKey("web-a", 1)})
-		if r, ok := got.(Replay); err != nil || !ok || r.Result.(*stored.Key).Name != "web-a" {
+		if r, ok := got.(Replay); err != nil || !ok || r.Result.(*keystate.Key).Name != "web-a" {
 			t.Errorf("%s after a snapshot: %+v, %v", proposal, got, err)
 		}
 	}
@@ -276,7 +278,7 @@ func TestProposalsOfEarlierStateAreImmutable(t *testing.T) {
 	begun := m.s
 	digest := func(s *State) string {
 		var said []string
-		s.Trees.Dedup.Proposals.Root().Walk(func(_ []byte, p *dedup.Page) bool {
+		s.Dedup.Proposals.Root().Walk(func(_ []byte, p *dedup.Page) bool {
 			_ = p.Each(func(at int64, id []byte, refusal stateerr.Refusal) {
 				said = append(said, fmt.Sprint(at, string(id), refusal))
 			})
@@ -309,8 +311,8 @@ func TestProposalsOfEarlierStateAreImmutable(t *testing.T) {
 	if got := digest(two); got != digest(single) || got == digest(other) || !strings.HasPrefix(got, after) || !strings.HasPrefix(digest(other), after) {
 		t.Errorf("in one batch:\n%s\none by one:\n%s", got, digest(single))
 	}
-	if countProposals(two.Trees.Dedup.Proposals) != countProposals(begun.Trees.Dedup.Proposals)+2*dedup.PageSize {
-		t.Errorf("%d proposals", countProposals(two.Trees.Dedup.Proposals))
+	if countProposals(two.Dedup.Proposals) != countProposals(begun.Dedup.Proposals)+2*dedup.PageSize {
+		t.Errorf("%d proposals", countProposals(two.Dedup.Proposals))
 	}
 	same := func(a, b *State) bool {
 		var x, y bytes.Buffer

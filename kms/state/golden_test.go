@@ -9,8 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
@@ -20,10 +26,10 @@ var update = flag.Bool("update", false, "rewrite the golden files; only for a ki
 // goldenCommands returns commands that cover every kind and field. Their encodings must never
 // change, because the raft logs of deployed clusters contain them.
 func goldenCommands() map[string]Command {
-	tok := stored.Token{Hash: hash("h"), Accessor: "acc", Parent: hash("p"), Policies: []string{"a", "default"}, Meta: map[string]string{"k": "v", "a": "b"},
+	tok := authstate.Token{Hash: hash("h"), Accessor: "acc", Parent: hash("p"), Policies: []string{"a", "default"}, Meta: map[string]string{"k": "v", "a": "b"},
 		DisplayName: "token-x", Path: "auth/token/create", Created: 1, TTL: 3600, Renewed: 2, Expire: 3, Renewable: true}
-	key := stored.Key{Mount: testMount, Name: "web", Type: stored.Ed25519, Latest: 1, MinAvailable: 1, MinDecryption: 1, MinEncryption: 1, DeletionAllowed: true, AutoRotate: 3600, Created: 5}
-	v := stored.KeyVersion{Mount: testMount, Name: "web", Number: 1, Type: stored.Ed25519, State: stored.Active, KID: "kid", Public: []byte{1, 2}, Sealed: []byte{3, 4}, Created: 6}
+	key := keystate.Key{Mount: testMount, Name: "web", Type: keystate.Ed25519, Latest: 1, MinAvailable: 1, MinDecryption: 1, MinEncryption: 1, DeletionAllowed: true, AutoRotate: 3600, Created: 5}
+	v := keystate.KeyVersion{Mount: testMount, Name: "web", Number: 1, Type: keystate.Ed25519, State: keystate.Active, KID: "kid", Public: []byte{1, 2}, Sealed: []byte{3, 4}, Created: 6}
 	imported := v
 	imported.Imported = true
 	former := imported
@@ -38,110 +44,110 @@ func goldenCommands() map[string]Command {
 	withLogin := goldenIssuer()
 	withLogin.AuthorizationEndpoint = "https://acme.example/login"
 	return map[string]Command{
-		"put-mount": &PutMount{Enable: true, Basis: Basis{hash("b")}, Mount: stored.Mount{UUID: "u", Path: "auth/ci/", Type: "approle", Description: "d", Accessor: "a",
+		"put-mount": &PutMount{Enable: true, Basis: stored.Basis{Sum: hash("b")}, Mount: mounts.Mount{UUID: "u", Path: "auth/ci/", Type: "approle", Description: "d", Accessor: "a",
 			Grace: 1, Upsert: true, DefaultTTL: 2, MaxTTL: 3, TokenType: "batch", Reported: []byte("{}"), Enabled: 4, MovedFrom: "auth/cd/", MoveID: "m"}},
-		"move-mount":   &MoveMount{UUID: "u", To: "b/", ID: "m", Fresh: &g.Mount, Basis: Basis{hash("b")}},
-		"delete-mount": &DeleteMount{UUID: "u", Grace: 1, IfUnprotected: true, Fresh: &g.Mount, Basis: Basis{hash("b")}},
-		"genesis":      g, "epoch": &Epoch{}, "tick": &Tick{},
-		"set-roster": &SetMembership{Version: 7, CAKey: stored.Secret("ca"), JoinToken: "j1", Incarnation: "inc"}, "delete-join-token": &DeleteJoinToken{ID: "j1"},
-		"create-join-token": &CreateJoinToken{stored.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "voter", Created: 1, Expire: 2}},
+		"move-mount":   &MoveMount{UUID: "u", To: "b/", ID: "m", Fresh: &g.Mount, Basis: stored.Basis{Sum: hash("b")}},
+		"delete-mount": &DeleteMount{UUID: "u", Grace: 1, IfUnprotected: true, Fresh: &g.Mount, Basis: stored.Basis{Sum: hash("b")}},
+		"genesis":      g, "epoch": &clusterstate.Epoch{}, "tick": &clusterstate.Tick{},
+		"set-roster": &clusterstate.SetMembership{Version: 7, CAKey: stored.Secret("ca"), JoinToken: "j1", Incarnation: "inc"}, "delete-join-token": &clusterstate.DeleteJoinToken{ID: "j1"},
+		"create-join-token": &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "voter", Created: 1, Expire: 2}},
 		"set-cluster-level": &SetClusterLevel{Level: 2, Version: 8}, "genesis-level": leveled,
-		"set-autopilot":          &SetAutopilot{Config: stored.Autopilot{Cleanup: true, DeadAfter: 1, LastContact: 2, MaxTrailing: 3, MinQuorum: 4, Stabilization: 5}},
-		"create-join-token-made": &CreateJoinToken{stored.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "replica", Created: 1, Expire: 2, Maker: "root"}},
-		"put-policy":             &PutPolicy{stored.Policy{Name: "p", Text: "t", Updated: 7}}, "delete-policy": &DeletePolicy{Name: "p"},
-		"create-token": &CreateToken{Token: tok}, "renew-token": &RenewToken{Hash: hash("h"), Expire: 9}, "revoke-token": &RevokeToken{Hash: hash("h"), Orphan: true},
-		"create-key": &CreateKey{key, v}, "rotate-key": &RotateKey{Version: v}, "delete-key": &DeleteKey{Mount: testMount, Name: "web"},
-		"reserve-encryptions": &ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: 4096},
-		"delete-key-later":    &DeleteKey{Mount: testMount, Name: "web", Grace: 604800000000000},
-		"destroy-key":         &DestroyKey{Mount: testMount, Name: "web", Early: true}, "undelete-key": &UndeleteKey{Mount: testMount, Name: "web"},
-		"trim-key":        &TrimKey{Mount: testMount, Name: "web", MinAvailable: 3},
-		"create-hmac-key": &CreateKey{stored.Key{Mount: testMount, Name: "mac", Type: stored.HMAC, KeySize: 64, Deleted: 11, DestroyAt: 12}, v},
-		"create-token-limited": &CreateToken{Token: stored.Token{Hash: hash("h"), Accessor: "acc", Policies: []string{"a"}, Created: 1, Period: 60, ExplicitMax: 600, Uses: 3,
+		"set-autopilot":          &clusterstate.SetAutopilot{Config: clusterstate.Autopilot{Cleanup: true, DeadAfter: 1, LastContact: 2, MaxTrailing: 3, MinQuorum: 4, Stabilization: 5}},
+		"create-join-token-made": &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "replica", Created: 1, Expire: 2, Maker: "root"}},
+		"put-policy":             &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t", Updated: 7}}, "delete-policy": &authstate.DeletePolicy{Name: "p"},
+		"create-token": &authstate.CreateToken{Token: tok}, "renew-token": &authstate.RenewToken{Hash: hash("h"), Expire: 9}, "revoke-token": &authstate.RevokeToken{Hash: hash("h"), Orphan: true},
+		"create-key": &keystate.CreateKey{Key: key, Version: v}, "rotate-key": &keystate.RotateKey{Version: v}, "delete-key": &keystate.DeleteKey{Mount: testMount, Name: "web"},
+		"reserve-encryptions": &keystate.ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: 4096},
+		"delete-key-later":    &keystate.DeleteKey{Mount: testMount, Name: "web", Grace: 604800000000000},
+		"destroy-key":         &DestroyKey{Mount: testMount, Name: "web", Early: true}, "undelete-key": &keystate.UndeleteKey{Mount: testMount, Name: "web"},
+		"trim-key":        &keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 3},
+		"create-hmac-key": &keystate.CreateKey{Key: keystate.Key{Mount: testMount, Name: "mac", Type: keystate.HMAC, KeySize: 64, Deleted: 11, DestroyAt: 12}, Version: v},
+		"create-token-limited": &authstate.CreateToken{Token: authstate.Token{Hash: hash("h"), Accessor: "acc", Policies: []string{"a"}, Created: 1, Period: 60, ExplicitMax: 600, Uses: 3,
 			Role: "ci", BoundCIDRs: []string{"10.0.0.0/8"}}},
-		"use-token":         &UseToken{Hash: hash("h")},
-		"delete-token-role": &DeleteTokenRole{Name: "ci"},
-		"put-token-role": &PutTokenRole{Role: stored.TokenRole{Name: "ci", Allowed: []string{"a"}, Disallowed: []string{"b"}, AllowedGlobs: []string{"c*"}, DisallowedGlobs: []string{"*d"},
+		"use-token":         &authstate.UseToken{Hash: hash("h")},
+		"delete-token-role": &authstate.DeleteTokenRole{Name: "ci"},
+		"put-token-role": &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "ci", Allowed: []string{"a"}, Disallowed: []string{"b"}, AllowedGlobs: []string{"c*"}, DisallowedGlobs: []string{"*d"},
 			Orphan: true, NotRenewable: true, NoDefault: true, PathSuffix: "x", TTL: 1, MaxTTL: 2, ExplicitMax: 3, Period: 4, Uses: 5, BoundCIDRs: []string{"::1/128"}}},
-		"put-token-role-based": &PutTokenRole{Role: stored.TokenRole{Name: "ci"}, Basis: Basis{hash("b")}},
-		"renew-token-based":    &RenewToken{Hash: hash("h"), Expire: 9, Role: "web", Basis: Basis{hash("b")}},
-		"put-quota":            &PutQuota{stored.Quota{Name: "q", Path: "transit/*", Per: stored.QuotaPerToken, Rate: 2.5, Interval: 1000000000, Block: 5000000000}},
-		"delete-quota":         &DeleteQuota{Name: "q"},
-		"rotate-term":          &RotateTerm{Term: 2},
-		"rotate-migrated-term": &RotateTerm{Term: 2, Seal: 3},
-		"migrate-seal":         &MigrateSeal{Revision: 2, Term: 3},
-		"config-rotation":      &ConfigRotation{Rotation: stored.Rotation{Disabled: true, Interval: 1, Commands: 2}},
-		"create-issuer":        &CreateIssuer{goldenIssuer(), key, v},
-		"config-issuer":        &ConfigIssuer{Name: "acme", JWKSURI: ptr("https://a/j"), MaxAge: ptr(int64(60)), Leeway: ptr(int64(30)), Lead: ptr(int64(120)), Period: ptr(int64(7200)), DeletionAllowed: ptr(true)},
-		"delete-issuer":        &DeleteIssuer{Name: "acme", Grace: 604800000000000},
-		"undelete-issuer":      &UndeleteIssuer{Name: "acme"},
-		"put-profile":          &PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "access", Definition: []byte("{}"), MaxTTL: 3600, MaxNBF: 60, Created: 1, Updated: 2}},
-		"delete-profile":       &DeleteProfile{Issuer: "acme", Name: "access"},
-		"rotate-issuer":        &RotateIssuer{Issuer: "acme", Version: v},
-		"activate-issuer":      &ActivateIssuer{Issuer: "acme", Number: 2},
-		"cancel-rotation":      &CancelRotation{Issuer: "acme"},
-		"unpublish-version":    &UnpublishVersion{Issuer: "acme", Number: 1},
-		"revoke-issued":        &RevokeIssued{Issuer: "acme", UUID: "u", Entries: []Revocation{{ID: hash("h")[:16], Exp: 1790000600}, {ID: bytesOf(issued.ID(hash("i")[:16]).WithKind(issued.KindSubject)), CutOff: true, Before: 1790000000}, {ID: bytesOf(issued.ID(hash("j")[:16]).WithKind(issued.KindApplication)), CutOff: true}}},
-		"spend-issued":         &SpendIssued{Issuer: "acme", UUID: "u", ID: hash("h")[16:], Exp: 1790000600},
-		"compromise-version":   &CompromiseVersion{Issuer: "acme", Number: 1, Next: &v},
-		"create-key-of-states": &CreateKey{stored.Key{Mount: testMount, Name: "web", Type: stored.Ed25519, Issuer: "acme", Signer: 3}, stored.KeyVersion{Mount: testMount, Name: "web", Number: 4, Type: stored.Ed25519, State: stored.Pending, ActiveAt: 1, Activated: 2, Suspended: 3, Retired: 4, RemoveAt: 5, Compromised: 6, Destroyed: 7}},
-		"put-application": &PutApplication{Application: stored.Application{Name: "web", Owner: "o", Description: "d", Policies: []string{"a"}, Metadata: map[string]string{"k": "v", "a": "b"},
+		"put-token-role-based": &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "ci"}, Basis: stored.Basis{Sum: hash("b")}},
+		"renew-token-based":    &authstate.RenewToken{Hash: hash("h"), Expire: 9, Role: "web", Basis: stored.Basis{Sum: hash("b")}},
+		"put-quota":            &authstate.PutQuota{Quota: authstate.Quota{Name: "q", Path: "transit/*", Per: authstate.QuotaPerToken, Rate: 2.5, Interval: 1000000000, Block: 5000000000}},
+		"delete-quota":         &authstate.DeleteQuota{Name: "q"},
+		"rotate-term":          &clusterstate.RotateTerm{Term: 2},
+		"rotate-migrated-term": &clusterstate.RotateTerm{Term: 2, Seal: 3},
+		"migrate-seal":         &clusterstate.MigrateSeal{Revision: 2, Term: 3},
+		"config-rotation":      &clusterstate.ConfigRotation{Rotation: clusterstate.Rotation{Disabled: true, Interval: 1, Commands: 2}},
+		"create-issuer":        &issuerstate.CreateIssuer{Issuer: goldenIssuer(), Key: key, Version: v},
+		"config-issuer":        &issuerstate.ConfigIssuer{Name: "acme", JWKSURI: ptr("https://a/j"), MaxAge: ptr(int64(60)), Leeway: ptr(int64(30)), Lead: ptr(int64(120)), Period: ptr(int64(7200)), DeletionAllowed: ptr(true)},
+		"delete-issuer":        &issuerstate.DeleteIssuer{Name: "acme", Grace: 604800000000000},
+		"undelete-issuer":      &issuerstate.UndeleteIssuer{Name: "acme"},
+		"put-profile":          &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "access", Definition: []byte("{}"), MaxTTL: 3600, MaxNBF: 60, Created: 1, Updated: 2}},
+		"delete-profile":       &issuerstate.DeleteProfile{Issuer: "acme", Name: "access"},
+		"rotate-issuer":        &issuerstate.RotateIssuer{Issuer: "acme", Version: v},
+		"activate-issuer":      &issuerstate.ActivateIssuer{Issuer: "acme", Number: 2},
+		"cancel-rotation":      &issuerstate.CancelRotation{Issuer: "acme"},
+		"unpublish-version":    &issuerstate.UnpublishVersion{Issuer: "acme", Number: 1},
+		"revoke-issued":        &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{{ID: hash("h")[:16], Exp: 1790000600}, {ID: bytesOf(revocation.ID(hash("i")[:16]).WithKind(revocation.KindSubject)), CutOff: true, Before: 1790000000}, {ID: bytesOf(revocation.ID(hash("j")[:16]).WithKind(revocation.KindApplication)), CutOff: true}}},
+		"spend-issued":         &issuerstate.SpendIssued{Issuer: "acme", UUID: "u", ID: hash("h")[16:], Exp: 1790000600},
+		"compromise-version":   &issuerstate.CompromiseVersion{Issuer: "acme", Number: 1, Next: &v},
+		"create-key-of-states": &keystate.CreateKey{Key: keystate.Key{Mount: testMount, Name: "web", Type: keystate.Ed25519, Issuer: "acme", Signer: 3}, Version: keystate.KeyVersion{Mount: testMount, Name: "web", Number: 4, Type: keystate.Ed25519, State: keystate.Pending, ActiveAt: 1, Activated: 2, Suspended: 3, Retired: 4, RemoveAt: 5, Compromised: 6, Destroyed: 7}},
+		"put-application": &authstate.PutApplication{Application: authstate.Application{Name: "web", Owner: "o", Description: "d", Policies: []string{"a"}, Metadata: map[string]string{"k": "v", "a": "b"},
 			Created: 1, Updated: 2, Activated: 3, Blocked: 4, Reason: "r"}},
-		"set-application-state": &SetApplicationState{Name: "web", Blocked: true, Reason: "r"}, "delete-application": &DeleteApplication{Name: "web"},
+		"set-application-state": &authstate.SetApplicationState{Name: "web", Blocked: true, Reason: "r"}, "delete-application": &DeleteApplication{Name: "web"},
 		"delete-application-dated": &DeleteApplication{Name: "web", Dated: 1790000005},
-		"revoke-issued-dated":      &RevokeIssued{Issuer: "acme", UUID: "u", Entries: []Revocation{{ID: bytesOf(issued.ID(hash("j")[:16]).WithKind(issued.KindApplication)), CutOff: true}}, Dated: 1790000005},
-		"put-approle": &PutAppRole{Role: stored.AppRole{Name: "web", RoleID: "id", Application: "web", NoSecretID: true, SecretCIDRs: []string{"::1"}, SecretUses: 1, SecretTTL: 2, Policies: []string{"a"},
+		"revoke-issued-dated":      &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{{ID: bytesOf(revocation.ID(hash("j")[:16]).WithKind(revocation.KindApplication)), CutOff: true}}, Dated: 1790000005},
+		"put-approle": &authstate.PutAppRole{Role: authstate.AppRole{Name: "web", RoleID: "id", Application: "web", NoSecretID: true, SecretCIDRs: []string{"::1"}, SecretUses: 1, SecretTTL: 2, Policies: []string{"a"},
 			NoDefault: true, TTL: 3, MaxTTL: 4, ExplicitMax: 5, Period: 6, Uses: 7, TokenCIDRs: []string{"::2"}}},
-		"put-approle-typed":    &PutAppRole{Role: stored.AppRole{Name: "web", RoleID: "id", Policies: []string{"A"}, TokenType: "service"}},
-		"put-token-role-typed": &PutTokenRole{Role: stored.TokenRole{Name: "ci", TokenType: "service"}},
-		"delete-approle":       &DeleteAppRole{Name: "web"},
-		"create-secret-id": &CreateSecretID{SecretID: stored.SecretID{Role: "web", Hash: hash("s"), Accessor: "acc", Created: 1, Updated: 2, TTL: 3, Expire: 4, Uses: 5, Metadata: map[string]string{"k": "v"},
+		"put-approle-typed":    &authstate.PutAppRole{Role: authstate.AppRole{Name: "web", RoleID: "id", Policies: []string{"A"}, TokenType: "service"}},
+		"put-token-role-typed": &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "ci", TokenType: "service"}},
+		"delete-approle":       &authstate.DeleteAppRole{Name: "web"},
+		"create-secret-id": &authstate.CreateSecretID{SecretID: authstate.SecretID{Role: "web", Hash: hash("s"), Accessor: "acc", Created: 1, Updated: 2, TTL: 3, Expire: 4, Uses: 5, Metadata: map[string]string{"k": "v"},
 			CIDRs: []string{"::1"}, TokenCIDRs: []string{"::2"}}},
-		"delete-secret-id":     &DeleteSecretID{Role: "web", Hash: hash("s")},
-		"login-approle":        &LoginAppRole{Role: "web", RoleID: "id", Hash: hash("s"), Token: stored.Token{Hash: hash("h"), Accessor: "acc", Application: "web"}},
-		"login-batch":          &LoginBatch{Role: "web", RoleID: "id", Hash: hash("s"), Token: stored.Token{Hash: hash("h"), Accessor: "acc", Application: "web"}},
-		"stage-restore":        &StageRestore{ID: hash("r")[16:], Number: 1, Of: 2, Data: []byte("piece")},
+		"delete-secret-id":     &authstate.DeleteSecretID{Role: "web", Hash: hash("s")},
+		"login-approle":        &authstate.LoginAppRole{Role: "web", RoleID: "id", Hash: hash("s"), Token: authstate.Token{Hash: hash("h"), Accessor: "acc", Application: "web"}},
+		"login-batch":          &authstate.LoginBatch{Role: "web", RoleID: "id", Hash: hash("s"), Token: authstate.Token{Hash: hash("h"), Accessor: "acc", Application: "web"}},
+		"stage-restore":        &clusterstate.StageRestore{ID: hash("r")[16:], Number: 1, Of: 2, Data: []byte("piece")},
 		"commit-restore":       &CommitRestore{ID: hash("r")[16:], Sum: hash("s"), Caller: hash("h"), Force: true},
-		"abort-restore":        &AbortRestore{ID: hash("r")[16:]},
+		"abort-restore":        &clusterstate.AbortRestore{ID: hash("r")[16:]},
 		"enable-restored":      &EnableRestored{Mount: testMount, Name: "web"},
-		"use-secret-id":        &UseSecretID{Role: "web", RoleID: "id", Hash: hash("s")},
-		"set-version-state":    &SetVersionState{Mount: testMount, Name: "web", Issuer: "acme", Number: 3, State: stored.Suspended},
-		"activate-version":     &ActivateVersion{Mount: testMount, Name: "web", Number: 3},
-		"put-wrapping-key":     &PutWrappingKey{stored.KeyVersion{Mount: testMount, Name: WrappingName, Number: 1, Type: stored.RSA4096, State: stored.Active, KID: "kid", Public: []byte{1, 2}, Sealed: []byte{3, 4}, Created: 6}},
-		"import-key":           &CreateKey{stored.Key{Mount: testMount, Name: "web", Type: stored.HMAC, KeySize: 64, Imported: true, ImportRotation: true}, imported},
-		"import-version":       &RotateKey{Version: imported, KeySize: 64},
-		"import-issuer":        &RotateIssuer{Issuer: "acme", Version: imported, KeySize: 64},
-		"create-issuer-former": &CreateIssuer{goldenIssuer(), key, former},
-		"rotate-issuer-former": &RotateIssuer{Issuer: "acme", Version: former, KeySize: 64},
-		"config-key-lead":      &ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(60))},
-		"config-key":           &ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(1)), MinEncryption: ptr(uint32(2)), DeletionAllowed: ptr(true), AutoRotate: ptr(int64(3600))},
-		"config-mount":         &ConfigMount{UUID: testMount, Grace: stored.NoGrace},
-		"reseal-keys":          &ResealKeys{Keys: []stored.Resealed{{Mount: testMount, Name: "web", Number: 1, Old: []byte("sum"), New: []byte("sealed")}}},
+		"use-secret-id":        &authstate.UseSecretID{Role: "web", RoleID: "id", Hash: hash("s")},
+		"set-version-state":    &SetVersionState{Mount: testMount, Name: "web", Issuer: "acme", Number: 3, State: keystate.Suspended},
+		"activate-version":     &keystate.ActivateVersion{Mount: testMount, Name: "web", Number: 3},
+		"put-wrapping-key":     &keystate.PutWrappingKey{Version: keystate.KeyVersion{Mount: testMount, Name: keystate.WrappingName, Number: 1, Type: keystate.RSA4096, State: keystate.Active, KID: "kid", Public: []byte{1, 2}, Sealed: []byte{3, 4}, Created: 6}},
+		"import-key":           &keystate.CreateKey{Key: keystate.Key{Mount: testMount, Name: "web", Type: keystate.HMAC, KeySize: 64, Imported: true, ImportRotation: true}, Version: imported},
+		"import-version":       &keystate.RotateKey{Version: imported, KeySize: 64},
+		"import-issuer":        &issuerstate.RotateIssuer{Issuer: "acme", Version: imported, KeySize: 64},
+		"create-issuer-former": &issuerstate.CreateIssuer{Issuer: goldenIssuer(), Key: key, Version: former},
+		"rotate-issuer-former": &issuerstate.RotateIssuer{Issuer: "acme", Version: former, KeySize: 64},
+		"config-key-lead":      &keystate.ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(60))},
+		"config-key":           &keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(1)), MinEncryption: ptr(uint32(2)), DeletionAllowed: ptr(true), AutoRotate: ptr(int64(3600))},
+		"config-mount":         &ConfigMount{UUID: testMount, Grace: mounts.NoGrace},
+		"reseal-keys":          &keystate.ResealKeys{Keys: []keystate.Resealed{{Mount: testMount, Name: "web", Number: 1, Old: []byte("sum"), New: []byte("sealed")}}},
 
-		"put-client": &PutClient{acme, stored.Client{Issuer: "acme", Name: "shop", GrantTypes: []string{stored.RefreshToken}, Profiles: []string{"access"},
-			RedirectURIs: []string{"https://shop.example/cb"}, AuthMethod: stored.SecretBasic, AppRole: "web", Created: 1, Updated: 2, EndedBefore: 3}},
+		"put-client": &PutClient{acme, grant.Client{Issuer: "acme", Name: "shop", GrantTypes: []string{grant.RefreshToken}, Profiles: []string{"access"},
+			RedirectURIs: []string{"https://shop.example/cb"}, AuthMethod: grant.SecretBasic, AppRole: "web", Created: 1, Updated: 2, EndedBefore: 3}},
 		"delete-client": &DeleteClient{acme, "shop"},
 		"add-consent":   &AddConsent{acme, grant.Consent{Terms: terms, Family: hash("f")[24:], Code: true, Refresh: true}},
 		"replace-grant": &ReplaceGrant{acme, terms},
-		"restore-key":   &RestoreKey{Backup: keyBackup("web", 2, 3), Force: true},
-		"amend-version": &AmendVersion{Mount: testMount, Name: "web", Number: 2, Public: []byte{1, 2}, Sealed: []byte{3, 4}, Certificates: [][]byte{{5}, {6}}},
+		"restore-key":   &keystate.RestoreKey{Backup: keyBackup("web", 2, 3), Force: true},
+		"amend-version": &keystate.AmendVersion{Mount: testMount, Name: "web", Number: 2, Public: []byte{1, 2}, Sealed: []byte{3, 4}, Certificates: [][]byte{{5}, {6}}},
 		"put-wrapped":   &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
 		"take-wrapped":  &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},
 		"put-wrapped-maker":    &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Maker: hash("m"), Path: "p", Created: 1, TTL: 2, Sealed: []byte{3}}},
 		"revoke-wrapped-owner": &RevokeWrappedOwner{Owner: "o"},
-		"put-quota-items":      &PutQuota{stored.Quota{Name: "q", Per: stored.QuotaPerToken, Rate: 1, Interval: 1, Items: true}},
+		"put-quota-items":      &authstate.PutQuota{Quota: authstate.Quota{Name: "q", Per: authstate.QuotaPerToken, Rate: 1, Interval: 1, Items: true}},
 		"turn-refresh":         &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Refresh: true}},
-		"create-issuer-login":  &CreateIssuer{withLogin, key, v},
-		"config-issuer-login":  &ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
-		"revoke-issued-family": &RevokeIssued{Issuer: "acme", UUID: "u", Entries: []Revocation{
-			{ID: bytesOf(issued.ID(hash("i")[:16]).WithKind(issued.KindSubject)), CutOff: true, Grant: hash("g")[16:], Family: hash("f")[24:]}}},
+		"create-issuer-login":  &issuerstate.CreateIssuer{Issuer: withLogin, Key: key, Version: v},
+		"config-issuer-login":  &issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
+		"revoke-issued-family": &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{
+			{ID: bytesOf(revocation.ID(hash("i")[:16]).WithKind(revocation.KindSubject)), CutOff: true, Grant: hash("g")[16:], Family: hash("f")[24:]}}},
 	}
 }
 
-func goldenIssuer() stored.Issuer {
-	return stored.Issuer{
+func goldenIssuer() issuerstate.Issuer {
+	return issuerstate.Issuer{
 		Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "ES256", JWKSURI: "https://acme.example/j",
 		MaxAge: 300, Leeway: 30, Lead: 600, Period: 2592000, DeletionAllowed: true, Created: 1, Deleted: 2, Revision: 3,
-		Marks: stored.Marks{TTL: 1, NotBefore: 2, Leeway: 3, MaxAge: 4}, MaxAgeBefore: 5, MaxAgeUntil: 6,
+		Marks: keystate.Marks{TTL: 1, NotBefore: 2, Leeway: 3, MaxAge: 4}, MaxAgeBefore: 5, MaxAgeUntil: 6,
 	}
 }
 
@@ -149,8 +155,8 @@ func goldenIssuer() stored.Issuer {
 func TestGoldenIdempotentCommand(t *testing.T) {
 	t.Parallel()
 	golden(t, "once", &Numbered{
-		Epoch: 3, Seq: 300, At: 1790000000000000000, Proposal: []byte("0123456789abcdef"), Command: &Tick{},
-		Once: &stored.Once{Caller: "acc", Key: hash("key"), Request: hash("request")},
+		Epoch: 3, Seq: 300, At: 1790000000000000000, Proposal: []byte("0123456789abcdef"), Command: &clusterstate.Tick{},
+		Once: &dedup.Once{Caller: "acc", Key: hash("key"), Request: hash("request")},
 	})
 }
 

@@ -8,10 +8,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 const daySeconds = day / second
@@ -19,7 +20,7 @@ const daySeconds = day / second
 // granting is a machine with the issuer acme, which has the clients shop and blog.
 type granting struct {
 	*machine
-	acme *stored.Issuer
+	acme *issuerstate.Issuer
 }
 
 func newGranting(t testing.TB) *granting {
@@ -35,7 +36,7 @@ func newGranting(t testing.TB) *granting {
 // withGrants returns a machine in which every field of a client, a grant and a family is in use.
 func withGrants(t testing.TB) *granting {
 	g := newGranting(t)
-	g.ok(&ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")})
 	g.begin(annBlog)
 	g.ok(revoking(g.acme, g.ofClient("blog")))
 	g.after(1)
@@ -68,27 +69,27 @@ func (f family) hash() []byte {
 
 func (f family) ref() grant.Ref { return grant.Ref{Subject: f.user, Client: f.client} }
 
-func refOf(i *stored.Issuer) IssuerRef { return IssuerRef{i.Name, i.UUID} }
+func refOf(i *issuerstate.Issuer) IssuerRef { return IssuerRef{i.Name, i.UUID} }
 
-func putClient(i *stored.Issuer, name string) *PutClient {
-	return &PutClient{refOf(i), stored.Client{
-		Name: name, GrantTypes: []string{stored.AuthorizationCode, stored.RefreshToken}, Profiles: []string{"access"},
-		RedirectURIs: []string{"https://" + name + ".example/cb"}, AuthMethod: stored.NoSecret,
+func putClient(i *issuerstate.Issuer, name string) *PutClient {
+	return &PutClient{refOf(i), grant.Client{
+		Name: name, GrantTypes: []string{grant.AuthorizationCode, grant.RefreshToken}, Profiles: []string{"access"},
+		RedirectURIs: []string{"https://" + name + ".example/cb"}, AuthMethod: grant.NoSecret,
 	}}
 }
 
-func consent(i *stored.Issuer, f family) *AddConsent {
+func consent(i *issuerstate.Issuer, f family) *AddConsent {
 	terms := grant.Terms{Ref: f.ref(), Scope: "read", Rights: []byte(`{"role":"clerk"}`)}
 	return &AddConsent{refOf(i), grant.Consent{Terms: terms, Family: f.hash(), Refresh: true}}
 }
 
-func codeConsent(i *stored.Issuer, f family) *AddConsent {
+func codeConsent(i *issuerstate.Issuer, f family) *AddConsent {
 	c := consent(i, f)
 	c.Code = true
 	return c
 }
 
-func turn(i *stored.Issuer, f family, generation uint32) *TurnRefresh {
+func turn(i *issuerstate.Issuer, f family, generation uint32) *TurnRefresh {
 	return &TurnRefresh{refOf(i), grant.Turn{Ref: f.ref(), Family: f.hash(), Generation: generation, Refresh: true}}
 }
 
@@ -113,7 +114,7 @@ func (g *granting) presents(f family, generation uint32, want grant.Outcome) *gr
 // ended checks that a token is refused because its family has ended.
 func (g *granting) ended(f family, generation uint32) {
 	g.t.Helper()
-	g.ok(&Tick{}) // removes expired records, which refused would take for a trace
+	g.ok(&clusterstate.Tick{}) // removes expired records, which refused would take for a trace
 	g.refused(turn(g.acme, f, generation), stateerr.ErrFamilyEnded)
 }
 
@@ -131,23 +132,23 @@ func (g *granting) family(f family) *grant.Family {
 
 // revokedBefore returns the revoked-before time that verification finds for the family's access tokens.
 func (g *granting) revokedBefore(f family) int64 {
-	return g.s.RevocationStatus(g.key(g.acme), &issued.Claims{Subject: f.user, Application: f.client}).RevokedBefore
+	return g.s.RevocationStatus(g.key(g.acme), &revocation.Claims{Subject: f.user, Application: f.client}).RevokedBefore
 }
 
-func (g *granting) ofUser(user string) Revocation {
-	return Revocation{ID: bytesOf(g.key(g.acme).Subject(user)), CutOff: true}
+func (g *granting) ofUser(user string) issuerstate.Revocation {
+	return issuerstate.Revocation{ID: bytesOf(g.key(g.acme).Subject(user)), CutOff: true}
 }
 
-func (g *granting) ofClient(name string) Revocation {
-	return Revocation{ID: bytesOf(g.key(g.acme).Application(name)), CutOff: true}
+func (g *granting) ofClient(name string) issuerstate.Revocation {
+	return issuerstate.Revocation{ID: bytesOf(g.key(g.acme).Application(name)), CutOff: true}
 }
 
-func (g *granting) ofGrant(f family) Revocation {
+func (g *granting) ofGrant(f family) issuerstate.Revocation {
 	key := grant.KeyOf(g.key(g.acme), f.user, f.client)
-	return Revocation{ID: bytesOf(g.key(g.acme).Grant(f.user, f.client)), CutOff: true, Grant: key[:]}
+	return issuerstate.Revocation{ID: bytesOf(g.key(g.acme).Grant(f.user, f.client)), CutOff: true, Grant: key[:]}
 }
 
-func (g *granting) ofFamily(f family) Revocation {
+func (g *granting) ofFamily(f family) issuerstate.Revocation {
 	r := g.ofGrant(f)
 	r.Family = f.hash()
 	return r
@@ -163,7 +164,7 @@ func snapshotBytes(t testing.TB, s *State) []byte {
 }
 
 // randomGrantCommand returns a random command about the clients and grants of an issuer.
-func randomGrantCommand(rt *rapid.T, s *State, i *stored.Issuer) Command {
+func randomGrantCommand(rt *rapid.T, s *State, i *issuerstate.Issuer) Command {
 	g := &granting{&machine{s: s, now: s.Time}, i}
 	f := family{
 		user:   rapid.SampledFrom([]string{"ann", "bob"}).Draw(rt, "user"),
@@ -188,7 +189,7 @@ func randomGrantCommand(rt *rapid.T, s *State, i *stored.Issuer) Command {
 	case 7, 8:
 		one := g.ofGrant(f)
 		one.Family = known.Hash[:]
-		return revoking(i, rapid.SampledFrom([]Revocation{one, g.ofGrant(f), g.ofUser(f.user), g.ofClient(f.client)}).Draw(rt, "revocation"))
+		return revoking(i, rapid.SampledFrom([]issuerstate.Revocation{one, g.ofGrant(f), g.ofUser(f.user), g.ofClient(f.client)}).Draw(rt, "revocation"))
 	}
 	c := turn(i, f, known.Generation-min(known.Generation, rapid.SampledFrom([]uint32{0, 0, 1, 2}).Draw(rt, "behind")))
 	c.Family = known.Hash[:]

@@ -6,14 +6,15 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/report"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
 // merge restores a backup into the machine, and checks that a second restore would change nothing.
-func (g *granting) merge(backup *State) []report.Change {
+func (g *granting) merge(backup *State) []clusterstate.Change {
 	g.t.Helper()
-	g.ok(&Tick{})
+	g.ok(&clusterstate.Tick{})
 	merged, changes := Merge(g.s, backupOf(g.t, backup), hash("root"))
 	again, _ := Merge(merged, backup, hash("root"))
 	if !slices.Equal(snapshotBytes(g.t, merged), snapshotBytes(g.t, again)) {
@@ -38,7 +39,7 @@ func TestOldBackupRevivesNothingAndLogsNobodyOut(t *testing.T) {
 	g.ok(revoking(g.acme, g.ofGrant(eve)))
 	g.ok(&DeleteClient{refOf(g.acme), "blog"})
 	g.ok(&ReplaceGrant{refOf(g.acme), grant.Terms{Ref: bob.ref(), Scope: "less"}})
-	g.ok(&ConfigIssuer{Name: "acme", Authorization: ptr("https://login.example")})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://login.example")})
 	g.after(daySeconds)
 	g.begin(later)
 	narrowed := putClient(g.acme, "shop")
@@ -46,10 +47,10 @@ func TestOldBackupRevivesNothingAndLogsNobodyOut(t *testing.T) {
 	g.ok(narrowed)
 
 	changes := g.merge(backup)
-	if c := changeOf(changes, report.OfClients); !slices.Equal(c.Withheld.First, []string{"acme/blog", "acme/shop"}) || c.Restored.Count != 0 {
+	if c := changeOf(changes, "clients"); !slices.Equal(c.Withheld.First, []string{"acme/blog", "acme/shop"}) || c.Restored.Count != 0 {
 		t.Errorf("%+v", c)
 	}
-	if c := changeOf(changes, report.OfGrants); c.Withheld.Count != 2 || c.Withheld.First != nil || c.Changed.Count+c.Revoked.Count != 0 {
+	if c := changeOf(changes, "grants"); c.Withheld.Count != 2 || c.Withheld.First != nil || c.Changed.Count+c.Revoked.Count != 0 {
 		t.Errorf("%+v", c)
 	}
 	if all := g.s.Grants.Clients("acme"); len(all) != 1 || len(all[0].RedirectURIs) != 0 || g.grant(eve) != nil || g.s.Issuer("acme").AuthorizationEndpoint == "" {
@@ -70,7 +71,7 @@ func TestMergeRestoresTheAuthorizationEndpoint(t *testing.T) {
 	t.Parallel()
 	g := withGrants(t)
 	backup := g.s
-	g.ok(&ConfigIssuer{Name: "acme", Authorization: ptr("https://wrong.example")})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://wrong.example")})
 	g.merge(backup)
 	if got := g.s.Issuer("acme").AuthorizationEndpoint; got != "https://acme.example/login" {
 		t.Error(got)
@@ -95,7 +96,7 @@ func TestMergeOfLostGrantWrites(t *testing.T) {
 		g.after(daySeconds)
 		g.presents(ann, 1, grant.Next)
 		g.presents(annPhone, 1, grant.Next)
-		if c := changeOf(g.merge(lost.s), report.OfGrants); c.Revoked.Count != 1 || c.Changed.Count < 2 {
+		if c := changeOf(g.merge(lost.s), "grants"); c.Revoked.Count != 1 || c.Changed.Count < 2 {
 			t.Errorf("gap %d: %+v", gap, c)
 		}
 		g.ended(ann, 2)
@@ -118,7 +119,7 @@ func TestLostIssuerComesBackWithClientsButNoGrants(t *testing.T) {
 	lost.ok(putClient(lost.acme, "shop"))
 	lost.begin(ann)
 	g.acme = lost.acme
-	if c := changeOf(g.merge(lost.s), report.OfClients); !slices.Equal(c.Restored.First, []string{"other/shop"}) {
+	if c := changeOf(g.merge(lost.s), "clients"); !slices.Equal(c.Restored.First, []string{"other/shop"}) {
 		t.Errorf("%+v", c)
 	}
 	g.ended(ann, 1)

@@ -10,7 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -24,7 +27,7 @@ func TestTakingAway(t *testing.T) {
 	other.ok(putClient(other.acme, "shop"))
 	other.begin(ann)
 	for name, c := range map[string]struct {
-		entry                   Revocation
+		entry                   issuerstate.Revocation
 		ended, revoked, removed []family // lose their refresh tokens, their access tokens, their grant
 	}{
 		"user and client": {base.ofGrant(ann), all[:2], all[:2], all[:2]},
@@ -70,7 +73,7 @@ func TestEarlierRevokedBeforeTimeSparesLaterLogins(t *testing.T) {
 	base.after(10)
 	base.begin(annPhone)
 	base.presents(ann, 1, grant.Next)
-	for _, r := range []Revocation{base.ofUser("ann"), base.ofClient("shop")} {
+	for _, r := range []issuerstate.Revocation{base.ofUser("ann"), base.ofClient("shop")} {
 		g := base.fork()
 		r.Before = g.now / second
 		g.ok(revoking(g.acme, r))
@@ -87,7 +90,7 @@ func TestClientsAndTheirGrantsGoTogether(t *testing.T) {
 	g.begin(ann, annBlog, bob)
 	created, revision := g.now, g.s.Issuer("acme").Revision
 	g.after(5)
-	if i := g.ok(putClient(g.acme, "shop")).(*stored.Issuer); i.Revision != revision+1 {
+	if i := g.ok(putClient(g.acme, "shop")).(*issuerstate.Issuer); i.Revision != revision+1 {
 		t.Errorf("revision %d after %d", i.Revision, revision)
 	}
 	if c := g.s.Grants.Client("acme", "shop"); c.Created != created || c.Updated != g.now || g.family(ann) == nil {
@@ -103,7 +106,7 @@ func TestClientsAndTheirGrantsGoTogether(t *testing.T) {
 	other := &granting{g.machine, g.issue("acme2", "u-acme2")}
 	other.ok(putClient(other.acme, "shop"))
 	other.begin(ann)
-	g.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
 	g.destroyIssuer("acme")
 	if clients, grants := g.s.Grants.Counts(); clients != 1 || grants != 1 || other.family(ann) == nil {
 		t.Errorf("%d clients and %d grants after one of two issuers was destroyed", clients, grants)
@@ -114,7 +117,9 @@ func TestGrantCommandsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	g := newGranting(t)
 	g.begin(ann)
-	replace := func(i *stored.Issuer, f family) Command { return &ReplaceGrant{refOf(i), grant.Terms{Ref: f.ref()}} }
+	replace := func(i *issuerstate.Issuer, f family) Command {
+		return &ReplaceGrant{refOf(i), grant.Terms{Ref: f.ref()}}
+	}
 	unknown := family{"ann", "unknown", "laptop"}
 	g.refused(putClient(g.acme, "unknown"), stateerr.ErrApplicationMissing)
 	for _, c := range []Command{consent(g.acme, unknown), turn(g.acme, unknown, 1), replace(g.acme, unknown)} {
@@ -130,25 +135,25 @@ func TestGrantCommandsThatAreRefused(t *testing.T) {
 	large.Scope = large.Scope[1:]
 	g.ok(large)
 
-	g.ok(&SetApplicationState{Name: "shop", Blocked: true, Reason: "r"})
+	g.ok(&authstate.SetApplicationState{Name: "shop", Blocked: true, Reason: "r"})
 	g.refused(consent(g.acme, bob), stateerr.ErrApplicationBlocked)
 	g.refused(turn(g.acme, ann, 1), stateerr.ErrApplicationBlocked)
-	g.ok(&SetApplicationState{Name: "shop"})
+	g.ok(&authstate.SetApplicationState{Name: "shop"})
 	g.presents(ann, 1, grant.Next)
 
-	all := func(i *stored.Issuer) []Command {
+	all := func(i *issuerstate.Issuer) []Command {
 		return []Command{putClient(i, "shop"), consent(i, bob), turn(i, ann, 2), replace(i, ann), &DeleteClient{refOf(i), "shop"}}
 	}
-	for _, c := range append(all(&stored.Issuer{Name: "acme", UUID: "earlier"}), all(&stored.Issuer{Name: "none"})...) {
+	for _, c := range append(all(&issuerstate.Issuer{Name: "acme", UUID: "earlier"}), all(&issuerstate.Issuer{Name: "none"})...) {
 		g.refused(c, stateerr.ErrIssuerMissing)
 	}
-	g.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
-	g.ok(&DeleteIssuer{Name: "acme", Grace: day})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
+	g.ok(&issuerstate.DeleteIssuer{Name: "acme", Grace: day})
 	for _, c := range all(g.acme)[:4] {
 		g.refused(c, stateerr.ErrIssuerDeleted)
 	}
 	g.ok(&DeleteClient{refOf(g.acme), "blog"}) // or its application could not be deleted
-	g.ok(&UndeleteIssuer{Name: "acme"})
+	g.ok(&issuerstate.UndeleteIssuer{Name: "acme"})
 	g.presents(ann, 2, grant.Next)
 }
 
@@ -157,7 +162,7 @@ func TestMalformedGrantCommandsDoNotDecode(t *testing.T) {
 	g := newGranting(t)
 	acme, long := refOf(g.acme), strings.Repeat("x", 4097)
 	entry := func(id, key, family []byte, before bool) Command {
-		return revoking(g.acme, Revocation{ID: id, CutOff: before, Grant: key, Family: family})
+		return revoking(g.acme, issuerstate.Revocation{ID: id, CutOff: before, Grant: key, Family: family})
 	}
 	r := g.ofFamily(ann)
 	for name, c := range map[string]Command{
@@ -188,21 +193,21 @@ func TestMalformedGrantCommandsDoNotDecode(t *testing.T) {
 func TestFieldsOfLevel5ReachNoMemberOfLevel4(t *testing.T) {
 	t.Parallel()
 	g := newGranting(t)
-	basis := BasedOn(g.acme)
+	basis := stored.BasedOn(g.acme)
 	for _, c := range []Command{
-		&CreateIssuer{Issuer: stored.Issuer{AuthorizationEndpoint: "https://login.example"}},
-		&ConfigIssuer{Authorization: ptr(""), Basis: basis},
+		&issuerstate.CreateIssuer{Issuer: issuerstate.Issuer{AuthorizationEndpoint: "https://login.example"}},
+		&issuerstate.ConfigIssuer{Authorization: ptr(""), Basis: basis},
 		revoking(g.acme, g.ofUser("ann"), g.ofGrant(ann)),
 		revoking(g.acme, g.ofFamily(ann)),
 	} {
 		for level := range Level + 1 {
-			if got := At(c, level); LevelOf(got) != GrantLevel || level >= 4 && !reflect.DeepEqual(got, c) {
+			if got := At(c, level); LevelOf(got) != stored.GrantLevel || level >= 4 && !reflect.DeepEqual(got, c) {
 				t.Errorf("at level %d, %+v needs level %d", level, got, LevelOf(got))
 			}
 		}
 	}
-	for _, c := range []Command{createIssuer("acme", 1), &ConfigIssuer{Lead: ptr(int64(60)), Basis: basis}, revoking(g.acme, g.ofUser("ann"), g.ofClient("shop"))} {
-		for level := range GrantLevel {
+	for _, c := range []Command{createIssuer("acme", 1), &issuerstate.ConfigIssuer{Lead: ptr(int64(60)), Basis: basis}, revoking(g.acme, g.ofUser("ann"), g.ofClient("shop"))} {
+		for level := range stored.GrantLevel {
 			if got := At(c, level); LevelOf(got) > level || level >= 2 && got != c {
 				t.Errorf("at level %d, %+v needs level %d", level, got, LevelOf(got))
 			}
@@ -211,7 +216,7 @@ func TestFieldsOfLevel5ReachNoMemberOfLevel4(t *testing.T) {
 	if formatAt(4) != 5 || formatAt(5) != 6 {
 		t.Errorf("formats %d and %d", formatAt(4), formatAt(5))
 	}
-	if err := mayMerge(&State{Membership: stored.Membership{Level: 4}}, &State{Membership: stored.Membership{Level: 5}}, true); err != stateerr.ErrNewerBackup {
+	if err := mayMerge(&State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 4}}}, &State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 5}}}, true); err != stateerr.ErrNewerBackup {
 		t.Errorf("a backup of level 5: %v", err)
 	}
 }
@@ -234,7 +239,7 @@ func TestASnapshotOfFormat6Opens(t *testing.T) {
 	}
 	const begun = 1_790_000_001
 	g := &granting{&machine{t: t, s: s, index: s.Index, seq: s.Seq, now: s.Time}, s.Issuer("acme")}
-	if c := s.Grants.Client("acme", "blog"); c.EndedBefore != begun || !c.Public() || !c.May(stored.RefreshToken) || c.RedirectURIs[0] != "https://blog.example/cb" {
+	if c := s.Grants.Client("acme", "blog"); c.EndedBefore != begun || !c.Public() || !c.May(grant.RefreshToken) || c.RedirectURIs[0] != "https://blog.example/cb" {
 		t.Errorf("%+v", c)
 	}
 	want := grant.Family{Hash: grant.FamilyHash(ann.hash()), Generation: 3, Twice: true, Shared: 1, Begun: begun, Turned: begun + 1, Until: begun + grant.FamilyLifetime}

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -176,7 +178,7 @@ func TestGrantGoes90DaysAfterItsLastFamily(t *testing.T) {
 		left int
 	}{{bob, 90, 1}, {ann, 30 + 90, 0}} {
 		g.now = start + c.days*day - second
-		g.ok(&Tick{})
+		g.ok(&clusterstate.Tick{})
 		due := g.s.NextExpiry()
 		if got := g.grant(c.f); got == nil || len(got.Families) != 0 || due <= g.now || due > g.now+day+second {
 			t.Fatalf("%v has %+v, which goes at %d", c.f, got, due)
@@ -184,7 +186,7 @@ func TestGrantGoes90DaysAfterItsLastFamily(t *testing.T) {
 		if g.now = due; g.grant(c.f) != nil {
 			t.Errorf("%v: a grant that is due is still found", c.f)
 		}
-		g.ok(&Tick{})
+		g.ok(&clusterstate.Tick{})
 		if _, n := g.s.Grants.Counts(); n != c.left {
 			t.Errorf("%d grants, want %d", n, c.left)
 		}
@@ -253,7 +255,7 @@ func TestGrantProposalSentTwice(t *testing.T) {
 	if g.family(ann) != nil || g.revokedBefore(ann) != revoked {
 		t.Error("a duplicate had an effect")
 	}
-	g.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true)})
 	g.destroyIssuer("acme")
 	if r := send("0", true, login); r.Outcome != grant.Ended {
 		t.Errorf("without the issuer: %+v", r)
@@ -278,7 +280,7 @@ func TestNothingIsIssuedInARevokedSecond(t *testing.T) {
 	}
 	g.presents(ann, 2, grant.Next)
 
-	for _, r := range []Revocation{g.ofGrant(ann), g.ofUser("ann"), g.ofClient("shop")} {
+	for _, r := range []issuerstate.Revocation{g.ofGrant(ann), g.ofUser("ann"), g.ofClient("shop")} {
 		g, again := earlier.fork(), family{"ann", "shop", "again"}
 		g.ok(revoking(g.acme, r))
 		g.refused(consent(g.acme, again), stateerr.ErrStale)

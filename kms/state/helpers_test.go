@@ -9,6 +9,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -72,10 +76,10 @@ func hash(s string) []byte { return append(make([]byte, 32-len(s)), s...) }
 
 func genesis() *Genesis {
 	return &Genesis{
-		Cluster: stored.Cluster{ID: "c0000000-0000-4000-8000-000000000001", Name: "test", Created: 1, TokenKey: secret(1), AuditKey: secret(2)},
-		Mount:   stored.Mount{UUID: testMount, Path: "transit/", Type: "transit"},
-		Default: stored.Policy{Name: "default", Text: "# none"},
-		Root:    stored.Token{Hash: hash("root"), Accessor: "acc-root", Policies: []string{"root"}},
+		Cluster: clusterstate.Cluster{ID: "c0000000-0000-4000-8000-000000000001", Name: "test", Created: 1, TokenKey: secret(1), AuditKey: secret(2)},
+		Mount:   mounts.Mount{UUID: testMount, Path: "transit/", Type: "transit"},
+		Default: authstate.Policy{Name: "default", Text: "# none"},
+		Root:    authstate.Token{Hash: hash("root"), Accessor: "acc-root", Policies: []string{"root"}},
 	}
 }
 
@@ -138,24 +142,24 @@ func (m *machine) refused(c Command, want error) {
 	}
 	after := *m.s
 	after.Index, after.Seq, after.Time, after.TermUses = was.Index, m.seq-1, was.Time, was.TermUses
-	after.Trees.Dedup.Proposals = was.Trees.Dedup.Proposals // a refused command does record its outcome here, so leave that out of the comparison
+	after.Dedup.Proposals = was.Dedup.Proposals // a refused command does record its outcome here, so leave that out of the comparison
 	if got, _ := after.Digest(); got != before {
 		m.t.Fatalf("%T: a refused command left a trace", c)
 	}
 }
 
-func version(name string, n uint32) stored.KeyVersion {
-	return stored.KeyVersion{Mount: testMount, Name: name, Number: n, Type: stored.ECDSAP256, State: stored.Active, KID: fmt.Sprint(name, n), Sealed: []byte("sealed")}
+func version(name string, n uint32) keystate.KeyVersion {
+	return keystate.KeyVersion{Mount: testMount, Name: name, Number: n, Type: keystate.ECDSAP256, State: keystate.Active, KID: fmt.Sprint(name, n), Sealed: []byte("sealed")}
 }
 
-func createKey(name string, n uint32) *CreateKey {
-	return &CreateKey{Key: stored.Key{Mount: testMount, Name: name, Type: stored.ECDSAP256}, Version: version(name, n)}
+func createKey(name string, n uint32) *keystate.CreateKey {
+	return &keystate.CreateKey{Key: keystate.Key{Mount: testMount, Name: name, Type: keystate.ECDSAP256}, Version: version(name, n)}
 }
 
 func ptr[T any](v T) *T { return &v }
 
-func token(name, parent string, expire int64) *CreateToken {
-	c := &CreateToken{Token: stored.Token{Hash: hash(name), Accessor: "acc-" + name, Policies: []string{"default"}, Expire: expire, TTL: 1}}
+func token(name, parent string, expire int64) *authstate.CreateToken {
+	c := &authstate.CreateToken{Token: authstate.Token{Hash: hash(name), Accessor: "acc-" + name, Policies: []string{"default"}, Expire: expire, TTL: 1}}
 	if parent != "" {
 		c.Token.Parent = hash(parent)
 	}
@@ -172,46 +176,46 @@ func randomCommand(rt *rapid.T, s *State) Command {
 		if k := s.Key(testMount, name); k != nil {
 			latest = k.Latest
 		}
-		return &RotateKey{Version: version(name, latest+1)}
+		return &keystate.RotateKey{Version: version(name, latest+1)}
 	case 2:
-		return &ConfigKey{Mount: testMount, Name: name, DeletionAllowed: ptr(rapid.Bool().Draw(rt, "allowed"))}
+		return &keystate.ConfigKey{Mount: testMount, Name: name, DeletionAllowed: ptr(rapid.Bool().Draw(rt, "allowed"))}
 	case 3:
-		return &DeleteKey{Mount: testMount, Name: name}
+		return &keystate.DeleteKey{Mount: testMount, Name: name}
 	case 4:
 		return token(name, rapid.SampledFrom([]string{"", "root", "a", "b"}).Draw(rt, "parent"), rapid.Int64Range(0, 900).Draw(rt, "expire"))
 	case 5:
-		return &RevokeToken{Hash: hash(name), Orphan: rapid.Bool().Draw(rt, "orphan")}
+		return &authstate.RevokeToken{Hash: hash(name), Orphan: rapid.Bool().Draw(rt, "orphan")}
 	case 6:
-		return &RenewToken{Hash: hash(name), Expire: rapid.Int64Range(1, 2000).Draw(rt, "expire")}
+		return &authstate.RenewToken{Hash: hash(name), Expire: rapid.Int64Range(1, 2000).Draw(rt, "expire")}
 	case 7:
-		return &PutPolicy{stored.Policy{Name: name, Text: "t"}}
+		return &authstate.PutPolicy{Policy: authstate.Policy{Name: name, Text: "t"}}
 	case 8:
-		return &ReserveEncryptions{Mount: testMount, Name: name, Number: 1, Count: 5}
+		return &keystate.ReserveEncryptions{Mount: testMount, Name: name, Number: 1, Count: 5}
 	case 9:
-		return &DeleteKey{Mount: testMount, Name: name, Grace: rapid.Int64Range(0, 100).Draw(rt, "grace")}
+		return &keystate.DeleteKey{Mount: testMount, Name: name, Grace: rapid.Int64Range(0, 100).Draw(rt, "grace")}
 	case 10:
-		return &UndeleteKey{Mount: testMount, Name: name}
+		return &keystate.UndeleteKey{Mount: testMount, Name: name}
 	case 11:
 		return &DestroyKey{Mount: testMount, Name: name, Early: rapid.Bool().Draw(rt, "early")}
 	case 12:
-		return &ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2))}
+		return &keystate.ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2))}
 	case 13:
-		return &TrimKey{Mount: testMount, Name: name, MinAvailable: rapid.Uint32Range(0, 3).Draw(rt, "min")}
+		return &keystate.TrimKey{Mount: testMount, Name: name, MinAvailable: rapid.Uint32Range(0, 3).Draw(rt, "min")}
 	case 14:
-		return &UseToken{Hash: hash(name)}
+		return &authstate.UseToken{Hash: hash(name)}
 	case 15:
-		return &PutTokenRole{Role: stored.TokenRole{Name: name, Allowed: []string{"p"}}}
+		return &authstate.PutTokenRole{Role: authstate.TokenRole{Name: name, Allowed: []string{"p"}}}
 	case 16:
-		return &PutQuota{stored.Quota{Name: name, Per: stored.QuotaPerSource, Rate: 1.5, Interval: 1e9}}
+		return &authstate.PutQuota{Quota: authstate.Quota{Name: name, Per: authstate.QuotaPerSource, Rate: 1.5, Interval: 1e9}}
 	case 17:
 		if rapid.Bool().Draw(rt, "migrate") {
-			return &MigrateSeal{Revision: s.SealRevision + rapid.Uint64Range(0, 2).Draw(rt, "revision"), Term: s.Term}
+			return &clusterstate.MigrateSeal{Revision: s.SealRevision + rapid.Uint64Range(0, 2).Draw(rt, "revision"), Term: s.Term}
 		}
-		return &RotateTerm{Term: s.Term + rapid.Uint64Range(0, 2).Draw(rt, "term"), Seal: s.SealRevision}
+		return &clusterstate.RotateTerm{Term: s.Term + rapid.Uint64Range(0, 2).Draw(rt, "term"), Seal: s.SealRevision}
 	case 18, 19, 20, 21, 22, 23, 24, 25, 26:
 		return randomCredentials(rt, name)
 	case 43, 44, 45, 46, 47, 48:
-		if i := s.Issuer(name); i != nil && s.Membership.Level >= GrantLevel {
+		if i := s.Issuer(name); i != nil && s.Membership.Level >= stored.GrantLevel {
 			return randomGrantCommand(rt, s, i)
 		}
 	case 27, 28:
@@ -222,7 +226,7 @@ func randomCommand(rt *rapid.T, s *State) Command {
 	if c := randomIssuerCommand(rt, s, name); c != nil {
 		return c
 	}
-	return &Tick{}
+	return &clusterstate.Tick{}
 }
 
 func (m *machine) after(seconds int64) { m.now += seconds * second }

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-func wrappingVersion(public byte) stored.KeyVersion {
-	return stored.KeyVersion{Mount: testMount, Name: WrappingName, Number: 1, Type: stored.RSA4096, KID: fmt.Sprint("w", public), Public: []byte{public}, Sealed: []byte{public}}
+func wrappingVersion(public byte) keystate.KeyVersion {
+	return keystate.KeyVersion{Mount: testMount, Name: keystate.WrappingName, Number: 1, Type: keystate.RSA4096, KID: fmt.Sprint("w", public), Public: []byte{public}, Sealed: []byte{public}}
 }
 
 // A second PutWrappingKey does not replace the wrapping key. It returns the existing one.
@@ -20,23 +21,23 @@ func TestTheFirstWrappingKeyStays(t *testing.T) {
 	if m.s.WrappingKey(testMount) != nil {
 		t.Fatal("a wrapping key that nobody asked for")
 	}
-	first := m.ok(&PutWrappingKey{wrappingVersion(1)}).(*stored.KeyVersion)
-	second := m.ok(&PutWrappingKey{wrappingVersion(2)}).(*stored.KeyVersion)
-	if first != second || first.KID != "w1" || m.s.WrappingKey(testMount) != first || first.State != stored.Active || first.Created != m.s.Time {
+	first := m.ok(&keystate.PutWrappingKey{Version: wrappingVersion(1)}).(*keystate.KeyVersion)
+	second := m.ok(&keystate.PutWrappingKey{Version: wrappingVersion(2)}).(*keystate.KeyVersion)
+	if first != second || first.KID != "w1" || m.s.WrappingKey(testMount) != first || first.State != keystate.Active || first.Created != m.s.Time {
 		t.Errorf("%+v and %+v", first, second)
 	}
 	elsewhere := wrappingVersion(3)
 	elsewhere.Mount = "elsewhere"
-	m.refused(&PutWrappingKey{elsewhere}, stateerr.ErrMountMissing)
-	for desc, spoil := range map[string]func(v *stored.KeyVersion){
-		"another name":   func(v *stored.KeyVersion) { v.Name = "web" },
-		"another number": func(v *stored.KeyVersion) { v.Number = 2 },
-		"another type":   func(v *stored.KeyVersion) { v.Type = stored.RSA2048 },
-		"no halves":      func(v *stored.KeyVersion) { v.Sealed = nil },
+	m.refused(&keystate.PutWrappingKey{Version: elsewhere}, stateerr.ErrMountMissing)
+	for desc, spoil := range map[string]func(v *keystate.KeyVersion){
+		"another name":   func(v *keystate.KeyVersion) { v.Name = "web" },
+		"another number": func(v *keystate.KeyVersion) { v.Number = 2 },
+		"another type":   func(v *keystate.KeyVersion) { v.Type = keystate.RSA2048 },
+		"no halves":      func(v *keystate.KeyVersion) { v.Sealed = nil },
 	} {
 		v := wrappingVersion(4)
 		spoil(&v)
-		b, err := Encode(&Numbered{Epoch: 9, Seq: 9, Command: &PutWrappingKey{v}})
+		b, err := Encode(&Numbered{Epoch: 9, Seq: 9, Command: &keystate.PutWrappingKey{Version: v}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,22 +62,22 @@ func TestVersionsOfAnImportedKey(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ allow bool }{{false}, {true}} {
 		m := newMachine(t)
-		v := stored.KeyVersion{Mount: testMount, Name: "web", Number: 1, Type: stored.HMAC, State: stored.Active, KID: "1", Sealed: []byte{1}, Imported: true}
-		m.ok(&CreateKey{stored.Key{Mount: testMount, Name: "web", Type: stored.HMAC, KeySize: 32, Imported: true, ImportRotation: c.allow}, v})
+		v := keystate.KeyVersion{Mount: testMount, Name: "web", Number: 1, Type: keystate.HMAC, State: keystate.Active, KID: "1", Sealed: []byte{1}, Imported: true}
+		m.ok(&keystate.CreateKey{Key: keystate.Key{Mount: testMount, Name: "web", Type: keystate.HMAC, KeySize: 32, Imported: true, ImportRotation: c.allow}, Version: v})
 		v.Number, v.KID = 2, "2"
-		if k := m.ok(&RotateKey{Version: v, KeySize: 64}).(*stored.Key); k.Latest != 2 || k.KeySize != 64 || !k.Imported {
+		if k := m.ok(&keystate.RotateKey{Version: v, KeySize: 64}).(*keystate.Key); k.Latest != 2 || k.KeySize != 64 || !k.Imported {
 			t.Errorf("%+v", k)
 		}
 		v.Number, v.KID, v.Imported = 3, "3", false
 		if !c.allow {
-			m.refused(&RotateKey{Version: v}, stateerr.ErrImportedKey)
+			m.refused(&keystate.RotateKey{Version: v}, stateerr.ErrImportedKey)
 			continue
 		}
-		if k := m.ok(&RotateKey{Version: v}).(*stored.Key); k.Latest != 3 || k.KeySize != 64 || k.Imported {
+		if k := m.ok(&keystate.RotateKey{Version: v}).(*keystate.Key); k.Latest != 3 || k.KeySize != 64 || k.Imported {
 			t.Errorf("%+v", k)
 		}
 		v.Number, v.KID, v.Imported = 4, "4", true
-		m.refused(&RotateKey{Version: v, KeySize: 32}, stateerr.ErrNotImported)
+		m.refused(&keystate.RotateKey{Version: v, KeySize: 32}, stateerr.ErrNotImported)
 	}
 }
 
@@ -84,37 +85,37 @@ func TestVersionsOfAnImportedKey(t *testing.T) {
 func TestIssuerKIDIsNeverReused(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	made := func(number uint32, kid string) (stored.Issuer, stored.Key, stored.KeyVersion) {
-		return stored.Issuer{Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "EdDSA", MaxAge: 1, Lead: 2, DeletionAllowed: true},
-			stored.Key{Mount: testMount, Name: "acme", Type: stored.Ed25519, Issuer: "acme", Imported: true},
-			stored.KeyVersion{Mount: testMount, Name: "acme", Number: number, Type: stored.Ed25519, KID: kid, Public: []byte(kid), Sealed: []byte{1}, Imported: true}
+	made := func(number uint32, kid string) (issuerstate.Issuer, keystate.Key, keystate.KeyVersion) {
+		return issuerstate.Issuer{Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "EdDSA", MaxAge: 1, Lead: 2, DeletionAllowed: true},
+			keystate.Key{Mount: testMount, Name: "acme", Type: keystate.Ed25519, Issuer: "acme", Imported: true},
+			keystate.KeyVersion{Mount: testMount, Name: "acme", Number: number, Type: keystate.Ed25519, KID: kid, Public: []byte(kid), Sealed: []byte{1}, Imported: true}
 	}
 	i, k, v := made(1, "old")
-	m.ok(&CreateIssuer{i, k, v})
-	rotate := func(number uint32, kid string, imported bool) *RotateIssuer {
+	m.ok(&issuerstate.CreateIssuer{Issuer: i, Key: k, Version: v})
+	rotate := func(number uint32, kid string, imported bool) *issuerstate.RotateIssuer {
 		_, _, v := made(number, kid)
 		v.Imported = imported
-		return &RotateIssuer{Issuer: "acme", Version: v}
+		return &issuerstate.RotateIssuer{Issuer: "acme", Version: v}
 	}
 	m.refused(rotate(2, "old", true), stateerr.ErrKIDTaken)
 	m.ok(rotate(2, "next", true))
-	m.ok(&CancelRotation{Issuer: "acme"})
+	m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	m.refused(rotate(3, "next", true), stateerr.ErrKIDTaken)
 	m.ok(rotate(3, "made", false))
 	if k := m.s.Key(testMount, "acme"); k.Imported {
 		t.Error("a version that was made here counts as imported")
 	}
-	m.ok(&DeleteIssuer{Name: "acme"})
+	m.ok(&issuerstate.DeleteIssuer{Name: "acme"})
 	m.ok(&DestroyKey{Mount: testMount, Name: "acme"})
 	for _, kid := range []string{"old", "next", "made"} {
 		i, k, v := made(4, kid)
-		m.refused(&CreateIssuer{i, k, v}, stateerr.ErrKIDTaken)
+		m.refused(&issuerstate.CreateIssuer{Issuer: i, Key: k, Version: v}, stateerr.ErrKIDTaken)
 		if !m.s.KIDTaken(testMount, "acme", kid) {
 			t.Errorf("%s is free", kid)
 		}
 	}
 	i, k, v = made(4, "fresh")
-	m.ok(&CreateIssuer{i, k, v})
+	m.ok(&issuerstate.CreateIssuer{Issuer: i, Key: k, Version: v})
 	if m.s.KIDTaken(testMount, "acme", "other") || !m.s.KIDTaken(testMount, "acme", "fresh") {
 		t.Error("KIDTaken disagrees with Apply")
 	}

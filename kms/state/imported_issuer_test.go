@@ -3,31 +3,33 @@ package state
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // importIssuer creates an issuer with an imported key. ttl is the lifetime in seconds of the tokens
 // that the key signed before the import, or 0 if unknown.
-func (m *machine) importIssuer(name, url, kid string, ttl int64) *stored.Issuer {
+func (m *machine) importIssuer(name, url, kid string, ttl int64) *issuerstate.Issuer {
 	m.t.Helper()
 	v := version(name, m.s.FirstVersion(testMount, name))
 	v.KID, v.Imported, v.FormerTTL = kid, true, ttl
-	return m.ok(m.issuerWith(url, v)).(*stored.Issuer)
+	return m.ok(m.issuerWith(url, v)).(*issuerstate.Issuer)
 }
 
-func (m *machine) issuerWith(url string, v stored.KeyVersion) *CreateIssuer {
-	return &CreateIssuer{
-		stored.Issuer{Name: v.Name, UUID: "u-" + v.Name + v.KID, Mount: testMount, URL: url, Alg: "ES256", MaxAge: 10, Leeway: 5, Lead: 20, DeletionAllowed: true},
-		stored.Key{Mount: testMount, Name: v.Name, Type: stored.ECDSAP256, Issuer: v.Name, Imported: v.Imported, ImportRotation: true}, v,
+func (m *machine) issuerWith(url string, v keystate.KeyVersion) *issuerstate.CreateIssuer {
+	return &issuerstate.CreateIssuer{
+		Issuer: issuerstate.Issuer{Name: v.Name, UUID: "u-" + v.Name + v.KID, Mount: testMount, URL: url, Alg: "ES256", MaxAge: 10, Leeway: 5, Lead: 20, DeletionAllowed: true},
+		Key:    keystate.Key{Mount: testMount, Name: v.Name, Type: keystate.ECDSAP256, Issuer: v.Name, Imported: v.Imported, ImportRotation: true}, Version: v,
 	}
 }
 
 // destroyIssuer deletes an issuer and destroys it.
 func (m *machine) destroyIssuer(name string) {
 	m.t.Helper()
-	m.ok(&DeleteIssuer{Name: name})
+	m.ok(&issuerstate.DeleteIssuer{Name: name})
 	m.ok(&DestroyKey{Mount: testMount, Name: name})
 }
 
@@ -36,7 +38,7 @@ func TestFormerTTLIsOmittedDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	v := version("acme", 1)
 	v.FormerTTL = 60
-	for _, c := range []Command{&CreateIssuer{Version: v}, &RotateIssuer{Version: v}} {
+	for _, c := range []Command{&issuerstate.CreateIssuer{Version: v}, &issuerstate.RotateIssuer{Version: v}} {
 		if LevelOf(c) != 2 || At(c, 2) != c || LevelOf(At(c, 1)) != 0 || LevelOf(c) != 2 {
 			t.Errorf("%T needs level %d, and %d without the field", c, LevelOf(c), LevelOf(At(c, 1)))
 		}
@@ -55,16 +57,16 @@ func TestRevocationsOutlivePreImportTokens(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := raised(t)
 			i := m.importIssuer("legacy", "https://legacy.example", "old", c.ttl)
-			m.ok(&PutProfile{Profile: stored.Profile{Issuer: "legacy", Name: "access", Definition: []byte("{}"), MaxTTL: 3600}})
+			m.ok(&issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "legacy", Name: "access", Definition: []byte("{}"), MaxTTL: 3600}})
 			until := m.now + c.lives
 			hold := func(desc string) {
 				t.Helper()
-				for about, e := range map[string]Revocation{
+				for about, e := range map[string]issuerstate.Revocation{
 					"jti":         {ID: bytesOf(m.key(i).Token(desc))},
 					"subject":     {ID: bytesOf(m.key(i).Subject(desc)), CutOff: true},
 					"application": {ID: bytesOf(m.key(i).Application(desc)), CutOff: true},
 				} {
-					if kept := m.ok(revoking(i, e)).([]Kept); kept[0].Until < until {
+					if kept := m.ok(revoking(i, e)).([]issuerstate.Kept); kept[0].Until < until {
 						t.Errorf("%s: %s revoked, and active again %d s before the tokens end", desc, about, (until-kept[0].Until)/second)
 					}
 				}
@@ -73,7 +75,7 @@ func TestRevocationsOutlivePreImportTokens(t *testing.T) {
 			m.rotated("legacy")
 			hold("while the next one is pending")
 			m.after(20)
-			m.ok(&ActivateIssuer{Issuer: "legacy", Number: 2})
+			m.ok(&issuerstate.ActivateIssuer{Issuer: "legacy", Number: 2})
 			hold("after it retired")
 		})
 	}
@@ -87,14 +89,14 @@ func TestImportedVersionIsKeptForPreImportTokens(t *testing.T) {
 		m.importIssuer("legacy", "https://legacy.example", "old", c.ttl)
 		m.rotated("legacy")
 		m.after(20)
-		m.ok(&ActivateIssuer{Issuer: "legacy", Number: 2})
+		m.ok(&issuerstate.ActivateIssuer{Issuer: "legacy", Number: 2})
 		old := m.s.Version(testMount, "legacy", 1)
 		if left := old.RemoveAt - m.now; left < c.lives || c.ttl != 0 && left > c.lives+60*second {
 			t.Errorf("tokens live for %d s, and their key is removed after %d s", c.ttl, left/second)
 		}
 		m.rotated("legacy")
 		m.after(20)
-		m.ok(&ActivateIssuer{Issuer: "legacy", Number: 3})
+		m.ok(&issuerstate.ActivateIssuer{Issuer: "legacy", Number: 3})
 		if made := m.s.Version(testMount, "legacy", 2); made.RemoveAt-m.now > 60*second {
 			t.Errorf("a version that was made here is removed after %d s", (made.RemoveAt-m.now)/second)
 		}
@@ -108,7 +110,7 @@ func TestAnIssuerThatIsRenamedKeepsItsRevocations(t *testing.T) {
 	m := raised(t)
 	one := m.importIssuer("one", "https://a.example", "old", 3600)
 	token, subject := m.key(one).Token("jti"), m.key(one).Subject("user:1")
-	m.ok(revoking(one, Revocation{ID: token[:]}, Revocation{ID: subject[:], CutOff: true}))
+	m.ok(revoking(one, issuerstate.Revocation{ID: token[:]}, issuerstate.Revocation{ID: subject[:], CutOff: true}))
 	m.destroyIssuer("one")
 	two := m.importIssuer("two", "https://a.example", "old", 3600)
 	if revoked, _ := m.s.Issued(m.key(two).Token("jti")); !revoked {
@@ -129,16 +131,16 @@ func TestCompromisedKIDCannotBeReimported(t *testing.T) {
 	m := raised(t)
 	m.importIssuer("one", "https://a.example", "old", 3600)
 	m.rotated("one")
-	m.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "one", Number: 1})
 	m.destroyIssuer("one")
 	v := version("two", 1)
 	v.KID, v.Imported = "old", true
 	m.after(40 * 365 * 24 * 3600)
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	m.refused(m.issuerWith("https://a.example", v), stateerr.ErrKIDBarred)
 	m.importIssuer("two", "https://a.example", "new", 0)
 	v.Number = 2
-	m.refused(&RotateIssuer{Issuer: "two", Version: v}, stateerr.ErrKIDBarred)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "two", Version: v}, stateerr.ErrKIDBarred)
 	v.Name, v.Number = "three", 1
 	m.ok(m.issuerWith("https://b.example", v)) // a kid is banned per issuer URL, so an issuer with another URL may use it
 }
@@ -148,23 +150,23 @@ func TestCompromisedKIDCannotBeReimported(t *testing.T) {
 func TestCompromisedKeyCannotBeReimported(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
-	imported := func(name, kid, public string, number uint32) stored.KeyVersion {
+	imported := func(name, kid, public string, number uint32) keystate.KeyVersion {
 		v := version(name, number)
 		v.KID, v.Imported, v.Public = kid, true, []byte(public)
 		return v
 	}
 	m.ok(m.issuerWith("https://a.example", imported("one", "old", "leaked", 1)))
 	m.rotated("one")
-	m.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "one", Number: 1})
 	m.destroyIssuer("one")
 	m.after(40 * 365 * 24 * 3600)
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	m.refused(m.issuerWith("https://a.example", imported("two", "new", "leaked", 1)), stateerr.ErrKeyCompromised)
 	m.refused(m.issuerWith("https://b.example", imported("two", "old", "leaked", 1)), stateerr.ErrKeyCompromised)
 	m.ok(m.issuerWith("https://a.example", imported("two", "new", "another", 1)))
-	m.refused(&RotateIssuer{Issuer: "two", Version: imported("two", "newer", "leaked", 2)}, stateerr.ErrKeyCompromised)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "two", Version: imported("two", "newer", "leaked", 2)}, stateerr.ErrKeyCompromised)
 
-	create := func(name, public string) *CreateKey {
+	create := func(name, public string) *keystate.CreateKey {
 		c := createKey(name, 1)
 		c.Version = imported(name, name, public, 1)
 		c.Key.Imported = true
@@ -172,23 +174,23 @@ func TestCompromisedKeyCannotBeReimported(t *testing.T) {
 	}
 	m.refused(create("web", "leaked"), stateerr.ErrKeyCompromised)
 	m.ok(create("web", "bad"))
-	m.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Compromised})
+	m.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: keystate.Compromised})
 	m.refused(create("web2", "bad"), stateerr.ErrKeyCompromised)
-	m.refused(&RotateKey{Version: imported("web", "web", "bad", 2)}, stateerr.ErrKeyCompromised)
-	m.refused(&RotateIssuer{Issuer: "two", Version: imported("two", "newer", "bad", 2)}, stateerr.ErrKeyCompromised)
-	m.ok(&RotateKey{Version: imported("web", "web", "good", 2)})
+	m.refused(&keystate.RotateKey{Version: imported("web", "web", "bad", 2)}, stateerr.ErrKeyCompromised)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "two", Version: imported("two", "newer", "bad", 2)}, stateerr.ErrKeyCompromised)
+	m.ok(&keystate.RotateKey{Version: imported("web", "web", "good", 2)})
 }
 
 // A key that was marked compromised below feature level 2 is banned from import once the cluster
 // upgrades. Restoring a backup from before the upgrade bans it too.
 func TestKeyCompromisedBeforeUpgradeCannotBeReimported(t *testing.T) {
 	t.Parallel()
-	imported := func(name, kid, public string, number uint32) stored.KeyVersion {
+	imported := func(name, kid, public string, number uint32) keystate.KeyVersion {
 		v := version(name, number)
 		v.KID, v.Imported, v.Public = kid, true, []byte(public)
 		return v
 	}
-	create := func(name, public string) *CreateKey {
+	create := func(name, public string) *keystate.CreateKey {
 		c := createKey(name, 1)
 		c.Version, c.Key.Imported = imported(name, name, public, 1), true
 		return c
@@ -197,10 +199,10 @@ func TestKeyCompromisedBeforeUpgradeCannotBeReimported(t *testing.T) {
 	newer := *old
 	old.ok(old.issuerWith("https://a.example", imported("one", "old", "leaked", 1)))
 	old.rotated("one")
-	old.ok(&CompromiseVersion{Issuer: "one", Number: 1})
+	old.ok(&issuerstate.CompromiseVersion{Issuer: "one", Number: 1})
 	old.ok(create("web", "bad"))
-	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Compromised})
-	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: stored.Destroyed})
+	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: keystate.Compromised})
+	old.ok(&SetVersionState{Mount: testMount, Name: "web", Number: 1, State: keystate.Destroyed})
 	old.ok(create("fine", "good"))
 
 	upgraded := *old
@@ -227,7 +229,7 @@ func TestKIDsStayReservedAfterTransitKeyReusesName(t *testing.T) {
 	create := createKey("legacy", 2)
 	create.Key.DeletionAllowed = true
 	m.ok(create)
-	m.ok(&DeleteKey{Mount: testMount, Name: "legacy"})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "legacy"})
 	v := version("legacy", 3)
 	v.KID, v.Imported = "old", true
 	m.refused(m.issuerWith("https://b.example", v), stateerr.ErrKIDTaken)
@@ -238,7 +240,7 @@ func TestFarFutureExpiryDoesNotOverflowRevocation(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	i := m.importIssuer("legacy", "https://legacy.example", "old", 0)
-	kept := m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Token("jti")), Exp: MaxCutOff})).([]Kept)
+	kept := m.ok(revoking(i, issuerstate.Revocation{ID: bytesOf(m.key(i).Token("jti")), Exp: issuerstate.MaxCutOff})).([]issuerstate.Kept)
 	if next := m.s.NextExpiry(); next <= m.now || kept[0].Until != next || m.s.KeptUntil(m.key(i).Token("jti")) != next {
 		t.Errorf("kept until %d, and the next end is at %d", kept[0].Until, next)
 	}
@@ -251,10 +253,10 @@ func TestTombstonesKeepRevocationsOfMissingIssuer(t *testing.T) {
 	m := raised(t)
 	backup := m.s
 	one := m.importIssuer("one", "https://a.example", "old", 3600)
-	m.ok(revoking(one, Revocation{ID: bytesOf(m.key(one).Token("jti"))}))
+	m.ok(revoking(one, issuerstate.Revocation{ID: bytesOf(m.key(one).Token("jti"))}))
 	m.importIssuer("bad", "https://b.example", "leaked", 3600)
 	m.rotated("bad")
-	m.ok(&CompromiseVersion{Issuer: "bad", Number: 1})
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "bad", Number: 1})
 	m.s, _ = disasterRestore(t, backup, m.s)
 	m.index, m.now = m.s.Index, m.s.Time
 	again := m.importIssuer("again", "https://a.example", "old", 3600)
@@ -278,7 +280,7 @@ func TestLegacyIssuerKIDIsBannedUntilTokensExpire(t *testing.T) {
 	v.KID, v.Imported = "old", true
 	m.refused(m.issuerWith("https://a.example", v), stateerr.ErrKIDBarred)
 	m.after(11 * 366 * 24 * 3600)
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
 	m.ok(m.issuerWith("https://a.example", v))
 }
 
@@ -290,22 +292,22 @@ func TestImportExtendsRevokedBeforeEntries(t *testing.T) {
 	m := upgraded(t)
 	i := m.issue("acme", "u-acme")
 	m.ok(application("web"))
-	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
+	m.ok(revoking(i, issuerstate.Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
 	m.ok(&DeleteApplication{Name: "web"})
-	c := &RotateIssuer{Issuer: "acme", Version: version("acme", 2)}
+	c := &issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)}
 	c.Version.Imported, c.Version.FormerTTL = true, 720*3600
 	m.ok(c)
 	m.now += 700 * 3600 * 1e9
-	m.ok(&Tick{})
-	m.ok(&Tick{})
-	for desc, claims := range map[string]issued.Claims{"subject": {Subject: "user:1"}, "application": {Application: "web"}} {
+	m.ok(&clusterstate.Tick{})
+	m.ok(&clusterstate.Tick{})
+	for desc, claims := range map[string]revocation.Claims{"subject": {Subject: "user:1"}, "application": {Application: "web"}} {
 		if m.s.RevocationStatus(m.key(i), &claims).RevokedBefore == 0 {
 			t.Errorf("the cut-off of the %s is forgotten", desc)
 		}
 	}
 	m.now += 21 * 3600 * 1e9
-	m.ok(&Tick{})
-	m.ok(&Tick{})
+	m.ok(&clusterstate.Tick{})
+	m.ok(&clusterstate.Tick{})
 	if n := m.s.CountIssued().All(); n != 0 {
 		t.Errorf("%d entries stay for ever", n)
 	}

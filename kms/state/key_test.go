@@ -4,20 +4,20 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func deletable(m *machine, name string) {
 	m.ok(createKey(name, 1))
-	m.ok(&ConfigKey{Mount: testMount, Name: name, DeletionAllowed: ptr(true)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: name, DeletionAllowed: ptr(true)})
 }
 
 func TestKeySoftDeleteAndUndelete(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	deletable(m, "web")
-	m.ok(&DeleteKey{Mount: testMount, Name: "web", Grace: 100})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web", Grace: 100})
 	k := m.s.Key(testMount, "web")
 	if k.Deleted != m.now || k.DestroyAt != m.now+100 || m.s.NextDestroy() != k {
 		t.Fatalf("%+v", k)
@@ -25,22 +25,22 @@ func TestKeySoftDeleteAndUndelete(t *testing.T) {
 	if len(m.s.KeyNames(testMount)) != 0 || len(m.s.DeletedKeys(testMount)) != 1 {
 		t.Fatal("a deleted key is listed as one in use, or not as deleted")
 	}
-	m.refused(&DeleteKey{Mount: testMount, Name: "web", Grace: 1}, stateerr.ErrKeyDeleted)
-	m.refused(&RotateKey{Version: version("web", 2)}, stateerr.ErrKeyDeleted)
-	m.refused(&ConfigKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyDeleted)
-	m.refused(&TrimKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyDeleted)
-	m.refused(&ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: 1}, stateerr.ErrKeyDeleted)
+	m.refused(&keystate.DeleteKey{Mount: testMount, Name: "web", Grace: 1}, stateerr.ErrKeyDeleted)
+	m.refused(&keystate.RotateKey{Version: version("web", 2)}, stateerr.ErrKeyDeleted)
+	m.refused(&keystate.ConfigKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyDeleted)
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyDeleted)
+	m.refused(&keystate.ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: 1}, stateerr.ErrKeyDeleted)
 	m.refused(createKey("web", 1), stateerr.ErrKeyDeleted)
 	m.refused(&DestroyKey{Mount: testMount, Name: "web"}, stateerr.ErrGraceNotOver)
-	m.ok(&UndeleteKey{Mount: testMount, Name: "web"})
+	m.ok(&keystate.UndeleteKey{Mount: testMount, Name: "web"})
 	if m.s.NextDestroy() != nil || m.s.Key(testMount, "web").Deleted != 0 {
 		t.Fatal("an undeleted key is still going to be destroyed")
 	}
-	m.refused(&UndeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyNotDeleted)
+	m.refused(&keystate.UndeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyNotDeleted)
 	m.refused(&DestroyKey{Mount: testMount, Name: "web", Early: true}, stateerr.ErrKeyNotDeleted)
-	m.refused(&UndeleteKey{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
+	m.refused(&keystate.UndeleteKey{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
 	m.refused(&DestroyKey{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 }
 
 func TestDestroyErasesAndLeavesATombstone(t *testing.T) {
@@ -48,8 +48,8 @@ func TestDestroyErasesAndLeavesATombstone(t *testing.T) {
 	m := newMachine(t)
 	deletable(m, "web")
 	deletable(m, "webb") // "webb" starts with "web", but must not be affected when "web" is deleted
-	m.ok(&RotateKey{Version: version("web", 2)})
-	m.ok(&DeleteKey{Mount: testMount, Name: "web", Grace: 100})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web", Grace: 100})
 	m.now += 99
 	m.refused(&DestroyKey{Mount: testMount, Name: "web"}, stateerr.ErrGraceNotOver)
 	m.now++
@@ -66,12 +66,12 @@ func TestDestroyErasesAndLeavesATombstone(t *testing.T) {
 	if m.s.NextDestroy() != nil {
 		t.Fatal("the index still has it")
 	}
-	m.ok(&DeleteKey{Mount: testMount, Name: "webb", Grace: 100})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "webb", Grace: 100})
 	m.ok(&DestroyKey{Mount: testMount, Name: "webb", Early: true})
 	if m.s.Key(testMount, "webb") != nil {
 		t.Fatal("an early destruction did nothing")
 	}
-	if d, _ := m.do(&DeleteKey{Mount: testMount, Name: "web", Grace: -1}); d != nil {
+	if d, _ := m.do(&keystate.DeleteKey{Mount: testMount, Name: "web", Grace: -1}); d != nil {
 		t.Fatal("no key, no result")
 	}
 }
@@ -82,7 +82,7 @@ func TestDestroyedBytesAreInNoSnapshot(t *testing.T) {
 	c := createKey("web", 1)
 	c.Version.Sealed = []byte("these sealed bytes must go")
 	m.ok(c)
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true)})
 	holds := func() bool {
 		var buf bytes.Buffer
 		if err := m.s.Write(&buf); err != nil {
@@ -90,7 +90,7 @@ func TestDestroyedBytesAreInNoSnapshot(t *testing.T) {
 		}
 		return bytes.Contains(buf.Bytes(), c.Version.Sealed)
 	}
-	m.ok(&DeleteKey{Mount: testMount, Name: "web", Grace: 1})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web", Grace: 1})
 	if !holds() {
 		t.Fatal("nothing could be undeleted")
 	}
@@ -106,15 +106,15 @@ func TestTrim(t *testing.T) {
 	m := newMachine(t)
 	m.ok(createKey("web", 1))
 	for n := uint32(2); n <= 5; n++ {
-		m.ok(&RotateKey{Version: version("web", n)})
+		m.ok(&keystate.RotateKey{Version: version("web", n)})
 	}
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))})
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))})
 	// Trimming is refused while min_encryption_version is still 0.
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinEncryption: ptr(uint32(4))})
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 4}, stateerr.ErrBadTrim)
-	if k := m.ok(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}).(*stored.Key); k.MinAvailable != 3 {
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}, stateerr.ErrBadTrim)
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", MinEncryption: ptr(uint32(4))})
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 4}, stateerr.ErrBadTrim)
+	if k := m.ok(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 3}).(*keystate.Key); k.MinAvailable != 3 {
 		t.Fatalf("%+v", k)
 	}
 	for n := uint32(1); n <= 5; n++ {
@@ -122,8 +122,8 @@ func TestTrim(t *testing.T) {
 			t.Errorf("version %d is there: %t", n, there)
 		}
 	}
-	m.refused(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 2}, stateerr.ErrBadTrim)
-	m.refused(&TrimKey{Mount: testMount, Name: "none", MinAvailable: 2}, stateerr.ErrKeyMissing)
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 2}, stateerr.ErrBadTrim)
+	m.refused(&keystate.TrimKey{Mount: testMount, Name: "none", MinAvailable: 2}, stateerr.ErrKeyMissing)
 }
 
 func TestKeyLifecycle(t *testing.T) {
@@ -132,45 +132,45 @@ func TestKeyLifecycle(t *testing.T) {
 	m.ok(createKey("web", 1))
 	m.refused(createKey("web", 1), stateerr.ErrKeyExists)
 	m.refused(createKey("later", 2), stateerr.ErrVersionConflict)
-	m.ok(&RotateKey{Version: version("web", 2)})
-	m.refused(&RotateKey{Version: version("web", 2)}, stateerr.ErrVersionConflict)
-	m.refused(&RotateKey{Version: version("web", 4)}, stateerr.ErrVersionConflict)
-	m.refused(&RotateKey{Version: version("none", 1)}, stateerr.ErrKeyMissing)
-	m.refused(&DeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrDeletionNotAllowed)
-	m.refused(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))}, stateerr.ErrBadMinimum)
-	m.refused(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(1))}, stateerr.ErrBadMinimum)
-	m.refused(&ConfigKey{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true), MinDecryption: ptr(uint32(2))})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
+	m.refused(&keystate.RotateKey{Version: version("web", 2)}, stateerr.ErrVersionConflict)
+	m.refused(&keystate.RotateKey{Version: version("web", 4)}, stateerr.ErrVersionConflict)
+	m.refused(&keystate.RotateKey{Version: version("none", 1)}, stateerr.ErrKeyMissing)
+	m.refused(&keystate.DeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrDeletionNotAllowed)
+	m.refused(&keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3))}, stateerr.ErrBadMinimum)
+	m.refused(&keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(1))}, stateerr.ErrBadMinimum)
+	m.refused(&keystate.ConfigKey{Mount: testMount, Name: "none"}, stateerr.ErrKeyMissing)
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", DeletionAllowed: ptr(true), MinDecryption: ptr(uint32(2))})
 	if k := m.s.Key(testMount, "web"); k.Latest != 2 || k.MinDecryption != 2 || !k.DeletionAllowed {
 		t.Fatalf("key after config: %+v", k)
 	}
 	m.ok(createKey("web2", 1)) // "web2" must survive the deletion of "web", despite the shared prefix
-	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web"})
 	if m.s.Key(testMount, "web") != nil || m.s.Version(testMount, "web", 1) != nil || m.s.Version(testMount, "web", 2) != nil {
 		t.Fatal("a deleted key is still there")
 	}
 	if m.s.Version(testMount, "web2", 1) == nil {
 		t.Fatal("deleting web took web2 along")
 	}
-	m.refused(&DeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyMissing)
+	m.refused(&keystate.DeleteKey{Mount: testMount, Name: "web"}, stateerr.ErrKeyMissing)
 	m.refused(createKey("web", 1), stateerr.ErrVersionConflict) // the deleted key had versions 1 and 2, and a new key with its name must not reuse them
 	if n := m.s.FirstVersion(testMount, "web"); n != 3 {
 		t.Fatalf("first version after the tombstone: %d, want 3", n)
 	}
 	m.ok(createKey("web", 3))
-	m.refused(&CreateKey{Key: stored.Key{Mount: "other", Name: "x", Type: stored.ECDSAP256}, Version: stored.KeyVersion{Mount: "other", Name: "x", Number: 1, Type: stored.ECDSAP256}}, stateerr.ErrMountMissing)
+	m.refused(&keystate.CreateKey{Key: keystate.Key{Mount: "other", Name: "x", Type: keystate.ECDSAP256}, Version: keystate.KeyVersion{Mount: "other", Name: "x", Number: 1, Type: keystate.ECDSAP256}}, stateerr.ErrMountMissing)
 }
 
 func TestEncryptionsAreReservedUpToLimit(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	reserve := func(n uint64) *ReserveEncryptions {
-		return &ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: n}
+	reserve := func(n uint64) *keystate.ReserveEncryptions {
+		return &keystate.ReserveEncryptions{Mount: testMount, Name: "web", Number: 1, Count: n}
 	}
 	m.refused(reserve(1), stateerr.ErrKeyMissing)
 	m.ok(createKey("web", 1))
 	m.refused(reserve(0), stateerr.ErrEncryptionsSpent)
-	if v := m.ok(reserve(stored.MaxEncryptions - 1)).(*stored.KeyVersion); v.Encryptions != stored.MaxEncryptions-1 {
+	if v := m.ok(reserve(keystate.MaxEncryptions - 1)).(*keystate.KeyVersion); v.Encryptions != keystate.MaxEncryptions-1 {
 		t.Fatalf("booked %d", v.Encryptions)
 	}
 	m.refused(reserve(2), stateerr.ErrEncryptionsSpent)

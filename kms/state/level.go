@@ -20,10 +20,6 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //	   lost keys; shares of wrapped responses; rate limits that count items
 const Level uint64 = 7
 
-// VaultLevel is the feature level that introduced mounts and the remaining features of Vault's
-// transit engine.
-const VaultLevel = stored.VaultLevel
-
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1
 
@@ -31,7 +27,7 @@ const CallerLevel uint64 = 1
 // recognize the command or one of its fields, and would stop instead of applying it.
 func LevelOf(c Command) uint64 {
 	if c, ok := c.(downgrader); ok {
-		return max(kinds[KindOf(c)].level, c.minLevel())
+		return max(kinds[KindOf(c)].level, c.MinLevel())
 	}
 	return kinds[KindOf(c)].level
 }
@@ -41,25 +37,20 @@ func LevelOf(c Command) uint64 {
 // At.
 type downgrader interface {
 	Command
-	// minLevel returns the feature level of the newest field that is set, or 0.
-	minLevel() uint64
-	// downgrade returns the command without the fields newer than level. It does not modify the
+	// MinLevel returns the feature level of the newest field that is set, or 0.
+	MinLevel() uint64
+	// Downgrade returns the command without the fields newer than level. It does not modify the
 	// receiver.
-	downgrade(level uint64) Command
+	Downgrade(level uint64) Command
 }
 
 // At returns c without the optional fields that were introduced after the given feature level.
 func At(c Command, level uint64) Command {
-	if c, ok := c.(downgrader); ok && c.minLevel() > level {
-		return c.downgrade(level)
+	if c, ok := c.(downgrader); ok && c.MinLevel() > level {
+		return c.Downgrade(level)
 	}
 	return c
 }
-
-// atLevel reports whether the cluster has reached a feature level. Any change to a command's effect
-// must be gated on a level, so that all members reach the same state, including when they replay
-// the log.
-func (tx *txn) atLevel(level uint64) bool { return tx.next.Membership.Level >= level }
 
 // formatLevel returns the feature level that introduced a snapshot format.
 func formatLevel(format int) uint64 {
@@ -71,9 +62,9 @@ func formatLevel(format int) uint64 {
 	case format == 5:
 		return 2
 	case format == 6:
-		return GrantLevel
+		return stored.GrantLevel
 	case format == 7:
-		return VaultLevel
+		return stored.VaultLevel
 	}
 	return Level // a newer format can only have been introduced by this build
 }
@@ -83,18 +74,10 @@ func formatAt(level uint64) int {
 	switch {
 	case level < 2:
 		return 4
-	case level < GrantLevel:
+	case level < stored.GrantLevel:
 		return 5
-	case level < VaultLevel:
+	case level < stored.VaultLevel:
 		return 6
 	}
 	return snapshotFormat
-}
-
-// levelIf returns level if set is true, and 0 otherwise.
-func levelIf(set bool, level uint64) uint64 {
-	if set {
-		return level
-	}
-	return 0
 }

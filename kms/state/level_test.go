@@ -6,6 +6,10 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -22,7 +26,7 @@ func TestFeatureLevelOnlyRises(t *testing.T) {
 	m.refused(&SetClusterLevel{Level: 0, Version: 2}, stateerr.ErrLevelFalls)
 	// A membership change invalidates a SetClusterLevel built before it, because a new member might
 	// not support the feature level.
-	m.ok(&SetMembership{Version: 2})
+	m.ok(&clusterstate.SetMembership{Version: 2})
 	m.refused(&SetClusterLevel{Level: 2, Version: 2}, stateerr.ErrMembershipChanged)
 	if got := m.s.Membership; got.Level != 1 || got.Version != 2 {
 		t.Errorf("level %d, roster %d", got.Level, got.Version)
@@ -64,7 +68,7 @@ func TestEveryCommandHasALevel(t *testing.T) {
 			want = 5
 		}
 		if k > KindTurnRefresh {
-			want = VaultLevel
+			want = stored.VaultLevel
 		}
 		if k > KindDeleteMount {
 			want = 7
@@ -78,11 +82,11 @@ func TestEveryCommandHasALevel(t *testing.T) {
 func TestAutopilotConfigPersists(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	if got := m.s.AutopilotNow(); got != stored.DefaultAutopilot() {
+	if got := m.s.AutopilotNow(); got != clusterstate.DefaultAutopilot() {
 		t.Errorf("at first %+v", got)
 	}
-	want := stored.Autopilot{Cleanup: true, DeadAfter: 60e9, LastContact: 1e9, MaxTrailing: 7, MinQuorum: 3}
-	m.ok(&SetAutopilot{Config: want})
+	want := clusterstate.Autopilot{Cleanup: true, DeadAfter: 60e9, LastContact: 1e9, MaxTrailing: 7, MinQuorum: 3}
+	m.ok(&clusterstate.SetAutopilot{Config: want})
 	var buf bytes.Buffer
 	if err := m.s.Write(&buf); err != nil {
 		t.Fatal(err)
@@ -104,7 +108,7 @@ func TestSnapshotFormatFollowsFeatureLevel(t *testing.T) {
 			t.Errorf("at level %d snapshots have format %d, which not every member reads", level, format)
 		}
 	}
-	older, newer := &State{Membership: stored.Membership{Level: 1}}, &State{Membership: stored.Membership{Level: 2}}
+	older, newer := &State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 1}}}, &State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 2}}}
 	if err := MayRestore(older, newer, true); err != stateerr.ErrNewerBackup {
 		t.Errorf("a backup that older members cannot read: %v", err)
 	}
@@ -117,20 +121,20 @@ func TestSnapshotFormatFollowsFeatureLevel(t *testing.T) {
 // level 3 must therefore never be sent to such a member.
 func TestFieldsOfLevel3ReachNoMemberOfLevel2(t *testing.T) {
 	t.Parallel()
-	basis := BasedOn(&stored.Mount{})
-	with, without := stored.KeyVersion{FormerTTL: 60, Fingerprint: hash("secret")}, stored.KeyVersion{FormerTTL: 60}
+	basis := stored.BasedOn(&mounts.Mount{})
+	with, without := keystate.KeyVersion{FormerTTL: 60, Fingerprint: hash("secret")}, keystate.KeyVersion{FormerTTL: 60}
 	for c, want := range map[Command]Command{
-		&DeleteKey{Grace: 1, Basis: basis}:    &DeleteKey{Grace: 1},
-		&DeleteIssuer{Grace: 1, Basis: basis}: &DeleteIssuer{Grace: 1},
-		&ConfigMount{Grace: 1, Basis: basis}:  &ConfigMount{Grace: 1},
-		&CreateIssuer{Version: with}:          &CreateIssuer{Version: without},
-		&RotateIssuer{Version: with}:          &RotateIssuer{Version: without},
+		&keystate.DeleteKey{Grace: 1, Basis: basis}:       &keystate.DeleteKey{Grace: 1},
+		&issuerstate.DeleteIssuer{Grace: 1, Basis: basis}: &issuerstate.DeleteIssuer{Grace: 1},
+		&ConfigMount{Grace: 1, Basis: basis}:              &ConfigMount{Grace: 1},
+		&issuerstate.CreateIssuer{Version: with}:          &issuerstate.CreateIssuer{Version: without},
+		&issuerstate.RotateIssuer{Version: with}:          &issuerstate.RotateIssuer{Version: without},
 	} {
 		if got := At(c, 2); !reflect.DeepEqual(got, want) || LevelOf(c) != 3 || At(c, 3) != c {
 			t.Errorf("%T needs level %d, and is %+v at level 2", c, LevelOf(c), got)
 		}
 	}
-	cluster, backup := &State{Membership: stored.Membership{Level: 2}}, &State{Membership: stored.Membership{Level: 3}}
+	cluster, backup := &State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 2}}}, &State{ClusterTable: ClusterTable{Membership: clusterstate.Membership{Level: 3}}}
 	if err := MayRestore(cluster, backup, true); err != stateerr.ErrNewerBackup {
 		t.Errorf("a backup of level 3: %v", err)
 	}

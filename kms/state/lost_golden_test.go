@@ -6,7 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -44,7 +46,7 @@ func TestFilesWithLostKeysOpen(t *testing.T) {
 	later := read("later.bin")
 	anew, _, err := DisasterRestore(read("first.bin"), &DisasterRestoreParams{
 		Tombstones: set, Known: Position{later.Generation, later.Index, later.Epoch, later.Time},
-		Root: stored.Token{Hash: hash("new-root"), Accessor: "acc-new"},
+		Root: authstate.Token{Hash: hash("new-root"), Accessor: "acc-new"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -59,8 +61,8 @@ func TestFilesWithLostKeysOpen(t *testing.T) {
 		}
 		r := &machine{t: t, s: s, index: s.Index, now: s.Time}
 		r.want("old", "[1:waiting-active 2:lost 3:lost 4:lost]")
-		r.ok(&RestoreKey{Backup: keyBackup("vault", 1, 1)})
-		r.ok(&RestoreKey{Backup: publicBackup("partner", 1)})
+		r.ok(&keystate.RestoreKey{Backup: keyBackup("vault", 1, 1)})
+		r.ok(&keystate.RestoreKey{Backup: publicBackup("partner", 1)})
 		r.merge(later)
 		r.want("old", "[1:waiting-active 2:waiting-retired 3:suspended 4:waiting-active]")
 		r.want("young", "[2:waiting-active]")
@@ -69,22 +71,22 @@ func TestFilesWithLostKeysOpen(t *testing.T) {
 }
 
 func writeLostFiles(t *testing.T, dir string) {
-	m := atLevel(t, LostLevel)
+	m := AtLevel(t, keystate.LostLevel)
 	m.ok(createKey("old", 1))
-	m.ok(enable("eu", "eu/", stored.TransitMount))
+	m.ok(enable("eu", "eu/", mounts.TransitMount))
 	m.ok(keyAt("eu", "box"))
-	m.ok(&PutWrappingKey{Version: stored.KeyVersion{Mount: testMount, Name: WrappingName, Number: 1, Type: stored.RSA4096, KID: "w", Public: []byte{1}, Sealed: []byte{2}}})
+	m.ok(&keystate.PutWrappingKey{Version: keystate.KeyVersion{Mount: testMount, Name: keystate.WrappingName, Number: 1, Type: keystate.RSA4096, KID: "w", Public: []byte{1}, Sealed: []byte{2}}})
 	first := m.s
 	m.rotateTo("old", 4)
 	deletable(m, "young")
-	m.ok(&DeleteKey{Mount: testMount, Name: "young"})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "young"})
 	m.ok(createKey("young", 2))
 	m.ok(createIssuer("acme", 1))
-	m.ok(&RestoreKey{Backup: keyBackup("vault", 1, 1)})
+	m.ok(&keystate.RestoreKey{Backup: keyBackup("vault", 1, 1)})
 	m.ok(publicOnlyKey("partner"))
 	later := m.s
-	m.ok(setState("old", 2, stored.Retired))
-	m.ok(setState("old", 3, stored.Suspended))
+	m.ok(setState("old", 2, keystate.Retired))
+	m.ok(setState("old", 3, keystate.Suspended))
 	m.ok(&DeleteMount{UUID: "eu", Grace: day, Basis: m.basisOf("eu")})
 	var text []byte
 	_ = m.s.Tombstones().Each(func(line []byte) error { text = append(append(text, line...), '\n'); return nil })

@@ -7,6 +7,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -37,7 +41,7 @@ func (m *machine) want(name, want string) {
 	got := "none"
 	if k := m.s.Key(testMount, name); k != nil {
 		var all []string
-		m.s.EachVersion(k, func(v *stored.KeyVersion) {
+		m.s.EachVersion(k, func(v *keystate.KeyVersion) {
 			text := string(v.State)
 			if v.IsLost() {
 				text = "lost"
@@ -58,11 +62,11 @@ func (m *machine) want(name, want string) {
 func (m *machine) rotateTo(name string, latest uint32) {
 	m.t.Helper()
 	for n := m.s.Key(testMount, name).Latest + 1; n <= latest; n++ {
-		m.ok(&RotateKey{Version: version(name, n)})
+		m.ok(&keystate.RotateKey{Version: version(name, n)})
 	}
 }
 
-func atLevel(t testing.TB, level uint64) *machine {
+func AtLevel(t testing.TB, level uint64) *machine {
 	m := newMachine(t)
 	m.now = 1_790_000_000 * second
 	m.ok(&SetClusterLevel{Level: level, Version: m.s.Membership.Version + 1})
@@ -73,40 +77,40 @@ func atLevel(t testing.TB, level uint64) *machine {
 // also works with the tombstones of a release that does not identify versions.
 func TestLaterBackupBringsBackWhatWasLost(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{VaultLevel, LostLevel} {
-		m := atLevel(t, level)
+	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+		m := AtLevel(t, level)
 		m.ok(createKey("old", 1))
 		first := m.s
 		m.ok(createKey("young", 1))
 		deletable(m, "deleted")
 		deletable(m, "destroyed")
 		deletable(m, "undeleted")
-		m.ok(&DeleteKey{Mount: testMount, Name: "undeleted", Grace: 1})
+		m.ok(&keystate.DeleteKey{Mount: testMount, Name: "undeleted", Grace: 1})
 		m.ok(createIssuer("acme", 1))
-		m.ok(enable("eu", "eu/", stored.TransitMount))
+		m.ok(enable("eu", "eu/", mounts.TransitMount))
 		m.ok(keyAt("eu", "k"))
 		m.rotateTo("old", 7)
 		m.rotateTo("young", 7)
 		later := m.s
 		for _, name := range []string{"old", "young"} {
-			m.ok(&ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
-			m.ok(&TrimKey{Mount: testMount, Name: name, MinAvailable: 3})
-			m.ok(setState(name, 3, stored.Retired))
-			m.ok(setState(name, 4, stored.Suspended))
-			m.ok(setState(name, 5, stored.Compromised))
-			m.ok(setState(name, 6, stored.Retired))
-			m.ok(setState(name, 6, stored.Destroyed))
+			m.ok(&keystate.ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
+			m.ok(&keystate.TrimKey{Mount: testMount, Name: name, MinAvailable: 3})
+			m.ok(setState(name, 3, keystate.Retired))
+			m.ok(setState(name, 4, keystate.Suspended))
+			m.ok(setState(name, 5, keystate.Compromised))
+			m.ok(setState(name, 6, keystate.Retired))
+			m.ok(setState(name, 6, keystate.Destroyed))
 			m.rotateTo(name, 8)
 		}
-		m.ok(&DeleteKey{Mount: testMount, Name: "deleted", Grace: day})
-		m.ok(&DeleteKey{Mount: testMount, Name: "destroyed"})
-		m.ok(&UndeleteKey{Mount: testMount, Name: "undeleted"})
-		if set := m.s.Tombstones(); level < LostLevel && (len(set.Identities)+len(set.Mounts) != 0 || set.Keys[0].Created != 0) {
+		m.ok(&keystate.DeleteKey{Mount: testMount, Name: "deleted", Grace: day})
+		m.ok(&keystate.DeleteKey{Mount: testMount, Name: "destroyed"})
+		m.ok(&keystate.UndeleteKey{Mount: testMount, Name: "undeleted"})
+		if set := m.s.Tombstones(); level < keystate.LostLevel && (len(set.Identities)+len(set.Mounts) != 0 || set.Keys[0].Created != 0) {
 			t.Error("the tombstones have records that a node of the cluster may not know")
 		}
 
 		r := rebuilt(t, first, m.s)
-		if r.s.Membership.Level != LostLevel || r.s.Membership.Version != 9 {
+		if r.s.Membership.Level != keystate.LostLevel || r.s.Membership.Version != 9 {
 			t.Errorf("the rebuilt cluster has %+v", r.s.Membership)
 		}
 		r.want("old", "[3:lost 4:lost 5:destroyed 6:destroyed 7:lost 8:lost]")
@@ -123,7 +127,7 @@ func TestLaterBackupBringsBackWhatWasLost(t *testing.T) {
 				t.Error("an issuer or a mount did not come back")
 			}
 		}
-		if k := r.s.Key(testMount, "undeleted"); k.Deleted == 0 || k.DestroyAt < r.s.Time+restoredGrace || r.s.NextDestroy() != k {
+		if k := r.s.Key(testMount, "undeleted"); k.Deleted == 0 || k.DestroyAt < r.s.Time+keystate.RestoredGrace || r.s.NextDestroy() != k {
 			t.Errorf("a key that is deleted in the backup is %+v", k)
 		}
 		for _, name := range []string{"old", "young"} {
@@ -144,7 +148,7 @@ func TestWhatEndedAfterTheRebuildStaysGone(t *testing.T) {
 	for _, name := range []string{"trimmed", "erased", "other"} {
 		m.ok(createKey(name, 1))
 	}
-	m.ok(enable("eu", "eu/", stored.TransitMount))
+	m.ok(enable("eu", "eu/", mounts.TransitMount))
 	first, fork := m.s, *m
 	for _, name := range []string{"trimmed", "erased", "other"} {
 		m.rotateTo(name, 2)
@@ -156,19 +160,19 @@ func TestWhatEndedAfterTheRebuildStaysGone(t *testing.T) {
 
 	r := rebuilt(t, first, m.s)
 	r.rotateTo("trimmed", 3)
-	r.ok(&ConfigKey{Mount: testMount, Name: "trimmed", MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
-	r.ok(&TrimKey{Mount: testMount, Name: "trimmed", MinAvailable: 3})
-	r.refused(setState("erased", 2, stored.Active), stateerr.ErrBadMove)
-	r.ok(setState("erased", 2, stored.Destroyed))
+	r.ok(&keystate.ConfigKey{Mount: testMount, Name: "trimmed", MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
+	r.ok(&keystate.TrimKey{Mount: testMount, Name: "trimmed", MinAvailable: 3})
+	r.refused(setState("erased", 2, keystate.Active), stateerr.ErrBadMove)
+	r.ok(setState("erased", 2, keystate.Destroyed))
 	r.refused(createKey("taken", 1), stateerr.ErrVersionConflict)
 	r.ok(createKey("taken", 2))
 	r.ok(createKey("destroyed", 2))
-	r.ok(&ConfigKey{Mount: testMount, Name: "destroyed", DeletionAllowed: ptr(true)})
-	r.ok(&DeleteKey{Mount: testMount, Name: "destroyed"})
+	r.ok(&keystate.ConfigKey{Mount: testMount, Name: "destroyed", DeletionAllowed: ptr(true)})
+	r.ok(&keystate.DeleteKey{Mount: testMount, Name: "destroyed"})
 	r.ok(&DeleteMount{UUID: "eu", Basis: r.basisOf("eu")})
 
 	// Another history has other keys under the same numbers.
-	rotation, creation := &RotateKey{Version: version("other", 2)}, createKey("forked", 1)
+	rotation, creation := &keystate.RotateKey{Version: version("other", 2)}, createKey("forked", 1)
 	rotation.Version.KID, creation.Version.KID = "x", "y"
 	fork.ok(rotation)
 	fork.ok(creation)
@@ -199,11 +203,11 @@ func TestBackupAfterTheTombstonesEndsLostVersions(t *testing.T) {
 	m.rotateTo("web", 4)
 	deletable(m, "young")
 	whole := m.s
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
-	m.ok(&TrimKey{Mount: testMount, Name: "web", MinAvailable: 3})
-	m.ok(setState("web", 3, stored.Retired))
-	m.ok(setState("web", 3, stored.Destroyed))
-	m.ok(&DeleteKey{Mount: testMount, Name: "young"})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(3)), MinEncryption: ptr(uint32(3))})
+	m.ok(&keystate.TrimKey{Mount: testMount, Name: "web", MinAvailable: 3})
+	m.ok(setState("web", 3, keystate.Retired))
+	m.ok(setState("web", 3, keystate.Destroyed))
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "young"})
 	r := rebuilt(t, first, whole)
 	r.merge(m.s)
 	r.merge(whole)
@@ -216,18 +220,18 @@ func TestIssuerHasOneSignerAfterItsLostVersionIsBack(t *testing.T) {
 	m := raised(t)
 	m.ok(createIssuer("acme", 1))
 	first := m.s
-	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	m.after(3600)
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	for _, kid := range []string{"", "acme3", "acme2"} {
 		r := rebuilt(t, first, m.s)
 		r.ok(&EnableRestored{Mount: testMount, Name: "acme"})
 		if kid != "" {
 			next := version("acme", 3)
 			next.KID, next.Imported = kid, true
-			r.ok(&RotateIssuer{Issuer: "acme", Version: next})
+			r.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: next})
 			r.after(3600)
-			r.ok(&ActivateIssuer{Issuer: "acme", Number: 3})
+			r.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 3})
 		}
 		r.merge(m.s)
 		r.want("acme", map[string]string{
@@ -241,31 +245,31 @@ func TestIssuerHasOneSignerAfterItsLostVersionIsBack(t *testing.T) {
 
 func TestVaultBackupBringsBackWhatWasLost(t *testing.T) {
 	t.Parallel()
-	restore := func(name string, latest uint32, force bool) *RestoreKey {
+	restore := func(name string, latest uint32, force bool) *keystate.RestoreKey {
 		b := keyBackup(name, 1, latest)
-		b.Key.Type = stored.AES256GCM
-		return &RestoreKey{Backup: b, Force: force}
+		b.Key.Type = keystate.AES256GCM
+		return &keystate.RestoreKey{Backup: b, Force: force}
 	}
 	history := func(level uint64) (first, last *State) {
-		m := atLevel(t, level)
+		m := AtLevel(t, level)
 		m.ok(restore("old", 1, false))
 		first = m.s
 		for _, name := range []string{"old", "young"} {
 			m.ok(restore(name, 5, true))
-			m.ok(setState(name, 2, stored.Retired))
-			m.ok(setState(name, 3, stored.Suspended))
-			m.ok(setState(name, 4, stored.Compromised))
-			m.ok(&ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(2))})
+			m.ok(setState(name, 2, keystate.Retired))
+			m.ok(setState(name, 3, keystate.Suspended))
+			m.ok(setState(name, 4, keystate.Compromised))
+			m.ok(&keystate.ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(uint32(2))})
 		}
 		m.ok(restore("leaked", 1, false))
 		m.ok(createKey("own", 1))
 		m.ok(publicOnlyKey("partner"))
 		return first, m.s
 	}
-	first, last := history(VaultLevel)
+	first, last := history(stored.VaultLevel)
 	rebuilt(t, first, last).refused(restore("young", 5, false), stateerr.ErrVersionConflict) // these tombstones have no fingerprints
 
-	first, last = history(LostLevel)
+	first, last = history(keystate.LostLevel)
 	r := rebuilt(t, first, rebuilt(t, first, last).s)
 	for _, name := range []string{"old", "young"} {
 		other := restore(name, 5, true)
@@ -292,13 +296,13 @@ func TestVaultBackupBringsBackWhatWasLost(t *testing.T) {
 	copied := restore("leaked", 1, false)
 	copied.Backup.Key.Name = "copy"
 	r.ok(copied)
-	r.ok(setState("copy", 1, stored.Compromised))
+	r.ok(setState("copy", 1, keystate.Compromised))
 	r.refused(restore("leaked", 1, false), stateerr.ErrKeyCompromised)
 
-	public := &RestoreKey{Backup: publicBackup("partner", 1)}
+	public := &keystate.RestoreKey{Backup: publicBackup("partner", 1)}
 	public.Backup.Versions[0].KID = "other"
 	r.refused(public, stateerr.ErrVersionConflict)
-	r.ok(&RestoreKey{Backup: publicBackup("partner", 1)})
+	r.ok(&keystate.RestoreKey{Backup: publicBackup("partner", 1)})
 	r.merge(last)
 	r.want("leaked", "[1:lost]")
 }
@@ -309,7 +313,7 @@ func TestVaultBackupBringsBackWhatWasLost(t *testing.T) {
 func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		m := atLevel(t, rapid.SampledFrom([]uint64{VaultLevel, LostLevel}).Draw(rt, "level"))
+		m := AtLevel(t, rapid.SampledFrom([]uint64{stored.VaultLevel, keystate.LostLevel}).Draw(rt, "level"))
 		var backups []*State
 		for range 3 {
 			applyRandom(rt, m, "before", randomKeyCommand)
@@ -331,10 +335,10 @@ func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 			return
 		}
 		r.merge(m.s)
-		m.s.Keys(func(k *stored.Key) {
-			m.s.EachVersion(k, func(was *stored.KeyVersion) {
+		m.s.Keys(func(k *keystate.Key) {
+			m.s.EachVersion(k, func(was *keystate.KeyVersion) {
 				old := backups[0].Version(k.Mount, k.Name, was.Number)
-				if k.Deleted != 0 || !was.Amendable() || was.State == stored.Pending || old != nil && old.State == stored.Pending {
+				if k.Deleted != 0 || !was.Amendable() || was.State == keystate.Pending || old != nil && old.State == keystate.Pending {
 					return // a rebuild erases a version that is within its lead time
 				}
 				if v := r.s.Version(k.Mount, k.Name, was.Number); v == nil || len(v.Sealed) == 0 {
@@ -349,15 +353,15 @@ func TestLostKeysComeBackWithTheirRestrictions(t *testing.T) {
 // it is not the signer, so it must resume as retired.
 func TestRebuildRetiresASuspendedSuccessor(t *testing.T) {
 	t.Parallel()
-	m := atLevel(t, LostLevel)
+	m := AtLevel(t, keystate.LostLevel)
 	m.ok(createIssuer("acme", 1))
-	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	backup := m.s
 	m.now += day
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: stored.Suspended})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: keystate.Suspended})
 	v := rebuilt(t, backup, m.s).s.Version(testMount, "acme", 2)
-	if v.State != stored.Suspended || v.StateWhenEnabled() != stored.Retired {
+	if v.State != keystate.Suspended || v.StateWhenEnabled() != keystate.Retired {
 		t.Errorf("version 2 is %s, and resumes as %s", v.State, v.StateWhenEnabled())
 	}
 }
@@ -365,24 +369,24 @@ func TestRebuildRetiresASuspendedSuccessor(t *testing.T) {
 // keepsRestrictions checks got against an earlier state. If no command was applied in between, no key
 // may have become more usable at all.
 func keepsRestrictions(rt *rapid.T, earlier, got *State, direct bool) {
-	got.Trees.Versions.Root().Walk(func(_ []byte, v *stored.KeyVersion) bool {
+	got.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
 		k, was, d := earlier.Key(v.Mount, v.Name), earlier.Version(v.Mount, v.Name, v.Number), earlier.Tombstone(v.Mount, v.Name)
 		switch {
-		case v.State == stored.Destroyed && len(v.Sealed) == 0 && !v.IsLost():
+		case v.State == keystate.Destroyed && len(v.Sealed) == 0 && !v.IsLost():
 		case d != nil && v.Number <= d.LastDestroyed(), k != nil && was == nil && v.Number <= k.Latest:
 			rt.Fatalf("%s:%d is back, and was destroyed or trimmed", v.Name, v.Number)
 		case was == nil || was.IsLost():
-			if direct && (v.State.Accepts() || v.State == stored.Pending) {
+			if direct && (v.State.Accepts() || v.State == keystate.Pending) {
 				rt.Fatalf("%s:%d came back %s", v.Name, v.Number, v.State)
 			}
-		case knownToDiffer(was, v), was.State == stored.Destroyed, was.State == stored.Compromised && v.State != stored.Compromised,
+		case keystate.KnownToDiffer(was, v), was.State == keystate.Destroyed, was.State == keystate.Compromised && v.State != keystate.Compromised,
 			was.Retired != 0 && v.Retired == 0,
-			direct && was.State == stored.Suspended && !earlier.AwaitsEnable(was) && (v.State.Accepts() || got.AwaitsEnable(v)):
+			direct && was.State == keystate.Suspended && !earlier.AwaitsEnable(was) && (v.State.Accepts() || got.AwaitsEnable(v)):
 			rt.Fatalf("%+v was %+v", v, was)
 		}
 		return false
 	})
-	earlier.Keys(func(was *stored.Key) {
+	earlier.Keys(func(was *keystate.Key) {
 		k := got.Key(was.Mount, was.Name)
 		switch {
 		case k == nil && got.FirstVersion(was.Mount, was.Name) <= was.Latest, k != nil && k.Latest < was.Latest:
@@ -393,10 +397,10 @@ func keepsRestrictions(rt *rapid.T, earlier, got *State, direct bool) {
 			rt.Fatalf("%+v was %+v", k, was)
 		}
 	})
-	got.Issuers(func(i *stored.Issuer) {
+	got.Issuers(func(i *issuerstate.Issuer) {
 		signers := 0
-		got.EachVersion(got.Key(i.Mount, i.Name), func(v *stored.KeyVersion) {
-			if v.State == stored.Active || got.AwaitsEnable(v) && v.Retired == 0 {
+		got.EachVersion(got.Key(i.Mount, i.Name), func(v *keystate.KeyVersion) {
+			if v.State == keystate.Active || got.AwaitsEnable(v) && v.Retired == 0 {
 				signers++
 			}
 		})
@@ -413,20 +417,20 @@ func randomKeyCommand(rt *rapid.T, s *State) Command {
 	var c Command
 	switch kind := rapid.IntRange(0, 15).Draw(rt, "kind"); {
 	case k == nil && kind < 12:
-		return &Tick{}
+		return &clusterstate.Tick{}
 	case k == nil && name == "acme":
 		c = createIssuer(name, first)
 	case k == nil:
 		create := createKey(name, first)
 		create.Key.DeletionAllowed, c = true, create
 	case kind == 0:
-		return &DeleteKey{Mount: testMount, Name: name, Grace: rapid.SampledFrom([]int64{0, day}).Draw(rt, "grace")}
+		return &keystate.DeleteKey{Mount: testMount, Name: name, Grace: rapid.SampledFrom([]int64{0, day}).Draw(rt, "grace")}
 	case kind == 1:
-		return &UndeleteKey{Mount: testMount, Name: name}
+		return &keystate.UndeleteKey{Mount: testMount, Name: name}
 	case kind == 2:
-		return &ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(k.SignerNumber()), MinEncryption: ptr(k.SignerNumber())}
+		return &keystate.ConfigKey{Mount: testMount, Name: name, MinDecryption: ptr(k.SignerNumber()), MinEncryption: ptr(k.SignerNumber())}
 	case kind == 3:
-		return &TrimKey{Mount: testMount, Name: name, MinAvailable: k.MinDecryption}
+		return &keystate.TrimKey{Mount: testMount, Name: name, MinAvailable: k.MinDecryption}
 	case kind == 4:
 		return &EnableRestored{Mount: testMount, Name: name}
 	default:
@@ -434,15 +438,15 @@ func randomKeyCommand(rt *rapid.T, s *State) Command {
 	}
 	unique := fmt.Sprint("-", s.Index)
 	switch c := c.(type) {
-	case *CreateKey:
+	case *keystate.CreateKey:
 		c.Version.KID += unique
-	case *CreateIssuer:
+	case *issuerstate.CreateIssuer:
 		c.Version.KID += unique
-	case *RotateKey:
+	case *keystate.RotateKey:
 		c.Version.KID += unique
-	case *RotateIssuer:
+	case *issuerstate.RotateIssuer:
 		c.Version.KID += unique
-	case *CompromiseVersion:
+	case *issuerstate.CompromiseVersion:
 		c.Next.KID += unique
 	}
 	return c
@@ -451,9 +455,9 @@ func randomKeyCommand(rt *rapid.T, s *State) Command {
 // A mount that was disabled after the backup can be undeleted with the keys that it had then.
 func TestRebuildKeepsAMountDisabled(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{VaultLevel, LostLevel} {
-		m := atLevel(t, level)
-		m.ok(enable("eu", "eu/", stored.TransitMount))
+	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+		m := AtLevel(t, level)
+		m.ok(enable("eu", "eu/", mounts.TransitMount))
 		m.ok(keyAt("eu", "box"))
 		unwanted := keyAt("eu", "unwanted")
 		unwanted.Key.DeletionAllowed = true
@@ -463,7 +467,7 @@ func TestRebuildKeepsAMountDisabled(t *testing.T) {
 		disabled := m.s
 		m.after(1)
 		m.ok(&MoveMount{UUID: "eu", To: "eu/", Basis: m.basisOf("eu")})
-		m.ok(&DeleteKey{Mount: "eu", Name: "unwanted", Grace: day})
+		m.ok(&keystate.DeleteKey{Mount: "eu", Name: "unwanted", Grace: day})
 		due := m.now + day
 		m.after(1)
 		m.ok(&DeleteMount{UUID: "eu", Grace: day, Basis: m.basisOf("eu")})
@@ -473,7 +477,7 @@ func TestRebuildKeepsAMountDisabled(t *testing.T) {
 			if report.Deleted != 2 || !slices.Equal(report.DeletedKeys, []string{"eu/box", "eu/unwanted"}) || report.FirstDestroy.UnixNano() != due {
 				t.Errorf("level %d: %+v", level, report)
 			}
-			if backup == enabled && level < LostLevel {
+			if backup == enabled && level < keystate.LostLevel {
 				continue // these tombstones cannot tell a disabled mount from one whose keys were all deleted
 			}
 			r := rebuilt(t, backup, m.s)
@@ -487,12 +491,12 @@ func TestRebuildKeepsAMountDisabled(t *testing.T) {
 
 func TestNoRestoreBringsBackAnErasedWrappingKey(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{VaultLevel, LostLevel} {
-		m := atLevel(t, level)
-		m.ok(enable("eu", "eu/", stored.TransitMount))
+	for _, level := range []uint64{stored.VaultLevel, keystate.LostLevel} {
+		m := AtLevel(t, level)
+		m.ok(enable("eu", "eu/", mounts.TransitMount))
 		m.ok(keyAt("eu", "box"))
 		early := *m
-		m.ok(&PutWrappingKey{Version: stored.KeyVersion{Mount: "eu", Name: WrappingName, Number: 1, Type: stored.RSA4096, KID: "w", Public: []byte{1}, Sealed: []byte{2}}})
+		m.ok(&keystate.PutWrappingKey{Version: keystate.KeyVersion{Mount: "eu", Name: keystate.WrappingName, Number: 1, Type: keystate.RSA4096, KID: "w", Public: []byte{1}, Sealed: []byte{2}}})
 		backup := m.s
 		if early.merge(backup); early.s.WrappingKey("eu") == nil || rebuilt(t, backup, backup).s.WrappingKey("eu") == nil {
 			t.Errorf("level %d: a wrapping key that nobody erased is gone", level)
@@ -502,7 +506,7 @@ func TestNoRestoreBringsBackAnErasedWrappingKey(t *testing.T) {
 		r := rebuilt(t, backup, m.s)
 		for _, m := range []*machine{m, r} {
 			// Below LostLevel the key returns, as it does on the nodes of earlier releases.
-			if m.merge(backup); (m.s.WrappingKey("eu") == nil) != (level == LostLevel) {
+			if m.merge(backup); (m.s.WrappingKey("eu") == nil) != (level == keystate.LostLevel) {
 				t.Errorf("level %d: the wrapping key is %v", level, m.s.WrappingKey("eu"))
 			}
 		}
@@ -513,7 +517,7 @@ func TestRebuildDoesNotExhaustConvergentKeys(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	c := createKey("cards", 1)
-	c.Key.Type, c.Version.Type, c.Key.Derived, c.Key.Convergent = stored.AES256GCM, stored.AES256GCM, true, true
+	c.Key.Type, c.Version.Type, c.Key.Derived, c.Key.Convergent = keystate.AES256GCM, keystate.AES256GCM, true, true
 	m.ok(c)
 	if s, report := disasterRestore(t, m.s, m.s); report.Marked != 0 || s.Version(testMount, "cards", 1).Exhausted() {
 		t.Errorf("%+v", report)
@@ -542,5 +546,5 @@ func TestPublicKeyAddsNoVersionToALostKey(t *testing.T) {
 	m := raised(t)
 	first := m.s
 	m.ok(publicOnlyKey("partner"))
-	rebuilt(t, first, m.s).refused(&RestoreKey{Backup: publicBackup("partner", 2)}, stateerr.ErrVersionConflict)
+	rebuilt(t, first, m.s).refused(&keystate.RestoreKey{Backup: publicBackup("partner", 2)}, stateerr.ErrVersionConflict)
 }

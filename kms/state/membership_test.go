@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -11,43 +12,43 @@ import (
 func TestMembershipVersionsAreSequential(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	m.ok(&SetMembership{Version: 1, CAKey: stored.Secret("ca")})
-	m.refused(&SetMembership{Version: 1}, stateerr.ErrMembershipChanged)
-	m.refused(&SetMembership{Version: 3}, stateerr.ErrMembershipChanged)
-	m.ok(&SetMembership{Version: 2})
+	m.ok(&clusterstate.SetMembership{Version: 1, CAKey: stored.Secret("ca")})
+	m.refused(&clusterstate.SetMembership{Version: 1}, stateerr.ErrMembershipChanged)
+	m.refused(&clusterstate.SetMembership{Version: 3}, stateerr.ErrMembershipChanged)
+	m.ok(&clusterstate.SetMembership{Version: 2})
 	if got := m.s.Membership; got.Version != 2 || string(got.CAKey) != "ca" {
 		t.Errorf("version %d, CA key of %d bytes", got.Version, len(got.CAKey))
 	}
 	// A leader may propose a second CA key before it learns that the first was applied. The second
 	// command is refused, rather than treated as corruption that stops the nodes.
-	m.refused(&SetMembership{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrMembershipChanged)
+	m.refused(&clusterstate.SetMembership{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrMembershipChanged)
 }
 
 func TestAJoinTokenAdmitsOneNode(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
-	token := func(id string) stored.JoinToken {
-		return stored.JoinToken{ID: id, Hash: hash(id), NodeID: "b", Suffrage: "voter", Created: m.now, Expire: m.now + 100}
+	token := func(id string) clusterstate.JoinToken {
+		return clusterstate.JoinToken{ID: id, Hash: hash(id), NodeID: "b", Suffrage: "voter", Created: m.now, Expire: m.now + 100}
 	}
-	m.ok(&CreateJoinToken{token("one")})
-	m.refused(&SetMembership{Version: 1, JoinToken: "none", Incarnation: "b1"}, stateerr.ErrJoinToken)
-	m.ok(&SetMembership{Version: 1, JoinToken: "one", Incarnation: "b1"})
-	m.refused(&SetMembership{Version: 2, JoinToken: "one", Incarnation: "b2"}, stateerr.ErrJoinToken)
-	m.ok(&SetMembership{Version: 2, JoinToken: "one", Incarnation: "b1"}) // b1 itself may use the join token again, to retry after a lost response
-	m.ok(&CreateJoinToken{token("two")})
+	m.ok(&clusterstate.CreateJoinToken{Token: token("one")})
+	m.refused(&clusterstate.SetMembership{Version: 1, JoinToken: "none", Incarnation: "b1"}, stateerr.ErrJoinToken)
+	m.ok(&clusterstate.SetMembership{Version: 1, JoinToken: "one", Incarnation: "b1"})
+	m.refused(&clusterstate.SetMembership{Version: 2, JoinToken: "one", Incarnation: "b2"}, stateerr.ErrJoinToken)
+	m.ok(&clusterstate.SetMembership{Version: 2, JoinToken: "one", Incarnation: "b1"}) // b1 itself may use the join token again, to retry after a lost response
+	m.ok(&clusterstate.CreateJoinToken{Token: token("two")})
 	m.now += 100
-	m.refused(&SetMembership{Version: 3, JoinToken: "two", Incarnation: "b1"}, stateerr.ErrJoinToken)
-	m.ok(&CreateJoinToken{token("three")})
+	m.refused(&clusterstate.SetMembership{Version: 3, JoinToken: "two", Incarnation: "b1"}, stateerr.ErrJoinToken)
+	m.ok(&clusterstate.CreateJoinToken{Token: token("three")})
 	if n := len(m.s.Membership.JoinTokens); n != 1 {
 		t.Errorf("%d join tokens, those that expired included", n)
 	}
-	if m.ok(&DeleteJoinToken{ID: "three"}) != true || m.ok(&DeleteJoinToken{ID: "three"}) != false || m.s.JoinToken("three") != nil {
+	if m.ok(&clusterstate.DeleteJoinToken{ID: "three"}) != true || m.ok(&clusterstate.DeleteJoinToken{ID: "three"}) != false || m.s.JoinToken("three") != nil {
 		t.Error("a deleted join token is there")
 	}
-	for i := range MaxJoinTokens {
-		m.ok(&CreateJoinToken{token(fmt.Sprint(i))})
+	for i := range clusterstate.MaxJoinTokens {
+		m.ok(&clusterstate.CreateJoinToken{Token: token(fmt.Sprint(i))})
 	}
-	m.refused(&CreateJoinToken{token("more")}, stateerr.ErrTooManyJoinToken)
+	m.refused(&clusterstate.CreateJoinToken{Token: token("more")}, stateerr.ErrTooManyJoinToken)
 }
 
 // Commands that can remove access wait for the revocation barrier; the others do not.

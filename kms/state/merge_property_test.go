@@ -5,8 +5,12 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // applyRandom applies a random number of commands drawn from next.
@@ -45,7 +49,7 @@ func TestMergeKeepsSigningVersions(t *testing.T) {
 		m.ok(token("caller", "root", 0))
 		m.ok(createIssuer("acme", 1))
 		m.ok(createKey("web", 1))
-		m.ok(&ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(20))})
+		m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(20))})
 		mergeRandom(rt, m, randomRotation)
 	})
 }
@@ -55,7 +59,7 @@ func randomRotation(rt *rapid.T, s *State) Command {
 	return randomRotationOf(rt, s.Key(testMount, rapid.SampledFrom([]string{"acme", "web"}).Draw(rt, "name")))
 }
 
-func randomRotationOf(rt *rapid.T, k *stored.Key) Command {
+func randomRotationOf(rt *rapid.T, k *keystate.Key) Command {
 	name := k.Name
 	next := version(name, k.Latest+1)
 	next.KID += rapid.SampledFrom([]string{"", "", "", "x"}).Draw(rt, "kid") // sometimes the cluster and the backup get different keys under one version number
@@ -63,23 +67,23 @@ func randomRotationOf(rt *rapid.T, k *stored.Key) Command {
 	kind := rapid.SampledFrom([]string{"rotate", "rotate", "activate", "activate", "activate", "cancel", "compromise", "unpublish", "move", "move"}).Draw(rt, "kind")
 	switch {
 	case kind == "move":
-		return &SetVersionState{Mount: testMount, Name: name, Issuer: k.Issuer, Number: number, State: rapid.SampledFrom(stored.VersionStates()).Draw(rt, "state")}
+		return &SetVersionState{Mount: testMount, Name: name, Issuer: k.Issuer, Number: number, State: rapid.SampledFrom(keystate.VersionStates()).Draw(rt, "state")}
 	case kind == "rotate" && k.Issuer == "":
-		return &RotateKey{Version: next}
+		return &keystate.RotateKey{Version: next}
 	case kind == "activate" && k.Issuer == "":
-		return &ActivateVersion{Mount: testMount, Name: name, Number: k.Latest}
+		return &keystate.ActivateVersion{Mount: testMount, Name: name, Number: k.Latest}
 	case k.Issuer == "":
-		return &Tick{}
+		return &clusterstate.Tick{}
 	case kind == "rotate":
-		return &RotateIssuer{Issuer: name, Version: next}
+		return &issuerstate.RotateIssuer{Issuer: name, Version: next}
 	case kind == "activate":
-		return &ActivateIssuer{Issuer: name, Number: k.Latest}
+		return &issuerstate.ActivateIssuer{Issuer: name, Number: k.Latest}
 	case kind == "cancel":
-		return &CancelRotation{Issuer: name}
+		return &issuerstate.CancelRotation{Issuer: name}
 	case kind == "unpublish":
-		return &UnpublishVersion{Issuer: name, Number: number}
+		return &issuerstate.UnpublishVersion{Issuer: name, Number: number}
 	}
-	return &CompromiseVersion{Issuer: name, Number: number, Next: &next}
+	return &issuerstate.CompromiseVersion{Issuer: name, Number: number, Next: &next}
 }
 
 // mergeRandom applies random commands to produce a cluster state and a backup with a common past.
@@ -124,8 +128,8 @@ func (l *mergeCheck) numbers() {
 
 func (l *mergeCheck) tombstones() {
 	for _, from := range []*State{l.cur, l.b} {
-		from.Trees.Tombstones.Root().Walk(func(path []byte, was *stored.Tombstone) bool {
-			now, ok := l.got.Trees.Tombstones.Get(path)
+		from.TombstoneTree.Root().Walk(func(path []byte, was *keystate.Tombstone) bool {
+			now, ok := l.got.TombstoneTree.Get(path)
 			if !ok || now.Last < was.Last {
 				l.rt.Fatalf("the tombstone of %s fell from %d to %v", was.Name, was.Last, now)
 			}
@@ -142,8 +146,8 @@ func (l *mergeCheck) tombstones() {
 // versions checks that no key version is lost or becomes more usable, and that encryption counts
 // never decrease.
 func (l *mergeCheck) versions() {
-	l.got.Trees.Versions.Root().Walk(func(path []byte, v *stored.KeyVersion) bool {
-		own, had := l.cur.Trees.Versions.Get(path)
+	l.got.VersionTree.Root().Walk(func(path []byte, v *keystate.KeyVersion) bool {
+		own, had := l.cur.VersionTree.Get(path)
 		k := l.got.Key(v.Mount, v.Name)
 		if k == nil {
 			l.rt.Fatalf("%s:%d has no key", v.Name, v.Number)
@@ -160,7 +164,7 @@ func (l *mergeCheck) versions() {
 		if !had {
 			return false
 		}
-		if lifecycleRank(v.State) < lifecycleRank(own.State) || own.State == stored.Suspended && (v.State.Produces() || v.State.Accepts()) || len(own.Sealed) == 0 && len(v.Sealed) != 0 {
+		if keystate.LifecycleRank(v.State) < keystate.LifecycleRank(own.State) || own.State == keystate.Suspended && (v.State.Produces() || v.State.Accepts()) || len(own.Sealed) == 0 && len(v.Sealed) != 0 {
 			l.rt.Fatalf("%s:%d was %s and is %s", v.Name, v.Number, own.State, v.State)
 		}
 		if v.Encryptions < own.Encryptions || v.RemoveAt < own.RemoveAt {
@@ -168,19 +172,19 @@ func (l *mergeCheck) versions() {
 		}
 		return false
 	})
-	l.cur.Trees.Versions.Root().Walk(func(path []byte, own *stored.KeyVersion) bool {
-		if own.State == stored.Destroyed {
+	l.cur.VersionTree.Root().Walk(func(path []byte, own *keystate.KeyVersion) bool {
+		if own.State == keystate.Destroyed {
 			return false
 		}
 		if t := l.b.Tombstone(own.Mount, own.Name); t != nil && own.Number <= t.Last {
 			return false // the backup records the version as destroyed
 		}
-		if v, there := l.got.Trees.Versions.Get(path); !there || v.KID != own.KID {
+		if v, there := l.got.VersionTree.Get(path); !there || v.KID != own.KID {
 			l.rt.Fatalf("%s:%d is lost", own.Name, own.Number)
 		}
 		return false
 	})
-	l.cur.Keys(func(own *stored.Key) {
+	l.cur.Keys(func(own *keystate.Key) {
 		k := l.got.Key(own.Mount, own.Name)
 		switch {
 		case k == nil && l.b.Tombstone(own.Mount, own.Name) == nil:
@@ -200,28 +204,28 @@ func (l *mergeCheck) signers() {
 	if l.cur.Membership.Level < 2 {
 		return
 	}
-	l.cur.Keys(func(own *stored.Key) {
+	l.cur.Keys(func(own *keystate.Key) {
 		k, o := l.got.Key(own.Mount, own.Name), l.b.Key(own.Mount, own.Name)
 		if k == nil || k.Created != own.Created || o == nil || o.Created != own.Created {
 			return
 		}
 		was, theirs, now := l.cur.Version(own.Mount, own.Name, own.SignerNumber()), l.b.Version(o.Mount, o.Name, o.SignerNumber()), l.got.Version(k.Mount, k.Name, k.SignerNumber())
-		if was == nil || was.State != stored.Active || theirs == nil || theirs.State != stored.Active {
+		if was == nil || was.State != keystate.Active || theirs == nil || theirs.State != keystate.Active {
 			return // the key already could not sign in the cluster or in the backup
 		}
 		ended := l.b.Version(own.Mount, own.Name, was.Number)
-		onPurpose := ended != nil && ended.KID == was.KID && !survivesBackup(was, own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
-		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != stored.Active) {
+		onPurpose := ended != nil && ended.KID == was.KID && !keystate.SurvivesBackup(was, own, ended) && (ended.Retired != 0 || ended.Compromised != 0)
+		if v := l.got.Version(o.Mount, o.Name, theirs.Number); onPurpose && (v == nil || v.KID != theirs.KID || v.State != keystate.Active) {
 			return // an operator disabled the signing version, and its replacement from the backup is unusable
 		}
-		if now == nil || now.State != stored.Active {
+		if now == nil || now.State != keystate.Active {
 			l.rt.Fatalf("%s does not sign any more: version %d is %+v; it was %+v, and %+v in the backup", k.Name, k.SignerNumber(), now, was, theirs)
 		}
 		if k.Issuer == "" {
 			return
 		}
-		l.got.EachVersion(k, func(v *stored.KeyVersion) {
-			if v.Number != now.Number && (v.State == stored.Active || v.State == stored.Suspended && v.Retired == 0) {
+		l.got.EachVersion(k, func(v *keystate.KeyVersion) {
+			if v.Number != now.Number && (v.State == keystate.Active || v.State == keystate.Suspended && v.Retired == 0) {
 				l.rt.Fatalf("%s:%d is %s beside the version that signs, %d", v.Name, v.Number, v.State, now.Number)
 			}
 		})
@@ -229,8 +233,8 @@ func (l *mergeCheck) signers() {
 }
 
 func (l *mergeCheck) credentials() {
-	l.got.Trees.Tokens.ByHash.Root().Walk(func(hash []byte, t *stored.Token) bool {
-		if own := l.cur.Token(hash); own == nil || !equalRecords(own, t) {
+	l.got.TokenTree.Root().Walk(func(hash []byte, t *authstate.Token) bool {
+		if own := l.cur.Token(hash); own == nil || !msgpack.Equal(own, t) {
 			l.rt.Fatalf("the token %s is back", t.Accessor)
 		}
 		if l.b.Token(hash) == nil && t.Accessor != "acc-caller" && t.Accessor != "acc-root" {
@@ -244,26 +248,26 @@ func (l *mergeCheck) credentials() {
 	if l.cur.Token(hash("caller")) != nil && l.got.Token(hash("caller")) == nil {
 		l.rt.Fatalf("the caller is locked out")
 	}
-	l.got.Trees.SecretIDs.Root().Walk(func(path []byte, s *stored.SecretID) bool {
-		_, both := l.b.Trees.SecretIDs.Get(path)
-		if own, had := l.cur.Trees.SecretIDs.Get(path); !had || !both || !equalRecords(own, s) {
+	l.got.SecretIDTree.Root().Walk(func(path []byte, s *authstate.SecretID) bool {
+		_, both := l.b.SecretIDTree.Get(path)
+		if own, had := l.cur.SecretIDTree.Get(path); !had || !both || !msgpack.Equal(own, s) {
 			l.rt.Fatalf("the secret id %s is there", s.Accessor)
 		}
 		return false
 	})
 	for _, from := range []*State{l.cur, l.b} {
-		from.Trees.Applications.Root().Walk(func(path []byte, was *stored.Application) bool {
-			if a, ok := l.got.Trees.Applications.Get(path); !ok || was.Blocked != 0 && a.Blocked == 0 {
+		from.ApplicationTree.Root().Walk(func(path []byte, was *authstate.Application) bool {
+			if a, ok := l.got.ApplicationTree.Get(path); !ok || was.Blocked != 0 && a.Blocked == 0 {
 				l.rt.Fatalf("the application %s: %+v", was.Name, a)
 			}
 			return false
 		})
 	}
-	l.got.Trees.AppRoles.Root().Walk(func(path []byte, r *stored.AppRole) bool {
-		if own, had := l.cur.Trees.AppRoles.Get(path); r.NoSecretID && (!had || !own.NoSecretID) {
+	l.got.AppRoleTree.Root().Walk(func(path []byte, r *authstate.AppRole) bool {
+		if own, had := l.cur.AppRoleTree.Get(path); r.NoSecretID && (!had || !own.NoSecretID) {
 			l.rt.Fatalf("the role %s no longer requires a secret id", r.Name)
 		}
-		if own, had := l.cur.Trees.AppRoles.Get(path); had && l.cur.Membership.Level >= 2 && own.Application != "" {
+		if own, had := l.cur.AppRoleTree.Get(path); had && l.cur.Membership.Level >= 2 && own.Application != "" {
 			if a := l.cur.Application(own.Application); a.Blocked != 0 && r.Application != a.Name {
 				l.rt.Fatalf("the role %s left the blocked application %s", r.Name, a.Name)
 			}
@@ -277,13 +281,13 @@ func (l *mergeCheck) credentials() {
 
 func (l *mergeCheck) issued() {
 	for _, from := range []*State{l.cur, l.b} {
-		from.issued.Each(func(e []byte) {
-			if issued.UntilOf(e) <= issued.FloorMinutes(l.cur.Time) {
+		from.revocations.Each(func(e []byte) {
+			if revocation.UntilOf(e) <= revocation.FloorMinutes(l.cur.Time) {
 				return
 			}
-			until, mark, ok := l.got.issued.Get((*issued.ID)(e))
-			was := issued.MarkOf(e)
-			if !ok || until < issued.UntilOf(e) || was&^mark&issued.MarkFlags != 0 || mark.RevokedBefore() < was.RevokedBefore() {
+			until, mark, ok := l.got.revocations.Get((*revocation.ID)(e))
+			was := revocation.MarkOf(e)
+			if !ok || until < revocation.UntilOf(e) || was&^mark&revocation.MarkFlags != 0 || mark.RevokedBefore() < was.RevokedBefore() {
 				l.rt.Fatalf("a revocation entry was lost or weakened")
 			}
 		})
@@ -298,9 +302,9 @@ func (l *mergeCheck) idempotent() {
 		l.rt.Fatalf("the merged state reads back as another")
 	}
 	for desc, lens := range map[string][2]int{
-		"deleted": {l.got.Trees.Deleted.Len(), read.Trees.Deleted.Len()}, "accessors": {l.got.Trees.Tokens.ByAccessor.Len(), read.Trees.Tokens.ByAccessor.Len()},
-		"children": {l.got.Trees.Tokens.Children.Len(), read.Trees.Tokens.Children.Len()}, "expiries": {l.got.Trees.Tokens.Expiries.Len(), read.Trees.Tokens.Expiries.Len()},
-		"role ids": {l.got.Trees.RoleIDs.Len(), read.Trees.RoleIDs.Len()}, "secret expiries": {l.got.Trees.SecretExpiries.Len(), read.Trees.SecretExpiries.Len()},
+		"deleted": {l.got.DeletedIndex.Len(), read.DeletedIndex.Len()}, "accessors": {l.got.AccessorIndex.Len(), read.AccessorIndex.Len()},
+		"children": {l.got.ChildIndex.Len(), read.ChildIndex.Len()}, "expiries": {l.got.TokenExpiryIndex.Len(), read.TokenExpiryIndex.Len()},
+		"role ids": {l.got.RoleIDIndex.Len(), read.RoleIDIndex.Len()}, "secret expiries": {l.got.SecretExpiryIndex.Len(), read.SecretExpiryIndex.Len()},
 		"entries": {l.got.CountIssued().All(), read.CountIssued().All()},
 	} {
 		if lens[0] != lens[1] {

@@ -3,6 +3,9 @@ package state
 import (
 	"fmt"
 	"testing"
+
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // If the cluster lost the write that activated a key version, merging a backup activates the
@@ -12,13 +15,13 @@ func TestMergeReappliesLostActivation(t *testing.T) {
 	m := upgraded(t)
 	m.ok(createIssuer("acme", 1))
 	m.ok(createKey("web", 1))
-	m.ok(&ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(20))})
-	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(20))})
+	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 	lost := *m
 	lost.now += 30e9
-	lost.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
-	lost.ok(&ActivateVersion{Mount: testMount, Name: "web", Number: 2})
+	lost.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
+	lost.ok(&keystate.ActivateVersion{Mount: testMount, Name: "web", Number: 2})
 	backup := backupOf(t, lost.s)
 	s, _ := Merge(m.s, backup, hash("root"))
 	for name, want := range map[string]string{"acme": "[retired active] 2", "web": "[active active] 2"} {
@@ -27,14 +30,14 @@ func TestMergeReappliesLostActivation(t *testing.T) {
 		}
 	}
 	// If the cluster cancelled the rotation, the previous version keeps signing.
-	m.ok(&CancelRotation{Issuer: "acme"})
+	m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	s, _ = Merge(m.s, backup, hash("root"))
 	if got := fmt.Sprint(states(s, "acme"), s.Key(testMount, "acme").SignerNumber()); got != "[active destroyed] 1" {
 		t.Errorf("after a rotation that was taken back: %s", got)
 	}
 	m.now++
 	next := &machine{t: t, s: s, index: s.Index, seq: m.seq, now: m.now}
-	next.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
+	next.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
 }
 
 // A cluster is rebuilt by a disaster-recovery restore and its keys are re-enabled. Merging a newer
@@ -46,11 +49,11 @@ func TestMergeKeepsReenabledKeysEnabled(t *testing.T) {
 	m.ok(createKey("web", 1))
 	m.ok(createIssuer("acme", 1))
 	first := m.s
-	m.ok(&RotateKey{Version: version("web", 2)})
+	m.ok(&keystate.RotateKey{Version: version("web", 2)})
 	m.ok(createKey("new", 1))
-	m.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
+	m.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 2)})
 	m.now += 30e9
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	waiting, _ := disasterRestore(t, m.s, nil)
 	for desc, later := range map[string]*State{"in use": m.s, "waiting": waiting} {
 		s, _ := disasterRestore(t, first, nil)
@@ -72,7 +75,7 @@ func TestMergeKeepsReenabledKeysEnabled(t *testing.T) {
 			}
 		}
 		next.now += 1e9
-		next.ok(&RotateKey{Version: version("web", 3)})
-		next.ok(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
+		next.ok(&keystate.RotateKey{Version: version("web", 3)})
+		next.ok(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)})
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/report"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // A restore must not undo the blocking of an application. Here a role joins an application after
@@ -24,7 +25,7 @@ func TestARestoreTakesNoRoleOutOfABlockedApplication(t *testing.T) {
 	}
 	m.ok(approle("ci", "build"))
 	m.ok(approle("web", "served"))
-	m.ok(&SetApplicationState{Name: "build", Blocked: true, Reason: "leaked"})
+	m.ok(&authstate.SetApplicationState{Name: "build", Blocked: true, Reason: "leaked"})
 	s, changes := Merge(m.s, backup, hash("root"))
 	if got := s.AppRole("ci").Application; got != "build" || s.SecretID("ci", hash("s")) == nil {
 		t.Errorf("the role is of the application %q", got)
@@ -32,7 +33,7 @@ func TestARestoreTakesNoRoleOutOfABlockedApplication(t *testing.T) {
 	if got := s.AppRole("web").Application; got != "" {
 		t.Errorf("a role of no blocked application stays in %q", got)
 	}
-	if c := changeOf(changes, report.OfAppRoles); c.Withheld.Count != 1 || c.Withheld.First[0] != "ci" || c.Changed.Count != 1 {
+	if c := changeOf(changes, "approles"); c.Withheld.Count != 1 || c.Withheld.First[0] != "ci" || c.Changed.Count != 1 {
 		t.Errorf("%+v", c)
 	}
 }
@@ -44,8 +45,8 @@ func TestARestoreKeepsTheLongerGracePeriod(t *testing.T) {
 	const hour, month = int64(time.Hour), int64(30 * 24 * time.Hour)
 	for _, c := range []struct{ own, backup, want int64 }{
 		{hour, 2 * hour, 2 * hour}, {2 * hour, hour, 2 * hour},
-		{stored.NoGrace, 0, 0}, {0, stored.NoGrace, 0},
-		{stored.NoGrace, hour, hour}, {hour, stored.NoGrace, hour},
+		{mounts.NoGrace, 0, 0}, {0, mounts.NoGrace, 0},
+		{mounts.NoGrace, hour, hour}, {hour, mounts.NoGrace, hour},
 		{month, 0, month}, {0, month, month},
 	} {
 		m := upgraded(t)
@@ -57,7 +58,7 @@ func TestARestoreKeepsTheLongerGracePeriod(t *testing.T) {
 		if got := s.Mount(mount.Path).Grace; got != c.want {
 			t.Errorf("own %d, backup %d: %d, not %d", c.own, c.backup, got, c.want)
 		}
-		if told := changeOf(changes, report.OfSettings).Changed.Count == 1; told != (c.want != c.own) {
+		if told := changeOf(changes, "settings").Changed.Count == 1; told != (c.want != c.own) {
 			t.Errorf("own %d, backup %d: reported as changed: %v", c.own, c.backup, told)
 		}
 	}
@@ -73,21 +74,21 @@ func TestMergeReportListsRecordOnce(t *testing.T) {
 	backup := backupOf(t, m.s)
 	yes, day := true, int64(24*3600e9)
 	for _, name := range []string{"soft", "kept"} {
-		m.ok(&ConfigKey{Mount: testMount, Name: name, DeletionAllowed: &yes, AutoRotate: &day})
+		m.ok(&keystate.ConfigKey{Mount: testMount, Name: name, DeletionAllowed: &yes, AutoRotate: &day})
 	}
-	m.ok(&DeleteKey{Mount: testMount, Name: "soft", Grace: day})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "soft", Grace: day})
 	app := application("app")
 	app.Application.Description = "another"
 	m.ok(app)
-	m.ok(&SetApplicationState{Name: "app", Blocked: true})
+	m.ok(&authstate.SetApplicationState{Name: "app", Blocked: true})
 	s, changes := Merge(m.s, backup, hash("root"))
 	if k := s.Key(testMount, "soft"); k.Deleted == 0 || k.AutoRotate != 0 || k.DeletionAllowed {
 		t.Errorf("the merge does not change the deleted key: %+v", k)
 	}
-	if a := s.Application("app"); a.State() != stored.ApplicationBlocked || a.Description != "" {
+	if a := s.Application("app"); a.State() != authstate.ApplicationBlocked || a.Description != "" {
 		t.Errorf("the merge does not change the blocked application: %+v", a)
 	}
-	keys, apps := changeOf(changes, report.OfKeys), changeOf(changes, report.OfApplications)
+	keys, apps := changeOf(changes, "keys"), changeOf(changes, "applications")
 	if !slices.Equal(keys.Changed.First, []string{"transit/kept"}) || !slices.Equal(keys.Withheld.First, []string{"transit/soft"}) {
 		t.Errorf("keys: %+v", keys)
 	}

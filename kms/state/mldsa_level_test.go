@@ -3,6 +3,8 @@ package state
 import (
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -10,9 +12,9 @@ import (
 // members know them.
 func TestMLDSAKeysNeedVaultLevel(t *testing.T) {
 	t.Parallel()
-	k, v := stored.Key{Type: stored.MLDSA65}, stored.KeyVersion{Type: stored.MLDSA65}
-	for _, c := range []Command{&CreateKey{Key: k, Version: v}, &CreateIssuer{Version: v}} {
-		if got := LevelOf(At(c, VaultLevel-1)); got != VaultLevel {
+	k, v := keystate.Key{Type: keystate.MLDSA65}, keystate.KeyVersion{Type: keystate.MLDSA65}
+	for _, c := range []Command{&keystate.CreateKey{Key: k, Version: v}, &issuerstate.CreateIssuer{Version: v}} {
+		if got := LevelOf(At(c, stored.VaultLevel-1)); got != stored.VaultLevel {
 			t.Errorf("%T needs level %d", c, got)
 		}
 	}

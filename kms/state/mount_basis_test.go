@@ -4,8 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // A write takes no effect in a mount that was changed after its request resolved it.
@@ -16,7 +17,7 @@ func TestCommandIsStaleAfterItsMountChanged(t *testing.T) {
 		change func(*machine)
 		want   error
 	}{
-		"another mount":  {func(m *machine) { m.ok(enable("v", "other/", stored.TransitMount)) }, nil},
+		"another mount":  {func(m *machine) { m.ok(enable("v", "other/", mounts.TransitMount)) }, nil},
 		"moved":          {func(m *machine) { move(m, "frozen/") }, stateerr.ErrStale},
 		"moved and back": {func(m *machine) { move(m, "frozen/"); move(m, "team/") }, stateerr.ErrStale},
 		"disabled":       {func(m *machine) { m.ok(&DeleteMount{UUID: "u", Grace: day, Basis: m.basisOf("u")}) }, stateerr.ErrStale},
@@ -27,7 +28,7 @@ func TestCommandIsStaleAfterItsMountChanged(t *testing.T) {
 		}, stateerr.ErrStale},
 	} {
 		m := raised(t)
-		m.ok(enable("u", "team/", stored.TransitMount))
+		m.ok(enable("u", "team/", mounts.TransitMount))
 		basis := MountBasis(m.s.Mounts().Find("u"))
 		c.change(m)
 		_, err := m.send(&Numbered{Proposal: []byte("p"), Mount: basis, Command: keyAt("u", "web")})
@@ -39,9 +40,9 @@ func TestCommandIsStaleAfterItsMountChanged(t *testing.T) {
 
 func TestMountBasisIsEncoded(t *testing.T) {
 	t.Parallel()
-	basis := MountBasis(&stored.Mount{UUID: "u"})
+	basis := MountBasis(&mounts.Mount{UUID: "u"})
 	for length, valid := range map[int]bool{len(basis): true, len(basis) - 1: false} {
-		encoded, err := Encode(&Numbered{Epoch: 1, Seq: 1, Command: &Tick{}, Mount: basis[:length]})
+		encoded, err := Encode(&Numbered{Epoch: 1, Seq: 1, Command: &clusterstate.Tick{}, Mount: basis[:length]})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,24 +5,24 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestRestoredRateLimitsFollowTheirMount(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
-	m.ok(enable("a", "transit/a/", stored.TransitMount))
+	m.ok(enable("a", "transit/a/", mounts.TransitMount))
 	want := map[string]string{"transit/a": "b", "transit/a/sign/*": "b/sign/*", "transit/ab": "transit/ab", "transit/": "transit/", "": ""}
 	for path := range want {
-		m.ok(&PutQuota{Quota: stored.Quota{Name: "q" + path, Path: path, Rate: 1, Interval: 1}})
+		m.ok(&authstate.PutQuota{Quota: authstate.Quota{Name: "q" + path, Path: path, Rate: 1, Interval: 1}})
 	}
 	backup := backupOf(t, m.s)
 	m.ok(&MoveMount{UUID: "a", To: "b/", Basis: m.basisOf("a")})
 	merged, _ := Merge(m.s, backup, hash("root"))
 	for _, s := range []*State{m.s, merged} {
-		s.Quotas(func(q *stored.Quota) {
+		s.Quotas(func(q *authstate.Quota) {
 			if q.Path != want[q.Name[1:]] {
 				t.Errorf("the limit for %q is at %q", q.Name[1:], q.Path)
 			}
@@ -35,7 +35,7 @@ func TestLostKeyOfALostMountIsNotTakenForAnother(t *testing.T) {
 	m := raised(t)
 	m.ok(createKey("web", 1))
 	backup := backupOf(t, m.s)
-	m.ok(enable("later", "eu/", stored.TransitMount))
+	m.ok(enable("later", "eu/", mounts.TransitMount))
 	m.ok(keyAt("later", "web"))
 	if _, report := disasterRestore(t, backup, m.s); !slices.Equal(report.LostKeys, []string{"later/web"}) {
 		t.Errorf("lost keys: %v", report.LostKeys)
@@ -47,9 +47,9 @@ func TestUndeletedMountCountsTowardsTheLimit(t *testing.T) {
 	m := raised(t)
 	tx := newTxn(m.s)
 	for i := 1; i < mounts.Max; i++ {
-		tx.mounts.Put(&stored.Mount{UUID: fmt.Sprint(i), Path: fmt.Sprint(i, "/"), Type: stored.TransitMount, Enabled: 1})
+		tx.mounts.Put(&mounts.Mount{UUID: fmt.Sprint(i), Path: fmt.Sprint(i, "/"), Type: mounts.TransitMount, Enabled: 1})
 	}
-	tx.mounts.Put(&stored.Mount{UUID: "x", Path: "x/", Type: stored.TransitMount, Enabled: 1, Deleted: 1})
+	tx.mounts.Put(&mounts.Mount{UUID: "x", Path: "x/", Type: mounts.TransitMount, Enabled: 1, Deleted: 1})
 	m.s = tx.commit()
 	if _, err := m.do(&MoveMount{UUID: "x", To: "x/", Basis: m.basisOf("x")}); err != stateerr.ErrTooManyMounts {
 		t.Errorf("one more than the limit: %v", err)

@@ -4,18 +4,20 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func enable(uuid, path, typ string) *PutMount {
-	return &PutMount{Mount: stored.Mount{UUID: uuid, Path: path, Type: typ}, Enable: true, Basis: BasedOn[stored.Mount](nil)}
+	return &PutMount{Mount: mounts.Mount{UUID: uuid, Path: path, Type: typ}, Enable: true, Basis: stored.BasedOn[mounts.Mount](nil)}
 }
 
-func (m *machine) basisOf(uuid string) Basis { return BasedOn(m.s.Mounts().Find(uuid)) }
+func (m *machine) basisOf(uuid string) stored.Basis { return stored.BasedOn(m.s.Mounts().Find(uuid)) }
 
-func keyAt(mount, name string) *CreateKey {
+func keyAt(mount, name string) *keystate.CreateKey {
 	c := createKey(name, 1)
 	c.Key.Mount, c.Version.Mount = mount, mount
 	return c
@@ -25,10 +27,10 @@ func keyAt(mount, name string) *CreateKey {
 func TestMountCommandsLoseRaces(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
-	m.ok(enable("a", "team/a/", stored.TransitMount))
-	m.ok(enable("b", "b/", stored.TransitMount))
+	m.ok(enable("a", "team/a/", mounts.TransitMount))
+	m.ok(enable("b", "b/", mounts.TransitMount))
 	for _, path := range []string{"team/a/", "team/", "team/a/x/"} {
-		m.refused(enable("c", path, stored.TransitMount), stateerr.ErrStale)
+		m.refused(enable("c", path, mounts.TransitMount), stateerr.ErrStale)
 		m.refused(&MoveMount{UUID: "b", To: path, Basis: m.basisOf("b")}, stateerr.ErrStale)
 	}
 	moved := *m
@@ -39,7 +41,7 @@ func TestMountCommandsLoseRaces(t *testing.T) {
 	m.refused(&MoveMount{UUID: "b", To: "transit/", Basis: m.basisOf("b")}, stateerr.ErrStale)
 	m.ok(createIssuer("acme", 1))
 	m.refused(&DeleteMount{UUID: testMount, Grace: day, Basis: m.basisOf(testMount)}, stateerr.ErrStale)
-	m.refused(&DeleteMount{UUID: stored.TokenMount, Basis: m.basisOf(stored.TokenMount)}, stateerr.ErrMountMissing)
+	m.refused(&DeleteMount{UUID: mounts.TokenMount, Basis: m.basisOf(mounts.TokenMount)}, stateerr.ErrMountMissing)
 
 	m.ok(keyAt("a", "k"))
 	m.refused(&DeleteMount{UUID: "a", IfUnprotected: true, Basis: m.basisOf("a")}, stateerr.ErrStale)
@@ -47,16 +49,16 @@ func TestMountCommandsLoseRaces(t *testing.T) {
 	m.ok(&DeleteMount{UUID: "a", Grace: day, Basis: before})
 	m.refused(&MoveMount{UUID: "a", To: "c/", Basis: before}, stateerr.ErrStale)
 	m.refused(keyAt("a", "new"), stateerr.ErrMountMissing)
-	m.refused(&UndeleteKey{Mount: "a", Name: "k"}, stateerr.ErrMountMissing)
+	m.refused(&keystate.UndeleteKey{Mount: "a", Name: "k"}, stateerr.ErrMountMissing)
 	m.refused(&ConfigMount{UUID: "a"}, stateerr.ErrMountMissing)
 	if k := reread(t, m.s).NextDestroy(); k == nil || k.Name != "k" || k.DestroyAt != m.now+day {
 		t.Errorf("due for destruction: %+v", k)
 	}
 
-	m.ok(enable("ci", "auth/ci/", stored.AppRoleMount))
-	role := &PutAppRole{Role: stored.AppRole{Name: "ci/web", RoleID: "id", NoSecretID: true}}
+	m.ok(enable("ci", "auth/ci/", mounts.AppRoleMount))
+	role := &authstate.PutAppRole{Role: authstate.AppRole{Name: "ci/web", RoleID: "id", NoSecretID: true}}
 	m.ok(role)
-	login := &LoginAppRole{Role: "ci/web", RoleID: "id", Token: stored.Token{Hash: hash("t"), Accessor: "t", Path: "auth/ci/login"}}
+	login := &authstate.LoginAppRole{Role: "ci/web", RoleID: "id", Token: authstate.Token{Hash: hash("t"), Accessor: "t", Path: "auth/ci/login"}}
 	m.ok(&MoveMount{UUID: "ci", To: "auth/cd/", Basis: m.basisOf("ci")})
 	m.refused(login, stateerr.ErrLogin)
 	login.Token.Path = "auth/cd/login"
@@ -70,10 +72,10 @@ func TestMountsAreLimited(t *testing.T) {
 	m := raised(t)
 	tx := newTxn(m.s)
 	for i := 1; i < mounts.Max; i++ {
-		tx.mounts.Put(&stored.Mount{UUID: fmt.Sprint(i), Path: fmt.Sprint(i, "/"), Type: stored.TransitMount})
+		tx.mounts.Put(&mounts.Mount{UUID: fmt.Sprint(i), Path: fmt.Sprint(i, "/"), Type: mounts.TransitMount})
 	}
 	m.s = tx.commit()
-	if _, err := m.do(enable("x", "x/", stored.TransitMount)); err != stateerr.ErrTooManyMounts {
+	if _, err := m.do(enable("x", "x/", mounts.TransitMount)); err != stateerr.ErrTooManyMounts {
 		t.Errorf("one more than the limit: %v", err)
 	}
 }
@@ -83,11 +85,11 @@ func TestNoRestoreBringsBackADeletedMount(t *testing.T) {
 	m := raised(t)
 	empty := m.s
 	for _, name := range []string{"deleted", "destroyed", "moved"} {
-		m.ok(enable(name, name+"/", stored.TransitMount))
+		m.ok(enable(name, name+"/", mounts.TransitMount))
 		m.ok(keyAt(name, "k"))
 	}
-	m.ok(enable("ci", "auth/ci/", stored.AppRoleMount))
-	m.ok(&PutAppRole{Role: stored.AppRole{Name: "ci/web", RoleID: "id"}})
+	m.ok(enable("ci", "auth/ci/", mounts.AppRoleMount))
+	m.ok(&authstate.PutAppRole{Role: authstate.AppRole{Name: "ci/web", RoleID: "id"}})
 	backup := backupOf(t, m.s)
 	m.ok(&DeleteMount{UUID: "deleted", Grace: day, Basis: m.basisOf("deleted")})
 	m.ok(&DeleteMount{UUID: "destroyed", Basis: m.basisOf("destroyed")})

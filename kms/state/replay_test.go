@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // A log written at feature level 2 must replay to the same state as it did on a level 2 build. The
@@ -42,26 +44,26 @@ func TestLogsOfLevel2ReplayUnchanged(t *testing.T) {
 func (m *machine) toLevel2() { m.ok(&SetClusterLevel{Level: 2, Version: 1}) }
 
 func renewalOfARoleMadeAgain(_ *testing.T, m *machine) {
-	m.ok(&PutTokenRole{Role: stored.TokenRole{Name: "r"}})
+	m.ok(&authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r"}})
 	created := token("t", "root", m.now+day)
 	created.Token.Renewable, created.Token.Role = true, "r"
 	m.ok(created)
-	m.ok(&DeleteTokenRole{Name: "r"})
+	m.ok(&authstate.DeleteTokenRole{Name: "r"})
 	m.toLevel2()
-	m.ok(&PutTokenRole{Role: stored.TokenRole{Name: "r"}})
-	m.ok(&RenewToken{Hash: hash("t"), Expire: m.now + 2*day})
+	m.ok(&authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r"}})
+	m.ok(&authstate.RenewToken{Hash: hash("t"), Expire: m.now + 2*day})
 }
 
 func revocationBeforeLevel2(_ *testing.T, m *machine) {
 	i := m.importIssuer("acme", "https://a.example", "old", 0)
-	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
+	m.ok(revoking(i, issuerstate.Revocation{ID: bytesOf(m.key(i).Subject("user:1")), CutOff: true}))
 	m.toLevel2()
 }
 
 func revocationUnderAnImport(_ *testing.T, m *machine) {
 	m.toLevel2()
 	i := m.importIssuer("acme", "https://a.example", "old", 60)
-	m.ok(revoking(i, Revocation{ID: bytesOf(m.key(i).Token("jti"))}))
+	m.ok(revoking(i, issuerstate.Revocation{ID: bytesOf(m.key(i).Token("jti"))}))
 }
 
 func destructionOfAnOlderIssuer(_ *testing.T, m *machine) {
@@ -74,7 +76,7 @@ func deletionBetweenIssuers(_ *testing.T, m *machine) {
 	m.toLevel2()
 	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.destroyIssuer("acme")
-	m.ok(&PutApplication{Application: stored.Application{Name: "a"}})
+	m.ok(&authstate.PutApplication{Application: authstate.Application{Name: "a"}})
 	m.ok(&DeleteApplication{Name: "a"})
 }
 
@@ -93,14 +95,14 @@ func mergeWithoutARecord(t *testing.T, m *machine) {
 	m.importIssuer("acme", "https://a.example", "old", 0)
 	m.rotated("acme")
 	m.after(20)
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s
 	m.rotated("acme")
-	m.ok(&CompromiseVersion{Issuer: "acme", Number: 2})
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: stored.Destroyed})
+	m.ok(&issuerstate.CompromiseVersion{Issuer: "acme", Number: 2})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 2, State: keystate.Destroyed})
 	for m.s.Version(testMount, "acme", 2) != nil {
 		m.rotated("acme")
-		m.ok(&CancelRotation{Issuer: "acme"})
+		m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	}
 	m.s, _ = Merge(before, backupOf(t, m.s), hash("root"))
 }

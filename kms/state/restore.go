@@ -5,105 +5,16 @@ import (
 	"crypto/sha256"
 	"io"
 
-	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/internal/dedup"
-	"github.com/signet-kms/signet/kms/state/internal/staging"
-	"github.com/signet-kms/signet/kms/state/report"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
-)
-
-// Size limits for a backup that is uploaded in pieces. A million tokens and 100,000 keys take about 200 MiB.
-const (
-	StagedPiece     = 256 << 10 // size in bytes of every piece except the last
-	MaxStagedPieces = 4096      // maximum number of pieces, 1 GiB in total
-	piecesAtLevel1  = 1024      // maximum number of pieces at feature level 1
-)
-
-// MaxRestorable returns the size in bytes of the largest backup that a cluster at the given feature level can restore.
-func MaxRestorable(level uint64) int64 {
-	if level < 2 {
-		return piecesAtLevel1 * StagedPiece
-	}
-	return MaxStagedPieces * StagedPiece
-}
-
-const (
-	// stagedExclusive is how long an upload blocks other restores after its latest piece arrived, in nanoseconds of
-	// replicated time. After that the upload counts as abandoned.
-	stagedExclusive = 15 * 1e9
-	// stagedKept is how long an abandoned upload is kept after its latest piece, in nanoseconds.
-	stagedKept = 60 * 60 * 1e9
+	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
 // Restored is the result of CommitRestore.
 type Restored struct {
 	Generation uint64 // number of restores so far, including this one
-	Changes    []report.Change
-}
-
-// Staging returns the backup upload in progress, or nil.
-func (s *State) Staging() *staging.Upload { return s.staging }
-
-// StageRestore uploads one piece of a backup encoded by Restorable. Each piece fits in a log entry,
-// and none has any effect until CommitRestore. The first piece starts a restore and replaces an
-// abandoned one. Result: nil.
-type StageRestore struct {
-	ID     []byte `codec:"i"` // 16 random bytes that identify the restore
-	Number uint32 `codec:"n"` // index of this piece, starting at 0
-	Of     uint32 `codec:"o"` // total number of pieces
-	Data   []byte `codec:"d"`
-}
-
-func (c *StageRestore) apply(tx *txn) error {
-	old := tx.next.staging
-	mine := old != nil && bytes.Equal(old.ID, c.ID)
-	switch {
-	case c.Number == 0 && old != nil && !mine && tx.next.Time-old.Touched < stagedExclusive:
-		return stateerr.ErrRestoreUnderWay
-	case c.Number == 0:
-		old = &staging.Upload{ID: c.ID, Of: c.Of}
-	case !mine || old.Pieces != c.Number || old.Of != c.Of:
-		return stateerr.ErrRestoreGone
-	}
-	tx.next.staging = old.With(c.Data, tx.next.Time)
-	return nil
-}
-
-func (c *StageRestore) minLevel() uint64 {
-	if c.Of > piecesAtLevel1 {
-		return 2
-	}
-	return 0
-}
-
-func (c *StageRestore) downgrade(uint64) Command { return c } // all feature levels know every field, so none is dropped
-
-func (c *StageRestore) validate() error {
-	last := c.Number+1 == c.Of
-	if len(c.ID) != 16 || c.Number >= c.Of || c.Of > MaxStagedPieces || len(c.Data) == 0 || len(c.Data) > StagedPiece || !last && len(c.Data) != StagedPiece {
-		return stateerr.Corruptf("invalid restore piece %d of %d (%d bytes)", c.Number, c.Of, len(c.Data))
-	}
-	return nil
-}
-
-// AbortRestore discards the staged pieces. Result: nil.
-type AbortRestore struct {
-	ID []byte `codec:"i"`
-}
-
-func (c *AbortRestore) apply(tx *txn) error {
-	if g := tx.next.staging; g != nil && bytes.Equal(g.ID, c.ID) {
-		tx.next.staging = nil
-	}
-	return nil
-}
-
-// expireStaging discards an abandoned upload.
-func (tx *txn) expireStaging() {
-	if g := tx.next.staging; g != nil && tx.next.Time-g.Touched >= stagedKept {
-		tx.next.staging = nil
-	}
+	Changes    []clusterstate.Change
 }
 
 // CommitRestore merges the staged backup into the state. Result: *Restored.
@@ -114,8 +25,8 @@ type CommitRestore struct {
 	Force  bool   `codec:"f,omitempty"` // if true, accept a backup taken before the last restore
 }
 
-func (c *CommitRestore) apply(tx *txn) error {
-	g := tx.next.staging
+func (c *CommitRestore) Apply(tx *txn) error {
+	g := tx.next.Upload
 	if g == nil || !bytes.Equal(g.ID, c.ID) || g.Pieces != g.Of {
 		return stateerr.ErrRestoreGone
 	}
@@ -138,12 +49,12 @@ func (c *CommitRestore) apply(tx *txn) error {
 	}
 	changes := merge(tx, b, c.Caller)
 	tx.next.Generation = max(tx.next.Generation, b.Generation) + 1
-	tx.next.staging = nil
-	tx.result = &Restored{tx.next.Generation, changes}
+	tx.next.Upload = nil
+	tx.Result = &Restored{tx.next.Generation, changes}
 	return nil
 }
 
-func (c *CommitRestore) validate() error {
+func (c *CommitRestore) Validate() error {
 	if len(c.ID) != 16 || len(c.Sum) != sha256.Size || len(c.Caller) != 32 {
 		return stateerr.Corruptf("restore lacks an id, checksum or caller")
 	}
@@ -179,20 +90,10 @@ func mayMerge(s, backup *State, force bool) error {
 func (s *State) Restorable(w io.Writer) error {
 	part := *s
 	// Keep the feature level, because Write uses it to pick the snapshot format.
-	part.Membership, part.staging = stored.Membership{Level: s.Membership.Level}, nil
+	part.Membership, part.Upload = clusterstate.Membership{Level: s.Membership.Level}, nil
 	for _, t := range s.Membership.JoinTokens {
-		part.Membership.JoinTokens = append(part.Membership.JoinTokens, stored.JoinToken{ID: t.ID})
+		part.Membership.JoinTokens = append(part.Membership.JoinTokens, clusterstate.JoinToken{ID: t.ID})
 	}
-	part.Trees.Dedup.Proposals, part.Trees.Dedup.Once = btree.New[*dedup.Page](), btree.New[*stored.OnceRecord]()
-	part.Wrapped = New().Wrapped
+	part.Dedup, part.Wrapped = dedup.New(), wrapped.NewTable()
 	return part.Write(w)
-}
-
-// Pieces splits an encoded backup into StageRestore payloads. b must not be longer than MaxRestorable.
-func Pieces(b []byte) (out [][]byte) {
-	for len(b) > 0 {
-		n := min(len(b), StagedPiece)
-		out, b = append(out, b[:n]), b[n:]
-	}
-	return out
 }

@@ -8,8 +8,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -47,13 +48,13 @@ type simCache struct {
 func newSimulation(rt *rapid.T, t *testing.T) *simulation {
 	l := &simulation{rt: rt, m: raised(t), signed: map[uint32]bool{}}
 	maxAge := rapid.Int64Range(1, 20).Draw(rt, "max age")
-	l.m.ok(&CreateIssuer{
-		Issuer: stored.Issuer{
+	l.m.ok(&issuerstate.CreateIssuer{
+		Issuer: issuerstate.Issuer{
 			Name: "acme", UUID: "u", Mount: testMount, URL: "https://acme.example", Alg: "ES256", MaxAge: maxAge,
 			Lead: 2*maxAge + rapid.Int64Range(0, 20).Draw(rt, "lead"), Leeway: rapid.Int64Range(0, 10).Draw(rt, "leeway"),
 			Period: rapid.SampledFrom([]int64{0, 100, 300}).Draw(rt, "period"),
 		},
-		Key: stored.Key{Mount: testMount, Name: "acme", Type: stored.ECDSAP256, Issuer: "acme"}, Version: l.version(1),
+		Key: keystate.Key{Mount: testMount, Name: "acme", Type: keystate.ECDSAP256, Issuer: "acme"}, Version: l.version(1),
 	})
 	l.note()
 	l.profile()
@@ -63,9 +64,9 @@ func newSimulation(rt *rapid.T, t *testing.T) *simulation {
 	return l
 }
 
-func (l *simulation) issuer() *stored.Issuer { return l.m.s.Issuer("acme") }
+func (l *simulation) issuer() *issuerstate.Issuer { return l.m.s.Issuer("acme") }
 
-func (l *simulation) key() *stored.Key { return l.m.s.Key(testMount, "acme") }
+func (l *simulation) key() *keystate.Key { return l.m.s.Key(testMount, "acme") }
 
 // do applies a command and ignores refusals.
 func (l *simulation) do(c Command) {
@@ -90,14 +91,14 @@ func (l *simulation) staleState(most int64) *State {
 }
 
 func (l *simulation) profile() {
-	l.do(&PutProfile{Profile: stored.Profile{
+	l.do(&issuerstate.PutProfile{Profile: issuerstate.Profile{
 		Issuer: "acme", Name: rapid.SampledFrom([]string{"a", "b"}).Draw(l.rt, "profile"),
 		MaxTTL: rapid.Int64Range(1, 60).Draw(l.rt, "ttl"), MaxNBF: rapid.SampledFrom([]int64{0, 0, 5, 40}).Draw(l.rt, "nbf"),
 	}})
 }
 
 func (l *simulation) config() {
-	c := &ConfigIssuer{Name: "acme"}
+	c := &issuerstate.ConfigIssuer{Name: "acme"}
 	switch rapid.IntRange(0, 3).Draw(l.rt, "setting") {
 	case 0:
 		maxAge := rapid.Int64Range(1, 30).Draw(l.rt, "max age")
@@ -113,7 +114,7 @@ func (l *simulation) config() {
 }
 
 // version returns a new version that is randomly either generated or imported.
-func (l *simulation) version(number uint32) stored.KeyVersion {
+func (l *simulation) version(number uint32) keystate.KeyVersion {
 	v := version("acme", number)
 	if v.Imported = rapid.Bool().Draw(l.rt, "imported"); v.Imported {
 		v.FormerTTL = rapid.SampledFrom([]int64{1, 50, 1000, 10_000}).Draw(l.rt, "former ttl")
@@ -122,25 +123,25 @@ func (l *simulation) version(number uint32) stored.KeyVersion {
 }
 
 func (l *simulation) rotate() {
-	l.do(&RotateIssuer{Issuer: "acme", Version: l.version(l.key().Latest + 1)})
+	l.do(&issuerstate.RotateIssuer{Issuer: "acme", Version: l.version(l.key().Latest + 1)})
 }
 
 // tick runs the rotation steps that are due. Like a node's scheduler, it may be late but is never
 // early.
 func (l *simulation) tick() {
-	var due []schedule.Due
-	schedule.EachDue(l.m.s, func(d schedule.Due) {
+	var due []Due
+	l.m.s.EachDue(func(d Due) {
 		if d.At <= l.m.now {
 			due = append(due, d)
 		}
 	})
 	for _, d := range due {
 		switch d.Step {
-		case schedule.StepActivate:
-			l.do(&ActivateIssuer{Issuer: "acme", Number: d.Number})
-		case schedule.StepUnpublish:
-			l.do(&UnpublishVersion{Issuer: "acme", Number: d.Number})
-		case schedule.StepRotate:
+		case StepActivate:
+			l.do(&issuerstate.ActivateIssuer{Issuer: "acme", Number: d.Number})
+		case StepUnpublish:
+			l.do(&issuerstate.UnpublishVersion{Issuer: "acme", Number: d.Number})
+		case StepRotate:
 			l.rotate()
 		}
 	}
@@ -162,14 +163,14 @@ func (l *simulation) restart() {
 
 // sign signs a token on a node that lags by up to three seconds.
 func (l *simulation) sign() {
-	s := l.staleState((stored.RetirementLag - 1) * second)
+	s := l.staleState((issuerstate.RetirementLag - 1) * second)
 	i := s.Issuer("acme")
 	v := s.Version(testMount, "acme", s.Key(testMount, "acme").SignerNumber())
 	if !v.State.Produces() {
 		return
 	}
-	var all []*stored.Profile
-	s.Profiles("acme", func(p *stored.Profile) { all = append(all, p) })
+	var all []*issuerstate.Profile
+	s.Profiles("acme", func(p *issuerstate.Profile) { all = append(all, p) })
 	if i == nil || len(all) == 0 {
 		return
 	}
@@ -206,10 +207,10 @@ func (l *simulation) revoke() {
 	}
 	key, of := l.m.s.IssuedKey(i), rapid.SampledFrom(l.tokens).Draw(l.rt, "revoked")
 	if rapid.Bool().Draw(l.rt, "all of a subject") {
-		l.do(revoking(i, Revocation{ID: bytesOf(key.Subject(of.subject)), CutOff: true}))
+		l.do(revoking(i, issuerstate.Revocation{ID: bytesOf(key.Subject(of.subject)), CutOff: true}))
 		of.jti = ""
 	} else {
-		l.do(revoking(i, Revocation{ID: bytesOf(key.Token(of.jti))}))
+		l.do(revoking(i, issuerstate.Revocation{ID: bytesOf(key.Token(of.jti))}))
 	}
 	for n := range l.tokens {
 		t := &l.tokens[n]
@@ -221,7 +222,7 @@ func (l *simulation) revoke() {
 func (l *simulation) checkRevocations() {
 	key := l.m.s.IssuedKey(l.issuer())
 	for _, t := range l.tokens {
-		if found := l.m.s.RevocationStatus(&key, &issued.Claims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.RevokedBefore {
+		if found := l.m.s.RevocationStatus(&key, &revocation.Claims{JTI: t.jti, Subject: t.subject}); t.revoked && !found.Revoked && t.iat >= found.RevokedBefore {
 			l.rt.Fatalf("a token under %s, of %d to %d, was revoked and is active at %d", t.kid, t.iat, t.exp, l.m.now/second)
 		}
 	}
@@ -231,7 +232,7 @@ func (l *simulation) checkRevocations() {
 // that lag: a key is published at least two max-ages before it signs, one for the lag and one for
 // caching.
 func (l *simulation) fetch(c *simCache) {
-	behind := (stored.RetirementLag - 1) * second
+	behind := (issuerstate.RetirementLag - 1) * second
 	for _, p := range l.past {
 		behind = min(behind, stored.Nanos(p.s.Issuer("acme").MaxAge))
 	}
@@ -243,7 +244,7 @@ func (l *simulation) fetch(c *simCache) {
 		l.rt.Fatalf("max-age %d with an activation in %d ns", maxAge, pending.ActiveAt-l.m.now)
 	}
 	c.kids = nil
-	s.EachVersion(s.Key(testMount, "acme"), func(v *stored.KeyVersion) {
+	s.EachVersion(s.Key(testMount, "acme"), func(v *keystate.KeyVersion) {
 		if v.State.Published() {
 			c.kids = append(c.kids, v.KID)
 		}
@@ -275,18 +276,18 @@ func (l *simulation) check() {
 
 // checkVersions checks the invariants on the issuer's versions.
 func (l *simulation) checkVersions() {
-	count := map[stored.VersionState]int{}
-	l.m.s.EachVersion(l.key(), func(v *stored.KeyVersion) {
+	count := map[keystate.VersionState]int{}
+	l.m.s.EachVersion(l.key(), func(v *keystate.KeyVersion) {
 		count[v.State]++
-		if (v.State == stored.Destroyed) != (len(v.Sealed) == 0) {
+		if (v.State == keystate.Destroyed) != (len(v.Sealed) == 0) {
 			l.rt.Fatalf("%s version %d with a private half of %d bytes", v.State, v.Number, len(v.Sealed))
 		}
-		if v.State == stored.Pending && l.signed[v.Number] {
+		if v.State == keystate.Pending && l.signed[v.Number] {
 			l.rt.Fatalf("version %d is pending and has signed", v.Number)
 		}
 	})
 	signer := l.m.s.Version(testMount, "acme", l.key().SignerNumber())
-	if count[stored.Pending] > 1 || count[stored.Active] != 1 || signer.State != stored.Active {
+	if count[keystate.Pending] > 1 || count[keystate.Active] != 1 || signer.State != keystate.Active {
 		l.rt.Fatalf("versions by state: %v, the signer is %s", count, signer.State)
 	}
 }
@@ -304,14 +305,14 @@ func (l *simulation) step() {
 		l.rotate()
 	case 2:
 		if rapid.Bool().Draw(l.rt, "cancels") {
-			l.do(&CancelRotation{Issuer: "acme"})
+			l.do(&issuerstate.CancelRotation{Issuer: "acme"})
 		}
 	case 3, 4:
 		l.config()
 	case 5:
 		l.profile()
 	case 6:
-		l.do(&DeleteProfile{Issuer: "acme", Name: "b"})
+		l.do(&issuerstate.DeleteProfile{Issuer: "acme", Name: "b"})
 	case 7:
 		l.restart()
 	case 8:

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func snapshotHolds(t *testing.T, s *State, desc []byte) bool {
@@ -22,43 +22,43 @@ func TestRotationOfAnIssuer(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
-	m.refused(&CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 9}, stateerr.ErrKeyMissing)
-	m.refused(&RotateIssuer{Issuer: "none", Version: version("none", 2)}, stateerr.ErrIssuerMissing)
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrVersionConflict)
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("other", 2)}, stateerr.ErrVersionConflict)
+	m.refused(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
+	m.refused(&issuerstate.CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 9}, stateerr.ErrKeyMissing)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "none", Version: version("none", 2)}, stateerr.ErrIssuerMissing)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrVersionConflict)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("other", 2)}, stateerr.ErrVersionConflict)
 
 	begun, revision := m.now, m.s.Issuer("acme").Revision
 	v := m.rotated("acme")
-	if v.State != stored.Pending || v.Created != begun || v.ActiveAt != begun+20*second || m.s.Issuer("acme").Revision <= revision {
+	if v.State != keystate.Pending || v.Created != begun || v.ActiveAt != begun+20*second || m.s.Issuer("acme").Revision <= revision {
 		t.Fatalf("%+v", v)
 	}
 	if m.s.Key(testMount, "acme").SignerNumber() != 1 || m.s.PendingVersion(m.s.Issuer("acme")) != v {
 		t.Fatal("a pending version signs")
 	}
-	m.refused(&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrRotationPending)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
+	m.refused(&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, stateerr.ErrRotationPending)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
 	m.now = v.ActiveAt - 1
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrTooEarly)
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
+	m.refused(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrTooEarly)
+	m.refused(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 1}, stateerr.ErrNotPending)
 	m.now = v.ActiveAt + 7 // activate slightly after the due time
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	old := m.s.Version(testMount, "acme", 1)
 	// The time from retirement to removal is RetirementLag + TTL + nbf offset + leeway + max-age.
-	if want := m.now + (4+60+3+5+10)*second; old.State != stored.Retired || old.Retired != m.now || old.RemoveAt != want {
+	if want := m.now + (4+60+3+5+10)*second; old.State != keystate.Retired || old.Retired != m.now || old.RemoveAt != want {
 		t.Fatalf("%+v, want removal at %d", old, want)
 	}
 	m.now = old.RemoveAt - 1
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrTooEarly)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrTooEarly)
 	m.now++
-	m.ok(&UnpublishVersion{Issuer: "acme", Number: 1})
-	if got := m.s.Version(testMount, "acme", 1); got.State != stored.Destroyed || len(got.Sealed) != 0 || got.Destroyed != m.now {
+	m.ok(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1})
+	if got := m.s.Version(testMount, "acme", 1); got.State != keystate.Destroyed || len(got.Sealed) != 0 || got.Destroyed != m.now {
 		t.Fatalf("%+v", got)
 	}
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
-	m.refused(&UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1}, stateerr.ErrBadMove)
+	m.refused(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 2}, stateerr.ErrBadMove)
 }
 
 func TestARotationIsRolledBack(t *testing.T) {
@@ -67,12 +67,12 @@ func TestARotationIsRolledBack(t *testing.T) {
 	m.rotIssuer("acme")
 	v := m.rotated("acme")
 	m.now = v.ActiveAt // the version is now due, but has not been activated
-	m.ok(&CancelRotation{Issuer: "acme"})
-	if k := m.s.Key(testMount, "acme"); m.stateOf("acme", 2) != stored.Destroyed || k.SignerNumber() != 1 || m.stateOf("acme", 1) != stored.Active {
+	m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
+	if k := m.s.Key(testMount, "acme"); m.stateOf("acme", 2) != keystate.Destroyed || k.SignerNumber() != 1 || m.stateOf("acme", 1) != keystate.Active {
 		t.Fatalf("%+v", k)
 	}
-	m.refused(&ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrNotPending)
-	m.refused(&CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
+	m.refused(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2}, stateerr.ErrNotPending)
+	m.refused(&issuerstate.CancelRotation{Issuer: "acme"}, stateerr.ErrNotPending)
 	if next := m.rotated("acme"); next.Number != 3 || next.ActiveAt != m.now+20*second {
 		t.Fatalf("%+v", next)
 	}
@@ -85,15 +85,15 @@ func TestVersionRemovalUsesHighWaterMarks(t *testing.T) {
 	m := newMachine(t)
 	m.rotIssuer("acme")
 	put := func(name string, ttl, nbf int64) {
-		m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: name, MaxTTL: ttl, MaxNBF: nbf}})
+		m.ok(&issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: name, MaxTTL: ttl, MaxNBF: nbf}})
 	}
 	put("long", 3600, 0)
 	put("long", 1, 0)
 	put("ahead", 5, 300)
-	m.ok(&DeleteProfile{Issuer: "acme", Name: "ahead"})
-	m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(60)), MaxAge: ptr(int64(100)), Lead: ptr(int64(200))})
-	m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(0)), MaxAge: ptr(int64(1)), Lead: ptr(int64(2))})
-	if got := m.s.Issuer("acme").Marks; got != (stored.Marks{TTL: 3600, NotBefore: 300, Leeway: 60, MaxAge: 100}) {
+	m.ok(&issuerstate.DeleteProfile{Issuer: "acme", Name: "ahead"})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(60)), MaxAge: ptr(int64(100)), Lead: ptr(int64(200))})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(0)), MaxAge: ptr(int64(1)), Lead: ptr(int64(2))})
+	if got := m.s.Issuer("acme").Marks; got != (keystate.Marks{TTL: 3600, NotBefore: 300, Leeway: 60, MaxAge: 100}) {
 		t.Fatalf("%+v", got)
 	}
 	m.rotated("acme")
@@ -101,11 +101,11 @@ func TestVersionRemovalUsesHighWaterMarks(t *testing.T) {
 		t.Fatal("the marks are lowered before the version they are of has retired")
 	}
 	m.after(200) // wait out the lead time, which is still based on the earlier, higher max-age
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	if got := m.s.Version(testMount, "acme", 1).RemoveAt - m.now; got != (4+3600+300+60+100)*second {
 		t.Fatalf("removed after %d s", got/second)
 	}
-	if got := m.s.Issuer("acme").Marks; got != (stored.Marks{TTL: 60, NotBefore: 3, Leeway: 0, MaxAge: 1}) {
+	if got := m.s.Issuer("acme").Marks; got != (keystate.Marks{TTL: 60, NotBefore: 3, Leeway: 0, MaxAge: 1}) {
 		t.Fatalf("the marks of the new version: %+v", got)
 	}
 }
@@ -115,7 +115,7 @@ func TestVersionRemovalUsesHighWaterMarks(t *testing.T) {
 func TestActivationWaitsOutEarlierMaxAge(t *testing.T) {
 	t.Parallel()
 	config := func(m *machine, maxAge int64) {
-		m.ok(&ConfigIssuer{Name: "acme", MaxAge: &maxAge, Lead: ptr(2 * maxAge)})
+		m.ok(&issuerstate.ConfigIssuer{Name: "acme", MaxAge: &maxAge, Lead: ptr(2 * maxAge)})
 	}
 	m := newMachine(t)
 	m.rotIssuer("acme")
@@ -128,7 +128,7 @@ func TestActivationWaitsOutEarlierMaxAge(t *testing.T) {
 	if v := m.rotated("acme"); v.ActiveAt < kept {
 		t.Fatalf("active %d s before the last cache is over", (kept-v.ActiveAt)/second)
 	}
-	m.ok(&CancelRotation{Issuer: "acme"})
+	m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	m.now = kept
 	if v := m.rotated("acme"); v.ActiveAt != m.now+2*second {
 		t.Fatalf("%d s of lead time", (v.ActiveAt-m.now)/second)
@@ -142,14 +142,14 @@ func TestARaisedLeewayKeepsRetiredVersions(t *testing.T) {
 	m.rotIssuer("acme")
 	m.rotated("acme")
 	m.after(20)
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	before := m.s.Version(testMount, "acme", 1).RemoveAt
 	for range 2 { // raising the leeway to 60 s a second time must not postpone the removal again
-		m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(60))})
+		m.ok(&issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(60))})
 		if got := m.s.Version(testMount, "acme", 1).RemoveAt - before; got != 55*second {
 			t.Fatalf("%d s longer", got/second)
 		}
-		m.ok(&ConfigIssuer{Name: "acme", Leeway: ptr(int64(0))})
+		m.ok(&issuerstate.ConfigIssuer{Name: "acme", Leeway: ptr(int64(0))})
 	}
 }
 
@@ -157,21 +157,21 @@ func TestCompromise(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	give := func(n uint32, next *stored.KeyVersion) *CompromiseVersion {
-		return &CompromiseVersion{Issuer: "acme", Number: n, Next: next}
+	give := func(n uint32, next *keystate.KeyVersion) *issuerstate.CompromiseVersion {
+		return &issuerstate.CompromiseVersion{Issuer: "acme", Number: n, Next: next}
 	}
 	m.refused(give(1, nil), stateerr.ErrNoNextVersion)
 	bad := version("acme", 7)
 	m.refused(give(1, &bad), stateerr.ErrVersionConflict)
 	m.refused(give(9, nil), stateerr.ErrKeyMissing)
-	m.refused(&CompromiseVersion{Issuer: "none", Number: 1}, stateerr.ErrIssuerMissing)
+	m.refused(&issuerstate.CompromiseVersion{Issuer: "none", Number: 1}, stateerr.ErrIssuerMissing)
 
 	next := version("acme", 2)
 	m.ok(give(1, &next))
-	if v := m.s.Version(testMount, "acme", 1); v.State != stored.Compromised || v.Compromised != m.now || v.RemoveAt != m.now+(4+60+3+5+10)*second || v.Retired != 0 {
+	if v := m.s.Version(testMount, "acme", 1); v.State != keystate.Compromised || v.Compromised != m.now || v.RemoveAt != m.now+(4+60+3+5+10)*second || v.Retired != 0 {
 		t.Fatalf("%+v", v)
 	}
-	if m.stateOf("acme", 2) != stored.Active || m.s.Key(testMount, "acme").SignerNumber() != 2 {
+	if m.stateOf("acme", 2) != keystate.Active || m.s.Key(testMount, "acme").SignerNumber() != 2 {
 		t.Fatal("nobody took over")
 	}
 	m.refused(give(1, nil), stateerr.ErrBadMove)
@@ -180,20 +180,20 @@ func TestCompromise(t *testing.T) {
 	// lead time.
 	m.rotated("acme")
 	m.ok(give(2, nil))
-	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 2) != stored.Compromised || m.s.PendingVersion(m.s.Issuer("acme")) != nil {
+	if m.stateOf("acme", 3) != keystate.Active || m.stateOf("acme", 2) != keystate.Compromised || m.s.PendingVersion(m.s.Issuer("acme")) != nil {
 		t.Fatal("the pending version did not take over")
 	}
 	// Compromising a pending version leaves the active one in place.
 	m.rotated("acme")
 	m.ok(give(4, nil))
-	if m.stateOf("acme", 3) != stored.Active || m.stateOf("acme", 4) != stored.Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
+	if m.stateOf("acme", 3) != keystate.Active || m.stateOf("acme", 4) != keystate.Compromised || m.s.Key(testMount, "acme").SignerNumber() != 3 {
 		t.Fatal("compromising a pending version changed the signer")
 	}
 	// Compromising a retired version does not change its removal time, because it signed nothing
 	// after it retired.
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 5})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 5})
 	end := m.s.Version(testMount, "acme", 3).RemoveAt
 	m.after(1)
 	m.ok(give(3, nil))
@@ -201,11 +201,11 @@ func TestCompromise(t *testing.T) {
 		t.Fatalf("its end moved by %d", got-end)
 	}
 	// Compromising the signing version replaces it even if it is suspended.
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 5, State: stored.Suspended})
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 5, State: keystate.Suspended})
 	m.refused(give(5, nil), stateerr.ErrNoNextVersion)
 	six := version("acme", 6)
 	m.ok(give(5, &six))
-	if m.stateOf("acme", 6) != stored.Active {
+	if m.stateOf("acme", 6) != keystate.Active {
 		t.Fatal("nobody took over from a suspended version")
 	}
 	for n := uint32(1); n <= 5; n++ {
@@ -220,28 +220,28 @@ func TestADeletedIssuerDoesNotRotate(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	m.ok(&ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true), Period: ptr(int64(100))})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", DeletionAllowed: ptr(true), Period: ptr(int64(100))})
 	v := m.rotated("acme")
-	m.ok(&DeleteIssuer{Name: "acme", Grace: 1000 * second})
+	m.ok(&issuerstate.DeleteIssuer{Name: "acme", Grace: 1000 * second})
 	m.now = v.ActiveAt
-	schedule.EachDue(m.s, func(d schedule.Due) { t.Errorf("due: %+v", d) })
+	m.s.EachDue(func(d Due) { t.Errorf("due: %+v", d) })
 	for _, c := range []Command{
-		&RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, &ActivateIssuer{Issuer: "acme", Number: 2}, &CancelRotation{Issuer: "acme"},
-		&UnpublishVersion{Issuer: "acme", Number: 1}, &CompromiseVersion{Issuer: "acme", Number: 1},
+		&issuerstate.RotateIssuer{Issuer: "acme", Version: version("acme", 3)}, &issuerstate.ActivateIssuer{Issuer: "acme", Number: 2}, &issuerstate.CancelRotation{Issuer: "acme"},
+		&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1}, &issuerstate.CompromiseVersion{Issuer: "acme", Number: 1},
 	} {
 		m.refused(c, stateerr.ErrIssuerDeleted)
 	}
-	m.ok(&UndeleteIssuer{Name: "acme"})
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.UndeleteIssuer{Name: "acme"})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 }
 
 func TestRotationSchedule(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	next := func() (d schedule.Due) {
+	next := func() (d Due) {
 		t.Helper()
-		schedule.EachDue(m.s, func(one schedule.Due) {
+		m.s.EachDue(func(one Due) {
 			if d.Step == "" || one.At < d.At {
 				d = one
 			}
@@ -251,40 +251,40 @@ func TestRotationSchedule(t *testing.T) {
 	if d := next(); d.Step != "" {
 		t.Fatalf("%+v", d)
 	}
-	m.ok(&ConfigIssuer{Name: "acme", Period: ptr(int64(100))})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", Period: ptr(int64(100))})
 	created := m.s.Version(testMount, "acme", 1).Created
-	if d := next(); d.Step != schedule.StepRotate || d.At != created+80*second || d.Number != 1 {
+	if d := next(); d.Step != StepRotate || d.At != created+80*second || d.Number != 1 {
 		t.Fatalf("%+v", d)
 	}
 	m.now = created + 80*second
 	m.rotated("acme")
-	if d := next(); d.Step != schedule.StepActivate || d.At != created+100*second || d.Number != 2 || d.Since != m.s.Version(testMount, "acme", 2).Created || d.Lasts != m.s.Issuer("acme").MaxAge*second {
+	if d := next(); d.Step != StepActivate || d.At != created+100*second || d.Number != 2 || d.Since != m.s.Version(testMount, "acme", 2).Created || d.Lasts != m.s.Issuer("acme").MaxAge*second {
 		t.Fatalf("%+v", d)
 	}
 	// Cancelling a rotation restarts the automatic rotation period.
 	m.after(5)
-	m.ok(&CancelRotation{Issuer: "acme"})
-	if d := next(); d.Step != schedule.StepRotate || d.At != m.now+80*second {
+	m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
+	if d := next(); d.Step != StepRotate || d.At != m.now+80*second {
 		t.Fatalf("%+v", d)
 	}
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: v.Number})
-	seen := map[schedule.Step]int64{}
-	schedule.EachDue(m.s, func(d schedule.Due) {
-		if seen[d.Step] = d.At - m.now; d.Step == schedule.StepUnpublish && (d.Since != m.now || d.Lasts != 78*second) {
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: v.Number})
+	seen := map[Step]int64{}
+	m.s.EachDue(func(d Due) {
+		if seen[d.Step] = d.At - m.now; d.Step == StepUnpublish && (d.Since != m.now || d.Lasts != 78*second) {
 			t.Errorf("%+v", d)
 		}
 	})
-	if seen[schedule.StepUnpublish] != 82*second || seen[schedule.StepRotate] != 80*second || len(seen) != 2 {
+	if seen[StepUnpublish] != 82*second || seen[StepRotate] != 80*second || len(seen) != 2 {
 		t.Fatalf("%v", seen)
 	}
 }
 
 func TestServedMaxAgeEndsWithTheActivation(t *testing.T) {
 	t.Parallel()
-	i := &stored.Issuer{MaxAge: 10}
-	p := &stored.KeyVersion{ActiveAt: 100 * second}
+	i := &issuerstate.Issuer{MaxAge: 10}
+	p := &keystate.KeyVersion{ActiveAt: 100 * second}
 	for _, c := range []struct{ now, want int64 }{
 		{0, 10}, {90 * second, 10}, {90*second + 1, 9}, {98 * second, 2}, {99 * second, 1}, {99*second + 1, 0}, {100*second - 1, 0}, {100 * second, 10}, {500 * second, 10},
 	} {
@@ -304,18 +304,18 @@ func TestScheduleDoesNotOverflow(t *testing.T) {
 	m.now = 1_900_000_000 * second
 	m.rotIssuer("acme")
 	huge := int64(1) << 62
-	m.ok(&PutProfile{Profile: stored.Profile{Issuer: "acme", Name: "huge", MaxTTL: huge, MaxNBF: huge}})
-	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(huge / 2), Lead: ptr(huge), Leeway: ptr(huge), Period: ptr(huge)})
+	m.ok(&issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "huge", MaxTTL: huge, MaxNBF: huge}})
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", MaxAge: ptr(huge / 2), Lead: ptr(huge), Leeway: ptr(huge), Period: ptr(huge)})
 	v := m.rotated("acme")
 	if v.ActiveAt <= m.now {
 		t.Fatal("active at once")
 	}
 	m.now = v.ActiveAt
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: 2})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: 2})
 	if got := m.s.Version(testMount, "acme", 1).RemoveAt; got <= m.now {
 		t.Fatalf("removed at once: %d", got)
 	}
-	if at, active := schedule.NextRotation(m.s, m.s.Issuer("acme")); at < m.now || active < at {
+	if at, active := m.s.NextRotation(m.s.Issuer("acme")); at < m.now || active < at {
 		t.Fatalf("%d, %d", at, active)
 	}
 }
@@ -326,21 +326,21 @@ func TestDestroyedVersionRecordsAreBounded(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
 	m.rotIssuer("acme")
-	for range 3 * keepDestroyed {
+	for range 3 * issuerstate.KeepDestroyed {
 		m.rotated("acme")
-		m.ok(&CancelRotation{Issuer: "acme"})
+		m.ok(&issuerstate.CancelRotation{Issuer: "acme"})
 	}
 	count := 0
-	m.s.EachVersion(m.s.Key(testMount, "acme"), func(*stored.KeyVersion) { count++ })
-	if count > keepDestroyed || m.stateOf("acme", 1) != stored.Active {
+	m.s.EachVersion(m.s.Key(testMount, "acme"), func(*keystate.KeyVersion) { count++ })
+	if count > issuerstate.KeepDestroyed || m.stateOf("acme", 1) != keystate.Active {
 		t.Fatalf("%d records, version 1 is %s", count, m.stateOf("acme", 1))
 	}
 	v := m.rotated("acme")
 	m.now = v.ActiveAt
-	m.ok(&ActivateIssuer{Issuer: "acme", Number: v.Number})
+	m.ok(&issuerstate.ActivateIssuer{Issuer: "acme", Number: v.Number})
 	m.now = m.s.Version(testMount, "acme", 1).RemoveAt
-	m.ok(&UnpublishVersion{Issuer: "acme", Number: 1})
-	if k := m.s.Key(testMount, "acme"); k.MinAvailable < k.Latest-keepDestroyed-1 || k.MinDecryption < k.MinAvailable {
+	m.ok(&issuerstate.UnpublishVersion{Issuer: "acme", Number: 1})
+	if k := m.s.Key(testMount, "acme"); k.MinAvailable < k.Latest-issuerstate.KeepDestroyed-1 || k.MinDecryption < k.MinAvailable {
 		t.Fatalf("%+v", k)
 	}
 }
@@ -352,9 +352,9 @@ func TestRaisedMaxAgeDoesNotDelayActivation(t *testing.T) {
 	m := newMachine(t)
 	m.rotIssuer("acme") // this issuer has a max-age of 10 s and a lead time of 20 s
 	v := m.rotated("acme")
-	m.ok(&ConfigIssuer{Name: "acme", MaxAge: ptr(int64(3600)), Lead: ptr(int64(7200))})
-	schedule.EachDue(m.s, func(d schedule.Due) {
-		if d.Step == schedule.StepActivate && (d.Lasts < 10*second || v.Created+d.Lasts > v.ActiveAt-10*second) {
+	m.ok(&issuerstate.ConfigIssuer{Name: "acme", MaxAge: ptr(int64(3600)), Lead: ptr(int64(7200))})
+	m.s.EachDue(func(d Due) {
+		if d.Step == StepActivate && (d.Lasts < 10*second || v.Created+d.Lasts > v.ActiveAt-10*second) {
 			t.Errorf("an old JWKS is good for %d s, and was for 10", d.Lasts/second)
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
@@ -21,7 +22,7 @@ func TestSharesOfWrappedResponsesNeedTheirLevel(t *testing.T) {
 	for i := range wrapped.MaxPerOwner / wrapped.MaxResponse {
 		c := put(fmt.Sprint(i), "guest")
 		older := At(c, wrappedShareLevel-1).(*PutWrapped)
-		if LevelOf(c) != wrappedShareLevel || LevelOf(older) != VaultLevel || older.Entry.Maker != nil {
+		if LevelOf(c) != wrappedShareLevel || LevelOf(older) != stored.VaultLevel || older.Entry.Maker != nil {
 			t.Fatalf("levels %d and %d", LevelOf(c), LevelOf(older))
 		}
 		m.ok(older)
@@ -36,7 +37,7 @@ func TestSharesOfWrappedResponsesNeedTheirLevel(t *testing.T) {
 
 func TestALimitOnItemsIsNotWeakenedForOlderMembers(t *testing.T) {
 	t.Parallel()
-	if got := LevelOf(At(&PutQuota{stored.Quota{Items: true}}, itemQuotaLevel-1)); got != itemQuotaLevel {
+	if got := LevelOf(At(&authstate.PutQuota{Quota: authstate.Quota{Items: true}}, authstate.ItemQuotaLevel-1)); got != authstate.ItemQuotaLevel {
 		t.Errorf("level %d", got)
 	}
 }

@@ -11,7 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // withTokens returns a state with count tokens, and its snapshot. Five tokens are orphans and the
@@ -20,11 +21,11 @@ func withTokens(t testing.TB, count int) (s *State, snapshot []byte) {
 	hash := func(i int) []byte { sum := sha256.Sum256(fmt.Append(nil, i)); return sum[:] }
 	tx := newTxn(New())
 	for i := range count {
-		token := stored.Token{Hash: hash(i), Accessor: stored.AccessorFor(hash(i), "12345678"), Policies: []string{"web"}, Expire: int64(i / 3)}
+		token := authstate.Token{Hash: hash(i), Accessor: authstate.AccessorFor(hash(i), "12345678"), Policies: []string{"web"}, Expire: int64(i / 3)}
 		if i >= 5 {
 			token.Parent = hash(i % 5)
 		}
-		if err := tx.insertToken(token); err != nil {
+		if err := tx.auth.InsertToken(token); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -40,8 +41,8 @@ func TestReadRebuildsTheIndexesOfTokens(t *testing.T) {
 	t.Parallel()
 	paths := func(s *State) (all []string) {
 		add := func(path []byte, _ struct{}) bool { all = append(all, string(path)); return false }
-		s.Trees.Tokens.Expiries.Root().Walk(add)
-		s.Trees.Tokens.Children.Root().Walk(add)
+		s.TokenExpiryIndex.Root().Walk(add)
+		s.ChildIndex.Root().Walk(add)
 		return all
 	}
 	s, snapshot := withTokens(t, 2000)
@@ -108,7 +109,7 @@ func TestEarlierSnapshotsOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Term != 1 || s.TermSince != s.Cluster.Created || s.RotationNow().Commands != DefaultRotationCommands {
+	if s.Term != 1 || s.TermSince != s.Cluster.Created || s.RotationNow().Commands != clusterstate.DefaultRotationCommands {
 		t.Errorf("term %d since %d", s.Term, s.TermSince)
 	}
 	if k := s.Key(testMount, "web"); k == nil || k.Latest != 2 || s.Version(testMount, "web", 1).Encryptions != 5 {
@@ -157,7 +158,7 @@ func TestASnapshotOfFormat3Opens(t *testing.T) {
 		t.Errorf("%d revocations", all)
 	}
 	m := &machine{t: t, s: s, index: s.Index, seq: s.Seq, now: s.Time}
-	m.ok(&MigrateSeal{Revision: 1, Term: 2}) // the loaded state accepts commands
+	m.ok(&clusterstate.MigrateSeal{Revision: 1, Term: 2}) // the loaded state accepts commands
 	var again bytes.Buffer
 	if err := m.s.Write(&again); err != nil {
 		t.Fatal(err)

@@ -1,113 +1,66 @@
 package state
 
 import (
-	"slices"
-	"time"
-
-	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/internal/staging"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
-	"github.com/signet-kms/signet/kms/state/tables"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
-// State is the replicated state at one log index. It is immutable, so readers need no lock.
+// State is the replicated state at one log index. It is immutable, so readers need no lock. The
+// lookups of the embedded tables are its own.
 type State struct {
-	Index   uint64 // index of the last applied log entry
-	Epoch   uint64 // leader epoch of the last command; see the Epoch command
-	Seq     uint64 // sequence number of the last command within its epoch
-	Time    int64  // replicated time in Unix nanoseconds; never decreases
-	Leapt   int64  // when Time last jumped forward by more than the Leap threshold, or 0
-	Cluster stored.Cluster
+	ClusterTable
+	KeyTable
+	IssuerTable
+	AuthTable
 
-	Membership stored.Membership
-
-	Term      uint64          // the encryption barrier's active key version, not a raft term
-	TermSince int64           // when that key version became active, in Unix nanoseconds
-	TermUses  uint64          // number of commands encrypted with that key version
-	Rotation  stored.Rotation // barrier key rotation settings as configured; RotationNow fills in the defaults
-
-	SealRevision uint64 // number of seal migrations
-
-	Generation       uint64                   // number of times the cluster has been restored from a backup
-	DisasterRecovery *stored.DisasterRecovery // the latest disaster-recovery restore, or nil
-	staging          *staging.Upload          // the backup upload in progress, or nil
-
-	tables.Tables // keys, issuers, credentials and policies, with their lookups
-
-	issued *issued.Table // JWTs that were revoked, and single-use JWTs that were used
-	Grants grant.Table   // OAuth clients, and what users allowed them
-
-	Wrapped wrapped.Table // responses that wait for their wrapping token
+	mounts      mounts.Table
+	revocations *revocation.Table // JWTs that were revoked, and single-use JWTs that were used
+	Grants      grant.Table       // OAuth clients, and what users allowed them
+	Wrapped     wrapped.Table     // responses that wait for their wrapping token
+	Dedup       dedup.Store       // outcomes of recent proposals and idempotent requests
 }
+
+// The tables that State embeds.
+type (
+	ClusterTable = clusterstate.Table
+	KeyTable     = keystate.Table
+	IssuerTable  = issuerstate.Table
+	AuthTable    = authstate.Table
+)
 
 // New returns the empty state of a cluster that has not been initialized.
 func New() *State {
 	return &State{
-		Term:    1,
-		Tables:  tables.New(),
-		issued:  issued.NewTable(),
-		Grants:  grant.NewTable(),
-		Wrapped: wrapped.NewTable(),
+		ClusterTable{Term: 1}, keystate.NewTable(), issuerstate.NewTable(), authstate.NewTable(),
+		mounts.NewTable(), revocation.NewTable(), grant.NewTable(), wrapped.NewTable(), dedup.New(),
 	}
 }
 
 // NextExpiry returns when the next token, secret ID, grant, wrapped response or revocation entry
 // expires, in Unix nanoseconds, or 0 if none will.
 func (s *State) NextExpiry() (next int64) {
-	for _, index := range []*btree.Tree[struct{}]{s.Trees.Tokens.Expiries, s.Trees.SecretExpiries} {
-		if first, _, ok := index.Root().Minimum(); ok {
-			if at := stored.PathTime(first); next == 0 || at < next {
-				next = at
-			}
+	consider := func(at int64, ok bool) {
+		if ok && (next == 0 || at < next) {
+			next = at
 		}
 	}
-	if at, ok := s.Grants.NextRemoval(); ok && (next == 0 || at < next) {
-		next = at
-	}
-	if at, ok := s.Wrapped.NextExpiry(); ok && (next == 0 || at < next) {
-		next = at
-	}
-	if at, ok := s.issued.NextExpiry(); ok && (next == 0 || at < next) {
-		return at
-	}
+	consider(stored.FirstTime(s.TokenExpiryIndex))
+	consider(stored.FirstTime(s.SecretExpiryIndex))
+	consider(s.Grants.NextRemoval())
+	consider(s.Wrapped.NextExpiry())
+	consider(s.revocations.NextExpiry())
 	return next
 }
 
 // Counts returns record counts for metrics.
 func (s *State) Counts() (keys, versions, tokens, policies int) {
-	return s.Trees.Keys.Len(), s.Trees.Versions.Len(), s.Trees.Tokens.ByHash.Len(), s.Trees.Policies.Len()
-}
-
-// AutopilotNow returns the configured autopilot settings, or the defaults.
-func (s *State) AutopilotNow() stored.Autopilot {
-	if s.Membership.Autopilot == nil {
-		return stored.DefaultAutopilot()
-	}
-	return *s.Membership.Autopilot
-}
-
-// JoinToken returns the join token with the given ID, even if it has expired, or nil.
-func (s *State) JoinToken(id string) *stored.JoinToken {
-	if i := slices.IndexFunc(s.Membership.JoinTokens, func(t stored.JoinToken) bool { return t.ID == id }); i >= 0 {
-		return &s.Membership.JoinTokens[i]
-	}
-	return nil
-}
-
-// Default limits for automatic rotation of the barrier key. With 192-bit nonces the key has no
-// usage limit, so rotation serves only to bound how much data a leaked key exposes.
-const (
-	DefaultRotationInterval = 90 * 24 * time.Hour
-	DefaultRotationCommands = 1 << 32
-)
-
-// RotationNow returns the configured barrier rotation settings, or the defaults.
-func (s *State) RotationNow() stored.Rotation {
-	if s.Rotation == (stored.Rotation{}) {
-		return stored.Rotation{Interval: int64(DefaultRotationInterval), Commands: DefaultRotationCommands}
-	}
-	return s.Rotation
+	return s.KeyTree.Len(), s.VersionTree.Len(), s.TokenTree.Len(), s.PolicyTree.Len()
 }

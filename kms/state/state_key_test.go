@@ -6,22 +6,22 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // versioned returns a state in which each named key has the given number of versions, except that
 // the second key lacks every third version.
 func versioned(versions uint32, names ...string) *State {
 	s := New()
-	tx := btree.New[*stored.KeyVersion]().Txn()
+	tx := btree.New[*keystate.KeyVersion]().Txn()
 	for i, name := range names {
 		for n := uint32(1); n <= versions; n++ {
 			if i != 1 || n%3 != 0 {
-				tx.Insert(stored.AppendVersionPath(nil, "mount", name, n), &stored.KeyVersion{Name: name, Number: n})
+				tx.Insert(keystate.AppendVersionPath(nil, "mount", name, n), &keystate.KeyVersion{Name: name, Number: n})
 			}
 		}
 	}
-	s.Trees.Versions = tx.Commit()
+	s.VersionTree = tx.Commit()
 	return s
 }
 
@@ -32,7 +32,7 @@ func TestVersionsOfARange(t *testing.T) {
 	for _, name := range []string{"b", "bb", "a", "c", "x", ""} {
 		for _, r := range [][2]uint32{{1, 600}, {0, 700}, {1, 1}, {3, 3}, {255, 257}, {100, 255}, {256, 511}, {300, 310}, {512, 600}, {600, 601}, {601, 700}, {2, 1}, {1, 0}, {0, 0}} {
 			var got, want []uint32
-			s.Versions("mount", name, r[0], r[1], func(v *stored.KeyVersion) {
+			s.Versions("mount", name, r[0], r[1], func(v *keystate.KeyVersion) {
 				if v.Name != name {
 					t.Fatalf("a version of %q, and %q was asked for", v.Name, name)
 				}
@@ -60,7 +60,7 @@ func BenchmarkVersions(b *testing.B) {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				s.Versions("mount", "rotated-500", 21-n, 20, func(*stored.KeyVersion) {})
+				s.Versions("mount", "rotated-500", 21-n, 20, func(*keystate.KeyVersion) {})
 			}
 		})
 	}

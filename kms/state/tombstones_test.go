@@ -9,8 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -31,7 +33,7 @@ func entries(from, n int) string {
 		b = append(binary.BigEndian.AppendUint64(b, 0), make([]byte, 8)...)
 		binary.BigEndian.PutUint32(b[len(b)-16:], uint32(from+i))
 		b = binary.BigEndian.AppendUint32(b, 77)
-		b = binary.BigEndian.AppendUint64(b, uint64(issued.MarkRevoked))
+		b = binary.BigEndian.AppendUint64(b, uint64(revocation.MarkRevoked))
 	}
 	return `{"issued":"` + base64.StdEncoding.EncodeToString(b) + `"}`
 }
@@ -92,7 +94,7 @@ func TestTombstoneLinesAreCanonical(t *testing.T) {
 		"entries out of order":    {entries(2, 1) + "", entries(1, 1)},
 		"a line that is not full": {entries(1, 2), entries(3, 2)},
 		"entries again":           {entries(1, tombstone.EntriesPerLine), entries(tombstone.EntriesPerLine, 1)},
-		"a mark that none has":    {`{"issued":"` + base64.StdEncoding.EncodeToString(make([]byte, issued.EntrySize)) + `"}`},
+		"a mark that none has":    {`{"issued":"` + base64.StdEncoding.EncodeToString(make([]byte, revocation.EntrySize)) + `"}`},
 		"a line too long":         {`{"blocked":{"name":"` + strings.Repeat("a", tombstone.MaxLine) + `","since":7}}`},
 	} {
 		if _, err := readLines(lines...); !errors.Is(err, tombstone.ErrInvalid) {
@@ -105,12 +107,12 @@ func TestTombstoneLinesAreCanonical(t *testing.T) {
 func FuzzTombstones(f *testing.F) {
 	m, i := issuing(f, "acme")
 	deletable(m, "web")
-	m.ok(&DeleteKey{Mount: testMount, Name: "web"})
+	m.ok(&keystate.DeleteKey{Mount: testMount, Name: "web"})
 	id := m.key(i).Token("jti")
-	m.ok(revoking(i, Revocation{ID: id[:], Exp: m.now/1e9 + 600}))
-	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: stored.Suspended})
+	m.ok(revoking(i, issuerstate.Revocation{ID: id[:], Exp: m.now/1e9 + 600}))
+	m.ok(&SetVersionState{Mount: testMount, Name: "acme", Issuer: "acme", Number: 1, State: keystate.Suspended})
 	m.ok(application("app"))
-	m.ok(&SetApplicationState{Name: "app", Blocked: true})
+	m.ok(&authstate.SetApplicationState{Name: "app", Blocked: true})
 	m.ok(application("web"))
 	var all bytes.Buffer
 	_ = m.s.Tombstones().Each(func(line []byte) error { all.Write(line); return all.WriteByte('\n') })

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Field is an optional binary field of a request, decoded from base64.
@@ -44,7 +44,7 @@ type Result struct {
 	Version uint32
 	Err     error // the item's error; if set, the other fields are zero
 
-	from *stored.KeyVersion // the version with which Rewrap decrypted
+	from *keystate.KeyVersion // the version with which Rewrap decrypted
 }
 
 // MaxBatch is the maximum number of items in a batch.
@@ -58,8 +58,8 @@ type keyOperation struct {
 	batch     bool
 	notFound  string    // error message if the key does not exist
 	hashKinds [2]string // labels for hashing an item's input and output in the audit log
-	check     func(k *stored.Key) error
-	process   func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
+	check     func(k *keystate.Key) error
+	process   func(u *keyring.Use, k *keystate.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
 }
 
 // run performs an operation on all its items, with one policy check and one write to the audit log.

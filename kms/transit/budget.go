@@ -15,13 +15,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
 // The smallest and largest number of encryptions that a node reserves at a time.
 //
-// A key version with random 96-bit nonces (stored.KeyType.ShortNonce) may encrypt only a limited
+// A key version with random 96-bit nonces (keystate.KeyType.ShortNonce) may encrypt only a limited
 // number of messages (NIST SP 800-38D, section 8.3), so the cluster counts them. A node reserves a
 // block of encryptions through raft and then draws on the block locally. It never encrypts without
 // a reservation, so a crash can make the count too high but never too low.
@@ -55,7 +55,7 @@ func (b *budget) tryConsume() bool {
 // block has run out, it reserves another. On error, the caller must not encrypt.
 //
 // Errors: errs.EncryptionsSpent, or any error from writing the reservation.
-func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
+func (s *Service) ReserveEncryption(c *node.Call, v *keystate.KeyVersion) error {
 	if !v.Type.ShortNonce() {
 		return nil // this key type's 192-bit random nonces will not collide, so its encryptions need no limit
 	}
@@ -81,7 +81,7 @@ func (s *Service) ReserveEncryption(c *node.Call, v *stored.KeyVersion) error {
 	return nil
 }
 
-func (s *Service) reserveBlock(c *node.Call, v *stored.KeyVersion, count uint64) error {
+func (s *Service) reserveBlock(c *node.Call, v *keystate.KeyVersion, count uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 	defer cancel()
 	id := random.ProposalID()
@@ -92,7 +92,7 @@ func (s *Service) reserveBlock(c *node.Call, v *stored.KeyVersion, count uint64)
 	if err := s.audit.Append(&rec); err != nil {
 		return err
 	}
-	_, err := s.proposer.Propose(ctx, id, &state.ReserveEncryptions{Mount: v.Mount, Name: v.Name, Number: v.Number, Count: count})
+	_, err := s.proposer.Propose(ctx, id, &keystate.ReserveEncryptions{Mount: v.Mount, Name: v.Name, Number: v.Number, Count: count})
 	rec.Type, rec.Outcome, rec.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
 	s.audit.AppendLate(&rec)
 	return err
@@ -104,7 +104,7 @@ func (s *Service) onReservation(n *state.Numbered, result any) {
 	if state.KindOf(n.Command) != state.KindReserveEncryptions || s.replica.Closing.Load() {
 		return
 	}
-	if reserved, ok := result.(*stored.KeyVersion); ok && reserved.Encryptions >= stored.RotateEncryptions {
+	if reserved, ok := result.(*keystate.KeyVersion); ok && reserved.Encryptions >= keystate.RotateEncryptions {
 		s.node.Go(func() {
 			if s.proposer.Leading() {
 				s.rotateHalfUsed(reserved)
@@ -116,7 +116,7 @@ func (s *Service) onReservation(n *state.Numbered, result any) {
 // rotateHalfUsed rotates a key in the background, to replace a version that has reached half its
 // encryption limit. It does nothing if that version is no longer the key's default, or if a
 // replacement is already pending.
-func (s *Service) rotateHalfUsed(halfUsed *stored.KeyVersion) {
+func (s *Service) rotateHalfUsed(halfUsed *keystate.KeyVersion) {
 	v := s.replica.View()
 	if v == nil {
 		return
@@ -125,7 +125,7 @@ func (s *Service) rotateHalfUsed(halfUsed *stored.KeyVersion) {
 	if k == nil || k.SignerNumber() != halfUsed.Number || checkRotationAllowed(k) != nil || s.replica.Closing.Load() {
 		return
 	}
-	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != stored.Pending {
+	if latest := v.Version(k.Mount, k.Name, k.Latest); latest == nil || latest.State != keystate.Pending {
 		s.node.Go(func() { s.rotateAsNode(context.Background(), v, k) })
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -38,13 +37,13 @@ func TestEncryptionsAreReservedInAdvance(t *testing.T) {
 	// fill reserves encryptions of version 1 until only left remain below MaxEncryptions. The key
 	// rotates at half that limit, and the version stops encrypting at the limit.
 	fill := func(left uint64) {
-		count := stored.MaxEncryptions - left - reserved()
-		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.ReserveEncryptions{Mount: n.MountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
+		count := keystate.MaxEncryptions - left - reserved()
+		if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &keystate.ReserveEncryptions{Mount: n.MountUUID(), Name: "box", Number: 1, Count: count}); err != nil {
 			t.Fatal(err)
 		}
 		n.Transit.Budgets().Clear()
 	}
-	fill(stored.MaxEncryptions - stored.RotateEncryptions)
+	fill(keystate.MaxEncryptions - keystate.RotateEncryptions)
 	if err := encrypt(); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // maxChain is the size limit of a certificate chain in DER, in bytes.
@@ -39,7 +39,7 @@ func chainPEM(chain [][]byte) string {
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.KeyTypeUnsupported, errs.BadRequest,
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState.
 func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, req wire.CertificateRequest) (*wire.CertificateData, error) {
-	chain, badPEM := pemBlocks("certificate_chain", req.CertificateChain.Value, stored.MaxCertificates, "CERTIFICATE")
+	chain, badPEM := pemBlocks("certificate_chain", req.CertificateChain.Value, keystate.MaxCertificates, "CERTIFICATE")
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/set-certificate", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		k, err := certifiableKey(c, a, ref)
 		if err := errs.First(err, badPEM); err != nil {
@@ -59,20 +59,20 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 		}
 		sum := sha256.Sum256(chain[0])
 		a.Note("certificate_sha256", hex.EncodeToString(sum[:]))
-		return &state.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Certificates: chain}, nil
+		return &keystate.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Certificates: chain}, nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	out := &wire.CertificateData{Name: ref.Name, CertificateChain: chainPEM(chain) + "\n"}
-	if k, ok := result.(*stored.Key); ok {
+	if k, ok := result.(*keystate.Key); ok {
 		out.Type = KeyInfo{Key: k}.VaultType()
 	}
 	return out, nil
 }
 
 // certifiableKey returns the key that ref names, if it can have a certificate.
-func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*stored.Key, error) {
+func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key, error) {
 	a.Record.Key = ref.Name
 	k, err := FindKey(c, ref, errs.Errorf(errs.KeyNotFound, "key with provided name '%s' not found", gate.Scrub(ref.Name)))
 	if err == nil {
@@ -94,8 +94,8 @@ func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*stored.Key, e
 func checkChain(chain [][]byte) (leaf []byte, err error) {
 	size := 0
 	for i, der := range chain {
-		if size += len(der); size > maxChain || i >= stored.MaxCertificates {
-			return nil, errs.Errorf(errs.BadRequest, "a certificate chain has at most %d certificates and %d KiB", stored.MaxCertificates, maxChain>>10)
+		if size += len(der); size > maxChain || i >= keystate.MaxCertificates {
+			return nil, errs.Errorf(errs.BadRequest, "a certificate chain has at most %d certificates and %d KiB", keystate.MaxCertificates, maxChain>>10)
 		}
 		cert, err := x509.ParseCertificate(der)
 		switch {
@@ -113,9 +113,9 @@ func checkChain(chain [][]byte) (leaf []byte, err error) {
 }
 
 // leafMismatch returns the error for a certificate that is not for v. It names the right version, if any.
-func leafMismatch(c *node.Call, k *stored.Key, v *stored.KeyVersion, leaf []byte) error {
+func leafMismatch(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, leaf []byte) error {
 	hint := "request one with the key's csr endpoint"
-	c.View.EachVersion(k, func(other *stored.KeyVersion) {
+	c.View.EachVersion(k, func(other *keystate.KeyVersion) {
 		if bytes.Equal(other.Public, leaf) {
 			hint = "it is for version " + strconv.Itoa(int(other.Number)) + ", so set 'version' to that"
 		}
@@ -143,7 +143,7 @@ func (s *Service) ExportCertificates(c *node.Call, ref KeyRef, r VersionRange) (
 			r.Only = k.SignerNumber()
 		}
 		key := describeKey(c.View.State, k, r)
-		key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return len(v.Certificates) == 0 })
+		key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return len(v.Certificates) == 0 })
 		out = &wire.KeyExport{Name: k.Name, Type: key.VaultType(), Keys: map[string]string{}}
 		for _, v := range keepPublished(c, key, r).Versions {
 			out.Keys[strconv.Itoa(int(v.Number))] = chainPEM(v.Certificates)

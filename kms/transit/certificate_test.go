@@ -14,7 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -71,7 +71,7 @@ func TestCSRIsSignedByTheVersion(t *testing.T) {
 	if r := n.RecordsOf(c); err != nil || len(r) != 1 || r[0].KeyVersion != 2 || r[0].Input == "" || r[0].Output == "" {
 		t.Errorf("the audit records are %+v: %v", r, err)
 	}
-	n.setState("ed25519", 2, stored.Suspended)
+	n.setState("ed25519", 2, keystate.Suspended)
 	n.WantConfirm(c, "a suspension", errs.VersionState)
 
 	n.Issuer("acme", "EdDSA", `{}`)
@@ -143,7 +143,7 @@ func TestCertificateChainIsStoredWithItsVersion(t *testing.T) {
 		}
 	}
 
-	n.setState("k", 1, stored.Compromised)
+	n.setState("k", 1, keystate.Compromised)
 	n.wantError(set("k", 1, leaf), errs.VersionState, "compromised")
 	_, err = export("k")
 	n.wantError(err, errs.BadRequest, "is in use")

@@ -8,19 +8,19 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // cipher is a *keyring.Use or a *keyring.Derived.
 type cipher interface {
-	Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error)
-	Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error)
-	Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error)
+	Encrypt(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error)
+	Decrypt(v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error)
+	Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error)
 }
 
 // cipherFor returns the cipher for an item: that of k, or the one derived for the item's context.
-func cipherFor(u *keyring.Use, k *stored.Key, it *Item) cipher {
+func cipherFor(u *keyring.Use, k *keystate.Key, it *Item) cipher {
 	if k.Derived {
 		return u.Derive(it.Context.Bytes, k.Convergent)
 	}
@@ -28,7 +28,7 @@ func cipherFor(u *keyring.Use, k *stored.Key, it *Item) cipher {
 }
 
 // checkCipherOptions validates the fields that encrypt, decrypt, rewrap and datakey share.
-func (it *Item) checkCipherOptions(k *stored.Key) error {
+func (it *Item) checkCipherOptions(k *keystate.Key) error {
 	switch {
 	case it.AAD.Err != nil:
 		return errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s", it.AAD.Err)
@@ -47,7 +47,7 @@ func (it *Item) checkNoNonce() error {
 }
 
 // checkPlaintext validates an item that is to be encrypted with k.
-func (it *Item) checkPlaintext(k *stored.Key) error {
+func (it *Item) checkPlaintext(k *keystate.Key) error {
 	plain, err := it.checkedInput("missing plaintext to encrypt")
 	if err = errs.First(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
 		return err
@@ -57,7 +57,7 @@ func (it *Item) checkPlaintext(k *stored.Key) error {
 
 // checkPadding accepts no padding scheme or OAEP for an RSA key. DESIGN.md explains why PKCS #1
 // v1.5 is refused. Other keys ignore the field; see warnOfPadding.
-func checkPadding(k *stored.Key, scheme string) error {
+func checkPadding(k *keystate.Key, scheme string) error {
 	switch {
 	case scheme == "", !k.Type.RSA():
 		return nil
@@ -71,7 +71,7 @@ func checkPadding(k *stored.Key, scheme string) error {
 }
 
 // warnOfPadding warns, once a request, of a padding scheme that k has no use for.
-func warnOfPadding(c *node.Call, k *stored.Key, it *Item) {
+func warnOfPadding(c *node.Call, k *keystate.Key, it *Item) {
 	const warning = "Endpoint ignored the padding scheme: only RSA keys take one"
 	if (it.EncryptPadding != "" || it.DecryptPadding != "") && !k.Type.RSA() && !slices.Contains(c.Warnings, warning) {
 		c.Warnings = append(c.Warnings, warning)
@@ -80,7 +80,7 @@ func warnOfPadding(c *node.Call, k *stored.Key, it *Item) {
 
 // encryptingVersion returns the version to encrypt an item with, and counts the encryption.
 // Convergent keys are not counted; see DESIGN.md.
-func (s *Service) encryptingVersion(c *node.Call, k *stored.Key, it *Item) (*stored.KeyVersion, error) {
+func (s *Service) encryptingVersion(c *node.Call, k *keystate.Key, it *Item) (*keystate.KeyVersion, error) {
 	v, err := ProducingVersion(c, k, it.Version, "encryption")
 	if err == nil && !k.Convergent {
 		err = s.ReserveEncryption(c, v)
@@ -90,7 +90,7 @@ func (s *Service) encryptingVersion(c *node.Call, k *stored.Key, it *Item) (*sto
 
 // explainCiphertext lists the possible causes of a failed decryption with k. The text depends only
 // on the kind of key, never on the actual cause. Other errors are returned unchanged.
-func explainCiphertext(k *stored.Key, err error) error {
+func explainCiphertext(k *keystate.Key, err error) error {
 	switch {
 	case !errors.Is(err, keyring.ErrCiphertext):
 	case k.Type.RSA():

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // requestInfo is a CertificationRequestInfo (RFC 2986, section 4.1). It is encoded here, and not by
@@ -102,16 +102,16 @@ func csrInfo(template string, spki []byte) ([]byte, error) {
 }
 
 // csrAlgorithm returns the signature algorithm for v, the same that Vault chooses, and its options.
-func csrAlgorithm(v *stored.KeyVersion) (pkix.AlgorithmIdentifier, keyring.Options, error) {
+func csrAlgorithm(v *keystate.KeyVersion) (pkix.AlgorithmIdentifier, keyring.Options, error) {
 	ecdsaWith := func(last int, h keyring.Hash) (pkix.AlgorithmIdentifier, keyring.Options, error) { // RFC 5758, section 3.2
 		return pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, last}}, keyring.Options{Hash: h}, nil
 	}
 	switch {
-	case v.Type == stored.ECDSAP256:
+	case v.Type == keystate.ECDSAP256:
 		return ecdsaWith(2, keyring.SHA256)
-	case v.Type == stored.ECDSAP384:
+	case v.Type == keystate.ECDSAP384:
 		return ecdsaWith(3, keyring.SHA384)
-	case v.Type == stored.ECDSAP521:
+	case v.Type == keystate.ECDSAP521:
 		return ecdsaWith(4, keyring.SHA512)
 	case v.Type.RSA(): // sha256WithRSAEncryption (RFC 4055, section 5)
 		return pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 1, 11}, Parameters: asn1.NullRawValue}, keyring.Options{PKCS1v15: true}, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // DataKeyRequest holds the parameters of DataKey.
@@ -32,14 +32,14 @@ func (s *Service) DataKey(c *node.Call, ref KeyRef, req DataKeyRequest) (Result,
 		op: node.Operation{Name: "transit/datakey", Need: policy.Update, Action: pass.Encrypt}, ref: ref, items: []Item{req.Item},
 		notFound:  "encryption key not found",
 		hashKinds: [2]string{"", gate.HashCiphertext},
-		check: func(k *stored.Key) error {
+		check: func(k *keystate.Key) error {
 			switch bits {
 			case 128, 256, 512:
 				return requireEncryption("encryption")(k)
 			}
 			return errs.Errorf(errs.BadRequest, "invalid bit length %d; use 128, 256 or 512", req.Bits)
 		},
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			plain = make([]byte, bits/8)
 			_, _ = rand.Read(plain) // never fails: crypto/rand crashes the process instead
 			it.Input = Field{Bytes: plain, Set: true}

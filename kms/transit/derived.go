@@ -9,12 +9,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // checkDerivation validates the derivation settings of a new key. Errors: errs.BadRequest,
 // errs.KeyTypeUnsupported.
-func checkDerivation(typ stored.KeyType, derived, convergent bool) error {
+func checkDerivation(typ keystate.KeyType, derived, convergent bool) error {
 	switch {
 	case convergent && !derived:
 		return errs.Errorf(errs.BadRequest, "convergent encryption requires derivation to be enabled: set derived too")
@@ -28,7 +28,7 @@ func checkDerivation(typ stored.KeyType, derived, convergent bool) error {
 
 // CheckTokenKey is like CheckUsable, for a key that encrypts JWTs. It also returns
 // errs.KeyTypeUnsupported for a derived key, because a JWE has no context.
-func CheckTokenKey(k *stored.Key) error {
+func CheckTokenKey(k *keystate.Key) error {
 	if err := CheckUsable(k); err != nil || !k.Derived {
 		return err
 	}
@@ -37,7 +37,7 @@ func CheckTokenKey(k *stored.Key) error {
 
 // checkContext requires a context if k is derived. As in Vault, other keys ignore a context, but
 // not invalid base64.
-func checkContext(k *stored.Key, context Field) error {
+func checkContext(k *keystate.Key, context Field) error {
 	switch {
 	case context.Err != nil:
 		return errs.Errorf(errs.BadRequest, "failed to base64-decode context: %s", context.Err)
@@ -48,7 +48,7 @@ func checkContext(k *stored.Key, context Field) error {
 }
 
 // checkPrivate returns errs.KeyTypeUnsupported if v has no private key.
-func checkPrivate(v *stored.KeyVersion, purpose string) error {
+func checkPrivate(v *keystate.KeyVersion, purpose string) error {
 	if !v.PublicOnly() {
 		return nil
 	}
@@ -58,7 +58,7 @@ func checkPrivate(v *stored.KeyVersion, purpose string) error {
 // auditContext returns the keyed hash of the context that selects an item's key, or nil if the
 // context has no effect. The hash is recorded as a claim, which every item of a batch can have and
 // which searches index.
-func (s *Service) auditContext(t *keyOperation, k *stored.Key, it *Item) []audit.Claim {
+func (s *Service) auditContext(t *keyOperation, k *keystate.Key, it *Item) []audit.Claim {
 	if !k.Derived || len(it.Context.Bytes) == 0 || t.op.Action == pass.HMAC || t.op.Action == pass.VerifyHMAC {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (s *Service) derivePublicKeys(c *node.Call, a *gate.Admission, key KeyInfo,
 
 // signWith signs with v or, if k is derived, with the key for the item's context. Only then does it
 // return a public key.
-func signWith(u *keyring.Use, k *stored.Key, v *stored.KeyVersion, o keyring.Options, it *Item) (sig, public []byte, err error) {
+func signWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item) (sig, public []byte, err error) {
 	if !k.Derived {
 		sig, err = u.Sign(v, o, it.Input.Bytes)
 		return sig, nil, err
@@ -106,7 +106,7 @@ func signWith(u *keyring.Use, k *stored.Key, v *stored.KeyVersion, o keyring.Opt
 }
 
 // verifyWith is the counterpart of signWith.
-func verifyWith(u *keyring.Use, k *stored.Key, v *stored.KeyVersion, o keyring.Options, it *Item, sig []byte) (bool, error) {
+func verifyWith(u *keyring.Use, k *keystate.Key, v *keystate.KeyVersion, o keyring.Options, it *Item, sig []byte) (bool, error) {
 	if !k.Derived {
 		return u.Verify(v, o, it.Input.Bytes, sig)
 	}

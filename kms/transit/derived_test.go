@@ -14,8 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -44,7 +43,7 @@ func TestOnlyRandomNoncesAreCounted(t *testing.T) {
 	// A version that is only a public key encrypts for the holder of the private key.
 	v := *n.Latest("rsa")
 	v.Name, v.Sealed = "public", nil
-	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.CreateKey{Key: stored.Key{Mount: v.Mount, Name: v.Name, Type: v.Type}, Version: v}); err != nil {
+	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &keystate.CreateKey{Key: keystate.Key{Mount: v.Mount, Name: v.Name, Type: v.Type}, Version: v}); err != nil {
 		t.Fatal(err)
 	}
 	ref := transit.KeyRef{Mount: "transit", Name: "public"}

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Encrypt encrypts each item's input. It requires the update capability and never creates a key;
@@ -25,13 +25,13 @@ func (s *Service) encrypt(c *node.Call, need policy.Capability, ref KeyRef, item
 		notFound:  "encryption key not found",
 		hashKinds: [2]string{gate.HashEncrypted, gate.HashCiphertext},
 		check:     requireEncryption("encryption"),
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (Result, [2][]byte, error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (Result, [2][]byte, error) {
 			return s.encryptItem(c, u, k, it)
 		},
 	})
 }
 
-func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 	if err := it.checkPlaintext(k); err != nil {
 		return r, audited, err
 	}
@@ -58,7 +58,7 @@ func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([
 		notFound:  "encryption key not found",
 		hashKinds: [2]string{gate.HashCiphertext, gate.HashDecrypted},
 		check:     requireEncryption("decryption"),
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			v, ct, err := parseCiphertext(c, k, it, "missing ciphertext to decrypt")
 			audited[0] = ct
 			if err != nil {
@@ -74,8 +74,8 @@ func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([
 	})
 }
 
-func requireEncryption(purpose string) func(k *stored.Key) error {
-	return func(k *stored.Key) error {
+func requireEncryption(purpose string) func(k *keystate.Key) error {
+	return func(k *keystate.Key) error {
 		if !k.Type.Encrypts() {
 			return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s", k.Type, purpose)
 		}
@@ -86,7 +86,7 @@ func requireEncryption(purpose string) func(k *stored.Key) error {
 // parseCiphertext decodes an item's ciphertext and finds its key version. The decoded bytes are
 // returned even if the version is unusable. The last argument is the error message to use if the
 // item has no ciphertext.
-func parseCiphertext(c *node.Call, k *stored.Key, it *Item, missing string) (*stored.KeyVersion, []byte, error) {
+func parseCiphertext(c *node.Call, k *keystate.Key, it *Item, missing string) (*keystate.KeyVersion, []byte, error) {
 	if err := it.checkCipherOptions(k); err != nil {
 		return nil, nil, err
 	}

@@ -1,8 +1,7 @@
 package transit
 
 import (
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Evict drops a key's decrypted versions from this node's memory. It also discards the part of each
@@ -27,7 +26,7 @@ func (s *Service) EvictUnusable() {
 		return
 	}
 	s.keys.Keep(func(mount, name string, number uint32) bool {
-		if name == state.WrappingName {
+		if name == keystate.WrappingName {
 			return v.WrappingKey(mount) != nil
 		}
 		k := v.Key(mount, name)
@@ -35,6 +34,6 @@ func (s *Service) EvictUnusable() {
 			return false
 		}
 		version := v.Version(mount, name, number)
-		return version != nil && version.State != stored.Destroyed && version.State != stored.Compromised
+		return version != nil && version.State != keystate.Destroyed && version.State != keystate.Compromised
 	})
 }

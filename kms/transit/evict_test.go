@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -65,7 +65,7 @@ func TestEvictUnusableDropsDeletedKey(t *testing.T) {
 	}
 	// Propose the deletion directly, so that no request handler evicts the key. The same happens
 	// when a delete request times out before its command commits.
-	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.DeleteKey{Mount: n.MountUUID(), Name: "web", Grace: int64(time.Hour)}); err != nil {
+	if _, err := n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &keystate.DeleteKey{Mount: n.MountUUID(), Name: "web", Grace: int64(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
 	if n.Transit.EvictUnusable(); cached() != 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // HMAC computes the HMAC of each item's input. It works with keys of every type. The hash argument
@@ -22,14 +22,14 @@ func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batc
 		op: node.Operation{Name: "transit/hmac", Need: policy.Update, Action: pass.HMAC}, ref: ref, items: items, batch: batch,
 		notFound:  "hmac key not found",
 		hashKinds: [2]string{gate.HashMACed, gate.HashMAC},
-		check: func(*stored.Key) (err error) {
+		check: func(*keystate.Key) (err error) {
 			warnOfHMACContext(c, items)
 			if h, err = keyring.ParseHash(hash); err != nil {
 				return err
 			}
 			return h.CheckMAC()
 		},
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("missing input to hmac")
 			if err != nil {
 				return r, audited, err
@@ -57,7 +57,7 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item
 		op: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.VerifyHMAC}, ref: ref, items: items, batch: batch,
 		notFound:  "hmac verification key not found",
 		hashKinds: [2]string{gate.HashVerified, gate.HashMAC},
-		check: func(*stored.Key) (err error) {
+		check: func(*keystate.Key) (err error) {
 			if mixed {
 				return errs.Errorf(errs.BadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'")
 			}
@@ -66,7 +66,7 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item
 			}
 			return h.CheckVerifyMAC()
 		},
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("missing input to verify")
 			if err != nil {
 				return r, audited, err

@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // withoutIssuer converts a transit key import to the IssuerImport that ImportVersion takes. The
@@ -53,13 +53,13 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 // key, minSize is the minimum length in bytes (0 for none) and size is the actual length.
 //
 // Errors: errs.BadRequest, errs.UnwrapFailed, errs.KeyRejected.
-func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, minSize int, i *wire.IssuerImport) (v *stored.KeyVersion, size int, err error) {
+func (s *Service) ImportVersion(ctx context.Context, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, minSize int, i *wire.IssuerImport) (v *keystate.KeyVersion, size int, err error) {
 	return unwrapVersion(ctx, s, c, a, at, typ, minSize, i, nil)
 }
 
 // unwrapVersion implements ImportVersion. If the key is the private key of the public-only version
 // completes, which may be nil, the result has that version's number.
-func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, minSize int, i *wire.IssuerImport, completes *stored.KeyVersion) (v *stored.KeyVersion, size int, err error) {
+func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, minSize int, i *wire.IssuerImport, completes *keystate.KeyVersion) (v *keystate.KeyVersion, size int, err error) {
 	ciphertext, _ := i.Ciphertext.Value() // checkWrappedKey below reports the error
 	a.Record.Input = s.node.Hash(gate.HashWrappedKey, at.Mount+"/"+at.Name, ciphertext)
 	a.Note("imported", "true")
@@ -92,7 +92,7 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 
 // importedVersion adds imported key material to the audit record, and returns it as an uncommitted
 // key version. Error: errs.BadRequest if another version has the same key.
-func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ stored.KeyType, g *keyring.Generated) (*stored.KeyVersion, error) {
+func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ keystate.KeyType, g *keyring.Generated) (*keystate.KeyVersion, error) {
 	a.Record.KeyVersion, a.Record.KID = at.Number, g.KID
 	if len(g.Public) != 0 {
 		sum := sha256.Sum256(g.Public)
@@ -103,8 +103,8 @@ func importedVersion(c *node.Call, a *gate.Admission, at VersionID, typ stored.K
 			return nil, err
 		}
 	}
-	return &stored.KeyVersion{
-		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: stored.Active,
+	return &keystate.KeyVersion{
+		Mount: at.Mount, Name: at.Name, Number: at.Number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true, Fingerprint: g.Fingerprint,
 	}, nil
 }
@@ -117,7 +117,7 @@ func checkNotDuplicate(c *node.Call, at VersionID, public []byte) (err error) {
 	if k == nil || len(public) == 0 {
 		return nil
 	}
-	c.View.EachVersion(k, func(v *stored.KeyVersion) {
+	c.View.EachVersion(k, func(v *keystate.KeyVersion) {
 		if string(v.Public) == string(public) {
 			err = errs.Errorf(errs.BadRequest, "this key is version %d of %s already, which is %s", v.Number, k.Name, v.State)
 		}
@@ -147,7 +147,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 			return nil, errs.First(CheckUsable(old), errs.Errorf(errs.BadRequest, "the import path cannot be used with an existing key; use import_version to add a version to an imported key"))
 		}
 		a.Note("key_type", string(typ))
-		k := stored.Key{
+		k := keystate.Key{
 			Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second),
 			Imported: true, ImportRotation: req.AllowRotation.Value, Derived: req.Derived.Value, Convergent: req.ConvergentEncryption.Value,
 		}
@@ -156,7 +156,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 			return nil, err
 		}
 		k.KeySize = uint32(size)
-		return &state.CreateKey{Key: k, Version: *v}, nil
+		return &keystate.CreateKey{Key: k, Version: *v}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
@@ -165,7 +165,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	return describeAfterWrite(c, ref, result)
 }
 
-func checkImport(r *wire.KeyImportRequest, name string) (stored.KeyType, error) {
+func checkImport(r *wire.KeyImportRequest, name string) (keystate.KeyType, error) {
 	create := wire.KeyCreateRequest{
 		Type: r.Type, ParameterSet: r.ParameterSet, Derived: r.Derived, ConvergentEncryption: r.ConvergentEncryption,
 		Exportable: r.Exportable, AllowPlaintextBackup: r.AllowPlaintextBackup, AutoRotatePeriod: r.AutoRotatePeriod,
@@ -222,11 +222,11 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 			return nil, err
 		case v.Number <= k.Latest:
 			a.Note("completed", "true")
-			return &state.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Sealed: v.Sealed}, nil
+			return &keystate.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Sealed: v.Sealed}, nil
 		case req.Version.Set:
 			return nil, errs.Errorf(errs.KeyRejected, "cannot import key, key pair does not match: this is not the private key of version %d", completes.Number)
 		}
-		return &state.RotateKey{Version: *v, KeySize: uint32(size)}, checkNotPending(c, k)
+		return &keystate.RotateKey{Version: *v, KeySize: uint32(size)}, checkNotPending(c, k)
 	})
 	s.node.WakeScheduler() // the new version may be waiting for its activation time, which the scheduler must learn of
 	if err != nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // importMaterial returns an uncommitted version of k from a wrapped private key, a public key in PEM,
 // or both, which must then match. For completes and size, see unwrapVersion.
-func importMaterial(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, k *stored.Key, number uint32, wrapped wire.KeyImport, publicPEM string, completes *stored.KeyVersion) (v *stored.KeyVersion, size int, err error) {
+func importMaterial(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, k *keystate.Key, number uint32, wrapped wire.KeyImport, publicPEM string, completes *keystate.KeyVersion) (v *keystate.KeyVersion, size int, err error) {
 	at := VersionID{k.Mount, k.Name, number}
 	if publicPEM == "" {
 		return unwrapVersion(ctx, s, c, a, at, k.Type, 0, withoutIssuer(wrapped), completes)
@@ -53,7 +53,7 @@ func hasCiphertext(i wire.KeyImport) bool {
 
 // versionToComplete returns the public-only version whose private key the request may hold, or nil.
 // It fails if the request names a version that cannot be completed.
-func versionToComplete(c *node.Call, k *stored.Key, req *wire.KeyImportVersionRequest) (*stored.KeyVersion, error) {
+func versionToComplete(c *node.Call, k *keystate.Key, req *wire.KeyImportVersionRequest) (*keystate.KeyVersion, error) {
 	if !req.Version.Set {
 		if v := c.View.Version(k.Mount, k.Name, k.Latest); v != nil && v.PublicOnly() && v.Amendable() && hasCiphertext(req.KeyImport) {
 			return v, nil
@@ -73,7 +73,7 @@ func versionToComplete(c *node.Call, k *stored.Key, req *wire.KeyImportVersionRe
 }
 
 // amendableVersion returns version n of k, unless it is compromised or destroyed.
-func amendableVersion(c *node.Call, k *stored.Key, n int64, purpose string) (*stored.KeyVersion, error) {
+func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*keystate.KeyVersion, error) {
 	switch {
 	case n <= 0:
 		return nil, errs.Errorf(errs.BadRequest, "'version' must be positive")

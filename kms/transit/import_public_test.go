@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -88,7 +88,7 @@ func TestPublicKeyIsImportedAndCompleted(t *testing.T) {
 
 	n.Succeeds(n.importVersion("k", next{PublicKey: public[2]}))
 	n.Succeeds(n.importKey("copy", wire.KeyImportRequest{Type: "ed25519", PublicKey: public[2]}))
-	n.setState("k", 3, stored.Compromised)
+	n.setState("k", 3, keystate.Compromised)
 	n.wantError(n.importVersion("k", next{KeyImport: wrapped[2], Version: wire.IntOf(3)}), errs.VersionState, "compromised")
 	n.wantError(n.importVersion("copy", next{KeyImport: wrapped[2]}), errs.BadRequest, "this key was compromised")
 	n.wantError(n.importKey("again", wire.KeyImportRequest{Type: "ed25519", PublicKey: public[2]}), errs.BadRequest, "this key was compromised")

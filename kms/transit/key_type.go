@@ -7,28 +7,28 @@ import (
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // keyTypeOf returns the key type that a request's "type" and "parameter_set" name. The default is
 // aes256-gcm96. As in Vault, only ML-DSA looks at the parameter set. Error: errs.UnknownKeyType.
-func keyTypeOf(name, parameterSet string) (stored.KeyType, error) {
+func keyTypeOf(name, parameterSet string) (keystate.KeyType, error) {
 	if name == "" {
-		return stored.AES256GCM, nil
+		return keystate.AES256GCM, nil
 	}
-	if typ, ok := stored.ParseMLDSA(name); ok {
+	if typ, ok := keystate.ParseMLDSA(name); ok {
 		return withParameterSet(typ, parameterSet)
 	}
-	if typ := stored.KeyType(name); typ.Known() {
+	if typ := keystate.KeyType(name); typ.Known() {
 		return typ, nil
 	}
-	return "", errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", stateerr.Quote(name), stored.KeyTypes())
+	return "", errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", stateerr.Quote(name), keystate.KeyTypes())
 }
 
 // withParameterSet combines the ML-DSA type that "type" names, if it names one of the three, with
 // "parameter_set". Error: errs.UnknownKeyType.
-func withParameterSet(named stored.KeyType, parameterSet string) (stored.KeyType, error) {
+func withParameterSet(named keystate.KeyType, parameterSet string) (keystate.KeyType, error) {
 	switch {
 	case parameterSet == "" && named != "":
 		return named, nil
@@ -36,9 +36,9 @@ func withParameterSet(named stored.KeyType, parameterSet string) (stored.KeyType
 		// Terraform's provider drops the field for a server whose version is below Vault's 1.19.
 		return "", errs.Errorf(errs.UnknownKeyType, `the key type ml-dsa needs a parameter set: set parameter_set to 44, 65 or 87`)
 	}
-	typ, ok := stored.ParseMLDSA(parameterSet)
+	typ, ok := keystate.ParseMLDSA(parameterSet)
 	if !ok {
-		typ = stored.KeyType(wire.KeyMLDSA + "-" + parameterSet)
+		typ = keystate.KeyType(wire.KeyMLDSA + "-" + parameterSet)
 	}
 	switch {
 	case !typ.MLDSA():
@@ -59,9 +59,9 @@ func (k KeyInfo) VaultType() string {
 
 // PublicText formats a public key as Vault does: as PEM, or for Ed25519 (RFC 8410, section 4) and
 // ML-DSA as the standard base64 of the raw key.
-func PublicText(t stored.KeyType, spki []byte) string {
+func PublicText(t keystate.KeyType, spki []byte) string {
 	switch {
-	case t == stored.Ed25519 && len(spki) > 32:
+	case t == keystate.Ed25519 && len(spki) > 32:
 		return base64.StdEncoding.EncodeToString(spki[len(spki)-32:])
 	case t.MLDSA():
 		if k, err := mldsakey.ParseSPKI(spki); err == nil {

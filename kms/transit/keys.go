@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // KeyRef identifies a key by name and mount path. The path has no trailing slash ("transit").
@@ -20,7 +21,7 @@ type KeyRef struct {
 
 // FindMount returns the mount that ref names, or errs.NoMount. It ties the call to that mount; see
 // node.Call.UsesMount.
-func FindMount(c *node.Call, ref KeyRef) (*stored.Mount, error) {
+func FindMount(c *node.Call, ref KeyRef) (*mounts.Mount, error) {
 	if m := c.View.Mount(ref.Mount + "/"); m != nil {
 		c.UsesMount(m)
 		return m, nil
@@ -29,7 +30,7 @@ func FindMount(c *node.Call, ref KeyRef) (*stored.Mount, error) {
 }
 
 // FindKey returns the key that ref names. If the key does not exist, it returns notFound.
-func FindKey(c *node.Call, ref KeyRef, notFound error) (*stored.Key, error) {
+func FindKey(c *node.Call, ref KeyRef, notFound error) (*keystate.Key, error) {
 	m, err := FindMount(c, ref)
 	if err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ func (s *Service) LockKey(ctx context.Context, c *node.Call, ref KeyRef, operati
 }
 
 // lockOn locks a key name on m for a write. It fails if m was moved or disabled while the call waited.
-func (s *Service) lockOn(ctx context.Context, c *node.Call, m *stored.Mount, name, operation string, needs ...policy.Capability) (unlock func(), err error) {
+func (s *Service) lockOn(ctx context.Context, c *node.Call, m *mounts.Mount, name, operation string, needs ...policy.Capability) (unlock func(), err error) {
 	unlock, err = s.node.LockToWrite(ctx, c, operation, m.UUID+"/"+name, needs...)
 	if now := c.View.Mount(m.Path); err == nil && (now == nil || now.UUID != m.UUID) {
 		unlock()
@@ -62,11 +63,11 @@ func (s *Service) lockOn(ctx context.Context, c *node.Call, m *stored.Mount, nam
 }
 
 // MountPath returns the path of k's mount, without the trailing slash.
-func MountPath(v *replica.View, k *stored.Key) string { return v.Mounts().Find(k.Mount).Name() }
+func MountPath(v *replica.View, k *keystate.Key) string { return v.Mounts().Find(k.Mount).Name() }
 
 // CheckUsable returns errs.KeyBound if k belongs to an issuer, and errs.KeyDeleted if it is
 // deleted.
-func CheckUsable(k *stored.Key) error {
+func CheckUsable(k *keystate.Key) error {
 	if err := checkUnbound(k); err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func CheckUsable(k *stored.Key) error {
 
 // checkUnbound returns errs.KeyBound if k belongs to an issuer. Even the root token is refused,
 // because a caller who can sign arbitrary bytes with k can forge JWTs with any claims.
-func checkUnbound(k *stored.Key) error {
+func checkUnbound(k *keystate.Key) error {
 	if k.Issuer == "" {
 		return nil
 	}
@@ -87,7 +88,7 @@ func checkUnbound(k *stored.Key) error {
 
 // checkVisible returns errs.NotFound if k is deleted. Unlike CheckUsable it accepts issuer keys,
 // because the transit API may describe them.
-func checkVisible(k *stored.Key) error {
+func checkVisible(k *keystate.Key) error {
 	if k.Deleted == 0 {
 		return nil
 	}

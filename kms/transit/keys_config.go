@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // MaxLeadTime is the upper limit for a key's lead time: the time that a new version stays pending
@@ -51,18 +51,18 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 //
 // A key that was destroyed and recreated might start at version 5, say. Versions 1 to 4 do not
 // count as trimmed then, because some clients always send a minimum of 1.
-func checkNotTrimmed(c *node.Call, k *stored.Key, minimum int64) error {
+func checkNotTrimmed(c *node.Call, k *keystate.Key, minimum int64) error {
 	if minimum <= 0 || minimum >= int64(k.MinAvailable) || k.MinAvailable == c.View.FirstVersion(k.Mount, k.Name) {
 		return nil
 	}
 	return errs.Errorf(errs.BadRequest, "min_decryption_version must be at least %d: earlier versions were trimmed", k.MinAvailable)
 }
 
-func configCommand(r *wire.KeyConfigRequest, k *stored.Key, a *gate.Admission) (state.Command, error) {
+func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission) (state.Command, error) {
 	if r.Exportable.Value || r.AllowPlaintextBackup.Value {
 		return nil, errs.Errorf(errs.ExportRefused, "exportable and allow_plaintext_backup cannot be set: private keys never leave the server")
 	}
-	cmd := &state.ConfigKey{Mount: k.Mount, Name: k.Name}
+	cmd := &keystate.ConfigKey{Mount: k.Mount, Name: k.Name}
 	changed := map[string]string{}
 	for _, m := range []struct {
 		name string

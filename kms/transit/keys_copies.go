@@ -7,21 +7,21 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // WarnOfCopies warns if the key material of a compromised version was also imported elsewhere.
 // Those copies are not disabled automatically, because the caller may lack permission to change
 // them. The warning names only keys that the caller may read, and counts the rest.
-func WarnOfCopies(c *node.Call, compromised *stored.KeyVersion) {
+func WarnOfCopies(c *node.Call, compromised *keystate.KeyVersion) {
 	if compromised == nil || !compromised.Imported {
 		return
 	}
 	var copies []string
 	unnamed := 0
-	c.View.Keys(func(k *stored.Key) {
-		c.View.EachVersion(k, func(v *stored.KeyVersion) {
-			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(stored.Compromised) {
+	c.View.Keys(func(k *keystate.Key) {
+		c.View.EachVersion(k, func(v *keystate.KeyVersion) {
+			if v == compromised || !v.SameKey(compromised) || !v.State.MayBecome(keystate.Compromised) {
 				return
 			}
 			if label, path := nameCopy(c, k, compromised.Mount); c.Caller.Allow(path, policy.Read) {
@@ -44,7 +44,7 @@ func WarnOfCopies(c *node.Call, compromised *stored.KeyVersion) {
 
 // nameCopy returns k's name in a message about a key of the given mount, and the policy path at
 // which k is read.
-func nameCopy(c *node.Call, k *stored.Key, mount string) (label, path string) {
+func nameCopy(c *node.Call, k *keystate.Key, mount string) (label, path string) {
 	if k.Issuer != "" {
 		return "issuer " + k.Name, "jwt/issuers/" + k.Name
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // CreateKey creates a key with one version. An existing key is left unchanged, and the response
@@ -51,7 +51,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if err != nil {
 			return nil, err
 		}
-		return s.createCommand(ctx, c, a, stored.Key{
+		return s.createCommand(ctx, c, a, keystate.Key{
 			Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size),
 			Derived: req.Derived.Value, Convergent: req.ConvergentEncryption.Value,
 		})
@@ -65,7 +65,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		if req.Derived.Value && !old.Derived || req.ConvergentEncryption.Value && !old.Convergent {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("it has derived=%t and convergent_encryption=%t, which cannot be changed", old.Derived, old.Convergent))
 		}
-	case req.Type == string(stored.HMAC) && req.KeySize.Value == 0:
+	case req.Type == string(keystate.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
 	if !exists {
@@ -75,7 +75,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 }
 
 // createCommand generates the first version of the new key k.
-func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admission, k stored.Key) (state.Command, error) {
+func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admission, k keystate.Key) (state.Command, error) {
 	if k.Derived {
 		a.Note("derived", "true")
 	}
@@ -86,7 +86,7 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 	if err != nil {
 		return nil, err
 	}
-	return &state.CreateKey{Key: k, Version: *v}, nil
+	return &keystate.CreateKey{Key: k, Version: *v}, nil
 }
 
 func checkKeyName(name string) error {
@@ -97,7 +97,7 @@ func checkKeyName(name string) error {
 }
 
 // checkCreate validates the settings of a new key and returns its type.
-func checkCreate(r *wire.KeyCreateRequest) (stored.KeyType, error) {
+func checkCreate(r *wire.KeyCreateRequest) (keystate.KeyType, error) {
 	typ, err := keyTypeOf(r.Type, r.ParameterSet.Value)
 	if err != nil {
 		return "", err
@@ -112,7 +112,7 @@ func checkSettings(r *wire.KeyCreateRequest) error {
 	case r.AllowPlaintextBackup.Value:
 		return errs.Errorf(errs.ExportRefused, "plaintext backup is not supported: private keys never leave the server")
 	}
-	if _, err := keyring.CheckKeySize(stored.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
+	if _, err := keyring.CheckKeySize(keystate.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
 		return err
 	}
 	return checkAutoRotate(r.AutoRotatePeriod.Value)
@@ -127,7 +127,7 @@ func checkAutoRotate(d time.Duration) error {
 
 // Generate creates key material and returns it as an uncommitted key version. It adds the version
 // number and kid to the audit record.
-func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ stored.KeyType, size int) (*stored.KeyVersion, error) {
+func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name string, number uint32, typ keystate.KeyType, size int) (*keystate.KeyVersion, error) {
 	if typ.RSA() {
 		release, err := s.acquireKeygenSlot(ctx)
 		if err != nil {
@@ -140,8 +140,8 @@ func (s *Service) Generate(ctx context.Context, a *gate.Admission, mount, name s
 		return nil, err
 	}
 	a.Record.KeyVersion, a.Record.KID = number, g.KID
-	return &stored.KeyVersion{
-		Mount: mount, Name: name, Number: number, Type: typ, State: stored.Active,
+	return &keystate.KeyVersion{
+		Mount: mount, Name: name, Number: number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed,
 	}, nil
 }

@@ -11,12 +11,14 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Default and maximum grace period, during which a deleted key can be undeleted.
 const (
-	DefaultGrace = stored.DefaultGrace
+	DefaultGrace = mounts.DefaultGrace
 	MaxGrace     = 365 * 24 * time.Hour
 )
 
@@ -60,7 +62,7 @@ func (s *Service) DeleteKey(ctx context.Context, c *node.Call, ref KeyRef, grace
 		case !k.DeletionAllowed:
 			return nil, errs.Errorf(errs.DeletionNotAllowed, "error deleting policy %s: deletion is not allowed for this key; set deletion_allowed with the key's config first", gate.Scrub(ref.Name))
 		}
-		return &state.DeleteKey{Mount: k.Mount, Name: k.Name, Grace: int64(wait), Basis: state.BasedOn(c.View.Mount(ref.Mount + "/"))}, nil
+		return &keystate.DeleteKey{Mount: k.Mount, Name: k.Name, Grace: int64(wait), Basis: stored.BasedOn(c.View.Mount(ref.Mount + "/"))}, nil
 	})
 	if err == nil && mount != "" {
 		s.Evict(mount, ref.Name)
@@ -85,7 +87,7 @@ func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (Ke
 		case k.Deleted == 0:
 			return nil, errs.Errorf(errs.BadRequest, "the key %s is not deleted", k.Name)
 		}
-		return &state.UndeleteKey{Mount: k.Mount, Name: k.Name}, nil
+		return &keystate.UndeleteKey{Mount: k.Mount, Name: k.Name}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
@@ -95,8 +97,8 @@ func (s *Service) UndeleteKey(ctx context.Context, c *node.Call, ref KeyRef) (Ke
 
 // DeletedKeys returns a mount's deleted keys that await destruction, sorted by name, or
 // errs.NotFound if there are none. It requires the list capability.
-func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*stored.Key, error) {
-	var keys []*stored.Key
+func (s *Service) DeletedKeys(c *node.Call, mount string) ([]*keystate.Key, error) {
+	var keys []*keystate.Key
 	err := s.node.Read(c, node.Operation{Name: "transit/keys/list", Need: policy.List}, func(*gate.Admission) error {
 		m, err := FindMount(c, KeyRef{Mount: mount})
 		if err != nil {
@@ -131,7 +133,7 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 			return nil, err
 		}
 		mount = k.Mount
-		return &state.TrimKey{Mount: k.Mount, Name: k.Name, MinAvailable: uint32(minAvailable)}, nil
+		return &keystate.TrimKey{Mount: k.Mount, Name: k.Name, MinAvailable: uint32(minAvailable)}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
@@ -142,7 +144,7 @@ func (s *Service) TrimKey(ctx context.Context, c *node.Call, ref KeyRef, req wir
 	return describeAfterWrite(c, ref, result)
 }
 
-func checkTrim(k *stored.Key, to int64) error {
+func checkTrim(k *keystate.Key, to int64) error {
 	switch {
 	case to <= 0:
 		return errs.Errorf(errs.BadRequest, "min_available_version is missing or not positive")

@@ -4,7 +4,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 func listKeysOperation() node.Operation {
@@ -13,7 +14,7 @@ func listKeysOperation() node.Operation {
 
 // KeyListing is ListKeys with a wire.KeySummary for each key.
 func KeyListing(mount string) node.Listing {
-	var m *stored.Mount
+	var m *mounts.Mount
 	return node.Listing{
 		List: listKeysOperation(),
 		Names: func(c *node.Call, after string, limit int) (_ []string, err error) {
@@ -30,7 +31,7 @@ func KeyListing(mount string) node.Listing {
 
 // summarizeKey selects the default and the latest version. The latest alone would hide the version
 // that is in use while a newer one is pending.
-func summarizeKey(st *state.State, k *stored.Key) KeyInfo {
+func summarizeKey(st *state.State, k *keystate.Key) KeyInfo {
 	out := describeKey(st, k, VersionRange{InUse: true, Only: k.SignerNumber()})
 	if k.SignerNumber() != k.Latest {
 		out.Versions = append(out.Versions, describeKey(st, k, VersionRange{InUse: true, Only: k.Latest}).Versions...)

@@ -10,13 +10,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // KeyInfo describes a key and holds no plaintext key material. Its JSON is that of wire.KeyData.
 type KeyInfo struct {
-	*stored.Key
-	Versions []*stored.KeyVersion // the requested versions, in ascending order
+	*keystate.Key
+	Versions []*keystate.KeyVersion // the requested versions, in ascending order
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does
@@ -38,7 +38,7 @@ type VersionRange struct {
 }
 
 // first returns the oldest version of k that r can select.
-func (r VersionRange) first(k *stored.Key) uint32 {
+func (r VersionRange) first(k *keystate.Key) uint32 {
 	if r.InUse {
 		return max(k.MinAvailable, k.MinDecryption)
 	}
@@ -155,7 +155,7 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 // also registers a check that runs just before the response is sent. That check fails the request
 // if any remaining version is no longer valid for verification.
 func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
-	key.Versions = slices.DeleteFunc(key.Versions, func(v *stored.KeyVersion) bool { return !v.State.Published() })
+	key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return !v.State.Published() })
 	c.Require(func(now *node.Call) error {
 		k := now.View.Key(key.Mount, key.Name)
 		for _, shown := range key.Versions {
@@ -171,7 +171,7 @@ func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
 
 // describeKey returns k together with the versions that r selects. The versions are read from st,
 // which may be newer than the state that k came from.
-func describeKey(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
+func describeKey(st *state.State, k *keystate.Key, r VersionRange) KeyInfo {
 	limit := uint32(MaxVersions)
 	if r.Limit > 0 {
 		limit = uint32(r.Limit)
@@ -192,9 +192,9 @@ func describeKey(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
 	}
 	out := KeyInfo{Key: k}
 	if first <= last {
-		out.Versions = make([]*stored.KeyVersion, 0, last-first+1)
+		out.Versions = make([]*keystate.KeyVersion, 0, last-first+1)
 	}
-	st.Versions(k.Mount, k.Name, first, last, func(v *stored.KeyVersion) {
+	st.Versions(k.Mount, k.Name, first, last, func(v *keystate.KeyVersion) {
 		if k.Derived && k.Type.Asymmetric() { // the stored public key verifies no signature of a derived key
 			hidden := *v
 			hidden.Public, v = nil, &hidden
@@ -207,7 +207,7 @@ func describeKey(st *state.State, k *stored.Key, r VersionRange) KeyInfo {
 // describeAfterWrite describes a key as this request's write left it. Pass the state machine's
 // result, or nil if nothing changed.
 func describeAfterWrite(c *node.Call, ref KeyRef, result any) (KeyInfo, error) {
-	k, ok := result.(*stored.Key)
+	k, ok := result.(*keystate.Key)
 	if !ok {
 		var err error
 		if k, err = FindKey(c, ref, errs.KeyNotFound); err != nil {

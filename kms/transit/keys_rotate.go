@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -25,7 +25,7 @@ func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyI
 
 // rotate rotates a key. For an automatic rotation, due is the key as the node saw it when it decided.
 // Nothing happens if ref names another key by now, or if the key was rotated or configured since.
-func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *stored.Key) (KeyInfo, error) {
+func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *keystate.Key) (KeyInfo, error) {
 	mount, unlock, err := s.LockKey(ctx, c, ref, "transit/keys/rotate")
 	if err != nil {
 		return KeyInfo{}, err
@@ -50,9 +50,9 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *sto
 		if err != nil {
 			return nil, err
 		}
-		cmd := &state.RotateKey{Version: *v}
+		cmd := &keystate.RotateKey{Version: *v}
 		if due != nil {
-			cmd.Basis = state.BasedOn(due)
+			cmd.Basis = stored.BasedOn(due)
 		}
 		return cmd, nil
 	})
@@ -61,15 +61,15 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *sto
 		return KeyInfo{}, err
 	}
 	out, err := describeAfterWrite(c, ref, result)
-	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == stored.Pending {
+	if n := len(out.Versions); n == 0 || out.Versions[n-1].State == keystate.Pending {
 		s.node.WakeScheduler() // waking makes the scheduler scan all keys, so do it only if a version may need activating
 	}
 	return out, err
 }
 
 // checkNotPending returns errs.BadTransition if the key's latest version is still pending.
-func checkNotPending(c *node.Call, k *stored.Key) error {
-	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == stored.Pending {
+func checkNotPending(c *node.Call, k *keystate.Key) error {
+	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == keystate.Pending {
 		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: version %d becomes active after %s", k.Name, latest.Number, clock.Format(latest.ActiveAt))
 	}
 	return nil
@@ -77,7 +77,7 @@ func checkNotPending(c *node.Call, k *stored.Key) error {
 
 // checkRotationAllowed returns errs.RotationNotAllowed for a transit key that was imported without
 // allow_rotation.
-func checkRotationAllowed(k *stored.Key) error {
+func checkRotationAllowed(k *keystate.Key) error {
 	if !k.Imported || k.ImportRotation || k.Issuer != "" {
 		return nil
 	}
@@ -86,8 +86,8 @@ func checkRotationAllowed(k *stored.Key) error {
 
 // AutoRotate rotates every key whose auto_rotate_period has elapsed.
 func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
-	v.Keys(func(k *stored.Key) {
-		if schedule.RotationDue(v, k, now) && checkRotationAllowed(k) == nil && ctx.Err() == nil {
+	v.Keys(func(k *keystate.Key) {
+		if v.RotationDue(k, now) && checkRotationAllowed(k) == nil && ctx.Err() == nil {
 			s.rotateAsNode(ctx, v, k)
 		}
 	})
@@ -95,7 +95,7 @@ func (s *Service) AutoRotate(ctx context.Context, v *replica.View, now int64) {
 
 // rotateAsNode rotates a key with the node itself as the caller. It is used when the rotation
 // period has elapsed, or when the default version has reached half of its encryption limit.
-func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *stored.Key) {
+func (s *Service) rotateAsNode(ctx context.Context, v *replica.View, k *keystate.Key) {
 	mount := MountPath(v, k)
 	c, err := s.node.BeginAsNode("auto-rotate", "POST", mount+"/keys/"+k.Name+"/rotate")
 	if err == nil {

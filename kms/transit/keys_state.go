@@ -12,8 +12,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // MaxReason is the maximum length, in bytes, of the reason that a caller gives for changing the
@@ -23,7 +23,7 @@ const MaxReason = 256
 // StateCapability returns the capabilities that r requires. Destroying a version is irreversible,
 // so it also requires sudo.
 func StateCapability(r *wire.VersionStateRequest) policy.Capability {
-	if r.State.Value == string(stored.Destroyed) {
+	if r.State.Value == string(keystate.Destroyed) {
 		return policy.Update | policy.Sudo
 	}
 	return policy.Update
@@ -31,7 +31,7 @@ func StateCapability(r *wire.VersionStateRequest) policy.Capability {
 
 // CheckStateRequest validates the requested state and reason, and adds them to the audit record.
 func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
-	if stored.VersionState(r.State.Value).Known() {
+	if keystate.VersionState(r.State.Value).Known() {
 		a.Note("state", r.State.Value)
 	}
 	if r.Reason.Value != "" && len(r.Reason.Value) <= MaxReason {
@@ -39,9 +39,9 @@ func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 	}
 	switch {
 	case r.State.Value == "":
-		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", stored.VersionStates())
-	case !stored.VersionState(r.State.Value).Known():
-		return errs.Errorf(errs.BadRequest, "%s is not a valid state; use one of %v", stateerr.Quote(r.State.Value), stored.VersionStates())
+		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", keystate.VersionStates())
+	case !keystate.VersionState(r.State.Value).Known():
+		return errs.Errorf(errs.BadRequest, "%s is not a valid state; use one of %v", stateerr.Quote(r.State.Value), keystate.VersionStates())
 	case len(r.Reason.Value) > MaxReason:
 		return errs.Errorf(errs.BadRequest, "'reason' must be at most %d bytes", MaxReason)
 	}
@@ -91,7 +91,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		return KeyInfo{}, err
 	}
 	s.EvictUnusable()
-	if k, ok := result.(*stored.Key); ok && req.State.Value == string(stored.Compromised) {
+	if k, ok := result.(*keystate.Key); ok && req.State.Value == string(keystate.Compromised) {
 		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
 	}
 	return describeAfterWrite(c, ref, result)
@@ -110,11 +110,11 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 
 // StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
 // the transition is not allowed.
-func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *stored.Key, v *stored.KeyVersion) (state.Command, error) {
+func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("from", string(v.State))
-	if err := k.CheckMove(v, stored.VersionState(r.State.Value)); err != nil {
+	if err := k.CheckMove(v, keystate.VersionState(r.State.Value)); err != nil {
 		return nil, err
 	}
-	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: stored.VersionState(r.State.Value)}, nil
+	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: keystate.VersionState(r.State.Value)}, nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // MarshalJSONTo writes k as a wire.KeyData, or as a wire.KeySummary in a list.
@@ -63,7 +63,7 @@ func (k KeyInfo) data() *wire.KeyData {
 			info := wire.KeyVersionInfo{State: string(v.State), Lost: v.IsLost()}
 			if v.Type.ShortNonce() && !k.Convergent {
 				info.Encryptions = wire.Int{Value: int64(v.Encryptions), Set: true}
-				info.EncryptionLimit = wire.Int{Value: stored.MaxEncryptions, Set: true}
+				info.EncryptionLimit = wire.Int{Value: keystate.MaxEncryptions, Set: true}
 			}
 			d.VersionInfo[number] = info
 		}
@@ -71,7 +71,7 @@ func (k KeyInfo) data() *wire.KeyData {
 	return d
 }
 
-func (k KeyInfo) version(v *stored.KeyVersion) wire.KeyVersion {
+func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 	out := wire.KeyVersion{CreationTime: time.Unix(0, v.Created).UTC()}
 	if !k.Type.Asymmetric() {
 		return out
@@ -91,13 +91,13 @@ func (k KeyInfo) version(v *stored.KeyVersion) wire.KeyVersion {
 // symmetricState returns the "version_states" entry for v, which tells why a symmetric version
 // cannot encrypt. The entry is the version's state, or wire.VersionSpent if an active version has
 // reached its encryption limit. It is "" for other active versions and for asymmetric keys.
-func (k KeyInfo) symmetricState(v *stored.KeyVersion) string {
+func (k KeyInfo) symmetricState(v *keystate.KeyVersion) string {
 	switch {
 	case k.Type.Asymmetric():
 		return ""
-	case v.State != stored.Active:
+	case v.State != keystate.Active:
 		return string(v.State)
-	case v.Encryptions >= stored.MaxEncryptions && v.Exhausted() && !k.Convergent:
+	case v.Encryptions >= keystate.MaxEncryptions && v.Exhausted() && !k.Convergent:
 		return wire.VersionSpent
 	}
 	return ""

@@ -7,16 +7,16 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // keyWithVersions returns a key whose versions are active, suspended, retired and exhausted in turn.
-func keyWithVersions(typ stored.KeyType, versions uint32) KeyInfo {
-	out := KeyInfo{Key: &stored.Key{Name: "web", Type: typ, Latest: versions, MinAvailable: 1}, withVersionInfo: true}
+func keyWithVersions(typ keystate.KeyType, versions uint32) KeyInfo {
+	out := KeyInfo{Key: &keystate.Key{Name: "web", Type: typ, Latest: versions, MinAvailable: 1}, withVersionInfo: true}
 	for i := range versions {
-		out.Versions = append(out.Versions, &stored.KeyVersion{
-			Number: i + 1, Type: typ, Encryptions: uint64(i%4/3) * stored.MaxEncryptions,
-			State: []stored.VersionState{stored.Active, stored.Suspended, stored.Retired, stored.Active}[i%4],
+		out.Versions = append(out.Versions, &keystate.KeyVersion{
+			Number: i + 1, Type: typ, Encryptions: uint64(i%4/3) * keystate.MaxEncryptions,
+			State: []keystate.VersionState{keystate.Active, keystate.Suspended, keystate.Retired, keystate.Active}[i%4],
 		})
 	}
 	return out
@@ -34,18 +34,18 @@ func keyJSON(t *testing.T, k KeyInfo) string {
 // Vault's format has no state field for symmetric versions, so states go in version_states.
 func TestStatesOfSymmetricVersions(t *testing.T) {
 	t.Parallel()
-	for typ, want := range map[stored.KeyType]string{
-		stored.AES256GCM: `"version_states":{"2":"suspended","3":"retired","4":"spent"}`,
-		stored.XChaCha20: `"version_states":{"2":"suspended","3":"retired"}`,
-		stored.HMAC:      `"version_states":{"2":"suspended","3":"retired"}`,
-		stored.Ed25519:   "",
+	for typ, want := range map[keystate.KeyType]string{
+		keystate.AES256GCM: `"version_states":{"2":"suspended","3":"retired","4":"spent"}`,
+		keystate.XChaCha20: `"version_states":{"2":"suspended","3":"retired"}`,
+		keystate.HMAC:      `"version_states":{"2":"suspended","3":"retired"}`,
+		keystate.Ed25519:   "",
 	} {
 		got := keyJSON(t, keyWithVersions(typ, 4))
 		if want == "" && strings.Contains(got, "version_states") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", typ, got)
 		}
 	}
-	if got := keyJSON(t, keyWithVersions(stored.AES256GCM, 1)); strings.Contains(got, "version_states") {
+	if got := keyJSON(t, keyWithVersions(keystate.AES256GCM, 1)); strings.Contains(got, "version_states") {
 		t.Errorf("all are active: %s", got)
 	}
 }
@@ -53,7 +53,7 @@ func TestStatesOfSymmetricVersions(t *testing.T) {
 func TestVersionsAreWrittenOldestFirst(t *testing.T) {
 	t.Parallel()
 	const all, unusable = `"1":"2":"3":"4":"5":"6":"7":"8":"9":"10":"11":`, `"2":"3":"4":"6":"7":"8":"10":"11":`
-	k := keyWithVersions(stored.AES256GCM, 11)
+	k := keyWithVersions(keystate.AES256GCM, 11)
 	for summary, want := range map[bool]string{false: all + unusable + all, true: unusable + all + all} {
 		k.summary = summary
 		if got := strings.Join(regexp.MustCompile(`"\d+":`).FindAllString(keyJSON(t, k), -1), ""); got != want {

@@ -6,13 +6,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // mountCounts counts requests by mount. Its keys are UUIDs, so a mount that moves keeps its count.
 type mountCounts struct{ byUUID sync.Map }
 
-func (c *mountCounts) of(m *stored.Mount) *atomic.Uint64 {
+func (c *mountCounts) of(m *mounts.Mount) *atomic.Uint64 {
 	n, ok := c.byUUID.Load(m.UUID)
 	if !ok {
 		n, _ = c.byUUID.LoadOrStore(m.UUID, new(atomic.Uint64))
@@ -44,7 +44,7 @@ func (c *mountCollector) Collect(to chan<- prometheus.Metric) {
 	for _, m := range v.Mounts().All() {
 		if m.Deleted != 0 {
 			c.s.requests.byUUID.Delete(m.UUID)
-		} else if m.Type == stored.TransitMount {
+		} else if m.Type == mounts.TransitMount {
 			to <- prometheus.MustNewConstMetric(c.keys, prometheus.GaugeValue, float64(len(v.KeyNames(m.UUID))), m.Name())
 			to <- prometheus.MustNewConstMetric(c.requests, prometheus.CounterValue, float64(c.s.requests.of(m).Load()), m.Name())
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -70,8 +71,8 @@ func (s *Service) WriteMountConfig(ctx context.Context, c *node.Call, mount stri
 }
 
 // configMountCommand returns the command for a valid request, or nil if there is nothing to write.
-func configMountCommand(a *gate.Admission, m *stored.Mount, req *wire.KeysConfigRequest) state.Command {
-	cmd := &state.ConfigMount{UUID: m.UUID, Grace: m.Grace, Basis: state.BasedOn(m)}
+func configMountCommand(a *gate.Admission, m *mounts.Mount, req *wire.KeysConfigRequest) state.Command {
+	cmd := &state.ConfigMount{UUID: m.UUID, Grace: m.Grace, Basis: stored.BasedOn(m)}
 	// Only a change sets the field, so that disable_upsert=true works at every feature level.
 	if upsert := !req.DisableUpsert.Or(!m.Upsert); upsert != m.Upsert {
 		a.Note("disable_upsert", strconv.FormatBool(!upsert))
@@ -80,7 +81,7 @@ func configMountCommand(a *gate.Admission, m *stored.Mount, req *wire.KeysConfig
 	if req.DeletionGracePeriod.Set {
 		a.Note("deletion_grace_period", req.DeletionGracePeriod.Value.String())
 		if cmd.Grace = int64(req.DeletionGracePeriod.Value); cmd.Grace == 0 {
-			cmd.Grace = stored.NoGrace
+			cmd.Grace = mounts.NoGrace
 		}
 	} else if cmd.Upsert == nil {
 		return nil
@@ -94,7 +95,7 @@ func mountGrace(c *node.Call, ref KeyRef) time.Duration {
 	switch {
 	case err != nil || m.Grace == 0:
 		return DefaultGrace
-	case m.Grace == stored.NoGrace:
+	case m.Grace == mounts.NoGrace:
 		return 0
 	}
 	return time.Duration(m.Grace)

@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // RestoreKey stores a key from a key backup of Vault or OpenBao, in one write, and wipes req.Backup.
@@ -40,7 +40,7 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 	}
 	op.Action, op.Key = pass.Restore, m.UUID+"/"+ref.Name
 	var warnings []string
-	var own *stored.Key
+	var own *keystate.Key
 	// The name may not be known yet, so the key is not locked. The state machine decides races.
 	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
@@ -63,12 +63,12 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		}
 		warnings = append(backupWarnings(b, own, dropped), lostWarnings(c, b)...)
 		// Below ProofLevel only checkSameKey protects an existing key, so one that appears meanwhile must refuse the command.
-		return &state.RestoreKey{Backup: *b, Force: req.Force.Value && (own != nil || c.View.Membership.Level >= state.ProofLevel)}, nil
+		return &keystate.RestoreKey{Backup: *b, Force: req.Force.Value && (own != nil || c.View.Membership.Level >= keystate.ProofLevel)}, nil
 	})
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	if k, ok := result.(*stored.Key); ok {
+	if k, ok := result.(*keystate.Key); ok {
 		c.Warnings = append(append(c.Warnings, restoredKeyWarnings(k)...), warnings...)
 		if own == nil {
 			WarnOfLostName(c, k.Mount, k.Name)
@@ -78,7 +78,7 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 }
 
 // readBackup has the keyring seal the backup's versions, and describes the key in the audit record.
-func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, mount, name string, text []byte, force bool) (*stored.KeyBackup, error) {
+func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission, mount, name string, text []byte, force bool) (*keystate.KeyBackup, error) {
 	if len(text) == 0 {
 		return nil, errs.Errorf(errs.BadRequest, "'backup' must be supplied: the output of 'vault read transit/backup/NAME'")
 	}
@@ -90,7 +90,7 @@ func readBackup(ctx context.Context, s *Service, c *node.Call, a *gate.Admission
 	b, err := s.keys.Restore(ctx, a.Pass(), mount, name, &keyring.Backup{
 		Text:  func() []byte { return text },
 		Blind: func(digest []byte) ([]byte, error) { return blind(s.node, "restored key", digest) },
-		Accept: func(k *stored.Key) error {
+		Accept: func(k *keystate.Key) error {
 			if !mountpath.ValidName(k.Name) || gate.LooksSecret(k.Name) {
 				return errs.Errorf(errs.BadRequest, "the key's name is not valid here, or looks like a token or a share; choose another one with restore/NAME")
 			}
@@ -117,7 +117,7 @@ func blind(n *node.Node, kind string, digest []byte) ([]byte, error) {
 }
 
 // checkRestoreTarget checks that the name of the backup's key k is available.
-func checkRestoreTarget(c *node.Call, k *stored.Key, force bool) error {
+func checkRestoreTarget(c *node.Call, k *keystate.Key, force bool) error {
 	own, first := c.View.Key(k.Mount, k.Name), c.View.FirstVersion(k.Mount, k.Name)
 	switch {
 	case own == nil && k.MinAvailable < first && c.View.LostKey(k.Mount, k.Name) == nil:
@@ -131,7 +131,7 @@ func checkRestoreTarget(c *node.Call, k *stored.Key, force bool) error {
 }
 
 // checkSameKey checks that b may update the key own, or bring back a lost key if own is nil.
-func checkSameKey(c *node.Call, b *stored.KeyBackup, own *stored.Key) error {
+func checkSameKey(c *node.Call, b *keystate.KeyBackup, own *keystate.Key) error {
 	k := &b.Key
 	if lost := c.View.LostKey(k.Mount, k.Name); lost != nil && k.MinAvailable <= lost.Key.Latest {
 		if why := b.LostConflict(lost); why != "" {
@@ -141,7 +141,7 @@ func checkSameKey(c *node.Call, b *stored.KeyBackup, own *stored.Key) error {
 	if own == nil {
 		return nil
 	}
-	version := func(n uint32) *stored.KeyVersion { return c.View.Version(k.Mount, k.Name, n) }
+	version := func(n uint32) *keystate.KeyVersion { return c.View.Version(k.Mount, k.Name, n) }
 	if why := b.Conflict(own, version); why != "" {
 		return errs.Errorf(errs.BadRequest, "force only adds to an earlier copy of the same key, and cannot overwrite the key %s: %s; restore the backup under another name", k.Name, why)
 	}
@@ -152,7 +152,7 @@ func checkSameKey(c *node.Call, b *stored.KeyBackup, own *stored.Key) error {
 }
 
 // lostWarnings describes the lost versions that b brings back.
-func lostWarnings(c *node.Call, b *stored.KeyBackup) []string {
+func lostWarnings(c *node.Call, b *keystate.KeyBackup) []string {
 	k, count := &b.Key, 0
 	lost := c.View.LostKey(k.Mount, k.Name)
 	for n := k.MinAvailable; n <= k.Latest; n++ {
@@ -176,7 +176,7 @@ func lostWarnings(c *node.Call, b *stored.KeyBackup) []string {
 
 // dropBadChains removes the certificate chains that SetCertificate would refuse, and returns their
 // number. A certificate can be set again, so it is no reason to refuse a key.
-func dropBadChains(b *stored.KeyBackup) (dropped int) {
+func dropBadChains(b *keystate.KeyBackup) (dropped int) {
 	for i := range b.Versions {
 		if v := &b.Versions[i]; len(v.Certificates) != 0 {
 			if leaf, err := checkChain(v.Certificates); err != nil || string(leaf) != string(v.Public) {
@@ -190,7 +190,7 @@ func dropBadChains(b *stored.KeyBackup) (dropped int) {
 
 // restoredKeyWarnings lists how every restored key like k differs from Vault's. It needs no backup, so
 // a request that is repeated under an idempotency key gets these warnings too.
-func restoredKeyWarnings(k *stored.Key) []string {
+func restoredKeyWarnings(k *keystate.Key) []string {
 	out := []string{"exportable and allow_plaintext_backup are now false: private keys never leave the server; destroy the backup, which holds them in clear"}
 	if k.Type.ShortNonce() && !k.Convergent { // convergent keys are not counted
 		out = append(out, "Vault does not count encryptions, so 2^30 of the safe 2^32 are assumed for each version; rotate the key once no client uses Vault")
@@ -199,7 +199,7 @@ func restoredKeyWarnings(k *stored.Key) []string {
 }
 
 // backupWarnings lists the parts of b that were not restored. own is the key that b updates, or nil.
-func backupWarnings(b *stored.KeyBackup, own *stored.Key, droppedChains int) (out []string) {
+func backupWarnings(b *keystate.KeyBackup, own *keystate.Key, droppedChains int) (out []string) {
 	publicOnly := 0
 	for i := range b.Versions {
 		if b.Versions[i].PublicOnly() {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -128,11 +128,11 @@ func (n vaultRoad) wantError(err, want error, text string) {
 	}
 }
 
-func (n vaultRoad) version(name string, number uint32) *stored.KeyVersion {
+func (n vaultRoad) version(name string, number uint32) *keystate.KeyVersion {
 	return n.Core.Replica.View().Version(n.MountUUID(), name, number)
 }
 
-func (n vaultRoad) setState(name string, version int, to stored.VersionState) {
+func (n vaultRoad) setState(name string, version int, to keystate.VersionState) {
 	n.T.Helper()
 	_, err := n.Transit.SetKeyState(n.T.Context(), n.RootCall("transit/keys/"+name+"/state"), n.ref(name), wire.VersionStateRequest{Version: wire.IntOf(version), State: wire.StringOf(string(to))})
 	n.Succeeds(err)

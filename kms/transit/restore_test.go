@@ -15,7 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -76,7 +76,7 @@ func TestRestoreKeepsSettingsAndTimes(t *testing.T) {
 	if _, err := n.Transit.Encrypt(n.RootCall("transit/encrypt/trimmed"), n.ref("trimmed"), []transit.Item{{Input: kmstest.Field("x")}}, false); err != nil {
 		t.Fatal(err)
 	}
-	if count := n.version("trimmed", 6).Encryptions; count <= stored.RestoredEncryptions || count >= stored.RotateEncryptions {
+	if count := n.version("trimmed", 6).Encryptions; count <= keystate.RestoredEncryptions || count >= keystate.RotateEncryptions {
 		t.Errorf("%d encryptions are counted: want the allowance, and no rotation", count)
 	}
 	if k, _ := n.mustRestore("", backupSampleOf(t, "vault", "hmac").Backup, false); k.KeySize != 48 {
@@ -198,11 +198,11 @@ func TestForcedRestoreOnlyAdds(t *testing.T) {
 	n := newVaultRoad(t)
 	s := backupSampleOf(t, "vault", "trimmed")
 	n.mustRestore("k", s.before(t, 4), false)
-	n.setState("k", 3, stored.Compromised)
+	n.setState("k", 3, keystate.Compromised)
 	n.configure("k", wire.KeyConfigRequest{DeletionAllowed: wire.BoolOf(false)})
 	n.wantRefused("k", s.Backup, false, errs.BadRequest, `key "k" already exists`)
 	k, warnings := n.mustRestore("k", s.Backup, true)
-	if k.Latest != 6 || k.MinDecryption != 5 || k.DeletionAllowed || k.Versions[0].State != stored.Compromised || !strings.Contains(warnings, "versions added: 2") {
+	if k.Latest != 6 || k.MinDecryption != 5 || k.DeletionAllowed || k.Versions[0].State != keystate.Compromised || !strings.Contains(warnings, "versions added: 2") {
 		t.Errorf("updated to %+v, with %q", k.Key, warnings)
 	}
 	if k, _ := n.mustRestore("k", s.before(t, 4), true); k.Latest != 6 || k.MinDecryption != 5 {
@@ -282,7 +282,7 @@ func TestRestoreOfAnOpenBaoMLDSAKey(t *testing.T) {
 	k, _ := n.mustRestore("k", with(seed, nil), false)
 	spki := k.Versions[0].Public
 	public := spki[len(spki)-1312:]
-	if k.Type != stored.MLDSA44 || fmt.Sprintf("%x", public[:8]) != "d7b2b47254aae0db" {
+	if k.Type != keystate.MLDSA44 || fmt.Sprintf("%x", public[:8]) != "d7b2b47254aae0db" {
 		t.Fatalf("restored as %s with the public key %x", k.Type, public[:8])
 	}
 	n.mustRestore("both", with(seed, public), false)

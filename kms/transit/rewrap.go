@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Rewrap re-encrypts each item's ciphertext with the requested or default key version. It requires
@@ -20,7 +20,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 		notFound:  "encryption key not found",
 		hashKinds: [2]string{gate.HashCiphertext, gate.HashCiphertext},
 		check:     requireEncryption("rewrapping"),
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			if err := it.checkNoNonce(); err != nil {
 				return r, audited, err
 			}
@@ -45,7 +45,7 @@ func (s *Service) Rewrap(c *node.Call, ref KeyRef, items []Item, batch bool) ([]
 
 // noteDecrypted records the version with which a rewrap decrypted, or the range of a batch's versions.
 func noteDecrypted(a *gate.Admission, results []Result) {
-	var first, last *stored.KeyVersion
+	var first, last *keystate.KeyVersion
 	for i := range results {
 		switch v := results[i].from; {
 		case v == nil:

@@ -9,8 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // SignOptions holds the unparsed options of a sign or verify request.
@@ -25,7 +25,7 @@ type SignOptions struct {
 const zeroSalt = "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use salt_length=empty"
 
 // parse converts o to keyring options for key k. Its errors use Vault's wording.
-func (o *SignOptions) parse(c *node.Call, k *stored.Key) (keyring.Options, error) {
+func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, error) {
 	var out keyring.Options
 	var err error
 	if out.Hash, err = keyring.ParseHash(o.Hash); err != nil {
@@ -66,7 +66,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 		op: node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
 		notFound:  "signing key not found",
 		hashKinds: [2]string{gate.HashSigned, gate.HashSignature},
-		check: func(k *stored.Key) (err error) {
+		check: func(k *keystate.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support signing", k.Type)
 			}
@@ -75,7 +75,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			}
 			return o.CheckSign(k.Type)
 		},
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("missing input to sign")
 			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err

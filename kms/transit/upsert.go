@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // UpsertOptions holds the settings of a key that an encrypt request creates. The key is derived if
@@ -130,9 +130,9 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 // keyToEncrypt returns the settings of the key that items call for. It fails if no item is valid
 // for that key and its first version, so that a mistaken request does not fix the key's settings
 // permanently.
-func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (stored.Key, error) {
+func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (keystate.Key, error) {
 	hasContext := func(it Item) bool { return len(it.Context.Bytes) > 0 || it.Context.Err != nil }
-	k := stored.Key{Name: name, Derived: hasContext(items[0]), Convergent: opts.Convergent}
+	k := keystate.Key{Name: name, Derived: hasContext(items[0]), Convergent: opts.Convergent}
 	switch {
 	case slices.ContainsFunc(items, func(it Item) bool { return hasContext(it) != k.Derived }):
 		return k, errs.Errorf(errs.BadRequest, "context should be set either in all the request blocks or in none, because it decides whether the new key is derived")

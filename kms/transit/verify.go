@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Verify checks each item's signature or HMAC. It requires the update capability. A well-formed
@@ -36,7 +36,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 		op: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.Verify}, ref: ref, items: items, batch: batch,
 		notFound:  "signature verification key not found",
 		hashKinds: [2]string{gate.HashVerified, gate.HashSignature},
-		check: func(k *stored.Key) (err error) {
+		check: func(k *keystate.Key) (err error) {
 			if !k.Type.Signs() {
 				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)
 			}
@@ -45,7 +45,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			}
 			return o.Check(k.Type)
 		},
-		process: func(u *keyring.Use, k *stored.Key, it *Item) (r Result, audited [2][]byte, err error) {
+		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("missing input to verify")
 			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // VersionID identifies a key version. Mount is the mount's UUID.
@@ -20,7 +20,7 @@ type VersionID struct {
 //
 // It fails if the selected version is suspended, retired or compromised. It never falls back to an
 // older version, whose output clients no longer expect.
-func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose string) (*stored.KeyVersion, error) {
+func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose string) (*keystate.KeyVersion, error) {
 	switch {
 	case requested < 0:
 		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", purpose)
@@ -47,7 +47,7 @@ func ProducingVersion(c *node.Call, k *stored.Key, requested int64, purpose stri
 }
 
 // acceptingVersion returns the given version if it may still verify or decrypt.
-func acceptingVersion(c *node.Call, k *stored.Key, number uint32, kind *errs.Error) (*stored.KeyVersion, error) {
+func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.Error) (*keystate.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
 		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new", kind.Error())
@@ -64,7 +64,7 @@ func acceptingVersion(c *node.Call, k *stored.Key, number uint32, kind *errs.Err
 	return v, err
 }
 
-func findVersion(c *node.Call, k *stored.Key, number uint32) (*stored.KeyVersion, error) {
+func findVersion(c *node.Call, k *keystate.Key, number uint32) (*keystate.KeyVersion, error) {
 	if v := c.View.Version(k.Mount, k.Name, number); v != nil {
 		return v, nil
 	}
@@ -72,25 +72,25 @@ func findVersion(c *node.Call, k *stored.Key, number uint32) (*stored.KeyVersion
 }
 
 // versionStateError explains why v's state rules out an operation, and suggests a remedy.
-func versionStateError(c *node.Call, v *stored.KeyVersion, purpose string) error {
+func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose string) error {
 	c.NoteCompromised(v)
 	if v.IsLost() {
 		return errs.Errorf(errs.VersionState, "version %d of the key %s was lost when the cluster was rebuilt and cannot be used for %s: restore a backup that has it, or rotate the key for a new one", v.Number, v.Name, purpose)
 	}
 	hint := ""
 	switch v.State {
-	case stored.Pending:
+	case keystate.Pending:
 		hint = "it becomes active after " + clock.Format(v.ActiveAt)
-	case stored.Suspended:
+	case keystate.Suspended:
 		hint = "reactivate it with the key's state endpoint, or rotate the key"
 		if c.View.AwaitsEnable(v) {
 			hint = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
 		}
-	case stored.Retired:
+	case keystate.Retired:
 		hint = "it can only verify and decrypt; rotate the key for a new one"
-	case stored.Compromised:
+	case keystate.Compromised:
 		hint = "its signatures and ciphertexts are no longer accepted; rotate the key for a new one"
-	case stored.Destroyed:
+	case keystate.Destroyed:
 		hint = "its key material has been erased; rotate the key for a new one"
 	}
 	return errs.Errorf(errs.VersionState, "version %d of the key %s is %s and cannot be used for %s: %s", v.Number, v.Name, v.State, purpose, hint)

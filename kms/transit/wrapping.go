@@ -9,13 +9,13 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // WrappingKey returns the mount's RSA key for wrapping keys to be imported. The first call takes
 // seconds, because it generates the key. The key is never rotated. The caller needs the read
 // capability, and must not modify the result.
-func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (*stored.KeyVersion, error) {
+func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (*keystate.KeyVersion, error) {
 	read := node.Operation{Name: "transit/wrapping-key", Need: policy.Read}
 	m, err := FindMount(c, KeyRef{Mount: mount})
 	if err != nil {
@@ -24,9 +24,9 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 	if found := c.View.WrappingKey(m.UUID); found != nil || !c.Caller.Allow(c.Path, policy.Read) {
 		return s.readWrappingKey(c, read, found)
 	}
-	// The lock is per key name. No ordinary key can be named state.WrappingName, so this blocks
+	// The lock is per key name. No ordinary key can be named keystate.WrappingName, so this blocks
 	// only other requests for the wrapping key.
-	unlock, err := s.lockOn(ctx, c, m, state.WrappingName, read.Name, read.Need)
+	unlock, err := s.lockOn(ctx, c, m, keystate.WrappingName, read.Name, read.Need)
 	if err != nil {
 		return nil, err
 	}
@@ -35,25 +35,25 @@ func (s *Service) WrappingKey(ctx context.Context, c *node.Call, mount string) (
 		return s.readWrappingKey(c, read, found)
 	}
 	generate := read
-	generate.Action, generate.Key = pass.Generate, m.UUID+"/"+state.WrappingName
+	generate.Action, generate.Key = pass.Generate, m.UUID+"/"+keystate.WrappingName
 	result, err := s.node.Write(ctx, c, generate, func(a *gate.Admission) (state.Command, error) {
-		v, err := s.Generate(ctx, a, m.UUID, state.WrappingName, 1, stored.RSA4096, 0)
+		v, err := s.Generate(ctx, a, m.UUID, keystate.WrappingName, 1, keystate.RSA4096, 0)
 		if err != nil {
 			return nil, err
 		}
-		return &state.PutWrappingKey{Version: *v}, nil
+		return &keystate.PutWrappingKey{Version: *v}, nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	created, ok := result.(*stored.KeyVersion)
+	created, ok := result.(*keystate.KeyVersion)
 	if !ok {
 		return nil, errs.NotFound
 	}
 	return created, nil
 }
 
-func (s *Service) readWrappingKey(c *node.Call, read node.Operation, found *stored.KeyVersion) (*stored.KeyVersion, error) {
+func (s *Service) readWrappingKey(c *node.Call, read node.Operation, found *keystate.KeyVersion) (*keystate.KeyVersion, error) {
 	return found, s.node.Read(c, read, func(a *gate.Admission) error {
 		if found == nil {
 			return errs.PermissionDenied // unreachable: found is nil only for a caller that Read denies

@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
@@ -37,7 +38,7 @@ func (s *Service) Check(ctx context.Context, c *node.Call) error {
 	switch {
 	case v == nil: // the login reports why the node does not serve
 		return nil
-	case v.Membership.Level < state.VaultLevel: // AwaitLevel would ask and name the nodes for an unauthenticated client
+	case v.Membership.Level < stored.VaultLevel: // AwaitLevel would ask and name the nodes for an unauthenticated client
 		return errs.ClusterLevel
 	}
 	return withRemedy(v.CheckWrappedRoom("", nil))
@@ -75,7 +76,7 @@ func ownerOf(c *node.Call) string {
 		}
 		t = parent
 	}
-	switch role := t.Meta[stored.LoginRole]; {
+	switch role := t.Meta[authstate.LoginRole]; {
 	case role != "" && t.FromLogin():
 		return loginOwner(t.Path, role)
 	case t.Role != "" && len(t.Parent) == 0:

@@ -20,7 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
@@ -148,7 +148,7 @@ func ExplainDenial(c *node.Call, err error) error {
 func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (*wire.WrapInfo, error) {
 	var entry wrapped.Entry
 	if r.Login != nil {
-		entry = requested(c, loginOwner(c.Path, r.Login.Metadata[stored.LoginRole]), nil)
+		entry = requested(c, loginOwner(c.Path, r.Login.Metadata[authstate.LoginRole]), nil)
 	} else {
 		entry = requested(c, ownerOf(c), makerOf(c))
 	}

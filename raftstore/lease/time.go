@@ -10,7 +10,7 @@ import (
 const (
 	// Duration is how long a lease lasts on the holder's clock, counted from just before the
 	// request. Changing it needs a new cluster feature level, because all nodes must use the same
-	// value. The constant stored.RetirementLag also depends on it.
+	// value. The constant issuerstate.RetirementLag also depends on it.
 	Duration = 2 * time.Second
 
 	// Booking is how long the leader assumes that a lease lasts, counted on its own clock from the

@@ -10,8 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // login holds the AppRole credentials that a request presented instead of a token. See
@@ -21,7 +20,7 @@ type login struct {
 	service *Service
 	roleID  string
 	secret  credential.SecretIDText
-	removed *stored.SecretID // the secret id's deleted record, if this request consumed the only remaining use
+	removed *authstate.SecretID // the secret id's deleted record, if this request consumed the only remaining use
 }
 
 // authenticate verifies credentials of any mount. It returns errs.InvalidCredentials for bad ones, and
@@ -41,7 +40,7 @@ func (l *login) SpendUse(c *node.Call) error {
 		return err
 	}
 	if found.secret != nil && found.secret.Uses != 0 {
-		cmd := &state.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
+		cmd := &authstate.UseSecretID{Role: found.role.Name, RoleID: found.role.RoleID, Hash: found.hash()}
 		ctx, cancel := context.WithTimeout(context.Background(), replica.WriteTimeout)
 		defer cancel()
 		if err := l.service.auth.Spend(ctx, c, found.login(c), "auth/approle/use", cmd); err != nil {
@@ -57,7 +56,7 @@ func (l *login) SpendUse(c *node.Call) error {
 // CallerIn implements node.Login. It checks the AppRole credentials against the given view of the
 // state and returns the caller that they identify.
 // Errors: errs.InvalidCredentials, errs.ApplicationBlocked.
-func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.Caller, error) {
+func (l *login) CallerIn(v *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
 	at := *c
 	at.View = v
 	if secret := l.removed; secret != nil {
@@ -82,7 +81,7 @@ func (l *login) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.C
 // loginCaller returns the caller for verified AppRole credentials, along with a placeholder token.
 // The placeholder is never stored and cannot create child tokens: see node.Call.UseConsumed.
 // Error: errs.InvalidCredentials.
-func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller, error) {
+func loginCaller(c *node.Call, found *credentials) (*authstate.Token, policy.Caller, error) {
 	role := found.role
 	// No token is issued here, so apply the CIDRs that a login would bind its token to directly to
 	// this request's address.
@@ -101,7 +100,7 @@ func loginCaller(c *node.Call, found *credentials) (*stored.Token, policy.Caller
 		Accessor: accessor, DisplayName: "approle", Application: role.Application, Policies: policies, Remote: c.Remote,
 		ACL: access.PoliciesACL(c.View, policies),
 	}
-	return &stored.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
+	return &authstate.Token{Accessor: accessor, DisplayName: "approle", Policies: policies, Application: role.Application, Expire: expire}, caller, nil
 }
 
 // IdentifyApplication implements HTTP Basic authentication (RFC 6749, section 2.3.1). It checks

@@ -12,7 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func TestAuthenticateApplication(t *testing.T) {
@@ -37,7 +37,7 @@ func TestAuthenticateApplication(t *testing.T) {
 		t.Error("the caller's ACL does not match its policies")
 	}
 	tokens := func() (count int) { _, _, count, _ = n.Core.Replica.View().Counts(); return count }
-	if n.Core.Replica.View().Index != before || n.Core.Replica.View().Application("web").State() != stored.ApplicationRegistered {
+	if n.Core.Replica.View().Index != before || n.Core.Replica.View().Application("web").State() != authstate.ApplicationRegistered {
 		t.Error("something was written")
 	}
 	made := tokens()

@@ -12,20 +12,21 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // credentials holds the records for a verified role id and secret id.
 type credentials struct {
-	role   *stored.AppRole
-	secret *stored.SecretID // nil if the role requires no secret id
+	role   *authstate.AppRole
+	secret *authstate.SecretID // nil if the role requires no secret id
 }
 
 // checkCredentials verifies an unauthenticated client's role id and secret id. On failure it
 // returns nil and the cause, which goes to the audit log but never to the client. It does the same
 // work for known and unknown role ids, so that timing does not reveal which exist. Unless at is
 // nil, the role must belong to that mount.
-func checkCredentials(c *node.Call, at *stored.Mount, roleID, secretID string) (*credentials, string) {
+func checkCredentials(c *node.Call, at *mounts.Mount, roleID, secretID string) (*credentials, string) {
 	roleID = strings.TrimSpace(roleID)
 	text := credential.SecretIDFrom(secretID)
 	key := c.View.Cluster.TokenKey
@@ -35,7 +36,7 @@ func checkCredentials(c *node.Call, at *stored.Mount, roleID, secretID string) (
 	role := c.View.AppRoleByID(roleID)
 	known := role != nil && (at == nil || mountOf(c, role).UUID == at.UUID)
 	if !known {
-		role = &stored.AppRole{} // continue with a dummy role, so that timing does not reveal whether the role id exists
+		role = &authstate.AppRole{} // continue with a dummy role, so that timing does not reveal whether the role id exists
 	}
 	secret := c.View.SecretID(role.Name, text.Hash(key, role.Name))
 	formed := credential.WellFormed(key, text.Reveal())
@@ -61,19 +62,19 @@ func checkCredentials(c *node.Call, at *stored.Mount, roleID, secretID string) (
 }
 
 // mayLogInTo reports whether a role accepts logins from the caller's address.
-func mayLogInTo(c *node.Call, role *stored.AppRole) bool {
+func mayLogInTo(c *node.Call, role *authstate.AppRole) bool {
 	return len(role.SecretCIDRs) == 0 || access.AddressIn(role.SecretCIDRs, c.Remote)
 }
 
 // violatedLimit checks a secret id's expiry and address restrictions. It returns the name of the
 // first check that fails, or "" if all pass.
-func violatedLimit(c *node.Call, role *stored.AppRole, secret *stored.SecretID) string {
+func violatedLimit(c *node.Call, role *authstate.AppRole, secret *authstate.SecretID) string {
 	switch {
 	case secret.Expired(c.Now()):
 		return "expired"
 	case !mayLogInTo(c, role) || len(secret.CIDRs) != 0 && !access.AddressIn(secret.CIDRs, c.Remote):
 		return "address"
-	case !stored.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
+	case !authstate.BoundsInside(secret.TokenCIDRs, role.TokenCIDRs):
 		return "token_bound_cidrs" // the role's address list was tightened after the secret id was created
 	}
 	return ""
@@ -81,7 +82,7 @@ func violatedLimit(c *node.Call, role *stored.AppRole, secret *stored.SecretID) 
 
 // verify is checkCredentials, but notes the cause of a failure for the audit log.
 // Error: errs.InvalidCredentials.
-func verify(c *node.Call, at *stored.Mount, roleID, secretID string) (*credentials, error) {
+func verify(c *node.Call, at *mounts.Mount, roleID, secretID string) (*credentials, error) {
 	found, cause := checkCredentials(c, at, roleID, secretID)
 	if found == nil {
 		if c.RefusalFields == nil {
@@ -108,7 +109,7 @@ func (f *credentials) hash() []byte {
 // All invalid credentials give the same error, errs.InvalidCredentials. [auth.Service.Login] lists
 // the other errors.
 func (s *Service) Login(ctx context.Context, c *node.Call, req wire.LoginRequest) (credential.Token, auth.TokenInfo, error) {
-	return s.auth.Login(ctx, c, s, mountPath(c), func(m *stored.Mount) (*auth.Login, error) {
+	return s.auth.Login(ctx, c, s, mountPath(c), func(m *mounts.Mount) (*auth.Login, error) {
 		found, err := verify(c, m, req.RoleID.Value, req.SecretID.Reveal())
 		if err != nil {
 			return nil, err
@@ -122,11 +123,11 @@ func (f *credentials) login(c *node.Call) *auth.Login {
 	role := f.role
 	l := &auth.Login{
 		Role: tokenSettings(role),
-		Command: func(t stored.Token, batch bool) state.Command {
+		Command: func(t authstate.Token, batch bool) state.Command {
 			if batch {
-				return &state.LoginBatch{Role: role.Name, RoleID: role.RoleID, Hash: f.hash(), Token: t}
+				return &authstate.LoginBatch{Role: role.Name, RoleID: role.RoleID, Hash: f.hash(), Token: t}
 			}
-			return &state.LoginAppRole{Role: role.Name, RoleID: role.RoleID, Hash: f.hash(), Token: t}
+			return &authstate.LoginAppRole{Role: role.Name, RoleID: role.RoleID, Hash: f.hash(), Token: t}
 		},
 		Unchanged: func(latest *state.State) error {
 			secret := latest.SecretID(role.Name, f.hash())
@@ -147,7 +148,7 @@ func (f *credentials) login(c *node.Call) *auth.Login {
 			return nil
 		},
 		AfterCommit: func(result any, fields map[string]string) {
-			if after, ok := result.(*stored.SecretID); ok && f.secret.Uses != 0 {
+			if after, ok := result.(*authstate.SecretID); ok && f.secret.Uses != 0 {
 				fields["uses_left"] = fmt.Sprint(after.Uses)
 			}
 		},

@@ -20,7 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 func TestLoginTokenFollowsRoleAndApplication(t *testing.T) {
@@ -32,7 +32,7 @@ func TestLoginTokenFollowsRoleAndApplication(t *testing.T) {
 		TokenBoundCIDRs: []string{"127.0.0.0/8"}, TokenExplicitMaxTTL: wire.DurationOf(3 * time.Hour),
 	})
 	secret, _ := n.SecretID("role", approle.SecretIDRequest{Metadata: map[string]string{"k": "v", "role_name": "another"}, TokenCIDRs: []string{"127.0.0.1"}})
-	if n.Core.Replica.View().Application("web").State() != stored.ApplicationRegistered {
+	if n.Core.Replica.View().Application("web").State() != authstate.ApplicationRegistered {
 		t.Fatal("active before a login")
 	}
 	token, info, err := n.Login(" "+id+"\n", secret+"\n") // white space is trimmed, as in Vault
@@ -44,7 +44,7 @@ func TestLoginTokenFollowsRoleAndApplication(t *testing.T) {
 		fmt.Sprint(info.BoundCIDRs) != "[127.0.0.1]" || info.ExplicitMax != 3*time.Hour {
 		t.Errorf("%+v", info)
 	}
-	if n.Core.Replica.View().Application("web").State() != stored.ApplicationActive {
+	if n.Core.Replica.View().Application("web").State() != authstate.ApplicationActive {
 		t.Error("not active after a login")
 	}
 	if c := n.Call(token, "GET", "x"); c.Caller.Application != "web" || c.Caller.Accessor != info.Accessor {
@@ -247,7 +247,7 @@ func TestLoginFailsWithoutAuditIntent(t *testing.T) {
 	if err := n.AppRole.AuthenticateApplication(c, id, secret); !errors.Is(err, errs.AuditUnavailable) || c.Caller.Accessor != "" {
 		t.Fatalf("a use without its intent: %v", err)
 	}
-	n.Core.Replica.View().SecretIDs("role", func(s *stored.SecretID) {
+	n.Core.Replica.View().SecretIDs("role", func(s *authstate.SecretID) {
 		if s.Uses != 2 {
 			t.Errorf("%d uses are left", s.Uses)
 		}

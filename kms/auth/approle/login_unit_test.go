@@ -10,6 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -45,7 +48,7 @@ func FuzzCredentials(f *testing.F) {
 	f.Add("id", "0123456789abcdef")
 	f.Add(" id\n", " sgs.")
 	f.Add("", "")
-	role := stored.AppRole{Name: "role", RoleID: "id"}
+	role := authstate.AppRole{Name: "role", RoleID: "id"}
 	text := credential.SecretIDFrom("the one good secret id")
 	apply := func(s *state.State, seq uint64, c state.Command) *state.State {
 		next, _, err := state.Apply(s, seq+1, &state.Numbered{Seq: seq + 1, Command: c})
@@ -55,12 +58,12 @@ func FuzzCredentials(f *testing.F) {
 		return next
 	}
 	s := apply(state.New(), 0, &state.Genesis{
-		Cluster: stored.Cluster{ID: "c", TokenKey: key, AuditKey: key}, Mount: stored.Mount{UUID: "m", Path: "transit/"}, Default: stored.Policy{Name: "default"},
-		Root: stored.Token{Hash: []byte(strings.Repeat("h", 32)), Accessor: "a", Policies: []string{"root"}},
+		Cluster: clusterstate.Cluster{ID: "c", TokenKey: key, AuditKey: key}, Mount: mounts.Mount{UUID: "m", Path: "transit/"}, Default: authstate.Policy{Name: "default"},
+		Root: authstate.Token{Hash: []byte(strings.Repeat("h", 32)), Accessor: "a", Policies: []string{"root"}},
 	})
-	s = apply(s, 1, &state.PutAppRole{Role: role})
+	s = apply(s, 1, &authstate.PutAppRole{Role: role})
 	hash := text.Hash(key, "role")
-	s = apply(s, 2, &state.CreateSecretID{SecretID: stored.SecretID{Role: "role", Hash: hash, Accessor: stored.SecretIDAccessor(hash, hash[:8])}})
+	s = apply(s, 2, &authstate.CreateSecretID{SecretID: authstate.SecretID{Role: "role", Hash: hash, Accessor: authstate.SecretIDAccessor(hash, hash[:8])}})
 	f.Add("id", text.Reveal())
 	f.Fuzz(func(t *testing.T, id, secret string) {
 		c := &node.Call{View: &replica.View{State: s}}

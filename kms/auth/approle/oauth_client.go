@@ -8,7 +8,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/grant"
 )
 
 // ClientUse is what a caller wants at an endpoint below /issuers/NAME/.
@@ -69,7 +70,7 @@ type clientLogin struct {
 
 // identify checks the credentials for the first time, and notes the cause of a failure for the audit
 // log.
-func (l *clientLogin) identify(c *node.Call) (t *stored.Token, caller policy.Caller, err error) {
+func (l *clientLogin) identify(c *node.Call) (t *authstate.Token, caller policy.Caller, err error) {
 	if l.secret == nil {
 		if t, caller, err = l.CallerIn(c.View, c); err != nil {
 			c.RefusalFields, c.RefusedApplication = map[string]string{"cause": "client"}, l.name
@@ -89,7 +90,7 @@ func (l *clientLogin) identify(c *node.Call) (t *stored.Token, caller policy.Cal
 }
 
 // CallerIn implements node.Login. Errors: errs.InvalidCredentials, errs.ApplicationBlocked.
-func (l *clientLogin) CallerIn(v *replica.View, c *node.Call) (*stored.Token, policy.Caller, error) {
+func (l *clientLogin) CallerIn(v *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
 	if l.secret != nil {
 		t, caller, err := l.secret.CallerIn(v, c)
 		if err == nil {
@@ -108,7 +109,7 @@ func (l *clientLogin) CallerIn(v *replica.View, c *node.Call) (*stored.Token, po
 	if app := v.Application(l.name); app != nil && access.PoliciesACL(v, app.Policies).Capabilities(c.Path)&policy.Deny != 0 {
 		caller.Endpoint = ""
 	}
-	return &stored.Token{DisplayName: PublicClient, Application: l.name}, caller, nil
+	return &authstate.Token{DisplayName: PublicClient, Application: l.name}, caller, nil
 }
 
 // PublicClient is the display name of a client without a secret in audit records.
@@ -130,7 +131,7 @@ func (l *clientLogin) admit(v *replica.View, path string, caller *policy.Caller)
 }
 
 // client returns a client of the issuer, or nil if either is missing or deleted.
-func (l *clientLogin) client(v *replica.View, name string) *stored.Client {
+func (l *clientLogin) client(v *replica.View, name string) *grant.Client {
 	if i := v.Issuer(l.issuer); i == nil || i.Deleted != 0 {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // ReadRole describes a role. The caller needs the read capability. Error: errs.NotFound.
@@ -30,8 +30,8 @@ func (s *Service) ReadRoleID(c *node.Call, name string) (wire.RoleIDData, error)
 	return wire.RoleIDData{RoleID: r.RoleID}, err
 }
 
-func (s *Service) readRole(c *node.Call, name string) (stored.AppRole, error) {
-	var role stored.AppRole
+func (s *Service) readRole(c *node.Call, name string) (authstate.AppRole, error) {
+	var role authstate.AppRole
 	err := s.node.Read(c, node.Operation{Name: "auth/approle/role/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Fields = map[string]string{"role": name}
 		r, _, err := s.findRole(c, name)
@@ -74,7 +74,7 @@ func (s *Service) DeleteRole(ctx context.Context, c *node.Call, name string) err
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		_, storedName, err := s.findRole(c, name)
-		return &state.DeleteAppRole{Name: storedName}, err
+		return &authstate.DeleteAppRole{Name: storedName}, err
 	})
 	return err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -37,11 +38,11 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 	}
 	defer unlock()
 	old, storedName, noMount := s.findRole(c, name)
-	return s.putRole(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, name, old, req, func() (*stored.AppRole, error) {
+	return s.putRole(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, name, old, req, func() (*authstate.AppRole, error) {
 		if gate.LooksSecret(name) || noMount != nil {
 			return nil, errs.First(noMount, field.ErrSecretName)
 		}
-		return &stored.AppRole{Name: storedName, RoleID: random.UUID()}, nil
+		return &authstate.AppRole{Name: storedName, RoleID: random.UUID()}, nil
 	})
 }
 
@@ -54,13 +55,13 @@ func (s *Service) changeRole(ctx context.Context, c *node.Call, op node.Operatio
 	}
 	defer unlock()
 	old, _, noMount := s.findRole(c, name)
-	return s.putRole(ctx, c, op, name, old, req, func() (*stored.AppRole, error) { return nil, errs.First(noMount, missing) })
+	return s.putRole(ctx, c, op, name, old, req, func() (*authstate.AppRole, error) { return nil, errs.First(noMount, missing) })
 }
 
 // putRole applies a request to a role and stores the result. If the role does not exist yet (old
 // == nil), the callback supplies its initial value. Nothing is written if the callback returns no
 // role.
-func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, name string, old *stored.AppRole, req wire.AppRoleRequest, fresh func() (*stored.AppRole, error)) error {
+func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, name string, old *authstate.AppRole, req wire.AppRoleRequest, fresh func() (*authstate.AppRole, error)) error {
 	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
 		from := old
@@ -74,7 +75,7 @@ func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, 
 		if err := s.apply(ctx, c, a, &role, &req); err != nil {
 			return nil, err
 		}
-		return &state.PutAppRole{Role: role, Basis: state.BasedOn(old)}, nil
+		return &authstate.PutAppRole{Role: role, Basis: stored.BasedOn(old)}, nil
 	})
 	return err
 }
@@ -84,7 +85,7 @@ func roleNotFound(name string) error {
 }
 
 // apply validates a request and makes its changes to role.
-func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, role *stored.AppRole, r *wire.AppRoleRequest) error {
+func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, role *authstate.AppRole, r *wire.AppRoleRequest) error {
 	err := errs.First(
 		setRoleID(c, role, r.RoleID),
 		field.SetBounds(&role.SecretCIDRs, "secret_id_bound_cidrs", r.SecretIDBoundCIDRs),
@@ -113,14 +114,14 @@ func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, ro
 }
 
 // tokenSettings returns the part of a role that package auth knows.
-func tokenSettings(r *stored.AppRole) auth.Role {
+func tokenSettings(r *authstate.AppRole) auth.Role {
 	return auth.Role{
 		Name: r.Name, Application: r.Application, Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType, TokenCIDRs: r.TokenCIDRs,
 		Uses: r.Uses, TTL: r.TTL, MaxTTL: r.MaxTTL, ExplicitMax: r.ExplicitMax, Period: r.Period,
 	}
 }
 
-func setRoleID(c *node.Call, role *stored.AppRole, id wire.String) error {
+func setRoleID(c *node.Call, role *authstate.AppRole, id wire.String) error {
 	if !id.Set {
 		return nil
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -32,7 +34,7 @@ type SecretIDInfo struct {
 	TokenCIDRs []string          // addresses allowed to use the login tokens; overrides the role's list
 }
 
-func secretInfo(s *stored.SecretID) SecretIDInfo {
+func secretInfo(s *authstate.SecretID) SecretIDInfo {
 	info := SecretIDInfo{
 		Accessor: s.Accessor, Created: time.Unix(0, s.Created).UTC(), Updated: time.Unix(0, s.Updated).UTC(), TTL: clock.Seconds(s.TTL), Uses: s.Uses,
 		Metadata: s.Metadata, CIDRs: s.CIDRs, TokenCIDRs: s.TokenCIDRs,
@@ -60,7 +62,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 	if req.Custom != nil {
 		text = *req.Custom
 	}
-	var record stored.SecretID
+	var record authstate.SecretID
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/create", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
 		r, err := s.existingRole(c, role)
@@ -75,8 +77,8 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		}
 		hash := text.Hash(c.View.Cluster.TokenKey, r.Name)
 		now := c.Now()
-		record = stored.SecretID{
-			Role: r.Name, Hash: hash, Accessor: stored.SecretIDAccessor(hash, random.Bytes(8)), Created: now, Updated: now,
+		record = authstate.SecretID{
+			Role: r.Name, Hash: hash, Accessor: authstate.SecretIDAccessor(hash, random.Bytes(8)), Created: now, Updated: now,
 			TTL: r.SecretTTL, Uses: r.SecretUses, Metadata: secretIDMetadata(c, r, req.Metadata), CIDRs: req.CIDRs, TokenCIDRs: req.TokenCIDRs,
 		}
 		if req.TTL != nil {
@@ -89,7 +91,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 			record.Expire = now + int64(clock.Seconds(record.TTL))
 		}
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
-		return &state.CreateSecretID{SecretID: record, Basis: state.BasedOn(r)}, nil
+		return &authstate.CreateSecretID{SecretID: record, Basis: stored.BasedOn(r)}, nil
 	})
 	if err == nil && req.Custom == nil { // the response will reveal a generated secret id, so recheck the caller's access first
 		err = s.node.ConfirmSecret(c, "secret id")
@@ -104,7 +106,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 }
 
 // check validates the request against the role's limits and normalizes its address lists.
-func (q *SecretIDRequest) check(r *stored.AppRole) error {
+func (q *SecretIDRequest) check(r *authstate.AppRole) error {
 	if err := q.checkCustom(); err != nil {
 		return err
 	}
@@ -130,7 +132,7 @@ func (q *SecretIDRequest) check(r *stored.AppRole) error {
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "%s: %v", list.field, err)
 		}
-		if !stored.BoundsInside(out, list.role) {
+		if !authstate.BoundsInside(out, list.role) {
 			return errs.Errorf(errs.BadRequest, "%s is not within the addresses that the role allows", list.field)
 		}
 		*list.requested = out
@@ -165,7 +167,7 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 			return err
 		}
 		now := c.Now()
-		c.View.SecretIDs(r.Name, func(id *stored.SecretID) {
+		c.View.SecretIDs(r.Name, func(id *authstate.SecretID) {
 			if !id.Expired(now) {
 				accessors = append(accessors, id.Accessor)
 			}
@@ -187,12 +189,12 @@ type SecretIDRef struct {
 // findSecretID looks up a secret id by value or by accessor. An unknown value returns nil and no
 // error. An unknown role or accessor returns errs.NotFound. Pass now=0 to include expired secret
 // ids.
-func (s *Service) findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*stored.SecretID, error) {
+func (s *Service) findSecretID(c *node.Call, role string, ref SecretIDRef, now int64) (*authstate.SecretID, error) {
 	r, err := s.existingRole(c, role)
 	if err != nil {
 		return nil, err
 	}
-	var id *stored.SecretID
+	var id *authstate.SecretID
 	if ref.Accessor != "" {
 		id = c.View.SecretIDByAccessor(r.Name, ref.Accessor)
 	} else {
@@ -245,7 +247,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor
-		return &state.DeleteSecretID{Role: id.Role, Hash: id.Hash}, nil
+		return &authstate.DeleteSecretID{Role: id.Role, Hash: id.Hash}, nil
 	})
 	return err
 }
@@ -256,7 +258,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 func (s *Service) TidySecretIDs(ctx context.Context, c *node.Call) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/tidy", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 		_, err := s.mount(c)
-		return &state.Tick{}, err
+		return &clusterstate.Tick{}, err
 	})
 	return err
 }

@@ -5,7 +5,8 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/quota"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -22,15 +23,15 @@ func New(n *node.Node, logins *auth.Service, limits *quota.Service) *Service {
 }
 
 // Type implements auth.Method.
-func (*Service) Type() string { return stored.AppRoleMount }
+func (*Service) Type() string { return mounts.AppRoleMount }
 
 // Role implements auth.Method.
-func (*Service) Role(c *node.Call, m *stored.Mount, name string) (*auth.Role, state.Basis) {
+func (*Service) Role(c *node.Call, m *mounts.Mount, name string) (*auth.Role, stored.Basis) {
 	r := c.View.AppRole(m.RoleName(name))
 	if r == nil {
-		return nil, state.Basis{}
+		return nil, stored.Basis{}
 	}
-	return new(tokenSettings(r)), state.BasedOn(r)
+	return new(tokenSettings(r)), stored.BasedOn(r)
 }
 
 // mountPath returns the path of the mount that the call names, whether or not it exists.
@@ -40,11 +41,11 @@ func mountPath(c *node.Call) string {
 }
 
 // mount returns the mount that the call names, or errs.NoMount.
-func (s *Service) mount(c *node.Call) (*stored.Mount, error) { return s.auth.Mount(c, s, mountPath(c)) }
+func (s *Service) mount(c *node.Call) (*mounts.Mount, error) { return s.auth.Mount(c, s, mountPath(c)) }
 
 // findRole returns a role of the call's mount, or nil, and the name under which it is stored.
 // Error: errs.NoMount.
-func (s *Service) findRole(c *node.Call, name string) (role *stored.AppRole, storedName string, err error) {
+func (s *Service) findRole(c *node.Call, name string) (role *authstate.AppRole, storedName string, err error) {
 	m, err := s.mount(c)
 	if err != nil {
 		return nil, "", err
@@ -53,7 +54,7 @@ func (s *Service) findRole(c *node.Call, name string) (role *stored.AppRole, sto
 }
 
 // existingRole is like findRole, but returns errs.NotFound for a missing role.
-func (s *Service) existingRole(c *node.Call, name string) (*stored.AppRole, error) {
+func (s *Service) existingRole(c *node.Call, name string) (*authstate.AppRole, error) {
 	role, _, err := s.findRole(c, name)
 	if err == nil && role == nil {
 		err = roleNotFound(name)
@@ -62,13 +63,13 @@ func (s *Service) existingRole(c *node.Call, name string) (*stored.AppRole, erro
 }
 
 // mountOf returns the mount of a stored role.
-func mountOf(c *node.Call, role *stored.AppRole) *stored.Mount {
-	uuid, _ := stored.CutRoleName(role.Name)
+func mountOf(c *node.Call, role *authstate.AppRole) *mounts.Mount {
+	uuid, _ := mounts.CutRoleName(role.Name)
 	return c.View.Mounts().Find(uuid)
 }
 
 // shortName returns a role's name within its mount.
-func shortName(role *stored.AppRole) string {
-	_, name := stored.CutRoleName(role.Name)
+func shortName(role *authstate.AppRole) string {
+	_, name := mounts.CutRoleName(role.Name)
 	return name
 }

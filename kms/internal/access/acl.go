@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // aclCache holds compiled ACLs, keyed by their set of policy names. The whole cache is replaced
@@ -25,7 +25,7 @@ const maxCachedACLs = 1 << 15
 // Carry sets the ACL cache of a new state view. It reuses the cache of the previous view if no
 // policy has changed. Register it with Replica.OnView.
 func Carry(prev, next *replica.View) {
-	if prev != nil && prev.SamePolicies(&next.Tables) {
+	if prev != nil && prev.SamePolicies(&next.AuthTable) {
 		next.ACLCache = prev.ACLCache
 	} else {
 		next.ACLCache = &aclCache{}
@@ -33,7 +33,7 @@ func Carry(prev, next *replica.View) {
 }
 
 // TokenACL returns the compiled policies of a token.
-func TokenACL(v *replica.View, t *stored.Token) *policy.ACL {
+func TokenACL(v *replica.View, t *authstate.Token) *policy.ACL {
 	return v.ACLCache.(*aclCache).bySetOf(v.State, t.PolicySet(), t.Policies)
 }
 

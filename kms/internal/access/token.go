@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // CheckApplication returns an error if the application is blocked or deleted.
@@ -25,7 +25,7 @@ func CheckApplication(v *replica.View, name string) error {
 // expired and exhausted tokens.
 //
 // The MAC needs no check: the state holds only the hashes of tokens that this cluster issued.
-func LookupToken(v *replica.View, token string, now int64) *stored.Token {
+func LookupToken(v *replica.View, token string, now int64) *authstate.Token {
 	hash := credential.TokenHash(token)
 	t := v.Token(hash[:])
 	if t == nil || now != 0 && t.Exhausted() || !TokenAlive(v, t, now) {
@@ -36,7 +36,7 @@ func LookupToken(v *replica.View, token string, now int64) *stored.Token {
 
 // TokenAlive reports whether t and all its ancestors exist and are unexpired. The ancestors need
 // checking because an expired token and its descendants stay in the state for a while.
-func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
+func TokenAlive(v *replica.View, t *authstate.Token, now int64) bool {
 	if t != nil && t.Batch() != nil {
 		return v.BatchAlive(t.Batch(), now)
 	}
@@ -53,14 +53,14 @@ func TokenAlive(v *replica.View, t *stored.Token, now int64) bool {
 
 // CallerAlive is TokenAlive for a token in the form of state.Numbered.Caller.
 func CallerAlive(v *replica.View, caller []byte, now int64) bool {
-	if b := stored.DecodeBatch(caller); b != nil {
+	if b := authstate.DecodeBatch(caller); b != nil {
 		return v.BatchAlive(b, now)
 	}
 	return TokenAlive(v, v.Token(caller), now)
 }
 
 // AddressIn reports whether the remote address matches one of the given addresses or prefixes. See
-// stored.ParseBound for their format. An invalid address matches nothing.
+// authstate.ParseBound for their format. An invalid address matches nothing.
 func AddressIn(bound []string, remote string) bool {
 	addr, err := netip.ParseAddr(remote)
 	if err != nil {
@@ -68,7 +68,7 @@ func AddressIn(bound []string, remote string) bool {
 	}
 	addr = addr.Unmap().WithZone("")
 	for _, text := range bound {
-		if p, err := stored.ParseBound(text); err == nil && p.Contains(addr) {
+		if p, err := authstate.ParseBound(text); err == nil && p.Contains(addr) {
 			return true
 		}
 	}

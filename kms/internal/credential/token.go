@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -99,6 +100,6 @@ func TokenHash(token string) [32]byte {
 
 // AsRoot returns the record that makes t a root token without expiry or parent. now is in Unix
 // nanoseconds.
-func (t Token) AsRoot(now int64) stored.Token {
-	return stored.Token{Hash: t.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: "auth/token/root", Created: now}
+func (t Token) AsRoot(now int64) authstate.Token {
+	return authstate.Token{Hash: t.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: "auth/token/root", Created: now}
 }

@@ -2,7 +2,7 @@ package keyring
 
 import (
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Encrypt encrypts plaintext, which may be empty, with aad as associated data. It returns nonce ||
@@ -12,7 +12,7 @@ import (
 //
 // An RSA key encrypts with OAEP instead, within the limits of CheckOAEP. That needs no private key.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrUnsupported, ErrDamaged.
-func (u *Use) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (u *Use) Encrypt(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	s, err := u.admitCipher(pass.Encrypt, v, "encryption")
 	if err != nil {
 		return nil, err
@@ -22,7 +22,7 @@ func (u *Use) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, erro
 
 // Decrypt reverses Encrypt, given the same aad. On success the plaintext is non-nil, even if it is
 // empty. Errors: those of Encrypt, and ErrCiphertext if decryption fails.
-func (u *Use) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (u *Use) Decrypt(v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	s, err := u.admitCipher(pass.Decrypt, v, "decryption")
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func (u *Use) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, err
 // Rewrap decrypts ciphertext with one key version and re-encrypts it with another, using the same
 // aad. The two versions must belong to the same key, and may be equal. The plaintext is never
 // exposed. Errors are the same as for Decrypt.
-func (u *Use) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (u *Use) Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	if _, err := u.admitCipher(pass.Rewrap, from, "rewrapping"); err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (u *Use) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byt
 	return u.encrypt(s, to, plaintext, aad)
 }
 
-func (u *Use) encrypt(s *session, v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (u *Use) encrypt(s *session, v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	if v.Type.RSA() {
 		return s.encryptOAEP(v, plaintext, aad)
 	}
@@ -60,7 +60,7 @@ func (u *Use) encrypt(s *session, v *stored.KeyVersion, plaintext, aad []byte) (
 	return x.aead.Encrypt(plaintext, aad)
 }
 
-func (u *Use) decrypt(s *session, v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (u *Use) decrypt(s *session, v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	x, err := u.secret(s, v)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (x *secret) decrypt(ciphertext, aad []byte) ([]byte, error) {
 }
 
 // admitCipher is like admit, and also checks that v's type encrypts.
-func (u *Use) admitCipher(action pass.Action, v *stored.KeyVersion, operation string) (*session, error) {
+func (u *Use) admitCipher(action pass.Action, v *keystate.KeyVersion, operation string) (*session, error) {
 	s, err := u.admit(action, v)
 	switch {
 	case err != nil:

@@ -19,16 +19,16 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // encrypting returns the key types that support encryption.
-func encrypting() []stored.KeyType {
-	return slices.DeleteFunc(stored.KeyTypes(), func(t stored.KeyType) bool { return !t.AEAD() })
+func encrypting() []keystate.KeyType {
+	return slices.DeleteFunc(keystate.KeyTypes(), func(t keystate.KeyType) bool { return !t.AEAD() })
 }
 
-func encrypted(t testing.TB, k *Keyring, v *stored.KeyVersion, plaintext, aad []byte) []byte {
+func encrypted(t testing.TB, k *Keyring, v *keystate.KeyVersion, plaintext, aad []byte) []byte {
 	t.Helper()
 	ct, err := k.Encrypt(pass.Mint(pass.Encrypt, v.ID()), v, plaintext, aad)
 	if err != nil {
@@ -37,11 +37,11 @@ func encrypted(t testing.TB, k *Keyring, v *stored.KeyVersion, plaintext, aad []
 	return ct
 }
 
-func decrypted(k *Keyring, v *stored.KeyVersion, ct, aad []byte) ([]byte, error) {
+func decrypted(k *Keyring, v *keystate.KeyVersion, ct, aad []byte) ([]byte, error) {
 	return k.Decrypt(pass.Mint(pass.Decrypt, v.ID()), v, ct, aad)
 }
 
-func rewrapped(k *Keyring, from, to *stored.KeyVersion, ct, aad []byte) (out []byte, err error) {
+func rewrapped(k *Keyring, from, to *keystate.KeyVersion, ct, aad []byte) (out []byte, err error) {
 	err = using(k, from, pass.Mint(pass.Rewrap, from.ID()), pass.Rewrap, func(u *Use) error {
 		out, err = u.Rewrap(from, to, ct, aad)
 		return err
@@ -50,14 +50,14 @@ func rewrapped(k *Keyring, from, to *stored.KeyVersion, ct, aad []byte) (out []b
 }
 
 // independent builds a reference cipher without using keyring code.
-func independent(t testing.TB, typ stored.KeyType, key []byte) cipher.AEAD {
+func independent(t testing.TB, typ keystate.KeyType, key []byte) cipher.AEAD {
 	t.Helper()
 	var aead cipher.AEAD
 	var err error
 	switch typ {
-	case stored.ChaCha20:
+	case keystate.ChaCha20:
 		aead, err = chacha20poly1305.New(key)
-	case stored.XChaCha20:
+	case keystate.XChaCha20:
 		aead, err = chacha20poly1305.NewX(key)
 	default:
 		block, err := aes.NewCipher(key)
@@ -68,7 +68,7 @@ func independent(t testing.TB, typ stored.KeyType, key []byte) cipher.AEAD {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := map[stored.KeyType]int{stored.AES128GCM: 16, stored.AES256GCM: 32}[typ]; len(key) != want {
+		if want := map[keystate.KeyType]int{keystate.AES128GCM: 16, keystate.AES256GCM: 32}[typ]; len(key) != want {
 			t.Fatalf("%s has a key of %d bytes", typ, len(key))
 		}
 	}
@@ -79,7 +79,7 @@ func independent(t testing.TB, typ stored.KeyType, key []byte) cipher.AEAD {
 }
 
 // cipherKey decrypts key version v and returns its raw encryption key.
-func cipherKey(t testing.TB, b *barrier.Barrier, v *stored.KeyVersion) []byte {
+func cipherKey(t testing.TB, b *barrier.Barrier, v *keystate.KeyVersion) []byte {
 	t.Helper()
 	main, _, err := openKeyset(b, v)
 	if err != nil {
@@ -96,7 +96,7 @@ func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
 	for _, typ := range encrypting() {
 		v := generated(t, k, "box", 1, typ)
 		other := independent(t, typ, cipherKey(t, b, v))
-		nonces := map[stored.KeyType]int{stored.AES128GCM: 12, stored.AES256GCM: 12, stored.ChaCha20: 12, stored.XChaCha20: 24}
+		nonces := map[keystate.KeyType]int{keystate.AES128GCM: 12, keystate.AES256GCM: 12, keystate.ChaCha20: 12, keystate.XChaCha20: 24}
 		for _, n := range []int{0, 1, 16, 1000} {
 			plaintext := bytes.Repeat([]byte{7}, n)
 			for _, aad := range [][]byte{nil, {}, []byte("aad")} {
@@ -127,7 +127,7 @@ func TestEncryptHasTheLayoutNonceCiphertextTag(t *testing.T) {
 
 // sealedWith creates a version with the given main key. If side is false it omits the companion
 // HMAC key, as older builds did.
-func sealedWith(t testing.TB, b *barrier.Barrier, typ stored.KeyType, main key.Key, side bool) *stored.KeyVersion {
+func sealedWith(t testing.TB, b *barrier.Barrier, typ keystate.KeyType, main key.Key, side bool) *keystate.KeyVersion {
 	t.Helper()
 	m := keyset.NewManager()
 	id, err := m.AddKey(main)
@@ -150,7 +150,7 @@ func sealedWith(t testing.TB, b *barrier.Barrier, typ stored.KeyType, main key.K
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &stored.KeyVersion{Mount: mount, Name: "known", Number: 1, Type: typ, State: stored.Active}
+	v := &keystate.KeyVersion{Mount: mount, Name: "known", Number: 1, Type: typ, State: keystate.Active}
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {
 		t.Fatal(err)
 	}
@@ -175,27 +175,27 @@ func TestCiphersDecryptPublishedVectors(t *testing.T) {
 	sunscreen := []byte("Ladies and Gentlemen of the class of '99: If I could offer you only one tip for the future, sunscreen would be it.")
 	for _, c := range []struct {
 		source               string
-		typ                  stored.KeyType
+		typ                  keystate.KeyType
 		key, nonce, aad, box string
 		plaintext            []byte
 	}{
 		{
-			"McGrew and Viega, test case 4", stored.AES128GCM, "feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888", "feedfacedeadbeeffeedfacedeadbeefabaddad2",
+			"McGrew and Viega, test case 4", keystate.AES128GCM, "feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888", "feedfacedeadbeeffeedfacedeadbeefabaddad2",
 			"42831ec2217774244b7221b784d0d49ce3aa212f2c02a4e035c17e2329aca12e21d514b25466931c7d8f6a5aac84aa051ba30b396a0aac973d58e0915bc94fbc3221a5db94fae95ae7121a47",
 			fromHex(t, "d9313225f88406e5a55909c5aff5269a86a7a9531534f7da2e4c303d8a318a721c3c0c95956809532fcf0e2449a6b525b16aedf5aa0de657ba637b39"),
 		},
 		{
-			"McGrew and Viega, test case 16", stored.AES256GCM, "feffe9928665731c6d6a8f9467308308feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888", "feedfacedeadbeeffeedfacedeadbeefabaddad2",
+			"McGrew and Viega, test case 16", keystate.AES256GCM, "feffe9928665731c6d6a8f9467308308feffe9928665731c6d6a8f9467308308", "cafebabefacedbaddecaf888", "feedfacedeadbeeffeedfacedeadbeefabaddad2",
 			"522dc1f099567d07f47f37a32a84427d643a8cdcbfe5c0c97598a2bd2555d1aa8cb08e48590dbb3da7b08b1056828838c5f61e6393ba7a0abcc9f66276fc6ece0f4e1768cddf8853bb2d551b",
 			fromHex(t, "d9313225f88406e5a55909c5aff5269a86a7a9531534f7da2e4c303d8a318a721c3c0c95956809532fcf0e2449a6b525b16aedf5aa0de657ba637b39"),
 		},
 		{
-			"RFC 8439, section 2.8.2", stored.ChaCha20, "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f", "070000004041424344454647", "50515253c0c1c2c3c4c5c6c7",
+			"RFC 8439, section 2.8.2", keystate.ChaCha20, "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f", "070000004041424344454647", "50515253c0c1c2c3c4c5c6c7",
 			"d31a8d34648e60db7b86afbc53ef7ec2a4aded51296e08fea9e2b5a736ee62d63dbea45e8ca9671282fafb69da92728b1a71de0a9e060b2905d6a5b67ecd3b3692ddbd7f2d778b8c9803aee328091b58fab324e4fad675945585808b4831d7bc3ff4def08e4b7a9de576d26586cec64b61161ae10b594f09e26a7e902ecbd0600691",
 			sunscreen,
 		},
 		{
-			"draft-irtf-cfrg-xchacha-03, appendix A.3.1", stored.XChaCha20, "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f", "404142434445464748494a4b4c4d4e4f5051525354555657", "50515253c0c1c2c3c4c5c6c7",
+			"draft-irtf-cfrg-xchacha-03, appendix A.3.1", keystate.XChaCha20, "808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f", "404142434445464748494a4b4c4d4e4f5051525354555657", "50515253c0c1c2c3c4c5c6c7",
 			"bd6d179d3e83d43b9576579493c0e939572a1700252bfaccbed2902c21396cbb731c7f1b0b4aa6440bf3a82f4eda7e39ae64c6708c54c216cb96b72e1213b4522f8c9ba40db5d945b11b69b982c1bb9e3f3fac2bc369488f76b2383565d3fff921f9664c97637da9768812f615c68b13b52ec0875924c1c7987947deafd8780acf49",
 			sunscreen,
 		},
@@ -208,7 +208,7 @@ func TestCiphersDecryptPublishedVectors(t *testing.T) {
 	}
 }
 
-func tinkCipher(t testing.TB, typ stored.KeyType, raw []byte) key.Key {
+func tinkCipher(t testing.TB, typ keystate.KeyType, raw []byte) key.Key {
 	t.Helper()
 	p, err := parameters(typ)
 	if err != nil {
@@ -238,7 +238,7 @@ func TestDecryptAndRewrapRefuse(t *testing.T) {
 		second := generated(t, w.Keyring, string(typ), 2, typ)
 		other := generated(t, w.Keyring, "box", 1, typ)
 		ct := encrypted(t, w.Keyring, v, []byte("secret"), []byte("aad"))
-		refuses := func(desc string, v *stored.KeyVersion, ct, aad []byte) {
+		refuses := func(desc string, v *keystate.KeyVersion, ct, aad []byte) {
 			t.Helper()
 			pt, err := decrypted(w.Keyring, v, ct, aad)
 			if !errors.Is(err, ErrCiphertext) || pt != nil {
@@ -272,7 +272,7 @@ func TestRewrapMovesToAnotherVersion(t *testing.T) {
 		v2 := generated(t, w.Keyring, string(typ), 2, typ)
 		for _, plaintext := range [][]byte{{}, []byte("secret")} {
 			old := encrypted(t, w.Keyring, v1, plaintext, []byte("aad"))
-			for _, to := range []*stored.KeyVersion{v1, v2} {
+			for _, to := range []*keystate.KeyVersion{v1, v2} {
 				fresh, err := rewrapped(w.Keyring, v1, to, old, []byte("aad"))
 				if err != nil || bytes.Equal(fresh, old) || len(fresh) != len(old) {
 					t.Fatalf("%s: %x, %v", typ, fresh, err)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func unhex(t testing.TB, s string) []byte {
@@ -24,7 +24,7 @@ func unhex(t testing.TB, s string) []byte {
 func TestAttacksOnEncryptedTokens(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, stored.RSA2048)
+	v := w.versionFor(t, keystate.RSA2048)
 	good, err := EncryptTo(recipient(t, v, jose.RSAOAEP256), jose.RSAOAEP256, jose.A128GCM, "JWT", []byte("x"))
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestAttackEncryptedIsNotSigned(t *testing.T) {
 func TestAttackAnotherCurveInTheEPK(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for _, c := range []struct{ key, sender stored.KeyType }{{stored.ECDSAP256, stored.ECDSAP384}, {stored.ECDSAP384, stored.ECDSAP256}, {stored.ECDSAP521, stored.ECDSAP256}} {
+	for _, c := range []struct{ key, sender keystate.KeyType }{{keystate.ECDSAP256, keystate.ECDSAP384}, {keystate.ECDSAP384, keystate.ECDSAP256}, {keystate.ECDSAP521, keystate.ECDSAP256}} {
 		x, err := w.session.Load().secret(w.versionFor(t, c.key))
 		if err != nil {
 			t.Fatal(err)
@@ -150,7 +150,7 @@ func TestAttackKeyWrapConfusion(t *testing.T) {
 func TestAttackAnotherAlgOverDir(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := generated(t, w.Keyring, "aes", 1, stored.AES256GCM)
+	v := generated(t, w.Keyring, "aes", 1, keystate.AES256GCM)
 	const point = `"epk":{"kty":"EC","crv":"P-256","x":"MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4","y":"4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM"}`
 	for header, want := range map[string]error{
 		`{"alg":"dir","enc":"A256GCM"}`:                   nil,

@@ -17,14 +17,14 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // victim verifies tokens like an issuer with one key: the kid selects the key, and the key
 // determines the algorithm.
 type victim struct {
 	*vectorKeyring
-	v   *stored.KeyVersion
+	v   *keystate.KeyVersion
 	alg jose.Alg
 }
 
@@ -67,7 +67,7 @@ func mac(header string, secret []byte) string {
 
 func newVictim(t testing.TB) *victim {
 	w := &vectorKeyring{Keyring: shared(t).Keyring}
-	return &victim{w, shared(t).versions[stored.RSA2048], jose.RS256}
+	return &victim{w, shared(t).versions[keystate.RSA2048], jose.RS256}
 }
 
 // Tokens with a forged header or signature are rejected. The tokens carry the issuer's real kid, so
@@ -198,7 +198,7 @@ func TestAttackEmbeddedKeyInHeader(t *testing.T) {
 	t.Parallel()
 	i := newVictim(t)
 	w := newVectorKeyring(t)
-	own := w.versionFor(t, stored.RSA2048)
+	own := w.versionFor(t, keystate.RSA2048)
 	jwk, err := jose.PublicJWK(own.Public, i.alg, i.v.KID)
 	if err != nil {
 		t.Fatal(err)
@@ -246,7 +246,7 @@ func TestAttackAlgorithmSubstitution(t *testing.T) {
 		}
 		i.refuses(t, i.token(t, i.v, alg, claims))
 	}
-	ed := &victim{i.vectorKeyring, shared(t).versions[stored.Ed25519], jose.EdDSA}
+	ed := &victim{i.vectorKeyring, shared(t).versions[keystate.Ed25519], jose.EdDSA}
 	ed.refuses(t, ed.token(t, ed.v, jose.Ed25519, claims))
 }
 
@@ -255,7 +255,7 @@ func TestAttackAlgorithmSubstitution(t *testing.T) {
 func TestAttackSignatureValues(t *testing.T) {
 	t.Parallel()
 	w := &vectorKeyring{Keyring: shared(t).Keyring}
-	ec := &victim{w, shared(t).versions[stored.ECDSAP256], jose.ES256}
+	ec := &victim{w, shared(t).versions[keystate.ECDSAP256], jose.ES256}
 	good := ec.token(t, ec.v, ec.alg, claims)
 	input, sig := good[:strings.LastIndexByte(good, '.')], unb64(t, good[strings.LastIndexByte(good, '.')+1:])
 	for name, bad := range map[string][]byte{
@@ -265,7 +265,7 @@ func TestAttackSignatureValues(t *testing.T) {
 	} {
 		t.Run("ECDSA "+name, func(t *testing.T) { ec.refuses(t, input+"."+encode(bad)) })
 	}
-	ed := &victim{w, shared(t).versions[stored.Ed25519], jose.EdDSA}
+	ed := &victim{w, shared(t).versions[keystate.Ed25519], jose.EdDSA}
 	good = ed.token(t, ed.v, ed.alg, claims)
 	input, sig = good[:strings.LastIndexByte(good, '.')], unb64(t, good[strings.LastIndexByte(good, '.')+1:])
 	order := unhex(t, "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010") // the Ed25519 group order, little-endian

@@ -11,7 +11,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/keyset"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -29,7 +29,7 @@ type Backup struct {
 	// a function to keep the text out of fmt output.
 	Text func() []byte
 	// Accept checks the key's name and settings before any version is read. Its error ends the restore.
-	Accept func(k *stored.Key) error
+	Accept func(k *keystate.Key) error
 	// Blind turns the digest of a private key into its stored fingerprint, with a keyed hash.
 	Blind func(digest []byte) ([]byte, error)
 }
@@ -40,7 +40,7 @@ type Backup struct {
 //
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrSealed, ErrImport, the error of ctx, and
 // those of b's functions.
-func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string, b *Backup) (*stored.KeyBackup, error) {
+func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string, b *Backup) (*keystate.KeyBackup, error) {
 	if err := p.Redeem(pass.Restore, mount+"/"+name); err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string,
 	if err := cmp.Or(b.Accept(&key), checkNew(mount, key.Name, key.MinAvailable, key.Type)); err != nil {
 		return nil, err
 	}
-	out, size := &stored.KeyBackup{Key: key}, 0
+	out, size := &keystate.KeyBackup{Key: key}, 0
 	for n := key.MinAvailable; n <= key.Latest; n++ {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -90,17 +90,17 @@ func (k *Keyring) Restore(ctx context.Context, p *pass.Pass, mount, name string,
 }
 
 // restoreVersion seals version n of the backup. For an HMAC key, it sets k.KeySize to that version's size.
-func (s *session) restoreVersion(k *stored.Key, n uint32, b *vaultBackup, blind func([]byte) ([]byte, error)) (*stored.KeyVersion, error) {
+func (s *session) restoreVersion(k *keystate.Key, n uint32, b *vaultBackup, blind func([]byte) ([]byte, error)) (*keystate.KeyVersion, error) {
 	e, err := b.entry(n)
 	if err != nil {
 		return nil, err
 	}
-	v := &stored.KeyVersion{Mount: k.Mount, Name: k.Name, Number: n, Type: k.Type, State: stored.Active, Imported: true, Certificates: e.Certificates}
+	v := &keystate.KeyVersion{Mount: k.Mount, Name: k.Name, Number: n, Type: k.Type, State: keystate.Active, Imported: true, Certificates: e.Certificates}
 	if v.Created, err = e.created(); err != nil {
 		return nil, err
 	}
 	if k.Type.ShortNonce() {
-		v.Encryptions = stored.RestoredEncryptions
+		v.Encryptions = keystate.RestoredEncryptions
 	}
 	stated := e.spki(k.Type)
 	if e.publicOnly() {
@@ -129,7 +129,7 @@ func (s *session) restoreVersion(k *stored.Key, n uint32, b *vaultBackup, blind 
 	if stated != nil && !bytes.Equal(stated, v.Public) {
 		return nil, errBadEntry
 	}
-	if k.Type == stored.HMAC {
+	if k.Type == keystate.HMAC {
 		k.KeySize = uint32(len(plain))
 	}
 	sum := sha256.New()
@@ -143,9 +143,9 @@ func (s *session) restoreVersion(k *stored.Key, n uint32, b *vaultBackup, blind 
 
 // keyset is importedKeyset with e's own HMAC key. A version from before Vault had HMAC keys gets a
 // fresh one.
-func (e *vaultEntry) keyset(t stored.KeyType, plain []byte) (*keyset.Handle, error) {
+func (e *vaultEntry) keyset(t keystate.KeyType, plain []byte) (*keyset.Handle, error) {
 	h, err := importedKeyset(t, plain, MinKeySize)
-	if err != nil || t == stored.HMAC || e.HMACKey.raw == nil { // for the type hmac, Vault ignores hmac_key too
+	if err != nil || t == keystate.HMAC || e.HMACKey.raw == nil { // for the type hmac, Vault ignores hmac_key too
 		return h, err
 	}
 	raw := e.HMACKey.decoded()

@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 var errBadEntry = importError("its key is malformed, or its parts do not belong together")
@@ -41,7 +41,7 @@ func (e *vaultEntry) publicOnly() bool { return e.Key.raw == nil && e.D.raw == n
 
 // material returns e's key in the form of an import: PKCS #8 DER, or raw bytes for a symmetric type.
 // The caller must wipe it.
-func (e *vaultEntry) material(t stored.KeyType) ([]byte, error) {
+func (e *vaultEntry) material(t keystate.KeyType) ([]byte, error) {
 	raw := e.Key.decoded()
 	if !t.Asymmetric() {
 		return raw, nil
@@ -68,7 +68,7 @@ func (e *vaultEntry) material(t stored.KeyType) ([]byte, error) {
 			return nil, errBadEntry
 		}
 		private = x
-	case t == stored.Ed25519 && len(raw) == ed25519.PrivateKeySize:
+	case t == keystate.Ed25519 && len(raw) == ed25519.PrivateKeySize:
 		// A derived key is derived from all 64 bytes, so the half that is not stored must be reproducible.
 		ed := ed25519.NewKeyFromSeed(raw[:ed25519.SeedSize])
 		defer clear(ed)
@@ -93,7 +93,7 @@ func (e *vaultEntry) material(t stored.KeyType) ([]byte, error) {
 func (r *vaultRSA) public() *rsa.PublicKey { return &rsa.PublicKey{N: r.N.number(), E: r.E} }
 
 // spki returns the public key that the backup states for e, or nil if it states none that is readable.
-func (e *vaultEntry) spki(t stored.KeyType) (der []byte) {
+func (e *vaultEntry) spki(t keystate.KeyType) (der []byte) {
 	switch {
 	case t.RSA() && e.RSAPublic != nil:
 		der, _ = x509.MarshalPKIXPublicKey(e.RSAPublic.public())
@@ -101,7 +101,7 @@ func (e *vaultEntry) spki(t stored.KeyType) (der []byte) {
 		if block, _ := pem.Decode([]byte(e.Public)); block != nil {
 			der = block.Bytes
 		}
-	case t == stored.Ed25519 || t.MLDSA():
+	case t == keystate.Ed25519 || t.MLDSA():
 		if raw, err := base64.StdEncoding.DecodeString(e.Public); err == nil && len(raw) > 0 {
 			der, _ = asn1.Marshal(struct {
 				Algorithm pkix.AlgorithmIdentifier
@@ -113,10 +113,10 @@ func (e *vaultEntry) spki(t stored.KeyType) (der []byte) {
 }
 
 // backupAlgorithm returns the OID of a type whose keys a backup holds as bare bytes.
-func backupAlgorithm(t stored.KeyType) asn1.ObjectIdentifier {
-	if t == stored.Ed25519 {
+func backupAlgorithm(t keystate.KeyType) asn1.ObjectIdentifier {
+	if t == keystate.Ed25519 {
 		return asn1.ObjectIdentifier{1, 3, 101, 112}
 	}
-	last := map[stored.KeyType]int{stored.MLDSA44: 17, stored.MLDSA65: 18, stored.MLDSA87: 19}[t]
+	last := map[keystate.KeyType]int{keystate.MLDSA44: 17, keystate.MLDSA65: 18, keystate.MLDSA87: 19}[t]
 	return asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 3, last}
 }

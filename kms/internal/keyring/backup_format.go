@@ -9,7 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // vaultBackup is the JSON inside a key backup of Vault or OpenBao. Unknown members are ignored.
@@ -112,24 +112,24 @@ func parseBackup(plain []byte) (*vaultBackup, error) {
 }
 
 // keyType returns the type that p's type number stands for. Vault and OpenBao agree on 0 to 9 only.
-func (p *vaultPolicy) keyType() (stored.KeyType, error) {
-	names := []stored.KeyType{
-		stored.AES256GCM, stored.ECDSAP256, stored.Ed25519, stored.RSA2048, stored.RSA4096,
-		stored.ChaCha20, stored.ECDSAP384, stored.ECDSAP521, stored.AES128GCM, stored.RSA3072,
+func (p *vaultPolicy) keyType() (keystate.KeyType, error) {
+	names := []keystate.KeyType{
+		keystate.AES256GCM, keystate.ECDSAP256, keystate.Ed25519, keystate.RSA2048, keystate.RSA4096,
+		keystate.ChaCha20, keystate.ECDSAP384, keystate.ECDSAP521, keystate.AES128GCM, keystate.RSA3072,
 	}
 	if p.SoftDeleted != nil {
-		names = append(names, stored.HMAC, stored.XChaCha20, stored.MLDSA44, stored.MLDSA65, stored.MLDSA87)
+		names = append(names, keystate.HMAC, keystate.XChaCha20, keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87)
 	} else {
-		names = append(names, "managed_key", stored.HMAC, "aes128-cmac", "aes256-cmac", "ml-dsa of Vault Enterprise", "hybrid", "aes192-cmac", "slh-dsa", "aes128-cbc", "aes256-cbc")
+		names = append(names, "managed_key", keystate.HMAC, "aes128-cmac", "aes256-cmac", "ml-dsa of Vault Enterprise", "hybrid", "aes192-cmac", "slh-dsa", "aes128-cbc", "aes256-cbc")
 	}
-	name := stored.KeyType("number " + strconv.Itoa(p.Type))
+	name := keystate.KeyType("number " + strconv.Itoa(p.Type))
 	if p.Type >= 0 && p.Type < len(names) {
 		name = names[p.Type]
 	}
 	switch {
 	case !name.Known():
 		return "", importError("the backup has a key of type %s, which cannot be restored; create a new key and move its data over", name)
-	case (name == stored.HMAC) != (p.KeySize != 0) && p.Type >= 10:
+	case (name == keystate.HMAC) != (p.KeySize != 0) && p.Type >= 10:
 		// Only HMAC keys have a size. This check keeps an XChaCha20 key, which has the number of Vault's
 		// HMAC keys, from being misread if the member that identifies OpenBao is missing.
 		return "", importError("the backup's key type is ambiguous: Vault and OpenBao give the number %d to different types; make the backup again, with a current release", p.Type)
@@ -144,7 +144,7 @@ const (
 )
 
 // key returns the settings of the backup's key, without Mount and Name. Errors wrap ErrImport.
-func (p *vaultPolicy) key() (stored.Key, error) {
+func (p *vaultPolicy) key() (keystate.Key, error) {
 	typ, err := p.keyType()
 	first := max(p.MinAvailable, 1)
 	switch {
@@ -163,7 +163,7 @@ func (p *vaultPolicy) key() (stored.Key, error) {
 	case p.Latest-first >= MaxBackupVersions:
 		err = errBackupVersions
 	}
-	return stored.Key{
+	return keystate.Key{
 		Type: typ, Latest: p.Latest, MinAvailable: first, MinDecryption: max(p.MinDecryption, first), MinEncryption: p.MinEncryption,
 		DeletionAllowed: p.DeletionAllowed, AutoRotate: p.AutoRotate / int64(time.Second),
 		Imported: p.Imported, ImportRotation: p.ImportRotation, Derived: p.Derived, Convergent: p.Convergent,

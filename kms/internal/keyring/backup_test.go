@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func plainBackup(text []byte) *Backup {
 	return &Backup{
 		Text:   func() []byte { return text },
-		Accept: func(*stored.Key) error { return nil },
+		Accept: func(*keystate.Key) error { return nil },
 		Blind:  func([]byte) ([]byte, error) { return []byte("blinded"), nil },
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // BenchmarkSign compares Keyring.Sign and Use.Sign with direct calls to crypto/ecdsa.
 func BenchmarkSign(b *testing.B) {
 	k := unsealed(b)
-	v := generated(b, k, "web", 1, stored.ECDSAP256)
+	v := generated(b, k, "web", 1, keystate.ECDSAP256)
 	x, err := k.session.Load().secret(v)
 	if err != nil {
 		b.Fatal(err)
@@ -62,7 +62,7 @@ func BenchmarkSign(b *testing.B) {
 // (pass.Pass), looking up the key, hashing and converting the signature to R || S.
 func BenchmarkOverhead(b *testing.B) {
 	k := unsealed(b)
-	v := generated(b, k, "web", 1, stored.ECDSAP256)
+	v := generated(b, k, "web", 1, keystate.ECDSAP256)
 	der := signed(b, k, v, Options{}, []byte("x"))
 	input := make([]byte, 64)
 	id := v.ID()
@@ -98,7 +98,7 @@ func BenchmarkFirstUse(b *testing.B) {
 	barrier := newBarrier(b)
 	k := New()
 	k.Unseal(barrier)
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.Ed25519, stored.RSA2048, stored.RSA4096, stored.AES256GCM} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP384, keystate.Ed25519, keystate.RSA2048, keystate.RSA4096, keystate.AES256GCM} {
 		v := generated(b, k, string(typ), 1, typ)
 		b.Run(string(typ), func(b *testing.B) {
 			for b.Loop() {
@@ -114,7 +114,7 @@ func BenchmarkFirstUse(b *testing.B) {
 func BenchmarkUse(b *testing.B) {
 	k := unsealed(b)
 	input := make([]byte, 256)
-	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ChaCha20, stored.XChaCha20} {
+	for _, typ := range []keystate.KeyType{keystate.AES256GCM, keystate.ChaCha20, keystate.XChaCha20} {
 		v := generated(b, k, string(typ), 1, typ)
 		x, err := k.session.Load().secret(v)
 		if err != nil {
@@ -153,12 +153,12 @@ func BenchmarkUse(b *testing.B) {
 // sealing and reading back.
 func BenchmarkGenerate(b *testing.B) {
 	barrier := newBarrier(b)
-	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ChaCha20, stored.HMAC, stored.Ed25519, stored.ECDSAP256} {
+	for _, typ := range []keystate.KeyType{keystate.AES256GCM, keystate.ChaCha20, keystate.HMAC, keystate.Ed25519, keystate.ECDSAP256} {
 		size, err := CheckKeySize(typ, 0)
 		if err != nil {
 			b.Fatal(err)
 		}
-		v := &stored.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}
+		v := &keystate.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}
 		h, err := newKeyset(typ, size)
 		if err != nil {
 			b.Fatal(err)
@@ -171,7 +171,7 @@ func BenchmarkGenerate(b *testing.B) {
 			{"seal", func() (err error) { v.Sealed, err = sealKeyset(barrier, v, h); return err }},
 			{"open", func() error { _, err := openSecret(barrier, v); return err }},
 			{"all", func() error {
-				_, err := generate(barrier, &stored.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}, size)
+				_, err := generate(barrier, &keystate.KeyVersion{Mount: "transit", Name: "web", Number: 1, Type: typ}, size)
 				return err
 			}},
 		} {

@@ -15,7 +15,7 @@ import (
 	chacha "golang.org/x/crypto/chacha20poly1305"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // fromTinkCipher builds the AEAD for k, or returns ErrDamaged. Tink exports a constructor only for
@@ -102,20 +102,20 @@ func symmetricKey(p key.Parameters, raw secretdata.Bytes) (key.Key, error) {
 
 // symmetricBytes returns the key length in bytes for type t. It returns 0 for asymmetric keys, and
 // for HMAC keys, whose length varies.
-func symmetricBytes(t stored.KeyType) int {
+func symmetricBytes(t keystate.KeyType) int {
 	switch t {
-	case stored.ChaCha20, stored.XChaCha20:
+	case keystate.ChaCha20, keystate.XChaCha20:
 		return chacha.KeySize
 	}
 	return aesBytes(t)
 }
 
 // aesBytes returns the key length in bytes for an AES key type, and 0 for other types.
-func aesBytes(t stored.KeyType) int {
+func aesBytes(t keystate.KeyType) int {
 	switch t {
-	case stored.AES128GCM:
+	case keystate.AES128GCM:
 		return 16
-	case stored.AES256GCM:
+	case keystate.AES256GCM:
 		return 32
 	}
 	return 0

@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // cookbookRefusals returns the RFC examples that Signet rejects, each with the reason.
@@ -128,7 +128,7 @@ func (w *vectorKeyring) reproduce(t *testing.T, c *cookbook) {
 	if err := json.Unmarshal(c.Input.Alg, &alg); err != nil {
 		t.Fatal(err)
 	}
-	var v *stored.KeyVersion
+	var v *keystate.KeyVersion
 	var err error
 	switch {
 	case alg.Symmetric():

@@ -15,7 +15,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // errNoContext keeps an empty context from selecting a key, as in Vault.
@@ -45,17 +45,17 @@ func (u *Use) Derive(context []byte, convergent bool) *Derived {
 }
 
 // Encrypt is Use.Encrypt with the derived key.
-func (d *Derived) Encrypt(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (d *Derived) Encrypt(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	return d.encrypt(pass.Encrypt, v, plaintext, aad)
 }
 
 // Decrypt is Use.Decrypt with the derived key. Another context gives ErrCiphertext.
-func (d *Derived) Decrypt(v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (d *Derived) Decrypt(v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	return d.decrypt(pass.Decrypt, v, ciphertext, aad)
 }
 
 // Rewrap is Use.Rewrap with the keys that both versions derive for the context.
-func (d *Derived) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (d *Derived) Rewrap(from, to *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	plaintext, err := d.decrypt(pass.Rewrap, from, ciphertext, aad)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (d *Derived) Rewrap(from, to *stored.KeyVersion, ciphertext, aad []byte) ([
 	return d.encrypt(pass.Rewrap, to, plaintext, aad)
 }
 
-func (d *Derived) encrypt(action pass.Action, v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (d *Derived) encrypt(action pass.Action, v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	size, nonceKeySize := symmetricBytes(v.Type), 0
 	switch {
 	case d.convergent && len(aad) != 0 && v.Imported:
@@ -96,7 +96,7 @@ func (d *Derived) encrypt(action pass.Action, v *stored.KeyVersion, plaintext, a
 	return aead.Seal(nonce, nonce, plaintext, aad), nil
 }
 
-func (d *Derived) decrypt(action pass.Action, v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (d *Derived) decrypt(action pass.Action, v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	key, err := d.cipherKeys(action, v, symmetricBytes(v.Type))
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (d *Derived) decrypt(action pass.Action, v *stored.KeyVersion, ciphertext, 
 
 // cipherKeys returns the first n bytes that v derives: the cipher's key, then the key for convergent
 // nonces. The caller wipes them.
-func (d *Derived) cipherKeys(action pass.Action, v *stored.KeyVersion, n int) ([]byte, error) {
+func (d *Derived) cipherKeys(action pass.Action, v *keystate.KeyVersion, n int) ([]byte, error) {
 	x, err := d.parent(action, v, v.Type.AEAD(), "derived encryption keys")
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (d *Derived) cipherKeys(action pass.Action, v *stored.KeyVersion, n int) ([
 }
 
 // parent returns the key to derive from. fits reports whether v's type suits the operation.
-func (d *Derived) parent(action pass.Action, v *stored.KeyVersion, fits bool, operation string) (*secret, error) {
+func (d *Derived) parent(action pass.Action, v *keystate.KeyVersion, fits bool, operation string) (*secret, error) {
 	s, err := d.use.admit(action, v)
 	switch {
 	case err != nil:
@@ -137,11 +137,11 @@ func (d *Derived) parent(action pass.Action, v *stored.KeyVersion, fits bool, op
 	return d.use.secret(s, v)
 }
 
-func newAEAD(t stored.KeyType, key []byte) (cipher.AEAD, error) {
+func newAEAD(t keystate.KeyType, key []byte) (cipher.AEAD, error) {
 	switch t {
-	case stored.ChaCha20:
+	case keystate.ChaCha20:
 		return chacha.New(key)
-	case stored.XChaCha20:
+	case keystate.XChaCha20:
 		return chacha.NewX(key)
 	}
 	block, err := aes.NewCipher(key)
@@ -153,7 +153,7 @@ func newAEAD(t stored.KeyType, key []byte) (cipher.AEAD, error) {
 
 // Sign is Use.Sign with the derived Ed25519 key. It also returns the 32 bytes of that key's public
 // key.
-func (d *Derived) Sign(v *stored.KeyVersion, o Options, input []byte) (sig, public []byte, err error) {
+func (d *Derived) Sign(v *keystate.KeyVersion, o Options, input []byte) (sig, public []byte, err error) {
 	key, err := d.signingKey(pass.Sign, v)
 	if err != nil {
 		return nil, nil, err
@@ -171,7 +171,7 @@ func (d *Derived) Sign(v *stored.KeyVersion, o Options, input []byte) (sig, publ
 }
 
 // Verify is Use.Verify with the derived Ed25519 key. Unlike Use.Verify it needs the private key.
-func (d *Derived) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
+func (d *Derived) Verify(v *keystate.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	public, err := d.publicKey(v)
 	if err != nil {
 		return false, err
@@ -188,7 +188,7 @@ func (d *Derived) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bo
 
 // Public returns the derived Ed25519 public key as a DER SubjectPublicKeyInfo. The Use must permit
 // pass.Verify.
-func (d *Derived) Public(v *stored.KeyVersion) ([]byte, error) {
+func (d *Derived) Public(v *keystate.KeyVersion) ([]byte, error) {
 	public, err := d.publicKey(v)
 	if err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (d *Derived) Public(v *stored.KeyVersion) ([]byte, error) {
 	return x509.MarshalPKIXPublicKey(public)
 }
 
-func (d *Derived) publicKey(v *stored.KeyVersion) (ed25519.PublicKey, error) {
+func (d *Derived) publicKey(v *keystate.KeyVersion) (ed25519.PublicKey, error) {
 	key, err := d.signingKey(pass.Verify, v)
 	if err != nil {
 		return nil, err
@@ -207,8 +207,8 @@ func (d *Derived) publicKey(v *stored.KeyVersion) (ed25519.PublicKey, error) {
 
 // signingKey returns the derived Ed25519 key, which the caller wipes. As in Vault, the input of HKDF
 // is the version's seed followed by its public key, and the output is the new seed.
-func (d *Derived) signingKey(action pass.Action, v *stored.KeyVersion) (ed25519.PrivateKey, error) {
-	x, err := d.parent(action, v, v.Type == stored.Ed25519, "derived signing keys")
+func (d *Derived) signingKey(action pass.Action, v *keystate.KeyVersion) (ed25519.PrivateKey, error) {
+	x, err := d.parent(action, v, v.Type == keystate.Ed25519, "derived signing keys")
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // transitVectors holds throwaway keys exported from Vault, and Vault's results with them.
@@ -20,7 +20,7 @@ type transitVectors struct {
 	Context, Plaintext []byte
 	AAD                []byte `json:"associated_data"`
 	Ciphers            []struct {
-		Type            stored.KeyType
+		Type            keystate.KeyType
 		Convergent      bool
 		Key, Ciphertext []byte
 		WithAAD         []byte `json:"with_associated_data"`
@@ -44,7 +44,7 @@ func readTransitVectors(t *testing.T) (out transitVectors) {
 	return out
 }
 
-func openedFor(t *testing.T, k *Keyring, action pass.Action, v *stored.KeyVersion) *Use {
+func openedFor(t *testing.T, k *Keyring, action pass.Action, v *keystate.KeyVersion) *Use {
 	t.Helper()
 	u, err := k.Open(pass.Mint(action, v.ID()), action, v.ID())
 	if err != nil {
@@ -84,11 +84,11 @@ func TestDerivedCiphersMatchVault(t *testing.T) {
 func TestConvergentNonceIsNeverReused(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	key, err := importSymmetric(stored.AES256GCM, []byte("0123456789abcdef0123456789abcdef"), 0)
+	key, err := importSymmetric(keystate.AES256GCM, []byte("0123456789abcdef0123456789abcdef"), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := w.sealedVersion(stored.AES256GCM, key)
+	v, err := w.sealedVersion(keystate.AES256GCM, key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func TestOAEPMatchesVault(t *testing.T) {
 func TestDerivedUseKeepsTheRulesOfItsUse(t *testing.T) {
 	t.Parallel()
 	k, context := unsealed(t), []byte("a")
-	box, ed := generated(t, k, "box", 1, stored.AES256GCM), generated(t, k, "ed", 1, stored.Ed25519)
+	box, ed := generated(t, k, "box", 1, keystate.AES256GCM), generated(t, k, "ed", 1, keystate.Ed25519)
 	u := openedFor(t, k, pass.Encrypt, box)
 	second := func(_ []byte, err error) error { return err }
 	for name, c := range map[string]struct{ got, want error }{

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // A fault during RSA signing must yield an error. A single wrong bit in one half of the CRT would
@@ -18,7 +18,7 @@ func TestAFaultInRSAYieldsNoSignature(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
 	b := w.session.Load().b
-	v := w.version(stored.RSA2048)
+	v := w.version(keystate.RSA2048)
 	for _, part := range []string{"dP", "dQ"} {
 		x, err := openSecret(b, v)
 		if err != nil {

@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 const mount = "0d7c3a1e-5b0f-4f0e-9a55-3f1f6a2f7c11"
 
 // signing returns the signing key types that the standard library knows. See mldsaTypes for the rest.
-func signing() []stored.KeyType {
-	return slices.DeleteFunc(stored.KeyTypes(), func(t stored.KeyType) bool { return !t.Signs() || t.MLDSA() })
+func signing() []keystate.KeyType {
+	return slices.DeleteFunc(keystate.KeyTypes(), func(t keystate.KeyType) bool { return !t.Signs() || t.MLDSA() })
 }
 
 func newBarrier(t testing.TB) *barrier.Barrier {
@@ -42,13 +42,13 @@ func unsealed(t testing.TB) *Keyring {
 }
 
 // generated generates a key version, or fails the test.
-func generated(t testing.TB, k *Keyring, name string, number uint32, typ stored.KeyType) *stored.KeyVersion {
+func generated(t testing.TB, k *Keyring, name string, number uint32, typ keystate.KeyType) *keystate.KeyVersion {
 	t.Helper()
 	g, err := k.Generate(pass.Mint(pass.Generate, mount+"/"+name), mount, name, number, typ, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, State: stored.Active,
+	return &keystate.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, State: keystate.Active,
 		KID: g.KID, Public: g.Public, Sealed: g.Sealed}
 }
 
@@ -56,7 +56,7 @@ func generated(t testing.TB, k *Keyring, name string, number uint32, typ stored.
 // slow to generate, and must not modify it.
 type fixture struct {
 	*Keyring
-	versions map[stored.KeyType]*stored.KeyVersion // key type → first version of the key of that type
+	versions map[keystate.KeyType]*keystate.KeyVersion // key type → first version of the key of that type
 }
 
 var sharedFixture struct {
@@ -70,8 +70,8 @@ func shared(t testing.TB) *fixture {
 	sharedFixture.Lock()
 	defer sharedFixture.Unlock()
 	if sharedFixture.fixture == nil {
-		w := &fixture{unsealed(t), make(map[stored.KeyType]*stored.KeyVersion)}
-		for _, typ := range stored.KeyTypes() {
+		w := &fixture{unsealed(t), make(map[keystate.KeyType]*keystate.KeyVersion)}
+		for _, typ := range keystate.KeyTypes() {
 			w.versions[typ] = generated(t, w.Keyring, string(typ), 1, typ)
 		}
 		sharedFixture.fixture = w
@@ -82,7 +82,7 @@ func shared(t testing.TB) *fixture {
 }
 
 // sharedRSAKey returns a fresh copy of the fixture's RSA private key of type typ.
-func sharedRSAKey(t testing.TB, typ stored.KeyType) *rsa.PrivateKey {
+func sharedRSAKey(t testing.TB, typ keystate.KeyType) *rsa.PrivateKey {
 	t.Helper()
 	w := shared(t)
 	x, err := openSecret(w.session.Load().b, w.versions[typ])
@@ -94,13 +94,13 @@ func sharedRSAKey(t testing.TB, typ stored.KeyType) *rsa.PrivateKey {
 
 // version returns a copy of the fixture's key version of the given type. The test may modify the
 // copy.
-func (w *fixture) version(typ stored.KeyType) *stored.KeyVersion {
+func (w *fixture) version(typ keystate.KeyType) *keystate.KeyVersion {
 	v := *w.versions[typ]
 	v.Public, v.Sealed = slices.Clone(v.Public), slices.Clone(v.Sealed)
 	return &v
 }
 
-func (w *fixture) public(t testing.TB, typ stored.KeyType) any {
+func (w *fixture) public(t testing.TB, typ keystate.KeyType) any {
 	t.Helper()
 	k, err := x509.ParsePKIXPublicKey(w.versions[typ].Public)
 	if err != nil {
@@ -109,7 +109,7 @@ func (w *fixture) public(t testing.TB, typ stored.KeyType) any {
 	return k
 }
 
-func signed(t testing.TB, k *Keyring, v *stored.KeyVersion, o Options, input []byte) []byte {
+func signed(t testing.TB, k *Keyring, v *keystate.KeyVersion, o Options, input []byte) []byte {
 	t.Helper()
 	sig, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, o, input)
 	if err != nil {
@@ -118,7 +118,7 @@ func signed(t testing.TB, k *Keyring, v *stored.KeyVersion, o Options, input []b
 	return sig
 }
 
-func verified(t testing.TB, k *Keyring, v *stored.KeyVersion, o Options, input, sig []byte) bool {
+func verified(t testing.TB, k *Keyring, v *keystate.KeyVersion, o Options, input, sig []byte) bool {
 	t.Helper()
 	ok, err := k.Verify(pass.Mint(pass.Verify, v.ID()), v, o, input, sig)
 	if err != nil {
@@ -139,9 +139,9 @@ func hashes() map[Hash]int {
 }
 
 // combinations returns every distinct combination of signing options for keys of type typ.
-func combinations(typ stored.KeyType) []Options {
+func combinations(typ keystate.KeyType) []Options {
 	var all []Options
-	if typ == stored.Ed25519 {
+	if typ == keystate.Ed25519 {
 		return []Options{{}, {Hash: SHA512, Prehashed: true}}
 	}
 	for _, h := range slices.Sorted(maps.Keys(hashes())) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // forbidden returns values that are invalid as r or s of an ECDSA signature, on a curve of order n.
@@ -109,7 +109,7 @@ func TestECDSARefusesOtherEncodings(t *testing.T) {
 			"leading zero in R":   slices.Concat([]byte{0x30, der[1] + 1, 2, der[3] + 1, 0}, der[4:]),
 			"a set":               slices.Concat([]byte{0x31}, der[1:]),
 		} {
-			if typ == stored.ECDSAP521 && (name == "third integer" || name == "long form of length" || name == "leading zero in R") {
+			if typ == keystate.ECDSAP521 && (name == "third integer" || name == "long form of length" || name == "leading zero in R") {
 				continue // these cases assume a one-byte DER length, and a P-521 signature is too long for that
 			}
 			if verified(t, w.Keyring, v, Options{}, input, sig) {
@@ -128,7 +128,7 @@ func TestECDSARefusesOtherEncodings(t *testing.T) {
 func TestEd25519RefusesMalleatedAndSmallSignatures(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	v := w.version(stored.Ed25519)
+	v := w.version(keystate.Ed25519)
 	input := []byte("signed message")
 	sig := signed(t, w.Keyring, v, Options{}, input)
 	// Add the group order L to S. The sum is congruent to S, but must be rejected: RFC 8032,
@@ -161,7 +161,7 @@ func TestEd25519RefusesMalleatedAndSmallSignatures(t *testing.T) {
 func TestRSARefusesOtherLengthsAndRepresentatives(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	v := w.version(stored.RSA2048)
+	v := w.version(keystate.RSA2048)
 	input := []byte("signed message")
 	for _, o := range []Options{{}, {PKCS1v15: true}} {
 		sig := signed(t, w.Keyring, v, o, input)

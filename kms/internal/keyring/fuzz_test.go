@@ -7,7 +7,7 @@ import (
 	"math/big"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -17,8 +17,8 @@ import (
 func FuzzVerify(f *testing.F) {
 	k := unsealed(f)
 	input := []byte("signed message")
-	types := []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.ECDSAP521, stored.Ed25519, stored.RSA2048}
-	versions := make([]*stored.KeyVersion, len(types))
+	types := []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP384, keystate.ECDSAP521, keystate.Ed25519, keystate.RSA2048}
+	versions := make([]*keystate.KeyVersion, len(types))
 	for i, typ := range types {
 		v := generated(f, k, string(typ), 1, typ)
 		versions[i] = v
@@ -82,7 +82,7 @@ func FuzzKeyset(f *testing.F) {
 	b := newBarrier(f)
 	k := New()
 	k.Unseal(b)
-	types := []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.AES128GCM, stored.AES256GCM, stored.ChaCha20, stored.XChaCha20, stored.HMAC}
+	types := []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519, keystate.AES128GCM, keystate.AES256GCM, keystate.ChaCha20, keystate.XChaCha20, keystate.HMAC}
 	for i, typ := range types {
 		v := generated(f, k, "k", 1, typ)
 		plaintext, err := b.Open(barrier.Name{Kind: "key-version", Name: v.ID(), Version: 1}, v.Sealed)
@@ -94,7 +94,7 @@ func FuzzKeyset(f *testing.F) {
 		f.Add(uint8(i), append(bytes.Clone(plaintext), plaintext...))
 	}
 	f.Fuzz(func(t *testing.T, which uint8, plaintext []byte) {
-		v := &stored.KeyVersion{Mount: mount, Name: "k", Number: 1, Type: types[int(which)%len(types)]}
+		v := &keystate.KeyVersion{Mount: mount, Name: "k", Number: 1, Type: types[int(which)%len(types)]}
 		var err error
 		if v.Sealed, err = b.Seal(barrier.Name{Kind: "key-version", Name: v.ID(), Version: 1}, bytes.Clone(plaintext)); err != nil {
 			t.Fatal(err)
@@ -106,12 +106,12 @@ func FuzzKeyset(f *testing.F) {
 			}
 			return
 		}
-		if (x.ec != nil) != v.Type.ECDSA() || (x.ed != nil) != (v.Type == stored.Ed25519) || (x.aead != nil) != v.Type.AEAD() || x.rsa != nil {
+		if (x.ec != nil) != v.Type.ECDSA() || (x.ed != nil) != (v.Type == keystate.Ed25519) || (x.aead != nil) != v.Type.AEAD() || x.rsa != nil {
 			t.Errorf("%s opened as another type", v.Type)
 		}
 		switch {
-		case v.Type == stored.HMAC && (x.mac == nil || len(x.mac.bytes) < MinKeySize || len(x.mac.bytes) > MaxKeySize),
-			v.Type != stored.HMAC && x.mac != nil && len(x.mac.bytes) != sideKeySize:
+		case v.Type == keystate.HMAC && (x.mac == nil || len(x.mac.bytes) < MinKeySize || len(x.mac.bytes) > MaxKeySize),
+			v.Type != keystate.HMAC && x.mac != nil && len(x.mac.bytes) != sideKeySize:
 			t.Errorf("%s with an hmac key of another length", v.Type)
 		}
 	})

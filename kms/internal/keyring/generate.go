@@ -10,7 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -32,7 +32,7 @@ type Generated struct {
 //
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrKeySize, ErrSealed,
 // ErrDamaged.
-func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, size int) (*Generated, error) {
+func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ keystate.KeyType, size int) (*Generated, error) {
 	if err := p.Redeem(pass.Generate, mount+"/"+name); err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 	if s == nil {
 		return nil, ErrSealed
 	}
-	g, err := generate(s.b, &stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ}, size)
+	g, err := generate(s.b, &keystate.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ}, size)
 	if errors.Is(err, barrier.ErrWiped) {
 		return nil, ErrSealed // the node was sealed while the key was being generated
 	}
@@ -56,7 +56,7 @@ func (k *Keyring) Generate(p *pass.Pass, mount, name string, number uint32, typ 
 
 // checkNew validates the mount, name, number and type of a new key version. It returns ErrVersion
 // or ErrKeyType.
-func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
+func checkNew(mount, name string, number uint32, typ keystate.KeyType) error {
 	// A key's id is mount + "/" + name, so a slash in the mount would make ids ambiguous.
 	if mount == "" || strings.Contains(mount, "/") || name == "" || number == 0 {
 		return ErrVersion
@@ -68,7 +68,7 @@ func checkNew(mount, name string, number uint32, typ stored.KeyType) error {
 }
 
 // generate creates key material of type v.Type and encrypts it as key version v.
-func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, error) {
+func generate(b *barrier.Barrier, v *keystate.KeyVersion, size int) (*Generated, error) {
 	h, err := newKeyset(v.Type, size)
 	if err != nil {
 		return nil, fmt.Errorf("making a %s key failed", v.Type)
@@ -79,7 +79,7 @@ func generate(b *barrier.Barrier, v *stored.KeyVersion, size int) (*Generated, e
 // sealVersion encrypts a keyset for the given key version, keeping v.KID if it is set. It derives
 // the public key from a freshly decrypted copy, so the published key is certain to match the stored
 // private key.
-func sealVersion(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) (*Generated, error) {
+func sealVersion(b *barrier.Barrier, v *keystate.KeyVersion, h *keyset.Handle) (*Generated, error) {
 	var err error
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func sealVersion(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) (*G
 }
 
 // kid returns the key ID for a new version, or ErrDamaged.
-func kid(v *stored.KeyVersion) (string, error) {
+func kid(v *keystate.KeyVersion) (string, error) {
 	public, err := parsePublic(v.Type, v.Public)
 	if err != nil {
 		return "", err

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -24,7 +24,7 @@ func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 	var golden struct {
 		Terms    []byte
 		Versions []struct {
-			Type                 stored.KeyType
+			Type                 keystate.KeyType
 			Public, Sealed, Made []byte
 		}
 	}
@@ -42,7 +42,7 @@ func TestVersionsSealedByAnEarlierBuildOpen(t *testing.T) {
 	k := New()
 	k.Unseal(b)
 	for _, g := range golden.Versions {
-		v := &stored.KeyVersion{Mount: "golden-mount", Name: string(g.Type), Number: 1, Type: g.Type, Public: g.Public, Sealed: g.Sealed}
+		v := &keystate.KeyVersion{Mount: "golden-mount", Name: string(g.Type), Number: 1, Type: g.Type, Public: g.Public, Sealed: g.Sealed}
 		if g.Type.Signs() {
 			if !verified(t, k, v, Options{}, []byte("golden"), g.Made) {
 				t.Errorf("%s: the stored signature does not verify", g.Type)

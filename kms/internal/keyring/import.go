@@ -11,7 +11,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -22,7 +22,7 @@ import (
 //
 // The key material is PKCS #8 DER (RFC 5958), or raw bytes for symmetric types.
 type Imported struct {
-	Wrapping   *stored.KeyVersion // RSA key version that decrypts Ciphertext
+	Wrapping   *keystate.KeyVersion // RSA key version that decrypts Ciphertext
 	Ciphertext []byte
 	Hash       string // OAEP hash: SHA1, SHA224, SHA256 (default), SHA384 or SHA512
 	MinSize    int    // minimum HMAC key length in bytes; default MinKeySize
@@ -32,7 +32,7 @@ type Imported struct {
 
 	// Completes is a version that has only a public key, or nil. If the imported key is its private
 	// key, the result is sealed for that version instead of a new one, and has the same Public.
-	Completes *stored.KeyVersion
+	Completes *keystate.KeyVersion
 }
 
 // MaxImported is the maximum length of Imported.Ciphertext in bytes. It allows 8 KiB of key
@@ -74,7 +74,7 @@ func CheckWrapHash(name string) error {
 //
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrVersion, ErrKeyType, ErrHash, ErrSealed,
 // ErrDamaged (for the wrapping key), ErrUnwrap, ErrImport.
-func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ stored.KeyType, i *Imported) (g *Generated, size int, err error) {
+func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ keystate.KeyType, i *Imported) (g *Generated, size int, err error) {
 	if err := p.Redeem(pass.Import, mount+"/"+name); err != nil {
 		return nil, 0, err
 	}
@@ -88,14 +88,14 @@ func (k *Keyring) Import(p *pass.Pass, mount, name string, number uint32, typ st
 	if s == nil {
 		return nil, 0, ErrSealed
 	}
-	g, size, err = s.adoptImported(&stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, KID: i.KID}, i)
+	g, size, err = s.adoptImported(&keystate.KeyVersion{Mount: mount, Name: name, Number: number, Type: typ, KID: i.KID}, i)
 	if errors.Is(err, barrier.ErrWiped) {
 		return nil, 0, ErrSealed // the node was sealed while the key was being imported
 	}
 	return g, size, err
 }
 
-func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, int, error) {
+func (s *session) adoptImported(v *keystate.KeyVersion, i *Imported) (*Generated, int, error) {
 	x, err := s.secret(i.Wrapping)
 	if err != nil {
 		return nil, 0, err
@@ -117,7 +117,7 @@ func (s *session) adoptImported(v *stored.KeyVersion, i *Imported) (*Generated, 
 		v.Number, v.KID = i.Completes.Number, i.Completes.KID
 		g, err = sealVersion(s.b, v, h)
 	}
-	if err != nil || v.Type != stored.HMAC {
+	if err != nil || v.Type != keystate.HMAC {
 		return g, 0, err
 	}
 	if i.Fingerprint {

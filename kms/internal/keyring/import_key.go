@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/cryptobyte/asn1"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // importError wraps ErrImport with a reason, which must not contain key material.
@@ -30,7 +30,7 @@ func importError(format string, args ...any) error {
 // importedKeyset builds a Tink keyset from imported key material, and does not retain the input.
 // Like newKeyset, it adds a fresh companion HMAC key. The last argument is the minimum length in
 // bytes of an imported HMAC key. Errors wrap ErrImport.
-func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
+func importedKeyset(t keystate.KeyType, plain []byte, shortest int) (*keyset.Handle, error) {
 	var k key.Key
 	var err error
 	if t.Asymmetric() {
@@ -46,7 +46,7 @@ func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handl
 	if err != nil || m.SetPrimary(id) != nil {
 		return nil, importError("it is not a key of type %s", t)
 	}
-	if t == stored.HMAC {
+	if t == keystate.HMAC {
 		return m.Handle()
 	}
 	return withSideKey(m)
@@ -54,7 +54,7 @@ func importedKeyset(t stored.KeyType, plain []byte, shortest int) (*keyset.Handl
 
 // importPrivate parses a PKCS #8 private key. It relies on crypto/x509 to check the range of EC
 // scalars and to recompute the public key.
-func importPrivate(t stored.KeyType, der []byte) (key.Key, error) {
+func importPrivate(t keystate.KeyType, der []byte) (key.Key, error) {
 	if k, isMLDSA, err := importMLDSA(t, der); isMLDSA {
 		return k, err
 	}
@@ -84,7 +84,7 @@ func importPrivate(t stored.KeyType, der []byte) (key.Key, error) {
 		return k, maskTinkError(err)
 	case ed25519.PrivateKey:
 		defer clear(x)
-		if t != stored.Ed25519 {
+		if t != keystate.Ed25519 {
 			return nil, importError("it is an ed25519 key, and type is %s", t)
 		}
 		seed := x.Seed()
@@ -97,7 +97,7 @@ func importPrivate(t stored.KeyType, der []byte) (key.Key, error) {
 	return nil, importError("it uses another algorithm, and type is %s", t)
 }
 
-func importRSA(t stored.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
+func importRSA(t keystate.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, error) {
 	switch {
 	case !t.RSA():
 		return nil, importError("it is an RSA key, and type is %s", t)
@@ -122,17 +122,17 @@ func importRSA(t stored.KeyType, x *rsa.PrivateKey, p key.Parameters) (key.Key, 
 	return k, maskTinkError(err)
 }
 
-func importSymmetric(t stored.KeyType, raw []byte, shortest int) (key.Key, error) {
+func importSymmetric(t keystate.KeyType, raw []byte, shortest int) (key.Key, error) {
 	size := symmetricBytes(t)
 	switch {
-	case t == stored.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
+	case t == keystate.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
 		return nil, importError("it has %d bytes, and an hmac key must have %d to %d", len(raw), shortest, MaxKeySize)
-	case t != stored.HMAC && len(raw) != size:
+	case t != keystate.HMAC && len(raw) != size:
 		return nil, importError("it has %d bytes, and a key of type %s has %d", len(raw), t, size)
 	case bytes.Count(raw, raw[:1]) == len(raw):
 		return nil, importError("all its bytes are the same")
 	}
-	if t == stored.HMAC {
+	if t == keystate.HMAC {
 		k, err := tinkHMAC(secretOf(raw))
 		return k, maskTinkError(err)
 	}

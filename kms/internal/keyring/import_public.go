@@ -7,13 +7,13 @@ import (
 	"crypto/x509"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // ImportPublic checks a DER SubjectPublicKeyInfo by the rules for an imported private key of type
 // typ, and returns it as a version without Sealed. It needs no Pass, because it uses no secret.
 // Errors wrap ErrImport.
-func ImportPublic(typ stored.KeyType, spki []byte) (*Generated, error) {
+func ImportPublic(typ keystate.KeyType, spki []byte) (*Generated, error) {
 	if !typ.Asymmetric() {
 		return nil, importError("type %s does not support public_key import; set 'type' to the type of the public key", typ)
 	}
@@ -26,7 +26,7 @@ func ImportPublic(typ stored.KeyType, spki []byte) (*Generated, error) {
 	} else if ok && jose.HasROCAFingerprint(k.N) {
 		return nil, importError("the RSA key comes from a flawed generator and can be factored (CVE-2017-15361): replace it")
 	}
-	name, err := kid(&stored.KeyVersion{Type: typ, Public: spki})
+	name, err := kid(&keystate.KeyVersion{Type: typ, Public: spki})
 	if err != nil {
 		return nil, explainPublic(typ, spki)
 	}
@@ -34,7 +34,7 @@ func ImportPublic(typ stored.KeyType, spki []byte) (*Generated, error) {
 }
 
 // explainPublic returns why spki is not a public key of type t.
-func explainPublic(t stored.KeyType, spki []byte) error {
+func explainPublic(t keystate.KeyType, spki []byte) error {
 	parsed, _ := x509.ParsePKIXPublicKey(spki)
 	switch k := parsed.(type) {
 	case *ecdsa.PublicKey:
@@ -49,7 +49,7 @@ func explainPublic(t stored.KeyType, spki []byte) error {
 			return importError("the RSA public exponent must be 65537")
 		}
 	case ed25519.PublicKey:
-		if t != stored.Ed25519 {
+		if t != keystate.Ed25519 {
 			return importError("it is an ed25519 key, and type is %s", t)
 		}
 	}

@@ -21,11 +21,11 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // wrapped encrypts the key material in plain for import, as a client would.
-func wrapped(t testing.TB, to *stored.KeyVersion, hash crypto.Hash, kek, plain []byte) []byte {
+func wrapped(t testing.TB, to *keystate.KeyVersion, hash crypto.Hash, kek, plain []byte) []byte {
 	t.Helper()
 	public, err := x509.ParsePKIXPublicKey(to.Public)
 	if err != nil {
@@ -65,7 +65,7 @@ func pkcs8(t testing.TB, k any) []byte {
 }
 
 // externalKey returns a key of type typ in import format, and its public key as SPKI.
-func externalKey(t testing.TB, typ stored.KeyType) (plain, spki []byte) {
+func externalKey(t testing.TB, typ keystate.KeyType) (plain, spki []byte) {
 	t.Helper()
 	var private crypto.Signer
 	var err error
@@ -74,11 +74,11 @@ func externalKey(t testing.TB, typ stored.KeyType) (plain, spki []byte) {
 		private, err = ecdsa.GenerateKey(curve(typ), rand.Reader)
 	case typ.RSA():
 		private = sharedRSAKey(t, typ)
-	case typ == stored.Ed25519:
+	case typ == keystate.Ed25519:
 		_, private, err = ed25519.GenerateKey(rand.Reader)
 	case typ.MLDSA():
 		return externalMLDSA(t, typ)
-	case typ == stored.AES128GCM:
+	case typ == keystate.AES128GCM:
 		return randomBytes(16), nil
 	default:
 		return randomBytes(32), nil
@@ -92,13 +92,13 @@ func externalKey(t testing.TB, typ stored.KeyType) (plain, spki []byte) {
 	return pkcs8(t, private), spki
 }
 
-func (w *fixture) imports(typ stored.KeyType, i *Imported) (*stored.KeyVersion, int, error) {
-	i.Wrapping = w.versions[stored.RSA4096]
+func (w *fixture) imports(typ keystate.KeyType, i *Imported) (*keystate.KeyVersion, int, error) {
+	i.Wrapping = w.versions[keystate.RSA4096]
 	g, size, err := w.Import(pass.Mint(pass.Import, mount+"/imported"), mount, "imported", 1, typ, i)
 	if err != nil {
 		return nil, 0, err
 	}
-	return &stored.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: stored.Active, KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true}, size, nil
+	return &keystate.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: keystate.Active, KID: g.KID, Public: g.Public, Sealed: g.Sealed, Imported: true}, size, nil
 }
 
 // An imported key works like a generated one and keeps its public key. The test covers every key
@@ -110,20 +110,20 @@ func TestImportedKeysWork(t *testing.T) {
 	if len(WrapHashes()) != len(hashes)-1 {
 		t.Error("a hash is not tested")
 	}
-	plain, _ := externalKey(t, stored.Ed25519)
+	plain, _ := externalKey(t, keystate.Ed25519)
 	for name, hash := range hashes {
-		if _, _, err := w.imports(stored.Ed25519, &Imported{Hash: name, Ciphertext: wrapped(t, w.versions[stored.RSA4096], hash, randomBytes(32), plain)}); err != nil {
+		if _, _, err := w.imports(keystate.Ed25519, &Imported{Hash: name, Ciphertext: wrapped(t, w.versions[keystate.RSA4096], hash, randomBytes(32), plain)}); err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		plain, spki := externalKey(t, typ)
-		v, size, err := w.imports(typ, &Imported{Ciphertext: wrapped(t, w.versions[stored.RSA4096], crypto.SHA256, randomBytes(32), plain)})
+		v, size, err := w.imports(typ, &Imported{Ciphertext: wrapped(t, w.versions[keystate.RSA4096], crypto.SHA256, randomBytes(32), plain)})
 		if err != nil {
 			t.Errorf("%s: %v", typ, err)
 			continue
 		}
-		if !bytes.Equal(v.Public, spki) || (size != 0) != (typ == stored.HMAC) {
+		if !bytes.Equal(v.Public, spki) || (size != 0) != (typ == keystate.HMAC) {
 			t.Errorf("%s: another public key, or size %d", typ, size)
 		}
 		if thumbprint, err := jose.Thumbprint(v.Public); typ.Asymmetric() && (err != nil || thumbprint != v.KID) || v.KID == "" {
@@ -152,11 +152,11 @@ func TestImportedKeysWork(t *testing.T) {
 			t.Fatal(err)
 		}
 		mac, err := use.HMAC(v, SHA256, input)
-		if err != nil || typ == stored.HMAC && !bytes.Equal(mac, (&macKey{bytes: plain}).sum(SHA256, input)) {
+		if err != nil || typ == keystate.HMAC && !bytes.Equal(mac, (&macKey{bytes: plain}).sum(SHA256, input)) {
 			t.Errorf("%s: hmac: %v", typ, err)
 		}
 	}
-	v, _, err := w.imports(stored.Ed25519, &Imported{KID: "chosen", Ciphertext: wrapped(t, w.versions[stored.RSA4096], crypto.SHA256, randomBytes(32), plain)})
+	v, _, err := w.imports(keystate.Ed25519, &Imported{KID: "chosen", Ciphertext: wrapped(t, w.versions[keystate.RSA4096], crypto.SHA256, randomBytes(32), plain)})
 	if err != nil || v.KID != "chosen" {
 		t.Errorf("%v, %v", v, err)
 	}
@@ -166,10 +166,10 @@ func TestImportedKeysWork(t *testing.T) {
 func TestUnwrapFailuresAreIndistinguishable(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	to := w.versions[stored.RSA4096]
-	plain, _ := externalKey(t, stored.Ed25519)
+	to := w.versions[keystate.RSA4096]
+	plain, _ := externalKey(t, keystate.Ed25519)
 	good := wrapped(t, to, crypto.SHA256, randomBytes(32), plain)
-	other := generated(t, w.Keyring, "other", 1, stored.RSA2048)
+	other := generated(t, w.Keyring, "other", 1, keystate.RSA2048)
 	long := append(slices.Clone(good), make([]byte, MaxImported-len(good))...)
 	cases := map[string][]byte{
 		"nothing": nil, "a bit of OAEP": flipped(good, 100), "the last bit of OAEP": flipped(good, 511), "the first bit of KWP": flipped(good, 512), "the last bit": flipped(good, len(good)-1),
@@ -180,14 +180,14 @@ func TestUnwrapFailuresAreIndistinguishable(t *testing.T) {
 		"zeros": make([]byte, 600), "more than the modulus": bytes.Repeat([]byte{0xff}, 600),
 	}
 	for desc, ciphertext := range cases {
-		if _, _, err := w.imports(stored.Ed25519, &Imported{Ciphertext: ciphertext}); err != ErrUnwrap {
+		if _, _, err := w.imports(keystate.Ed25519, &Imported{Ciphertext: ciphertext}); err != ErrUnwrap {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}
-	if _, _, err := w.imports(stored.Ed25519, &Imported{Ciphertext: good, Hash: "SHA1"}); err != ErrUnwrap {
+	if _, _, err := w.imports(keystate.Ed25519, &Imported{Ciphertext: good, Hash: "SHA1"}); err != ErrUnwrap {
 		t.Errorf("the hash asked for is another: %v", err)
 	}
-	if _, _, err := w.imports(stored.Ed25519, &Imported{Ciphertext: good, Hash: "MD5"}); !errors.Is(err, ErrHash) {
+	if _, _, err := w.imports(keystate.Ed25519, &Imported{Ciphertext: good, Hash: "MD5"}); !errors.Is(err, ErrHash) {
 		t.Errorf("%v", err)
 	}
 }
@@ -196,10 +196,10 @@ func TestUnwrapFailuresAreIndistinguishable(t *testing.T) {
 func TestImportRejectsInvalidKeys(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	to := w.versions[stored.RSA4096]
-	p256, _ := externalKey(t, stored.ECDSAP256)
-	ed, _ := externalKey(t, stored.Ed25519)
-	two := sharedRSAKey(t, stored.RSA2048)
+	to := w.versions[keystate.RSA4096]
+	p256, _ := externalKey(t, keystate.ECDSAP256)
+	ed, _ := externalKey(t, keystate.Ed25519)
+	two := sharedRSAKey(t, keystate.RSA2048)
 	x25519, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -210,49 +210,49 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 	}
 	rsa2048 := pkcs8(t, two)
 	for desc, c := range map[string]struct {
-		typ   stored.KeyType
+		typ   keystate.KeyType
 		plain []byte
 		text  string
 	}{
-		"EC for another curve":     {stored.ECDSAP384, p256, "P-256"},
-		"EC for ed25519":           {stored.Ed25519, p256, "P-256"},
-		"EC for RSA":               {stored.RSA2048, p256, "P-256"},
-		"ed25519 for EC":           {stored.ECDSAP256, ed, "ed25519"},
-		"RSA for EC":               {stored.ECDSAP256, rsa2048, "RSA"},
-		"RSA of another size":      {stored.RSA3072, rsa2048, "2048 bits"},
-		"weak RSA":                 {stored.RSA2048, weakRSA(t), ""},
-		"RSA that can be factored": {stored.RSA2048, pkcs8(t, factorable(t)), "CVE-2017-15361"},
-		"RSA with exponent 3":      {stored.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.E = 3 }), ""},
-		"RSA of other parts":       {stored.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.D.Add(k.D, big.NewInt(2)) }), ""},
-		"RSA with another modulus": {stored.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.N.Add(k.N, big.NewInt(2)) }), ""},
-		"an X25519 key":            {stored.Ed25519, pkcs8(t, x25519), "another algorithm"},
-		"P-224":                    {stored.ECDSAP256, pkcs8(t, p224), "P-224"},
-		"a scalar of 0":            {stored.ECDSAP256, scalar(t, p256, new(big.Int)), ""},
-		"a scalar of n":            {stored.ECDSAP256, scalar(t, p256, elliptic.P256().Params().N), ""},
-		"a byte more":              {stored.ECDSAP256, append(slices.Clone(p256), 0), "trailing data"},
-		"a byte more inside":       {stored.Ed25519, inside(t, ed, 0), "trailing data"},
-		"two keys":                 {stored.Ed25519, append(slices.Clone(ed), ed...), "trailing data"},
-		"short by a byte":          {stored.ECDSAP256, p256[:len(p256)-1], "PKCS #8"},
-		"a seed of 31 bytes":       {stored.Ed25519, shortSeed(t), ""},
-		"a bare seed":              {stored.Ed25519, randomBytes(32), "PKCS #8"},
-		"SEC 1":                    {stored.ECDSAP256, sec1(t), "PKCS #8"},
-		"PKCS #1":                  {stored.RSA2048, x509.MarshalPKCS1PrivateKey(two), "PKCS #8"},
-		"a public key":             {stored.RSA2048, w.versions[stored.RSA2048].Public, "PKCS #8"},
-		"PKCS #8 for AES":          {stored.AES256GCM, p256, "bytes"},
-		"AES of another size":      {stored.AES256GCM, randomBytes(16), "16 bytes"},
-		"AES-128 of 32 bytes":      {stored.AES128GCM, randomBytes(32), "32 bytes"},
-		"AES-192":                  {stored.AES256GCM, randomBytes(24), "24 bytes"},
-		"AES of one byte":          {stored.AES256GCM, bytes.Repeat([]byte{7}, 32), "the same"},
-		"a short hmac key":         {stored.HMAC, randomBytes(31), "31 bytes"},
-		"a long hmac key":          {stored.HMAC, randomBytes(513), "513 bytes"},
-		"an hmac key of zeros":     {stored.HMAC, make([]byte, 64), "the same"},
+		"EC for another curve":     {keystate.ECDSAP384, p256, "P-256"},
+		"EC for ed25519":           {keystate.Ed25519, p256, "P-256"},
+		"EC for RSA":               {keystate.RSA2048, p256, "P-256"},
+		"ed25519 for EC":           {keystate.ECDSAP256, ed, "ed25519"},
+		"RSA for EC":               {keystate.ECDSAP256, rsa2048, "RSA"},
+		"RSA of another size":      {keystate.RSA3072, rsa2048, "2048 bits"},
+		"weak RSA":                 {keystate.RSA2048, weakRSA(t), ""},
+		"RSA that can be factored": {keystate.RSA2048, pkcs8(t, factorable(t)), "CVE-2017-15361"},
+		"RSA with exponent 3":      {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.E = 3 }), ""},
+		"RSA of other parts":       {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.D.Add(k.D, big.NewInt(2)) }), ""},
+		"RSA with another modulus": {keystate.RSA2048, rsaWith(t, two, func(k *pkcs1Key) { k.N.Add(k.N, big.NewInt(2)) }), ""},
+		"an X25519 key":            {keystate.Ed25519, pkcs8(t, x25519), "another algorithm"},
+		"P-224":                    {keystate.ECDSAP256, pkcs8(t, p224), "P-224"},
+		"a scalar of 0":            {keystate.ECDSAP256, scalar(t, p256, new(big.Int)), ""},
+		"a scalar of n":            {keystate.ECDSAP256, scalar(t, p256, elliptic.P256().Params().N), ""},
+		"a byte more":              {keystate.ECDSAP256, append(slices.Clone(p256), 0), "trailing data"},
+		"a byte more inside":       {keystate.Ed25519, inside(t, ed, 0), "trailing data"},
+		"two keys":                 {keystate.Ed25519, append(slices.Clone(ed), ed...), "trailing data"},
+		"short by a byte":          {keystate.ECDSAP256, p256[:len(p256)-1], "PKCS #8"},
+		"a seed of 31 bytes":       {keystate.Ed25519, shortSeed(t), ""},
+		"a bare seed":              {keystate.Ed25519, randomBytes(32), "PKCS #8"},
+		"SEC 1":                    {keystate.ECDSAP256, sec1(t), "PKCS #8"},
+		"PKCS #1":                  {keystate.RSA2048, x509.MarshalPKCS1PrivateKey(two), "PKCS #8"},
+		"a public key":             {keystate.RSA2048, w.versions[keystate.RSA2048].Public, "PKCS #8"},
+		"PKCS #8 for AES":          {keystate.AES256GCM, p256, "bytes"},
+		"AES of another size":      {keystate.AES256GCM, randomBytes(16), "16 bytes"},
+		"AES-128 of 32 bytes":      {keystate.AES128GCM, randomBytes(32), "32 bytes"},
+		"AES-192":                  {keystate.AES256GCM, randomBytes(24), "24 bytes"},
+		"AES of one byte":          {keystate.AES256GCM, bytes.Repeat([]byte{7}, 32), "the same"},
+		"a short hmac key":         {keystate.HMAC, randomBytes(31), "31 bytes"},
+		"a long hmac key":          {keystate.HMAC, randomBytes(513), "513 bytes"},
+		"an hmac key of zeros":     {keystate.HMAC, make([]byte, 64), "the same"},
 	} {
 		v, _, err := w.imports(c.typ, &Imported{Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), c.plain)})
 		if !errors.Is(err, ErrImport) || v != nil || !strings.Contains(err.Error(), c.text) {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}
-	if _, _, err := w.imports(stored.HMAC, &Imported{MinSize: 64, Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), randomBytes(63))}); !errors.Is(err, ErrImport) {
+	if _, _, err := w.imports(keystate.HMAC, &Imported{MinSize: 64, Ciphertext: wrapped(t, to, crypto.SHA256, randomBytes(32), randomBytes(63))}); !errors.Is(err, ErrImport) {
 		t.Errorf("a key that is too short for its hash: %v", err)
 	}
 }
@@ -261,29 +261,29 @@ func TestImportRejectsInvalidKeys(t *testing.T) {
 func TestImportNeedsPassAndWrappingKey(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	i := &Imported{Wrapping: w.versions[stored.RSA4096]}
+	i := &Imported{Wrapping: w.versions[keystate.RSA4096]}
 	p := pass.Mint(pass.Generate, mount+"/web")
-	if _, _, err := w.Import(p, mount, "web", 1, stored.Ed25519, i); !errors.Is(err, pass.ErrWrongUse) {
+	if _, _, err := w.Import(p, mount, "web", 1, keystate.Ed25519, i); !errors.Is(err, pass.ErrWrongUse) {
 		t.Errorf("a Pass to generate: %v", err)
 	}
-	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "other", 1, stored.Ed25519, i); !errors.Is(err, pass.ErrWrongUse) {
+	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "other", 1, keystate.Ed25519, i); !errors.Is(err, pass.ErrWrongUse) {
 		t.Errorf("a Pass for another key: %v", err)
 	}
 	for desc, c := range map[string]struct {
-		typ  stored.KeyType
+		typ  keystate.KeyType
 		want error
 	}{"no type": {"dsa", ErrKeyType}} {
 		if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, c.typ, i); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", desc, err)
 		}
 	}
-	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 0, stored.Ed25519, i); !errors.Is(err, ErrVersion) {
+	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 0, keystate.Ed25519, i); !errors.Is(err, ErrVersion) {
 		t.Errorf("%v", err)
 	}
-	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, stored.Ed25519, &Imported{Wrapping: w.versions[stored.Ed25519]}); !errors.Is(err, ErrDamaged) {
+	if _, _, err := w.Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, keystate.Ed25519, &Imported{Wrapping: w.versions[keystate.Ed25519]}); !errors.Is(err, ErrDamaged) {
 		t.Errorf("an invalid wrapping key: %v", err)
 	}
-	if _, _, err := New().Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, stored.Ed25519, i); !errors.Is(err, ErrSealed) {
+	if _, _, err := New().Import(pass.Mint(pass.Import, mount+"/web"), mount, "web", 1, keystate.Ed25519, i); !errors.Is(err, ErrSealed) {
 		t.Errorf("%v", err)
 	}
 }
@@ -396,7 +396,7 @@ func scalar(t testing.TB, der []byte, d *big.Int) []byte {
 }
 
 func shortSeed(t testing.TB) []byte {
-	ed, _ := externalKey(t, stored.Ed25519)
+	ed, _ := externalKey(t, keystate.Ed25519)
 	return reassembled(t, ed, marshalled(t, randomBytes(31)))
 }
 
@@ -420,7 +420,7 @@ func FuzzImport(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	types := []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.ECDSAP521, stored.Ed25519, stored.RSA2048, stored.AES128GCM, stored.AES256GCM, stored.ChaCha20, stored.XChaCha20, stored.HMAC}
+	types := []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP384, keystate.ECDSAP521, keystate.Ed25519, keystate.RSA2048, keystate.AES128GCM, keystate.AES256GCM, keystate.ChaCha20, keystate.XChaCha20, keystate.HMAC}
 	for i, typ := range types {
 		plain, _ := externalKey(f, typ)
 		f.Add(uint8(i), plain)
@@ -453,7 +453,7 @@ func FuzzImport(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if typ == stored.HMAC {
+		if typ == keystate.HMAC {
 			_, err = fromTinkMAC(e.Key(), MinKeySize, MaxKeySize)
 		} else {
 			_, err = fromTink(typ, e.Key())

@@ -5,14 +5,14 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // CheckAlg checks that alg is valid for key type t. Each ECDSA curve allows one algorithm (RFC
 // 7518, section 3.4). RSA keys allow any RS or PS algorithm, and HMAC keys any HS algorithm.
 // Ed25519 keys allow "EdDSA" and "Ed25519". Each ML-DSA parameter set is an algorithm (RFC 9964).
 // Errors: ErrKeyType, ErrAlg.
-func CheckAlg(t stored.KeyType, alg jose.Alg) error {
+func CheckAlg(t keystate.KeyType, alg jose.Alg) error {
 	if !t.Known() {
 		return unknownType(t)
 	}
@@ -26,17 +26,17 @@ func CheckAlg(t stored.KeyType, alg jose.Alg) error {
 }
 
 // algKty returns the JWK key type for t, or "none" if t cannot sign.
-func algKty(t stored.KeyType) string {
+func algKty(t keystate.KeyType) string {
 	switch {
 	case t.ECDSA():
 		return jose.KtyEC
 	case t.RSA():
 		return jose.KtyRSA
-	case t == stored.Ed25519:
+	case t == keystate.Ed25519:
 		return jose.KtyOKP
 	case t.MLDSA():
 		return jose.KtyAKP
-	case t == stored.HMAC:
+	case t == keystate.HMAC:
 		return jose.KtyOct
 	}
 	return "none"
@@ -49,7 +49,7 @@ func algKty(t stored.KeyType) string {
 // (section 3.5). HS algorithms need a key of type hmac that is at least as long as the hash
 // (section 3.2).
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrShortKey, ErrDamaged.
-func (u *Use) SignJOSE(v *stored.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
+func (u *Use) SignJOSE(v *keystate.KeyVersion, alg jose.Alg, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (u *Use) SignJOSE(v *stored.KeyVersion, alg jose.Alg, input []byte) ([]byte
 // VerifyJOSE reports whether sig is a valid signature of the input for the given key version and
 // algorithm. It accepts only the encoding that SignJOSE produces. Verification never decrypts an
 // asymmetric private key, and compares HMACs in constant time. Errors are the same as for SignJOSE.
-func (u *Use) VerifyJOSE(v *stored.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
+func (u *Use) VerifyJOSE(v *keystate.KeyVersion, alg jose.Alg, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

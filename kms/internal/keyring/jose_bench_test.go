@@ -5,16 +5,16 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // BenchmarkJOSE measures signing a token, and parsing and verifying one.
 func BenchmarkJOSE(b *testing.B) {
 	w := &vectorKeyring{Keyring: shared(b).Keyring}
 	for _, c := range []struct {
-		typ stored.KeyType
+		typ keystate.KeyType
 		alg jose.Alg
-	}{{stored.ECDSAP256, jose.ES256}, {stored.Ed25519, jose.EdDSA}, {stored.RSA2048, jose.RS256}, {stored.RSA2048, jose.PS256}, {stored.HMAC, jose.HS256}} {
+	}{{keystate.ECDSAP256, jose.ES256}, {keystate.Ed25519, jose.EdDSA}, {keystate.RSA2048, jose.RS256}, {keystate.RSA2048, jose.PS256}, {keystate.HMAC, jose.HS256}} {
 		v := shared(b).versions[c.typ]
 		p := jose.NewProtected(c.alg, v.KID, "at+jwt", "")
 		payload := []byte(`{"aud":["api://orders"],"client_id":"web","exp":1790000900,"iat":1790000000,"iss":"https://acme.example","jti":"AAAAAAAAAAAAAAAAAAAAAA","sub":"user:1"}`)

@@ -11,28 +11,28 @@ import (
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // CheckJWE checks that key type t supports the JWE algorithms alg and enc. RSA keys use
 // RSA-OAEP-256 with any supported content encryption. AES keys use "dir" (direct encryption) with
 // AES-GCM of the same key length. Errors: ErrKeyType, ErrAlg.
-func CheckJWE(t stored.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
+func CheckJWE(t keystate.KeyType, alg jose.KeyAlg, enc jose.Enc) error {
 	switch {
 	case !t.Known():
 		return unknownType(t)
 	case t.RSA() && alg == jose.RSAOAEP256 && enc.Known():
 		return nil
-	case t == stored.AES128GCM && alg == jose.Dir && enc == jose.A128GCM:
+	case t == keystate.AES128GCM && alg == jose.Dir && enc == jose.A128GCM:
 		return nil
-	case t == stored.AES256GCM && alg == jose.Dir && enc == jose.A256GCM:
+	case t == keystate.AES256GCM && alg == jose.Dir && enc == jose.A256GCM:
 		return nil
 	}
 	return ErrAlg
 }
 
 // FitsJWE reports whether keys of type t support the JWE key management algorithm alg.
-func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
+func FitsJWE(t keystate.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, defaultEnc(t)) == nil }
 
 // DecryptJWE decrypts a token with the given key version. The algorithm must come from the key's
 // configuration, not from the token. Successful decryption authenticates the sender only with the
@@ -40,7 +40,7 @@ func FitsJWE(t stored.KeyType, alg jose.KeyAlg) bool { return CheckJWE(t, alg, d
 //
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrDamaged, ErrAlg if the algorithm
 // does not match the key type, and ErrJWE for any problem with the token.
-func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
+func (u *Use) DecryptJWE(v *keystate.KeyVersion, alg jose.KeyAlg, e *jose.Encrypted) ([]byte, error) {
 	s, err := u.admit(pass.Decrypt, v)
 	if err != nil {
 		return nil, err
@@ -62,8 +62,8 @@ func (u *Use) DecryptJWE(v *stored.KeyVersion, alg jose.KeyAlg, e *jose.Encrypte
 }
 
 // defaultEnc returns a JWE content encryption algorithm that key type t supports.
-func defaultEnc(t stored.KeyType) jose.Enc {
-	if t == stored.AES128GCM {
+func defaultEnc(t keystate.KeyType) jose.Enc {
+	if t == keystate.AES128GCM {
 		return jose.A128GCM
 	}
 	return jose.A256GCM

@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // EncryptTo encrypts plaintext to a recipient's public key with ECDH-ES, ECDH-ES+A256KW or
@@ -47,7 +47,7 @@ func EncryptTo(recipient *jose.JWK, alg jose.KeyAlg, enc jose.Enc, cty string, p
 // JWE. Random nonces limit how often a key can safely encrypt. The caller must count this call
 // toward that limit, as it does for Encrypt.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrAlg, ErrDamaged.
-func (u *Use) EncryptJWE(v *stored.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
+func (u *Use) EncryptJWE(v *keystate.KeyVersion, enc jose.Enc, cty string, plaintext []byte) (string, error) {
 	s, err := u.admit(pass.Encrypt, v)
 	if err != nil {
 		return "", err

@@ -16,14 +16,14 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // encrypted returns a JWE that is encrypted directly (alg "dir") with the AES key v.
-func (w *vectorKeyring) encrypted(t testing.TB, v *stored.KeyVersion, plaintext string) string {
+func (w *vectorKeyring) encrypted(t testing.TB, v *keystate.KeyVersion, plaintext string) string {
 	t.Helper()
 	enc := jose.A256GCM
-	if v.Type == stored.AES128GCM {
+	if v.Type == keystate.AES128GCM {
 		enc = jose.A128GCM
 	}
 	token, err := w.use(t, pass.Encrypt, v).EncryptJWE(v, enc, "JWT", []byte(plaintext))
@@ -33,7 +33,7 @@ func (w *vectorKeyring) encrypted(t testing.TB, v *stored.KeyVersion, plaintext 
 	return token
 }
 
-func (w *vectorKeyring) decrypt(t testing.TB, v *stored.KeyVersion, alg jose.KeyAlg, token string) ([]byte, error) {
+func (w *vectorKeyring) decrypt(t testing.TB, v *keystate.KeyVersion, alg jose.KeyAlg, token string) ([]byte, error) {
 	t.Helper()
 	e, err := jose.ParseEncrypted(token)
 	if err != nil {
@@ -43,7 +43,7 @@ func (w *vectorKeyring) decrypt(t testing.TB, v *stored.KeyVersion, alg jose.Key
 }
 
 // recipient returns v's public JWK for encryption.
-func recipient(t testing.TB, v *stored.KeyVersion, alg jose.KeyAlg) *jose.JWK {
+func recipient(t testing.TB, v *keystate.KeyVersion, alg jose.KeyAlg) *jose.JWK {
 	t.Helper()
 	raw, err := jose.RecipientJWK(v.Public, alg, v.KID)
 	if err != nil {
@@ -59,7 +59,7 @@ func recipient(t testing.TB, v *stored.KeyVersion, alg jose.KeyAlg) *jose.JWK {
 func TestDirEncryption(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for typ, enc := range map[stored.KeyType]jose.Enc{stored.AES128GCM: jose.A128GCM, stored.AES256GCM: jose.A256GCM} {
+	for typ, enc := range map[keystate.KeyType]jose.Enc{keystate.AES128GCM: jose.A128GCM, keystate.AES256GCM: jose.A256GCM} {
 		v := generated(t, w.Keyring, "dir", 1, typ)
 		for _, plaintext := range []string{"", "x", strings.Repeat("long ", 1000)} {
 			token := w.encrypted(t, v, plaintext)
@@ -119,7 +119,7 @@ func TestDirInteroperatesWithGoJose(t *testing.T) {
 func TestRSAEncryption(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, stored.RSA2048)
+	v := w.versionFor(t, keystate.RSA2048)
 	for _, enc := range jose.ServerAllowed().Encs {
 		token, err := EncryptTo(recipient(t, v, jose.RSAOAEP256), jose.RSAOAEP256, enc, "JWT", []byte("plaintext"))
 		if err != nil {
@@ -146,7 +146,7 @@ func TestECDHEncryption(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := &stored.KeyVersion{Public: spkiOf(t, &key.PublicKey), KID: "k"}
+		v := &keystate.KeyVersion{Public: spkiOf(t, &key.PublicKey), KID: "k"}
 		for _, alg := range []jose.KeyAlg{jose.ECDHES, jose.ECDHESA256KW} {
 			for _, enc := range jose.ServerAllowed().Encs {
 				token, err := EncryptTo(recipient(t, v, alg), alg, enc, "", []byte("plaintext"))
@@ -171,8 +171,8 @@ func TestECDHEncryption(t *testing.T) {
 func TestEncryptToRefuses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, stored.RSA2048)
-	ec := w.versionFor(t, stored.ECDSAP256)
+	v := w.versionFor(t, keystate.RSA2048)
+	ec := w.versionFor(t, keystate.ECDSAP256)
 	signing, err := jose.PublicJWK(v.Public, jose.RS256, "k")
 	if err != nil {
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func TestEncryptToRefuses(t *testing.T) {
 
 // attempted describes one decryption attempt.
 type attempted struct {
-	v     *stored.KeyVersion
+	v     *keystate.KeyVersion
 	alg   jose.KeyAlg
 	token string
 }
@@ -215,7 +215,7 @@ type attempted struct {
 func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	aes, v := generated(t, w.Keyring, "aes", 1, stored.AES256GCM), w.versionFor(t, stored.RSA2048)
+	aes, v := generated(t, w.Keyring, "aes", 1, keystate.AES256GCM), w.versionFor(t, keystate.RSA2048)
 	to := recipient(t, v, jose.RSAOAEP256)
 	gcm, err := EncryptTo(to, jose.RSAOAEP256, jose.A256GCM, "", []byte("plaintext"))
 	if err != nil {
@@ -245,7 +245,7 @@ func TestEveryFailureOfDecryptionIsOneError(t *testing.T) {
 	}
 	tokens["dir to the RSA key"] = attempted{v, jose.RSAOAEP256, own}
 	tokens["RSA to the AES key"] = attempted{aes, jose.Dir, gcm}
-	other := generated(t, w.Keyring, "aes", 2, stored.AES256GCM)
+	other := generated(t, w.Keyring, "aes", 2, keystate.AES256GCM)
 	tokens["dir under another version"] = attempted{other, jose.Dir, own}
 	for name, c := range tokens {
 		got, err := w.decrypt(t, c.v, c.alg, c.token)
@@ -271,22 +271,22 @@ func changed(t testing.TB, token string, segment int) string {
 func TestJWEAlgorithmsPerKeyType(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		for _, alg := range append(wide().Algs, "RSA1_5", "none", "") {
 			for _, enc := range append(wide().Encs, "") {
-				want := typ.RSA() && alg == jose.RSAOAEP256 && enc != "" || typ == stored.AES128GCM && alg == jose.Dir && enc == jose.A128GCM ||
-					typ == stored.AES256GCM && alg == jose.Dir && enc == jose.A256GCM
+				want := typ.RSA() && alg == jose.RSAOAEP256 && enc != "" || typ == keystate.AES128GCM && alg == jose.Dir && enc == jose.A128GCM ||
+					typ == keystate.AES256GCM && alg == jose.Dir && enc == jose.A256GCM
 				if err := CheckJWE(typ, alg, enc); (err == nil) != want || err != nil && !errors.Is(err, ErrAlg) {
 					t.Errorf("%s, %q, %q: %v", typ, alg, enc, err)
 				}
 			}
 		}
 	}
-	e, err := jose.ParseEncrypted(w.encrypted(t, generated(t, w.Keyring, "aes", 1, stored.AES256GCM), "x"))
+	e, err := jose.ParseEncrypted(w.encrypted(t, generated(t, w.Keyring, "aes", 1, keystate.AES256GCM), "x"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.HMAC, stored.ChaCha20, stored.XChaCha20} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519, keystate.HMAC, keystate.ChaCha20, keystate.XChaCha20} {
 		v := w.versionFor(t, typ)
 		if _, err := w.use(t, pass.Decrypt, v).DecryptJWE(v, jose.Dir, e); !errors.Is(err, ErrAlg) {
 			t.Errorf("decrypt with %s: %v", typ, err)

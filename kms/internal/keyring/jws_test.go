@@ -10,24 +10,24 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // joseTypes maps key types to their JWS algorithms.
-func joseTypes() map[stored.KeyType][]jose.Alg {
+func joseTypes() map[keystate.KeyType][]jose.Alg {
 	rs := []jose.Alg{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512}
-	return map[stored.KeyType][]jose.Alg{
-		stored.ECDSAP256: {jose.ES256}, stored.ECDSAP384: {jose.ES384}, stored.ECDSAP521: {jose.ES512},
-		stored.Ed25519: {jose.EdDSA, jose.Ed25519}, stored.RSA2048: rs, stored.RSA3072: rs, stored.RSA4096: rs,
-		stored.HMAC:    {jose.HS256, jose.HS384, jose.HS512},
-		stored.MLDSA44: {jose.MLDSA44}, stored.MLDSA65: {jose.MLDSA65}, stored.MLDSA87: {jose.MLDSA87},
+	return map[keystate.KeyType][]jose.Alg{
+		keystate.ECDSAP256: {jose.ES256}, keystate.ECDSAP384: {jose.ES384}, keystate.ECDSAP521: {jose.ES512},
+		keystate.Ed25519: {jose.EdDSA, jose.Ed25519}, keystate.RSA2048: rs, keystate.RSA3072: rs, keystate.RSA4096: rs,
+		keystate.HMAC:    {jose.HS256, jose.HS384, jose.HS512},
+		keystate.MLDSA44: {jose.MLDSA44}, keystate.MLDSA65: {jose.MLDSA65}, keystate.MLDSA87: {jose.MLDSA87},
 	}
 }
 
 // versionFor generates a key version of type typ. HMAC keys are made long enough for HS512.
-func (w *vectorKeyring) versionFor(t testing.TB, typ stored.KeyType) *stored.KeyVersion {
+func (w *vectorKeyring) versionFor(t testing.TB, typ keystate.KeyType) *keystate.KeyVersion {
 	t.Helper()
-	if typ != stored.HMAC {
+	if typ != keystate.HMAC {
 		return generated(t, w.Keyring, "jose-"+string(typ), 1, typ)
 	}
 	v, err := w.hmacVersion(bytes.Repeat([]byte{7}, 64))
@@ -37,7 +37,7 @@ func (w *vectorKeyring) versionFor(t testing.TB, typ stored.KeyType) *stored.Key
 	return v
 }
 
-func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *stored.KeyVersion) *Use {
+func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *keystate.KeyVersion) *Use {
 	t.Helper()
 	u, err := w.Open(pass.Mint(action, v.ID()), action, v.ID())
 	if err != nil {
@@ -47,7 +47,7 @@ func (w *vectorKeyring) use(t testing.TB, action pass.Action, v *stored.KeyVersi
 	return u
 }
 
-func (w *vectorKeyring) signJOSE(t testing.TB, v *stored.KeyVersion, alg jose.Alg, input string) []byte {
+func (w *vectorKeyring) signJOSE(t testing.TB, v *keystate.KeyVersion, alg jose.Alg, input string) []byte {
 	t.Helper()
 	sig, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, []byte(input))
 	if err != nil {
@@ -56,7 +56,7 @@ func (w *vectorKeyring) signJOSE(t testing.TB, v *stored.KeyVersion, alg jose.Al
 	return sig
 }
 
-func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *stored.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
+func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *keystate.KeyVersion, alg jose.Alg, input string, sig []byte) bool {
 	t.Helper()
 	ok, err := w.use(t, pass.Verify, v).VerifyJOSE(v, alg, []byte(input), sig)
 	if err != nil {
@@ -66,7 +66,7 @@ func (w *vectorKeyring) verifiesJOSE(t testing.TB, v *stored.KeyVersion, alg jos
 }
 
 // token returns a compact JWS of the payload, signed with v.
-func (w *vectorKeyring) token(t testing.TB, v *stored.KeyVersion, alg jose.Alg, payload string) string {
+func (w *vectorKeyring) token(t testing.TB, v *keystate.KeyVersion, alg jose.Alg, payload string) string {
 	t.Helper()
 	input := jose.NewProtected(alg, v.KID, "at+jwt", "").AppendSigningInput(nil, []byte(payload))
 	return string(jose.AppendSignature(input, w.signJOSE(t, v, alg, string(input))))
@@ -79,14 +79,14 @@ func TestJOSESignatures(t *testing.T) {
 	for typ, algs := range joseTypes() {
 		w := &vectorKeyring{Keyring: shared(t).Keyring}
 		v := shared(t).versions[typ]
-		if typ == stored.HMAC { // the shared fixture's HMAC key is too short for HS384 and HS512
+		if typ == keystate.HMAC { // the shared fixture's HMAC key is too short for HS384 and HS512
 			w = newVectorKeyring(t)
 			v = w.versionFor(t, typ)
 		}
 		for _, alg := range algs {
 			t.Run(string(typ)+" "+string(alg), func(t *testing.T) {
 				sig := w.signJOSE(t, v, alg, "input")
-				if want, fixed := map[stored.KeyType]int{stored.ECDSAP256: 64, stored.ECDSAP384: 96, stored.ECDSAP521: 132, stored.Ed25519: 64}[typ]; fixed && len(sig) != want {
+				if want, fixed := map[keystate.KeyType]int{keystate.ECDSAP256: 64, keystate.ECDSAP384: 96, keystate.ECDSAP521: 132, keystate.Ed25519: 64}[typ]; fixed && len(sig) != want {
 					t.Errorf("%d bytes", len(sig))
 				}
 				if !w.verifiesJOSE(t, v, alg, "input", sig) || w.verifiesJOSE(t, v, alg, "other", sig) {
@@ -98,7 +98,7 @@ func TestJOSESignatures(t *testing.T) {
 					}
 				}
 				for _, other := range algs {
-					if other != alg && typ != stored.Ed25519 && w.verifiesJOSE(t, v, other, "input", sig) {
+					if other != alg && typ != keystate.Ed25519 && w.verifiesJOSE(t, v, other, "input", sig) {
 						t.Errorf("verifies under %s", other)
 					}
 				}
@@ -110,7 +110,7 @@ func TestJOSESignatures(t *testing.T) {
 	}
 }
 
-func (w *vectorKeyring) readByGoJose(t *testing.T, v *stored.KeyVersion, alg jose.Alg) {
+func (w *vectorKeyring) readByGoJose(t *testing.T, v *keystate.KeyVersion, alg jose.Alg) {
 	if alg == jose.Ed25519 { // go-jose knows this algorithm only by its older name, EdDSA
 		return
 	}
@@ -119,7 +119,7 @@ func (w *vectorKeyring) readByGoJose(t *testing.T, v *stored.KeyVersion, alg jos
 		t.Fatal(err)
 	}
 	var key any = bytes.Repeat([]byte{7}, 64)
-	if v.Type != stored.HMAC {
+	if v.Type != keystate.HMAC {
 		raw, err := jose.PublicJWK(v.Public, alg, v.KID)
 		if err != nil {
 			t.Fatal(err)
@@ -137,7 +137,7 @@ func (w *vectorKeyring) readByGoJose(t *testing.T, v *stored.KeyVersion, alg jos
 
 func TestJWSAlgorithmsPerKeyType(t *testing.T) {
 	t.Parallel()
-	for _, typ := range append(stored.KeyTypes(), "aes256-siv", "") {
+	for _, typ := range append(keystate.KeyTypes(), "aes256-siv", "") {
 		for _, alg := range append(jose.Algs(), "none", "NONE", "", "es256", "ES256K", "RSA1_5") {
 			suits := false
 			for _, a := range joseTypes()[typ] {
@@ -155,7 +155,7 @@ func TestJWSAlgorithmsPerKeyType(t *testing.T) {
 func TestJOSERefuses(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, stored.ECDSAP256)
+	v := w.versionFor(t, keystate.ECDSAP256)
 	for _, alg := range []jose.Alg{jose.ES384, jose.RS256, jose.HS256, jose.EdDSA, "none", ""} {
 		if _, err := w.use(t, pass.Sign, v).SignJOSE(v, alg, nil); !errors.Is(err, ErrAlg) {
 			t.Errorf("sign with %q: %v", alg, err)
@@ -192,18 +192,24 @@ func TestJOSERefuses(t *testing.T) {
 func TestJOSEOperationsNeedValidUseHandle(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	ec, aes := w.versionFor(t, stored.ECDSAP256), generated(t, w.Keyring, "aes", 1, stored.AES256GCM)
+	ec, aes := w.versionFor(t, keystate.ECDSAP256), generated(t, w.Keyring, "aes", 1, keystate.AES256GCM)
 	e, err := jose.ParseEncrypted(w.encrypted(t, aes, "x"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	do := map[pass.Action]func(u *Use, v *stored.KeyVersion) error{
-		pass.Sign:    func(u *Use, v *stored.KeyVersion) error { _, err := u.SignJOSE(v, jose.ES256, nil); return err },
-		pass.Verify:  func(u *Use, v *stored.KeyVersion) error { _, err := u.VerifyJOSE(v, jose.ES256, nil, nil); return err },
-		pass.Encrypt: func(u *Use, v *stored.KeyVersion) error { _, err := u.EncryptJWE(v, jose.A256GCM, "", nil); return err },
-		pass.Decrypt: func(u *Use, v *stored.KeyVersion) error { _, err := u.DecryptJWE(v, jose.Dir, e); return err },
+	do := map[pass.Action]func(u *Use, v *keystate.KeyVersion) error{
+		pass.Sign: func(u *Use, v *keystate.KeyVersion) error { _, err := u.SignJOSE(v, jose.ES256, nil); return err },
+		pass.Verify: func(u *Use, v *keystate.KeyVersion) error {
+			_, err := u.VerifyJOSE(v, jose.ES256, nil, nil)
+			return err
+		},
+		pass.Encrypt: func(u *Use, v *keystate.KeyVersion) error {
+			_, err := u.EncryptJWE(v, jose.A256GCM, "", nil)
+			return err
+		},
+		pass.Decrypt: func(u *Use, v *keystate.KeyVersion) error { _, err := u.DecryptJWE(v, jose.Dir, e); return err },
 	}
-	suited := func(a pass.Action) *stored.KeyVersion {
+	suited := func(a pass.Action) *keystate.KeyVersion {
 		if a == pass.Sign || a == pass.Verify {
 			return ec
 		}
@@ -255,7 +261,7 @@ func TestJOSEOperationsNeedValidUseHandle(t *testing.T) {
 func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	v := w.versionFor(t, stored.RSA2048)
+	v := w.versionFor(t, keystate.RSA2048)
 	x, err := w.session.Load().secret(v)
 	if err != nil {
 		t.Fatal(err)
@@ -275,7 +281,7 @@ func TestPSSSaltIsAsLongAsTheHash(t *testing.T) {
 func TestECDSARange(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)
-	for typ, alg := range map[stored.KeyType]jose.Alg{stored.ECDSAP256: jose.ES256, stored.ECDSAP384: jose.ES384, stored.ECDSAP521: jose.ES512} {
+	for typ, alg := range map[keystate.KeyType]jose.Alg{keystate.ECDSAP256: jose.ES256, keystate.ECDSAP384: jose.ES384, keystate.ECDSAP521: jose.ES512} {
 		v := w.versionFor(t, typ)
 		sig := w.signJOSE(t, v, alg, "input")
 		half := len(sig) / 2

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -103,8 +103,8 @@ type versionKey struct {
 // entry caches the parsed keys of one version.
 type entry struct {
 	redact.Secret
-	typ    stored.KeyType
-	spki   []byte     // DER public key, shared with the stored.KeyVersion; read-only
+	typ    keystate.KeyType
+	spki   []byte     // DER public key, shared with the keystate.KeyVersion; read-only
 	public *publicKey // parsed public key; nil for symmetric keys
 
 	opening  sync.Mutex // ensures that the private key is decrypted only once; guards released
@@ -127,13 +127,13 @@ func (e *entry) release() {
 // describes reports whether the cache entry, which may be nil, matches the version's key type and
 // public key. Name and version number are not enough: after a snapshot is restored, they can refer
 // to a different key.
-func (e *entry) describes(v *stored.KeyVersion) bool {
+func (e *entry) describes(v *keystate.KeyVersion) bool {
 	return e != nil && e.typ == v.Type && bytes.Equal(e.spki, v.Public)
 }
 
 // lookup returns the cache entry for a key version, creating it if necessary. It fails with
 // ErrDamaged if the public key is invalid. It does not decrypt the private key.
-func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
+func (s *session) lookup(v *keystate.KeyVersion) (*entry, error) {
 	id := versionKey{v.Mount, v.Name, v.Number}
 	s.mu.RLock()
 	e := s.entries[id]
@@ -151,7 +151,7 @@ func (s *session) lookup(v *stored.KeyVersion) (*entry, error) {
 }
 
 // insert caches an entry for v. It returns the entry to use, and the one that it replaced, if any.
-func (s *session) insert(v *stored.KeyVersion, made *entry) (use, replaced *entry) {
+func (s *session) insert(v *keystate.KeyVersion, made *entry) (use, replaced *entry) {
 	id := versionKey{v.Mount, v.Name, v.Number}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,7 +169,7 @@ func (s *session) insert(v *stored.KeyVersion, made *entry) (use, replaced *entr
 
 // secret returns the version's private key, decrypting it on first use. On failure it returns
 // ErrPublicOnly, ErrDamaged or a barrier error.
-func (s *session) secret(v *stored.KeyVersion) (*secret, error) {
+func (s *session) secret(v *keystate.KeyVersion) (*secret, error) {
 	if v.Imported && v.PublicOnly() {
 		return nil, ErrPublicOnly
 	}

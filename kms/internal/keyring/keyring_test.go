@@ -10,7 +10,7 @@ import (
 	"weak"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -19,7 +19,7 @@ func TestSealedRefusesEverything(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	ec, aes := generated(t, k, "web", 1, stored.ECDSAP256), generated(t, k, "box", 1, stored.AES256GCM)
+	ec, aes := generated(t, k, "web", 1, keystate.ECDSAP256), generated(t, k, "box", 1, keystate.AES256GCM)
 	sig := signed(t, k, ec, Options{}, []byte("x"))
 	open, err := k.Open(pass.Mint(pass.Sign, ec.ID()), pass.Sign, ec.ID())
 	if err != nil {
@@ -27,12 +27,12 @@ func TestSealedRefusesEverything(t *testing.T) {
 	}
 	refuses := func(k *Keyring) {
 		t.Helper()
-		for action, v := range map[pass.Action]*stored.KeyVersion{pass.Sign: ec, pass.Verify: ec, pass.Encrypt: aes, pass.Decrypt: aes, pass.Rewrap: aes, pass.HMAC: ec, pass.VerifyHMAC: aes} {
+		for action, v := range map[pass.Action]*keystate.KeyVersion{pass.Sign: ec, pass.Verify: ec, pass.Encrypt: aes, pass.Decrypt: aes, pass.Rewrap: aes, pass.HMAC: ec, pass.VerifyHMAC: aes} {
 			if err := operations(k, v, pass.Mint(action, v.ID()))[action](); !errors.Is(err, ErrSealed) {
 				t.Errorf("%s: %v", action, err)
 			}
 		}
-		if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.Ed25519, 0); !errors.Is(err, ErrSealed) {
+		if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, keystate.Ed25519, 0); !errors.Is(err, ErrSealed) {
 			t.Errorf("generate: %v", err)
 		}
 		if _, err := k.Open(pass.Mint(pass.Sign, ec.ID()), pass.Sign, ec.ID()); !errors.Is(err, ErrSealed) {
@@ -59,12 +59,12 @@ func TestWipedBarrierReportsSealed(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, stored.ECDSAP256)
+	v := generated(t, k, "web", 1, keystate.ECDSAP256)
 	b.Wipe()
 	if _, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x")); !errors.Is(err, ErrSealed) {
 		t.Errorf("sign: %v", err)
 	}
-	if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.Ed25519, 0); !errors.Is(err, ErrSealed) {
+	if _, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, keystate.Ed25519, 0); !errors.Is(err, ErrSealed) {
 		t.Errorf("generate: %v", err)
 	}
 }
@@ -72,7 +72,7 @@ func TestWipedBarrierReportsSealed(t *testing.T) {
 // Seal and Forget clear the cache, which holds the only references to plaintext keys.
 func TestSealAndForgetDropPlaintextKeys(t *testing.T) {
 	k := unsealed(t)
-	held := func(name string, typ stored.KeyType) weak.Pointer[secret] {
+	held := func(name string, typ keystate.KeyType) weak.Pointer[secret] {
 		v := generated(t, k, name, 1, typ)
 		if typ.Signs() {
 			signed(t, k, v, Options{}, []byte("x"))
@@ -81,7 +81,7 @@ func TestSealAndForgetDropPlaintextKeys(t *testing.T) {
 		}
 		return weak.Make(k.session.Load().entries[versionKey{mount, name, 1}].private.Load())
 	}
-	forgotten, ec, ed, aes := held("f", stored.ECDSAP256), held("ec", stored.ECDSAP384), held("ed", stored.Ed25519), held("aes", stored.AES256GCM)
+	forgotten, ec, ed, aes := held("f", keystate.ECDSAP256), held("ec", keystate.ECDSAP384), held("ed", keystate.Ed25519), held("aes", keystate.AES256GCM)
 	k.Forget(mount, "f")
 	k.Forget("another-mount", "ec")
 	if n := len(k.session.Load().entries); n != 3 {
@@ -100,8 +100,8 @@ func TestSealUnderLoad(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	ec, ed := generated(t, k, "web", 1, stored.ECDSAP256), generated(t, k, "web", 2, stored.Ed25519)
-	box := generated(t, k, "box", 1, stored.AES256GCM)
+	ec, ed := generated(t, k, "web", 1, keystate.ECDSAP256), generated(t, k, "web", 2, keystate.Ed25519)
+	box := generated(t, k, "box", 1, keystate.AES256GCM)
 	k.Seal()
 	k.Unseal(b)
 
@@ -127,7 +127,7 @@ func TestSealUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	for _, v := range []*stored.KeyVersion{ec, ed, ec} {
+	for _, v := range []*keystate.KeyVersion{ec, ed, ec} {
 		work(func() error {
 			sig, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x"))
 			if err != nil {
@@ -149,7 +149,7 @@ func TestSealUnderLoad(t *testing.T) {
 		return err
 	})
 	work(func() error {
-		_, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, stored.ECDSAP256, 0)
+		_, err := k.Generate(pass.Mint(pass.Generate, mount+"/n"), mount, "n", 1, keystate.ECDSAP256, 0)
 		return err
 	})
 	for range 10 {
@@ -175,13 +175,13 @@ func TestGenerateDoesNotBlockSignOrSeal(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, stored.ECDSAP256)
+	v := generated(t, k, "web", 1, keystate.ECDSAP256)
 	// Generate would fail if the Seal below ran before the goroutine started. Avoid that race by
 	// loading the keyring's unsealed session now, and generating with it directly.
 	began := k.session.Load()
 	done := make(chan error, 1)
 	go func() {
-		_, err := generate(began.b, &stored.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: stored.RSA4096}, 0)
+		_, err := generate(began.b, &keystate.KeyVersion{Mount: mount, Name: "slow", Number: 1, Type: keystate.RSA4096}, 0)
 		done <- err
 	}()
 	var n int
@@ -205,7 +205,7 @@ func TestVerifyDoesNotDecryptPrivateKey(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.RSA2048} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519, keystate.RSA2048} {
 		v := generated(t, k, string(typ), 1, typ)
 		sig := signed(t, k, v, Options{}, []byte("x"))
 		k.Seal()
@@ -230,7 +230,7 @@ func TestKeyCacheIsInvalidatedOnVersionChange(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, stored.ECDSAP256)
+	v := generated(t, k, "web", 1, keystate.ECDSAP256)
 	signed(t, k, v, Options{}, []byte("x")) // signing puts the key in the cache
 
 	erased := *v
@@ -240,14 +240,14 @@ func TestKeyCacheIsInvalidatedOnVersionChange(t *testing.T) {
 	}
 
 	// A restored snapshot can hold a different key under the same name and version number.
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519} {
 		replaced := generated(t, k, "web", 1, typ)
 		sig := signed(t, k, replaced, Options{}, []byte("x"))
 		if !verified(t, k, replaced, Options{}, []byte("x"), sig) {
 			t.Errorf("%s: the replaced record verifies with the old key", typ)
 		}
 	}
-	one, two := generated(t, k, "box", 1, stored.AES256GCM), generated(t, k, "box", 1, stored.AES256GCM)
+	one, two := generated(t, k, "box", 1, keystate.AES256GCM), generated(t, k, "box", 1, keystate.AES256GCM)
 	ct, err := k.Encrypt(pass.Mint(pass.Encrypt, one.ID()), one, []byte("x"), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -280,7 +280,7 @@ func TestKeyVersionIsDecryptedOnce(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, stored.ECDSAP256)
+	v := generated(t, k, "web", 1, keystate.ECDSAP256)
 	s := k.session.Load()
 	var mu sync.Mutex
 	var all []*secret

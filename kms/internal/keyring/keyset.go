@@ -12,14 +12,14 @@ import (
 	tinkpb "github.com/tink-crypto/tink-go/v2/proto/tink_go_proto"
 
 	"github.com/signet-kms/signet/client/redact"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // sealKeyset encrypts the keyset h for storage in key version v, and checks that the result
 // decrypts correctly. It returns only the barrier's ciphertext, without Tink's unauthenticated
 // metadata. On failure it returns ErrDamaged or a barrier error.
-func sealKeyset(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) ([]byte, error) {
+func sealKeyset(b *barrier.Barrier, v *keystate.KeyVersion, h *keyset.Handle) ([]byte, error) {
 	a, w := newVersionAEAD(b, v), &keysetIO{}
 	if err := h.WriteWithAssociatedData(w, a, a.label); err != nil {
 		return nil, a.explain()
@@ -30,7 +30,7 @@ func sealKeyset(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) ([]b
 // openKeyset decrypts a key version's keyset. It returns the main key and an extra key used for
 // HMACs. Keys of type hmac and keys from older releases have no extra key, so that result is nil.
 // The caller must validate both keys. Errors: ErrDamaged or a barrier error.
-func openKeyset(b *barrier.Barrier, v *stored.KeyVersion) (main, side key.Key, err error) {
+func openKeyset(b *barrier.Barrier, v *keystate.KeyVersion) (main, side key.Key, err error) {
 	a := newVersionAEAD(b, v)
 	defer a.wipe()
 	h, err := keyset.ReadWithAssociatedData(&keysetIO{sealed: v.Sealed}, a, a.label)
@@ -68,7 +68,7 @@ type versionAEAD struct {
 	opened *[]byte // plaintext keyset returned to Tink
 }
 
-func newVersionAEAD(b *barrier.Barrier, v *stored.KeyVersion) *versionAEAD {
+func newVersionAEAD(b *barrier.Barrier, v *keystate.KeyVersion) *versionAEAD {
 	const kind = "key-version"
 	id := v.ID()
 	label := make([]byte, 0, len(kind)+1+len(id)+1+10) // the version number has at most 10 digits

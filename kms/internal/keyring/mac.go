@@ -10,8 +10,8 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // HMAC key sizes in bytes. The minimum is the output size of SHA-256 (RFC 2104, section 3).
@@ -27,11 +27,11 @@ const sideKeySize = 32
 
 // CheckKeySize validates a requested key size in bytes and returns the size to use, or ErrKeySize.
 // A size of 0 selects the default. The result is 0 for types with a fixed size.
-func CheckKeySize(t stored.KeyType, size int) (int, error) {
+func CheckKeySize(t keystate.KeyType, size int) (int, error) {
 	switch {
-	case size == 0 && t == stored.HMAC:
+	case size == 0 && t == keystate.HMAC:
 		return DefaultKeySize, nil
-	case size != 0 && (t != stored.HMAC || size < MinKeySize || size > MaxKeySize):
+	case size != 0 && (t != keystate.HMAC || size < MinKeySize || size > MaxKeySize):
 		return 0, ErrKeySize
 	}
 	return size, nil
@@ -98,7 +98,7 @@ func (h Hash) CheckVerifyMAC() error {
 // HMAC returns the untruncated HMAC (RFC 2104) of the input under a key version's HMAC key. All key
 // types support HMAC. Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrKeyType, ErrNoHMACKey,
 // ErrHash, ErrSHA1, ErrDamaged.
-func (u *Use) HMAC(v *stored.KeyVersion, h Hash, input []byte) ([]byte, error) {
+func (u *Use) HMAC(v *keystate.KeyVersion, h Hash, input []byte) ([]byte, error) {
 	k, err := u.macKey(pass.HMAC, v, h.CheckMAC())
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (u *Use) HMAC(v *stored.KeyVersion, h Hash, input []byte) ([]byte, error) {
 
 // VerifyHMAC reports, in constant time, whether mac is the untruncated HMAC of input under v.
 // Errors are the same as for HMAC, except that SHA-1 is allowed.
-func (u *Use) VerifyHMAC(v *stored.KeyVersion, h Hash, input, mac []byte) (bool, error) {
+func (u *Use) VerifyHMAC(v *keystate.KeyVersion, h Hash, input, mac []byte) (bool, error) {
 	k, err := u.macKey(pass.VerifyHMAC, v, h.CheckVerifyMAC())
 	if err != nil {
 		return false, err
@@ -118,7 +118,7 @@ func (u *Use) VerifyHMAC(v *stored.KeyVersion, h Hash, input, mac []byte) (bool,
 
 // macKey returns a key version's HMAC key. Callers pass in any error from validating the hash
 // algorithm, and macKey returns that error only after the permission and key type checks pass.
-func (u *Use) macKey(action pass.Action, v *stored.KeyVersion, hashErr error) (*macKey, error) {
+func (u *Use) macKey(action pass.Action, v *keystate.KeyVersion, hashErr error) (*macKey, error) {
 	s, err := u.admit(action, v)
 	if err != nil {
 		return nil, err

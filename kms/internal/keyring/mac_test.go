@@ -15,11 +15,11 @@ import (
 	"github.com/tink-crypto/tink-go/v2/secretdata"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
-func macOf(t testing.TB, k *Keyring, v *stored.KeyVersion, h Hash, input []byte) []byte {
+func macOf(t testing.TB, k *Keyring, v *keystate.KeyVersion, h Hash, input []byte) []byte {
 	t.Helper()
 	var mac []byte
 	if err := using(k, v, pass.Mint(pass.HMAC, v.ID()), pass.HMAC, func(u *Use) (err error) {
@@ -31,7 +31,7 @@ func macOf(t testing.TB, k *Keyring, v *stored.KeyVersion, h Hash, input []byte)
 	return mac
 }
 
-func macVerified(t testing.TB, k *Keyring, v *stored.KeyVersion, h Hash, input, mac []byte) bool {
+func macVerified(t testing.TB, k *Keyring, v *keystate.KeyVersion, h Hash, input, mac []byte) bool {
 	t.Helper()
 	var ok bool
 	if err := using(k, v, pass.Mint(pass.VerifyHMAC, v.ID()), pass.VerifyHMAC, func(u *Use) (err error) {
@@ -95,7 +95,7 @@ func TestHMACMakesThePublishedVectors(t *testing.T) {
 			SHA512: "e37b6a775dc87dbaa4dfa9f96e5e3ffddebd71f8867289865df5a32d20cdc944b6022cac3c4982b10d5eeb55c3e4de15134676fb6de0446065c97440fa8c6a58",
 		}},
 	} {
-		v := sealedWith(t, b, stored.HMAC, tinkMAC(t, c.key), false)
+		v := sealedWith(t, b, keystate.HMAC, tinkMAC(t, c.key), false)
 		for h, want := range c.macs {
 			if got := macOf(t, k, v, h, c.input); !bytes.Equal(got, fromHex(t, want)) {
 				t.Errorf("case %s, %s: %x", c.name, h, got)
@@ -115,7 +115,7 @@ func TestEveryTypeMakesAndVerifiesHMACs(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
 	input := []byte("authenticated message")
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		v := w.version(typ)
 		x, err := w.session.Load().secret(v)
 		if err != nil {
@@ -171,7 +171,7 @@ func TestHMACKeysAreIndependent(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
 	seen := map[string]bool{}
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		x, err := w.session.Load().secret(w.version(typ))
 		if err != nil {
 			t.Fatal(err)
@@ -195,9 +195,9 @@ func TestHMACKeysAreIndependent(t *testing.T) {
 }
 
 // encryptedUnder returns a ciphertext made by using raw as a key of type typ.
-func encryptedUnder(t testing.TB, typ stored.KeyType, raw []byte) []byte {
+func encryptedUnder(t testing.TB, typ keystate.KeyType, raw []byte) []byte {
 	t.Helper()
-	if typ == stored.AES128GCM {
+	if typ == keystate.AES128GCM {
 		raw = raw[:16]
 	}
 	aead := independent(t, typ, raw)
@@ -209,11 +209,11 @@ func TestHMACKeysHaveTheSizeAskedFor(t *testing.T) {
 	t.Parallel()
 	k := unsealed(t)
 	for asked, want := range map[int]int{0: 32, 32: 32, 33: 33, 64: 64, 512: 512} {
-		g, err := k.Generate(pass.Mint(pass.Generate, mount+"/m"), mount, "m", 1, stored.HMAC, asked)
+		g, err := k.Generate(pass.Mint(pass.Generate, mount+"/m"), mount, "m", 1, keystate.HMAC, asked)
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := &stored.KeyVersion{Mount: mount, Name: "m", Number: 1, Type: stored.HMAC, Sealed: g.Sealed}
+		v := &keystate.KeyVersion{Mount: mount, Name: "m", Number: 1, Type: keystate.HMAC, Sealed: g.Sealed}
 		x, err := k.session.Load().secret(v)
 		if err != nil || len(x.mac.bytes) != want || g.Public != nil || len(g.KID) != 22 {
 			t.Errorf("%d asked for: %v, %+v", asked, err, g)
@@ -228,7 +228,7 @@ func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.AES256GCM} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519, keystate.AES256GCM} {
 		v := withoutSide(t, b, generated(t, k, "web", 1, typ))
 		if err := attempt(k, v); err != nil {
 			t.Errorf("%s: %v", typ, err)
@@ -243,7 +243,7 @@ func TestVersionsWithoutAnHMACKeyStillWork(t *testing.T) {
 }
 
 // withoutSide reseals v without its HMAC key, as earlier builds did.
-func withoutSide(t testing.TB, b *barrier.Barrier, v *stored.KeyVersion) *stored.KeyVersion {
+func withoutSide(t testing.TB, b *barrier.Barrier, v *keystate.KeyVersion) *keystate.KeyVersion {
 	t.Helper()
 	main, side, err := openKeyset(b, v)
 	if err != nil || side == nil {
@@ -261,7 +261,7 @@ func TestUnexpectedExtraKeysInKeysetAreRefused(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	aes := tinkCipher(t, stored.AES256GCM, make([]byte, 32))
+	aes := tinkCipher(t, keystate.AES256GCM, make([]byte, 32))
 	tagged, err := tinkhmac.NewParameters(tinkhmac.ParametersOpts{KeySizeInBytes: 32, TagSizeInBytes: 16, HashType: tinkhmac.SHA256, Variant: tinkhmac.VariantNoPrefix})
 	if err != nil {
 		t.Fatal(err)
@@ -272,25 +272,25 @@ func TestUnexpectedExtraKeysInKeysetAreRefused(t *testing.T) {
 	}
 	mac := func(n int) key.Key { return tinkMAC(t, make([]byte, n)) }
 	for desc, c := range map[string]struct {
-		typ     stored.KeyType
+		typ     keystate.KeyType
 		keys    []key.Key // keys of the keyset, primary key first
 		refused bool
 	}{
-		"aes and hmac":               {stored.AES256GCM, []key.Key{aes, mac(32)}, false},
-		"aes alone, as before":       {stored.AES256GCM, []key.Key{aes}, false},
-		"hmac alone":                 {stored.HMAC, []key.Key{mac(32)}, false},
-		"hmac of 512 bytes":          {stored.HMAC, []key.Key{mac(512)}, false},
-		"three keys":                 {stored.AES256GCM, []key.Key{aes, mac(32), mac(32)}, true},
-		"two aes keys":               {stored.AES256GCM, []key.Key{aes, tinkCipher(t, stored.AES256GCM, []byte("0123456789abcdef0123456789abcdef"))}, true},
-		"hmac as the primary":        {stored.AES256GCM, []key.Key{mac(32), aes}, true},
-		"hmac alone for aes":         {stored.AES256GCM, []key.Key{mac(32)}, true},
-		"companion of 16 bytes":      {stored.AES256GCM, []key.Key{aes, mac(16)}, true},
-		"companion of 64 bytes":      {stored.AES256GCM, []key.Key{aes, mac(64)}, true},
-		"companion with a short tag": {stored.AES256GCM, []key.Key{aes, short}, true},
-		"two hmac keys":              {stored.HMAC, []key.Key{mac(32), mac(33)}, true},
-		"hmac of 31 bytes":           {stored.HMAC, []key.Key{mac(31)}, true},
-		"hmac of 513 bytes":          {stored.HMAC, []key.Key{mac(513)}, true},
-		"aes for hmac":               {stored.HMAC, []key.Key{aes}, true},
+		"aes and hmac":               {keystate.AES256GCM, []key.Key{aes, mac(32)}, false},
+		"aes alone, as before":       {keystate.AES256GCM, []key.Key{aes}, false},
+		"hmac alone":                 {keystate.HMAC, []key.Key{mac(32)}, false},
+		"hmac of 512 bytes":          {keystate.HMAC, []key.Key{mac(512)}, false},
+		"three keys":                 {keystate.AES256GCM, []key.Key{aes, mac(32), mac(32)}, true},
+		"two aes keys":               {keystate.AES256GCM, []key.Key{aes, tinkCipher(t, keystate.AES256GCM, []byte("0123456789abcdef0123456789abcdef"))}, true},
+		"hmac as the primary":        {keystate.AES256GCM, []key.Key{mac(32), aes}, true},
+		"hmac alone for aes":         {keystate.AES256GCM, []key.Key{mac(32)}, true},
+		"companion of 16 bytes":      {keystate.AES256GCM, []key.Key{aes, mac(16)}, true},
+		"companion of 64 bytes":      {keystate.AES256GCM, []key.Key{aes, mac(64)}, true},
+		"companion with a short tag": {keystate.AES256GCM, []key.Key{aes, short}, true},
+		"two hmac keys":              {keystate.HMAC, []key.Key{mac(32), mac(33)}, true},
+		"hmac of 31 bytes":           {keystate.HMAC, []key.Key{mac(31)}, true},
+		"hmac of 513 bytes":          {keystate.HMAC, []key.Key{mac(513)}, true},
+		"aes for hmac":               {keystate.HMAC, []key.Key{aes}, true},
 	} {
 		m := keyset.NewManager()
 		for i, one := range c.keys {
@@ -309,13 +309,13 @@ func TestUnexpectedExtraKeysInKeysetAreRefused(t *testing.T) {
 	}
 }
 
-func sealedKeyset(t testing.TB, b *barrier.Barrier, typ stored.KeyType, m *keyset.Manager) *stored.KeyVersion {
+func sealedKeyset(t testing.TB, b *barrier.Barrier, typ keystate.KeyType, m *keyset.Manager) *keystate.KeyVersion {
 	t.Helper()
 	h, err := m.Handle()
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := &stored.KeyVersion{Mount: mount, Name: "known", Number: 1, Type: typ, State: stored.Active}
+	v := &keystate.KeyVersion{Mount: mount, Name: "known", Number: 1, Type: typ, State: keystate.Active}
 	if v.Sealed, err = sealKeyset(b, v, h); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	tinkmldsa "github.com/tink-crypto/tink-go/v2/signature/mldsa"
 
 	"github.com/signet-kms/signet/client/mldsakey"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // mldsaSigner is an expanded ML-DSA private key. Together with mldsaVerifier it is all that the
@@ -28,29 +28,29 @@ type mldsaSigner interface {
 type mldsaVerifier func(message, sig []byte) bool
 
 // mldsaSet returns the parameter set of key type t, or "" if t is not ML-DSA.
-func mldsaSet(t stored.KeyType) mldsakey.Parameters {
+func mldsaSet(t keystate.KeyType) mldsakey.Parameters {
 	switch t {
-	case stored.MLDSA44:
+	case keystate.MLDSA44:
 		return mldsakey.MLDSA44
-	case stored.MLDSA65:
+	case keystate.MLDSA65:
 		return mldsakey.MLDSA65
-	case stored.MLDSA87:
+	case keystate.MLDSA87:
 		return mldsakey.MLDSA87
 	}
 	return ""
 }
 
 // tinkMLDSAParameters returns Tink's parameters for an ML-DSA key type. Tink rejects other types.
-func tinkMLDSAParameters(t stored.KeyType) (*tinkmldsa.Parameters, error) {
-	instances := map[stored.KeyType]tinkmldsa.Instance{
-		stored.MLDSA44: tinkmldsa.MLDSA44, stored.MLDSA65: tinkmldsa.MLDSA65, stored.MLDSA87: tinkmldsa.MLDSA87,
+func tinkMLDSAParameters(t keystate.KeyType) (*tinkmldsa.Parameters, error) {
+	instances := map[keystate.KeyType]tinkmldsa.Instance{
+		keystate.MLDSA44: tinkmldsa.MLDSA44, keystate.MLDSA65: tinkmldsa.MLDSA65, keystate.MLDSA87: tinkmldsa.MLDSA87,
 	}
 	return tinkmldsa.NewParameters(instances[t], tinkmldsa.VariantNoPrefix)
 }
 
 // fromTinkMLDSA expands the seed of a key whose parameters match t. Tink has expanded it too, with
 // its own code, and both must arrive at the same public key. Error: ErrDamaged.
-func fromTinkMLDSA(t stored.KeyType, k *tinkmldsa.PrivateKey) (*secret, error) {
+func fromTinkMLDSA(t keystate.KeyType, k *tinkmldsa.PrivateKey) (*secret, error) {
 	seed := clearBytes(k.PrivateKeyBytes())
 	defer clear(seed)
 	public, err := k.PublicKey()
@@ -67,7 +67,7 @@ func fromTinkMLDSA(t stored.KeyType, k *tinkmldsa.PrivateKey) (*secret, error) {
 }
 
 // parseMLDSAPublic is parsePublic for the ML-DSA types.
-func parseMLDSAPublic(t stored.KeyType, spki []byte) (*publicKey, error) {
+func parseMLDSAPublic(t keystate.KeyType, spki []byte) (*publicKey, error) {
 	k, err := mldsakey.ParseSPKI(spki)
 	if err != nil || k.Parameters() != mldsaSet(t) {
 		return nil, ErrDamaged
@@ -77,7 +77,7 @@ func parseMLDSAPublic(t stored.KeyType, spki []byte) (*publicKey, error) {
 
 // checkMLDSA rejects a prehashed input. Signing a digest as if it were the message would give a
 // signature that verifies neither as ML-DSA nor as HashML-DSA of the original message.
-func (o Options) checkMLDSA(t stored.KeyType) error {
+func (o Options) checkMLDSA(t keystate.KeyType) error {
 	if o.Prehashed {
 		return fmt.Errorf("%w: ML-DSA signs the message itself; omit prehashed, and the input is taken as the message", unsupported(t, "prehashed=true"))
 	}
@@ -86,7 +86,7 @@ func (o Options) checkMLDSA(t stored.KeyType) error {
 
 // importMLDSA parses a PKCS #8 private key for an import as type t. It reports false if der is a
 // key of another algorithm. Errors wrap ErrImport.
-func importMLDSA(t stored.KeyType, der []byte) (_ key.Key, isMLDSA bool, _ error) {
+func importMLDSA(t keystate.KeyType, der []byte) (_ key.Key, isMLDSA bool, _ error) {
 	x, err := mldsakey.ParsePrivateKey(der)
 	switch {
 	case errors.Is(err, mldsakey.ErrOtherAlgorithm):

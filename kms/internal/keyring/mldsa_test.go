@@ -22,15 +22,15 @@ import (
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-func mldsaTypes() []stored.KeyType {
-	return []stored.KeyType{stored.MLDSA44, stored.MLDSA65, stored.MLDSA87}
+func mldsaTypes() []keystate.KeyType {
+	return []keystate.KeyType{keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87}
 }
 
 // externalMLDSA returns a new key in the both form of RFC 9881, and its public key as SPKI.
-func externalMLDSA(t testing.TB, typ stored.KeyType) (plain, spki []byte) {
+func externalMLDSA(t testing.TB, typ keystate.KeyType) (plain, spki []byte) {
 	t.Helper()
 	seed := randomBytes(32)
 	s := newMLDSASigner(mldsaSet(typ), (*[32]byte)(seed)).(*circlSigner)
@@ -42,7 +42,7 @@ func externalMLDSA(t testing.TB, typ stored.KeyType) (plain, spki []byte) {
 }
 
 // mldsaPKCS8 encodes choice as the private key of a PrivateKeyInfo, without package mldsakey.
-func mldsaPKCS8(t testing.TB, typ stored.KeyType, choice any) []byte {
+func mldsaPKCS8(t testing.TB, typ keystate.KeyType, choice any) []byte {
 	t.Helper()
 	private, err := asn1.Marshal(choice)
 	if err != nil {
@@ -57,18 +57,18 @@ func mldsaPKCS8(t testing.TB, typ stored.KeyType, choice any) []byte {
 }
 
 // adoptMLDSA stores a PKCS #8 key as an import does after unwrapping it.
-func adoptMLDSA(k *Keyring, typ stored.KeyType, der []byte) (*stored.KeyVersion, error) {
+func adoptMLDSA(k *Keyring, typ keystate.KeyType, der []byte) (*keystate.KeyVersion, error) {
 	h, err := importedKeyset(typ, der, 0)
 	if err != nil {
 		return nil, err
 	}
-	v := &stored.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: stored.Active}
+	v := &keystate.KeyVersion{Mount: mount, Name: "imported", Number: 1, Type: typ, State: keystate.Active}
 	_, err = sealVersion(k.session.Load().b, v, h)
 	return v, err
 }
 
 // tinkAcceptsMLDSA verifies with Tink, whose ML-DSA shares no code with the library that signs.
-func tinkAcceptsMLDSA(t *testing.T, v *stored.KeyVersion, message, sig []byte) bool {
+func tinkAcceptsMLDSA(t *testing.T, v *keystate.KeyVersion, message, sig []byte) bool {
 	t.Helper()
 	p, _ := tinkMLDSAParameters(v.Type)
 	public, err := tinkmldsa.NewPublicKey(v.Public[22:], 0, p)
@@ -120,28 +120,28 @@ func TestMLDSASignsTheMessageHedged(t *testing.T) {
 func TestMLDSAImportRefusals(t *testing.T) {
 	t.Parallel()
 	k := unsealed(t)
-	both, spki := externalMLDSA(t, stored.MLDSA44)
+	both, spki := externalMLDSA(t, keystate.MLDSA44)
 	x, err := mldsakey.ParsePrivateKey(both)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ed, _ := externalKey(t, stored.Ed25519)
+	ed, _ := externalKey(t, keystate.Ed25519)
 	otherPublic, _ := mldsakey.MarshalPrivateKey(x.Parameters, x.Seed, flipped(spki[22:], 100))
 	for _, c := range []struct {
-		typ  stored.KeyType
+		typ  keystate.KeyType
 		der  []byte
 		want string
 	}{
-		{stored.MLDSA44, mldsaPKCS8(t, stored.MLDSA44, x.Expanded), "without its seed"},
-		{stored.MLDSA44, mldsaPKCS8(t, stored.MLDSA44, [][]byte{flipped(x.Seed, 0), x.Expanded}), "the seed and the expanded"},
-		{stored.MLDSA44, mldsaPKCS8(t, stored.MLDSA44, [][]byte{x.Seed, flipped(x.Expanded, len(x.Expanded)-1)}), "the seed and the expanded"},
-		{stored.MLDSA44, mldsaPKCS8(t, stored.MLDSA44, [][]byte{x.Seed, {}}), "the seed and the expanded"},
-		{stored.MLDSA44, otherPublic, "the seed and the public"},
-		{stored.MLDSA44, append(slices.Clone(both), 0), "damaged"},
-		{stored.MLDSA44, x.Seed, "not a PKCS #8"},
-		{stored.MLDSA44, ed, "it is an ed25519 key, and type is ml-dsa-44"},
-		{stored.MLDSA65, both, "it is an ML-DSA-44 key, and type is ml-dsa-65"},
-		{stored.Ed25519, both, "it is an ML-DSA-44 key, and type is ed25519"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, x.Expanded), "without its seed"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{flipped(x.Seed, 0), x.Expanded}), "the seed and the expanded"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, flipped(x.Expanded, len(x.Expanded)-1)}), "the seed and the expanded"},
+		{keystate.MLDSA44, mldsaPKCS8(t, keystate.MLDSA44, [][]byte{x.Seed, {}}), "the seed and the expanded"},
+		{keystate.MLDSA44, otherPublic, "the seed and the public"},
+		{keystate.MLDSA44, append(slices.Clone(both), 0), "damaged"},
+		{keystate.MLDSA44, x.Seed, "not a PKCS #8"},
+		{keystate.MLDSA44, ed, "it is an ed25519 key, and type is ml-dsa-44"},
+		{keystate.MLDSA65, both, "it is an ML-DSA-44 key, and type is ml-dsa-65"},
+		{keystate.Ed25519, both, "it is an ML-DSA-44 key, and type is ed25519"},
 	} {
 		if _, err := adoptMLDSA(k, c.typ, c.der); !errors.Is(err, ErrImport) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %q", err, c.want)
@@ -153,10 +153,10 @@ func TestMLDSAImportRefusals(t *testing.T) {
 func TestLargestMLDSAKeyIsImported(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	both, spki := externalMLDSA(t, stored.MLDSA87)
+	both, spki := externalMLDSA(t, keystate.MLDSA87)
 	public, _ := asn1.MarshalWithParams(asn1.BitString{Bytes: spki[22:], BitLength: 8 * 2592}, "tag:1")
 	der, _ := asn1.Marshal(asn1.RawValue{Tag: asn1.TagSequence, IsCompound: true, Bytes: slices.Concat([]byte{2, 1, 1}, both[7:], public)})
-	v, _, err := w.imports(stored.MLDSA87, &Imported{Ciphertext: wrapped(t, w.versions[stored.RSA4096], crypto.SHA256, randomBytes(32), der)})
+	v, _, err := w.imports(keystate.MLDSA87, &Imported{Ciphertext: wrapped(t, w.versions[keystate.RSA4096], crypto.SHA256, randomBytes(32), der)})
 	if err != nil || !bytes.Equal(v.Public, spki) {
 		t.Errorf("%d bytes: another key, or %v", len(der), err)
 	}
@@ -170,7 +170,7 @@ type mldsaVectorGroup struct {
 	}
 }
 
-func mldsaVectors(t *testing.T, typ stored.KeyType, kind string) []mldsaVectorGroup {
+func mldsaVectors(t *testing.T, typ keystate.KeyType, kind string) []mldsaVectorGroup {
 	t.Helper()
 	raw, err := fs.ReadFile(wycheproof.TestVectors, fmt.Sprintf("mldsa_%s_%s_test.json", typ.ParameterSet(), kind))
 	var file struct{ TestGroups []mldsaVectorGroup }
@@ -187,7 +187,7 @@ func TestWycheproofMLDSAVerify(t *testing.T) {
 	for _, typ := range mldsaTypes() {
 		verdicts := map[bool]int{}
 		for _, g := range mldsaVectors(t, typ, "verify") {
-			v := &stored.KeyVersion{Mount: mount, Name: "vector", Number: 1, Type: typ, Public: unhex(t, g.PublicKeyDer)}
+			v := &keystate.KeyVersion{Mount: mount, Name: "vector", Number: 1, Type: typ, Public: unhex(t, g.PublicKeyDer)}
 			for _, c := range g.Tests {
 				got, err := k.Verify(pass.Mint(pass.Verify, v.ID()), v, Options{}, unhex(t, c.Msg), unhex(t, c.Sig))
 				if got != (c.Result == "valid" && c.Ctx == "") || (err != nil) != (len(g.PublicKey) != 2*mldsaSet(typ).PublicKeySize()) {

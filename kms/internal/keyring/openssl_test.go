@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // OpenSSL verifies our signatures for every key type and option. The exception is Ed25519ph, which
@@ -39,7 +39,7 @@ func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 			}
 			public := file("public.pem", pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: v.Public}))
 			for _, o := range combinations(typ) {
-				if typ == stored.Ed25519 && o.Prehashed {
+				if typ == keystate.Ed25519 && o.Prehashed {
 					continue
 				}
 				t.Run(fmt.Sprintf("%+v", o), func(t *testing.T) {
@@ -63,13 +63,13 @@ func TestEveryCombinationVerifiesInOpenSSL(t *testing.T) {
 
 // opensslVerify returns the openssl arguments to verify a signature. It uses "openssl pkeyutl" for
 // prehashed input and for Ed25519, and "openssl dgst" otherwise.
-func opensslVerify(typ stored.KeyType, o Options, k any, public, sig, input string) []string {
+func opensslVerify(typ keystate.KeyType, o Options, k any, public, sig, input string) []string {
 	digest := strings.Replace(string(o.Hash), "sha2-", "sha", 1)
 	opt, args := "-sigopt", []string{"dgst", "-" + digest, "-verify", public, "-signature", sig}
-	if o.Prehashed || typ == stored.Ed25519 {
+	if o.Prehashed || typ == keystate.Ed25519 {
 		opt, args = "-pkeyopt", []string{"pkeyutl", "-verify", "-pubin", "-inkey", public, "-sigfile", sig, "-in"}
 		args = append(args, input)
-		if typ == stored.Ed25519 {
+		if typ == keystate.Ed25519 {
 			return append(args, "-rawin")
 		}
 		if o.Hash != HashNone {

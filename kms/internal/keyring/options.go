@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Salt is an RSASSA-PSS salt length in bytes (RFC 8017, section 9.1) or one of the constants below.
@@ -55,13 +55,13 @@ type Options struct {
 
 // Check validates the options for verification with key type t.
 // Errors: ErrKeyType, ErrUnsupported, ErrHash, ErrHashNone, ErrPrehashedEd25519, ErrSalt.
-func (o Options) Check(t stored.KeyType) error {
+func (o Options) Check(t keystate.KeyType) error {
 	switch {
 	case !t.Known():
 		return unknownType(t)
 	case !t.Signs():
 		return unsupported(t, "signing")
-	case t == stored.Ed25519:
+	case t == keystate.Ed25519:
 		if o.Prehashed && o.Hash.orDefault() != SHA512 {
 			return ErrPrehashedEd25519
 		}
@@ -79,11 +79,11 @@ func (o Options) Check(t stored.KeyType) error {
 }
 
 // CheckSign is like Check but also rejects SHA-1, with ErrSHA1, and SaltEmpty, with ErrSalt.
-func (o Options) CheckSign(t stored.KeyType) error {
+func (o Options) CheckSign(t keystate.KeyType) error {
 	if err := o.Check(t); err != nil {
 		return err
 	}
-	if o.Hash == SHA1 && t != stored.Ed25519 && !t.MLDSA() {
+	if o.Hash == SHA1 && t != keystate.Ed25519 && !t.MLDSA() {
 		return ErrSHA1
 	}
 	if o.Salt == SaltEmpty && t.RSA() && !o.PKCS1v15 {
@@ -94,7 +94,7 @@ func (o Options) CheckSign(t stored.KeyType) error {
 
 // checkSalt checks that the salt and hash fit in the encoded message (RFC 8017, section 9.1.1, step
 // 3). All supported moduli are a whole number of bytes, so the message is as long as the modulus.
-func (o Options) checkSalt(t stored.KeyType) error {
+func (o Options) checkSalt(t keystate.KeyType) error {
 	longest := rsaBits(t)/8 - o.Hash.std().Size() - 2
 	if o.Salt < SaltEmpty || int(o.Salt) > longest {
 		return fmt.Errorf("%w %d: %s with %s takes auto, hash or 1 to %d", ErrSalt, int(o.Salt), t, o.Hash.orDefault(), longest)
@@ -104,9 +104,9 @@ func (o Options) checkSalt(t stored.KeyType) error {
 
 // digest returns the bytes to pass to the signature primitive, or ErrDigestLength. The options must
 // have passed Check.
-func (o Options) digest(t stored.KeyType, input []byte) ([]byte, error) {
+func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 	switch {
-	case t == stored.Ed25519 && !o.Prehashed, t.MLDSA():
+	case t == keystate.Ed25519 && !o.Prehashed, t.MLDSA():
 		return input, nil
 	case !o.Prehashed:
 		return o.Hash.Sum(input), nil
@@ -132,20 +132,20 @@ func (o Options) digest(t stored.KeyType, input []byte) ([]byte, error) {
 	return nil, fmt.Errorf("%w: %d bytes, a digest for %s has 28, 32, 48 or 64", ErrDigestLength, len(input), t)
 }
 
-func unknownType(t stored.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
+func unknownType(t keystate.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }
 
-func unsupported(t stored.KeyType, operation string) error {
+func unsupported(t keystate.KeyType, operation string) error {
 	return fmt.Errorf("key type %s %w %s", t, ErrUnsupported, operation)
 }
 
 // rsaBits returns the modulus size of an RSA key type in bits, or 0 if t is not RSA.
-func rsaBits(t stored.KeyType) int {
+func rsaBits(t keystate.KeyType) int {
 	switch t {
-	case stored.RSA2048:
+	case keystate.RSA2048:
 		return 2048
-	case stored.RSA3072:
+	case keystate.RSA3072:
 		return 3072
-	case stored.RSA4096:
+	case keystate.RSA4096:
 		return 4096
 	}
 	return 0

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func TestParseHash(t *testing.T) {
@@ -46,24 +46,24 @@ func TestParseSalt(t *testing.T) {
 func TestCheckRefuses(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		typ  stored.KeyType
+		typ  keystate.KeyType
 		o    Options
 		want error
 		text string
 	}{
 		{"rsa-1024", Options{}, ErrKeyType, "unknown key type rsa-1024"},
-		{stored.AES256GCM, Options{}, ErrUnsupported, "key type aes256-gcm96 does not support signing"},
-		{stored.ECDSAP256, Options{Hash: "md5"}, ErrHash, `invalid hash algorithm "md5"`},
-		{stored.ECDSAP256, Options{Hash: HashNone}, ErrHashNone, ""},
-		{stored.ECDSAP256, Options{Hash: HashNone, PKCS1v15: true}, ErrHashNone, ""},
-		{stored.RSA2048, Options{Hash: HashNone, Prehashed: true}, ErrHashNone, "hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15"},
-		{stored.RSA2048, Options{Hash: HashNone, PKCS1v15: true}, ErrHashNone, ""},
-		{stored.Ed25519, Options{Prehashed: true}, ErrPrehashedEd25519, ""},
-		{stored.Ed25519, Options{Prehashed: true, Hash: HashNone}, ErrPrehashedEd25519, ""},
-		{stored.Ed25519, Options{Prehashed: true, Hash: SHA3_512}, ErrPrehashedEd25519, ""},
-		{stored.RSA2048, Options{Salt: -3}, ErrSalt, ""},
-		{stored.RSA2048, Options{Salt: 256 - 32 - 2 + 1}, ErrSalt, "invalid salt_length 223: rsa-2048 with sha2-256 takes auto, hash or 1 to 222"},
-		{stored.RSA4096, Options{Hash: SHA512, Salt: 512 - 64 - 2 + 1}, ErrSalt, ""},
+		{keystate.AES256GCM, Options{}, ErrUnsupported, "key type aes256-gcm96 does not support signing"},
+		{keystate.ECDSAP256, Options{Hash: "md5"}, ErrHash, `invalid hash algorithm "md5"`},
+		{keystate.ECDSAP256, Options{Hash: HashNone}, ErrHashNone, ""},
+		{keystate.ECDSAP256, Options{Hash: HashNone, PKCS1v15: true}, ErrHashNone, ""},
+		{keystate.RSA2048, Options{Hash: HashNone, Prehashed: true}, ErrHashNone, "hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15"},
+		{keystate.RSA2048, Options{Hash: HashNone, PKCS1v15: true}, ErrHashNone, ""},
+		{keystate.Ed25519, Options{Prehashed: true}, ErrPrehashedEd25519, ""},
+		{keystate.Ed25519, Options{Prehashed: true, Hash: HashNone}, ErrPrehashedEd25519, ""},
+		{keystate.Ed25519, Options{Prehashed: true, Hash: SHA3_512}, ErrPrehashedEd25519, ""},
+		{keystate.RSA2048, Options{Salt: -3}, ErrSalt, ""},
+		{keystate.RSA2048, Options{Salt: 256 - 32 - 2 + 1}, ErrSalt, "invalid salt_length 223: rsa-2048 with sha2-256 takes auto, hash or 1 to 222"},
+		{keystate.RSA4096, Options{Hash: SHA512, Salt: 512 - 64 - 2 + 1}, ErrSalt, ""},
 	} {
 		err := c.o.Check(c.typ)
 		if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) {
@@ -78,7 +78,7 @@ func TestCheckRefuses(t *testing.T) {
 func TestLongestSaltThatIsAdmittedSigns(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	for typ, size := range map[stored.KeyType]int{stored.RSA2048: 256, stored.RSA3072: 384, stored.RSA4096: 512} {
+	for typ, size := range map[keystate.KeyType]int{keystate.RSA2048: 256, keystate.RSA3072: 384, keystate.RSA4096: 512} {
 		for h, length := range hashes() {
 			o := Options{Hash: h, Salt: Salt(size - length - 2)}
 			signed(t, w.Keyring, w.version(typ), o, []byte("x"))
@@ -93,7 +93,7 @@ func TestLongestSaltThatIsAdmittedSigns(t *testing.T) {
 func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.RSA2048} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.RSA2048} {
 		for _, o := range []Options{{Hash: SHA1}, {Hash: SHA1, Prehashed: true}, {Hash: SHA1, PKCS1v15: true}} {
 			v := w.version(typ)
 			input := make([]byte, 20)
@@ -108,7 +108,7 @@ func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
 	}
 	// The keyring refuses to sign with SHA-1, so use the private key directly to make such a
 	// signature.
-	v := w.version(stored.RSA2048)
+	v := w.version(keystate.RSA2048)
 	x, err := w.session.Load().secret(v)
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func TestSHA1VerifiesButDoesNotSign(t *testing.T) {
 func TestPrehashedInputHasTheLengthOfItsHash(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	check := func(typ stored.KeyType, o Options, n int, wrong bool) {
+	check := func(typ keystate.KeyType, o Options, n int, wrong bool) {
 		t.Helper()
 		v := w.version(typ)
 		_, err := w.Sign(pass.Mint(pass.Sign, v.ID()), v, o, make([]byte, n))
@@ -138,20 +138,20 @@ func TestPrehashedInputHasTheLengthOfItsHash(t *testing.T) {
 		}
 	}
 	for h, length := range hashes() {
-		for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.ECDSAP521, stored.RSA2048} {
+		for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP521, keystate.RSA2048} {
 			for _, n := range []int{0, length - 1, length, length + 1, 1000} {
 				check(typ, Options{Hash: h, Prehashed: true}, n, n != length)
 			}
 		}
 	}
 	for _, n := range []int{0, 32, 63, 64, 65} {
-		check(stored.Ed25519, Options{Hash: SHA512, Prehashed: true}, n, n != 64)
+		check(keystate.Ed25519, Options{Hash: SHA512, Prehashed: true}, n, n != 64)
 	}
 	none := Options{Hash: HashNone, Prehashed: true, PKCS1v15: true}
 	for n, wrong := range map[int]bool{0: true, 1: false, 245: false, 246: true, 1000: true} {
-		check(stored.RSA2048, none, n, wrong)
+		check(keystate.RSA2048, none, n, wrong)
 	}
 	for n, wrong := range map[int]bool{0: true, 20: true, 27: true, 28: false, 32: false, 33: true, 48: false, 64: false, 65: true, 1000: true} {
-		check(stored.ECDSAP256, none, n, wrong)
+		check(keystate.ECDSAP256, none, n, wrong)
 	}
 }

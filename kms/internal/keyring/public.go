@@ -9,7 +9,7 @@ import (
 	"encoding/base64"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // publicKey is a parsed public key. Exactly one field is set.
@@ -24,7 +24,7 @@ type publicKey struct {
 // parsePublic parses an SPKI (RFC 5280, section 4.1). The key must have type t, be encoded exactly
 // as crypto/x509 would encode it, and lie on its curve. Otherwise the error is ErrDamaged. For
 // symmetric types, spki must be empty and the result is nil.
-func parsePublic(t stored.KeyType, spki []byte) (*publicKey, error) {
+func parsePublic(t keystate.KeyType, spki []byte) (*publicKey, error) {
 	if !t.Asymmetric() {
 		if len(spki) != 0 {
 			return nil, ErrDamaged
@@ -51,7 +51,7 @@ func parsePublic(t stored.KeyType, spki []byte) (*publicKey, error) {
 			return &publicKey{rsa: k}, nil
 		}
 	case ed25519.PublicKey:
-		if t == stored.Ed25519 && !jose.SmallOrder(k) {
+		if t == keystate.Ed25519 && !jose.SmallOrder(k) {
 			return &publicKey{ed: k}, nil
 		}
 	}

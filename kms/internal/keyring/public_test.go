@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func spkiOf(t testing.TB, public any) []byte {
@@ -51,27 +51,27 @@ func TestPublicKeyMustMatchTypeAndBeCanonical(t *testing.T) {
 	}
 	// Build a second encoding of the same key by shifting the point's BIT STRING by one bit.
 	// crypto/x509 accepts this encoding.
-	p256 := w.version(stored.ECDSAP256).Public
+	p256 := w.version(keystate.ECDSAP256).Public
 	point := p256[len(p256)-65:]
 	copy(point, new(big.Int).Lsh(new(big.Int).SetBytes(point), 1).FillBytes(make([]byte, 65)))
 	p256[len(p256)-66] = 1 // the point was shifted left one bit, so mark one bit of its ASN.1 BIT STRING as unused
 	if _, err := x509.ParsePKIXPublicKey(p256); err != nil {
 		t.Fatal("x509 no longer accepts this encoding: find another", err)
 	}
-	if _, err := parsePublic(stored.ECDSAP256, p256); !errors.Is(err, ErrDamaged) {
+	if _, err := parsePublic(keystate.ECDSAP256, p256); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a second form of the same key: %v", err)
 	}
 	p224, err := ecdsa.GenerateKey(elliptic.P224(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := w.public(t, stored.RSA2048).(*rsa.PublicKey).N
+	n := w.public(t, keystate.RSA2048).(*rsa.PublicKey).N
 	for name, public := range map[string]any{
 		"p224":                &p224.PublicKey,
 		"rsa e=3":             &rsa.PublicKey{N: n, E: 3},
 		"rsa of another size": &rsa.PublicKey{N: new(big.Int).Rsh(n, 1), E: 65537},
 	} {
-		for _, typ := range stored.KeyTypes() {
+		for _, typ := range keystate.KeyTypes() {
 			if _, err := parsePublic(typ, spkiOf(t, public)); !errors.Is(err, ErrDamaged) {
 				t.Errorf("%s as %s: %v", name, typ, err)
 			}
@@ -115,7 +115,7 @@ func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 		t.Error("the standard library refuses small keys by now: jose.SmallOrder may go")
 	}
 	for _, p := range smallPoints(t) {
-		if _, err := parsePublic(stored.Ed25519, spkiOf(t, ed25519.PublicKey(p))); !errors.Is(err, ErrDamaged) {
+		if _, err := parsePublic(keystate.Ed25519, spkiOf(t, ed25519.PublicKey(p))); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%x: %v", p, err)
 		}
 	}
@@ -131,5 +131,5 @@ func TestSmallOrderEd25519KeysAreRefused(t *testing.T) {
 }
 
 func publicN(t testing.TB, w *fixture) *big.Int {
-	return w.public(t, stored.RSA2048).(*rsa.PublicKey).N
+	return w.public(t, keystate.RSA2048).(*rsa.PublicKey).N
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // recordVariable returns the name of the environment variable that enables key recording. The name
@@ -22,7 +22,7 @@ func recordVariable() string {
 func TestRecorderIsNotInOrdinaryBinaries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "record")
 	t.Setenv(recordVariable(), path)
-	generated(t, unsealed(t), "web", 1, stored.ECDSAP256)
+	generated(t, unsealed(t), "web", 1, keystate.ECDSAP256)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("keys were recorded: %v", err)
 	}

@@ -19,7 +19,7 @@ import (
 	tinkmldsa "github.com/tink-crypto/tink-go/v2/signature/mldsa"
 
 	"github.com/signet-kms/signet/client/mldsakey"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -34,7 +34,7 @@ const recordFile = "SIGNET_TEST_KEYRING_RECORD"
 //
 // where form is keyset (Tink's, serialized), pkcs8, sec1, ecdsa-d, ed25519-seed,
 // pkcs1, rsa-d, rsa-p, rsa-q, mldsa-seed, mldsa-k, aes, chacha20 or hmac.
-func record(b *barrier.Barrier, v *stored.KeyVersion, h *keyset.Handle) error {
+func record(b *barrier.Barrier, v *keystate.KeyVersion, h *keyset.Handle) error {
 	path := os.Getenv(recordFile)
 	if path == "" {
 		return nil

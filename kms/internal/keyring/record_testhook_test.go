@@ -20,7 +20,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -56,8 +56,8 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	versions := make(map[stored.KeyType]*stored.KeyVersion)
-	types := []stored.KeyType{stored.ECDSAP256, stored.ECDSAP384, stored.ECDSAP521, stored.Ed25519, stored.RSA2048, stored.AES256GCM, stored.AES128GCM, stored.ChaCha20, stored.XChaCha20, stored.HMAC, stored.MLDSA44, stored.MLDSA65, stored.MLDSA87}
+	versions := make(map[keystate.KeyType]*keystate.KeyVersion)
+	types := []keystate.KeyType{keystate.ECDSAP256, keystate.ECDSAP384, keystate.ECDSAP521, keystate.Ed25519, keystate.RSA2048, keystate.AES256GCM, keystate.AES128GCM, keystate.ChaCha20, keystate.XChaCha20, keystate.HMAC, keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87}
 	for i, typ := range types {
 		versions[typ] = generated(t, k, "web", uint32(i+1), typ)
 	}
@@ -84,7 +84,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 			t.Errorf("%s: the hmac key makes another hmac", typ)
 		}
 		delete(forms, "hmac")
-		if typ == stored.HMAC {
+		if typ == keystate.HMAC {
 			if len(forms) != 1 {
 				t.Errorf("%s: %d forms", typ, len(forms))
 			}
@@ -113,7 +113,7 @@ func TestRecorderWritesEveryForm(t *testing.T) {
 	}
 }
 
-func opensWith(t *testing.T, typ stored.KeyType, key, ct []byte) bool {
+func opensWith(t *testing.T, typ keystate.KeyType, key, ct []byte) bool {
 	t.Helper()
 	aead := independent(t, typ, key)
 	n := aead.NonceSize()
@@ -121,7 +121,7 @@ func opensWith(t *testing.T, typ stored.KeyType, key, ct []byte) bool {
 	return err == nil
 }
 
-func checkForms(t *testing.T, private any, v *stored.KeyVersion, forms map[string][]byte) {
+func checkForms(t *testing.T, private any, v *keystate.KeyVersion, forms map[string][]byte) {
 	t.Helper()
 	want := map[string][]byte{"keyset": forms["keyset"], "pkcs8": forms["pkcs8"]}
 	var public any
@@ -156,9 +156,9 @@ func checkForms(t *testing.T, private any, v *stored.KeyVersion, forms map[strin
 
 func TestRecorderFailsLoudly(t *testing.T) {
 	t.Setenv(recordFile, filepath.Join(t.TempDir(), "missing", "record"))
-	if _, err := unsealed(t).Generate(pass.Mint(pass.Generate, "m/k"), "m", "k", 1, stored.Ed25519, 0); !errors.Is(err, os.ErrNotExist) {
+	if _, err := unsealed(t).Generate(pass.Mint(pass.Generate, "m/k"), "m", "k", 1, keystate.Ed25519, 0); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a key that could not be recorded: %v", err)
 	}
 	t.Setenv(recordFile, "")
-	generated(t, unsealed(t), "k", 1, stored.Ed25519)
+	generated(t, unsealed(t), "k", 1, keystate.Ed25519)
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 func TestKeyHoldingTypesAreRedacted(t *testing.T) {
@@ -23,7 +23,7 @@ func TestKeyHoldingTypesAreRedacted(t *testing.T) {
 	k, b := w.Keyring, w.session.Load().b
 	values := map[string]any{"Keyring": k, "session": k.session.Load()}
 	var traces []string // fragments of private keys that must not appear in any output
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		v := w.version(typ)
 		s := k.session.Load()
 		x, err := s.secret(v)
@@ -53,7 +53,7 @@ func TestKeyHoldingTypesAreRedacted(t *testing.T) {
 		if typ.MLDSA() {
 			values["mldsa "+string(typ)] = x.mldsa
 		}
-		if typ == stored.ChaCha20 || typ == stored.XChaCha20 {
+		if typ == keystate.ChaCha20 || typ == keystate.XChaCha20 {
 			values["cipher "+string(typ)] = x.aead
 		}
 		values["foreign "+string(typ)] = struct {
@@ -64,7 +64,7 @@ func TestKeyHoldingTypesAreRedacted(t *testing.T) {
 		traces = append(traces, privateTraces(t, x)...)
 		// Our types avoid holding Tink keys, because printing a Tink key reveals its key material.
 		// Check that Tink still behaves this way.
-		if typ == stored.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
+		if typ == keystate.Ed25519 && !strings.Contains(fmt.Sprintf("%+v", opened), fmt.Sprint(x.ed[:32])[1:90]) {
 			t.Error("Tink's key does not print itself any more: revisit this test")
 		}
 	}

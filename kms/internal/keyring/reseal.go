@@ -1,10 +1,10 @@
 package keyring
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import "github.com/signet-kms/signet/kms/state/keystate"
 
 // Reseal returns v's private key encrypted under the active barrier key. It needs no Pass, because
 // it neither parses nor uses the key. Errors: ErrSealed, or a barrier error.
-func (k *Keyring) Reseal(v *stored.KeyVersion) ([]byte, error) {
+func (k *Keyring) Reseal(v *keystate.KeyVersion) ([]byte, error) {
 	s := k.session.Load()
 	if s == nil {
 		return nil, ErrSealed

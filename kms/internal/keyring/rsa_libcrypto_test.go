@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring/libcrypto"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // liveKeys returns a function that checks how many keys libcrypto has gained since. The count is the
@@ -37,7 +37,7 @@ func TestKeysLeaveLibcryptoWithTheCache(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v, restored := generated(t, k, "web", 1, stored.RSA2048), generated(t, k, "web", 1, stored.RSA2048)
+	v, restored := generated(t, k, "web", 1, keystate.RSA2048), generated(t, k, "web", 1, keystate.RSA2048)
 	expect("generated", 0)
 	resealed := *v
 	var err error
@@ -97,7 +97,7 @@ func (k countedKey) Decrypt(random io.Reader, ciphertext []byte, opts crypto.Dec
 func TestEveryPrivateOperationUsesLibcrypto(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	v := w.version(stored.RSA4096) // also the fixture's wrapping key
+	v := w.version(keystate.RSA4096) // also the fixture's wrapping key
 	x, err := w.session.Load().secret(v)
 	if err != nil || x.native == nil {
 		t.Fatalf("the key is not in libcrypto: %v", err)
@@ -126,7 +126,7 @@ func TestEveryPrivateOperationUsesLibcrypto(t *testing.T) {
 			return use(pass.Decrypt).DecryptJWE(v, jose.RSAOAEP256, e)
 		},
 		"import": func() ([]byte, error) {
-			_, _, err := w.imports(stored.AES256GCM, &Imported{Ciphertext: wrapped(t, v, crypto.SHA256, randomBytes(32), randomBytes(32))})
+			_, _, err := w.imports(keystate.AES256GCM, &Imported{Ciphertext: wrapped(t, v, crypto.SHA256, randomBytes(32), randomBytes(32))})
 			return nil, err
 		},
 	} {
@@ -140,7 +140,7 @@ func TestEveryPrivateOperationUsesLibcrypto(t *testing.T) {
 func TestSealRacesWithLibcrypto(t *testing.T) {
 	expect := liveKeys(t)
 	w := shared(t)
-	b, v, o := w.session.Load().b, w.version(stored.RSA2048), Options{PKCS1v15: true}
+	b, v, o := w.session.Load().b, w.version(keystate.RSA2048), Options{PKCS1v15: true}
 	want := signed(t, w.Keyring, v, o, nil)
 	var wg sync.WaitGroup
 	for worker := range 8 {

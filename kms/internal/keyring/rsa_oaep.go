@@ -7,13 +7,13 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // CheckOAEP returns ErrUnsupported unless an RSA key of type t can encrypt a plaintext of the given
 // length with that associated data. There must be none: Vault's OAEP label is always empty, and
 // ignoring the data would promise a binding that does not exist.
-func CheckOAEP(t stored.KeyType, length int, aad []byte) error {
+func CheckOAEP(t keystate.KeyType, length int, aad []byte) error {
 	if len(aad) != 0 {
 		return unsupported(t, "associated_data: omit it, or use an AEAD key such as aes256-gcm96")
 	}
@@ -24,7 +24,7 @@ func CheckOAEP(t stored.KeyType, length int, aad []byte) error {
 }
 
 // encryptOAEP encrypts with RSAES-OAEP, SHA-256 and MGF1-SHA-256. It uses only v's public key.
-func (s *session) encryptOAEP(v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (s *session) encryptOAEP(v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	if err := CheckOAEP(v.Type, len(plaintext), aad); err != nil {
 		return nil, err
 	}

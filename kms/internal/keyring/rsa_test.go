@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // An import accepts RSA keys that crypto/rsa would not generate. They must behave alike with and
@@ -36,8 +36,8 @@ func TestUnusualRSAKeys(t *testing.T) {
 				D:         new(big.Int).ModInverse(big.NewInt(65537), totient),
 				Primes:    []*big.Int{c.p, c.q},
 			}
-			ciphertext := wrapped(t, w.version(stored.RSA4096), crypto.SHA256, randomBytes(32), pkcs8(t, key))
-			v, _, err := w.imports(stored.RSA2048, &Imported{Ciphertext: ciphertext})
+			ciphertext := wrapped(t, w.version(keystate.RSA4096), crypto.SHA256, randomBytes(32), pkcs8(t, key))
+			v, _, err := w.imports(keystate.RSA2048, &Imported{Ciphertext: ciphertext})
 			if err != nil {
 				t.Fatal(err)
 			}

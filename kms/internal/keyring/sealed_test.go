@@ -11,17 +11,17 @@ import (
 	"github.com/tink-crypto/tink-go/v2/keyset"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // attempt runs an operation that needs v's private key.
-func attempt(k *Keyring, v *stored.KeyVersion) error {
+func attempt(k *Keyring, v *keystate.KeyVersion) error {
 	if v.Type.Signs() {
 		_, err := k.Sign(pass.Mint(pass.Sign, v.ID()), v, Options{}, []byte("x"))
 		return err
 	}
-	if v.Type == stored.HMAC {
+	if v.Type == keystate.HMAC {
 		return operations(k, v, pass.Mint(pass.HMAC, v.ID()))[pass.HMAC]()
 	}
 	_, err := k.Encrypt(pass.Mint(pass.Encrypt, v.ID()), v, nil, nil)
@@ -31,23 +31,23 @@ func attempt(k *Keyring, v *stored.KeyVersion) error {
 func TestSealedKeyIsBoundToItsVersion(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	other := generated(t, w.Keyring, "other", 1, stored.ECDSAP256)
-	for _, typ := range stored.KeyTypes() {
+	other := generated(t, w.Keyring, "other", 1, keystate.ECDSAP256)
+	for _, typ := range keystate.KeyTypes() {
 		if err := attempt(w.Keyring, w.version(typ)); err != nil {
 			t.Fatalf("%s: %v", typ, err)
 		}
-		changes := map[string]func(v *stored.KeyVersion){
-			"name":           func(v *stored.KeyVersion) { v.Name = "moved" },
-			"mount":          func(v *stored.KeyVersion) { v.Mount = "another-mount" },
-			"number":         func(v *stored.KeyVersion) { v.Number = 2 },
-			"first bit":      func(v *stored.KeyVersion) { v.Sealed[0] ^= 1 },
-			"last bit":       func(v *stored.KeyVersion) { v.Sealed[len(v.Sealed)-1] ^= 1 },
-			"cut":            func(v *stored.KeyVersion) { v.Sealed = v.Sealed[:len(v.Sealed)-1] },
-			"longer":         func(v *stored.KeyVersion) { v.Sealed = append(v.Sealed, 0) },
-			"empty":          func(v *stored.KeyVersion) { v.Sealed = nil },
-			"another's half": func(v *stored.KeyVersion) { v.Sealed = other.Sealed },
-			"another public": func(v *stored.KeyVersion) { v.Public = other.Public },
-			"cut public": func(v *stored.KeyVersion) {
+		changes := map[string]func(v *keystate.KeyVersion){
+			"name":           func(v *keystate.KeyVersion) { v.Name = "moved" },
+			"mount":          func(v *keystate.KeyVersion) { v.Mount = "another-mount" },
+			"number":         func(v *keystate.KeyVersion) { v.Number = 2 },
+			"first bit":      func(v *keystate.KeyVersion) { v.Sealed[0] ^= 1 },
+			"last bit":       func(v *keystate.KeyVersion) { v.Sealed[len(v.Sealed)-1] ^= 1 },
+			"cut":            func(v *keystate.KeyVersion) { v.Sealed = v.Sealed[:len(v.Sealed)-1] },
+			"longer":         func(v *keystate.KeyVersion) { v.Sealed = append(v.Sealed, 0) },
+			"empty":          func(v *keystate.KeyVersion) { v.Sealed = nil },
+			"another's half": func(v *keystate.KeyVersion) { v.Sealed = other.Sealed },
+			"another public": func(v *keystate.KeyVersion) { v.Public = other.Public },
+			"cut public": func(v *keystate.KeyVersion) {
 				if len(v.Public) == 0 {
 					v.Public = []byte{0}
 				}
@@ -55,12 +55,12 @@ func TestSealedKeyIsBoundToItsVersion(t *testing.T) {
 				v.Sealed = v.Sealed[:len(v.Sealed)-1]
 			},
 		}
-		for _, t2 := range stored.KeyTypes() {
+		for _, t2 := range keystate.KeyTypes() {
 			if t2 != typ {
-				changes["type "+string(t2)] = func(v *stored.KeyVersion) { v.Type = t2 }
+				changes["type "+string(t2)] = func(v *keystate.KeyVersion) { v.Type = t2 }
 				// Also give the version a public key of type t2, so that only its sealed private
 				// key still has the old type.
-				changes["type and public "+string(t2)] = func(v *stored.KeyVersion) { v.Type, v.Public = t2, w.versions[t2].Public }
+				changes["type and public "+string(t2)] = func(v *keystate.KeyVersion) { v.Type, v.Public = t2, w.versions[t2].Public }
 			}
 		}
 		for desc, change := range changes {
@@ -79,9 +79,9 @@ func TestMalformedKeysetsAreRefused(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	v := generated(t, k, "web", 1, stored.ECDSAP256)
+	v := generated(t, k, "web", 1, keystate.ECDSAP256)
 	two := keyset.NewManager()
-	p, err := parameters(stored.ECDSAP256)
+	p, err := parameters(keystate.ECDSAP256)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ func TestMalformedKeysetsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, err := fromTink(stored.ECDSAP256, primary.Key())
+	x, err := fromTink(keystate.ECDSAP256, primary.Key())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ func TestMalformedKeysetsAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		box := &stored.KeyVersion{Mount: mount, Name: "box", Number: 1, Type: stored.AES256GCM}
+		box := &keystate.KeyVersion{Mount: mount, Name: "box", Number: 1, Type: keystate.AES256GCM}
 		if box.Sealed, err = sealKeyset(b, box, h); err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +163,7 @@ func TestSealedKeyIsOnlyBarrierCiphertext(t *testing.T) {
 	b := newBarrier(t)
 	k := New()
 	k.Unseal(b)
-	for _, typ := range []stored.KeyType{stored.ECDSAP256, stored.Ed25519, stored.AES256GCM, stored.XChaCha20, stored.HMAC} {
+	for _, typ := range []keystate.KeyType{keystate.ECDSAP256, keystate.Ed25519, keystate.AES256GCM, keystate.XChaCha20, keystate.HMAC} {
 		v := generated(t, k, "web", 1, typ)
 		plaintext, err := b.Open(barrier.Name{Kind: "key-version", Name: mount + "/web", Version: 1}, v.Sealed)
 		if err != nil {
@@ -181,7 +181,7 @@ func TestSealedKeyIsOnlyBarrierCiphertext(t *testing.T) {
 func TestAdapterRejectsOtherLabels(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	a := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 1})
+	a := newVersionAEAD(b, &keystate.KeyVersion{Mount: "m", Name: "k", Number: 1})
 	sealed, err := a.Encrypt([]byte("x"), a.label)
 	if err != nil {
 		t.Fatal(err)
@@ -207,7 +207,7 @@ func TestAdapterRejectsOtherLabels(t *testing.T) {
 func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	v := &stored.KeyVersion{Mount: "m", Name: "k", Number: 1}
+	v := &keystate.KeyVersion{Mount: "m", Name: "k", Number: 1}
 	a := newVersionAEAD(b, v)
 	plaintext := []byte("serialized keyset")
 	sealed, err := a.Encrypt(plaintext, a.label)
@@ -231,8 +231,8 @@ func TestSerializedKeysetsAreOverwritten(t *testing.T) {
 func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	a := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 1})
-	other := newVersionAEAD(b, &stored.KeyVersion{Mount: "m", Name: "k", Number: 2})
+	a := newVersionAEAD(b, &keystate.KeyVersion{Mount: "m", Name: "k", Number: 1})
+	other := newVersionAEAD(b, &keystate.KeyVersion{Mount: "m", Name: "k", Number: 2})
 	plaintext := []byte("serialized keyset")
 	sealed, err := a.b.Seal(a.name, plaintext)
 	if err != nil {
@@ -259,17 +259,17 @@ func TestSealedBytesMustOpenToWhatWasSealed(t *testing.T) {
 func TestEveryNewKeysetParses(t *testing.T) {
 	t.Parallel()
 	b := newBarrier(t)
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		sizes := []int{0}
 		switch {
-		case typ == stored.HMAC:
+		case typ == keystate.HMAC:
 			sizes = []int{MinKeySize, MinKeySize + 1, 127, 128, 255, 256, MaxKeySize - 1, MaxKeySize}
 		case typ.Asymmetric():
 			continue // no need to test these: Generate itself parses each new asymmetric keyset
 		}
 		for _, size := range sizes {
 			for range 200 {
-				v := &stored.KeyVersion{Mount: "m", Name: "k", Number: 1, Type: typ}
+				v := &keystate.KeyVersion{Mount: "m", Name: "k", Number: 1, Type: typ}
 				if _, err := generate(b, v, size); err != nil {
 					t.Fatal(typ, size, err)
 				}
@@ -277,7 +277,7 @@ func TestEveryNewKeysetParses(t *testing.T) {
 				if err != nil || v.Public != nil || v.KID == "" {
 					t.Fatal(typ, size, v.Public, v.KID, err)
 				}
-				if want := max(size, sideKeySize); typ == stored.HMAC && len(x.mac.bytes) != want || typ != stored.HMAC && (x.aead == nil || len(x.mac.bytes) != sideKeySize) {
+				if want := max(size, sideKeySize); typ == keystate.HMAC && len(x.mac.bytes) != want || typ != keystate.HMAC && (x.aead == nil || len(x.mac.bytes) != sideKeySize) {
 					t.Fatalf("%s of %d bytes: an HMAC key of %d", typ, size, len(x.mac.bytes))
 				}
 			}
@@ -291,21 +291,21 @@ func TestGenerateRefuses(t *testing.T) {
 	for _, c := range []struct {
 		mount, name string
 		number      uint32
-		typ         stored.KeyType
+		typ         keystate.KeyType
 		size        int
 		want        error
 	}{
-		{"", "k", 1, stored.Ed25519, 0, ErrVersion},
-		{"a/b", "c", 1, stored.Ed25519, 0, ErrVersion},
-		{"m", "", 1, stored.Ed25519, 0, ErrVersion},
-		{"m", "k", 0, stored.Ed25519, 0, ErrVersion},
+		{"", "k", 1, keystate.Ed25519, 0, ErrVersion},
+		{"a/b", "c", 1, keystate.Ed25519, 0, ErrVersion},
+		{"m", "", 1, keystate.Ed25519, 0, ErrVersion},
+		{"m", "k", 0, keystate.Ed25519, 0, ErrVersion},
 		{"m", "k", 1, "", 0, ErrKeyType},
 		{"m", "k", 1, "ed448", 0, ErrKeyType},
-		{"m", "k", 1, stored.Ed25519, 32, ErrKeySize},
-		{"m", "k", 1, stored.AES256GCM, 32, ErrKeySize},
-		{"m", "k", 1, stored.HMAC, 31, ErrKeySize},
-		{"m", "k", 1, stored.HMAC, 513, ErrKeySize},
-		{"m", "k", 1, stored.HMAC, -1, ErrKeySize},
+		{"m", "k", 1, keystate.Ed25519, 32, ErrKeySize},
+		{"m", "k", 1, keystate.AES256GCM, 32, ErrKeySize},
+		{"m", "k", 1, keystate.HMAC, 31, ErrKeySize},
+		{"m", "k", 1, keystate.HMAC, 513, ErrKeySize},
+		{"m", "k", 1, keystate.HMAC, -1, ErrKeySize},
 	} {
 		g, err := k.Generate(pass.Mint(pass.Generate, c.mount+"/"+c.name), c.mount, c.name, c.number, c.typ, c.size)
 		if !errors.Is(err, c.want) || g != nil {
@@ -318,10 +318,10 @@ func TestGeneratedKeysDiffer(t *testing.T) {
 	t.Parallel()
 	k := unsealed(t)
 	seen := make(map[string]bool)
-	for _, typ := range []stored.KeyType{stored.AES256GCM, stored.ECDSAP256, stored.Ed25519} {
+	for _, typ := range []keystate.KeyType{keystate.AES256GCM, keystate.ECDSAP256, keystate.Ed25519} {
 		for range 3 {
 			v := generated(t, k, "web", 1, typ)
-			if (typ == stored.AES256GCM) != (v.Public == nil) {
+			if (typ == keystate.AES256GCM) != (v.Public == nil) {
 				t.Errorf("%s: public key %x", typ, v.Public)
 			}
 			for _, s := range []string{v.KID, fmt.Sprintf("%x", v.Sealed)} {
@@ -332,7 +332,7 @@ func TestGeneratedKeysDiffer(t *testing.T) {
 			}
 		}
 	}
-	if v := generated(t, k, "web", 1, stored.AES256GCM); len(v.KID) != 22 {
+	if v := generated(t, k, "web", 1, keystate.AES256GCM); len(v.KID) != 22 {
 		t.Errorf("kid %q is not 16 bytes", v.KID)
 	}
 }

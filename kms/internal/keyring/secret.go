@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/keyring/libcrypto"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -41,13 +41,13 @@ type secret struct {
 // openedFrom reports whether the secret was decrypted from the key version's current ciphertext.
 // The check keeps a cached secret from being used after that ciphertext is erased or replaced. A
 // nil secret reports false.
-func (x *secret) openedFrom(v *stored.KeyVersion) bool {
+func (x *secret) openedFrom(v *keystate.KeyVersion) bool {
 	return x != nil && bytes.Equal(x.sealed, v.Sealed)
 }
 
 // openSecret decrypts v's private key and checks it against v.Type. It returns ErrDamaged or a
 // barrier error.
-func openSecret(b *barrier.Barrier, v *stored.KeyVersion) (*secret, error) {
+func openSecret(b *barrier.Barrier, v *keystate.KeyVersion) (*secret, error) {
 	main, side, err := openKeyset(b, v)
 	if err != nil {
 		return nil, err
@@ -62,8 +62,8 @@ func openSecret(b *barrier.Barrier, v *stored.KeyVersion) (*secret, error) {
 
 // fromKeyset builds a secret from a keyset's main key and optional HMAC key. It returns ErrDamaged
 // if the keys differ in form from what newKeyset creates for the key type.
-func fromKeyset(t stored.KeyType, main, side key.Key) (*secret, error) {
-	if t == stored.HMAC {
+func fromKeyset(t keystate.KeyType, main, side key.Key) (*secret, error) {
+	if t == keystate.HMAC {
 		if side != nil {
 			return nil, ErrDamaged
 		}

@@ -8,7 +8,7 @@ import (
 	"crypto/rsa"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Sign signs input with key version v and returns the raw signature. ECDSA signatures are ASN.1
@@ -16,7 +16,7 @@ import (
 // are as long as the modulus. ML-DSA signatures are hedged, and cover the input itself (FIPS 204).
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.CheckSign.
-func (u *Use) Sign(v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
+func (u *Use) Sign(v *keystate.KeyVersion, o Options, input []byte) ([]byte, error) {
 	s, err := u.admit(pass.Sign, v)
 	if err != nil {
 		return nil, err

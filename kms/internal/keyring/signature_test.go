@@ -13,7 +13,7 @@ import (
 
 	circl "github.com/cloudflare/circl/sign/ed25519"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // stdHash duplicates Hash.std to stay independent of the code under test.
@@ -31,9 +31,9 @@ func hashed(h Hash, message []byte) []byte {
 
 // inputFor returns the input to pass to Sign for a message, and the digest that ends up being
 // signed. For Ed25519 without prehashing, both are the message itself.
-func inputFor(typ stored.KeyType, o Options, message []byte) (input, digest []byte) {
+func inputFor(typ keystate.KeyType, o Options, message []byte) (input, digest []byte) {
 	switch {
-	case typ == stored.Ed25519 && !o.Prehashed:
+	case typ == keystate.Ed25519 && !o.Prehashed:
 		return message, message
 	case o.Hash == HashNone:
 		d := hashed(SHA256, message)
@@ -98,7 +98,7 @@ func TestSignatureOptionsVerifyInStdlibUnlessTampered(t *testing.T) {
 	for _, typ := range signing() {
 		v, public := w.version(typ), w.public(t, typ)
 		for i, o := range combinations(typ) {
-			if testing.Short() && i%5 != 0 && typ != stored.Ed25519 {
+			if testing.Short() && i%5 != 0 && typ != keystate.Ed25519 {
 				continue // in short mode, check only every fifth combination
 			}
 			t.Run(fmt.Sprintf("%s/%+v", typ, o), func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestSignatureOptionsVerifyInStdlibUnlessTampered(t *testing.T) {
 						t.Errorf("a signature altered at %d passes", i)
 					}
 				}
-				if typ.ECDSA() && o.JWS && len(sig) != map[stored.KeyType]int{stored.ECDSAP256: 64, stored.ECDSAP384: 96, stored.ECDSAP521: 132}[typ] {
+				if typ.ECDSA() && o.JWS && len(sig) != map[keystate.KeyType]int{keystate.ECDSAP256: 64, keystate.ECDSAP384: 96, keystate.ECDSAP521: 132}[typ] {
 					t.Errorf("R || S has %d bytes", len(sig))
 				}
 			})
@@ -132,8 +132,8 @@ func TestSignatureOptionsVerifyInStdlibUnlessTampered(t *testing.T) {
 func TestEd25519phAgreesWithTwoImplementations(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	v := w.version(stored.Ed25519)
-	k := w.public(t, stored.Ed25519).(ed25519.PublicKey)
+	v := w.version(keystate.Ed25519)
+	k := w.public(t, keystate.Ed25519).(ed25519.PublicKey)
 	message := []byte("signed message")
 	digest := hashed(SHA512, message)
 	sig := signed(t, w.Keyring, v, Options{Hash: SHA512, Prehashed: true}, digest)
@@ -153,18 +153,18 @@ func TestOtherOptionsDoNotVerify(t *testing.T) {
 	w := shared(t)
 	message := []byte("signed message")
 	for _, c := range []struct {
-		typ        stored.KeyType
+		typ        keystate.KeyType
 		made, read Options
 	}{
-		{stored.ECDSAP256, Options{}, Options{Hash: SHA384}},
-		{stored.ECDSAP256, Options{}, Options{Hash: SHA3_256}},
-		{stored.ECDSAP256, Options{}, Options{JWS: true}},
-		{stored.ECDSAP256, Options{JWS: true}, Options{}},
-		{stored.RSA2048, Options{}, Options{PKCS1v15: true}},
-		{stored.RSA2048, Options{PKCS1v15: true}, Options{}},
-		{stored.RSA2048, Options{}, Options{Salt: SaltHash}},
-		{stored.RSA2048, Options{Salt: SaltHash}, Options{Salt: 31}},
-		{stored.RSA2048, Options{PKCS1v15: true}, Options{PKCS1v15: true, Hash: SHA512}},
+		{keystate.ECDSAP256, Options{}, Options{Hash: SHA384}},
+		{keystate.ECDSAP256, Options{}, Options{Hash: SHA3_256}},
+		{keystate.ECDSAP256, Options{}, Options{JWS: true}},
+		{keystate.ECDSAP256, Options{JWS: true}, Options{}},
+		{keystate.RSA2048, Options{}, Options{PKCS1v15: true}},
+		{keystate.RSA2048, Options{PKCS1v15: true}, Options{}},
+		{keystate.RSA2048, Options{}, Options{Salt: SaltHash}},
+		{keystate.RSA2048, Options{Salt: SaltHash}, Options{Salt: 31}},
+		{keystate.RSA2048, Options{PKCS1v15: true}, Options{PKCS1v15: true, Hash: SHA512}},
 	} {
 		sig := signed(t, w.Keyring, w.version(c.typ), c.made, message)
 		if verified(t, w.Keyring, w.version(c.typ), c.read, message, sig) {
@@ -172,8 +172,8 @@ func TestOtherOptionsDoNotVerify(t *testing.T) {
 		}
 	}
 	// Empty Options default to SaltAuto, which accepts a signature with any salt length.
-	sig := signed(t, w.Keyring, w.version(stored.RSA2048), Options{Salt: 20}, message)
-	if !verified(t, w.Keyring, w.version(stored.RSA2048), Options{}, message, sig) {
+	sig := signed(t, w.Keyring, w.version(keystate.RSA2048), Options{Salt: 20}, message)
+	if !verified(t, w.Keyring, w.version(keystate.RSA2048), Options{}, message, sig) {
 		t.Error("salt_length=auto refuses a salt of 20 bytes")
 	}
 }
@@ -183,15 +183,15 @@ func TestOptionsWithoutMeaningForATypeAreIgnored(t *testing.T) {
 	w := shared(t)
 	message := []byte("signed message")
 	for _, c := range []struct {
-		typ         stored.KeyType
+		typ         keystate.KeyType
 		said, plain Options
 	}{
-		{stored.ECDSAP384, Options{PKCS1v15: true, Salt: 9999}, Options{}},
-		{stored.Ed25519, Options{PKCS1v15: true, Salt: 9999, Hash: SHA3_384, JWS: true}, Options{}},
-		{stored.Ed25519, Options{Hash: SHA1}, Options{}},
-		{stored.Ed25519, Options{Hash: HashNone}, Options{}},
-		{stored.RSA2048, Options{JWS: true}, Options{}},
-		{stored.RSA2048, Options{PKCS1v15: true, Salt: 9999}, Options{PKCS1v15: true}},
+		{keystate.ECDSAP384, Options{PKCS1v15: true, Salt: 9999}, Options{}},
+		{keystate.Ed25519, Options{PKCS1v15: true, Salt: 9999, Hash: SHA3_384, JWS: true}, Options{}},
+		{keystate.Ed25519, Options{Hash: SHA1}, Options{}},
+		{keystate.Ed25519, Options{Hash: HashNone}, Options{}},
+		{keystate.RSA2048, Options{JWS: true}, Options{}},
+		{keystate.RSA2048, Options{PKCS1v15: true, Salt: 9999}, Options{PKCS1v15: true}},
 	} {
 		sig := signed(t, w.Keyring, w.version(c.typ), c.said, message)
 		if !verified(t, w.Keyring, w.version(c.typ), c.plain, message, sig) {
@@ -205,8 +205,8 @@ func TestUnhashedRSASignsDigestInfoOfTheCaller(t *testing.T) {
 	w := shared(t)
 	digest := sha256.Sum256([]byte("signed message"))
 	info := append([]byte{0x30, 0x31, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x02, 0x01, 0x05, 0x00, 0x04, 0x20}, digest[:]...)
-	sig := signed(t, w.Keyring, w.version(stored.RSA2048), Options{Hash: HashNone, Prehashed: true, PKCS1v15: true}, info)
-	if err := rsa.VerifyPKCS1v15(w.public(t, stored.RSA2048).(*rsa.PublicKey), crypto.SHA256, digest[:], sig); err != nil {
+	sig := signed(t, w.Keyring, w.version(keystate.RSA2048), Options{Hash: HashNone, Prehashed: true, PKCS1v15: true}, info)
+	if err := rsa.VerifyPKCS1v15(w.public(t, keystate.RSA2048).(*rsa.PublicKey), crypto.SHA256, digest[:], sig); err != nil {
 		t.Error(err)
 	}
 }
@@ -216,12 +216,12 @@ func TestECDSAAndPSSAreRandomizedTheOthersAreNot(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
 	for _, c := range []struct {
-		typ    stored.KeyType
+		typ    keystate.KeyType
 		o      Options
 		random bool
 	}{
-		{stored.ECDSAP256, Options{}, true}, {stored.ECDSAP384, Options{}, true}, {stored.ECDSAP521, Options{}, true},
-		{stored.RSA2048, Options{}, true}, {stored.RSA2048, Options{PKCS1v15: true}, false}, {stored.Ed25519, Options{}, false},
+		{keystate.ECDSAP256, Options{}, true}, {keystate.ECDSAP384, Options{}, true}, {keystate.ECDSAP521, Options{}, true},
+		{keystate.RSA2048, Options{}, true}, {keystate.RSA2048, Options{PKCS1v15: true}, false}, {keystate.Ed25519, Options{}, false},
 	} {
 		one := signed(t, w.Keyring, w.version(c.typ), c.o, []byte("input"))
 		two := signed(t, w.Keyring, w.version(c.typ), c.o, []byte("input"))

@@ -19,24 +19,24 @@ import (
 	tinkmldsa "github.com/tink-crypto/tink-go/v2/signature/mldsa"
 	"github.com/tink-crypto/tink-go/v2/signature/rsassapss"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // parameters returns Tink's parameters for key type t, always without an output prefix. The hash
 // and padding that they specify are ignored, because signing goes through the standard library and
 // takes both from the request.
-func parameters(t stored.KeyType) (key.Parameters, error) {
+func parameters(t keystate.KeyType) (key.Parameters, error) {
 	switch t {
-	case stored.ECDSAP256:
+	case keystate.ECDSAP256:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP256, tinkecdsa.SHA256, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case stored.ECDSAP384:
+	case keystate.ECDSAP384:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP384, tinkecdsa.SHA384, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case stored.ECDSAP521:
+	case keystate.ECDSAP521:
 		return tinkecdsa.NewParameters(tinkecdsa.NistP521, tinkecdsa.SHA512, tinkecdsa.DER, tinkecdsa.VariantNoPrefix)
-	case stored.Ed25519:
+	case keystate.Ed25519:
 		p, err := tinked25519.NewParameters(tinked25519.VariantNoPrefix)
 		return &p, err
-	case stored.RSA2048, stored.RSA3072, stored.RSA4096:
+	case keystate.RSA2048, keystate.RSA3072, keystate.RSA4096:
 		return rsassapss.NewParameters(rsassapss.ParametersValues{
 			ModulusSizeBits: rsaBits(t),
 			SigHashType:     rsassapss.SHA256,
@@ -44,18 +44,18 @@ func parameters(t stored.KeyType) (key.Parameters, error) {
 			PublicExponent:  65537, // FIPS 186-5, section A.1.1, requires an exponent above 2^16
 			SaltLengthBytes: 32,
 		}, rsassapss.VariantNoPrefix)
-	case stored.MLDSA44, stored.MLDSA65, stored.MLDSA87:
+	case keystate.MLDSA44, keystate.MLDSA65, keystate.MLDSA87:
 		return tinkMLDSAParameters(t)
-	case stored.AES128GCM, stored.AES256GCM:
+	case keystate.AES128GCM, keystate.AES256GCM:
 		return aesgcm.NewParameters(aesgcm.ParametersOpts{
 			KeySizeInBytes: aesBytes(t),
 			IVSizeInBytes:  12,
 			TagSizeInBytes: 16,
 			Variant:        aesgcm.VariantNoPrefix,
 		})
-	case stored.ChaCha20:
+	case keystate.ChaCha20:
 		return chacha20poly1305.NewParameters(chacha20poly1305.VariantNoPrefix)
-	case stored.XChaCha20:
+	case keystate.XChaCha20:
 		return xchacha20poly1305.NewParameters(xchacha20poly1305.VariantNoPrefix)
 	}
 	return nil, ErrKeyType
@@ -65,7 +65,7 @@ func parameters(t stored.KeyType) (key.Parameters, error) {
 // RSA-4096 key takes seconds.
 //
 // A key of type HMAC has no companion. The size argument gives its length in bytes.
-func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
+func newKeyset(t keystate.KeyType, size int) (*keyset.Handle, error) {
 	m := keyset.NewManager() // a Manager is not safe for concurrent use, so each call makes its own
 	id, err := addFresh(m, t, size)
 	if err != nil {
@@ -74,7 +74,7 @@ func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
 	if err := m.SetPrimary(id); err != nil {
 		return nil, err
 	}
-	if t == stored.HMAC {
+	if t == keystate.HMAC {
 		return m.Handle()
 	}
 	return withSideKey(m)
@@ -82,8 +82,8 @@ func newKeyset(t stored.KeyType, size int) (*keyset.Handle, error) {
 
 // addFresh adds a new key of type t to the keyset. It builds symmetric keys directly from random
 // bytes. Tink's own key generation is slower, because it marshals and reparses the parameters.
-func addFresh(m *keyset.Manager, t stored.KeyType, size int) (id uint32, err error) {
-	if t == stored.HMAC {
+func addFresh(m *keyset.Manager, t keystate.KeyType, size int) (id uint32, err error) {
+	if t == keystate.HMAC {
 		return addFreshMAC(m, size)
 	}
 	p, err := parameters(t)
@@ -127,7 +127,7 @@ func withSideKey(m *keyset.Manager) (*keyset.Handle, error) {
 
 // fromTink converts a keyset's main key to a secret. It returns ErrDamaged if the key's parameters
 // do not match key type t. For type hmac, use fromTinkMAC instead.
-func fromTink(t stored.KeyType, k key.Key) (*secret, error) {
+func fromTink(t keystate.KeyType, k key.Key) (*secret, error) {
 	want, err := parameters(t)
 	if err != nil || !want.Equal(k.Parameters()) {
 		return nil, ErrDamaged
@@ -188,13 +188,13 @@ func toBigInt(b secretdata.Bytes) *big.Int {
 func clearBytes(b secretdata.Bytes) []byte { return b.Data(insecuresecretdataaccess.Token{}) }
 
 // curve returns the curve of an ECDSA key type, or nil if t is not ECDSA.
-func curve(t stored.KeyType) elliptic.Curve {
+func curve(t keystate.KeyType) elliptic.Curve {
 	switch t {
-	case stored.ECDSAP256:
+	case keystate.ECDSAP256:
 		return elliptic.P256()
-	case stored.ECDSAP384:
+	case keystate.ECDSAP384:
 		return elliptic.P384()
-	case stored.ECDSAP521:
+	case keystate.ECDSAP521:
 		return elliptic.P521()
 	}
 	return nil

@@ -13,27 +13,27 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
 // oldSample is the format exchanged with scripts/tinkold: a throwaway keyset and a signature,
 // ciphertext or MAC made with it.
 type oldSample struct {
-	Type           stored.KeyType `json:"type"`
-	Keyset         []byte         `json:"keyset"`
-	Input          []byte         `json:"input"`
-	AssociatedData []byte         `json:"associated_data"`
-	Output         []byte         `json:"output"`
+	Type           keystate.KeyType `json:"type"`
+	Keyset         []byte           `json:"keyset"`
+	Input          []byte           `json:"input"`
+	AssociatedData []byte           `json:"associated_data"`
+	Output         []byte           `json:"output"`
 }
 
 // oldOptions returns the signing options that match the old Tink library, which uses a fixed hash
 // for each curve.
-func oldOptions(t stored.KeyType) Options {
+func oldOptions(t keystate.KeyType) Options {
 	switch t {
-	case stored.ECDSAP384:
+	case keystate.ECDSAP384:
 		return Options{Hash: SHA384}
-	case stored.ECDSAP521:
+	case keystate.ECDSAP521:
 		return Options{Hash: SHA512}
 	}
 	return Options{}
@@ -42,7 +42,7 @@ func oldOptions(t stored.KeyType) Options {
 // opens reports whether the keyring can use keysets of type t from the old Tink library. That is
 // true of every type except RSA: the keyring needs RSA-PSS keysets, which that library cannot
 // create.
-func opens(t stored.KeyType) bool {
+func opens(t keystate.KeyType) bool {
 	return !t.RSA() && !t.MLDSA() // the old library has no ML-DSA
 }
 
@@ -76,7 +76,7 @@ func TestOldTinkAcceptsOurOutput(t *testing.T) {
 		t.Fatalf("tinkold make: %v", err)
 	}
 	fresh := oldKeysets(t, k, b, out)
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		if !opens(typ) {
 			continue
 		}
@@ -110,7 +110,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 		t.Fatal(err)
 	}
 	var fresh []oldSample
-	var seen []stored.KeyType
+	var seen []keystate.KeyType
 	for _, s := range all {
 		if !opens(s.Type) {
 			continue
@@ -127,7 +127,7 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 		}
 		fresh = append(fresh, newSample(t, k, v, s.Keyset))
 	}
-	for _, typ := range stored.KeyTypes() {
+	for _, typ := range keystate.KeyTypes() {
 		if opens(typ) && !slices.Contains(seen, typ) {
 			t.Errorf("the old library made no %s", typ)
 		}
@@ -136,9 +136,9 @@ func oldKeysets(t *testing.T, k *Keyring, b *barrier.Barrier, samples []byte) []
 }
 
 // adopt encrypts a sample's keyset with the barrier and returns it as a stored key version.
-func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *stored.KeyVersion {
+func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *keystate.KeyVersion {
 	t.Helper()
-	v := &stored.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: stored.Active}
+	v := &keystate.KeyVersion{Mount: mount, Name: "old-" + string(s.Type), Number: 1, Type: s.Type, State: keystate.Active}
 	a := newVersionAEAD(b, v)
 	var err error
 	if v.Sealed, err = a.Encrypt(slices.Clone(s.Keyset), a.label); err != nil {
@@ -155,12 +155,12 @@ func adopt(t *testing.T, b *barrier.Barrier, s oldSample) *stored.KeyVersion {
 }
 
 // accepted reports whether key version v verifies or decrypts the sample's output.
-func (s oldSample) accepted(t *testing.T, k *Keyring, v *stored.KeyVersion) bool {
+func (s oldSample) accepted(t *testing.T, k *Keyring, v *keystate.KeyVersion) bool {
 	t.Helper()
 	if v.Type.Signs() {
 		return verified(t, k, v, oldOptions(v.Type), s.Input, s.Output)
 	}
-	if v.Type == stored.HMAC {
+	if v.Type == keystate.HMAC {
 		var ok bool
 		if err := using(k, v, pass.Mint(pass.VerifyHMAC, v.ID()), pass.VerifyHMAC, func(u *Use) (err error) {
 			ok, err = u.VerifyHMAC(v, SHA256, s.Input, s.Output)
@@ -178,14 +178,14 @@ func (s oldSample) accepted(t *testing.T, k *Keyring, v *stored.KeyVersion) bool
 }
 
 // newSample creates a sample with key version v. The serialized argument is v's plaintext keyset.
-func newSample(t *testing.T, k *Keyring, v *stored.KeyVersion, serialized []byte) oldSample {
+func newSample(t *testing.T, k *Keyring, v *keystate.KeyVersion, serialized []byte) oldSample {
 	t.Helper()
 	s := oldSample{Type: v.Type, Keyset: serialized, Input: fmt.Appendf(nil, "made here with %s", v.Type)}
 	if v.Type.Signs() {
 		s.Output = signed(t, k, v, oldOptions(v.Type), s.Input)
 		return s
 	}
-	if v.Type == stored.HMAC {
+	if v.Type == keystate.HMAC {
 		if err := using(k, v, pass.Mint(pass.HMAC, v.ID()), pass.HMAC, func(u *Use) (err error) {
 			s.Output, err = u.HMAC(v, SHA256, s.Input)
 			return err

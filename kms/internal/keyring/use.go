@@ -6,7 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -21,7 +21,7 @@ type Use struct {
 }
 
 // Open exchanges a single-use pass for a Use, which permits one action on one key. The key's ID has
-// the form that stored.KeyVersion.ID returns.
+// the form that keystate.KeyVersion.ID returns.
 // Errors: pass.ErrRedeemed, pass.ErrWrongUse, ErrSealed.
 func (k *Keyring) Open(p *pass.Pass, action pass.Action, id string) (*Use, error) {
 	if err := p.Redeem(action, id); err != nil {
@@ -38,7 +38,7 @@ func (u *Use) Close() { u.closed.Store(true) }
 
 // admit checks that the action is permitted on the key version, and returns the current session.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed.
-func (u *Use) admit(action pass.Action, v *stored.KeyVersion) (*session, error) {
+func (u *Use) admit(action pass.Action, v *keystate.KeyVersion) (*session, error) {
 	if u.closed.Load() {
 		return nil, ErrClosed
 	}
@@ -53,13 +53,13 @@ func (u *Use) admit(action pass.Action, v *stored.KeyVersion) (*session, error) 
 }
 
 // matchesID reports whether id == v.ID(), without allocating.
-func matchesID(id string, v *stored.KeyVersion) bool {
+func matchesID(id string, v *keystate.KeyVersion) bool {
 	m := len(v.Mount)
 	return len(id) == m+1+len(v.Name) && id[:m] == v.Mount && id[m] == '/' && id[m+1:] == v.Name
 }
 
 // secret returns v's private key. Errors: ErrSealed, ErrPublicOnly, ErrDamaged.
-func (u *Use) secret(s *session, v *stored.KeyVersion) (*secret, error) {
+func (u *Use) secret(s *session, v *keystate.KeyVersion) (*secret, error) {
 	x, err := s.secret(v)
 	if err != nil && (errors.Is(err, barrier.ErrWiped) || u.k.session.Load() == nil) {
 		return nil, ErrSealed // the node was sealed during this operation
@@ -68,7 +68,7 @@ func (u *Use) secret(s *session, v *stored.KeyVersion) (*secret, error) {
 }
 
 // Sign is a one-shot form of Use.Sign. It consumes the permission p.
-func (k *Keyring) Sign(p *pass.Pass, v *stored.KeyVersion, o Options, input []byte) ([]byte, error) {
+func (k *Keyring) Sign(p *pass.Pass, v *keystate.KeyVersion, o Options, input []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Sign, v.ID())
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (k *Keyring) Sign(p *pass.Pass, v *stored.KeyVersion, o Options, input []by
 }
 
 // Verify is a one-shot form of Use.Verify. It consumes the permission p.
-func (k *Keyring) Verify(p *pass.Pass, v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
+func (k *Keyring) Verify(p *pass.Pass, v *keystate.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	u, err := k.Open(p, pass.Verify, v.ID())
 	if err != nil {
 		return false, err
@@ -88,7 +88,7 @@ func (k *Keyring) Verify(p *pass.Pass, v *stored.KeyVersion, o Options, input, s
 }
 
 // Encrypt is a one-shot form of Use.Encrypt. It consumes the permission p.
-func (k *Keyring) Encrypt(p *pass.Pass, v *stored.KeyVersion, plaintext, aad []byte) ([]byte, error) {
+func (k *Keyring) Encrypt(p *pass.Pass, v *keystate.KeyVersion, plaintext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Encrypt, v.ID())
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (k *Keyring) Encrypt(p *pass.Pass, v *stored.KeyVersion, plaintext, aad []b
 }
 
 // Decrypt is a one-shot form of Use.Decrypt. It consumes the permission p.
-func (k *Keyring) Decrypt(p *pass.Pass, v *stored.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
+func (k *Keyring) Decrypt(p *pass.Pass, v *keystate.KeyVersion, ciphertext, aad []byte) ([]byte, error) {
 	u, err := k.Open(p, pass.Decrypt, v.ID())
 	if err != nil {
 		return nil, err

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // operations returns every operation on an existing version, keyed by the action it requires.
-func operations(k *Keyring, v *stored.KeyVersion, p *pass.Pass) map[pass.Action]func() error {
+func operations(k *Keyring, v *keystate.KeyVersion, p *pass.Pass) map[pass.Action]func() error {
 	return map[pass.Action]func() error{
 		pass.Sign:    func() error { _, err := k.Sign(p, v, Options{}, []byte("x")); return err },
 		pass.Verify:  func() error { _, err := k.Verify(p, v, Options{}, []byte("x"), []byte("x")); return err },
@@ -27,7 +27,7 @@ func operations(k *Keyring, v *stored.KeyVersion, p *pass.Pass) map[pass.Action]
 	}
 }
 
-func using(k *Keyring, v *stored.KeyVersion, p *pass.Pass, action pass.Action, do func(u *Use) error) error {
+func using(k *Keyring, v *keystate.KeyVersion, p *pass.Pass, action pass.Action, do func(u *Use) error) error {
 	u, err := k.Open(p, action, v.ID())
 	if err != nil {
 		return err
@@ -41,11 +41,11 @@ func actions() []pass.Action {
 	return []pass.Action{pass.Sign, pass.Verify, pass.Encrypt, pass.Decrypt, pass.Rewrap, pass.HMAC, pass.VerifyHMAC}
 }
 
-func suited(action pass.Action) stored.KeyType {
+func suited(action pass.Action) keystate.KeyType {
 	if action == pass.Sign || action == pass.Verify {
-		return stored.ECDSAP256
+		return keystate.ECDSAP256
 	}
-	return stored.AES256GCM
+	return keystate.AES256GCM
 }
 
 func TestEveryOperationConsumesItsPass(t *testing.T) {
@@ -76,7 +76,7 @@ func TestEveryOperationConsumesItsPass(t *testing.T) {
 		}
 	}
 	for name, p := range map[string]*pass.Pass{"nil": nil, "sign": pass.Mint(pass.Sign, mount+"/g"), "another key": pass.Mint(pass.Generate, mount+"/h")} {
-		if _, err := w.Generate(p, mount, "g", 1, stored.Ed25519, 0); !errors.Is(err, pass.ErrWrongUse) {
+		if _, err := w.Generate(p, mount, "g", 1, keystate.Ed25519, 0); !errors.Is(err, pass.ErrWrongUse) {
 			t.Errorf("generate with pass %s: %v", name, err)
 		}
 	}
@@ -86,7 +86,7 @@ func TestEveryOperationConsumesItsPass(t *testing.T) {
 func TestFailedOperationConsumesPass(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	v := w.version(stored.ECDSAP256)
+	v := w.version(keystate.ECDSAP256)
 	p := pass.Mint(pass.Sign, v.ID())
 	if _, err := w.Sign(p, v, Options{Hash: "x"}, nil); !errors.Is(err, ErrHash) {
 		t.Fatal(err)
@@ -99,8 +99,8 @@ func TestFailedOperationConsumesPass(t *testing.T) {
 func TestUseServesManyItemsOfOneKeyAndOneAction(t *testing.T) {
 	t.Parallel()
 	k := unsealed(t)
-	v1, v2 := generated(t, k, "web", 1, stored.ECDSAP256), generated(t, k, "web", 2, stored.Ed25519)
-	other := generated(t, k, "we", 1, stored.ECDSAP256)
+	v1, v2 := generated(t, k, "web", 1, keystate.ECDSAP256), generated(t, k, "web", 2, keystate.Ed25519)
+	other := generated(t, k, "we", 1, keystate.ECDSAP256)
 	elsewhere := *v1
 	elsewhere.Mount = "another-mount"
 	u, err := k.Open(pass.Mint(pass.Sign, v1.ID()), pass.Sign, v1.ID())
@@ -108,14 +108,14 @@ func TestUseServesManyItemsOfOneKeyAndOneAction(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 3 {
-		for _, v := range []*stored.KeyVersion{v1, v2} {
+		for _, v := range []*keystate.KeyVersion{v1, v2} {
 			sig, err := u.Sign(v, Options{}, []byte("x"))
 			if err != nil || !verified(t, k, v, Options{}, []byte("x"), sig) {
 				t.Fatalf("version %d: %v", v.Number, err)
 			}
 		}
 	}
-	for name, v := range map[string]*stored.KeyVersion{"another key": other, "another mount": &elsewhere} {
+	for name, v := range map[string]*keystate.KeyVersion{"another key": other, "another mount": &elsewhere} {
 		if _, err := u.Sign(v, Options{}, []byte("x")); !errors.Is(err, pass.ErrWrongUse) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -148,7 +148,7 @@ func TestUseServesManyItemsOfOneKeyAndOneAction(t *testing.T) {
 func TestMatchesIDAgreesWithID(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{"m/k", "m/kk", "mm/k", "m/", "/k", "m", "", "mxk", "m/k/"} {
-		for _, v := range []*stored.KeyVersion{{Mount: "m", Name: "k"}, {Mount: "m", Name: "kk"}, {Mount: "mm", Name: "k"}, {}, {Mount: "m"}, {Name: "k"}} {
+		for _, v := range []*keystate.KeyVersion{{Mount: "m", Name: "k"}, {Mount: "m", Name: "kk"}, {Mount: "mm", Name: "k"}, {}, {Mount: "m"}, {Name: "k"}} {
 			if matchesID(id, v) != (v.ID() == id) {
 				t.Errorf("%q and %q", id, v.ID())
 			}
@@ -159,8 +159,8 @@ func TestMatchesIDAgreesWithID(t *testing.T) {
 func TestKeyTypesRefuseUnsupportedOperations(t *testing.T) {
 	t.Parallel()
 	w := shared(t)
-	for _, typ := range append(stored.KeyTypes(), "aes256-siv") {
-		v := &stored.KeyVersion{Mount: mount, Name: "x", Number: 1, Type: typ}
+	for _, typ := range append(keystate.KeyTypes(), "aes256-siv") {
+		v := &keystate.KeyVersion{Mount: mount, Name: "x", Number: 1, Type: typ}
 		if w.versions[typ] != nil {
 			v = w.version(typ)
 		}

@@ -22,7 +22,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/jose"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -40,12 +40,12 @@ func newVectorKeyring(t testing.TB) *vectorKeyring {
 	return &vectorKeyring{k, b}
 }
 
-func (w *vectorKeyring) record(typ stored.KeyType) *stored.KeyVersion {
-	return &stored.KeyVersion{Mount: mount, Name: "vector", Number: 1, Type: typ, State: stored.Active, KID: "vector"}
+func (w *vectorKeyring) record(typ keystate.KeyType) *keystate.KeyVersion {
+	return &keystate.KeyVersion{Mount: mount, Name: "vector", Number: 1, Type: typ, State: keystate.Active, KID: "vector"}
 }
 
 // publicVersion creates a version from a public JWK.
-func (w *vectorKeyring) publicVersion(k *jose.JWK) (*stored.KeyVersion, error) {
+func (w *vectorKeyring) publicVersion(k *jose.JWK) (*keystate.KeyVersion, error) {
 	spki, err := k.SPKI()
 	if err != nil {
 		return nil, err
@@ -54,17 +54,17 @@ func (w *vectorKeyring) publicVersion(k *jose.JWK) (*stored.KeyVersion, error) {
 	v.Public = spki
 	switch k := k.Key().(type) {
 	case *ecdsa.PublicKey:
-		v.Type = map[string]stored.KeyType{"P-256": stored.ECDSAP256, "P-384": stored.ECDSAP384, "P-521": stored.ECDSAP521}[k.Params().Name]
+		v.Type = map[string]keystate.KeyType{"P-256": keystate.ECDSAP256, "P-384": keystate.ECDSAP384, "P-521": keystate.ECDSAP521}[k.Params().Name]
 	case *rsa.PublicKey:
-		v.Type = stored.KeyType(fmt.Sprintf("rsa-%d", k.N.BitLen()))
+		v.Type = keystate.KeyType(fmt.Sprintf("rsa-%d", k.N.BitLen()))
 	case ed25519.PublicKey:
-		v.Type = stored.Ed25519
+		v.Type = keystate.Ed25519
 	}
 	return v, nil
 }
 
 // sealedVersion creates a stored key version that holds the plaintext key k in encrypted form.
-func (w *vectorKeyring) sealedVersion(typ stored.KeyType, k key.Key) (*stored.KeyVersion, error) {
+func (w *vectorKeyring) sealedVersion(typ keystate.KeyType, k key.Key) (*keystate.KeyVersion, error) {
 	m := keyset.NewManager()
 	id, err := m.AddKey(k)
 	if err != nil {
@@ -93,7 +93,7 @@ func secretBytes(b []byte) secretdata.Bytes {
 	return secretdata.NewBytesFromData(b, insecuresecretdataaccess.Token{})
 }
 
-func (w *vectorKeyring) hmacVersion(raw []byte) (*stored.KeyVersion, error) {
+func (w *vectorKeyring) hmacVersion(raw []byte) (*keystate.KeyVersion, error) {
 	p, err := macParameters(len(raw))
 	if err != nil {
 		return nil, err
@@ -102,11 +102,11 @@ func (w *vectorKeyring) hmacVersion(raw []byte) (*stored.KeyVersion, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.sealedVersion(stored.HMAC, k)
+	return w.sealedVersion(keystate.HMAC, k)
 }
 
-func (w *vectorKeyring) aesVersion(raw []byte) (*stored.KeyVersion, error) {
-	typ := map[int]stored.KeyType{16: stored.AES128GCM, 32: stored.AES256GCM}[len(raw)]
+func (w *vectorKeyring) aesVersion(raw []byte) (*keystate.KeyVersion, error) {
+	typ := map[int]keystate.KeyType{16: keystate.AES128GCM, 32: keystate.AES256GCM}[len(raw)]
 	p, err := parameters(typ)
 	if err != nil {
 		return nil, err
@@ -118,8 +118,8 @@ func (w *vectorKeyring) aesVersion(raw []byte) (*stored.KeyVersion, error) {
 	return w.sealedVersion(typ, k)
 }
 
-func (w *vectorKeyring) edVersion(seed []byte) (*stored.KeyVersion, error) {
-	p, err := parameters(stored.Ed25519)
+func (w *vectorKeyring) edVersion(seed []byte) (*keystate.KeyVersion, error) {
+	p, err := parameters(keystate.Ed25519)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (w *vectorKeyring) edVersion(seed []byte) (*stored.KeyVersion, error) {
 	if err != nil {
 		return nil, err
 	}
-	return w.sealedVersion(stored.Ed25519, k)
+	return w.sealedVersion(keystate.Ed25519, k)
 }
 
 // secretJWK holds a JWK's private members, which production code never reads.
@@ -154,9 +154,9 @@ func unb64(t testing.TB, s string) []byte {
 	return b
 }
 
-func (w *vectorKeyring) rsaVersion(t testing.TB, s *secretJWK) (*stored.KeyVersion, error) {
+func (w *vectorKeyring) rsaVersion(t testing.TB, s *secretJWK) (*keystate.KeyVersion, error) {
 	n := unb64(t, s.N)
-	typ := stored.KeyType(fmt.Sprintf("rsa-%d", new(big.Int).SetBytes(n).BitLen()))
+	typ := keystate.KeyType(fmt.Sprintf("rsa-%d", new(big.Int).SetBytes(n).BitLen()))
 	p, err := parameters(typ)
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (w *vectorKeyring) rsaVersion(t testing.TB, s *secretJWK) (*stored.KeyVersi
 
 func (s *secretJWK) ec(t testing.TB) *ecdsa.PrivateKey {
 	t.Helper()
-	typ := map[string]stored.KeyType{"P-256": stored.ECDSAP256, "P-384": stored.ECDSAP384, "P-521": stored.ECDSAP521}[s.Crv]
+	typ := map[string]keystate.KeyType{"P-256": keystate.ECDSAP256, "P-384": keystate.ECDSAP384, "P-521": keystate.ECDSAP521}[s.Crv]
 	k, err := ecdsa.ParseRawPrivateKey(curve(typ), unb64(t, s.D))
 	if err != nil {
 		t.Fatal(err)
@@ -241,7 +241,7 @@ func (w *vectorKeyring) verifyVector(t testing.TB, raw []byte, token string) (*j
 	return parsed, err
 }
 
-func (w *vectorKeyring) verifier(t testing.TB, entry *jose.Entry) (*stored.KeyVersion, error) {
+func (w *vectorKeyring) verifier(t testing.TB, entry *jose.Entry) (*keystate.KeyVersion, error) {
 	if entry.KTY == jose.KtyOct {
 		return w.hmacVersion(unb64(t, readSecret(t, entry.Raw).K))
 	}
@@ -296,7 +296,7 @@ func (w *vectorKeyring) decryptVector(t testing.TB, raw []byte, token string) ([
 		return nil, err
 	}
 	s := readSecret(t, raw)
-	var v *stored.KeyVersion
+	var v *keystate.KeyVersion
 	switch e.Header.Alg {
 	case jose.RSAOAEP256:
 		v, err = w.rsaVersion(t, s)

@@ -6,7 +6,7 @@ import (
 	"crypto/rsa"
 
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Verify reports whether key version v signed the input. The signature must use exactly the
@@ -14,7 +14,7 @@ import (
 // key is not decrypted.
 // Errors: ErrClosed, pass.ErrWrongUse, ErrSealed, ErrDigestLength, ErrDamaged, or an error from
 // Options.Check.
-func (u *Use) Verify(v *stored.KeyVersion, o Options, input, sig []byte) (bool, error) {
+func (u *Use) Verify(v *keystate.KeyVersion, o Options, input, sig []byte) (bool, error) {
 	s, err := u.admit(pass.Verify, v)
 	if err != nil {
 		return false, err

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // Begin starts an unauthenticated request from the address remote.
@@ -40,7 +40,7 @@ func (n *Node) RootCall(path string) *node.Call { return n.Call(n.Root, "POST", 
 // LoginCall starts an unauthenticated request to the AppRole login path.
 func (n *Node) LoginCall(remote string) *node.Call {
 	n.T.Helper()
-	return n.Begin("POST", stored.LoginPath, remote)
+	return n.Begin("POST", authstate.LoginPath, remote)
 }
 
 // BasicCall starts a request authenticated by a role id and secret id, as with HTTP Basic. It first

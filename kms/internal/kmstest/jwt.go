@@ -6,8 +6,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/profile"
-	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Issuer creates an issuer with one profile, "access", given as JSON. An empty alg selects the
@@ -38,7 +38,7 @@ func (n *Node) Profile(issuer, name, definition string) {
 		n.T.Fatal(err)
 	}
 	_, most := r.TTL()
-	cmd := &state.PutProfile{Profile: stored.Profile{Issuer: issuer, Name: name, Definition: canonical, MaxTTL: most, MaxNBF: r.MaxNBF()}}
+	cmd := &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: issuer, Name: name, Definition: canonical, MaxTTL: most, MaxNBF: r.MaxNBF()}}
 	if _, err := n.Core.Proposer.Propose(n.T.Context(), random.ProposalID(), cmd); err != nil {
 		n.T.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func (n *Node) Profile(issuer, name, definition string) {
 
 // StartRotation starts rotating an issuer's key and returns the new key version, which is not
 // active yet.
-func (n *Node) StartRotation(issuer string) *stored.KeyVersion {
+func (n *Node) StartRotation(issuer string) *keystate.KeyVersion {
 	n.T.Helper()
 	plan, err := n.JWT.RotateIssuer(n.T.Context(), n.RootCall("jwt/rotate/"+issuer), issuer, wire.RotateIssuerRequest{})
 	if err != nil || plan.PendingVersion == 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -85,7 +86,7 @@ func (n *Node) AdvanceTime(d time.Duration) {
 	n.T.Helper()
 	// Commands are numbered within an epoch. Start a new epoch, so that this command does not take
 	// a number that the node is about to use.
-	plain, err := state.Encode(&state.Numbered{Epoch: n.Core.Replica.View().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: random.ProposalID(), Command: &state.Epoch{}})
+	plain, err := state.Encode(&state.Numbered{Epoch: n.Core.Replica.View().Epoch + 1, At: time.Now().Add(d).UnixNano(), Proposal: random.ProposalID(), Command: &clusterstate.Epoch{}})
 	if err != nil {
 		n.T.Fatal(err)
 	}

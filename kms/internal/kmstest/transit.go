@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -37,7 +37,7 @@ func (n *Node) Delete(ref transit.KeyRef, grace *time.Duration) error {
 }
 
 // Latest returns the latest version of a transit key.
-func (n *Node) Latest(key string) *stored.KeyVersion {
+func (n *Node) Latest(key string) *keystate.KeyVersion {
 	st := n.Core.Replica.View()
 	k := st.Key(n.MountUUID(), key)
 	return st.Version(k.Mount, k.Name, k.Latest)

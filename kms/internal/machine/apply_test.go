@@ -9,8 +9,10 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/logentry"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -49,8 +51,8 @@ func (b *fixture) commandPart(n *state.Numbered) logentry.Part {
 // tokens with the same accessor never share an entryGroup.
 func tokenHash(n int) []byte { return append([]byte{byte(n >> 8), byte(n)}, make([]byte, 30)...) }
 
-func version(mount, name string, number uint32) stored.KeyVersion {
-	return stored.KeyVersion{Mount: mount, Name: name, Number: number, Type: stored.AES256GCM, State: stored.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
+func version(mount, name string, number uint32) keystate.KeyVersion {
+	return keystate.KeyVersion{Mount: mount, Name: name, Number: number, Type: keystate.AES256GCM, State: keystate.Active, KID: fmt.Sprint(name, number), Sealed: []byte{byte(number)}}
 }
 
 // randomEntries returns key rotations and new tokens, mixed with refused commands, commands that end
@@ -62,25 +64,25 @@ func (b *fixture) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entr
 		name := fmt.Sprint("k", rng.IntN(6))
 		if latest[name] == 0 {
 			latest[name] = 1
-			return &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)}
+			return &keystate.CreateKey{Key: keystate.Key{Mount: mount, Name: name, Type: keystate.AES256GCM}, Version: version(mount, name, 1)}
 		}
 		latest[name]++
-		return &state.RotateKey{Version: version(mount, name, latest[name])}
+		return &keystate.RotateKey{Version: version(mount, name, latest[name])}
 	}
 	for i := range n {
 		at := int64(1000 + i)
 		var data []byte
 		switch rng.IntN(16) {
 		case 0:
-			data = b.encodeEntry(at, nil, &state.Tick{})
+			data = b.encodeEntry(at, nil, &clusterstate.Tick{})
 		case 1:
 			// This rotation is refused, because its version number is out of sequence.
-			data = b.encodeEntry(at, nil, &state.RotateKey{Version: version(mount, "k0", 99)})
+			data = b.encodeEntry(at, nil, &keystate.RotateKey{Version: version(mount, "k0", 99)})
 		case 2:
 			data = b.encodeEntry(at, nil, rotate(), rotate())
 		case 3:
 			trimmed := uint32(1 + rng.IntN(3))
-			data = b.encodeEntry(at, nil, &state.TrimKey{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), MinAvailable: trimmed})
+			data = b.encodeEntry(at, nil, &keystate.TrimKey{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), MinAvailable: trimmed})
 		case 4:
 			id := random.ProposalID()
 			cmd := rotate()
@@ -88,16 +90,16 @@ func (b *fixture) randomEntries(rng *rand.Rand, n int) (entries []raftstore.Entr
 			entries = append(entries, raftstore.Entry{Index: b.index, Data: b.encodeEntry(at, id, cmd)})
 			data = b.encodeEntry(at, id, cmd)
 		case 5:
-			data = b.encodeEntry(at, nil, &state.ReserveEncryptions{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), Number: 1, Count: 10})
+			data = b.encodeEntry(at, nil, &keystate.ReserveEncryptions{Mount: mount, Name: fmt.Sprint("k", rng.IntN(6)), Number: 1, Count: 10})
 		case 6, 7, 8:
 			// With so few tokens, some exist already, and a parent may be missing or in the same group.
-			t := stored.Token{Hash: tokenHash(rng.IntN(8)), Expire: at + int64(rng.IntN(100))}
-			if t.Accessor = stored.AccessorFor(t.Hash, "accessor"); rng.IntN(2) == 0 {
+			t := authstate.Token{Hash: tokenHash(rng.IntN(8)), Expire: at + int64(rng.IntN(100))}
+			if t.Accessor = authstate.AccessorFor(t.Hash, "accessor"); rng.IntN(2) == 0 {
 				t.Parent = tokenHash(rng.IntN(8))
 			}
-			data = b.encodeEntry(at, nil, &state.CreateToken{Token: t})
+			data = b.encodeEntry(at, nil, &authstate.CreateToken{Token: t})
 		case 9:
-			data = b.encodeEntry(at, nil, &state.RevokeToken{Hash: tokenHash(rng.IntN(8))})
+			data = b.encodeEntry(at, nil, &authstate.RevokeToken{Hash: tokenHash(rng.IntN(8))})
 		default:
 			data = b.encodeEntry(at, nil, rotate())
 		}
@@ -161,9 +163,9 @@ func checkOutcome(t *testing.T, index uint64, got, want any) {
 	if !reflect.DeepEqual(many.Result, one.Result) {
 		t.Fatalf("entry %d: batched %+v, unbatched %+v", index, many.Result, one.Result)
 	}
-	k, ok := one.Result.(*stored.Key)
+	k, ok := one.Result.(*keystate.Key)
 	if replay, is := one.Result.(state.Replay); is {
-		k, ok = replay.Result.(*stored.Key)
+		k, ok = replay.Result.(*keystate.Key)
 	}
 	if ok && !reflect.DeepEqual(versionsOf(many.State, k), versionsOf(one.State, k)) {
 		t.Fatalf("entry %d: the key versions differ when batched", index)
@@ -180,7 +182,7 @@ func TestBatchStopsAtFatalEntry(t *testing.T) {
 	b := newFixture(t)
 	mount := b.live.state.Mount("transit/").UUID
 	create := func(name string) []byte {
-		return b.encodeEntry(1000, nil, &state.CreateKey{Key: stored.Key{Mount: mount, Name: name, Type: stored.AES256GCM}, Version: version(mount, name, 1)})
+		return b.encodeEntry(1000, nil, &keystate.CreateKey{Key: keystate.Key{Mount: mount, Name: name, Type: keystate.AES256GCM}, Version: version(mount, name, 1)})
 	}
 	bad := create("b")
 	bad[len(bad)-1] ^= 1
@@ -195,7 +197,7 @@ func TestBatchStopsAtFatalEntry(t *testing.T) {
 	}
 }
 
-func versionsOf(st *state.State, k *stored.Key) (out []*stored.KeyVersion) {
-	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *stored.KeyVersion) { out = append(out, v) })
+func versionsOf(st *state.State, k *keystate.Key) (out []*keystate.KeyVersion) {
+	st.Versions(k.Mount, k.Name, k.MinAvailable, k.Latest, func(v *keystate.KeyVersion) { out = append(out, v) })
 	return out
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -19,23 +21,23 @@ import (
 // tokenEntries returns long runs of new tokens. Their parents, callers, idempotency keys and
 // proposals are those of the entries just before them, and tokens expire within a run.
 func (b *fixture) tokenEntries(rng *rand.Rand, count int) (entries []raftstore.Entry) {
-	var role *stored.TokenRole
+	var role *authstate.TokenRole
 	var previous *state.Numbered
 	for i := range count {
 		at := int64(1000 + i)
 		recent := func() []byte { return tokenHash(max(0, i-1-rng.IntN(4))) }
-		create := &state.CreateToken{Token: stored.Token{Hash: tokenHash(i), Expire: at + 1 + rng.Int64N(30)}}
+		create := &authstate.CreateToken{Token: authstate.Token{Hash: tokenHash(i), Expire: at + 1 + rng.Int64N(30)}}
 		t, n := &create.Token, &state.Numbered{At: at, Proposal: random.ProposalID(), Command: create}
 		switch rng.IntN(24) {
 		case 0:
-			n.Command = &state.RevokeToken{Hash: recent()}
+			n.Command = &authstate.RevokeToken{Hash: recent()}
 		case 1:
-			role = &stored.TokenRole{Name: "role", TTL: at}
-			n.Command = &state.PutTokenRole{Role: *role}
+			role = &authstate.TokenRole{Name: "role", TTL: at}
+			n.Command = &authstate.PutTokenRole{Role: *role}
 		case 2:
-			t.Role, create.Basis = "role", state.BasedOn(role)
+			t.Role, create.Basis = "role", stored.BasedOn(role)
 		case 3:
-			t.Role, create.Basis = "role", state.BasedOn(&stored.TokenRole{Name: "role"})
+			t.Role, create.Basis = "role", stored.BasedOn(&authstate.TokenRole{Name: "role"})
 		case 4:
 			t.Application = "missing"
 		case 5:
@@ -46,17 +48,17 @@ func (b *fixture) tokenEntries(rng *rand.Rand, count int) (entries []raftstore.E
 				n.Again = true
 			}
 		case 7, 8, 9, 10:
-			n.Once = &stored.Once{Caller: "a", Key: tokenHash(i / 16), Request: tokenHash(rng.IntN(2))}
+			n.Once = &dedup.Once{Caller: "a", Key: tokenHash(i / 16), Request: tokenHash(rng.IntN(2))}
 		case 11, 12, 13:
 			n.Caller = recent()
 		case 14, 15, 16:
 			t.Parent = recent()
 		case 17, 18, 19:
-			t.Parent, t.Path = recent(), stored.SessionPath
+			t.Parent, t.Path = recent(), authstate.SessionPath
 			n.Caller = t.Parent
 		}
 		if t.Accessor = fmt.Sprint("indexed", i); i%2 == 0 {
-			t.Accessor = stored.AccessorFor(t.Hash, fmt.Sprintf("%08d", i))
+			t.Accessor = authstate.AccessorFor(t.Hash, fmt.Sprintf("%08d", i))
 		}
 		b.index++
 		entries, previous = append(entries, raftstore.Entry{Index: b.index, Data: logentry.EncodeEntry(b.commandPart(n))}), n
@@ -87,9 +89,9 @@ func fingerprint(t *testing.T, st *state.State) string {
 	}
 	out := fmt.Appendf(nil, "%x %d %d", sum, st.Index, st.Time)
 	add := func(path []byte, _ struct{}) bool { out = fmt.Appendf(out, " %x", path); return false }
-	st.Trees.Tokens.Children.Root().Walk(add)
-	st.Trees.Tokens.Expiries.Root().Walk(add)
-	st.Trees.Tokens.ByAccessor.Root().Walk(func(accessor, hash []byte) bool { return add(slices.Concat(accessor, hash), struct{}{}) })
+	st.ChildIndex.Root().Walk(add)
+	st.TokenExpiryIndex.Root().Walk(add)
+	st.AccessorIndex.Root().Walk(func(accessor, hash []byte) bool { return add(slices.Concat(accessor, hash), struct{}{}) })
 	return string(out)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
@@ -18,10 +19,10 @@ func TestSealedAndUnsealedMachinesAgreeOnRotations(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)
 	b.rotate()
-	b.entry(&state.Tick{})
+	b.entry(&clusterstate.Tick{})
 	b.rotate()
 	b.rotate()
-	b.entry(&state.Tick{}) // this entry is encrypted with the newest barrier key
+	b.entry(&clusterstate.Tick{}) // this entry is encrypted with the newest barrier key
 	b.checkAgreement()
 	if b.live.state.Term != 4 {
 		t.Errorf("barrier key version %d", b.live.state.Term)
@@ -34,11 +35,11 @@ func TestRefusedRotationHasNoEffectAtAll(t *testing.T) {
 	for name, try := range map[string]func(b *fixture) any{
 		"number too high": func(b *fixture) any {
 			_, record := b.nextRotation()
-			return b.entry(&state.RotateTerm{Term: b.live.state.Term + 2}, record)
+			return b.entry(&clusterstate.RotateTerm{Term: b.live.state.Term + 2}, record)
 		},
 		"number in use": func(b *fixture) any {
 			_, record := b.nextRotation()
-			return b.entry(&state.RotateTerm{Term: b.live.state.Term}, record)
+			return b.entry(&clusterstate.RotateTerm{Term: b.live.state.Term}, record)
 		},
 		"concurrent rotation": func(b *fixture) any {
 			cmd, record := b.nextRotation()
@@ -51,7 +52,7 @@ func TestRefusedRotationHasNoEffectAtAll(t *testing.T) {
 		if got, ok := try(b).(error); !ok || !errors.Is(got, stateerr.ErrBadTerm) {
 			t.Errorf("%s: %v", name, got)
 		}
-		b.entry(&state.Tick{})
+		b.entry(&clusterstate.Tick{})
 		b.checkAgreement()
 		b.late.publish(nil)
 		b.rotate() // a valid rotation must still work after the refused one
@@ -66,7 +67,7 @@ func TestSealRecordWithoutRotationIsIgnored(t *testing.T) {
 	b := newFixture(t)
 	_, record := b.nextRotation()
 	before := b.live.record
-	if err, bad := b.entry(&state.Tick{}, record).(error); bad {
+	if err, bad := b.entry(&clusterstate.Tick{}, record).(error); bad {
 		t.Fatal(err)
 	}
 	if err, bad := b.entry(nil, record).(error); bad {

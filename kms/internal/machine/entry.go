@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -84,9 +85,9 @@ func AttachClear(n *state.Numbered, clearParts []logentry.Part) error {
 		return err
 	}
 	switch cmd := n.Command.(type) {
-	case *state.RotateTerm, *state.MigrateSeal:
+	case *clusterstate.RotateTerm, *clusterstate.MigrateSeal:
 		n.Command = &WithSealRecord{cmd, c}
-	case *state.SetMembership, *state.SetClusterLevel:
+	case *clusterstate.SetMembership, *state.SetClusterLevel:
 		n.Command = &WithMembership{cmd, c}
 	default:
 		return errors.New("this command takes no clear record")
@@ -106,7 +107,7 @@ func (m *Machine) NextSeal(wrappings []seal.Wrapping) (*WithSealRecord, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.attachSealRecord(next, &state.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
+	return m.attachSealRecord(next, &clusterstate.MigrateSeal{Revision: next.Revision, Term: m.state.Term})
 }
 
 // NextBarrierKey prepares a rotation of the barrier key. It returns a command with the new seal
@@ -122,7 +123,7 @@ func (m *Machine) NextBarrierKey(now int64) (cmd *WithSealRecord, keyVersion uin
 		return nil, 0, err
 	}
 	keyVersion = m.state.Term + 1
-	cmd, err = m.attachSealRecord(next, &state.RotateTerm{Term: keyVersion, Seal: m.state.SealRevision})
+	cmd, err = m.attachSealRecord(next, &clusterstate.RotateTerm{Term: keyVersion, Seal: m.state.SealRevision})
 	return cmd, keyVersion, err
 }
 

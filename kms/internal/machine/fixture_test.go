@@ -6,8 +6,10 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -46,9 +48,9 @@ func newFixture(t *testing.T) *fixture {
 		parts = append(parts, logentry.Part{Kind: kind, Data: c.Encode()})
 	}
 	b.sealedBy(opened, &state.Genesis{
-		Cluster: stored.Cluster{ID: "cluster", Created: 1, TokenKey: bytes.Repeat([]byte{1}, 32), AuditKey: bytes.Repeat([]byte{2}, 32)},
-		Mount:   stored.Mount{UUID: random.UUID(), Path: "transit/", Type: stored.TransitMount},
-		Root:    stored.Token{Hash: bytes.Repeat([]byte{3}, 32), Accessor: "a", Policies: []string{"root"}},
+		Cluster: clusterstate.Cluster{ID: "cluster", Created: 1, TokenKey: bytes.Repeat([]byte{1}, 32), AuditKey: bytes.Repeat([]byte{2}, 32)},
+		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: mounts.TransitMount},
+		Root:    authstate.Token{Hash: bytes.Repeat([]byte{3}, 32), Accessor: "a", Policies: []string{"root"}},
 	}, random.ProposalID(), parts...)
 	b.unseal(b.live)
 	return b

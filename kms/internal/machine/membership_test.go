@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
@@ -59,7 +59,7 @@ func (b *fixture) confirmMembership(sealed, by *Machine) {
 // the state machine refuses it. The next change can reuse the refused change's version number.
 func applyRefusedMembership(b *fixture) {
 	b.t.Helper()
-	got := b.entry(&state.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.membershipPart(1, "outsider"))
+	got := b.entry(&clusterstate.SetMembership{Version: 1, JoinToken: "used", Incarnation: "i"}, b.membershipPart(1, "outsider"))
 	if refusal, _ := got.(error); !errors.Is(refusal, stateerr.ErrJoinToken) {
 		b.t.Fatalf("got %v, want ErrJoinToken", got)
 	}
@@ -67,7 +67,7 @@ func applyRefusedMembership(b *fixture) {
 
 func (b *fixture) admit(version uint64, member string) {
 	b.t.Helper()
-	if got, ok := b.entry(&state.SetMembership{Version: version}, b.membershipPart(version, member)).(Applied); !ok {
+	if got, ok := b.entry(&clusterstate.SetMembership{Version: version}, b.membershipPart(version, member)).(Applied); !ok {
 		b.t.Fatalf("version %d: %v", version, got)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -74,7 +74,7 @@ func TestSealedMachineFollowsRekeys(t *testing.T) {
 			func() { b.late = b.restored(b.snapshotOf(b.live)) },
 			func() { // a write overtakes a rekey
 				entry, _, _ := b.prepareRekey()
-				b.entry(&state.Tick{})
+				b.entry(&clusterstate.Tick{})
 				refused(b.applyToBoth(entry))
 			},
 			func() { // a rekey overtakes a rotation, a migration and another rekey
@@ -89,7 +89,7 @@ func TestSealedMachineFollowsRekeys(t *testing.T) {
 			func() { // a holder of old shares writes a command
 				old := b.open(b.live)
 				b.rekey()
-				refused(b.sealedBy(old, &state.Tick{}, random.ProposalID()))
+				refused(b.sealedBy(old, &clusterstate.Tick{}, random.ProposalID()))
 			},
 			func() { // an unsealed machine misses the root key
 				b.checkAgreement()

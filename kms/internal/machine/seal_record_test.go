@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
@@ -91,7 +92,7 @@ func TestSealedAndUnsealedMachinesAgreeOnMigrations(t *testing.T) {
 	if b.unwraps(b.late, "a") {
 		t.Error("a sealed machine still uses a removed wrapping")
 	}
-	b.entry(&state.Tick{})
+	b.entry(&clusterstate.Tick{})
 	b.checkAgreement()
 	if r := b.late.SealRecord(); r.Revision != 3 || r.AutoUnseal() || b.late.state.SealRevision != 3 || b.late.NewestRecord() != r {
 		t.Errorf("revision %d", r.Revision)

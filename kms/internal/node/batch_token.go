@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/credential"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // NewBatchToken returns a batch token with the properties in t, and the record that a request with
@@ -14,8 +14,8 @@ import (
 // valid at once, so it must not be sent before its audit record is durable and the call confirmed.
 //
 // Errors: errs.Sealed; errs.BadRequest if the token would be too long.
-func (n *Node) NewBatchToken(c *Call, t *stored.Token, appRole string) (credential.Token, *stored.Token, error) {
-	content := stored.BatchContent(c.View.NewBatch(t, appRole), t)
+func (n *Node) NewBatchToken(c *Call, t *authstate.Token, appRole string) (credential.Token, *authstate.Token, error) {
+	content := authstate.BatchContent(c.View.NewBatch(t, appRole), t)
 	sealed, err := n.Proposer.SealBatchToken(content)
 	if err != nil {
 		return credential.Token{}, nil, err
@@ -26,16 +26,16 @@ func (n *Node) NewBatchToken(c *Call, t *stored.Token, appRole string) (credenti
 			"a batch token contains its policy names, metadata and bound addresses, and these would make it %d characters long; the limit is %d: shorten them, or use a service token",
 			length, credential.MaxBatchToken)
 	}
-	return token, stored.BatchToken(content, token.Hash()), nil
+	return token, authstate.BatchToken(content, token.Hash()), nil
 }
 
 // LookupToken is access.LookupToken for both service and batch tokens. Error: errs.Sealed.
-func (n *Node) LookupToken(c *Call, token string, now int64) (*stored.Token, error) {
+func (n *Node) LookupToken(c *Call, token string, now int64) (*authstate.Token, error) {
 	return n.openToken(c, token, credential.SealedBatch(c.View.Cluster.TokenKey, token), now)
 }
 
 // openToken is LookupToken, given the result of credential.SealedBatch.
-func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*stored.Token, error) {
+func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*authstate.Token, error) {
 	if sealed == nil {
 		return access.LookupToken(c.View, token, now), nil
 	}
@@ -48,7 +48,7 @@ func (n *Node) openToken(c *Call, token string, sealed []byte, now int64) (*stor
 	}
 	hash := credential.TokenHash(token)
 	// No node makes a batch token with the root policy, but whoever has opened a backup could forge one.
-	if t := stored.BatchToken(content, hash[:]); access.TokenAlive(c.View, t, now) && !t.Root() {
+	if t := authstate.BatchToken(content, hash[:]); access.TokenAlive(c.View, t, now) && !t.Root() {
 		return t, nil
 	}
 	return nil, nil

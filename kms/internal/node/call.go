@@ -14,7 +14,11 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // Origin describes a request before authentication.
@@ -35,7 +39,7 @@ type Call struct {
 	// Fields set by the HTTP layer.
 	Client  context.Context // canceled when the client disconnects; may be nil
 	Streams bool            // true for a streaming request, which may run for up to maxStream
-	Once    *stored.Once    // hashes of the idempotency key and request; nil if no such key was sent
+	Once    *dedup.Once     // hashes of the idempotency key and request; nil if no such key was sent
 
 	// The state that the request reads.
 	View          *replica.View
@@ -46,30 +50,30 @@ type Call struct {
 
 	// Authentication.
 	Caller      policy.Caller
-	Token       *stored.Token // caller's token; nil if unauthenticated, and for the node's own calls
-	Login       Login         // credentials sent in place of a token, or nil
-	UseConsumed bool          // the request consumed one use of a token or secret id that has a use limit
-	RateChecked bool          // the request was counted against the caller's quotas
-	Uncounted   bool          // the request is refused without costing quota or a use, so Reject throttles its record
-	authView    *replica.View // view in which the caller was last authenticated, or nil
-	sealedBatch []byte        // a batch token's ciphertext without its MAC; a rekey retires the key version that it names
-	useErr      error         // error from decrementing the remaining uses of the token or secret id
+	Token       *authstate.Token // caller's token; nil if unauthenticated, and for the node's own calls
+	Login       Login            // credentials sent in place of a token, or nil
+	UseConsumed bool             // the request consumed one use of a token or secret id that has a use limit
+	RateChecked bool             // the request was counted against the caller's quotas
+	Uncounted   bool             // the request is refused without costing quota or a use, so Reject throttles its record
+	authView    *replica.View    // view in which the caller was last authenticated, or nil
+	sealedBatch []byte           // a batch token's ciphertext without its MAC; a rekey retires the key version that it names
+	useErr      error            // error from decrementing the remaining uses of the token or secret id
 
 	// Details of a failed authentication, for the audit record.
 	RefusalFields      map[string]string // audit fields that describe the refused credentials
 	RefusedApplication string            // application of the role whose login was refused
-	refusedToken       *stored.Token     // token that exists but was refused, as when sent from a disallowed address
+	refusedToken       *authstate.Token  // token that exists but was refused, as when sent from a disallowed address
 
-	compromised *stored.KeyVersion // see NoteCompromised
+	compromised *keystate.KeyVersion // see NoteCompromised
 
 	// The response depends on these. Just before it is sent, Confirm checks that they are still
 	// valid.
-	Profile    *stored.Profile      // the profile used to issue JWTs, or nil
-	Accepted   []*stored.KeyVersion // key versions that decrypted or verified the request's input
-	produced   []*stored.KeyVersion // key versions that signed or encrypted part of the response
-	mount      *stored.Mount        // see UsesMount
-	needs      policy.Capability    // capabilities required on Path
-	conditions []condition          // extra checks registered with Require
+	Profile    *issuerstate.Profile   // the profile used to issue JWTs, or nil
+	Accepted   []*keystate.KeyVersion // key versions that decrypted or verified the request's input
+	produced   []*keystate.KeyVersion // key versions that signed or encrypted part of the response
+	mount      *mounts.Mount          // see UsesMount
+	needs      policy.Capability      // capabilities required on Path
+	conditions []condition            // extra checks registered with Require
 
 	// SkipsBarrier is set by a write with nothing to change, if no earlier write can have made its change.
 	SkipsBarrier bool

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // exhaustedLevel is the first cluster feature level that keeps a limited-use token for a while
@@ -19,7 +19,7 @@ const exhaustedLevel = 2
 type Login interface {
 	// CallerIn checks the credentials against the state in v. It returns a stand-in token for this
 	// request, which is never stored.
-	CallerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller, error)
+	CallerIn(v *replica.View, c *Call) (*authstate.Token, policy.Caller, error)
 	// SpendUse commits one use of the credentials, if their uses are limited.
 	SpendUse(c *Call) error
 }
@@ -119,7 +119,7 @@ func (c *Call) expired() bool {
 
 // callerIn looks up the call's token and caller in v. Errors: errs.InvalidToken,
 // errs.ApplicationBlocked.
-func (n *Node) callerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller, error) {
+func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Caller, error) {
 	if c.Login != nil {
 		return c.Login.CallerIn(v, c)
 	}
@@ -145,7 +145,7 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*stored.Token, policy.Caller,
 	return t, callerWith(v, t, c.Remote), nil
 }
 
-func callerWith(v *replica.View, t *stored.Token, remote string) policy.Caller {
+func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Caller {
 	return policy.Caller{
 		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName,
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
@@ -154,7 +154,7 @@ func callerWith(v *replica.View, t *stored.Token, remote string) policy.Caller {
 
 // Authority returns the hash of the token that must still exist when this call's command is
 // applied. Normally this is the caller's token. The result is nil if no token is required, as for a
-// login. For a batch token it is the encoded stored.Batch.
+// login. For a batch token it is the encoded authstate.Batch.
 //
 // A limited-use token can run out of uses while its requests are still running. Clusters at
 // exhaustedLevel or above keep the token for a while, so those requests have time to finish. Older
@@ -181,7 +181,7 @@ func (c *Call) Rights() uint64 {
 }
 
 // SetLogin authenticates the call with credentials that were already verified and rate limited.
-func (c *Call) SetLogin(l Login, t *stored.Token, caller policy.Caller) {
+func (c *Call) SetLogin(l Login, t *authstate.Token, caller policy.Caller) {
 	c.Login, c.Token, c.authView, c.Caller, c.RateChecked, c.RefusalFields = l, t, c.View, caller, true, nil
 }
 

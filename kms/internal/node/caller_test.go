@@ -5,7 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
 // Below feature level 2, a limited-use token is deleted as soon as its uses run out. Writes made
@@ -14,10 +14,10 @@ func TestWriteAuthorityOfLimitedUseToken(t *testing.T) {
 	t.Parallel()
 	older, now := &replica.View{State: state.New()}, &replica.View{State: state.New()}
 	now.Membership.Level = exhaustedLevel
-	of := func(v *replica.View, tok *stored.Token, counted bool) string {
+	of := func(v *replica.View, tok *authstate.Token, counted bool) string {
 		return string((&Call{View: v, Token: tok, UseConsumed: counted}).Authority())
 	}
-	child := &stored.Token{Hash: []byte("child"), Parent: []byte("parent")}
+	child := &authstate.Token{Hash: []byte("child"), Parent: []byte("parent")}
 	if of(older, nil, false) != "" || of(older, child, false) != "child" || of(older, child, true) != "parent" {
 		t.Error("wrong Authority below feature level 2")
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // RetirementGrace lets requests finish during an issuer's key rotation. If a key version signs a
@@ -19,14 +19,14 @@ const RetirementGrace = 3 * time.Second
 // ProducesWith notes that a key version signed or encrypted part of the response. Confirm withholds
 // the response if that version is suspended, compromised or deleted during the call, or falls below
 // the key's minimum versions.
-func (c *Call) ProducesWith(v *stored.KeyVersion) {
+func (c *Call) ProducesWith(v *keystate.KeyVersion) {
 	if n := len(c.produced); n == 0 || c.produced[n-1] != v {
 		c.produced = append(c.produced, v)
 	}
 }
 
 // AcceptsWith is like ProducesWith for a version that decrypted or verified input.
-func (c *Call) AcceptsWith(v *stored.KeyVersion) {
+func (c *Call) AcceptsWith(v *keystate.KeyVersion) {
 	if n := len(c.Accepted); n == 0 || c.Accepted[n-1] != v {
 		c.Accepted = append(c.Accepted, v)
 	}
@@ -73,14 +73,14 @@ func (c *Call) stillIssues(v *replica.View) error {
 
 // MayProduce checks that a signature or ciphertext may still be sent. It takes the latest view and
 // two copies of the key version: as it was when used, and as it is in that view (nil if deleted).
-func MayProduce(v *replica.View, u, now *stored.KeyVersion) error {
+func MayProduce(v *replica.View, u, now *keystate.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
 		return deletedMeanwhile(u)
 	case u.Number < max(k.MinEncryption, k.MinDecryption) && u.Number != k.SignerNumber():
 		return errs.ChangedMeanwhile("minimum version of the key", u.Name)
-	case now.State == stored.Retired && now.RemoveAt != 0:
+	case now.State == keystate.Retired && now.RemoveAt != 0:
 		// A rotation retired the key version during the request. Its public key stays published for
 		// a while, so the token may still be sent within RetirementGrace.
 		if clock.Now().UnixNano()-now.Retired > int64(RetirementGrace) {
@@ -93,7 +93,7 @@ func MayProduce(v *replica.View, u, now *stored.KeyVersion) error {
 }
 
 // MayAccept is like MayProduce, for a result that version u decrypted or verified.
-func MayAccept(v *replica.View, u, now *stored.KeyVersion) error {
+func MayAccept(v *replica.View, u, now *keystate.KeyVersion) error {
 	k := v.Key(u.Mount, u.Name)
 	switch {
 	case k == nil || k.Deleted != 0 || now == nil:
@@ -106,10 +106,10 @@ func MayAccept(v *replica.View, u, now *stored.KeyVersion) error {
 	return nil
 }
 
-func deletedMeanwhile(u *stored.KeyVersion) error {
+func deletedMeanwhile(u *keystate.KeyVersion) error {
 	return errs.Errorf(errs.KeyDeleted, "the key %s was deleted during the request", u.Name)
 }
 
-func changedMeanwhile(now *stored.KeyVersion) error {
+func changedMeanwhile(now *keystate.KeyVersion) error {
 	return errs.Errorf(errs.VersionState, "version %d of the key %s became %s during the request; no result was returned, try again", now.Number, now.Name, now.State)
 }

@@ -4,13 +4,13 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // UsesMount notes the mount that the call has resolved. A write then takes effect only if the mount
 // is unchanged, and Confirm withholds a result if it was moved or disabled. The first mount counts,
 // because later steps may rest on it.
-func (c *Call) UsesMount(m *stored.Mount) {
+func (c *Call) UsesMount(m *mounts.Mount) {
 	if c.mount == nil {
 		c.mount = m
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/dedup"
 )
 
 // maxIdempotencyKey is the maximum length of an idempotency key, in bytes.
@@ -42,12 +43,12 @@ func (c *Call) Idempotent(key string, request ...[]byte) error {
 		digest.Write(part)
 	}
 	hashed := sha256.Sum256([]byte("signet idempotency key v1\x00" + key))
-	c.Once = &stored.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
+	c.Once = &dedup.Once{Caller: c.Caller.Accessor, Key: hashed[:], Request: digest.Sum(nil)}
 	// A record outlives its session, so each new session would add room for more. A record from before
 	// sessionOnceLevel is still under the session's own accessor.
 	if t := c.Token; t != nil && t.IsSession() && c.View.Membership.Level >= sessionOnceLevel && c.EarlierResult() == nil {
 		own := sha256.Sum256(append(hashed[:], t.Accessor...)) // the keys of two sessions must not collide
-		c.Once.Caller, c.Once.Key = t.Meta[stored.SessionParent], own[:]
+		c.Once.Caller, c.Once.Key = t.Meta[authstate.SessionParent], own[:]
 	}
 	return nil
 }
@@ -71,7 +72,7 @@ func (c *Call) Repeated(a *gate.Admission) (result any, again bool, err error) {
 }
 
 // EarlierResult returns the record stored under the call's idempotency key, or nil.
-func (c *Call) EarlierResult() *stored.OnceRecord {
+func (c *Call) EarlierResult() *dedup.OnceRecord {
 	if c.Once == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ type keyLock struct {
 
 // LockToWrite locks the record named id and refreshes c.View to the latest state. Hold the lock
 // from reading the record until the change is applied, so that concurrent changes do not undo each
-// other. The lock covers only this node; state.Basis detects changes made through other nodes.
+// other. The lock covers only this node; stored.Basis detects changes made through other nodes.
 //
 // The caller must have at least one of the given capabilities. This is checked before taking the
 // lock, so that auditing a refusal does not delay legitimate writers. Node.Write checks policy

@@ -7,7 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // Read runs an operation that does not change replicated state: it checks policy, runs the
@@ -45,8 +45,8 @@ func (n *Node) Finish(c *Call, a *gate.Admission, err error) error {
 }
 
 // NoteCompromised makes Finish name v in the audit record, if v was ever marked compromised.
-func (c *Call) NoteCompromised(v *stored.KeyVersion) {
-	if v.State == stored.Compromised || v.Compromised != 0 {
+func (c *Call) NoteCompromised(v *keystate.KeyVersion) {
+	if v.State == keystate.Compromised || v.Compromised != 0 {
 		c.compromised = v
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // Record writes the audit record of an admitted operation that ended with err, which may be nil.
@@ -69,7 +69,7 @@ func (n *Node) authOperation(path string) string {
 		return ""
 	}
 	m := v.Mounts().Covering(path)
-	if m == nil || m.Type == stored.AppRoleMount || m.Type == stored.TokenMount {
+	if m == nil || m.Type == mounts.AppRoleMount || m.Type == mounts.TokenMount {
 		return ""
 	}
 	return "auth/" + m.Type + gate.ScrubPath(path[len(m.Name()):])

@@ -14,8 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // LastUse reports whether this request exhausted the caller's limited-use token.
@@ -50,7 +50,7 @@ func (n *Node) CountUse(c *Call) error {
 //
 // Errors: errs.InvalidToken if another request exhausted the token first, errs.OutcomeUnknown, and
 // the errors of any replicated write.
-func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.Token, error) {
+func (n *Node) spendUse(ctx context.Context, c *Call, t *authstate.Token) (*authstate.Token, error) {
 	id := random.ProposalID()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: "auth/token/use", Accessor: t.Accessor, DisplayName: t.DisplayName,
@@ -63,7 +63,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.
 		}
 		n.Audit.AppendLate(&intent)
 	}
-	use := &state.UseToken{Hash: t.Hash}
+	use := &authstate.UseToken{Hash: t.Hash}
 	if c.Streams {
 		use.Keep = int64(maxStream)
 	}
@@ -72,7 +72,7 @@ func (n *Node) spendUse(ctx context.Context, c *Call, t *stored.Token) (*stored.
 	if errors.Is(err, errs.TokenNotFound) || errors.Is(err, stateerr.ErrTokenMissing) {
 		err = errs.InvalidToken // the token was exhausted, expired or revoked after it was looked up
 	}
-	after, ok := done.Result.(*stored.Token)
+	after, ok := done.Result.(*authstate.Token)
 	if err == nil && !ok {
 		// The command was applied but its result is unavailable.
 		err = errs.Errorf(errs.OutcomeUnknown, "a use of the token was consumed and the remaining count is unknown; the request was not served")

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -78,7 +79,7 @@ func (n *Node) Write(ctx context.Context, c *Call, op Operation, build func(a *g
 	if unchanged {
 		// Commit a no-op to store the idempotency key. Without the key, a retry would run again and
 		// could undo another caller's later change.
-		cmd = &state.Tick{}
+		cmd = &clusterstate.Tick{}
 	}
 	id := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // clockOffsetsTimeout is how long a new leader waits to learn the followers' clock offsets from
@@ -46,7 +47,7 @@ func (p *Proposer) OpenEpoch(ctx context.Context) (err error) {
 		// against the peers' clocks.
 		at = v.Time
 	}
-	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &state.Epoch{}})
+	sealed, err := p.sealCommand(&state.Numbered{Epoch: epoch, At: at, Proposal: random.ProposalID(), Command: &clusterstate.Epoch{}})
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -16,7 +17,7 @@ func TestOvertakenCommandWaitsForResendResult(t *testing.T) {
 	var r Replica
 	outcome := make(chan localOutcome, 1)
 	r.waiters.Store("proposal", outcome)
-	n := &state.Numbered{Proposal: []byte("proposal"), Command: &state.PutQuota{}}
+	n := &state.Numbered{Proposal: []byte("proposal"), Command: &authstate.PutQuota{}}
 	r.onApplied(7, n, machine.Applied{}, stateerr.ErrOvertaken)
 	r.onApplied(9, n, machine.Applied{Result: "done"}, nil)
 	if here := <-outcome; here.refusal != nil || here.done.Result != "done" {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
@@ -41,7 +41,7 @@ func (p *Proposer) CommitRekey(ctx context.Context, d *seal.Draft, check func(*V
 		return errs.Sealed
 	}
 	now := p.replica.CheckedNow()
-	if err := errs.First(p.replica.levelAllows(&state.ResealKeys{}), p.replica.CheckClock(), p.replica.checkClockAfterJump(), check(v)); err != nil {
+	if err := errs.First(p.replica.levelAllows(&keystate.ResealKeys{}), p.replica.CheckClock(), p.replica.checkClockAfterJump(), check(v)); err != nil {
 		return err
 	}
 	entry, err := p.machine.RekeyEntry(d, now)

@@ -14,7 +14,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
@@ -28,7 +29,7 @@ const (
 	// key. A request that was in flight during the rekey can add one after the first search, most
 	// likely at once, so the pause starts at cleanupPoll and doubles.
 	maxRescanWait = time.Minute
-	// resealBatch is the approximate size of one state.ResealKeys command, in bytes.
+	// resealBatch is the approximate size of one keystate.ResealKeys command, in bytes.
 	resealBatch = 128 << 10
 )
 
@@ -67,7 +68,7 @@ func (s *Service) purge(ctx context.Context) error {
 		// snapshot after a restart, or to overwrite entries that were never committed.
 		ctx, cancel := context.WithTimeout(ctx, replica.WriteTimeout)
 		defer cancel()
-		_, _ = s.node.Proposer.Propose(ctx, random.ProposalID(), &state.Tick{})
+		_, _ = s.node.Proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{})
 		return err
 	}
 	s.purged.Store(mark)
@@ -102,7 +103,7 @@ func (s *Service) resealIfDue(ctx context.Context, last *scan) error {
 	}
 	var damaged error
 	for pending := retiredKeys(v.State, record); len(pending) > 0 && ctx.Err() == nil; {
-		cmd := &state.ResealKeys{}
+		cmd := &keystate.ResealKeys{}
 		for size := 0; len(pending) > 0 && size < resealBatch; pending = pending[1:] {
 			k := pending[0]
 			sealed, err := s.node.Keys.Reseal(k)
@@ -110,7 +111,7 @@ func (s *Service) resealIfDue(ctx context.Context, last *scan) error {
 				damaged = fmt.Errorf("version %d of key %s: %w", k.Number, k.Name, err)
 				continue
 			}
-			cmd.Keys = append(cmd.Keys, stored.Resealed{Mount: k.Mount, Name: k.Name, Number: k.Number, Old: k.SealedSum(), New: sealed})
+			cmd.Keys = append(cmd.Keys, keystate.Resealed{Mount: k.Mount, Name: k.Name, Number: k.Number, Old: k.SealedSum(), New: sealed})
 			size += len(k.Mount) + len(k.Name) + sha256.Size + len(sealed)
 		}
 		testhook.At(testhook.KeysReencrypted)
@@ -122,7 +123,7 @@ func (s *Service) resealIfDue(ctx context.Context, last *scan) error {
 	return damaged
 }
 
-func (s *Service) commitResealed(ctx context.Context, cmd *state.ResealKeys) error {
+func (s *Service) commitResealed(ctx context.Context, cmd *keystate.ResealKeys) error {
 	c, err := s.node.BeginAsNode("rekey", "PUT", "sys/rotate/root")
 	if err != nil || len(cmd.Keys) == 0 {
 		return err
@@ -136,13 +137,13 @@ func (s *Service) commitResealed(ctx context.Context, cmd *state.ResealKeys) err
 
 // retiredKeys returns the key versions that are still encrypted under a barrier key from before the
 // last rekey.
-func retiredKeys(st *state.State, current *seal.Record) (found []*stored.KeyVersion) {
-	add := func(v *stored.KeyVersion) {
+func retiredKeys(st *state.State, current *seal.Record) (found []*keystate.KeyVersion) {
+	add := func(v *keystate.KeyVersion) {
 		if v != nil && current.Retired(v.Sealed) {
 			found = append(found, v)
 		}
 	}
-	st.Keys(func(k *stored.Key) { st.EachVersion(k, add) })
+	st.Keys(func(k *keystate.Key) { st.EachVersion(k, add) })
 	for _, m := range st.Mounts().All() {
 		add(st.WrappingKey(m.UUID))
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/raftstore/testhook"
 	"github.com/signet-kms/signet/seal"
 )
@@ -42,7 +42,7 @@ type switchRequest struct {
 
 // Supported returns errs.ClusterLevel if a member is too old for a rekey.
 func (s *Service) Supported(ctx context.Context) error {
-	return s.node.Replica.AwaitLevel(ctx, &state.ResealKeys{})
+	return s.node.Replica.AwaitLevel(ctx, &keystate.ResealKeys{})
 }
 
 // Switch makes the draft's shares the cluster's shares, and waits until this node has applied the

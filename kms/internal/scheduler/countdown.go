@@ -5,7 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -15,7 +15,7 @@ import (
 type countdowns map[stepID]countdown
 
 type stepID struct {
-	step   schedule.Step
+	step   state.Step
 	key    string // ID of the key that the step applies to
 	number uint32
 	at     int64
@@ -31,7 +31,7 @@ type countdown struct {
 const maxCommitDelay = time.Minute
 
 // expired reports whether the countdown for d has ended. See remaining.
-func (cs countdowns) expired(d *schedule.Due, now time.Time, stateTime int64) bool {
+func (cs countdowns) expired(d *state.Due, now time.Time, stateTime int64) bool {
 	return cs.remaining(d, now, stateTime) <= 0
 }
 
@@ -42,8 +42,8 @@ func (cs countdowns) expired(d *schedule.Due, now time.Time, stateTime int64) bo
 // StepRotate only publishes a new version, so it runs as soon as its countdown expires or a steady
 // wall clock reaches the due time. Using the wall clock keeps rotations on time after a host
 // suspend, which pauses the countdown.
-func (cs countdowns) ready(d *schedule.Due, now time.Time, stateTime int64, steady bool) bool {
-	if d.Step == schedule.StepRotate {
+func (cs countdowns) ready(d *state.Due, now time.Time, stateTime int64, steady bool) bool {
+	if d.Step == state.StepRotate {
 		return cs.expired(d, now, stateTime) || steady && now.UnixNano() >= d.At
 	}
 	return cs.expired(d, now, stateTime) && steady
@@ -59,7 +59,7 @@ func (cs countdowns) ready(d *schedule.Due, now time.Time, stateTime int64, stea
 // stateTime is the latest timestamp in the replicated state. If the local clock is behind
 // stateTime, the countdown's length is computed from stateTime. A slow clock would otherwise make
 // the countdown too long, even after the clock was corrected.
-func (cs countdowns) remaining(d *schedule.Due, now time.Time, stateTime int64) time.Duration {
+func (cs countdowns) remaining(d *state.Due, now time.Time, stateTime int64) time.Duration {
 	id := stepID{d.Step, d.Key.ID(), d.Number, d.At}
 	c, ok := cs[id]
 	if !ok {
@@ -77,7 +77,7 @@ func (cs countdowns) remaining(d *schedule.Due, now time.Time, stateTime int64) 
 // propagationDelay returns how long clients may keep using outdated data after a step is scheduled.
 // It adds two periods: how long a partitioned node can serve the old state on its lease, and how
 // long that node's responses stay valid.
-func propagationDelay(d *schedule.Due) time.Duration {
+func propagationDelay(d *state.Due) time.Duration {
 	return raftstore.LongestLease + time.Duration(d.Lasts)
 }
 
@@ -85,9 +85,9 @@ func propagationDelay(d *schedule.Due) time.Duration {
 // if there are no steps. Every node calls it, since any may become the leader.
 func (cs countdowns) watch(v *replica.View) (next int64) {
 	now := clock.Now()
-	schedule.EachDue(v, func(d schedule.Due) {
+	v.EachDue(func(d state.Due) {
 		at := now.Add(cs.remaining(&d, now, v.Time)).UnixNano()
-		if d.Step == schedule.StepRotate {
+		if d.Step == state.StepRotate {
 			at = d.At
 		}
 		if next == 0 || at < next {
@@ -98,7 +98,7 @@ func (cs countdowns) watch(v *replica.View) (next int64) {
 }
 
 // prune drops the countdowns of steps that are no longer scheduled.
-func (cs countdowns) prune(scheduled []schedule.Due) {
+func (cs countdowns) prune(scheduled []state.Due) {
 	keep := make(map[stepID]bool, len(scheduled))
 	for i := range scheduled {
 		keep[stepID{scheduled[i].Step, scheduled[i].Key.ID(), scheduled[i].Number, scheduled[i].At}] = true

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/schedule"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // A scheduled step is due only when both the wall clock and the monotonic clock have reached its
@@ -14,7 +14,7 @@ import (
 func TestClockSetAheadDoesNotRunStepsEarly(t *testing.T) {
 	t.Parallel()
 	at := time.Now().Add(time.Minute)
-	d := &schedule.Due{Step: schedule.StepActivate, At: at.UnixNano(), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2}
+	d := &state.Due{Step: state.StepActivate, At: at.UnixNano(), Key: &keystate.Key{Mount: "m", Name: "k"}, Number: 2}
 	cs := countdowns{}
 	now := time.Now()
 	if cs.expired(d, now, 0) || len(cs) != 1 {
@@ -39,11 +39,11 @@ func TestClockSetAheadDoesNotRunStepsEarly(t *testing.T) {
 func TestOnlyARotationFollowsTheWallClockAlone(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	for _, step := range []schedule.Step{schedule.StepRotate, schedule.StepActivate, schedule.StepUnpublish} {
+	for _, step := range []state.Step{state.StepRotate, state.StepActivate, state.StepUnpublish} {
 		for _, steady := range []bool{false, true} {
-			d := &schedule.Due{Step: step, At: now.UnixNano(), Key: &stored.Key{}}
+			d := &state.Due{Step: step, At: now.UnixNano(), Key: &keystate.Key{}}
 			cs := countdowns{{step, d.Key.ID(), 0, d.At}: {now, time.Hour}}
-			if got := cs.ready(d, now, 0, steady); got != (steady && step == schedule.StepRotate) {
+			if got := cs.ready(d, now, 0, steady); got != (steady && step == state.StepRotate) {
 				t.Errorf("%s, steady %v: ready %v", step, steady, got)
 			}
 			if cs.ready(d, now.Add(-time.Second), 0, steady) {
@@ -60,11 +60,11 @@ func TestStepWaitsOutPartitionedNodes(t *testing.T) {
 	t.Parallel()
 	begun := time.Now()
 	since := func(d time.Duration) int64 { return begun.Add(d).UnixNano() }
-	due := func(made, at, lasts time.Duration) *schedule.Due {
-		return &schedule.Due{Step: schedule.StepActivate, At: since(at), Key: &stored.Key{Mount: "m", Name: "k"}, Number: 2, Since: since(made), Lasts: int64(lasts)}
+	due := func(made, at, lasts time.Duration) *state.Due {
+		return &state.Due{Step: state.StepActivate, At: since(at), Key: &keystate.Key{Mount: "m", Name: "k"}, Number: 2, Since: since(made), Lasts: int64(lasts)}
 	}
 	for name, c := range map[string]struct {
-		due  *schedule.Due
+		due  *state.Due
 		left time.Duration
 	}{
 		"a short lead time":                 {due(0, 2*time.Second, time.Second), 3200 * time.Millisecond},
@@ -73,7 +73,7 @@ func TestStepWaitsOutPartitionedNodes(t *testing.T) {
 		"seen late, and committed in time":  {due(-5*time.Minute, 5*time.Minute, 5*time.Minute), 5 * time.Minute},
 		"seen late, with a short lead time": {due(-62*time.Second, -58*time.Second, 2*time.Second), 2200 * time.Millisecond},
 		"seen after the wait ended":         {due(-time.Hour, -time.Hour+2*time.Second, time.Second), 0},
-		"no propagation delay":              {&schedule.Due{Step: schedule.StepActivate, At: since(time.Second), Key: &stored.Key{}}, time.Second},
+		"no propagation delay":              {&state.Due{Step: state.StepActivate, At: since(time.Second), Key: &keystate.Key{}}, time.Second},
 	} {
 		cs := countdowns{}
 		if got := cs.remaining(c.due, begun, 0); max(0, got) != c.left {
@@ -91,9 +91,9 @@ func TestCorrectedClockDoesNotDelayStep(t *testing.T) {
 	t.Parallel()
 	right := time.Now()
 	made := right.Add(-time.Second).UnixNano()
-	for name, d := range map[string]*schedule.Due{
-		"issuer":      {Step: schedule.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}, Since: made, Lasts: 1},
-		"transit key": {Step: schedule.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &stored.Key{}},
+	for name, d := range map[string]*state.Due{
+		"issuer":      {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &keystate.Key{}, Since: made, Lasts: 1},
+		"transit key": {Step: state.StepActivate, At: right.Add(time.Minute).UnixNano(), Key: &keystate.Key{}},
 	} {
 		cs := countdowns{}
 		if cs.expired(d, right.Add(-24*time.Hour), made) {

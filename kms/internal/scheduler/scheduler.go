@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -75,7 +75,7 @@ func (s *Scheduler) RemoveExpired(ctx context.Context, now int64) {
 		if next := v.NextExpiry(); next == 0 || next > now {
 			return
 		}
-		if _, err := s.proposer.Propose(ctx, random.ProposalID(), &state.Tick{}); err != nil {
+		if _, err := s.proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); err != nil {
 			if ctx.Err() == nil {
 				s.log.Warn("could not remove expired records, trying again", "error", err)
 			}

@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/schedule"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -21,15 +22,15 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 	if v == nil {
 		return 0
 	}
-	var scheduled []schedule.Due
-	schedule.EachDue(v, func(d schedule.Due) { scheduled = append(scheduled, d) })
+	var scheduled []state.Due
+	v.EachDue(func(d state.Due) { scheduled = append(scheduled, d) })
 	cs.prune(scheduled)
 	if !s.proposer.Leading() {
 		cs.watch(v)
 		return 0
 	}
 	// Rotate last, because key generation is slow and not urgent.
-	for _, step := range []schedule.Step{schedule.StepActivate, schedule.StepUnpublish, schedule.StepRotate} {
+	for _, step := range []state.Step{state.StepActivate, state.StepUnpublish, state.StepRotate} {
 		for i := range scheduled {
 			if d := &scheduled[i]; d.Step == step && ctx.Err() == nil {
 				s.runIfDue(ctx, v, cs, d)
@@ -42,7 +43,7 @@ func (s *Scheduler) runDueSteps(ctx context.Context, cs countdowns) (next int64)
 	return cs.watch(v)
 }
 
-func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *schedule.Due) {
+func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns, d *state.Due) {
 	now := clock.Now()
 	s.replica.CheckedNow() // called only to detect clock jumps, so that ClockSteady is false if now was read after one
 	if !cs.ready(d, now, v.Time, s.replica.ClockSteady()) {
@@ -50,7 +51,7 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 	}
 	var err error
 	switch d.Step {
-	case schedule.StepRotate:
+	case state.StepRotate:
 		var c *node.Call
 		if c, err = s.node.BeginAsNode("auto-rotate", "POST", "jwt/rotate/"+d.Issuer.Name); err == nil {
 			_, err = s.jwt.RotateFrom(ctx, c, d.Issuer.Name, d.Number, nil)
@@ -58,10 +59,10 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 				s.log.Warn(warning, "issuer", d.Issuer.Name)
 			}
 		}
-	case schedule.StepActivate:
+	case state.StepActivate:
 		err = s.activate(ctx, v, d)
-	case schedule.StepUnpublish:
-		err = s.writeAsNode(ctx, "auto-unpublish", "jwt/rotation/"+d.Issuer.Name, "jwt/unpublish", d, &state.UnpublishVersion{Issuer: d.Issuer.Name, Number: d.Number})
+	case state.StepUnpublish:
+		err = s.writeAsNode(ctx, "auto-unpublish", "jwt/rotation/"+d.Issuer.Name, "jwt/unpublish", d, &issuerstate.UnpublishVersion{Issuer: d.Issuer.Name, Number: d.Number})
 		s.transit.EvictUnusable()
 	}
 	if err != nil && ctx.Err() == nil {
@@ -69,16 +70,16 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 	}
 }
 
-func (s *Scheduler) activate(ctx context.Context, v *replica.View, d *schedule.Due) error {
+func (s *Scheduler) activate(ctx context.Context, v *replica.View, d *state.Due) error {
 	if d.Issuer != nil {
-		return s.writeAsNode(ctx, "auto-activate", "jwt/rotation/"+d.Issuer.Name, "jwt/activate", d, &state.ActivateIssuer{Issuer: d.Issuer.Name, Number: d.Number})
+		return s.writeAsNode(ctx, "auto-activate", "jwt/rotation/"+d.Issuer.Name, "jwt/activate", d, &issuerstate.ActivateIssuer{Issuer: d.Issuer.Name, Number: d.Number})
 	}
-	return s.writeAsNode(ctx, "auto-activate", transit.MountPath(v, d.Key)+"/keys/"+d.Key.Name, "transit/keys/activate", d, &state.ActivateVersion{Mount: d.Key.Mount, Name: d.Key.Name, Number: d.Number})
+	return s.writeAsNode(ctx, "auto-activate", transit.MountPath(v, d.Key)+"/keys/"+d.Key.Name, "transit/keys/activate", d, &keystate.ActivateVersion{Mount: d.Key.Mount, Name: d.Key.Name, Number: d.Number})
 }
 
 // writeAsNode commits a command on behalf of the node itself, without a client token. The given
 // name appears as the caller in the audit records.
-func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation string, d *schedule.Due, cmd state.Command) error {
+func (s *Scheduler) writeAsNode(ctx context.Context, name, path, operation string, d *state.Due, cmd state.Command) error {
 	c, err := s.node.BeginAsNode(name, "POST", path)
 	if err != nil {
 		return err

@@ -8,11 +8,11 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/scheduler"
-	"github.com/signet-kms/signet/kms/state/schedule"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-func versionState(n *kmstest.Node, issuer string, number uint32) stored.VersionState {
+func versionState(n *kmstest.Node, issuer string, number uint32) keystate.VersionState {
 	return n.Core.Replica.View().Version(n.MountUUID(), issuer, number).State
 }
 
@@ -26,7 +26,7 @@ func TestFutureStepsGetCountdowns(t *testing.T) {
 	if len(cs) != 1 {
 		t.Fatalf("countdowns = %v, want one future activation", cs)
 	}
-	if cs.Durations()[schedule.StepActivate] <= 0 {
+	if cs.Durations()[state.StepActivate] <= 0 {
 		t.Errorf("countdowns = %v, want one future activation", cs)
 	}
 }
@@ -40,9 +40,9 @@ func TestNothingIsActivatedByAClockThatJumped(t *testing.T) {
 	// distrusts its clock after the restart.
 	n.AdvanceTime(time.Hour)
 	n.Restart()
-	due := &schedule.Due{Step: schedule.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
+	due := &state.Due{Step: state.StepActivate, At: time.Now().Add(-time.Second).UnixNano(), Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	scheduler.RunIfDue(n.Scheduler, t.Context(), n.Core.Replica.View(), scheduler.Countdowns{}, due)
-	if got := versionState(n, "acme", v.Number); got != stored.Pending {
+	if got := versionState(n, "acme", v.Number); got != keystate.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
 }
@@ -53,11 +53,11 @@ func TestTheStateMachineRefusesAnEarlyActivation(t *testing.T) {
 	n := kmstest.NewNode(t)
 	n.Issuer("acme", "ES256", `{}`)
 	v := n.StartRotation("acme")
-	due := &schedule.Due{Step: schedule.StepActivate, At: 1, Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
+	due := &state.Due{Step: state.StepActivate, At: 1, Key: n.Core.Replica.View().Key(n.MountUUID(), "acme"), Issuer: n.Core.Replica.View().Issuer("acme"), Number: v.Number}
 	if err := scheduler.Activate(n.Scheduler, t.Context(), n.Core.Replica.View(), due); !errors.Is(err, errs.BadTransition) {
 		t.Fatal(err)
 	}
-	if got := versionState(n, "acme", v.Number); got != stored.Pending {
+	if got := versionState(n, "acme", v.Number); got != keystate.Pending {
 		t.Fatalf("version %d is %s", v.Number, got)
 	}
 }

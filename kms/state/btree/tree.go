@@ -1,9 +1,12 @@
 package btree
 
+import "strings"
+
 // Tree is an immutable map, ordered by bytes.Compare.
 type Tree[T any] struct {
-	root *Node[T]
-	size int
+	root  *Node[T]
+	size  int
+	owner *owner // a Batch with the same owner may modify the tree in place
 }
 
 // New returns an empty tree.
@@ -50,5 +53,36 @@ func (t *Tree[T]) Root() *Node[T] { return t.root }
 // Get returns the value of key, and whether there is one.
 func (t *Tree[T]) Get(key []byte) (T, bool) { return t.root.Get(key) }
 
-// Txn starts a transaction. Changes made in the transaction do not affect t.
-func (t *Tree[T]) Txn() *Txn[T] { return &Txn[T]{tree: t} }
+// At returns the value of key, or the zero value.
+func (t *Tree[T]) At(key []byte) T {
+	value, _ := t.root.Get(key)
+	return value
+}
+
+// Txn starts a transaction in a batch of its own. Changes made in the transaction do not affect t.
+func (t *Tree[T]) Txn() *Txn[T] { return Edit(new(Batch), &t) }
+
+// Values returns, in order, the values whose keys begin with prefix.
+func (t *Tree[T]) Values(prefix []byte) (all []T) {
+	t.root.WalkPrefix(prefix, func(_ []byte, v T) bool { all = append(all, v); return false })
+	return all
+}
+
+// Names returns all keys, in order.
+func (t *Tree[T]) Names() (names []string) {
+	t.root.Walk(func(key []byte, _ T) bool { names = append(names, string(key)); return false })
+	return names
+}
+
+// NamesAfter pages through the entries whose keys are prefix and a name. It returns the first limit
+// listed names that are greater than after, and starts there, so paging takes linear time.
+func (t *Tree[T]) NamesAfter(prefix, after string, limit int, listed func(T) bool) (names []string) {
+	t.root.WalkFrom([]byte(prefix+after), func(key []byte, value T) bool {
+		name, ok := strings.CutPrefix(string(key), prefix)
+		if ok && name != after && listed(value) {
+			names = append(names, name)
+		}
+		return !ok || len(names) == limit
+	})
+	return names
+}

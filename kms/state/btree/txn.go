@@ -6,28 +6,43 @@ import "slices"
 // alternating inserts and deletes do not split and merge each time.
 const minEntries = maxEntries / 4
 
-// owner marks the nodes that a Txn created since its last commit. It has a field because pointers
-// to zero-size values may compare equal.
+// owner marks the trees and nodes that a Batch created since its last commit. It has a field because
+// pointers to zero-size values may compare equal.
 type owner struct{ _ byte }
 
-// Txn builds a new Tree from an existing one. It remains usable after Commit and is not safe for
+// Batch groups the changes to any number of trees. The zero value is ready to use.
+type Batch struct {
+	owner *owner // nil if there are no changes
+}
+
+// Commit makes the trees immutable as they are now. Later changes make copies.
+func (b *Batch) Commit() { b.owner = nil }
+
+// Txn builds a new Tree from an existing one. It remains usable after a commit and is not safe for
 // concurrent use.
 type Txn[T any] struct {
-	tree  *Tree[T] // the current tree; shared with no reader while there are uncommitted changes
-	owner *owner   // marks the nodes created since the last commit; nil if there are no changes
+	batch *Batch
+	tree  **Tree[T] // the current tree; shared with no reader while there are uncommitted changes
 }
+
+// Edit returns a Txn that keeps its current tree in *tree, so that lookups there see every change.
+// The tree that is there now is never modified. Commit b before sharing a later one.
+func Edit[T any](b *Batch, tree **Tree[T]) *Txn[T] { return &Txn[T]{b, tree} }
 
 // Root returns the root with all changes so far. It is valid until the next change: do
 // not insert or delete during a walk over it.
-func (t *Txn[T]) Root() *Node[T] { return t.tree.root }
+func (t *Txn[T]) Root() *Node[T] { return (*t.tree).root }
+
+// Len returns the number of entries.
+func (t *Txn[T]) Len() int { return (*t.tree).size }
 
 // Get returns the value of key, and whether there is one.
-func (t *Txn[T]) Get(key []byte) (T, bool) { return t.tree.Get(key) }
+func (t *Txn[T]) Get(key []byte) (T, bool) { return (*t.tree).Get(key) }
 
-// Commit returns the tree with all changes so far. Later changes do not affect the returned tree.
+// Commit commits t's batch and returns the tree. Later changes do not affect the returned tree.
 func (t *Txn[T]) Commit() *Tree[T] {
-	t.owner = nil
-	return t.tree
+	t.batch.Commit()
+	return *t.tree
 }
 
 // Insert sets the value of key and returns the previous value, if any. The tree keeps the key slice
@@ -35,11 +50,11 @@ func (t *Txn[T]) Commit() *Tree[T] {
 func (t *Txn[T]) Insert(key []byte, value T) (old T, replaced bool) {
 	root := t.writableRoot()
 	if old, replaced = t.insert(root, key, value); !replaced {
-		t.tree.size++
+		(*t.tree).size++
 	}
 	if len(root.entries) > maxEntries {
-		t.tree.root = &Node[T]{owner: t.owner, entries: []entry[T]{root.link()}}
-		t.split(t.tree.root, 0)
+		(*t.tree).root = &Node[T]{owner: t.batch.owner, entries: []entry[T]{root.link()}}
+		t.split((*t.tree).root, 0)
 	}
 	return old, replaced
 }
@@ -72,9 +87,9 @@ func (t *Txn[T]) Delete(key []byte) (old T, existed bool) {
 	}
 	root := t.writableRoot()
 	t.delete(root, key)
-	t.tree.size--
+	(*t.tree).size--
 	if len(root.entries) == 1 && !root.isLeaf() {
-		t.tree.root = root.entries[0].child
+		(*t.tree).root = root.entries[0].child
 	}
 	return old, true
 }
@@ -105,7 +120,7 @@ func (t *Txn[T]) split(parent *Node[T], i int) {
 // merge joins children i and i+1 of the writable parent, and splits the result evenly if it is too
 // large.
 func (t *Txn[T]) merge(parent *Node[T], i int) {
-	both := &Node[T]{owner: t.owner, entries: slices.Concat(parent.entries[i].child.entries, parent.entries[i+1].child.entries)}
+	both := &Node[T]{owner: t.batch.owner, entries: slices.Concat(parent.entries[i].child.entries, parent.entries[i+1].child.entries)}
 	parent.entries = slices.Replace(parent.entries, i, i+2, both.link())
 	if len(both.entries) > maxEntries {
 		t.split(parent, i)
@@ -113,16 +128,19 @@ func (t *Txn[T]) merge(parent *Node[T], i int) {
 }
 
 func (t *Txn[T]) writableRoot() *Node[T] {
-	if t.owner == nil {
-		t.owner, t.tree = new(owner), &Tree[T]{root: t.tree.root, size: t.tree.size}
+	if t.batch.owner == nil {
+		t.batch.owner = new(owner)
 	}
-	t.tree.root = t.writable(t.tree.root)
-	return t.tree.root
+	if old := *t.tree; old.owner != t.batch.owner {
+		*t.tree = &Tree[T]{root: old.root, size: old.size, owner: t.batch.owner}
+	}
+	(*t.tree).root = t.writable((*t.tree).root)
+	return (*t.tree).root
 }
 
 // writable returns n if no Tree shares it, and else a copy.
 func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
-	if n.owner == t.owner {
+	if n.owner == t.batch.owner {
 		return n
 	}
 	return t.newNode(n.entries)
@@ -131,5 +149,14 @@ func (t *Txn[T]) writable(n *Node[T]) *Node[T] {
 // newNode copies entries into a new node. It leaves room for one more entry, because most
 // transactions add only one.
 func (t *Txn[T]) newNode(entries []entry[T]) *Node[T] {
-	return &Node[T]{owner: t.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
+	return &Node[T]{owner: t.batch.owner, entries: append(make([]entry[T], 0, len(entries)+1), entries...)}
+}
+
+// DeletePrefix removes all entries whose keys begin with prefix.
+func (t *Txn[T]) DeletePrefix(prefix []byte) {
+	var keys [][]byte
+	t.Root().WalkPrefix(prefix, func(key []byte, _ T) bool { keys = append(keys, key); return false })
+	for _, key := range keys {
+		t.Delete(key)
+	}
 }

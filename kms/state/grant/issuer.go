@@ -3,9 +3,8 @@ package grant
 import (
 	"bytes"
 
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Issuer changes the clients and grants of one issuer, within one command. Its methods return a
@@ -13,9 +12,9 @@ import (
 type Issuer struct {
 	Txn
 	Name    string
-	Key     issued.Key    // derives the issuer's revocation IDs
-	Revoked *issued.Table // the revocations before the command
-	Time    int64         // the command's time, in Unix nanoseconds
+	Key     revocation.Key    // derives the issuer's revocation IDs
+	Revoked *revocation.Table // the revocations before the command
+	Time    int64             // the command's time, in Unix nanoseconds
 }
 
 // MaxClients is the maximum number of clients of an issuer.
@@ -24,7 +23,7 @@ const MaxClients = 10_000
 func (i *Issuer) now() uint32 { return Seconds(i.Time) }
 
 // PutClient creates or replaces a client.
-func (i *Issuer) PutClient(c stored.Client) {
+func (i *Issuer) PutClient(c Client) {
 	path := pathOf(i.Name, c.Name)
 	c.Issuer, c.Created, c.Updated, c.EndedBefore = i.Name, i.Time, i.Time, 0
 	if old, ok := i.clients.Get(path); ok {
@@ -79,7 +78,7 @@ func (i *Issuer) find(r *Ref) ([]byte, *Grant, error) {
 // checkNotRevoked returns ErrStale if an access token that is issued in the command's second would
 // be revoked already. The request then waits for the next second and proposes again.
 func (i *Issuer) checkNotRevoked(r *Ref) error {
-	if i.Revoked.Lookup(&i.Key, &issued.Claims{Subject: r.Subject, Application: r.Client}).RevokedBefore > int64(i.now()) {
+	if i.Revoked.Lookup(&i.Key, &revocation.Claims{Subject: r.Subject, Application: r.Client}).RevokedBefore > int64(i.now()) {
 		return stateerr.ErrStale
 	}
 	return nil
@@ -87,10 +86,10 @@ func (i *Issuer) checkNotRevoked(r *Ref) error {
 
 // Revocation is a revoked-before time, and what it ends besides access tokens.
 type Revocation struct {
-	ID     issued.ID // of a subject, an application, or both together
-	Before int64     // Unix seconds
-	Grant  []byte    // with the ID of both together: the grant's Key
-	Family []byte    // with Grant: the hash of the one family to end; empty to remove the grant
+	ID     revocation.ID // of a subject, an application, or both together
+	Before int64         // Unix seconds
+	Grant  []byte        // with the ID of both together: the grant's Key
+	Family []byte        // with Grant: the hash of the one family to end; empty to remove the grant
 }
 
 // ValidTarget reports whether the Grant and Family of a Revocation have the right sizes.
@@ -100,14 +99,14 @@ func ValidTarget(key, family []byte) bool {
 
 // Revoke ends the grants and families that revocations cover.
 func (i *Issuer) Revoke(all []Revocation) {
-	applications := map[issued.ID]int64{} // ID → revoked-before time
+	applications := map[revocation.ID]int64{} // ID → revoked-before time
 	for _, r := range all {
 		switch {
 		case len(r.Family) != 0:
 			i.endFamilies(pathOf(i.Name, r.Grant), func(f Family) bool { return f.Hash == FamilyHash(r.Family) })
 		case len(r.Grant) != 0:
 			i.remove(pathOf(i.Name, r.Grant))
-		case issued.KindOf(r.ID[0]) == issued.KindSubject:
+		case revocation.KindOf(r.ID[0]) == revocation.KindSubject:
 			for _, path := range i.pathsUnder(pathOf(i.Name, r.ID[:8])) {
 				i.endFamilies(path, func(f Family) bool { return int64(f.Begun) < r.Before })
 			}
@@ -118,7 +117,7 @@ func (i *Issuer) Revoke(all []Revocation) {
 	if len(applications) == 0 {
 		return
 	}
-	for _, old := range valuesUnder(i.clients.Root(), pathOf(i.Name, "")) {
+	for _, old := range i.table.Clients(i.Name) {
 		if before := applications[i.Key.Application(old.Name)]; before > old.EndedBefore {
 			c := *old
 			c.EndedBefore = before

@@ -6,9 +6,9 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func sample() *Grant {
@@ -41,7 +41,7 @@ func FuzzPackedGrant(f *testing.F) {
 
 func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 	t.Parallel()
-	client, path, good := &stored.Client{Issuer: "acme", Name: "shop"}, pathOf("acme", make([]byte, KeySize)), []byte(sample().pack())
+	client, path, good := &Client{Issuer: "acme", Name: "shop"}, pathOf("acme", make([]byte, KeySize)), []byte(sample().pack())
 	crowded := &Grant{Families: make([]Family, MaxFamilies+1)}
 	for name, c := range map[string]struct {
 		clients, grants int
@@ -64,7 +64,8 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := NewTable().Txn().Read(msgpack.NewDecoder(&buf), c.clients, c.grants)
+		x, dec := new(NewTable()).Edit(new(btree.Batch)), msgpack.NewDecoder(&buf)
+		err := errors.Join(x.ClientSection().Read(dec, c.clients), x.GrantSection().Read(dec, c.grants))
 		if name == "valid" && err != nil || name != "valid" && !errors.As(err, new(*stateerr.Corruption)) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -73,18 +74,19 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 
 func TestOneCommandRemovesABatchOfGrants(t *testing.T) {
 	t.Parallel()
-	x := NewTable().Txn()
+	table := NewTable()
+	x := table.Edit(new(btree.Batch))
 	for n := range expireBatch + 1 {
 		key := Key{byte(n), byte(n >> 8)}
 		x.put(pathOf("acme", key[:]), sample().pack())
 	}
-	due, _ := x.Commit().NextRemoval()
+	due, _ := table.NextRemoval()
 	for _, c := range []struct {
 		at   int64
 		left int
 	}{{due - 1, expireBatch + 1}, {due, 1}, {due, 0}} {
 		x.Expire(c.at)
-		if table := x.Commit(); table.grants.Len() != c.left || table.removals.Len() != c.left {
+		if table.grants.Len() != c.left || table.removals.Len() != c.left {
 			t.Fatalf("%d grants and %d removals, want %d", table.grants.Len(), table.removals.Len(), c.left)
 		}
 	}
@@ -92,8 +94,8 @@ func TestOneCommandRemovesABatchOfGrants(t *testing.T) {
 
 func TestGrantOfACollidingKeyIsNotFound(t *testing.T) {
 	t.Parallel()
-	p, shop := sample().pack(), &stored.Client{Name: "shop"}
-	if liveGrant(p, shop, "ann", 0) == nil || liveGrant(p, shop, "bob", 0) != nil || liveGrant(p, &stored.Client{Name: "blog"}, "ann", 0) != nil {
+	p, shop := sample().pack(), &Client{Name: "shop"}
+	if liveGrant(p, shop, "ann", 0) == nil || liveGrant(p, shop, "bob", 0) != nil || liveGrant(p, &Client{Name: "blog"}, "ann", 0) != nil {
 		t.Error("a grant is not matched by its user and client")
 	}
 }

@@ -3,32 +3,31 @@ package grant
 import (
 	"bytes"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/report"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // RestoreClients restores the clients of an issuer that the cluster had lost. Their grants stay
 // lost, because the backup cannot tell which of them were withdrawn.
-func (x Txn) RestoreClients(backup Table, issuer string, change func(string) *report.Change) {
+func (x Txn) RestoreClients(backup Table, issuer string, report *clusterstate.Report) {
 	for _, c := range backup.Clients(issuer) {
 		x.clients.Insert(pathOf(issuer, c.Name), c)
-		change(report.OfClients).Restored.Add(issuer + "/" + c.Name)
+		report.Clients.Restored.Add(issuer + "/" + c.Name)
 	}
 }
 
 // Backup is the part of a backup that a merge needs.
 type Backup struct {
 	Table
-	Revoked *issued.Table
+	Revoked *revocation.Table
 	Time    int64 // of its last command, in Unix nanoseconds
 }
 
 // knownBefore returns a Unix second such that g, or a family of g, is older than the backup if it
 // began earlier. A revoked-before time can be later than the backup's own second, and counts because
 // nothing begins in a second that it covers.
-func (b *Backup) knownBefore(k *issued.Key, g *Grant) uint32 {
-	revoked := b.Revoked.Lookup(k, &issued.Claims{Subject: g.Subject, Application: g.Client}).RevokedBefore
+func (b *Backup) knownBefore(k *revocation.Key, g *Grant) uint32 {
+	revoked := b.Revoked.Lookup(k, &revocation.Claims{Subject: g.Subject, Application: g.Client}).RevokedBefore
 	return max(Seconds(b.Time), uint32(revoked))
 }
 
@@ -37,12 +36,12 @@ func (b *Backup) knownBefore(k *issued.Key, g *Grant) uint32 {
 //
 // A backup adds something only if the cluster has lost writes that the backup has. The higher
 // generation then wins, and whatever had ended in the backup ends.
-func (i *Issuer) Merge(backup *Backup, change func(string) *report.Change) {
+func (i *Issuer) Merge(backup *Backup, report *clusterstate.Report) {
 	for _, o := range backup.Clients(i.Name) {
 		path := pathOf(i.Name, o.Name)
 		own, there := i.clients.Get(path)
 		if !there || !sameSettings(own, o) {
-			change(report.OfClients).Withheld.Add(string(path))
+			report.Clients.Withheld.Add(string(path))
 		}
 		if there && o.EndedBefore > own.EndedBefore {
 			c := *own
@@ -52,7 +51,7 @@ func (i *Issuer) Merge(backup *Backup, change func(string) *report.Change) {
 	}
 	backup.grants.Root().WalkPrefix(pathOf(i.Name, ""), func(path []byte, _ packed) bool {
 		if _, there := i.grants.Get(path); !there {
-			change(report.OfGrants).Withheld.Count++ // a grant's name would be a user's
+			report.Grants.Withheld.Count++ // a grant's name would be a user's
 		}
 		return false
 	})
@@ -66,15 +65,15 @@ func (i *Issuer) Merge(backup *Backup, change func(string) *report.Change) {
 		switch taken := backup.knownBefore(&i.Key, g); {
 		case known && g.merge(other.unpack(), taken, i.now()):
 			i.save(path, g, i.now())
-			change(report.OfGrants).Changed.Count++
+			report.Grants.Changed.Count++
 		case !known && g.Created < taken:
 			i.remove(path)
-			change(report.OfGrants).Revoked.Count++
+			report.Grants.Revoked.Count++
 		}
 	}
 }
 
-func sameSettings(a, b *stored.Client) bool { return a.Created == b.Created && a.Updated == b.Updated }
+func sameSettings(a, b *Client) bool { return a.Created == b.Created && a.Updated == b.Updated }
 
 // merge takes from a backup's copy of g what the cluster has lost, and reports whether g changed. A
 // family that has expired in the cluster stays so, even if it turned later in the backup.
@@ -97,7 +96,7 @@ func (g *Grant) merge(backup *Grant, taken, now uint32) (changed bool) {
 //
 // Consent stays, unless the tombstones revoke the user's tokens at that client later than the backup
 // does. They cannot tell a logout from a withdrawal, so the user is asked again.
-func (i *Issuer) EndAllFamilies(backup *issued.Table) (ended int) {
+func (i *Issuer) EndAllFamilies(backup *revocation.Table) (ended int) {
 	for _, path := range i.pathsUnder(pathOf(i.Name, "")) {
 		p, _ := i.grants.Get(path)
 		g := p.unpack()

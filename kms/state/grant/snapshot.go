@@ -10,17 +10,18 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Write appends the table to a snapshot: the clients, then each grant's path and packed bytes. The
-// counts are in the snapshot's header.
-func (t Table) Write(enc *codec.Encoder) (err error) {
-	t.clients.Root().Walk(func(_ []byte, c *stored.Client) bool {
-		err = enc.Encode(c)
-		return err != nil
-	})
-	if err != nil {
-		return err
-	}
-	t.grants.Root().Walk(func(path []byte, p packed) bool {
+// ClientSection returns the clients of a snapshot.
+func (x Txn) ClientSection() stored.Section {
+	return stored.Records(x.clients, func(c *Client) []byte { return pathOf(c.Issuer, c.Name) }, nil)
+}
+
+// GrantSection returns the grants of a snapshot: each one's path, then its packed bytes.
+func (x Txn) GrantSection() stored.Section {
+	return stored.Section{Len: x.grants.Len(), Write: x.writeGrants, Read: x.readGrants}
+}
+
+func (x Txn) writeGrants(enc *codec.Encoder) (err error) {
+	x.grants.Root().Walk(func(path []byte, p packed) bool {
 		if err = enc.Encode(path); err == nil {
 			err = enc.Encode([]byte(p))
 		}
@@ -29,18 +30,8 @@ func (t Table) Write(enc *codec.Encoder) (err error) {
 	return err
 }
 
-// Read is the inverse of Write. Errors are of type *stateerr.Corruption.
-func (x Txn) Read(dec *codec.Decoder, clients, grants int) error {
-	for range clients {
-		c := &stored.Client{}
-		if err := msgpack.DecodeNext(dec, c); err != nil {
-			return err
-		}
-		if _, repeated := x.clients.Insert(pathOf(c.Issuer, c.Name), c); repeated {
-			return stateerr.Corruptf("duplicate client")
-		}
-	}
-	for range grants {
+func (x Txn) readGrants(dec *codec.Decoder, count int) error {
+	for range count {
 		var path, value []byte
 		if err := msgpack.DecodeNext(dec, &path); err != nil {
 			return err

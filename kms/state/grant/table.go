@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/issued"
+	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -17,7 +17,7 @@ const KeySize = 16
 type Key = [KeySize]byte
 
 // KeyOf returns the key of a user's grant to a client. k is the issuer's key for revocation IDs.
-func KeyOf(k *issued.Key, subject, client string) (key Key) {
+func KeyOf(k *revocation.Key, subject, client string) (key Key) {
 	user, application := k.Subject(subject), k.Application(client)
 	copy(key[:8], user[:])
 	copy(key[8:], application[:])
@@ -32,46 +32,38 @@ func pathOf[T string | []byte](issuer string, rest T) []byte {
 
 // Table holds the clients and grants of all issuers. It is immutable.
 type Table struct {
-	clients  *btree.Tree[*stored.Client] // issuer / name → client
-	grants   *btree.Tree[packed]         // issuer / Key → grant
-	removals *btree.Tree[struct{}]       // index of grants, ordered by the time of their removal
+	clients  *btree.Tree[*Client]  // issuer / name → client
+	grants   *btree.Tree[packed]   // issuer / Key → grant
+	removals *btree.Tree[struct{}] // index of grants, ordered by the time of their removal
 }
 
 // NewTable returns an empty table.
 func NewTable() Table {
-	return Table{btree.New[*stored.Client](), btree.New[packed](), btree.New[struct{}]()}
+	return Table{btree.New[*Client](), btree.New[packed](), btree.New[struct{}]()}
 }
 
 // Counts returns the number of clients and of grants.
 func (t Table) Counts() (clients, grants int) { return t.clients.Len(), t.grants.Len() }
 
 // Client returns a client of an issuer, or nil.
-func (t Table) Client(issuer, name string) *stored.Client {
-	c, _ := t.clients.Get(pathOf(issuer, name))
-	return c
-}
+func (t Table) Client(issuer, name string) *Client { return t.clients.At(pathOf(issuer, name)) }
 
 // Clients returns an issuer's clients, sorted by name.
-func (t Table) Clients(issuer string) []*stored.Client {
-	return valuesUnder(t.clients.Root(), pathOf(issuer, ""))
+func (t Table) Clients(issuer string) []*Client {
+	return t.clients.Values(pathOf(issuer, ""))
 }
 
 // HasSecretsOf reports whether the secret IDs of a role are the secrets of a client, at any issuer.
 func (t Table) HasSecretsOf(role string) (found bool) {
-	t.clients.Root().Walk(func(_ []byte, c *stored.Client) bool {
+	t.clients.Root().Walk(func(_ []byte, c *Client) bool {
 		found = c.AppRole == role
 		return found
 	})
 	return found
 }
 
-func valuesUnder[T any](root *btree.Node[T], prefix []byte) (all []T) {
-	root.WalkPrefix(prefix, func(_ []byte, v T) bool { all = append(all, v); return false })
-	return all
-}
-
 // Grant returns a user's grant to a client, or nil. It has only the families that are alive at now.
-func (t Table) Grant(c *stored.Client, k *issued.Key, subject string, now uint32) *Grant {
+func (t Table) Grant(c *Client, k *revocation.Key, subject string, now uint32) *Grant {
 	key := KeyOf(k, subject, c.Name)
 	p, _ := t.grants.Get(pathOf(c.Issuer, key[:]))
 	return liveGrant(p, c, subject, now)
@@ -79,7 +71,7 @@ func (t Table) Grant(c *stored.Client, k *issued.Key, subject string, now uint32
 
 // liveGrant unpacks a grant without its ended families. It returns nil if the grant is missing or
 // due for removal, or belongs to another user or client whose Key collides.
-func liveGrant(p packed, c *stored.Client, subject string, now uint32) *Grant {
+func liveGrant(p packed, c *Client, subject string, now uint32) *Grant {
 	if p == nil || now >= removal(p.ends()) {
 		return nil
 	}
@@ -92,9 +84,9 @@ func liveGrant(p packed, c *stored.Client, subject string, now uint32) *Grant {
 }
 
 // GrantsOf returns a user's grants at an issuer, as Grant does, sorted by client.
-func (t Table) GrantsOf(issuer string, k *issued.Key, subject string, now uint32) (all []*Grant) {
+func (t Table) GrantsOf(issuer string, k *revocation.Key, subject string, now uint32) (all []*Grant) {
 	user := k.Subject(subject)
-	for _, p := range valuesUnder(t.grants.Root(), pathOf(issuer, user[:8])) {
+	for _, p := range t.grants.Values(pathOf(issuer, user[:8])) {
 		texts, _, _ := p.split()
 		if c := t.Client(issuer, string(texts[1])); c != nil {
 			if g := liveGrant(p, c, subject, now); g != nil {
@@ -108,10 +100,4 @@ func (t Table) GrantsOf(issuer string, k *issued.Key, subject string, now uint32
 
 // NextRemoval returns when the next grant is removed, in Unix nanoseconds. ok is false if there is
 // no grant.
-func (t Table) NextRemoval() (at int64, ok bool) {
-	first, _, ok := t.removals.Root().Minimum()
-	if !ok {
-		return 0, false
-	}
-	return stored.PathTime(first), true
-}
+func (t Table) NextRemoval() (at int64, ok bool) { return stored.FirstTime(t.removals) }

@@ -1,22 +1,24 @@
 package grant
 
 import (
+	"slices"
+
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Txn builds a new Table from an existing one.
+// Txn changes a Table.
 type Txn struct {
-	clients  *btree.Txn[*stored.Client]
+	table    *Table
+	clients  *btree.Txn[*Client]
 	grants   *btree.Txn[packed]
 	removals *btree.Txn[struct{}]
 }
 
-// Txn starts a transaction. It never modifies t.
-func (t Table) Txn() Txn { return Txn{t.clients.Txn(), t.grants.Txn(), t.removals.Txn()} }
-
-// Commit returns the table with all changes so far.
-func (x Txn) Commit() Table { return Table{x.clients.Commit(), x.grants.Commit(), x.removals.Commit()} }
+// Edit returns a Txn that changes t as part of b.
+func (t *Table) Edit(b *btree.Batch) Txn {
+	return Txn{t, btree.Edit(b, &t.clients), btree.Edit(b, &t.grants), btree.Edit(b, &t.removals)}
+}
 
 func removalPath(path []byte, p packed) []byte {
 	return stored.TimePath(int64(removal(p.ends()))*1e9, path)
@@ -68,19 +70,13 @@ func (x Txn) Expire(nanos int64) {
 }
 
 // HasClient reports whether an application is a client of any issuer.
-func (x Txn) HasClient(application string) (found bool) {
-	x.clients.Root().Walk(func(_ []byte, c *stored.Client) bool {
-		found = c.Name == application
-		return found
-	})
-	return found
+func (x Txn) HasClient(application string) bool {
+	return slices.ContainsFunc(x.table.clients.Values(nil), func(c *Client) bool { return c.Name == application })
 }
 
 // DestroyIssuer removes an issuer's clients and grants.
 func (x Txn) DestroyIssuer(name string) {
-	for _, c := range valuesUnder(x.clients.Root(), pathOf(name, "")) {
-		x.clients.Delete(pathOf(name, c.Name))
-	}
+	x.clients.DeletePrefix(pathOf(name, ""))
 	for _, path := range x.pathsUnder(pathOf(name, "")) {
 		x.remove(path)
 	}

@@ -1,4 +1,4 @@
-// Package mounts holds the table of transit engines and auth methods, and the rules of their paths.
+// Package mounts holds the records and the table of transit engines and auth methods, and the rules of their paths.
 // It knows neither keys nor roles; the commands in package state connect those.
 //
 // A mount is known by its UUID, so its path can change and be used again. A deleted mount keeps its

@@ -12,7 +12,7 @@ import (
 func TestSecretRedacts(t *testing.T) {
 	t.Parallel()
 	s := Secret("hunter2hunter2hunter2")
-	c := Cluster{TokenKey: s}
+	c := struct{ TokenKey Secret }{s}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
 		for _, v := range []any{s, c, &c} {
 			if out := fmt.Sprintf(verb, v); strings.Contains(out, "hunter") || strings.Contains(out, "68756e") || strings.Contains(out, "104 117") {

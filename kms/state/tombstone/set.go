@@ -3,8 +3,8 @@ package tombstone
 import (
 	"slices"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // Set lists everything that a restore must not undo, as of one log index: destroyed keys, disabled
@@ -14,34 +14,34 @@ import (
 // A Set comes from State.Tombstones or is parsed with Add. Its slices are sorted in the order in
 // which Each writes them.
 type Set struct {
-	Destroyed []*stored.Tombstone
+	Destroyed []*keystate.Tombstone
 	Keys      []*Key
 	Versions  []*EndedVersion
 	Blocked   []*BlockedApplication
 	Allowed   []string // names of the applications that are not blocked
-	Issued    *issued.Table
+	Issued    *revocation.Table
 
 	// These are empty in a Set from below feature level 7.
 	Identities []*Identity
 	Mounts     []*Mount
 
-	adding *issued.Txn // open transaction that collects parsed revocations; Done commits it to Issued
-	last   position    // sort key of the last line parsed, for checking the order of lines
+	adding *revocation.Txn // open transaction that collects parsed revocations; Done commits it to Issued
+	last   position        // sort key of the last line parsed, for checking the order of lines
 }
 
 // Key holds the version limits and deletion status of a key that has not been destroyed. It may have been lost.
 type Key struct {
-	Mount         string        `json:"mount"` // the mount's UUID
-	Name          string        `json:"name"`
-	Issuer        string        `json:"issuer,omitempty"` // issuer that owns the key; "" for a transit key
-	Latest        uint32        `json:"latest"`           // the highest version number ever used
-	MinAvailable  uint32        `json:"min_available"`    // the oldest version that has not been erased
-	MinDecryption uint32        `json:"min_decryption"`
-	MinEncryption uint32        `json:"min_encryption"`
-	Deleted       int64         `json:"deleted,omitempty"`    // deletion time in Unix nanoseconds; 0 if not deleted
-	DestroyAt     int64         `json:"destroy_at,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
-	Marks         *stored.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
-	Created       int64         `json:"created,omitempty"`    // creation time in Unix nanoseconds; 0 below feature level 7
+	Mount         string          `json:"mount"` // the mount's UUID
+	Name          string          `json:"name"`
+	Issuer        string          `json:"issuer,omitempty"` // issuer that owns the key; "" for a transit key
+	Latest        uint32          `json:"latest"`           // the highest version number ever used
+	MinAvailable  uint32          `json:"min_available"`    // the oldest version that has not been erased
+	MinDecryption uint32          `json:"min_decryption"`
+	MinEncryption uint32          `json:"min_encryption"`
+	Deleted       int64           `json:"deleted,omitempty"`    // deletion time in Unix nanoseconds; 0 if not deleted
+	DestroyAt     int64           `json:"destroy_at,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
+	Marks         *keystate.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
+	Created       int64           `json:"created,omitempty"`    // creation time in Unix nanoseconds; 0 below feature level 7
 }
 
 // Identity tells which key material a version number stands for, so that only that material can
@@ -65,16 +65,16 @@ type Mount struct {
 // EndedVersion is a suspended, retired, compromised or destroyed version. Times are Unix
 // nanoseconds, or 0 if the event has not happened.
 type EndedVersion struct {
-	Mount       string              `json:"mount"`
-	Name        string              `json:"name"`
-	Number      uint32              `json:"version"`
-	State       stored.VersionState `json:"state"`
-	KID         string              `json:"kid,omitempty"`
-	Suspended   int64               `json:"suspended,omitempty"`
-	Retired     int64               `json:"retired,omitempty"`
-	RemoveAt    int64               `json:"remove_at,omitempty"`
-	Compromised int64               `json:"compromised,omitempty"`
-	Destroyed   int64               `json:"destroyed,omitempty"`
+	Mount       string                `json:"mount"`
+	Name        string                `json:"name"`
+	Number      uint32                `json:"version"`
+	State       keystate.VersionState `json:"state"`
+	KID         string                `json:"kid,omitempty"`
+	Suspended   int64                 `json:"suspended,omitempty"`
+	Retired     int64                 `json:"retired,omitempty"`
+	RemoveAt    int64                 `json:"remove_at,omitempty"`
+	Compromised int64                 `json:"compromised,omitempty"`
+	Destroyed   int64                 `json:"destroyed,omitempty"`
 }
 
 // BlockedApplication records that an operator has blocked an application.
@@ -85,21 +85,21 @@ type BlockedApplication struct {
 
 // Ended reports whether s is suspended, retired, compromised or destroyed. A Set lists only
 // versions in these states.
-func Ended(s stored.VersionState) bool { return s != stored.Active && s != stored.Pending }
+func Ended(s keystate.VersionState) bool { return s != keystate.Active && s != keystate.Pending }
 
 // AddDropped lists the missing versions between two versions of a key as destroyed. For example,
 // given versions 2 and 5, it adds 3 and 4. It does nothing for versions of different keys.
 //
 // Such gaps arise because the state drops old records of destroyed versions. The Set must still
 // list those versions, because a backup may hold their private keys.
-func (t *Set) AddDropped(previous, next *stored.KeyVersion) {
+func (t *Set) AddDropped(previous, next *keystate.KeyVersion) {
 	if previous == nil || previous.Mount != next.Mount || previous.Name != next.Name {
 		return
 	}
 	for n := previous.Number + 1; n < next.Number; n++ {
 		// Version n has no record left, so its destruction time is unknown. Use next.Created
 		// instead.
-		t.Versions = append(t.Versions, &EndedVersion{Mount: next.Mount, Name: next.Name, Number: n, State: stored.Destroyed, Destroyed: next.Created})
+		t.Versions = append(t.Versions, &EndedVersion{Mount: next.Mount, Name: next.Name, Number: n, State: keystate.Destroyed, Destroyed: next.Created})
 	}
 }
 
@@ -121,8 +121,8 @@ func (t *Set) Counts() Counts {
 
 // VersionsOf returns the entries of t.Versions that belong to one key, in version order.
 func (t *Set) VersionsOf(mount, name string) []*EndedVersion {
-	from, _ := slices.BinarySearchFunc(t.Versions, stored.AppendVersionPath(nil, mount, name, 0), func(v *EndedVersion, path []byte) int {
-		return slices.Compare(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
+	from, _ := slices.BinarySearchFunc(t.Versions, keystate.AppendVersionPath(nil, mount, name, 0), func(v *EndedVersion, path []byte) int {
+		return slices.Compare(keystate.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
 	})
 	to := from
 	for to < len(t.Versions) && t.Versions[to].Mount == mount && t.Versions[to].Name == name {
@@ -133,8 +133,8 @@ func (t *Set) VersionsOf(mount, name string) []*EndedVersion {
 
 // IdentityOf returns the entry of t.Identities for a version, or nil.
 func (t *Set) IdentityOf(mount, name string, number uint32) *Identity {
-	i, ok := slices.BinarySearchFunc(t.Identities, stored.AppendVersionPath(nil, mount, name, number), func(v *Identity, path []byte) int {
-		return slices.Compare(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
+	i, ok := slices.BinarySearchFunc(t.Identities, keystate.AppendVersionPath(nil, mount, name, number), func(v *Identity, path []byte) int {
+		return slices.Compare(keystate.AppendVersionPath(nil, v.Mount, v.Name, v.Number), path)
 	})
 	if !ok {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/state/issued"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // A Set is encoded as text, with one JSON object per line. Each object has a single member, whose
@@ -34,7 +34,7 @@ type tombstoneLine struct {
 	Mount     *Mount              `json:"mount,omitempty"`
 }
 
-// destroyedKey is the JSON form of a stored.Tombstone.
+// destroyedKey is the JSON form of a keystate.Tombstone.
 type destroyedKey struct {
 	Mount string   `json:"mount"`
 	Name  string   `json:"name"`
@@ -95,7 +95,7 @@ func (t *Set) Each(fn func(line []byte) error) error {
 		}
 	}
 	var err error
-	rows := make([]byte, 0, EntriesPerLine*issued.EntrySize)
+	rows := make([]byte, 0, EntriesPerLine*revocation.EntrySize)
 	flush := func() {
 		if len(rows) > 0 && err == nil {
 			err = write(&tombstoneLine{Issued: base64.StdEncoding.EncodeToString(rows)})
@@ -119,7 +119,7 @@ func (t *Set) Each(fn func(line []byte) error) error {
 
 // NewSet returns an empty Set. Call Add for each line and then Done.
 func NewSet() *Set {
-	return &Set{Issued: issued.NewTable(), adding: issued.NewTxn(issued.NewTable())}
+	return &Set{Issued: revocation.NewTable(), adding: revocation.NewTxn(revocation.NewTable())}
 }
 
 // Add parses the next line. It accepts only the exact encoding and order that Each produces.
@@ -163,25 +163,25 @@ func (t *Set) addRecord(l *tombstoneLine) (position, error) {
 	switch {
 	case l.Destroyed != nil:
 		d := l.Destroyed
-		if !validNames(d.Mount, d.Name) || d.Last == 0 || len(d.KIDs) > stored.MaxTombstoneKIDs {
+		if !validNames(d.Mount, d.Name) || d.Last == 0 || len(d.KIDs) > keystate.MaxTombstoneKIDs {
 			return position{}, badLine("destroyed key has an invalid name or versions")
 		}
-		t.Destroyed = append(t.Destroyed, &stored.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.At, KIDs: d.KIDs})
-		return position{1, string(stored.AppendKeyPath(nil, d.Mount, d.Name))}, nil
+		t.Destroyed = append(t.Destroyed, &keystate.Tombstone{Mount: d.Mount, Name: d.Name, Last: d.Last, Destroyed: d.At, KIDs: d.KIDs})
+		return position{1, string(keystate.AppendKeyPath(nil, d.Mount, d.Name))}, nil
 	case l.Key != nil:
 		k := l.Key
 		if !validNames(k.Mount, k.Name) || k.Latest == 0 || k.MinAvailable > k.Latest || k.Issuer != "" && k.Issuer != k.Name {
 			return position{}, badLine("key has an invalid name or versions")
 		}
 		t.Keys = append(t.Keys, k)
-		return position{2, string(stored.AppendKeyPath(nil, k.Mount, k.Name))}, nil
+		return position{2, string(keystate.AppendKeyPath(nil, k.Mount, k.Name))}, nil
 	case l.Version != nil:
 		v := l.Version
 		if !validNames(v.Mount, v.Name) || v.Number == 0 || !v.State.Known() || !Ended(v.State) {
 			return position{}, badLine("version is invalid, active or pending")
 		}
 		t.Versions = append(t.Versions, v)
-		return position{3, string(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
+		return position{3, string(keystate.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
 	case l.Blocked != nil:
 		if l.Blocked.Name == "" || l.Blocked.Since <= 0 {
 			return position{}, badLine("application lacks a name or block time")
@@ -197,7 +197,7 @@ func (t *Set) addRecord(l *tombstoneLine) (position, error) {
 			return position{}, badLine("identity lacks a valid name, version or kid")
 		}
 		t.Identities = append(t.Identities, v)
-		return position{7, string(stored.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
+		return position{7, string(keystate.AppendVersionPath(nil, v.Mount, v.Name, v.Number))}, nil
 	case l.Mount != nil:
 		if l.Mount.UUID == "" {
 			return position{}, badLine("mount lacks a uuid")
@@ -216,19 +216,19 @@ func validNames(mount, name string) bool {
 
 func (t *Set) addIssued(text string) (position, error) {
 	rows, err := base64.StdEncoding.Strict().DecodeString(text)
-	if err != nil || len(rows) == 0 || len(rows)%issued.EntrySize != 0 || len(rows) > EntriesPerLine*issued.EntrySize {
+	if err != nil || len(rows) == 0 || len(rows)%revocation.EntrySize != 0 || len(rows) > EntriesPerLine*revocation.EntrySize {
 		return position{}, badLine("revocation entries are truncated")
 	}
 	before := ""
 	if t.last.section == 6 {
-		if len(t.last.path) != EntriesPerLine*issued.EntrySize {
+		if len(t.last.path) != EntriesPerLine*revocation.EntrySize {
 			return position{}, badLine("revocation entries follow a line that was not full")
 		}
-		before = t.last.path[(EntriesPerLine-1)*issued.EntrySize:][:16]
+		before = t.last.path[(EntriesPerLine-1)*revocation.EntrySize:][:16]
 	}
-	for e := range slices.Chunk(rows, issued.EntrySize) {
-		id := issued.ID(e)
-		if string(id[:]) <= before || !issued.ValidEntry(e) {
+	for e := range slices.Chunk(rows, revocation.EntrySize) {
+		id := revocation.ID(e)
+		if string(id[:]) <= before || !revocation.ValidEntry(e) {
 			return position{}, badLine("revocation entries are invalid or out of order")
 		}
 		before = string(id[:])
@@ -245,10 +245,10 @@ func (t *Set) Done() error {
 	}
 	latest := make(map[string]uint32, len(t.Keys))
 	for _, k := range t.Keys {
-		latest[string(stored.AppendKeyPath(nil, k.Mount, k.Name))] = k.Latest
+		latest[string(keystate.AppendKeyPath(nil, k.Mount, k.Name))] = k.Latest
 	}
 	for _, v := range t.Versions {
-		if v.Number > latest[string(stored.AppendKeyPath(nil, v.Mount, v.Name))] {
+		if v.Number > latest[string(keystate.AppendKeyPath(nil, v.Mount, v.Name))] {
 			return badLine("version does not belong to a listed key")
 		}
 	}

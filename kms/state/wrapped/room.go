@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -17,30 +16,23 @@ type Ended func(maker []byte) bool
 // stateerr.ErrWrappedFull. The entry's own size does not count, so that this can be asked before the
 // response exists. A limit can therefore be exceeded by one entry.
 func (t Table) CheckRoom(owner string, maker []byte, ended Ended) error {
-	_, err := usage{t.owned.Root(), t.charged.Root(), t.total}.findRoom(owner, maker, ended)
+	_, err := t.findRoom(owner, maker, ended)
 	return err
-}
-
-// usage is what findRoom reads of a Table or a Txn.
-type usage struct {
-	owned   *btree.Node[*Entry]
-	charged *btree.Node[int]
-	total   int
 }
 
 // findRoom returns the entries of ended makers that must be dropped before a maker adds one. There are
 // none while the owner and the table are within their limits, and none if dropping would not help.
-func (u usage) findRoom(owner string, maker []byte, ended Ended) (drop []*Entry, err error) {
-	own, _ := u.charged.Get([]byte(owner))
+func (t Table) findRoom(owner string, maker []byte, ended Ended) (drop []*Entry, err error) {
+	own, _ := t.charged.Get([]byte(owner))
 	switch {
-	case own < MaxPerOwner && u.total < MaxTotal:
+	case own < MaxPerOwner && t.total < MaxTotal:
 		return nil, nil
 	case ended == nil && own >= MaxPerOwner:
 		return nil, stateerr.ErrWrappedByCaller
 	case ended == nil:
 		return nil, stateerr.ErrWrappedFull
 	}
-	siblings, mine := ownedBy(u.owned, owner), 0
+	siblings, mine := t.OwnedBy(owner), 0
 	for _, e := range siblings {
 		if bytes.Equal(e.Maker, maker) {
 			mine += e.Size()
@@ -63,7 +55,7 @@ func (u usage) findRoom(owner string, maker []byte, ended Ended) (drop []*Entry,
 	if own >= limit && !free(siblings, own-limit) {
 		return nil, stateerr.ErrWrappedByCaller
 	}
-	if u.total-freed >= MaxTotal && !free(below(u.owned, nil), u.total-MaxTotal) {
+	if t.total-freed >= MaxTotal && !free(t.owned.Values(nil), t.total-MaxTotal) {
 		return nil, stateerr.ErrWrappedFull
 	}
 	return drop, nil

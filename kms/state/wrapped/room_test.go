@@ -7,13 +7,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // filling is a table whose makers end when the test says so.
 type filling struct {
 	*testing.T
-	x       Txn
+	x       *Txn
 	sealed  []byte // shared by all entries
 	count   int
 	ended   []string
@@ -22,7 +23,7 @@ type filling struct {
 
 func newFilling(t *testing.T) *filling {
 	t.Parallel()
-	return &filling{T: t, x: NewTable().Txn(), sealed: make([]byte, MaxResponse)}
+	return &filling{T: t, x: new(NewTable()).Edit(new(btree.Batch)), sealed: make([]byte, MaxResponse)}
 }
 
 // put adds an entry, and checks that CheckRoom foretells the outcome and that a refusal drops nothing.
@@ -31,10 +32,11 @@ func (f *filling) put(owner, maker string, size int) error {
 	f.count++
 	hash := sha256.Sum256(fmt.Append(nil, f.count))
 	ended := func(maker []byte) bool { return slices.Contains(f.ended, string(maker)) }
-	before := f.x.Commit()
+	f.x.entries.Commit() // and with it the batch
+	before := *f.x.table
 	dropped, err := f.x.Put(&Entry{Hash: hash[:], Owner: owner, Maker: []byte(maker), Created: 1, TTL: 1, Sealed: f.sealed[:size]}, nil, 1, ended)
-	if foretold := before.CheckRoom(owner, []byte(maker), ended); foretold != err || err != nil && f.x.Commit().Len() != before.Len() {
-		f.Fatalf("Put: %v, CheckRoom: %v; %d entries became %d", err, foretold, before.Len(), f.x.Commit().Len())
+	if foretold := before.CheckRoom(owner, []byte(maker), ended); foretold != err || err != nil && f.x.table.Len() != before.Len() {
+		f.Fatalf("Put: %v, CheckRoom: %v; %d entries became %d", err, foretold, before.Len(), f.x.table.Len())
 	}
 	for _, e := range dropped {
 		f.dropped = append(f.dropped, string(e.Maker))
@@ -100,7 +102,7 @@ func TestAFullTableDropsOnlyWhatEndedMakersLeft(t *testing.T) {
 		t.Errorf("%v, dropped %q", err, f.dropped)
 	}
 	f.x.RemoveOwner("1")
-	if after := f.x.Commit(); len(after.OwnedBy("1")) != 0 || len(after.OwnedBy("10")) != 16 || after.Bytes() > MaxTotal-MaxPerOwner {
+	if after := f.x.table; len(after.OwnedBy("1")) != 0 || len(after.OwnedBy("10")) != 16 || after.Bytes() > MaxTotal-MaxPerOwner {
 		t.Errorf("after the removal of an owner: %d entries, %d bytes", after.Len(), after.Bytes())
 	}
 }

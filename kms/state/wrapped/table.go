@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"github.com/hashicorp/go-msgpack/v2/codec"
-
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -28,16 +26,11 @@ func NewTable() Table {
 func (t Table) Len() int { return t.entries.Len() }
 
 // ByAccessor returns an entry even if it has expired, or nil.
-func (t Table) ByAccessor(accessor string) *Entry {
-	e, _ := t.entries.Get([]byte(accessor))
-	return e
-}
+func (t Table) ByAccessor(accessor string) *Entry { return t.entries.At([]byte(accessor)) }
 
 // ByHash is like ByAccessor, for the hash of a token.
-func (t Table) ByHash(hash []byte) *Entry { return byHash(t.entries.Root(), hash) }
-
-func byHash(entries *btree.Node[*Entry], hash []byte) *Entry {
-	if e, ok := entries.Get([]byte(AccessorOf(hash))); ok && bytes.Equal(e.Hash, hash) {
+func (t Table) ByHash(hash []byte) *Entry {
+	if e, ok := t.entries.Get([]byte(AccessorOf(hash))); ok && bytes.Equal(e.Hash, hash) {
 		return e
 	}
 	return nil
@@ -55,39 +48,12 @@ func (t Table) Owners(visit func(owner string, bytes int)) {
 }
 
 // OwnedBy returns the entries of an owner.
-func (t Table) OwnedBy(owner string) []*Entry { return ownedBy(t.owned.Root(), owner) }
+func (t Table) OwnedBy(owner string) []*Entry { return t.owned.Values(ownedPath(owner, "")) }
 
 // ownedPath returns the key of an entry in Table.owned, or with an empty accessor the owner's prefix.
 func ownedPath(owner, accessor string) []byte {
 	return append(binary.AppendUvarint(nil, uint64(len(owner))), owner+accessor...)
 }
 
-func ownedBy(owned *btree.Node[*Entry], owner string) []*Entry {
-	return below(owned, ownedPath(owner, ""))
-}
-
-func below(tree *btree.Node[*Entry], prefix []byte) (entries []*Entry) {
-	tree.WalkPrefix(prefix, func(_ []byte, e *Entry) bool {
-		entries = append(entries, e)
-		return false
-	})
-	return entries
-}
-
 // NextExpiry returns when the next entry expires, in Unix nanoseconds. ok is false if t is empty.
-func (t Table) NextExpiry() (at int64, ok bool) {
-	first, _, ok := t.expiries.Root().Minimum()
-	if !ok {
-		return 0, false
-	}
-	return stored.PathTime(first), true
-}
-
-// Write appends the entries to a snapshot. Their number is in the snapshot's header.
-func (t Table) Write(enc *codec.Encoder) (err error) {
-	t.entries.Root().Walk(func(_ []byte, e *Entry) bool {
-		err = enc.Encode(e)
-		return err != nil
-	})
-	return err
-}
+func (t Table) NextExpiry() (at int64, ok bool) { return stored.FirstTime(t.expiries) }

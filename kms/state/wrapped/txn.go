@@ -1,31 +1,23 @@
 package wrapped
 
 import (
-	"github.com/hashicorp/go-msgpack/v2/codec"
-
 	"github.com/signet-kms/signet/kms/state/btree"
-	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Txn builds the next Table. Times are replicated time in Unix nanoseconds.
+// Txn changes a Table. Times are replicated time in Unix nanoseconds.
 type Txn struct {
+	table    *Table
 	entries  *btree.Txn[*Entry]
 	expiries *btree.Txn[struct{}]
 	owned    *btree.Txn[*Entry]
 	charged  *btree.Txn[int]
-	total    int
 }
 
-// Txn starts a transaction that leaves t unchanged.
-func (t Table) Txn() Txn {
-	return Txn{t.entries.Txn(), t.expiries.Txn(), t.owned.Txn(), t.charged.Txn(), t.total}
-}
-
-// Commit returns the table with the changes so far.
-func (x *Txn) Commit() Table {
-	return Table{x.entries.Commit(), x.expiries.Commit(), x.owned.Commit(), x.charged.Commit(), x.total}
+// Edit returns a Txn that changes t as part of b.
+func (t *Table) Edit(b *btree.Batch) *Txn {
+	return &Txn{t, btree.Edit(b, &t.entries), btree.Edit(b, &t.expiries), btree.Edit(b, &t.owned), btree.Edit(b, &t.charged)}
 }
 
 // Put adds an entry, and returns the entries of ended makers that it dropped to make room. If replaces
@@ -39,7 +31,7 @@ func (x *Txn) Put(e *Entry, replaces []byte, now int64, ended Ended) (dropped []
 	if len(replaces) != 0 {
 		err = x.Take(replaces, now)
 	} else {
-		dropped, err = usage{x.owned.Root(), x.charged.Root(), x.total}.findRoom(e.Owner, e.Maker, ended)
+		dropped, err = x.table.findRoom(e.Owner, e.Maker, ended)
 	}
 	if err != nil {
 		return nil, err
@@ -47,20 +39,21 @@ func (x *Txn) Put(e *Entry, replaces []byte, now int64, ended Ended) (dropped []
 	for _, old := range dropped {
 		x.remove(old)
 	}
-	x.insert(e)
+	x.entries.Insert([]byte(e.Accessor()), e)
+	x.index(e)
 	return dropped, nil
 }
 
 // RemoveOwner removes all entries of an owner.
 func (x *Txn) RemoveOwner(owner string) {
-	for _, e := range ownedBy(x.owned.Root(), owner) {
+	for _, e := range x.table.OwnedBy(owner) {
 		x.remove(e)
 	}
 }
 
 // Take removes the entry of a token. Error: stateerr.ErrTokenMissing if it is gone or has expired.
 func (x *Txn) Take(hash []byte, now int64) error {
-	e := byHash(x.entries.Root(), hash)
+	e := x.table.ByHash(hash)
 	if e == nil || now >= e.Expire() {
 		return stateerr.ErrTokenMissing
 	}
@@ -84,39 +77,28 @@ func (x *Txn) Expire(now int64) {
 }
 
 // Clear removes all entries and returns their accessors.
-func (x *Txn) Clear() (accessors []string) {
-	x.entries.Root().Walk(func(accessor []byte, _ *Entry) bool {
-		accessors = append(accessors, string(accessor))
-		return false
-	})
-	*x = NewTable().Txn()
+func (x *Txn) Clear() []string {
+	accessors := x.table.entries.Names()
+	*x.table = NewTable()
 	return accessors
 }
 
-// Read is the inverse of Table.Write. Errors are of type *stateerr.Corruption.
-func (x *Txn) Read(dec *codec.Decoder, count int) error {
-	for range count {
-		e := &Entry{}
-		if err := msgpack.DecodeNext(dec, e); err != nil {
-			return err
+// Section returns the wrapped responses of a snapshot.
+func (x *Txn) Section() stored.Section {
+	return stored.Records(x.entries, func(e *Entry) []byte { return []byte(e.Accessor()) }, func(e *Entry) error {
+		err := e.Validate()
+		if err == nil {
+			x.index(e)
 		}
-		if err := e.Validate(); err != nil {
-			return err
-		}
-		if x.insert(e) {
-			return stateerr.Corruptf("duplicate wrapped response")
-		}
-	}
-	return nil
+		return err
+	})
 }
 
-func (x *Txn) insert(e *Entry) (repeated bool) {
+func (x *Txn) index(e *Entry) {
 	accessor := []byte(e.Accessor())
-	_, repeated = x.entries.Insert(accessor, e)
 	x.expiries.Insert(stored.TimePath(e.Expire(), accessor), struct{}{})
 	x.owned.Insert(ownedPath(e.Owner, string(accessor)), e)
 	x.charge(e.Owner, e.Size())
-	return repeated
 }
 
 func (x *Txn) remove(e *Entry) {
@@ -128,7 +110,7 @@ func (x *Txn) remove(e *Entry) {
 }
 
 func (x *Txn) charge(owner string, size int) {
-	x.total += size
+	x.table.total += size
 	if before, _ := x.charged.Get([]byte(owner)); before+size == 0 {
 		x.charged.Delete([]byte(owner))
 	} else {

@@ -13,8 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits on the settings of tokens, roles and credentials.
@@ -137,7 +137,7 @@ func CanonicalList(list []string, canon func(string) (string, error)) ([]string,
 // the stored value differs from its configuration.
 func CanonicalBound(text string) (string, error) {
 	text = strings.TrimSpace(text)
-	p, err := stored.ParseBound(text)
+	p, err := authstate.ParseBound(text)
 	if err != nil {
 		return "", fmt.Errorf("%s is not an IP address or a prefix such as 10.0.0.0/8; IPv4-mapped IPv6 is not allowed", stateerr.Quote(text))
 	}

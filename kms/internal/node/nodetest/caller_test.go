@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -146,7 +146,7 @@ func TestWriteIsRetriedAfterPolicyChange(t *testing.T) {
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"p"}})
 	c := n.Call(token, "POST", "sys/policies/acl/q")
 	_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-		return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
+		return &authstate.PutPolicy{Policy: authstate.Policy{Name: "q", Text: "# q"}}, put(`# nothing`)
 	})
 	if !errs.IsStale(err) || !errors.Is(err, errs.Busy) || n.Core.Replica.View().Policy("q") != nil {
 		t.Errorf("write after a policy change: got %v, want a stale error and no effect", err)
@@ -193,7 +193,7 @@ func TestASlowWriteOfARevokedToken(t *testing.T) {
 		_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			err := n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-accessor"), auth.TokenRef{Accessor: info.Accessor}, false)
 			n.Core.Refresh(c)
-			return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, err
+			return &authstate.PutPolicy{Policy: authstate.Policy{Name: "q", Text: "# q"}}, err
 		})
 		if !errors.Is(err, errs.InvalidToken) || n.Core.Replica.View().Policy("q") != nil {
 			t.Errorf("with %d uses: %v", uses, err)

@@ -15,7 +15,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -71,7 +72,7 @@ func TestSlowRequestCannotSignWithDisabledVersion(t *testing.T) {
 	v := n.Core.Replica.View()
 	signer := signingVersion(n, "acme")
 	retired := *signer
-	retired.State, retired.RemoveAt = stored.Retired, 1
+	retired.State, retired.RemoveAt = keystate.Retired, 1
 	for ago, want := range map[time.Duration]error{time.Second: nil, time.Minute: errs.Busy} {
 		retired.Retired = time.Now().Add(-ago).UnixNano()
 		if err := node.MayProduce(v, signer, &retired); !errors.Is(err, want) {
@@ -187,7 +188,7 @@ func TestActiveResultIsWithheldIfKeyVersionIsDisabled(t *testing.T) {
 				t.Errorf("%s meanwhile, active %t: %d verdicts, %v", name, active, len(out), err)
 			}
 			retired := *i
-			retired.State, retired.RemoveAt = stored.Retired, 1
+			retired.State, retired.RemoveAt = keystate.Retired, 1
 			if err := node.MayAccept(n.Core.Replica.View(), i, &retired); err != nil {
 				t.Errorf("a version that retired meanwhile: %v", err)
 			}
@@ -196,18 +197,18 @@ func TestActiveResultIsWithheldIfKeyVersionIsDisabled(t *testing.T) {
 }
 
 // signingVersion returns the version that signs for an issuer.
-func signingVersion(n *kmstest.Node, issuer string) *stored.KeyVersion {
+func signingVersion(n *kmstest.Node, issuer string) *keystate.KeyVersion {
 	v, mount := n.Core.Replica.View(), n.MountUUID()
 	return v.Version(mount, issuer, v.Key(mount, issuer).SignerNumber())
 }
 
-// stored.RetirementLag must exceed both raftstore.LongestLease and node.RetirementGrace.
+// issuerstate.RetirementLag must exceed both raftstore.LongestLease and node.RetirementGrace.
 // RetirementLag is a separate constant because it affects replicated state, and so must stay fixed
 // even if the other two change.
 func TestRetirementLagCoversLeaseAndGrace(t *testing.T) {
 	t.Parallel()
 	const rounding = time.Second
-	if need := max(raftstore.LongestLease, node.RetirementGrace) + rounding; stored.RetirementLag*time.Second < need {
-		t.Errorf("RetirementLag is %d s, want at least %v", stored.RetirementLag, need)
+	if need := max(raftstore.LongestLease, node.RetirementGrace) + rounding; issuerstate.RetirementLag*time.Second < need {
+		t.Errorf("RetirementLag is %d s, want at least %v", issuerstate.RetirementLag, need)
 	}
 }

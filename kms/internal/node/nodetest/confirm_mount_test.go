@@ -16,7 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -35,7 +35,7 @@ func slowWrite(n *kmstest.Node, c *node.Call, level uint64, meanwhile func()) er
 		st := *c.View.State
 		st.Membership.Level = level
 		c.View = c.View.WithState(&st)
-		return &state.PutPolicy{Policy: stored.Policy{Name: "late", Text: `path "x" { capabilities = ["read"] }`}}, nil
+		return &authstate.PutPolicy{Policy: authstate.Policy{Name: "late", Text: `path "x" { capabilities = ["read"] }`}}, nil
 	})
 	if n.Core.Replica.View().Policy("late") != nil {
 		n.T.Errorf("level %d: the write took effect", level)
@@ -61,7 +61,7 @@ func TestWriteOfAnEndedSessionIsRefused(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{})
-	session, _, err := n.Auth.OpenSession(t.Context(), n.Call(token, "POST", stored.SessionPath))
+	session, _, err := n.Auth.OpenSession(t.Context(), n.Call(token, "POST", authstate.SessionPath))
 	n.Succeeds(err)
 	err = slowWrite(n, n.Call(session.Reveal(), "POST", "sys/policies/acl/late"), state.Level, func() {
 		n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-orphan"), auth.TokenRef{Token: credential.TokenFrom(token)}, true))
@@ -112,7 +112,7 @@ func TestBatchTokenWithRootPolicyIsRefused(t *testing.T) {
 	n := kmstest.NewNode(t)
 	for name, valid := range map[string]bool{policy.DefaultName: true, policy.RootName: false} {
 		c := n.RootCall("auth/token/create")
-		forged, _, err := n.Core.NewBatchToken(c, &stored.Token{Policies: []string{name}, Expire: c.Now() + int64(time.Hour)}, "")
+		forged, _, err := n.Core.NewBatchToken(c, &authstate.Token{Policies: []string{name}, Expire: c.Now() + int64(time.Hour)}, "")
 		n.Succeeds(err)
 		if n.Authenticates(forged.Reveal()) != valid {
 			t.Errorf("with the policy %s, accepted: %v", name, !valid)

@@ -18,7 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -144,7 +144,7 @@ func TestAWriteWithoutATokenNeedsItsCredentials(t *testing.T) {
 		c := n.BasicCall("jwt/revocation/acme", wire.AppRoleRequest{})
 		_, err := n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
 			tc.revoke()
-			return &state.PutPolicy{Policy: stored.Policy{Name: "q", Text: "# q"}}, nil
+			return &authstate.PutPolicy{Policy: authstate.Policy{Name: "q", Text: "# q"}}, nil
 		})
 		if !errors.Is(err, tc.want) || n.Core.Replica.View().Policy("q") != nil {
 			t.Errorf("%v, want %v and no write", err, tc.want)

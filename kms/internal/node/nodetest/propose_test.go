@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // impatient is a context whose Err is nil but whose Done channel is closed. A proposal is therefore
@@ -35,8 +36,8 @@ func TestAProposalSentAgainHasOneEffect(t *testing.T) {
 		k := n.Core.Replica.View().Key(n.MountUUID(), "web")
 		v := *n.Core.Replica.View().Version(k.Mount, k.Name, from)
 		v.Number = from + 1
-		done, err := n.Core.Proposer.Submit(t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &state.RotateKey{Version: v}})
-		if got, ok := done.Result.(*stored.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
+		done, err := n.Core.Proposer.Submit(t.Context(), &state.Numbered{Proposal: id, Again: i > 0, Command: &keystate.RotateKey{Version: v}})
+		if got, ok := done.Result.(*keystate.Key); err != nil || !ok || got.Latest != 2 || done.Replayed {
 			t.Fatalf("attempt %d: %+v, %v", i, done.Result, err)
 		}
 	}
@@ -51,12 +52,12 @@ func TestResentProposalIsNotMarkedReplayed(t *testing.T) {
 	ref := n.Key("box", "aes256-gcm96")
 	mount := n.MountUUID()
 	id := random.ProposalID()
-	reserve := &state.ReserveEncryptions{Mount: mount, Name: ref.Name, Number: 1, Count: 1}
+	reserve := &keystate.ReserveEncryptions{Mount: mount, Name: ref.Name, Number: 1, Count: 1}
 	if _, err := n.Core.Proposer.Propose(t.Context(), id, reserve); err != nil {
 		t.Fatal(err)
 	}
 	done, err := n.Core.Proposer.Submit(t.Context(), &state.Numbered{Proposal: id, Again: true, Command: reserve})
-	if v, ok := done.Result.(*stored.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
+	if v, ok := done.Result.(*keystate.KeyVersion); err != nil || !ok || v.Encryptions != 1 || done.Replayed {
 		t.Fatalf("%+v, %v", done.Result, err)
 	}
 	yes, none := true, time.Duration(0)
@@ -75,7 +76,7 @@ func TestUnknownOutcomeIsNeitherSuccessNorFailure(t *testing.T) {
 	// This test is not parallel, because Submit must start waiting before raft commits the
 	// proposal.
 	n := kmstest.NewNode(t)
-	_, err := n.Core.Proposer.Submit(impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &state.Tick{}})
+	_, err := n.Core.Proposer.Submit(impatient{t.Context()}, &state.Numbered{Proposal: random.ProposalID(), Command: &clusterstate.Tick{}})
 	if !errors.Is(err, errs.OutcomeUnknown) || translate.Outcome(err) != audit.OutcomeUnknown {
 		t.Fatalf("got %v (%s)", err, translate.Outcome(err))
 	}

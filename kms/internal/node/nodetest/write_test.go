@@ -13,7 +13,8 @@ import (
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
 // If the node seals while a write is in flight, the write returns errs.OutcomeUnknown and is
@@ -25,7 +26,7 @@ func TestSealDuringWriteGivesOutcomeUnknown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &state.PutPolicy{Policy: stored.Policy{Name: "late", Text: "x"}})
+	_, err = n.Core.Proposer.Propose(t.Context(), random.ProposalID(), &authstate.PutPolicy{Policy: authstate.Policy{Name: "late", Text: "x"}})
 	if !errors.Is(err, errs.OutcomeUnknown) {
 		t.Fatalf("got %v", err)
 	}
@@ -43,7 +44,7 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	before := n.Core.Replica.View().Index
-	if _, err := n.Core.Proposer.Propose(ctx, random.ProposalID(), &state.Tick{}); !errors.Is(err, errs.Busy) {
+	if _, err := n.Core.Proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); !errors.Is(err, errs.Busy) {
 		t.Fatalf("got %v", err)
 	}
 	if n.Core.Replica.View().Index != before {
@@ -67,7 +68,7 @@ func TestAWriteWhoseClientGaveUpIsNotBegun(t *testing.T) {
 			if gone {
 				hangUp()
 			}
-			return &state.PutPolicy{Policy: stored.Policy{Name: "p", Text: "# late"}}, nil
+			return &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "# late"}}, nil
 		})
 		if written := n.Core.Replica.View().Policy("p") != nil; errors.Is(err, errs.Busy) != gone || written == gone {
 			t.Errorf("client disconnected: %v, written: %v, error: %v", gone, written, err)

@@ -75,3 +75,13 @@ func DecodeNext(dec *codec.Decoder, v any) (err error) {
 	}
 	return nil
 }
+
+// Equal reports whether two records have the same encoding.
+func Equal(a, b any) bool {
+	x, err := Encode(a)
+	if err != nil {
+		return false
+	}
+	y, err := Encode(b)
+	return err == nil && bytes.Equal(x, y)
+}

@@ -1,0 +1,111 @@
+package authstate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state/mounts"
+)
+
+// LoginPath is the Token.Path of tokens created by a login at the built-in AppRole mount.
+const LoginPath = "auth/approle/login"
+
+// FromLogin reports whether t was created by a login at any AppRole mount.
+func (t *Token) FromLogin() bool {
+	return strings.HasPrefix(t.Path, "auth/") && strings.HasSuffix(t.Path, "/login") && !strings.HasPrefix(t.Path, "auth/token/")
+}
+
+// LoginMount returns the AppRole mount that issued t, or nil if t is not from a login.
+func (t *Token) LoginMount(table mounts.Table) *mounts.Mount {
+	if !t.FromLogin() {
+		return nil
+	}
+	return table.At(strings.TrimSuffix(t.Path, "login"))
+}
+
+// SessionPath is the Token.Path of console sessions.
+const SessionPath = "sys/console/session"
+
+// SessionParent is the key in a session's Token.Meta that has the accessor of the token that opened it.
+const SessionParent = "session_of"
+
+// IsSession reports whether t is a console session.
+func (t *Token) IsSession() bool { return t.Path == SessionPath }
+
+// IsOrphanedSession reports whether t is a console session whose token was revoked without its children.
+// Such a session has ended, and so has every token below it.
+func (t *Token) IsOrphanedSession() bool { return t.IsSession() && len(t.Parent) == 0 }
+
+// LoginRole is the key in Token.Meta that names the AppRole used to log in.
+const LoginRole = "role_name"
+
+// defaultPolicy is attached to every login unless the role opts out.
+const defaultPolicy = "default"
+
+// LoginPolicies returns the sorted policies for a token issued by this role, including the policies
+// of the role's application. Pass nil if the role has no application.
+func (r *AppRole) LoginPolicies(a *Application) []string {
+	policies := LowerPolicyNames(r.Policies)
+	if a != nil {
+		policies = append(policies, a.Policies...)
+	}
+	if !r.NoDefault {
+		policies = append(policies, defaultPolicy)
+	}
+	slices.Sort(policies)
+	return slices.Compact(policies)
+}
+
+// LowerPolicyNames returns policy names in their canonical, lower-case form.
+func LowerPolicyNames(names []string) []string {
+	out := make([]string, len(names))
+	for i, name := range names {
+		out[i] = strings.ToLower(name)
+	}
+	return out
+}
+
+// Grants reports whether a login with this role would yield a token at least as powerful as the
+// given token. Pass nil if the role has no application or the login has no secret ID.
+func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
+	allowed := r.LoginPolicies(a)
+	for _, p := range t.Policies {
+		if _, ok := slices.BinarySearch(allowed, p); !ok {
+			return false
+		}
+	}
+	if !boundWithin(t.BoundCIDRs, r.TokenCIDRs) || s != nil && !boundWithin(t.BoundCIDRs, s.TokenCIDRs) {
+		return false
+	}
+	// A non-periodic role does not grant a periodic token, or a token whose TTL exceeds the role's.
+	if r.Period == 0 && (t.Period != 0 || !withinLimit(t.TTL, r.TTL)) {
+		return false
+	}
+	return withinLimit(t.Period, r.Period) && withinLimit(t.TTL, r.Period) && withinLimit(t.TTL, r.MaxTTL) &&
+		withinLimit(t.ExplicitMax, r.ExplicitMax) && withinLimit(t.TTL, r.ExplicitMax) && withinLimit(t.Uses, r.Uses)
+}
+
+// GrantsBatch is like Grants, for a batch token of the role's mount m.
+func (r *AppRole) GrantsBatch(m *mounts.Mount, a *Application, s *SecretID, t *Token) bool {
+	return r.YieldsBatch(m) && t.Path == m.LoginPath() && r.Application == t.Application && r.Grants(a, s, t)
+}
+
+// boundWithin reports whether the first CIDR list is at least as strict as the second. An empty
+// list matches every address.
+func boundWithin(bound, allowed []string) bool {
+	return len(allowed) == 0 || len(bound) != 0 && BoundsInside(bound, allowed)
+}
+
+// withinLimit reports whether n does not exceed limit. For both, 0 means unlimited.
+func withinLimit(n, limit int64) bool { return limit == 0 || n != 0 && n <= limit }
+
+// YieldsBatch reports whether a login to r, a role of the mount m, yields a batch token.
+func (r *AppRole) YieldsBatch(m *mounts.Mount) bool {
+	switch m.TokenType {
+	case BatchType, ServiceType:
+		return m.TokenType == BatchType
+	case DefaultBatch:
+		return r.TokenType != ServiceType && r.TokenType != DefaultService
+	}
+	return r.TokenType == BatchType
+}

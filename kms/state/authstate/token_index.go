@@ -1,0 +1,101 @@
+package authstate
+
+import "github.com/signet-kms/signet/kms/state/stored"
+
+// indexToken adds a new token and indexes it. It takes ownership of t.
+func (tx *Txn) indexToken(t *Token) {
+	t.Derive()
+	tx.tokens.Insert(t.Hash, t)
+	if !AccessorEmbedsHash(t.Accessor, t.Hash) {
+		tx.accessors.Insert([]byte(t.Accessor), t.Hash)
+	}
+	if t.Expire != 0 {
+		tx.tokenExpiries.Insert(stored.TimePath(t.Expire, t.Hash), struct{}{})
+	}
+	if len(t.Parent) != 0 {
+		tx.children.Insert(childPath(t.Parent, t.Hash), struct{}{})
+	}
+}
+
+// orphanChildren detaches the selected children of a token from it.
+func (tx *Txn) orphanChildren(hash []byte, selected func(*Token) bool) {
+	for _, child := range tx.childrenOf(hash) {
+		if old, ok := tx.tokens.Get(child); ok && selected(old) {
+			t := *old
+			t.Parent = nil
+			tx.children.Delete(childPath(hash, child))
+			tx.tokens.Insert(child, &t)
+		}
+	}
+}
+
+// expireTokens removes up to ExpireBatch expired tokens, along with their descendants. This only frees memory:
+// an expired token is refused whether or not it has been removed.
+func (tx *Txn) expireTokens() {
+	for range ExpireBatch {
+		first, _, ok := tx.tokenExpiries.Root().Minimum()
+		if !ok || stored.PathTime(first) > tx.Time {
+			return
+		}
+		tx.removeTree(first[8:])
+	}
+}
+
+func (tx *Txn) childrenOf(hash []byte) [][]byte {
+	var out [][]byte
+	tx.children.Root().WalkPrefix(hash, func(k []byte, _ struct{}) bool {
+		out = append(out, append([]byte(nil), k[len(hash):]...))
+		return false
+	})
+	return out
+}
+
+// removeTree removes a token and its descendants and returns how many it removed. It uses a work
+// list because recursion could overflow the stack on a chain of a million tokens.
+func (tx *Txn) removeTree(hash []byte) int {
+	removed := 0
+	for todo := [][]byte{append([]byte(nil), hash...)}; len(todo) > 0; {
+		h := todo[len(todo)-1]
+		todo = append(todo[:len(todo)-1], tx.childrenOf(h)...)
+		t, ok := tx.tokens.Delete(h)
+		if !ok {
+			continue
+		}
+		removed++
+		tx.accessors.Delete([]byte(t.Accessor))
+		if t.Expire != 0 {
+			tx.tokenExpiries.Delete(stored.TimePath(t.Expire, h))
+		}
+		if len(t.Parent) != 0 {
+			tx.children.Delete(childPath(t.Parent, h))
+		}
+	}
+	return removed
+}
+
+// removeTrees removes the selected tokens with their descendants, and returns how many it removed.
+// It scans all tokens: an index would slow every login and every unseal, for a rare operation.
+func (tx *Txn) removeTrees(selected func(*Token) bool) (removed int) {
+	for _, t := range tx.TokenTree.Values(nil) {
+		if selected(t) {
+			removed += tx.removeTree(t.Hash)
+		}
+	}
+	return removed
+}
+
+// endRenewals makes a deleted role's tokens non-renewable, so that a recreated or restored role
+// with the same name cannot renew them. The ofRole function selects the tokens.
+func (tx *Txn) endRenewals(ofRole func(*Token) bool) {
+	for _, old := range tx.TokenTree.Values(nil) {
+		if old.Renewable && ofRole(old) {
+			t := *old
+			t.Renewable = false
+			tx.tokens.Insert(t.Hash, &t)
+		}
+	}
+}
+
+func childPath(parent, child []byte) []byte {
+	return append(append(make([]byte, 0, len(parent)+len(child)), parent...), child...)
+}

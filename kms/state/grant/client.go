@@ -1,0 +1,39 @@
+package grant
+
+import "slices"
+
+// Grant types of the token endpoint (RFC 6749).
+const (
+	AuthorizationCode = "authorization_code"
+	RefreshToken      = "refresh_token"
+	ClientCredentials = "client_credentials"
+)
+
+// Ways in which a client authenticates at the token endpoint (RFC 7591, section 2).
+const (
+	SecretBasic = "client_secret_basic"
+	SecretPost  = "client_secret_post"
+	NoSecret    = "none"
+)
+
+// Client defines how an application may use an issuer's token endpoint.
+type Client struct {
+	Issuer       string   `codec:"i"`
+	Name         string   `codec:"n"` // the application's name, which is the client_id
+	GrantTypes   []string `codec:"g"`
+	Profiles     []string `codec:"p"` // in order of preference
+	RedirectURIs []string `codec:"r,omitempty"`
+	AuthMethod   string   `codec:"m"`
+	AppRole      string   `codec:"a,omitempty"` // role whose secret IDs are the client's secrets; empty with NoSecret
+	Created      int64    `codec:"c,omitempty"` // Unix nanoseconds
+	Updated      int64    `codec:"u,omitempty"` // Unix nanoseconds
+
+	// EndedBefore is a Unix time in seconds. Refresh token families that began earlier have ended.
+	EndedBefore int64 `codec:"e,omitempty"`
+}
+
+// May reports whether the client may use a grant type.
+func (c *Client) May(grantType string) bool { return slices.Contains(c.GrantTypes, grantType) }
+
+// Public reports whether the client has no secret (RFC 6749, section 2.1).
+func (c *Client) Public() bool { return c.AuthMethod == NoSecret }

@@ -1,0 +1,52 @@
+package keystate
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/btree"
+	"github.com/signet-kms/signet/kms/state/revocation"
+)
+
+// BanKey prevents a compromised key from being imported again under any kid or name, since an
+// attacker could still sign with it. A symmetric key is identified by its fingerprint, if it has
+// one.
+func (tx *Txn) BanKey(v *KeyVersion) {
+	if tx.AtLevel(2) && len(v.Identity()) != 0 {
+		scope := ""
+		if v.Imported && v.PublicOnly() { // anybody can import a public key, so its ban holds only on its mount
+			scope = v.Mount
+		}
+		id := tx.compromisedKeyID(v, scope)
+		tx.Revocations.Put(&id, revocation.Forever, revocation.MarkRevoked)
+	}
+}
+
+// BanCompromisedKeys bans the key of every compromised version from being imported again. It is needed because clusters
+// below feature level 2 recorded no ban when a version was compromised. Do not call it for a state of VaultLevel, where
+// a destroyed version may have had only a public key.
+func (tx *Txn) BanCompromisedKeys(versions *btree.Node[*KeyVersion]) {
+	versions.Walk(func(_ []byte, v *KeyVersion) bool {
+		if v.Compromised != 0 {
+			tx.BanKey(v)
+		}
+		return false
+	})
+}
+
+func (tx *Txn) compromisedKeyID(v *KeyVersion, mount string) revocation.ID {
+	all, sum := tx.RevocationKey(""), sha256.Sum256(append([]byte(mount), v.Identity()...))
+	return all.Banned(string(sum[:]))
+}
+
+// KeyBanned reports whether v is an import of a key banned by BanKey.
+func (tx *Txn) KeyBanned(v *KeyVersion) bool {
+	if !v.Imported {
+		return false
+	}
+	return slices.ContainsFunc([]string{"", v.Mount}, func(scope string) bool {
+		id := tx.compromisedKeyID(v, scope)
+		_, _, found := tx.Revocations.Table().Get(&id)
+		return found
+	})
+}

@@ -1,0 +1,95 @@
+package keystate
+
+import "cmp"
+
+// RestoredGrace is the minimum delay, in nanoseconds, before deleted keys are destroyed after a restore without
+// tombstones.
+const RestoredGrace = 7 * 24 * 60 * 60 * 1e9
+
+// restoreLostKey brings back a lost key from the backup's copy o. Versions that are newer than the
+// backup stay lost.
+func (m *merger) restoreLostKey(lost *LostKey, o *Key) {
+	same := m.predatesRebuild() && lost.Key.Issuer == o.Issuer && cmp.Or(lost.Key.Created, o.Created) == o.Created && o.Latest >= lost.Key.MinAvailable
+	m.backup.EachVersion(o, func(v *KeyVersion) {
+		own := lost.Version(v.Number)
+		same = same && (own == nil || !KnownToDiffer(own, v))
+	})
+	if !same || m.Mounts.Live(o.Mount) == nil || o.Issuer != "" && !m.issuers.Restore(o) {
+		m.report.Keys.Withheld.Add(m.keyName(o.Mount, o.Name))
+		return
+	}
+	k := lost.Restrict(o)
+	k.Signer, k.Latest = k.SignerNumber(), lost.Key.Latest // mergeVersions adds the later ones
+	m.reopenLost(k)
+	m.mergeVersions(k, o)
+	if lost.Marks != nil {
+		m.issuers.RaiseMarks(k, *lost.Marks)
+	}
+	m.PutKey(k)
+	if k.Deleted != 0 { // it may have been undeleted after the backup, so leave time to do that again
+		m.SetDeletion(k, k.Deleted, max(k.DestroyAt, m.Time+RestoredGrace))
+	}
+	m.report.Keys.Restored.Add(m.keyName(o.Mount, o.Name))
+}
+
+// predatesRebuild reports whether the backup is of a cluster from before the latest disaster-recovery restore.
+func (m *merger) predatesRebuild() bool {
+	r := m.DisasterRecovery
+	return r != nil && m.backup.Cluster.Index < r.At
+}
+
+// KnownToDiffer reports whether two records with one version number are of different keys. A
+// placeholder from tombstones below LostLevel may lack a kid.
+func KnownToDiffer(a, b *KeyVersion) bool {
+	x, y := cmp.Or(a.KID, a.LostKID), cmp.Or(b.KID, b.LostKID)
+	return x != "" && y != "" && x != y
+}
+
+// fillLost replaces the placeholder own with the backup's version o, which then waits for EnableRestored.
+func (m *merger) fillLost(k *Key, own, o *KeyVersion) {
+	switch {
+	case o.IsLost():
+	case o.State == Destroyed:
+		m.PutVersion(own.Filled(o))
+	case o.State == Pending && m.Time < o.ActiveAt: // a later backup may show that it was activated early
+	case !m.predatesRebuild() || m.KeyBanned(o) || k.Issuer != "" && m.kidInUse(own, o.KID):
+		m.report.Versions.Withheld.Add(m.versionName(o))
+	default:
+		m.restoreVersion(own.Filled(o))
+		m.touch(k)
+	}
+}
+
+// kidInUse reports whether a version other than v has the kid, as when v's key was imported again.
+func (m *merger) kidInUse(v *KeyVersion, kid string) bool {
+	for _, other := range m.VersionsOf(v.Mount, v.Name) {
+		if other.Number != v.Number && other.KID == kid {
+			return true
+		}
+	}
+	return false
+}
+
+// eraseLostBehind gives up the lost versions that the backup's key o has trimmed or dropped, so that
+// an earlier backup cannot bring them back.
+func (m *merger) eraseLostBehind(k, o *Key) {
+	for _, v := range m.VersionsOf(k.Mount, k.Name) {
+		if v.IsLost() && v.Number <= o.Latest && m.backup.Version(o.Mount, o.Name, v.Number) == nil {
+			m.Erase(v)
+		}
+	}
+}
+
+// settleFilled fits the versions that a merge has filled around k's signer. An issuer has only one
+// active version. A transit key whose minimum versions forbid its signer takes that of the backup's key o.
+func (m *merger) settleFilled(k, o *Key, filled []uint32) {
+	for _, n := range filled {
+		v, least := m.VersionOf(k, n), max(k.MinDecryption, k.MinEncryption)
+		switch {
+		case k.Issuer != "" && n != k.SignerNumber():
+			m.issuers.KeepInactive(k, v)
+		case k.Issuer == "" && n == o.SignerNumber() && v.State == Suspended && k.SignerNumber() < least && n >= least:
+			k.Signer = n
+		}
+	}
+}

@@ -1,0 +1,168 @@
+package keystate
+
+import (
+	"bytes"
+	"crypto/sha256"
+
+	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/internal/msgpack"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// KeyVersion is one version of a key.
+type KeyVersion struct {
+	Mount   string       `codec:"m"` // the mount's UUID
+	Name    string       `codec:"n"`
+	Number  uint32       `codec:"v"` // version number, starting at 1
+	Type    KeyType      `codec:"t"`
+	State   VersionState `codec:"s"`
+	KID     string       `codec:"i"` // key ID: by default the RFC 7638 thumbprint, or random for symmetric keys
+	Public  []byte       `codec:"p"` // public key as SPKI DER; empty for symmetric keys
+	Sealed  []byte       `codec:"x"` // the private key, sealed by the encryption barrier
+	Created int64        `codec:"c"` // creation time in Unix nanoseconds
+
+	// Encryptions is an upper bound on the number of encryptions made with this version. Before a
+	// node encrypts, it reserves a batch of encryptions by raising this count.
+	Encryptions uint64 `codec:"u,omitempty"`
+
+	// Lifecycle timestamps in Unix nanoseconds, or 0 if the event has not happened. Activated may
+	// also be 0 for a version that was active from its creation.
+	ActiveAt    int64 `codec:"a,omitempty"` // when a pending version is due to become active
+	Activated   int64 `codec:"b,omitempty"`
+	Suspended   int64 `codec:"h,omitempty"`
+	Retired     int64 `codec:"r,omitempty"`
+	RemoveAt    int64 `codec:"w,omitempty"` // when the last JWT signed by this version expires; issuer keys only
+	Compromised int64 `codec:"y,omitempty"`
+	Destroyed   int64 `codec:"z,omitempty"`
+
+	Imported bool `codec:"j,omitempty"` // true if the private key was generated outside Signet
+	// FormerTTL applies to imported issuer keys. It is the maximum lifetime, in seconds, of tokens
+	// signed before the import, or 0 if unknown.
+	FormerTTL int64 `codec:"l,omitempty"` // field added in feature level 2
+	// Fingerprint applies to imported HMAC keys of issuers, and to private keys from a Vault key
+	// backup. It is a hash of the key, used to detect that the same key arrives again; for the
+	// latter, a keyed one, which tombstones list. It appears in no other response, and in no log.
+	Fingerprint []byte `codec:"f,omitempty"` // field added in feature level 3
+	// Certificates is the X.509 chain of the public key in DER, leaf first.
+	Certificates [][]byte `codec:"e,omitempty"` // field added in feature level 6
+
+	// Lost is set in the placeholder for a version that a disaster-recovery restore knew only from the
+	// tombstones, if a backup may still bring it back. It is the state that the version had: active,
+	// suspended or retired. State is Destroyed meanwhile, and Imported means that it had only a public key.
+	Lost VersionState `codec:"o,omitempty"` // field added in feature level 7
+	// LostKID is the kid of a lost version, if known. Unlike KID, it does not stop an issuer from
+	// importing that key again.
+	LostKID string `codec:"k,omitempty"` // field added in feature level 7
+}
+
+// EncodedSize returns the number of bytes that v takes in a command or snapshot.
+func (v *KeyVersion) EncodedSize() int {
+	b, _ := msgpack.Encode(v) // cannot fail: the fields are numbers and strings
+	return len(b)
+}
+
+// PublicOnly reports whether v was imported without its private key.
+func (v *KeyVersion) PublicOnly() bool { return len(v.Sealed) == 0 && v.State != Destroyed }
+
+// MaxCertificates is the maximum length of KeyVersion.Certificates.
+const MaxCertificates = 16
+
+// Amendable reports whether v may still get a private key or certificates.
+func (v *KeyVersion) Amendable() bool { return v.State != Compromised && v.State != Destroyed }
+
+// FillFrom gives v the private key and the certificates of o, where v lacks them. The caller must
+// know that both are the same version of the same key. A destroyed version gets no private key.
+func (v *KeyVersion) FillFrom(o *KeyVersion) {
+	if v.PublicOnly() && len(o.Sealed) != 0 {
+		v.Sealed, v.Fingerprint = o.Sealed, o.Fingerprint
+	}
+	if len(v.Certificates) == 0 {
+		v.Certificates = o.Certificates
+	}
+}
+
+// MarkPending schedules v to become active after the given lead time, in nanoseconds. It resets the
+// creation time and clears the other lifecycle timestamps.
+func (v *KeyVersion) MarkPending(now, lead int64) {
+	v.State, v.Created, v.ActiveAt = Pending, now, now+lead
+	v.Activated, v.Suspended, v.Retired, v.RemoveAt, v.Compromised, v.Destroyed = 0, 0, 0, 0, 0, 0
+}
+
+// MinLevel returns the lowest cluster feature level that supports every field set in v.
+func (v *KeyVersion) MinLevel() uint64 {
+	switch {
+	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
+		return stored.VaultLevel
+	case len(v.Fingerprint) != 0:
+		return 3
+	case v.FormerTTL != 0:
+		return 2
+	}
+	return 0
+}
+
+// DropFieldsAbove clears the fields introduced after the given feature level.
+func (v *KeyVersion) DropFieldsAbove(level uint64) {
+	if level < 2 {
+		v.FormerTTL = 0
+	}
+	if level < 3 {
+		v.Fingerprint = nil
+	}
+}
+
+// StateWhenEnabled returns the state that v will have once an operator re-enables it. It is
+// meaningful only for a version that was suspended by a restore.
+func (v *KeyVersion) StateWhenEnabled() VersionState {
+	if v.Retired != 0 {
+		return Retired
+	}
+	return Active
+}
+
+// Identity returns bytes that identify v's key material: the public key, or else the fingerprint.
+// The result is empty if v has neither.
+func (v *KeyVersion) Identity() []byte {
+	if len(v.Public) != 0 {
+		return v.Public
+	}
+	return v.Fingerprint
+}
+
+// SameKey reports whether v and o are known to hold the same key material.
+func (v *KeyVersion) SameKey(o *KeyVersion) bool {
+	return len(v.Identity()) != 0 && string(v.Identity()) == string(o.Identity())
+}
+
+// ID returns the cluster-wide identifier of v's key, "<mount uuid>/<name>".
+func (v *KeyVersion) ID() string { return v.Mount + "/" + v.Name }
+
+// Exhausted reports whether v has reached MaxEncryptions and can no longer encrypt, regardless of
+// its state.
+func (v *KeyVersion) Exhausted() bool { return v.Type.ShortNonce() && v.Encryptions >= MaxEncryptions }
+
+// SealedSum returns the SHA-256 of v's encrypted private key.
+func (v *KeyVersion) SealedSum() []byte {
+	sum := sha256.Sum256(v.Sealed)
+	return sum[:]
+}
+
+// Resealed is a version's private key, encrypted under a newer barrier key.
+type Resealed struct {
+	Mount  string `codec:"m"`
+	Name   string `codec:"n"`
+	Number uint32 `codec:"v"`
+	Old    []byte `codec:"o"` // SealedSum of the version before the re-encryption
+	New    []byte `codec:"x"` // the new value of KeyVersion.Sealed
+}
+
+// Replaces reports whether v still holds the ciphertext that r was made from.
+func (r *Resealed) Replaces(v *KeyVersion) bool {
+	return len(v.Sealed) != 0 && len(r.New) != 0 && bytes.Equal(r.Old, v.SealedSum())
+}
+
+// SuspendedBy reports whether the restore r suspended v and the version's state has not changed since.
+// It returns false if r is nil.
+func (v *KeyVersion) SuspendedBy(r *clusterstate.DisasterRecovery) bool {
+	return r != nil && v.State == Suspended && v.Suspended == r.Time
+}
