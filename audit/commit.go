@@ -293,7 +293,7 @@ func (j *journal) tryAcquire() bool {
 // release passes the file to the next group's leader, or marks the journal idle. It takes the
 // buffer just written, if any, for reuse. The caller must hold mu.
 func (j *journal) release(b []byte) {
-	j.end, j.began, j.stats.Buffered = j.file.end, j.file.began, uint64(j.file.recent.size)
+	j.end, j.began = j.file.end, j.file.began
 	if b != nil && cap(b) <= keepBuffer {
 		j.spare = b[:0]
 	}

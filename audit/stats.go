@@ -12,7 +12,6 @@ type Stats struct {
 	Syncs    uint64        // fdatasync calls
 	LastSync time.Duration // duration of the most recent write and its fdatasync
 	Unsynced uint64        // records acknowledged but not yet synced; only with DurabilityOS
-	Buffered uint64        // bytes of recent records that stay in memory, in case logrotate truncates the file
 
 	Refused     uint64 // Append calls that failed
 	LatePending int    // records that could not be written, and are held in memory until the log is writable again
@@ -46,9 +45,6 @@ func (l *Log) Stats() Stats {
 	j.mu.Unlock()
 	l.archive.mu.Lock()
 	closed := l.archive.totals
-	for _, f := range l.archive.fresh {
-		s.Buffered += uint64(f.lines.size)
-	}
 	l.archive.mu.Unlock()
 	if !closed.oldest.IsZero() {
 		s.Oldest = closed.oldest

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
-	"sync/atomic"
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
@@ -86,13 +85,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		return cfg.withLine(err)
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Name: "signet", Level: hclog.LevelFromString(cfg.LogLevel), Output: stderr, JSONFormat: cfg.LogFormat == "json"})
-	var opened atomic.Pointer[kms.Service]
-	defer tuneGC(func() uint64 {
-		if s := opened.Load(); s != nil {
-			return s.Core.Audit.Stats().Buffered
-		}
-		return 0
-	})()
+	tuneGC()
 	for _, warning := range harden() {
 		logger.Warn("the process could not be hardened fully", "what", warning)
 	}
@@ -110,7 +103,6 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	if err != nil {
 		return err
 	}
-	opened.Store(service)
 	defer func() {
 		if err := service.Close(); err != nil {
 			logger.Error("could not close cleanly; acknowledged writes are on disk", "error", err)
