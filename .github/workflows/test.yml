@@ -34,6 +34,7 @@ jobs:
       - run: .ci/run
         env: # every test, and all of them with the race detector
           SIGNET_TEST_LONG: ${{ github.event_name == 'schedule' && '1' || '' }}
+          RAPID_SEED: ${{ github.event_name == 'schedule' && github.run_id || '1' }}
 
   libcrypto: # every test on the build of the Debian package
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

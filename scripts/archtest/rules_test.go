@@ -12,7 +12,7 @@ var layers = []struct{ name, paths string }{
 	{"HTTP", "api"},
 	{"operations", "kms kms/internal/rootkey kms/internal/scheduler"},
 	{"core", "kms/internal kms/rsaimpl"},
-	{"pure", "kms/state kms/policy kms/jose kms/backup"},
+	{"pure", "kms/state kms/policy kms/jose kms/profile kms/backup kms/internal/rawjson"},
 	{"base", "kms/errs kms/clock raftstore seal audit"},
 	{"SDK", "client"},
 }
@@ -22,7 +22,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/jose seal/pgp",
+		to: "api kms raftstore audit seal", toExcept: "kms/jose kms/profile seal/pgp",
 	},
 	{
 		reason: "handlers call operations, which ask the gate",
@@ -34,7 +34,8 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
 		to: "kms/internal/keyring",
 	},
-	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/jose kms/backup", to: "kms/clock raftstore seal audit"},
+	{reason: "auth methods are found through the mount table", from: "kms/mount kms/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
+	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/jose kms/profile kms/backup kms/internal/rawjson", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
 	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit"},
 	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal"},
@@ -62,18 +63,18 @@ var restricted = []struct {
 			"client/savedtext/file.go",               // loads the TLS keys of listeners and clients
 			"cmd/signet/keyfile/formats.go",          // parses a user's key file for import
 			"cmd/signet/keyfile/mldsa.go",            // does the same for ML-DSA
-			"scripts/benchfloor/",                    // generates throwaway keys for benchmarks
+			"scripts/benchmark/bare.go",              // generates throwaway keys for benchmarks
 		},
 	},
 	{"C code stays in one package, which the default build leaves out", `^C\.`, []string{"kms/internal/keyring/libcrypto/binding.go"}},
 	{"a node is no client of its own API", `^client\.`, []string{"cmd/", "api/apitest/", "scripts/", "docs/examples/"}},
 	{"only the gate checks policy first", `^kms/internal/pass\.Mint$`, []string{"kms/internal/gate/"}},
-	{"raft stays behind raftstore", `^github.com/hashicorp/raft`, []string{"raftstore/", "scripts/benchfloor/"}},
-	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go", "scripts/benchtable/audit_generate.go"}},
+	{"raft stays behind raftstore", `^github.com/hashicorp/raft`, []string{"raftstore/"}},
+	{"math/rand is predictable", `^math/rand`, []string{"client/retry.go"}},
 }
 
 // pure lists, by path prefix, the packages that must be deterministic and free of side effects.
-var pure = []string{"kms/state/", "kms/policy/", "kms/jose/", "kms/backup/", "raftstore/lease/", "client/mldsakey/"}
+var pure = []string{"kms/state/", "kms/policy/", "kms/jose/", "kms/profile/", "kms/internal/rawjson/", "kms/backup/", "raftstore/lease/", "client/mldsakey/"}
 
 // impure matches the identifiers that pure packages may not use.
 var impure = regexp.MustCompile(`^go$|^(net|log)\.|^fmt\.(Print|Scan)` +
