@@ -31,9 +31,6 @@ type journal struct {
 	pending *commitGroup // the group that will be written next; nil until an appender joins it
 	freed   *commitGroup // a finished group, kept for reuse
 	spare   []byte       // buffer that replaces buf when a write starts; owned by the writing goroutine
-	crowd   int64        // appenders that were in the last group or waited for it, except writes
-	company int          // groups for which other appenders are still expected
-	missed  time.Time    // when a leader last waited in vain for the crowd
 	stamp   jsonl.Stamper
 	end     mark      // copy of file.end that can be read under mu during a write; updated by release
 	began   time.Time // copy of file.began that can be read under mu during a write; updated by release
@@ -56,12 +53,10 @@ type journal struct {
 type commitGroup struct {
 	hasLeader  bool          // true once one appender, the group's leader, has taken on writing for all
 	wakeLeader chan struct{} // tells the waiting leader that it now owns the file; capacity 1
-	gathered   chan struct{} // closed when enough appenders have joined; nil unless the leader waits for them
 	done       chan struct{} // closed when the commit has ended; nil if the leader is the only appender
 	err        error
 	first      uint64    // seq of the first record; valid after a successful commit
 	requests   int64     // number of Append calls in the group
-	writes     int64     // those of them with an intent or an outcome
 	rotation   *rotation // rotation to perform after this group is written, or nil
 }
 
@@ -92,11 +87,7 @@ func (j *journal) append(p *pack, recs []*Record, requests int64) error {
 	for i := range p.ends {
 		j.addLine(p.body(i), now)
 	}
-	var writes int64
-	if len(recs) > 0 && (recs[0].Type == TypeIntent || recs[0].Type == TypeOutcome) {
-		writes = requests
-	}
-	first, err := j.await(j.join(requests, writes))
+	first, err := j.await(j.join(requests))
 	if err != nil {
 		return err
 	}
@@ -113,7 +104,7 @@ func (j *journal) rotate(reason Reason) (active uint64, err error) {
 		j.mu.Unlock()
 		return 0, err
 	}
-	t := j.join(0, 0)
+	t := j.join(0)
 	if t.rotation == nil {
 		t.rotation = &rotation{reason: reason}
 	}
@@ -167,7 +158,7 @@ func (j *journal) addLine(body []byte, at time.Time) {
 }
 
 // join returns the pending group, creating it if necessary. The caller must hold mu.
-func (j *journal) join(requests, writes int64) *commitGroup {
+func (j *journal) join(requests int64) *commitGroup {
 	if j.pending == nil {
 		j.pending, j.freed = j.freed, nil
 		if j.pending == nil {
@@ -175,15 +166,12 @@ func (j *journal) join(requests, writes int64) *commitGroup {
 		}
 	}
 	j.pending.requests += requests
-	j.pending.writes += writes
-	j.joined()
 	return j.pending
 }
 
 // commit writes group t. The caller must be its leader and own the file.
 func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 	j.mu.Lock()
-	j.gather(t)
 	b, n := j.takePending()
 	if err = j.err; err == nil { // the log is healthy, so the group may be written
 		first, err = j.write(b, n, t.rotation)
@@ -192,7 +180,6 @@ func (j *journal) commit(t *commitGroup) (first uint64, err error) {
 		j.refused += t.requests
 		j.stats.Refused += uint64(t.requests)
 	}
-	j.countCrowd(t)
 	j.release(b)
 	t.first, t.err = first, err
 	if t.done == nil { // no other appender waits on t, so it can be reused
@@ -222,13 +209,11 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 		asked = new(rotation)
 	}
 	j.mu.Unlock()
-	begin := time.Now()
 	if n > 0 {
 		first, err = j.file.commit(b, j.sync)
 	} else {
 		err = j.file.inspect()
 	}
-	took := time.Since(begin)
 	if err == nil {
 		asked.err = j.file.rotateIfDue(asked.reason)
 		if asked.active = j.file.end.segment; isFatal(asked.err) {
@@ -246,7 +231,6 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 	j.stats.Groups++
 	if j.sync {
 		j.stats.Syncs++
-		j.stats.LastSync = took
 	} else {
 		j.stats.Unsynced += uint64(n)
 	}

@@ -151,9 +151,7 @@ func (j *journal) flush() {
 	if due == 0 || dead {
 		return
 	}
-	begin := time.Now()
 	err := j.file.flush(written)
-	took := time.Since(begin)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if err != nil {
@@ -162,5 +160,4 @@ func (j *journal) flush() {
 	}
 	j.stats.Unsynced -= due
 	j.stats.Syncs++
-	j.stats.LastSync = took
 }

@@ -7,11 +7,10 @@ import (
 
 // Stats holds the audit log's metrics. Counters start from zero each time the log is opened.
 type Stats struct {
-	Records  uint64        // records written
-	Groups   uint64        // group commits, each of which is one write to the file
-	Syncs    uint64        // fdatasync calls
-	LastSync time.Duration // duration of the most recent write and its fdatasync
-	Unsynced uint64        // records acknowledged but not yet synced; only with DurabilityOS
+	Records  uint64 // records written
+	Groups   uint64 // group commits, each of which is one write to the file
+	Syncs    uint64 // fdatasync calls
+	Unsynced uint64 // records acknowledged but not yet synced; only with DurabilityOS
 
 	Refused     uint64 // Append calls that failed
 	LatePending int    // records that could not be written, and are held in memory until the log is writable again

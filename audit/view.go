@@ -76,7 +76,7 @@ func (j *journal) settle() error {
 		j.mu.Unlock()
 		return err
 	}
-	_, err := j.await(j.join(0, 0))
+	_, err := j.await(j.join(0))
 	return err
 }
 
