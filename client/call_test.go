@@ -364,9 +364,9 @@ func TestErrorsShowNoSecretAndNoControlCharacters(t *testing.T) {
 	}
 }
 
-// TLS errors are not retried, and each keeps its own error type.
+// TLS errors are not retried, and each keeps its own error type. The test runs alone: it loads the
+// system's roots within the handshake's timeout, and a timeout is retried.
 func TestTLSErrorsAreNotRetried(t *testing.T) {
-	t.Parallel()
 	hits := 0
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { hits++ }))
 	secure.Config.ErrorLog = discard()
