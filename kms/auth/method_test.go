@@ -133,25 +133,30 @@ func TestMethodServesOnlyMountsOfItsType(t *testing.T) {
 
 func TestSecondMethodIsTunedMovedAndDisabled(t *testing.T) {
 	t.Parallel()
-	n, g := newGuestMethod(t)
-	n.Succeeds(n.Mounts.Tune(t.Context(), n.RootCall("sys/auth/lobby/tune"), methodAt("lobby"), wire.MountSettings{TokenType: wire.StringOf("batch")}))
-	for _, step := range []struct {
-		path   string
-		remove func() error
-	}{
-		{"auth/lobby", func() error {
-			_, err := n.Mounts.Move(t.Context(), n.RootCall("sys/remount"), wire.RemountRequest{From: wire.StringOf("auth/lobby"), To: wire.StringOf("auth/hall")})
-			return err
-		}},
-		{"auth/hall", func() error { return n.Mounts.Disable(t.Context(), n.RootCall("sys/auth/hall"), methodAt("hall"), nil) }},
-	} {
-		_, token, info, err := g.login(step.path, "web")
-		if err != nil || !info.Batch || !n.Authenticates(token) {
-			t.Fatalf("%s: %+v, %v", step.path, info, err)
-		}
-		n.Succeeds(step.remove())
-		if _, _, _, err := g.login(step.path, "web"); !errors.Is(err, errs.NoMount) || n.Authenticates(token) {
-			t.Errorf("%s still serves, or its token does: %v", step.path, err)
-		}
+	for _, tokenType := range []string{"service", "batch"} {
+		t.Run(tokenType, func(t *testing.T) {
+			t.Parallel()
+			n, g := newGuestMethod(t)
+			n.Succeeds(n.Mounts.Tune(t.Context(), n.RootCall("sys/auth/lobby/tune"), methodAt("lobby"), wire.MountSettings{TokenType: wire.StringOf(tokenType)}))
+			for _, step := range []struct {
+				path   string
+				remove func() error
+			}{
+				{"auth/lobby", func() error {
+					_, err := n.Mounts.Move(t.Context(), n.RootCall("sys/remount"), wire.RemountRequest{From: wire.StringOf("auth/lobby"), To: wire.StringOf("auth/hall")})
+					return err
+				}},
+				{"auth/hall", func() error { return n.Mounts.Disable(t.Context(), n.RootCall("sys/auth/hall"), methodAt("hall"), nil) }},
+			} {
+				_, token, info, err := g.login(step.path, "web")
+				if err != nil || info.Batch != (tokenType == "batch") || !n.Authenticates(token) {
+					t.Fatalf("%s: %+v, %v", step.path, info, err)
+				}
+				n.Succeeds(step.remove())
+				if _, _, _, err := g.login(step.path, "web"); !errors.Is(err, errs.NoMount) || n.Authenticates(token) {
+					t.Errorf("%s still serves, or its token does: %v", step.path, err)
+				}
+			}
+		})
 	}
 }

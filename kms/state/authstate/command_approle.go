@@ -282,10 +282,3 @@ func (c *LoginBatch) Apply(tx *Txn) error {
 	tx.finishLogin(a, s)
 	return nil
 }
-
-// RevokeLogins revokes the tokens of an auth method, with their children.
-func (tx *Txn) RevokeLogins(m *mounts.Mount) {
-	if path := m.LoginPath(); m.Type == mounts.AppRoleMount {
-		tx.removeTrees(func(t *Token) bool { return t.Path == path })
-	}
-}

@@ -10,17 +10,24 @@ import (
 // LoginPath is the Token.Path of tokens created by a login at the built-in AppRole mount.
 const LoginPath = "auth/approle/login"
 
-// FromLogin reports whether t was created by a login at any AppRole mount.
+// FromLogin reports whether t was created by a login at any auth method.
 func (t *Token) FromLogin() bool {
 	return strings.HasPrefix(t.Path, "auth/") && strings.HasSuffix(t.Path, "/login") && !strings.HasPrefix(t.Path, "auth/token/")
 }
 
-// LoginMount returns the AppRole mount that issued t, or nil if t is not from a login.
+// LoginMount returns the mount that issued t, or nil if t is not from a login.
 func (t *Token) LoginMount(table mounts.Table) *mounts.Mount {
 	if !t.FromLogin() {
 		return nil
 	}
 	return table.At(strings.TrimSuffix(t.Path, "login"))
+}
+
+// RevokeLogins revokes the tokens of an auth method of any type, with their children.
+func (tx *Txn) RevokeLogins(m *mounts.Mount) {
+	if path := m.LoginPath(); m.Type != mounts.TransitMount { // an engine has no tokens, which saves the scan
+		tx.removeTrees(func(t *Token) bool { return t.Path == path })
+	}
 }
 
 // SessionPath is the Token.Path of console sessions.
@@ -36,7 +43,7 @@ func (t *Token) IsSession() bool { return t.Path == SessionPath }
 // Such a session has ended, and so has every token below it.
 func (t *Token) IsOrphanedSession() bool { return t.IsSession() && len(t.Parent) == 0 }
 
-// LoginRole is the key in Token.Meta that names the AppRole used to log in.
+// LoginRole is the key in Token.Meta that names the role used to log in.
 const LoginRole = "role_name"
 
 // defaultPolicy is attached to every login unless the role opts out.

@@ -60,12 +60,12 @@ func (m *Mount) IsBuiltIn() bool { return m.Enabled == 0 }
 // Name returns the mount's path without the trailing slash.
 func (m *Mount) Name() string { return strings.TrimSuffix(m.Path, "/") }
 
-// LoginPath returns the Token.Path of an AppRole mount's tokens. It identifies the mount, because a
+// LoginPath returns the Token.Path of an auth method's tokens. It identifies the mount, because a
 // move or a deletion revokes them.
 func (m *Mount) LoginPath() string { return m.Path + "login" }
 
-// RoleName returns the name under which a role of this AppRole mount is stored. Roles of the built-in
-// mount have no prefix.
+// RoleName returns the name under which a role of this auth method is stored. Roles of the built-in
+// AppRole mount have no prefix.
 func (m *Mount) RoleName(name string) string {
 	if m.UUID == AppRoleMount {
 		return name
