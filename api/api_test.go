@@ -95,10 +95,10 @@ func TestRouteTable(t *testing.T) {
 		if r.timeout <= 0 || r.timeout > time.Minute && r.timeout != streaming {
 			t.Errorf("%s: no time limit", at)
 		}
-		if r.auth != public && r.auth != token && r.auth != client && r.auth != oauth && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
+		if r.auth != public && r.auth != token && r.auth != client && r.auth != issuerClient && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == oauth) && r.body > publicBody {
+		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient) && r.body > publicBody {
 			t.Errorf("%s: body limit %d", at, r.body)
 		}
 		if !regexp.MustCompile(`^[a-z]+(/[a-z-]+)+$`).MatchString(r.action) {
@@ -159,7 +159,7 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
 				w := from(s, needsTokenFrom(r), m, concrete(r.pattern), "x", wire.HeaderToken, tok, "Content-Type", formContent)
 				denied := w.Code == http.StatusForbidden && (m == "HEAD" || strings.Contains(w.Body.String(), "permission denied"))
-				if r.auth == client || r.auth == oauth { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
+				if r.auth == client || r.auth == issuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
 					denied = w.Code == http.StatusUnauthorized && strings.Contains(w.Body.String(), `"error":"invalid_client"`) && w.Header().Get("WWW-Authenticate") != ""
 				}
 				if (r.auth != public || r.pattern == "sys/metrics") != denied {

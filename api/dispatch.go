@@ -114,7 +114,7 @@ func (s *Server) authenticate(rq *request) error {
 	switch rq.route.auth {
 	case client:
 		return rq.authenticateClient()
-	case oauth:
+	case issuerClient:
 		return rq.authenticateOAuth()
 	case shares:
 		return rq.authenticateHolder()
@@ -140,5 +140,5 @@ func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
 
 // anonymous reports whether the request is served without a token.
 func (rq *request) anonymous() bool {
-	return rq.call == nil || rq.route.auth == public || rq.call.Token == nil && (rq.route.auth == shares || rq.route.auth == oauth)
+	return rq.call == nil || rq.route.auth == public || rq.call.Token == nil && (rq.route.auth == shares || rq.route.auth == issuerClient)
 }

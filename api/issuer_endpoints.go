@@ -7,16 +7,16 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
-	kmsoauth "github.com/signet-kms/signet/kms/oauth"
+	"github.com/signet-kms/signet/kms/oauth"
 )
 
 // issuerRoutes returns the OAuth endpoints that an issuer's metadata names. Like its documents, they
 // are not below /v1/.
 func issuerRoutes() []*route {
 	return []*route{
-		{"POST", "/issuers/{issuer}/token", formBody, commit, oauth, signetAPI, "jwt/token", "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).", serveToken},
-		{"POST", "/issuers/{issuer}/revoke", formBody, commit, oauth, signetAPI, "jwt/revocation", "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).", revocationJWT},
-		{"POST", "/issuers/{issuer}/introspect", formBody, quick, oauth, signetAPI, "jwt/introspect", "Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
+		{"POST", "/issuers/{issuer}/token", formBody, commit, issuerClient, signetAPI, "jwt/token", "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).", serveToken},
+		{"POST", "/issuers/{issuer}/revoke", formBody, commit, issuerClient, signetAPI, "jwt/revocation", "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).", revocationJWT},
+		{"POST", "/issuers/{issuer}/introspect", formBody, quick, issuerClient, signetAPI, "jwt/introspect", "Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
 		{"OPTIONS", "/issuers/{issuer}/token", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 		{"OPTIONS", "/issuers/{issuer}/revoke", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 	}
@@ -68,9 +68,9 @@ var anyOrigin = []string{"*"}
 // oauthRequest is the state of a request to a path of issuerRoutes.
 type oauthRequest struct {
 	use    approle.ClientUse
-	bearer bool                   // the caller sent a token instead of a client's credentials
-	form   map[string]string      // nil until the body is read
-	token  *kmsoauth.TokenRequest // the form's parameters, kept for a further attempt
+	bearer bool                // the caller sent a token instead of a client's credentials
+	form   map[string]string   // nil until the body is read
+	token  *oauth.TokenRequest // the form's parameters, kept for a further attempt
 }
 
 func servePreflight(rq *request) error {

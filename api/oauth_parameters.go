@@ -7,7 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
-	kmsoauth "github.com/signet-kms/signet/kms/oauth"
+	"github.com/signet-kms/signet/kms/oauth"
 )
 
 var (
@@ -16,8 +16,8 @@ var (
 )
 
 // tokenRequestOf converts the form of a request to the token endpoint.
-func tokenRequestOf(form map[string]string) (req *kmsoauth.TokenRequest, err error) {
-	req = &kmsoauth.TokenRequest{
+func tokenRequestOf(form map[string]string) (req *oauth.TokenRequest, err error) {
+	req = &oauth.TokenRequest{
 		GrantType: form["grant_type"], RedirectURI: form["redirect_uri"], CodeVerifier: form["code_verifier"],
 		Scope: form["scope"], Resource: cmp.Or(form["resource"], form["audience"]),
 	}
@@ -36,7 +36,7 @@ func tokenRequestOf(form map[string]string) (req *kmsoauth.TokenRequest, err err
 // refuseNearMisses refuses misspellings of scope and resource, such as scopes, scope[] and aud, unless
 // the request also has their value under the right name. Ignoring them like other unknown parameters
 // (RFC 6749, section 3.2) would give a wider token than the client asked for, or one without a scope.
-func refuseNearMisses(form map[string]string, req *kmsoauth.TokenRequest) error {
+func refuseNearMisses(form map[string]string, req *oauth.TokenRequest) error {
 	for name, value := range form {
 		var right, understood string
 		stem, _, list := strings.Cut(name, "[")

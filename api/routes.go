@@ -13,7 +13,8 @@ const (
 	token  authKind = "token"  // a valid token is required; the operation itself checks the policies
 	always authKind = "always" // a valid token is required; the route works even if the audit log fails
 	client authKind = "client" // a valid token or application credentials; errors use the OAuth format
-	oauth  authKind = "oauth"  // like client, but an issuer's OAuth clients are accepted too; see authenticateOAuth
+
+	issuerClient authKind = "oauth" // like client, but an issuer's OAuth clients are accepted too; see authenticateOAuth
 
 	gateway authKind = "gateway" // the token must be in X-Vault-Token; Authorization has the end user's JWT
 	shares  authKind = "shares"  // a token is required, except at the node itself; see authenticateHolder
