@@ -46,11 +46,11 @@ func NewCommand(c *cli.Env) *cobra.Command {
 The operations are:
 ` + benchOpHelp() + `
 
-Each worker's first operation opens its connection, is verified, and is not
-counted. With --rate, the latency of a delayed operation is measured from its
-scheduled start. Errors are counted by code and do not stop the run, unless every
-first operation fails. Ctrl-C ends the run early. The exit code is 1 if more
-operations fail than succeed.
+Each worker's first operation is verified, and is not counted. With --rate, the
+latency of a delayed operation is measured from its scheduled start. An operation
+tries each address once. Errors are counted by code and do not stop the run,
+unless every first operation fails. Ctrl-C ends the run early. The exit code is 1
+if more operations fail than succeed.
 
 The operations are real: each writes an audit record on the server, and
 encryptions count against the key's limit.`,
@@ -184,8 +184,8 @@ func (b *benchReport) failure(first error, note func(string)) error {
 
 var errNothingMeasured = errors.New("no operation ended in time: give a longer --duration")
 
-// benchClient returns a client that never retries, so that every failure is counted. It keeps one
-// connection per worker and reads the token only once.
+// benchClient returns a client that connects as a program's does, but reports a failure instead of
+// waiting to try again. It keeps up to one connection per worker and reads the token only once.
 func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	token, err := cfg.Token(ctx)
@@ -193,7 +193,8 @@ func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
 		return nil, err
 	}
 	cfg.Token = client.StaticToken(token)
-	cfg.Retry = client.Retry{Attempts: 1}
+	// No such wait fits a call's timeout. Attempts: 1 would also turn off the SDK's HTTP/1.1 connections.
+	cfg.Retry = client.Retry{MinWait: time.Hour, MaxWait: time.Hour}
 	cfg.IdleConnections = concurrency
 	cfg.NoCoalescing = true // only --batch decides how many operations a request has
 	return client.New(cfg)

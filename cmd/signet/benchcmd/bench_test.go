@@ -2,11 +2,15 @@ package benchcmd
 
 import (
 	"context"
+	"crypto/tls"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -208,5 +212,39 @@ func TestBenchOfTokensThatExpire(t *testing.T) {
 	}
 	if workers.Wait(); issued.Load() != 2 {
 		t.Errorf("tokens were issued %d times", issued.Load())
+	}
+}
+
+// The benchmark signs over HTTP/1.1, as the SDK does by default, and hides no refusal by a retry.
+func TestBenchConnectsLikeTheSDKAndDoesNotRetry(t *testing.T) {
+	var requests, version atomic.Int64
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		version.Store(int64(r.ProtoMajor))
+		w.Header().Set("Retry-After", "1")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		_, _ = fmt.Fprintf(w, `{"errors":["no"],"code":%q}`, filepath.Base(r.URL.Path))
+	}))
+	server.EnableHTTP2, server.TLS = true, &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
+	server.StartTLS()
+	defer server.Close()
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("SIGNET_ADDR", server.URL)
+	t.Setenv("SIGNET_CACERT", ca)
+	t.Setenv("SIGNET_TOKEN", "sgt.x")
+	cl, err := benchClient(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	for _, code := range []wire.Code{wire.Overloaded, wire.RateLimited} {
+		_, err := cl.Transit("").Sign(t.Context(), string(code), wire.SignRequest{Input: wire.BytesOf([]byte("x"))})
+		refused, ok := errors.AsType[*client.Error](err)
+		if n := requests.Swap(0); !ok || refused.Code != code || n != 1 || version.Load() != 1 {
+			t.Errorf("%s: got %v after %d requests over HTTP/%d", code, err, n, version.Load())
+		}
 	}
 }
