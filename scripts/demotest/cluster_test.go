@@ -3,11 +3,11 @@ package demotest
 import (
 	"bufio"
 	"bytes"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,17 +24,18 @@ func cluster(temporary string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// The subtests run one after the other, so that they cannot draw the same ports.
+// The subtests run one after the other, on the same reserved ports.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("it builds the daemon and runs three of them")
 	}
 	trackSources(t, filepath.Join("..", ".."))
+	port := strconv.Itoa(daemon.PortsForTest(t, 6))
 
 	t.Run("once", func(t *testing.T) {
 		temporary := t.TempDir()
-		out, err := cluster(temporary, "--once").CombinedOutput()
+		out, err := cluster(temporary, "--once", "--port", port).CombinedOutput()
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
@@ -48,13 +49,13 @@ func TestCluster(t *testing.T) {
 	})
 
 	t.Run("a port is taken", func(t *testing.T) {
-		taken, err := net.Listen("tcp", "127.0.0.1:0")
+		taken, err := net.Listen("tcp", "127.0.0.1:"+port)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer func() { _ = taken.Close() }()
 		temporary := t.TempDir()
-		out, err := cluster(temporary, "--once", "--port", fmt.Sprint(taken.Addr().(*net.TCPAddr).Port)).CombinedOutput()
+		out, err := cluster(temporary, "--once", "--port", port).CombinedOutput()
 		if err == nil || !bytes.Contains(out, []byte("n1 did not start")) {
 			t.Errorf("%v\n%s", err, out)
 		}
@@ -65,7 +66,7 @@ func TestCluster(t *testing.T) {
 	t.Run("dir", func(t *testing.T) {
 		temporary, kept := t.TempDir(), filepath.Join(t.TempDir(), "kept here")
 		for _, try := range []string{"signet key create mine --type ed25519", "signet key read mine"} {
-			cmd := cluster(temporary, "--dir", kept)
+			cmd := cluster(temporary, "--dir", kept, "--port", port)
 			pipe, err := cmd.StdoutPipe()
 			if err != nil {
 				t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// ReserveAddress fails on this platform.
-func ReserveAddress() (string, error) {
-	return "", fmt.Errorf("reserving a port needs Linux: %w", errors.ErrUnsupported)
+// reservePorts fails on this platform.
+func reservePorts(int) (int, error) {
+	return 0, fmt.Errorf("reserving a port needs Linux: %w", errors.ErrUnsupported)
 }

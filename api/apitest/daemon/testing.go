@@ -36,13 +36,19 @@ func StartForTest(t testing.TB, args ...string) *Process {
 // stands for one that is down.
 func AddressForTest(t testing.TB) string {
 	t.Helper()
-	address, err := ReserveAddress()
+	return fmt.Sprintf("127.0.0.1:%d", PortsForTest(t, 1))
+}
+
+// PortsForTest reserves n consecutive loopback ports as [ReserveAddress] does, and returns the first.
+func PortsForTest(t testing.TB, n int) int {
+	t.Helper()
+	first, err := reservePorts(n)
 	if errors.Is(err, errors.ErrUnsupported) {
 		t.Skip(err)
 	} else if err != nil {
 		t.Fatal(err)
 	}
-	return address
+	return first
 }
 
 // PrintIfFailed prints the log if t has failed. Without -v it bypasses t.Log and writes to stderr,
