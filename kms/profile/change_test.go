@@ -18,7 +18,7 @@ func TestProfileMembersAreComplete(t *testing.T) {
 	canonical, _ := p.Canonical()
 	members, err := profileMembers(canonical)
 	if err != nil || len(members) != len(Members()) {
-		t.Fatalf("%s, %v", canonical, err)
+		t.Fatalf("strictProfile must set each of Members, and no other: %s, %v", canonical, err)
 	}
 	for name := range members {
 		// Clearing one member changes nothing else, and does not go unnoticed.
@@ -33,7 +33,7 @@ func TestProfileMembersAreComplete(t *testing.T) {
 			}
 		}
 		if c, err := Compare(canonical, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
-			t.Errorf("without %s: %+v, %v", name, c, err)
+			t.Errorf("Compare must report that %s was cleared, and nothing else: %q, %v", name, c, err)
 		}
 	}
 }

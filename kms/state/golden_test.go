@@ -21,7 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/wrapped"
 )
 
-var update = flag.Bool("update", false, "rewrite the golden files; only for a kind that is new")
+var update = flag.Bool("update", false, "write the golden files that are missing")
 
 // goldenCommands returns commands that cover every kind and field. Their encodings must never
 // change, because the raft logs of deployed clusters contain them.
@@ -196,7 +196,7 @@ func TestGoldenCommands(t *testing.T) {
 	}
 	for k := KindGenesis; k < 1000; k++ {
 		if _, known := newCommand(k); known && !kinds[k] {
-			t.Errorf("command kind %d has no golden bytes", k)
+			t.Errorf("command kind %d has no golden bytes: add an example to goldenCommands, and run this test with -update", k)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func TestCommandsThatNeedRevocationBarrier(t *testing.T) {
 	}
 	for k := KindGenesis; k < 1000; k++ {
 		if _, known := newCommand(k); known && BarrierClass(k) == free[k] {
-			t.Errorf("command kind %d: barrier class %t: say which it is", k, BarrierClass(k))
+			t.Errorf("command kind %d must either have withBarrier in kinds, or be listed here because it takes no access away", k)
 		}
 	}
 }

@@ -95,8 +95,21 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 	rebuilt := treeSizes(s)
 	for name, size := range treeSizes(backup) {
 		got := rule{merged[name] > before[name], rebuilt[name] == size}
-		if want, known := rules[name]; !known || got != want {
-			t.Errorf("%s: %+v, want %+v (listed: %v)", name, got, want, known)
+		if want, known := rules[name]; !known {
+			t.Errorf("%s has no rule: decide what each restore does with it, and list it here", name)
+		} else if got != want {
+			t.Errorf("%s is %+v, want %+v: see its subject's Merge for the first, and DisasterRestore for the second", name, got, want)
+		}
+	}
+}
+
+func TestEveryRecordTypeIsInTheRestoreReport(t *testing.T) {
+	t.Parallel()
+	for field := range reflect.TypeFor[clusterstate.Report]().Fields() {
+		var r clusterstate.Report
+		reflect.ValueOf(&r).Elem().FieldByIndex(field.Index).Addr().Interface().(*clusterstate.Change).Restored.Add("a")
+		if len(r.Changes()) != 1 {
+			t.Errorf("Report.%s needs one line in Changes", field.Name)
 		}
 	}
 }

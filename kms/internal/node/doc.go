@@ -8,7 +8,7 @@
 // callback. c.View is the immutable state that the call sees. Use it only inside the callback,
 // because the checks before the callback may replace it with a newer state. A read:
 //
-//	var q *stored.Quota // use it only if err is nil
+//	var q *authstate.Quota // use it only if err is nil
 //	op := node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}
 //	err := n.Read(c, op, func(a *gate.Admission) error {
 //		q = c.View.Quota(name)
@@ -20,7 +20,7 @@
 //	op := node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}
 //	_, err := n.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
 //		a.Note("quota", name) // a field of the audit record
-//		return &state.DeleteQuota{Name: name}, nil
+//		return &authstate.DeleteQuota{Name: name}, nil
 //	})
 //	return err // after a success, c.View includes the change
 //

@@ -88,7 +88,7 @@ func (i *Issuer) LowerMaxAge(now int64) {
 type Profile struct {
 	Issuer     string `codec:"i"`
 	Name       string `codec:"n"`
-	Definition []byte `codec:"d"` // a jose.Profile as JSON
+	Definition []byte `codec:"d"` // a profile.Profile as JSON
 	MaxTTL     int64  `codec:"t"` // longest token lifetime in seconds, copied from Definition
 	MaxNBF     int64  `codec:"f"` // largest nbf offset in seconds, copied from Definition
 	Created    int64  `codec:"c"` // creation time in Unix nanoseconds
