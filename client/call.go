@@ -34,6 +34,7 @@ type call struct {
 
 	unkeyed bool // true if the endpoint does not support idempotency keys
 	pinned  bool // true if the call goes only to the first configured address, without failover
+	lengthy bool // true for a caller's batch, on which a healthy node may work for a long time
 
 	oauth      bool // true for an issuer's OAuth endpoint, whose path is relative to / and whose form authenticates the caller
 	repeatable bool // true for a write that is safe to send twice without an idempotency key

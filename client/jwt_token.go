@@ -86,6 +86,7 @@ func tokenBatch[T any](ctx context.Context, j JWT, cl call, items int, err error
 	if err != nil {
 		return nil, err
 	}
+	cl.lengthy = true
 	out, err := fetch[wire.BatchData[T]](ctx, j.c, cl)
 	if err == nil && len(out.BatchResults) != items {
 		return nil, cl.badResponse("missing batch results")

@@ -187,7 +187,7 @@ func transitOp[T any](ctx context.Context, t Transit, req any, names ...string) 
 }
 
 func batch[T any](ctx context.Context, t Transit, req any, items int, names ...string) ([]T, error) {
-	out, err := post[wire.BatchData[T]](ctx, t, call{body: req, accept: isBatch}, names)
+	out, err := post[wire.BatchData[T]](ctx, t, call{body: req, accept: isBatch, lengthy: true}, names)
 	if err == nil && len(out.BatchResults) != items {
 		return nil, t.missing("batch results", names...)
 	}

@@ -83,14 +83,14 @@ func newHTTP1Pool(cfg Config, tlsConfig *tls.Config) *http1Pool {
 	t.Protocols = new(http.Protocols)
 	t.Protocols.SetHTTP1(true)
 	t.MaxConnsPerHost = t.MaxIdleConnsPerHost
-	// TCP sends no keep-alive probe while a request is unacknowledged. The server allows an operation 10 s.
+	// TCP sends no keep-alive probe while a request is unacknowledged.
 	t.ResponseHeaderTimeout = probeAfter + probeTimeout
 	return &http1Pool{http: newHTTPClient(t), maxSize: t.MaxConnsPerHost, size: 1}
 }
 
 // suitsPool reports whether the call is a small operation that changes no state, such as sign or decrypt.
 func (cl call) suitsPool(body []byte) bool {
-	return !cl.mutates && !cl.pinned && body != nil && len(body) <= maxPooledBody
+	return !cl.mutates && !cl.pinned && !cl.lengthy && body != nil && len(body) <= maxPooledBody
 }
 
 // acquire reports whether the pool takes a request now. If so, the caller must call release.

@@ -78,6 +78,12 @@ func TestOnlySmallOperationsUseHTTP1(t *testing.T) {
 	}
 	s.want(t, doRead(c), 1)
 
+	// The pool would take a slow batch for a silent connection, and send it twice.
+	_, err = c.Transit("").SignBatch(t.Context(), "web", wire.SignRequest{})
+	s.want(t, err, 2)
+	_, err = c.JWT().SignBatch(t.Context(), "acme", "access", wire.JWTSignRequest{})
+	s.want(t, err, 2)
+
 	c, _, s = connectDual(t, Config{Retry: Retry{Attempts: 1}}, both)
 	s.want(t, doRead(c), 2)
 }
