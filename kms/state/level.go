@@ -9,12 +9,12 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //
 //	0  up to 0.3.0: a single node
 //	1  0.4.0: membership, join tokens, autopilot, auto-unseal, restore
-//	2  builds between 0.4.0 and 0.5.0: commands carry a Basis
-//	3  0.5.0: mounts as a Basis, fingerprints of shared secrets, longer revocations for
+//	2  commands carry a Basis
+//	3  mounts as a Basis, fingerprints of shared secrets, longer revocations for
 //	   imported keys, pending and dropped versions in a merge
 //	4  rekey
 //	5  OAuth clients, grants and refresh tokens
-//	6  mounts, derived keys, restored and public keys, certificates, ML-DSA, response wrapping,
+//	6  0.5.0: mounts, derived keys, restored and public keys, certificates, ML-DSA, response wrapping,
 //	   batch tokens
 //	7  commands carry their mount, client or issuer as a Basis; sessions end with an orphaning revocation;
 //	   lost keys; shares of wrapped responses; rate limits that count items
