@@ -198,6 +198,8 @@ func TestBatchTokenLogin(t *testing.T) {
 	p.self(token).refused(403, wire.InvalidToken, "")
 }
 
+// A batch token ends with its parent also for requests in flight, and a creation in flight obeys a
+// change of its role or policies.
 func TestBatchTokenInFlight(t *testing.T) {
 	t.Parallel()
 	p := newBatchTester(t)

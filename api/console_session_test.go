@@ -70,6 +70,7 @@ func createdToken(t *testing.T, s *Server, body string) string {
 	return authFrom(t, s, rootToken, "auth/token/create", body).ClientToken.Reveal()
 }
 
+// A console session needs both halves and its own origin, and adds no right to its token's.
 func TestSessionNeedsBothHalvesAndItsOrigin(t *testing.T) {
 	t.Parallel()
 	s := newConsoleServer(t)

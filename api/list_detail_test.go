@@ -104,6 +104,7 @@ func TestDetailsEqualReads(t *testing.T) {
 	}
 }
 
+// A list describes only the objects that its caller could read one by one.
 func TestDetailsNeedTheRightToRead(t *testing.T) {
 	t.Parallel()
 	p := newDetailTester(t)

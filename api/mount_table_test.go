@@ -174,6 +174,7 @@ func TestMountsAreSeparate(t *testing.T) {
 	}...)
 }
 
+// A new mount at the path of a deleted one has none of its keys.
 func TestDeletedMountGivesBackNothing(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)

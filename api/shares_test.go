@@ -20,6 +20,7 @@ func inputs(n int) string {
 	return `{"batch_input":[` + strings.Repeat(`{"input":"YQ=="},`, n-1) + `{"input":"YQ=="}]}`
 }
 
+// The SDK coalesces no call that a rate limit or a token's num_uses counts.
 func TestCountedCallsAreNotCoalesced(t *testing.T) {
 	w := newShareTester(t)
 	sign := func(token, coalesce, body string, status int, allowed bool) {
@@ -86,6 +87,7 @@ func TestALimitCanCountItems(t *testing.T) {
 	}
 }
 
+// No token can use up the room for the wrapped responses of others.
 func TestRoomForWrappedResponses(t *testing.T) {
 	w := newShareTester(t)
 	w.policy("admin", `path "auth/token/create" { capabilities = ["update"] }
@@ -130,6 +132,7 @@ func TestRoomForWrappedResponses(t *testing.T) {
 	w.want(200, "", unwrapRequest, other.Info.Token, "", "")
 }
 
+// A token gains no room for idempotency records by opening console sessions.
 func TestSessionsShareTheIdempotencyRecordsOfTheirToken(t *testing.T) {
 	w := newShareTester(t)
 	token := w.token(rootToken, `{"policies":["default"]}`)

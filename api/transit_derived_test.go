@@ -179,6 +179,7 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 	}
 }
 
+// Encrypt creates a key only where both the mount and the caller's policy allow it.
 func TestUpsertOverHTTP(t *testing.T) {
 	t.Parallel()
 	c := cipherCalls{t, newServer(t)}

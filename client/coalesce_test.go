@@ -35,6 +35,7 @@ func TestBatchCarriesEveryFieldOfItsCalls(t *testing.T) {
 	})
 }
 
+// Calls share a batch only under one token, and only if nothing but their items differs.
 func TestCallsThatDifferAreNotMerged(t *testing.T) {
 	t.Parallel()
 	type tokenKey struct{}

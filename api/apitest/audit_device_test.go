@@ -71,6 +71,7 @@ func TestAuditDeviceOfADevelopmentNode(t *testing.T) {
 	}
 }
 
+// No request makes a configured node write to a file of the caller's choice.
 func TestAuditDevicesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	n := apitest.Dev(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
+// A caller who fills an alarm's places for subjects cannot keep a later subject from being named.
 func TestOneCallerCannotHideASubject(t *testing.T) {
 	n := watch(t)
 	reuse := func(accessor, remote string) {

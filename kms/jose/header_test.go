@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
+// A token's header can be parsed in only one way, or it is refused.
 func TestHeaderRefuses(t *testing.T) {
 	t.Parallel()
 	for name, header := range map[string]string{

@@ -78,6 +78,7 @@ func withZeroSignature(token string) string {
 	return token[:strings.LastIndexByte(token, '.')+1] + base64.RawURLEncoding.EncodeToString(make([]byte, 64))
 }
 
+// An explanation lists every failed check, and quotes nothing of the token.
 func TestExplainListsEveryFailure(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)

@@ -64,6 +64,7 @@ func TestRestoreKeyRechecksItsTarget(t *testing.T) {
 	}
 }
 
+// No restore takes away the private key or the certificate that a version got later.
 func TestAmendedVersionsSurviveRestores(t *testing.T) {
 	t.Parallel()
 	m := raised(t)

@@ -19,6 +19,7 @@ func putWrapped(m *machine, name, owner string, size int) *PutWrapped {
 	return &PutWrapped{Entry: wrapped.Entry{Hash: wrappedHash(name), Owner: owner, Path: "p", Created: m.now, TTL: 60, Sealed: make([]byte, size)}}
 }
 
+// A wrapped response is unwrapped at most once, whichever nodes propose it and however often.
 func TestAWrappedResponseIsTakenOnce(t *testing.T) {
 	t.Parallel()
 	m := raised(t)

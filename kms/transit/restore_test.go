@@ -120,6 +120,7 @@ func TestRestoreTakesBackupsAsPeopleBringThem(t *testing.T) {
 	n.wantRefused("bad", "", false, errs.BadRequest, "'backup' must be supplied")
 }
 
+// A key from a Vault backup accepts what Vault made with it, or the backup is refused.
 func TestRestoreRefusesWhatItWouldMisread(t *testing.T) {
 	n := newVaultRoad(t)
 	type o = backupObject
@@ -194,6 +195,7 @@ func TestRestoreOfManyVersionsIsOneWrite(t *testing.T) {
 	n.Succeeds(n.decrypts(name, transit.Item{Ciphertext: strings.Replace(s.Ciphertexts[1], ":v2:", ":v1300:", 1)}))
 }
 
+// Restoring a Vault backup replaces no key and undoes no deletion or trim, even with force.
 func TestForcedRestoreOnlyAdds(t *testing.T) {
 	n := newVaultRoad(t)
 	s := backupSampleOf(t, "vault", "trimmed")

@@ -42,6 +42,7 @@ func TestCiphertextIsBoundToItsName(t *testing.T) {
 	})
 }
 
+// Sealed bytes open only under their own name and in their own cluster.
 func TestMovedBlobDoesNotOpen(t *testing.T) {
 	t.Parallel()
 	ts := fixedStore(2)

@@ -10,6 +10,7 @@ import (
 
 var update = flag.Bool("update", false, "write the table of this run to testdata")
 
+// The API accepts no invalid Wycheproof vector.
 func TestWycheproofThroughTheAPI(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

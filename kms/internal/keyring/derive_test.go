@@ -81,6 +81,7 @@ func TestDerivedCiphersMatchVault(t *testing.T) {
 	}
 }
 
+// A convergent nonce repeats only for the same input, associated data included.
 func TestConvergentNonceIsNeverReused(t *testing.T) {
 	t.Parallel()
 	w := newVectorKeyring(t)

@@ -32,6 +32,7 @@ func liveKeys(t *testing.T) func(when string, want int) {
 	}
 }
 
+// A key that has left the cache is no longer in libcrypto's memory.
 func TestKeysLeaveLibcryptoWithTheCache(t *testing.T) {
 	expect := liveKeys(t)
 	b := newBarrier(t)

@@ -15,6 +15,8 @@ import (
 	"github.com/signet-kms/signet/seal"
 )
 
+// Entries sealed under any barrier key version open, on a machine that was sealed during the rotations
+// too.
 func TestSealedAndUnsealedMachinesAgreeOnRotations(t *testing.T) {
 	t.Parallel()
 	b := newFixture(t)

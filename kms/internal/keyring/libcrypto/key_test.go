@@ -52,6 +52,7 @@ func random(size int) []byte {
 	return b
 }
 
+// libcrypto gives the results of crypto/rsa, so that both builds can share a cluster.
 func TestSignaturesAreThoseOfGo(t *testing.T) {
 	t.Parallel()
 	std := selfTestKey()
