@@ -18,10 +18,15 @@ type issued struct{ auth *wire.Auth }
 // handle turns a typed function into a handler. The handler reads the body within the route's
 // limit, decodes it, calls the function and writes the result.
 func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler {
+	return handleRewritten(nil, do)
+}
+
+// handleRewritten is like [handle], but passes the body through rewrite, if that is not nil.
+func handleRewritten[Req, Resp any](rewrite func([]byte) ([]byte, error), do func(rq *request, in *Req) (Resp, error)) handler {
 	return func(rq *request) error {
 		var in Req
 		rq.warned = nil // discard warnings from an earlier attempt
-		if err := rq.decode(&in); err != nil {
+		if err := rq.decode(&in, rewrite); err != nil {
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
 		}
@@ -36,7 +41,7 @@ func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler 
 }
 
 // decode reads the request body, if the route takes one, and decodes it into the given value.
-func (rq *request) decode(in any) error {
+func (rq *request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if _, none := in.(*nothing); none || rq.r.Body == nil || rq.r.Body == http.NoBody {
 		return rq.idempotent(nil)
 	}
@@ -58,6 +63,11 @@ func (rq *request) decode(in any) error {
 	text := b.buf
 	if !rq.route.own && isForm(rq.r, text) {
 		if text, err = formToJSON(text); err != nil {
+			return err
+		}
+	}
+	if rewrite != nil {
+		if text, err = rewrite(text); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,9 @@
 package api
 
-import "github.com/signet-kms/signet/kms/jwt"
+import (
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/jwt"
+)
 
 // listIssuers lists active issuers or, with ?deleted=true, deleted issuers awaiting destruction.
 func listIssuers(rq *request, _ *nothing) (any, error) {
@@ -8,6 +11,12 @@ func listIssuers(rq *request, _ *nothing) (any, error) {
 		return namesOrDetails(rq, rq.s.kms.JWT.ListIssuers, jwt.IssuerListing())
 	}
 	return rq.s.kms.JWT.DeletedIssuers(rq.call)
+}
+
+func writeIssuer(rq *request, in *wire.IssuerRequest) (wire.IssuerData, error) {
+	ctx, cancel := rq.context()
+	defer cancel()
+	return rq.s.kms.JWT.WriteIssuer(ctx, rq.call, rq.vars["issuer"], *in)
 }
 
 func deleteIssuer(rq *request, _ *nothing) (nothing, error) {

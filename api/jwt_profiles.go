@@ -6,14 +6,15 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
 var errClearWithoutMerge = errs.New(http.StatusBadRequest, wire.BadRequest, "'clear' needs 'merge': without it, the request replaces the whole profile")
 
-func writeProfile(rq *request, in *wire.ProfileRequest) (wire.ProfileData, error) {
-	definition, err := definitionOf(&in.Profile)
+func writeProfile(rq *request, in *readback.Profile) (wire.ProfileData, error) {
+	definition, err := definitionOf(in)
 	if len(in.Clear) != 0 && !in.Merge.Value {
 		err = errClearWithoutMerge
 	}
@@ -31,7 +32,11 @@ func writeProfile(rq *request, in *wire.ProfileRequest) (wire.ProfileData, error
 
 // definitionOf encodes a profile as the JSON that package jwt expects, with durations in whole
 // seconds.
-func definitionOf(in *wire.Profile) ([]byte, error) {
+func definitionOf(request *readback.Profile) ([]byte, error) {
+	in, err := request.Settings()
+	if err != nil {
+		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, err.Error())
+	}
 	for _, d := range []struct {
 		name string
 		is   wire.Duration

@@ -1,5 +1,7 @@
 package api
 
+import "github.com/signet-kms/signet/client/wire"
+
 // jwtRoutes returns the routes that issue, verify and revoke JWTs.
 func (s *Server) jwtRoutes() []*route {
 	return []*route{
@@ -31,7 +33,7 @@ func (s *Server) jwtIssuerRoutes() []*route {
 		{"GET", "jwt/issuers/{issuer}", noBody, quick, token, signetAPI, "jwt/issuers/read",
 			"Describe an issuer and the versions of its key.", readNamed(k.JWT.ReadIssuer)},
 		{"POST PUT", "jwt/issuers/{issuer}", controlBody, making, token, signetAPI, "jwt/issuers/write",
-			"Create an issuer and its key, or change its settings.", writeNamed(k.JWT.WriteIssuer)},
+			"Create an issuer and its key, or change its settings.", writeBack[wire.IssuerData](writeIssuer)},
 		{"DELETE", "jwt/issuers/{issuer}", controlBody, commit, token, signetAPI, "jwt/issuers/delete",
 			"Delete an issuer, if its settings allow it. The issuer and its key are destroyed after the grace period.",
 			handle(deleteIssuer)},
@@ -42,7 +44,7 @@ func (s *Server) jwtIssuerRoutes() []*route {
 		{"GET", "jwt/issuers/{issuer}/profiles/{profile}", noBody, quick, token, signetAPI, "jwt/profiles/read",
 			"Read a profile, which restricts the claims of its tokens.", handle(readProfile)},
 		{"POST PUT", "jwt/issuers/{issuer}/profiles/{profile}", controlBody, commit, token, signetAPI,
-			"jwt/profiles/write", "Write a profile.", handle(writeProfile)},
+			"jwt/profiles/write", "Write a profile.", writeBack[wire.ProfileData](writeProfile)},
 		{"DELETE", "jwt/issuers/{issuer}/profiles/{profile}", noBody, commit, token, signetAPI, "jwt/profiles/delete",
 			"Delete a profile; its tokens stay valid.", handle(deleteProfile)},
 	}

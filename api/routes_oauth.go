@@ -1,5 +1,7 @@
 package api
 
+import "github.com/signet-kms/signet/client/wire"
+
 // grantRoutes returns the routes for users' grants to OAuth clients.
 func (s *Server) grantRoutes() []*route {
 	return []*route{
@@ -22,7 +24,7 @@ func (s *Server) oauthClientRoutes() []*route {
 			"Describe an OAuth client.", handle(readClient)},
 		{"POST PUT", "jwt/issuers/{issuer}/clients/{client}", controlBody, commit, token, signetAPI,
 			"jwt/clients/write", "Let an application use the issuer's token endpoint, or replace its settings.",
-			handle(writeClient)},
+			writeBack[wire.OAuthClientData](writeClient)},
 		{"DELETE", "jwt/issuers/{issuer}/clients/{client}", noBody, commit, token, signetAPI, "jwt/clients/delete",
 			"Delete an OAuth client, with its grants and refresh tokens.", handle(deleteClient)},
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/readback"
 )
 
 const (
@@ -84,19 +86,7 @@ var errSearchLimit = errors.New("too many unknown fields")
 
 // addJSONFields adds the JSON names and types of struct t's fields to the map.
 func addJSONFields(to map[string]reflect.Type, t reflect.Type) {
-	if t.Kind() != reflect.Struct { // a map takes any name
-		return
-	}
-	for i := range t.NumField() {
-		f := t.Field(i)
-		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		switch {
-		case tag != "":
-			to[tag] = f.Type
-		case f.Anonymous:
-			addJSONFields(to, f.Type)
-		}
-	}
+	maps.Copy(to, readback.Fields(t))
 }
 
 // duplicatesPath reports whether name is a path variable that many Vault clients also send in the

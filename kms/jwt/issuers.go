@@ -72,6 +72,7 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 		if old == nil {
 			return s.newIssuer(ctx, c, a, mount, name, &req)
 		}
+		c.Overwrites(describeIssuer(viewOf(c.View, old)))
 		return changeIssuer(&req, c, old, a)
 	})
 	if err != nil {

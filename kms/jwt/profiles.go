@@ -133,6 +133,9 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 	p.Issuer, p.Name = i.Name, name
 	a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
 	if old != nil {
+		if described, err := describeProfile(old); err == nil {
+			c.Overwrites(described)
+		}
 		change, _ = profile.Compare(old.Definition, definition) // a stored profile that does not compile must stay replaceable
 	}
 	if change.Widened != nil {

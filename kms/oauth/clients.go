@@ -35,7 +35,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 			return nil, err
 		}
 		if old := c.View.Grants.Client(issuer, name); old != nil {
-			replaced = req.Replaces(describeStoredClient(c, old))
+			described := describeStoredClient(c, old)
+			c.Overwrites(described)
+			replaced = req.Replaces(described)
 		} else if len(c.View.Grants.Clients(issuer)) >= grant.MaxClients {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d clients already, which is the limit", issuer, grant.MaxClients)
 		}

@@ -75,6 +75,8 @@ type Call struct {
 	needs      policy.Capability      // capabilities required on Path
 	conditions []condition            // extra checks registered with Require
 
+	Overwritten any // see Overwrites
+
 	// SkipsBarrier is set by a write with nothing to change, if no earlier write can have made its change.
 	SkipsBarrier bool
 
@@ -167,4 +169,12 @@ func sourceOf(remote string) string {
 		return remote
 	}
 	return net.String()
+}
+
+// Overwrites records the description of the object that a write changes, if the caller may read it. The
+// HTTP layer compares the read-only fields of the request with it.
+func (c *Call) Overwrites(description any) {
+	if c.Caller.Allow(c.Path, policy.Read) {
+		c.Overwritten = description
+	}
 }
