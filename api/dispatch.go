@@ -42,7 +42,7 @@ func (s *Server) run(rq *request, observe observeFunc) {
 		}
 	}
 	if err != nil {
-		rq.fail(err)
+		rq.fail(s.router.explainNoMount(rq, err))
 	}
 	returned = true
 }

@@ -40,16 +40,6 @@ func issuerEndpoint(path string) (policyPath string, use approle.ClientUse, ok b
 	return "", 0, false
 }
 
-// noRoute returns the error for a path that has no route.
-func noRoute(path string) error {
-	if _, _, ok := issuerEndpoint(strings.TrimPrefix(path, "/v1")); ok && strings.HasPrefix(path, "/v1/") {
-		return errBelowV1
-	}
-	return errNoRoute
-}
-
-var errBelowV1 = errs.New(http.StatusNotFound, wire.UnsupportedPath, "no handler for route: the OAuth endpoints of an issuer begin with /issuers/, so remove /v1 from the path")
-
 // enterIssuerEndpoint prepares a request to a path of issuerRoutes, even one that is refused before
 // it is routed. Pages of any origin may get and revoke tokens, because no cookie is involved.
 func (rq *request) enterIssuerEndpoint(path string) {

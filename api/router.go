@@ -90,6 +90,26 @@ func (t *router) patternFor(template string) *pattern {
 	return t.patterns[template]
 }
 
+// route finds the request's endpoint, and sets its route and path variables.
+func (t *router) route(rq *request) (endpoint, error) {
+	p, vars := t.find(rq.r)
+	if p == nil {
+		return endpoint{}, t.noRoute(rq.r)
+	}
+	found, ok := p.methods[rq.origin.Method]
+	if !ok {
+		rq.w.Header().Set("Allow", p.allowed)
+		return endpoint{}, t.wrongMethod(rq.r, p, rq.origin.Method)
+	}
+	for name, value := range vars {
+		if name != "policy" && !validNames(value) { // policy names have rules of their own
+			return endpoint{}, errName
+		}
+	}
+	rq.route, rq.vars = found.route, vars
+	return found, nil
+}
+
 // find returns the first pattern that matches the request's path, and the values of the path
 // variables. It returns nil if no pattern matches.
 //

@@ -147,28 +147,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rq.refuse(err)
 		return
 	}
-	pattern, vars := s.router.find(r)
-	switch {
-	case pattern == nil && isLeasePath(r.URL.Path):
-		rq.refuse(errNoLeases)
-		return
-	case pattern == nil:
-		rq.refuse(noRoute(r.URL.Path))
+	endpoint, err := s.router.route(rq)
+	if err != nil {
+		rq.refuse(err)
 		return
 	}
-	endpoint, ok := pattern.methods[rq.origin.Method]
-	if !ok {
-		h.Set("Allow", pattern.allowed)
-		rq.refuse(errMethod)
-		return
-	}
-	for name, value := range vars {
-		if name != "policy" && !validNames(value) { // policy names have rules of their own
-			rq.refuse(errName)
-			return
-		}
-	}
-	rq.route, rq.vars = endpoint.route, vars
 	s.run(rq, endpoint.observe)
 }
 

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"regexp"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -171,16 +169,6 @@ func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
 
 // tokenAccessor is the form of a service token's accessor.
 var tokenAccessor = regexp.MustCompile(`^[0-9A-Za-z]{24}$`)
-
-var errNoLeases = errs.New(http.StatusNotFound, wire.UnsupportedPath, "no handler for route: Signet has no leases, and revokes no tokens by prefix or login path; "+
-	"stop an application's tokens at once with signet application block, revoke each token by its accessor (signet token list --detail), "+
-	"or disable the auth method, which also deletes its roles")
-
-// isLeasePath reports whether path is one of Vault's for leases, which revoke tokens by their prefix.
-func isLeasePath(path string) bool {
-	return slices.ContainsFunc([]string{"/v1/sys/leases/", "/v1/sys/revoke/", "/v1/sys/revoke-prefix/", "/v1/sys/revoke-force/", "/v1/sys/renew/"},
-		func(prefix string) bool { return strings.HasPrefix(path+"/", prefix) })
-}
 
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
 	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"strings"
@@ -38,11 +39,25 @@ func serve(w http.ResponseWriter, r *http.Request, files map[string]*file) {
 		redirect(w, "ui/")
 	case r.URL.Path == "/ui/tokens/":
 		redirect(w, "../tokens")
+	case f == nil && screenOf(r.URL.Path) != "":
+		redirect(w, cmp.Or(strings.Repeat("../", strings.Count(r.URL.Path, "/")-2), "./")+"#/"+screenOf(r.URL.Path))
 	case f == nil:
 		http.Error(w, "this node's console has no such file; it starts at /ui/", http.StatusNotFound)
 	default:
 		f.send(w, r)
 	}
+}
+
+// screenOf returns the screen that a path below /ui/ names, or "". Screens are in the URL's fragment,
+// but people type them as paths, or follow a bookmark of Vault's UI.
+func screenOf(path string) string {
+	switch name, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(path, "/ui/")), "/"); name {
+	case "tokens", "issuers", "audit", "cluster", "access":
+		return name
+	case "vault", "login", "unseal", "index.html":
+		return "login" // gives way to another screen if the node is sealed or a session is open
+	}
+	return ""
 }
 
 // redirect sends a relative location, so that the console also works below a proxy's path prefix.

@@ -48,6 +48,7 @@ func TestResponses(t *testing.T) {
 
 	for target, want := range map[string]string{
 		"GET /ui": "302 ui/", "GET /": "302 ui/", "GET /ui/tokens/": "302 ../tokens", "POST /ui/": "405 ",
+		"GET /ui/audit": "302 ./#/audit", "GET /ui/Access/": "302 ../#/access", "GET /ui/vault/secrets/transit": "302 ../../#/login",
 		"GET /ui/000000000000/app.js": "404 ", "GET /ui/app.html": "404 ", "GET /ui/../go.mod": "404 ",
 	} {
 		method, path, _ := strings.Cut(target, " ")
