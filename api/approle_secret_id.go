@@ -82,7 +82,7 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
 	if text == "" && rq.r.Method == http.MethodDelete {
-		text = rq.r.URL.Query().Get("secret_id")
+		text = pastedCredential(rq.query().Get("secret_id"))
 	}
 	if text == "" {
 		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
@@ -93,7 +93,7 @@ func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) 
 func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	accessor := in.Accessor
 	if accessor == "" && rq.r.Method == http.MethodDelete {
-		accessor = rq.r.URL.Query().Get("secret_id_accessor")
+		accessor = rq.query().Get("secret_id_accessor")
 	}
 	if accessor == "" {
 		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))

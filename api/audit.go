@@ -16,7 +16,7 @@ func auditQuery[Resp any](method func(context.Context, *kms.Call, string) (Resp,
 	return handle(func(rq *request, _ *nothing) (Resp, error) {
 		ctx, cancel := ignoringHalfClose(rq.r, halfCloseWindow)
 		defer cancel()
-		return method(ctx, rq.call, rq.r.URL.RawQuery)
+		return method(ctx, rq.call, rq.rawQuery())
 	})
 }
 

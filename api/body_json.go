@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"reflect"
+	"strconv"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -20,7 +21,7 @@ const maxJSONDepth = 64 // maximum nesting depth of JSON
 
 var (
 	errNotObject = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
-	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep")
+	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
 )
 
 // byteOrderMark may precede a body.
@@ -50,13 +51,13 @@ func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
 		return "", errTooDeep
 	}
 	if own {
-		err = json.Unmarshal(body, into, strictJSON)
-	} else if err = json.Unmarshal(body, into, knownJSON); errors.Is(err, json.ErrUnknownName) {
-		// The body has unknown fields. decodeJSON it again, ignoring them, and list them in a warning.
+		err = unmarshal(body, into, strictJSON)
+	} else if err = unmarshal(body, into, knownJSON); errors.Is(err, json.ErrUnknownName) {
+		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
 		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
-		if err = json.Unmarshal(body, into, lenientJSON); err == nil {
+		if err = unmarshal(body, into, lenientJSON); err == nil {
 			warning = unknownFields(body, in.Type()).warning()
 		}
 	}
@@ -64,8 +65,45 @@ func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
 		return "", badBody(err, body)
 	}
 	resetEmptySettings(body, into)
+	cleanCredentials(into)
 	return warning, nil
 }
+
+// unmarshal is like json.Unmarshal, but reads plain booleans and lists as the types of package
+// wire do. Few bodies need that, so it is done in a second pass.
+func unmarshal(body []byte, into any, options json.Options) error {
+	err := json.Unmarshal(body, into, options)
+	if semantic, ok := errors.AsType[*json.SemanticError](err); !ok || semantic.Err != nil {
+		return err // anything but a value of the wrong kind
+	}
+	reflect.ValueOf(into).Elem().SetZero()
+	return json.Unmarshal(body, into, options, weakJSON)
+}
+
+// weakJSON refuses "", which may come from an unset variable, and would lift a limit or a check.
+var weakJSON = json.WithUnmarshalers(json.JoinUnmarshalers(
+	json.UnmarshalFunc(func(raw []byte, to *bool) error {
+		var b wire.Bool
+		if b.UnmarshalJSON(raw) != nil || string(raw) == `""` {
+			return wire.ErrWantBool
+		}
+		*to = b.Value
+		return nil
+	}),
+	json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *[]string) error {
+		if dec.PeekKind() != '"' {
+			return errors.ErrUnsupported // selects the default
+		}
+		text, err := dec.ReadToken()
+		if err != nil {
+			return err
+		}
+		if *to = wire.ParseList(text.String()); len(*to) == 0 || wire.MayBeOneValue(text.String()) {
+			return wire.ErrWantArray
+		}
+		return nil
+	}),
+))
 
 // trimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
 func trimJSON(body []byte) []byte {
@@ -146,7 +184,7 @@ func wantedType(t reflect.Type) string {
 }
 
 var wireErrors = []error{
-	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
+	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
 }
 
 // tooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
@@ -33,7 +34,7 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 	ctx, cancel := rq.context()
 	defer cancel()
 	err = rq.s.kms.Members.Join(ctx, rq.origin, in.JoinToken.Reveal(), func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
-		return rq.s.cfg.Admit(ctx, in.LeaderAPIAddr, in.LeaderCACert, req)
+		return rq.s.cfg.Admit(ctx, in.LeaderAPIAddr, string(savedtext.PEM([]byte(in.LeaderCACert))), req)
 	})
 	if err != nil {
 		return none, err
@@ -68,7 +69,11 @@ func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
 func raftConfiguration(rq *request, _ *nothing) (wire.RaftConfiguration, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return rq.s.kms.Members.List(ctx, rq.call, rq.r.URL.Query().Get("digest") == "true")
+	digest, err := rq.asksFor("digest")
+	if err != nil {
+		return wire.RaftConfiguration{}, err
+	}
+	return rq.s.kms.Members.List(ctx, rq.call, digest)
 }
 
 func scheduledSnapshots(rq *request, _ *nothing) (*wire.ScheduledSnapshots, error) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"regexp"
 	"strings"
@@ -11,10 +12,68 @@ import (
 )
 
 // These functions extract a credential from stray text around it, such as a header name or the rest of
-// a file. They serve to revoke and to exchange tokens, never to authenticate a caller.
+// a file. Only pastedCredential, which searches nothing, serves to authenticate a caller.
 //
 // Revoking an unknown credential succeeds, in both RFC 7009 and Vault. Without the extraction, a
 // badly pasted credential would be reported as revoked but stay valid.
+
+// wholeCredential matches a server-generated token, join token or secret id, and nothing else.
+var wholeCredential = regexp.MustCompile(`^sg(?:[tsbw]|j1)\.[\w.-]{43,}$`)
+
+// pastedCredential removes what [savedtext.Secret] removes from around a credential that Signet
+// generated. Any other may be of the user's choice, so it loses only what no credential can contain.
+func pastedCredential(text string) string {
+	if len(text) > maxPasted || isBareToken(text) {
+		return text
+	}
+	if secret := savedtext.Secret(text); wholeCredential.MatchString(secret) {
+		return secret
+	}
+	return cmp.Or(strings.TrimSpace(savedtext.Plain(text)), text) // an empty credential may select another action
+}
+
+const maxPasted = 8 << 10 // bytes; twice the longest token
+
+// cleanCredentials reads the tokens, secret ids and accessors of a decoded request as they were pasted.
+func cleanCredentials(request any) {
+	switch in := request.(type) {
+	case *wire.TokenRequest:
+		cleanSecret(&in.Token)
+	case *wire.AccessorRequest:
+		cleanAccessor(&in.Accessor)
+	case *wire.RenewRequest:
+		cleanSecret(&in.Token)
+		cleanAccessor(&in.Accessor)
+	case *wire.TokenCapabilitiesRequest:
+		cleanSecret(&in.Token)
+	case *wire.AccessorCapabilitiesRequest:
+		cleanAccessor(&in.Accessor.Value)
+	case *wire.PolicyCheckRequest:
+		cleanSecret(&in.Token)
+		cleanAccessor(&in.Accessor.Value)
+	case *wire.SecretIDRequest:
+		cleanSecret(&in.SecretID)
+	case *wire.SecretIDRef:
+		cleanSecret(&in.SecretID)
+		cleanAccessor(&in.Accessor)
+	case *wire.LoginRequest:
+		cleanSecret(&in.SecretID)
+	case *wire.JoinRequest:
+		cleanSecret(&in.JoinToken)
+	}
+}
+
+func cleanSecret(s *wire.Secret) {
+	if !s.IsZero() {
+		*s = wire.SecretOf(pastedCredential(s.Reveal()))
+	}
+}
+
+func cleanAccessor(accessor *string) {
+	if len(*accessor) <= maxPasted {
+		*accessor = cmp.Or(savedtext.Secret(*accessor), *accessor)
+	}
+}
 
 // generatedCredential matches a server-generated auth or wrapping token or secret id. It never matches part of
 // a custom secret id, because registration refuses ids that contain this pattern.
@@ -23,7 +82,7 @@ var generatedCredential = regexp.MustCompile(`sg[tsbw]\.[\w-]{43,}`)
 // credentialToRevoke extracts the auth token or secret id from pasted text. If it finds none or
 // several, it returns the text unchanged.
 func credentialToRevoke(text string) string {
-	if found := generatedCredential.FindAllString(text, 2); len(found) == 1 {
+	if found := generatedCredential.FindAllString(savedtext.Plain(text), 2); len(found) == 1 {
 		return found[0]
 	}
 	return strings.TrimPrefix(text, byteOrderMark)
@@ -60,7 +119,7 @@ func grantTokenIn(text string) (string, error) {
 	if len(savedtext.GrantTokens(text)) > 1 {
 		return "", errSeveralTokens
 	}
-	if found := grantToken.FindStringSubmatch(text); found != nil {
+	if found := grantToken.FindStringSubmatch(savedtext.Plain(text)); found != nil {
 		return found[1], nil
 	}
 	return "", nil
@@ -104,8 +163,8 @@ func jwtToRevoke(text string) (string, error) {
 
 // jwtIn returns the JWT in text if there is exactly one, and otherwise text itself.
 func jwtIn(text string) string {
-	text = strings.TrimSpace(strings.TrimPrefix(text, byteOrderMark))
-	if !strings.ContainsAny(text, " \t\r\n\"'=:,;") { // no separator that could set a JWT off from other text
+	text = strings.TrimSpace(savedtext.Plain(text))
+	if !strings.ContainsAny(text, " \t\r\n\"'`=:,;") { // no separator that could set a JWT off from other text
 		return text
 	}
 	return savedtext.JWT(text)

@@ -25,7 +25,7 @@ var (
 	errFormSyntax    = errs.New(http.StatusBadRequest, wire.BadRequest, "the body is not a form: name=value pairs in UTF-8 with & between them, escaped as %XX")
 	errFormIsJSON    = errs.New(http.StatusBadRequest, wire.BadRequest, "the body is JSON, but this endpoint takes a form: send name=value pairs with & between them")
 	errFormDuplicate = errs.New(http.StatusBadRequest, wire.BadRequest, "a parameter is given more than once")
-	errFormTooLong   = errs.New(http.StatusBadRequest, wire.BadRequest, "the form has too many parameters")
+	errFormTooLong   = errs.Errorf(errs.BadRequest, "the form has too many parameters: the limit is %d", maxFormFields)
 	errBasic         = errs.New(http.StatusUnauthorized, wire.InvalidCredentials, "the Authorization header is not HTTP Basic with a role id and a secret id, each form-encoded")
 )
 

@@ -110,7 +110,7 @@ func (rq *request) authenticateOAuth() error {
 			return errTwoClients
 		}
 	}
-	return rq.s.kms.AppRole.IdentifyClient(rq.call, rq.vars["issuer"], id, secret, rq.oauth.use)
+	return rq.s.kms.AppRole.IdentifyClient(rq.call, rq.vars["issuer"], id, pastedCredential(secret), rq.oauth.use)
 }
 
 // readOAuthForm reads the form before the caller is authenticated, once per request.

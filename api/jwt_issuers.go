@@ -7,7 +7,9 @@ import (
 
 // listIssuers lists active issuers or, with ?deleted=true, deleted issuers awaiting destruction.
 func listIssuers(rq *request, _ *nothing) (any, error) {
-	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
+	if deleted, err := rq.asksFor("deleted"); err != nil {
+		return nil, err
+	} else if !deleted {
 		return namesOrDetails(rq, rq.s.kms.JWT.ListIssuers, jwt.IssuerListing())
 	}
 	return rq.s.kms.JWT.DeletedIssuers(rq.call)

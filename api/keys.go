@@ -24,12 +24,12 @@ func readKey(rq *request, _ *nothing) (transit.KeyInfo, error) {
 }
 
 // versions parses ?version=, ?after=, ?limit= and ?context=. By default it selects the versions
-// in use. Other parameters are ignored, as Vault clients expect.
+// in use.
 func (rq *request) versions() (r transit.VersionRange, err error) {
 	if rq.r.URL.RawQuery == "" {
 		return transit.VersionRange{InUse: true}, nil
 	}
-	q := rq.r.URL.Query()
+	q := rq.query()
 	number := func(name string, least int64) int64 {
 		text := q.Get(name)
 		if text == "" || err != nil {
@@ -50,14 +50,16 @@ func (rq *request) versions() (r transit.VersionRange, err error) {
 }
 
 // contextOf decodes ?context=, which selects the public keys of a derived key.
-func contextOf(q url.Values) transit.Field {
-	raw, err := base64.StdEncoding.DecodeString(q.Get("context"))
+func contextOf(q query) transit.Field {
+	raw, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(q.Get("context"), " ", "+")) // an unescaped + arrives as a space
 	return transit.Field{Bytes: raw, Set: q.Has("context"), Err: err}
 }
 
 // listKeys lists active keys or, with ?deleted=true, deleted keys awaiting destruction.
 func listKeys(rq *request, _ *nothing) (any, error) {
-	if rq.r.URL.RawQuery == "" || rq.r.URL.Query().Get("deleted") != "true" {
+	if deleted, err := rq.asksFor("deleted"); err != nil {
+		return nil, err
+	} else if !deleted {
 		names := func(c *kms.Call) ([]string, error) { return rq.s.kms.Transit.ListKeys(c, rq.vars["mount"]) }
 		return namesOrDetails(rq, names, transit.KeyListing(rq.vars["mount"]))
 	}
@@ -77,13 +79,14 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	grace, err := rq.grace()
-	if err != nil {
+	undelete, bad := rq.query().safeguard("undelete")
+	if err = errs.First(err, bad); err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	// ?undelete=true asks that the key stay recoverable, even if the mount's grace period is zero.
 	least := time.Duration(0)
-	if rq.r.URL.Query().Get("undelete") == "true" {
+	if undelete {
 		least = transit.DefaultGrace
 	}
 	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
@@ -99,7 +102,7 @@ func (rq *request) grace() (*time.Duration, error) {
 	if err == nil && !q.Has("grace") {
 		return nil, nil
 	}
-	d, bad := wire.ParseDuration(q.Get("grace"))
+	d, bad := wire.ParseDuration(rq.query().Get("grace"))
 	// Refuse a malformed or ambiguous query instead of guessing the grace period.
 	if err != nil || bad != nil || len(q["grace"]) > 1 {
 		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "grace must be a single duration; write ?grace= once, with seconds or 24h or 30d")
@@ -113,8 +116,8 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	if rq.vars["kind"] != wire.ExportPublicKey && !chains {
 		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
 	}
-	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(rq.r.URL.Query())}
-	format := rq.r.URL.Query().Get("format")
+	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(rq.query())}
+	format := rq.query().Get("format")
 	err := checkExportFormat(format)
 	switch version := rq.vars["version"]; version {
 	case "":

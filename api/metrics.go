@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -120,7 +119,9 @@ func serveMetrics(rq *request) error {
 	} else {
 		rq.s.kms.Core.Count("sys/metrics")
 	}
-	if legacy, err := strconv.ParseBool(rq.r.URL.Query().Get("legacy")); err == nil && !legacy {
+	if legacy, err := rq.query().boolean("legacy"); err != nil {
+		return err
+	} else if !legacy.Or(true) {
 		rq.serveText(m.current)
 	} else {
 		rq.serveText(m.open)

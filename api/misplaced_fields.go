@@ -25,13 +25,20 @@ func (rq *request) warnOfQuery(in any) {
 	fields := map[string]reflect.Type{}
 	addJSONFields(fields, reflect.TypeOf(in).Elem())
 	var names []string
-	for name := range rq.r.URL.Query() {
-		if fields[name] != nil {
-			names = append(names, name)
+	for i, p := range rq.query() {
+		if fields[p.name] != nil {
+			names, rq.parameters[i].read = append(names, p.name), true
 		}
 	}
-	if slices.Sort(names); len(names) > 0 {
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > 0 {
 		rq.warned = append(rq.warned, "Endpoint ignored these parameters of the query, which belong in the body: ["+strings.Join(names, " ")+"]")
+	}
+}
+
+// warnOfUnreadParameters adds a warning if the query has other parameters without effect.
+func (rq *request) warnOfUnreadParameters() {
+	if warning := rq.unreadParameters(); warning != "" {
+		rq.warned = append(rq.warned, warning)
 	}
 }
 
@@ -51,7 +58,7 @@ func (rq *request) refuseInBody(names ...string) error {
 	notJSON := json.Unmarshal(b.buf, &fields, lenientJSON) != nil // true for a form, or for JSON whose quotes a shell removed
 	for _, name := range names {
 		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
-		if inBody && !rq.r.URL.Query().Has(name) {
+		if inBody && !rq.query().Has(name) {
 			return errs.New(http.StatusBadRequest, wire.BadRequest, name+" belongs in the query, not in the body: write ?"+name+"=")
 		}
 	}

@@ -56,16 +56,13 @@ func revocationJWT(rq *request) error {
 func (rq *request) authenticateClient() error {
 	scheme, credentials, _ := strings.Cut(rq.r.Header.Get("Authorization"), " ")
 	if rq.r.Header.Get(wire.HeaderToken) != "" || !strings.EqualFold(scheme, "Basic") {
-		if strings.EqualFold(scheme, "Bearer") {
-			rq.r.Header.Set("Authorization", "Bearer "+credentials) // clients may write "Bearer" in any case, so normalize it for authenticateToken
-		}
 		return rq.authenticateToken()
 	}
 	id, secret, err := basicCredentials(credentials)
 	if err != nil {
 		return err
 	}
-	return rq.s.kms.AppRole.IdentifyApplication(rq.call, id, secret)
+	return rq.s.kms.AppRole.IdentifyApplication(rq.call, id, pastedCredential(secret))
 }
 
 // basicCredentials decodes HTTP Basic credentials whose id and secret are each form-encoded.

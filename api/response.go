@@ -35,7 +35,11 @@ func (rq *request) reply(out any) {
 	if rq.mustWrap {
 		rq.result = out
 	}
-	warnOfIgnoredDetail(rq, out)
+	switch out.(type) {
+	case *wire.Keys, nothing: // paging has yet to read the query; a warning in a body would turn a 204 into a 200
+	default:
+		rq.warnOfUnreadParameters()
+	}
 	switch v := out.(type) {
 	case *wire.WrapInfo:
 		sendWrapInfo(rq, v)
@@ -55,8 +59,9 @@ func (rq *request) reply(out any) {
 				rq.w.Header().Add(wire.HeaderWarning, warning)
 			}
 		}
-		if warnings := rq.warnings(); warnings != nil {
-			rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: warnings})
+		if rq.warnings() != nil {
+			rq.warnOfUnreadParameters()
+			rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings()})
 			return
 		}
 		rq.writeHeader(http.StatusNoContent)
@@ -72,6 +77,7 @@ func (rq *request) reply(out any) {
 			rq.fail(err)
 			return
 		}
+		rq.warnOfUnreadParameters()
 		rq.write(status, rq.enveloped(v))
 	case issued:
 		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings(), Auth: v.auth})
@@ -88,7 +94,7 @@ func (rq *request) page(list *wire.Keys) error {
 	if rq.r.URL.RawQuery == "" {
 		return nil
 	}
-	q := rq.r.URL.Query()
+	q := rq.query()
 	after, limit := q.Get("after"), 0
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
@@ -193,6 +199,11 @@ func (rq *request) sendChunks(out []byte) (end []byte) {
 // cluster's state, except on the jwt/authorize route, where a gateway might forward them to end
 // users.
 func (rq *request) writeHeader(status int) {
+	if status < http.StatusBadRequest {
+		if warning := rq.unreadParameters(); warning != "" { // no body has taken it
+			rq.w.Header().Add(wire.HeaderWarning, warning)
+		}
+	}
 	if c := rq.call; c != nil && rq.route.auth != gateway {
 		h := rq.w.Header()
 		rq.index[0] = strconv.FormatUint(c.StateIndex(), 10)

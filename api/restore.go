@@ -48,15 +48,9 @@ func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 // restoreOptions parses the query and headers of a restore request.
 func restoreOptions(rq *request, force bool) (snapshot.RestoreOptions, error) {
 	o := snapshot.RestoreOptions{Force: force}
-	query := rq.r.URL.Query()
-	if given, ok := query["dry_run"]; ok {
-		delete(query, "dry_run")
-		if len(given) != 1 || given[0] != "true" && given[0] != "false" {
-			return o, errDryRun
-		}
-		o.DryRun = given[0] == "true"
-	}
-	if len(query) != 0 {
+	q := rq.query()
+	var err error
+	if o.DryRun, err = q.safeguard("dry_run"); err != nil || len(q) > 1 || len(q) == 1 && !q.Has("dry_run") {
 		return o, errDryRun
 	}
 	switch keys := rq.r.Header[wire.HeaderIdempotencyKey]; {

@@ -112,10 +112,13 @@ type request struct {
 	index, length [1]string    // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
 	warned        []string     // warnings for the client, such as about ignored fields
 	empty         *emptyFields // nil unless the route tells empty fields from absent ones
+	parameters    query        // nil until request.query is called
 	reservation                // resources reserved for this request until the response is sent
 
 	mustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result
 	result   any  // the value that reply encodes, if mustWrap is set
+
+	queryReported bool // the client has been told of parameters without effect, or need not be
 
 	extended   bool // extendDeadlines was called
 	bodyRead   bool // the body was read to the end
@@ -207,10 +210,14 @@ func (s *Server) normalize(rq *request) error {
 		rq.gatewaySuffix, rq.origin.Method = true, http.MethodPost
 		return nil
 	}
-	if r.Method == http.MethodGet && r.URL.RawQuery != "" && listQuery(r) {
+	if r.Method != http.MethodGet && r.Method != methodList {
+		return nil
+	}
+	list, err := rq.query().boolean("list")
+	if list.Value {
 		rq.origin.Method = methodList
 	}
-	return nil
+	return err
 }
 
 const methodList = "LIST"
@@ -224,11 +231,6 @@ func methodOf(r *http.Request) string {
 		return r.Method
 	}
 	return "OTHER"
-}
-
-func listQuery(r *http.Request) bool {
-	list := r.URL.Query().Get("list")
-	return list == "true" || list == "1"
 }
 
 func (rq *request) authenticateToken() error {
@@ -248,12 +250,14 @@ func (rq *request) identifyCaller() error {
 	return rq.s.kms.Core.LimitToken(rq.call)
 }
 
+// tokenOf returns the token in X-Vault-Token or Authorization, whose scheme has no case (RFC 9110,
+// section 11.1).
 func tokenOf(r *http.Request) string {
 	if t := r.Header.Get(wire.HeaderToken); t != "" {
-		return t
+		return pastedCredential(t)
 	}
-	if bearer, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
-		return bearer
+	if scheme, t, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+		return pastedCredential(strings.TrimLeft(t, " "))
 	}
 	return ""
 }

@@ -3,8 +3,11 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -81,7 +84,7 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 		return none, err
 	}
 	if in.Reset.Value {
-		st, err := rq.s.kms.Sealing.ResetUnseal(rq.origin, in.Nonce, in.Key.Reveal())
+		st, err := rq.s.kms.Sealing.ResetUnseal(rq.origin, in.Nonce, savedtext.Secret(in.Key.Reveal()))
 		if err != nil || in.Key.Reveal() == "" {
 			return describeSeal(rq, st), err
 		}
@@ -116,27 +119,32 @@ func sealNode(rq *request, _ *nothing) (nothing, error) {
 // override most of these with query parameters.
 func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	rq.s.kms.Core.Count("sys/health")
-	h := rq.s.kms.Sys.Health()
-	q := rq.r.URL.Query()
-	status := func(name string, fallback int) int {
-		if n, err := strconv.Atoi(q.Get(name)); err == nil && n >= 200 && n <= 599 {
-			return n
-		}
-		return fallback
+	followerOK, err := acceptsFollower(rq)
+	if err != nil {
+		return bare[*wire.Health]{}, err
 	}
+	codes := map[string]int{"uninitcode": http.StatusNotImplemented, "sealedcode": http.StatusServiceUnavailable, "standbycode": http.StatusTooManyRequests, "activecode": http.StatusOK}
+	for _, name := range slices.Sorted(maps.Keys(codes)) {
+		if n, err := strconv.Atoi(strings.TrimSpace(rq.query().Get(name))); err == nil && n >= 200 && n <= 599 {
+			codes[name] = n
+		} else if rq.query().Has(name) {
+			rq.warned = append(rq.warned, name+" was ignored: it must be a status from 200 to 599")
+		}
+	}
+	h := rq.s.kms.Sys.Health()
 	switch {
 	case !h.Initialized:
-		rq.status = status("uninitcode", http.StatusNotImplemented)
+		rq.status = codes["uninitcode"]
 	case h.Sealed:
-		rq.status = status("sealedcode", http.StatusServiceUnavailable)
+		rq.status = codes["sealedcode"]
 	case h.Serving && rq.s.draining.Load():
 		rq.status, h.Reason, h.Why = http.StatusServiceUnavailable, string(reasonStopping), whyStopping
 	case !h.Serving:
 		rq.status = http.StatusServiceUnavailable
-	case h.Standby && !q.Has("standbyok") && !q.Has("perfstandbyok"):
-		rq.status = status("standbycode", http.StatusTooManyRequests)
+	case h.Standby && !followerOK:
+		rq.status = codes["standbycode"]
 	default:
-		rq.status = status("activecode", http.StatusOK)
+		rq.status = codes["activecode"]
 	}
 	if !h.Serving || h.Reason == string(reasonStopping) { // the metrics count only these cases as failures
 		rq.outcome = wire.Code(h.Reason)
@@ -147,6 +155,24 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	}
 	out.SealTokenTTL, out.SealWarning = rq.s.kms.Sealing.SealTokens()
 	return bare[*wire.Health]{out}, nil
+}
+
+// acceptsFollower reads ?standbyok and ?perfstandbyok. Each is true without a value. So are "yes" and
+// "on", because refusing a probe that has always worked would take every node out of its balancer.
+func acceptsFollower(rq *request) (ok bool, err error) {
+	q := rq.query()
+	for _, name := range []string{"standbyok", "perfstandbyok"} {
+		b, err := q.boolean(name)
+		switch word := strings.ToLower(q.Get(name)); {
+		case err == nil:
+			ok = ok || b.Or(q.Has(name))
+		case word == "yes" || word == "y" || word == "on":
+			ok, rq.warned = true, append(rq.warned, name+" was taken as true: write ?"+name+"=true")
+		default:
+			return false, err
+		}
+	}
+	return ok, nil
 }
 
 func leader(rq *request, _ *nothing) (bare[wire.Leader], error) {

@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -153,16 +152,12 @@ func (c *Client) Close() {
 // SIGNET_TOKEN is unset, the token is read from the file that `signet login` writes.
 func FromEnvironment() Config {
 	cfg := Config{
-		CACert:     os.Getenv("SIGNET_CACERT"),
-		ClientCert: os.Getenv("SIGNET_CLIENT_CERT"),
-		ClientKey:  os.Getenv("SIGNET_CLIENT_KEY"),
+		CACert:     savedtext.Getenv("SIGNET_CACERT"),
+		ClientCert: savedtext.Getenv("SIGNET_CLIENT_CERT"),
+		ClientKey:  savedtext.Getenv("SIGNET_CLIENT_KEY"),
 		Token:      EnvironmentToken(),
 	}
-	for address := range strings.SplitSeq(os.Getenv("SIGNET_ADDR"), ",") {
-		if address = strings.TrimSpace(address); address != "" {
-			cfg.Addresses = append(cfg.Addresses, address)
-		}
-	}
+	cfg.Addresses = append(cfg.Addresses, wire.ParseList(savedtext.Getenv("SIGNET_ADDR"))...)
 	return cfg
 }
 
@@ -210,7 +205,7 @@ func loadTLS(cfg Config) (*tls.Config, error) {
 		if out.RootCAs == nil {
 			out.RootCAs = x509.NewCertPool()
 		}
-		if !out.RootCAs.AppendCertsFromPEM(cfg.CACertPEM) {
+		if !out.RootCAs.AppendCertsFromPEM(savedtext.PEM(cfg.CACertPEM)) {
 			return nil, fmt.Errorf("%w: the CA certificate is not valid PEM", ErrBadTLS)
 		}
 	}

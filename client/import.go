@@ -13,6 +13,7 @@ import (
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -26,7 +27,7 @@ var ErrWrappingKey = errors.New("the wrapping key is not a 4096-bit RSA public k
 // Once the import is done, erase the plaintext key and its source. Discard the wrapped key too:
 // anyone with permission to import could import it again and use it.
 func WrapKey(wrappingKey string, key []byte) (wire.KeyImport, error) {
-	block, rest := pem.Decode([]byte(wrappingKey))
+	block, rest := pem.Decode(savedtext.PEM([]byte(wrappingKey)))
 	if block == nil || block.Type != "PUBLIC KEY" || len(rest) != 0 {
 		return wire.KeyImport{}, ErrWrappingKey
 	}

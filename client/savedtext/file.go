@@ -2,6 +2,7 @@ package savedtext
 
 import (
 	"crypto/tls"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,17 +26,19 @@ func ExpandHome(path string) string {
 	return filepath.Join(home, rest)
 }
 
-// ReadPEM reads a file and normalises it with [PEM]. It fails only if os.ReadFile fails.
+// errPEMAsPath takes the place of an error that would quote the path, and with it a private key.
+var errPEMAsPath = errors.New("the value is PEM text, but the path of a file is wanted: save the text to a file, and give its path")
+
+// ReadPEM reads a file and normalises it with [PEM]. It fails only if the file cannot be read.
 func ReadPEM(path string) ([]byte, error) {
+	if boundary.MatchString(path) {
+		return nil, errPEMAsPath
+	}
 	raw, err := os.ReadFile(ExpandHome(path))
 	if err != nil {
 		return nil, err
 	}
-	text, err := Decode(raw)
-	if err != nil {
-		return raw, nil // return undecodable content unchanged, and leave the error to the caller's PEM parser
-	}
-	return PEM(text), nil
+	return PEM(raw), nil
 }
 
 // AddKeyPair loads a certificate and its key into config. It is like tls.LoadX509KeyPair, but reads

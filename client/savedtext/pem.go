@@ -1,37 +1,72 @@
 package savedtext
 
-import "bytes"
+import (
+	"bytes"
+	"regexp"
+	"unicode/utf8"
+)
 
-// PEM repairs PEM text so that it has the line format of RFC 7468. It undoes indentation (from
-// YAML), escaped line breaks (from JSON or an environment variable) and enclosing quotes. Text that
-// needs no repair, or is not PEM, is returned unchanged. No intermediate copies are made, because
-// the text may be a private key.
+// boundary matches the first or last line of a PEM block, also after a word processor has replaced
+// its hyphens or spaces, or a mail program has wrapped it.
+var boundary = regexp.MustCompile(dashes + `(BEGIN|END)((?:[\s\p{Zs}]+[A-Z0-9.#]+)+)` + dashes)
+
+const dashes = `(?:-----|[‐‑−]{5}|-{0,3}[–—]{1,2}-{0,3})`
+
+// PEM repairs PEM text so that it has the line format of RFC 7468. It undoes a byte order mark,
+// UTF-16, indentation (from YAML), escapes (from JSON or an environment variable), the loss of line
+// breaks, enclosing quotes, the quoting of a mail, typographic dashes and invisible characters. A
+// label in front of a block gets a line of its own. Text that is not PEM is returned unchanged. No
+// intermediate copies are left in memory, because the text may be a private key.
 func PEM(text []byte) []byte {
-	if !bytes.Contains(text, []byte("-----BEGIN ")) {
-		return text
+	from := text
+	if order, rest := utf16Order(text); order != nil {
+		from, _ = decode16(rest, order)
+		defer clear(from)
 	}
-	from := bytes.TrimSpace(text)
+	from = bytes.TrimFunc(from, isBlank)
 	if n := len(from); n > 1 && from[0] == from[n-1] && (from[0] == '"' || from[0] == '\'') {
 		from = from[1 : n-1]
 	}
-	out := make([]byte, 0, len(text)+1)
+	boundaries := boundary.FindAllSubmatchIndex(from, -1)
+	if boundaries == nil {
+		return text
+	}
+	out := make([]byte, 0, len(from)+12*len(boundaries)+1) // never grows, so that no copy is left behind
+	done := 0
+	for _, at := range boundaries {
+		out = append(appendLines(out, from[done:at[0]]), "-----"...)
+		out = append(out, bytes.Join(bytes.Fields(from[at[2]:at[5]]), []byte(" "))...)
+		out, done = append(out, "-----\n"...), at[1]
+	}
+	return appendLines(out, from[done:])
+}
+
+// appendLines appends the repaired lines of text, without empty ones.
+func appendLines(out, text []byte) []byte {
+	atLineStart := func() bool { return len(out) == 0 || out[len(out)-1] == '\n' }
 	endLine := func() {
-		out = bytes.TrimRight(out, " \t")
-		if len(out) > 0 && out[len(out)-1] != '\n' {
+		if out = bytes.TrimRight(out, " "); !atLineStart() {
 			out = append(out, '\n')
 		}
 	}
-	for i := 0; i < len(from); i++ {
-		switch c := from[i]; {
-		case c == '\\' && i+1 < len(from) && (from[i+1] == 'n' || from[i+1] == 'r'):
-			i++
-			endLine()
-		case c == '\n' || c == '\r':
-			endLine()
-		case (c == ' ' || c == '\t') && (len(out) == 0 || out[len(out)-1] == '\n'):
-		default:
-			out = append(out, c)
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if r == '\\' { // the text may have been escaped more than once
+			if size = len(text) - len(bytes.TrimLeft(text, `\`)); size < len(text) && (text[size] == 'n' || text[size] == 'r') {
+				r, size = '\n', size+1
+			}
 		}
+		switch {
+		case r == '\n' || r == '\r':
+			endLine()
+		case r == '\\' && size < len(text) && text[size] == '/', isInvisible(r):
+		case atLineStart() && (isBlank(r) || r == '>'):
+		case isBlank(r):
+			out = append(out, ' ')
+		default:
+			out = append(out, text[:size]...)
+		}
+		text = text[size:]
 	}
 	endLine()
 	return out

@@ -7,15 +7,18 @@ import (
 )
 
 // Prefixes that commonly precede a secret: "share 1: ", "Unseal Key 1: ", "client_token ", "export
-// SIGNET_TOKEN=". Shares and tokens never contain spaces.
+// SIGNET_TOKEN=", `"token": `, "token = ", "Bearer ". Shares and tokens never contain spaces.
 var (
-	label      = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9 _-]*?(?::[ \t]+|\t+|[ \t]{2,})`)
-	assignment = regexp.MustCompile(`^(?:export[ \t]+|set[ \t]+)?(?:SIGNET|VAULT|BAO)_[A-Z_]+=`)
+	label      = regexp.MustCompile(`^(?:[A-Za-z][A-Za-z0-9 _-]*?(?::[ \t]+|[ \t]+=[ \t]+|\t+|[ \t]{2,})|"[\w -]+"[ \t]*:[ \t]*)`)
+	assignment = regexp.MustCompile(`^(?:export[ \t]+|set[ \t]+|\$[Ee]nv:)?(?:SIGNET|VAULT|BAO)_[A-Z_]+(?:[ \t]+=[ \t]*|=)`)
+	bearer     = regexp.MustCompile(`^(?i:bearer)[ \t]+`)
+	// after matches the comma that follows a string in JSON, and a line break that echo left escaped.
+	after = regexp.MustCompile(`(["'])[,;]$|(?:\\r)?\\n$`)
 )
 
-// Secret extracts a share or token from line by removing surrounding whitespace, a leading label
-// and enclosing quotes. Multi-line text is only trimmed. Do not use it for user-chosen secrets: it
-// could strip characters that belong to the secret.
+// Secret extracts a share or token from line by removing surrounding whitespace, a leading label,
+// "Bearer", enclosing quotes and what [Plain] removes. Multi-line text is only trimmed. Do not use it
+// for user-chosen secrets: it could strip characters that belong to the secret.
 func Secret(line string) string {
 	_, secret := splitLabel(line)
 	return secret
@@ -28,7 +31,8 @@ var jwt = regexp.MustCompile(`^e[wy][\w-]+(?:\.[\w-]*){2,4}$`)
 // line-wrapped text. If it finds no JWT or several, it returns the result of [Secret]. It never
 // repairs a malformed token.
 func JWT(text string) string {
-	parts := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`"',;:{}`, r) })
+	text = Plain(text)
+	parts := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("\"'`,;:{}", r) })
 	heads, found := 0, []string(nil)
 	for _, part := range parts {
 		if name, value, ok := strings.Cut(part, "="); ok && !strings.Contains(name, ".") {
@@ -61,6 +65,7 @@ var grantToken = regexp.MustCompile(`(^|[^\w.-])(sg[rc]\.[\w-]+)`)
 // GrantTokens returns the distinct refresh tokens and authorization codes in text, such as a token
 // endpoint response, a command's output or one line-wrapped token. It does not check their length.
 func GrantTokens(text string) []string {
+	text = Plain(text)
 	if joined := strings.Join(strings.Fields(text), ""); isLineWrapped(text) && grantToken.FindString(joined) == joined {
 		text = joined
 	}
@@ -117,7 +122,7 @@ func Labelled(text, suffix string) []string {
 
 // splitLabel splits a line into its label, which may be empty, and the secret.
 func splitLabel(line string) (name, secret string) {
-	secret = strings.TrimSpace(line)
+	secret = strings.TrimSpace(Plain(line))
 	if strings.ContainsAny(secret, "\r\n") {
 		return "", secret
 	}
@@ -131,13 +136,7 @@ func splitLabel(line string) (name, secret string) {
 			}
 		}
 	}
-	return name, strings.TrimSpace(unquoted(secret))
-}
-
-// unquoted removes one pair of enclosing quotes, if present.
-func unquoted(s string) string {
-	if n := len(s); n > 1 && s[0] == s[n-1] && (s[0] == '"' || s[0] == '\'') {
-		return s[1 : n-1]
-	}
-	return s
+	secret = unquoted(after.ReplaceAllString(secret, "$1"))
+	secret = bearer.ReplaceAllString(strings.TrimSpace(secret), "")
+	return name, after.ReplaceAllString(unquoted(secret), "$1")
 }

@@ -47,7 +47,7 @@ func (k *KeyValues) fromText(text string) error {
 		return k.fromObject(decoded)
 	}
 	out := KeyValues{}
-	for pair := range strings.SplitSeq(text, ",") {
+	for _, pair := range ParseList(text) {
 		name, value, ok := strings.Cut(pair, "=")
 		name = strings.TrimSpace(name)
 		if _, twice := out[name]; !ok || twice || name == "" {

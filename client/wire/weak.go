@@ -17,6 +17,7 @@ var (
 	ErrWantDuration = errors.New(`want a duration: seconds, or text such as "90s", "720h" or "30d"`)
 	ErrWantText     = errors.New("want text")
 	ErrWantList     = errors.New("want a list of strings or a comma-separated string")
+	ErrWantArray    = errors.New(`want a list of strings, such as ["a", "b"]`)
 	ErrWantMap      = errors.New("want an object with string values")
 	ErrWantBase64   = errors.New("want base64 text")
 )
@@ -47,9 +48,9 @@ func (i *Int) UnmarshalJSON(raw []byte) error {
 	if kind == 'n' || text == "" {
 		return nil
 	}
-	n, ok := wholeNumber(text)
-	if !ok {
-		return ErrWantInt
+	n, err := ParseInt(text)
+	if err != nil {
+		return err
 	}
 	*i = Int{Value: n, Set: true}
 	return nil
@@ -63,7 +64,7 @@ func (i Int) MarshalJSON() ([]byte, error) {
 	return strconv.AppendInt(nil, i.Value, 10), nil
 }
 
-// Bool is a boolean that decodes from true, false, 1, 0 or any string that strconv.ParseBool
+// Bool is a boolean that decodes from true, false, 1, 0 or any string that [ParseBool]
 // accepts ("true", "False", "1", …). Null and "" are the same as an absent field.
 type Bool struct {
 	Value bool
@@ -94,9 +95,9 @@ func (b *Bool) UnmarshalJSON(raw []byte) error {
 	if kind == 'n' || text == "" {
 		return nil
 	}
-	v, err := strconv.ParseBool(text)
+	v, err := ParseBool(text)
 	if err != nil {
-		return ErrWantBool
+		return err
 	}
 	*b = Bool{Value: v, Set: true}
 	return nil

@@ -52,6 +52,7 @@ func (d Duration) MarshalJSON() ([]byte, error) {
 
 // ParseDuration parses the string forms of [Duration], or returns [ErrWantDuration].
 func ParseDuration(text string) (time.Duration, error) {
+	text = strings.TrimSpace(text)
 	if n, ok := wholeNumber(text); ok {
 		return scaled(n, time.Second)
 	}

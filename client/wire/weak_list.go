@@ -1,14 +1,12 @@
 package wire
 
 import (
-	"strings"
-
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// StringList decodes from an array of strings or a comma-separated string. The parts of a string
-// are trimmed and empty ones dropped; array elements are kept unchanged, commas included. An absent
+// StringList decodes from an array of strings or a comma-separated string, which
+// [ParseList] reads; array elements are kept unchanged, commas included. An absent
 // field and null decode to nil; [] and "" decode to an empty, non-nil list.
 type StringList []string
 
@@ -23,7 +21,7 @@ func (l *StringList) UnmarshalJSON(raw []byte) error {
 		if err != nil {
 			return ErrWantList
 		}
-		*l = splitCommas(string(text))
+		*l = ParseList(string(text))
 		return nil
 	case '[':
 		return l.fromArray(raw)
@@ -47,16 +45,6 @@ func (l *StringList) fromArray(raw []byte) error {
 	}
 	*l = out
 	return nil
-}
-
-func splitCommas(text string) StringList {
-	out := StringList{}
-	for part := range strings.SplitSeq(text, ",") {
-		if part = strings.TrimSpace(part); part != "" {
-			out = append(out, part)
-		}
-	}
-	return out
 }
 
 // Map decodes from an object of strings; numbers and booleans are converted to strings. An absent

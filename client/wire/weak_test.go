@@ -75,7 +75,7 @@ func TestWeakTypesRefuse(t *testing.T) {
 		want error
 	}{
 		{`{"i":1.5}`, ErrWantInt}, {`{"i":1e3}`, ErrWantInt}, {`{"i":"1.0"}`, ErrWantInt},
-		{`{"i":"010"}`, ErrWantInt}, {`{"i":"+1"}`, ErrWantInt}, {`{"i":" 1"}`, ErrWantInt},
+		{`{"i":"010"}`, ErrWantInt}, {`{"i":"+1"}`, ErrWantInt}, {`{"i":"1 0"}`, ErrWantInt},
 		{`{"i":"0x10"}`, ErrWantInt}, {`{"i":-0}`, ErrWantInt}, {`{"i":true}`, ErrWantInt},
 		{`{"i":9223372036854775808}`, ErrWantInt}, {`{"i":[1]}`, ErrWantInt}, {`{"i":{}}`, ErrWantInt},
 		{`{"b":2}`, ErrWantBool}, {`{"b":"yes"}`, ErrWantBool}, {`{"b":[]}`, ErrWantBool}, {`{"b":1.0}`, ErrWantBool},

@@ -63,11 +63,11 @@ func (p *parameters) repeated(name string) []string {
 }
 
 func (p *parameters) list(name string) (items []string) {
-	if value := p.raw(name); value != "" {
-		for item := range strings.SplitSeq(value, ",") {
-			items = append(items, p.checked(name, strings.TrimSpace(item)))
-		}
+	value := p.raw(name)
+	for _, item := range wire.ParseList(value) {
+		items = append(items, p.checked(name, item))
 	}
+	p.require(value == "" || items != nil, "%s is empty: give a value or leave it out", name)
 	return items
 }
 
@@ -77,7 +77,12 @@ func (p *parameters) choice(name string, choices ...string) string {
 	return value
 }
 
-func (p *parameters) flag(name string) bool { return p.choice(name, "true", "false") == "true" }
+func (p *parameters) flag(name string) bool {
+	value := p.raw(name)
+	b, err := wire.ParseBool(value)
+	p.require(value == "" || err == nil, "%s must be true or false", name)
+	return b
+}
 
 func (p *parameters) number(name string, most uint64) uint64 {
 	value := p.raw(name)

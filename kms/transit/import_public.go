@@ -99,7 +99,7 @@ func pemBlocks(field, text string, most int, labels ...string) (blocks [][]byte,
 	if len(text) > maxPEM {
 		return nil, errs.Errorf(errs.BadRequest, "'%s' is larger than %d KiB", field, maxPEM>>10)
 	}
-	all := savedtext.PEM(bytes.TrimPrefix([]byte(text), []byte("\ufeff")))
+	all := savedtext.PEM([]byte(text))
 	if bytes.Contains(all, []byte("PRIVATE KEY-----")) {
 		return nil, errs.Errorf(errs.BadRequest, "'%s' holds a private key, which was not stored; send only the %s blocks", field, labels[0])
 	}

@@ -35,7 +35,7 @@ the role's.`,
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("owner"), &req.Owner, wire.StringOf(*owner))
 		cli.SetIfChanged(f.Changed("description"), &req.Description, wire.StringOf(*description))
-		cli.SetIfChanged(f.Changed("policy"), &req.Policies, append(wire.StringList{}, cli.TrimList(*policies)...)) // the list is never nil, so that --policy "" sends [] and removes all policies
+		cli.SetIfChanged(f.Changed("policy"), &req.Policies, append(wire.StringList{}, *policies...)) // the list is never nil, so that --policy "" sends [] and removes all policies
 		cli.SetIfChanged(len(metadata) > 0, &req.Metadata, wire.Map(metadata))
 		cl, err := c.Connect()
 		if err != nil {

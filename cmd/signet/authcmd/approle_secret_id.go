@@ -32,8 +32,8 @@ you supply the value, at a hidden prompt or on stdin.`,
 	return c.Action(cli.Wrappable(cli.Idempotent(cmd)), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*uses))
 		cli.SetIfChanged(len(meta) > 0, &req.Metadata, wire.KeyValues(meta))
-		cli.SetIfChanged(f.Changed("cidr"), &req.CIDRList, wire.StringList(cli.TrimList(*from)))
-		cli.SetIfChanged(f.Changed("bound-cidr"), &req.TokenBoundCIDRs, wire.StringList(cli.TrimList(*bound)))
+		cli.SetIfChanged(f.Changed("cidr"), &req.CIDRList, wire.StringList(*from))
+		cli.SetIfChanged(f.Changed("bound-cidr"), &req.TokenBoundCIDRs, wire.StringList(*bound))
 		if *custom {
 			secret, err := c.ReadSecret(ctx, "secret id")
 			if err != nil {

@@ -54,7 +54,7 @@ Exits with 4 if access is denied or the policy is invalid.`,
 			return cli.Usage(cmd, "--draft-of needs a name, --file and PATH")
 		case len(args) == 0 && q.file == "":
 			return cli.Usage(cmd, "PATH is missing")
-		case len(args) == 0 && len(cli.TrimList(*capabilities)) > 0:
+		case len(args) == 0 && len(*capabilities) > 0:
 			return cli.Usage(cmd, "PATH is missing: --capability is about a path")
 		}
 		return nil
@@ -65,7 +65,7 @@ Exits with 4 if access is denied or the policy is invalid.`,
 				return cli.Usage(cmd, "PATH is empty")
 			}
 		}
-		q.req.Capabilities, q.req.Policies = cli.TrimList(*capabilities), cli.TrimList(*policies)
+		q.req.Capabilities, q.req.Policies = *capabilities, *policies
 		cli.SetIfChanged(f.Changed("accessor"), &q.req.Accessor, wire.StringOf(*accessor))
 		return checkPolicy(ctx, c, &q)
 	})

@@ -42,7 +42,7 @@ revoked by itself or create tokens. It ends when it expires or when its parent d
 	renewable := f.Bool("renewable", true, "allow the token to be renewed")
 	return c.Action(cli.Wrappable(cli.Idempotent(cmd)), func(ctx context.Context, _ []string) error {
 		if f.Changed("policy") {
-			req.Policies = cli.TrimList(*policies)
+			req.Policies = *policies
 		}
 		if len(meta) > 0 {
 			req.Meta = meta

@@ -135,7 +135,7 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	}
 	c.hasDashes = slices.Contains(args, "--")
 	args = WithDashValues(root, args)
-	if err := c.checkRepeats(root, args); err != nil {
+	if err := c.prepareFlags(root, args); err != nil {
 		return report(c.Stderr, err)
 	}
 	root.SetArgs(args)

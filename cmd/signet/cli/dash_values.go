@@ -87,9 +87,6 @@ func flagError(cmd *cobra.Command, text string) error {
 	// Cut the user's input from the error message: an unknown flag such as -tTOKEN may contain a
 	// secret.
 	text, word, short := strings.Cut(text, " in -")
-	if before, _, ok := strings.Cut(text, "strconv.ParseBool: "); ok {
-		return Usage(cmd, before+"want true or false")
-	}
 	if !short {
 		word, _ = strings.CutPrefix(text, "unknown flag: --")
 	}

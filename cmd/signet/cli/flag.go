@@ -71,9 +71,9 @@ func (f boolFlag) String() string {
 }
 
 func (f boolFlag) Set(text string) error {
-	v, err := strconv.ParseBool(text)
+	v, err := wire.ParseBool(text)
 	if err != nil {
-		return errors.New("want true or false")
+		return err
 	}
 	*f.to = wire.BoolOf(v)
 	return nil
@@ -167,7 +167,7 @@ func (f CountFlag) String() string {
 }
 
 func (f CountFlag) Set(text string) error {
-	n, err := strconv.ParseUint(text, 10, 31)
+	n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 31)
 	if err != nil {
 		return wire.ErrWantInt
 	}

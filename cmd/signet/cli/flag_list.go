@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -19,22 +17,7 @@ func SetLists(cmd *cobra.Command, lists map[string]*wire.StringList) error {
 		if err != nil {
 			return err
 		}
-		*list = TrimList(values)
+		*list = values
 	}
 	return nil
-}
-
-// TrimList trims spaces from each element and drops empty ones, as the server does. It preserves
-// nil.
-func TrimList(list []string) []string {
-	if list == nil {
-		return nil
-	}
-	out := []string{}
-	for _, one := range list {
-		if one = strings.TrimSpace(one); one != "" {
-			out = append(out, one)
-		}
-	}
-	return out
 }

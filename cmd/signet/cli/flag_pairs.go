@@ -1,15 +1,15 @@
 package cli
 
 import (
-	"encoding/csv"
 	"errors"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/spf13/cobra"
 )
 
-// AddPairsFlag adds two flags that fill the returned map. --NAME takes name=value pairs as a line of
-// CSV. --NAME-literal takes one pair as it is, so that an untrusted value cannot add others.
+// AddPairsFlag adds two flags that fill the returned map. --NAME takes name=value pairs with commas
+// between them. --NAME-literal takes one pair as it is, so that an untrusted value cannot add others.
 func AddPairsFlag(cmd *cobra.Command, name, help string) map[string]string {
 	pairs := map[string]string{}
 	cmd.Flags().Var(pairsFlag{to: pairs}, name, help)
@@ -26,14 +26,12 @@ type pairsFlag struct {
 func (pairsFlag) String() string { return "" }
 func (pairsFlag) Type() string   { return "pairs" }
 
-func (f pairsFlag) Set(text string) (err error) {
+func (f pairsFlag) Set(text string) error {
 	pairs := []string{text}
 	switch {
 	case f.literal:
-	case strings.Count(text, "=") > 1:
-		if pairs, err = csv.NewReader(strings.NewReader(text)).Read(); err != nil {
-			return err
-		}
+	case strings.Count(text, "=") > 1, strings.Count(text, ",") == 1 && strings.HasSuffix(strings.TrimSpace(text), ","):
+		pairs = wire.ParseList(text)
 	case strings.HasPrefix(text, `"`):
 		pairs[0] = strings.Trim(text, `"`)
 	}

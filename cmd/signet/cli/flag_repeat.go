@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -14,7 +15,7 @@ type Repeatable struct{}
 
 func (Repeatable) repeatable() {}
 
-// ScopeFlag collects scopes into one space-separated list, without duplicates.
+// ScopeFlag collects scopes, with spaces or commas between them, into one space-separated list, without duplicates.
 type ScopeFlag struct {
 	Repeatable
 	To *string
@@ -29,7 +30,7 @@ func (f ScopeFlag) String() string {
 
 func (f ScopeFlag) Set(text string) error {
 	scopes := strings.Fields(*f.To)
-	for _, scope := range strings.Fields(text) {
+	for _, scope := range strings.Fields(strings.Join(wire.ParseList(text), " ")) {
 		if !slices.Contains(scopes, scope) {
 			scopes = append(scopes, scope)
 		}
@@ -54,17 +55,13 @@ func Single(cmd *cobra.Command, names ...string) {
 
 // checkRepeats reports flags that hold one value but are given several, since the flag parser
 // silently keeps the last. It echoes no value, which may be a secret.
-func (c *Env) checkRepeats(root *cobra.Command, line []string) error {
-	cmd, words, err := root.Find(line)
-	if err != nil {
-		return nil // cobra reports it
-	}
+func (c *Env) checkRepeats(cmd *cobra.Command, words []string) error {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.AddFlagSet(cmd.Flags())
 	first := map[*pflag.Flag]string{}
 	var repeated []*pflag.Flag
-	err = flags.ParseAll(words, func(f *pflag.Flag, value string) error {
+	err := flags.ParseAll(words, func(f *pflag.Flag, value string) error {
 		if earlier, seen := first[f]; !seen {
 			first[f] = value
 		} else if earlier != value && losesValues(f) && !slices.Contains(repeated, f) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	"github.com/signet-kms/signet/client/savedtext"
 	"golang.org/x/term"
 )
 
@@ -21,9 +22,9 @@ import (
 func (c *Env) Format() (string, error) {
 	format, from := c.output, "--output"
 	if format == "" {
-		format, from = os.Getenv("SIGNET_FORMAT"), "SIGNET_FORMAT"
+		format, from = savedtext.Getenv("SIGNET_FORMAT"), "SIGNET_FORMAT"
 	}
-	switch format {
+	switch format = strings.ToLower(format); format {
 	case "":
 		return "table", nil
 	case "table", "json":

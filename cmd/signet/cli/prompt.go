@@ -147,12 +147,8 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 // parseSecret extracts the secret from an input line. For an AppRole secret id it only trims the
 // line, because a custom secret id may contain any character.
 func parseSecret(kind, line string) string {
-	if kind == "secret id" {
-		return strings.TrimSpace(line)
-	}
-	line = strings.TrimSpace(strings.TrimPrefix(plainText.Replace(line), byteOrderMark))
-	if strings.HasSuffix(line, `",`) { // copied from a JSON array
-		line = strings.TrimSuffix(line, ",")
+	if line = strings.TrimSpace(savedtext.Plain(line)); kind == "secret id" {
+		return line
 	}
 	if kind == "share" {
 		line = soleShare(line)

@@ -14,8 +14,6 @@ import (
 const byteOrderMark = "\ufeff"
 
 var (
-	// plainText undoes the substitutions of word processors and chat programs.
-	plainText = strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "«", `"`, "»", `"`, "‘", "'", "’", "'", "‚", "'", "\u00a0", " ", "\u200b", "")
 	jsonStart = regexp.MustCompile(`^[ \t]*[{\[]\s*(?:"|$)`)
 	comment   = regexp.MustCompile(`^\s*#.*|\s#\s.*`)
 	shareLike = regexp.MustCompile(`\b(?:01[0-9a-fA-F]{94}|A[Q-Za-f][A-Za-z0-9+/]{62})(?:[\s"',\x60]|$)`)
@@ -32,7 +30,11 @@ type secretLine struct {
 // comments. A JSON value yields one line for each secret of the given kind. After invalid or
 // incomplete JSON, it returns the preceding lines and an error.
 func secretLines(text, kind string) (lines []secretLine, err error) {
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(plainText.Replace(text))
+	files := strings.Split(text, byteOrderMark)
+	for i := range files {
+		files[i] = savedtext.Plain(files[i])
+	}
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.Join(files, byteOrderMark))
 	for number := 1; text != ""; {
 		place, end := fmt.Sprintf("line %d", number), len(text)
 		if jsonStart.MatchString(text) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/spf13/cobra"
 )
 
@@ -42,11 +43,12 @@ func translateVaultFlags(root *cobra.Command, line []string) ([]string, error) {
 		if hint := cmd.Annotations[flagRefusal+name]; hint != "" {
 			return nil, UsageError("Vault's flag -"+name+" is not supported", hint)
 		}
+		_, notBool := wire.ParseBool(value)
 		switch f := cmd.Flags().Lookup(cmp.Or(cmd.Annotations[flagAlias+name], name)); {
 		case f == nil:
 		case !hasValue:
 			line[i] = "--" + f.Name
-		case f.NoOptDefVal != "" && value != "true" && value != "false":
+		case f.NoOptDefVal != "" && notBool != nil:
 			return nil, Usage(cmd, "--"+f.Name+" takes no value: secrets are typed when asked, or piped in")
 		default:
 			line[i] = "--" + f.Name + "=" + value

@@ -2,7 +2,6 @@ package jwtcmd
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,17 +24,6 @@ func refuseEmpty(cmd *cobra.Command, names ...string) error {
 		}
 	}
 	return nil
-}
-
-// warnOfCommas warns of values of the named repeatable flags that look like lists. They are not
-// split, because a comma is legal in a scope, an audience and a claim's name.
-func warnOfCommas(c *cli.Env, cmd *cobra.Command, names ...string) {
-	for _, name := range names {
-		values, _ := cmd.Flags().GetStringArray(name)
-		if i := slices.IndexFunc(values, func(v string) bool { return strings.Contains(v, ",") }); i >= 0 {
-			c.Note("warning: --" + name + " " + cli.Printable(values[i]) + " is one value with a comma in it; for several, repeat --" + name)
-		}
-	}
 }
 
 // splitWords splits each element of list at white space. It returns nil if there are no words.

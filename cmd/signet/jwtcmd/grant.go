@@ -70,7 +70,6 @@ otherwise.`,
 				return err
 			}
 		}
-		warnOfCommas(c, cmd, "aud")
 		if req.Context, err = parseContext(pairs); err != nil {
 			return err
 		}

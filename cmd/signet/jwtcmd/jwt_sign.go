@@ -36,11 +36,13 @@ type claimFlags struct {
 
 func (f *claimFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.claims, "claim", nil, "a claim, `NAME=TEXT` or NAME:=JSON; may be repeated")
+	cli.Whole(cmd, "claim")
 	cmd.Flags().StringVar(&f.file, "claims-file", "", "`file` with a JSON object of claims, or - for stdin")
 }
 
 func addContextFlag(cmd *cobra.Command, pairs *[]string) {
 	cmd.Flags().StringArrayVar(pairs, "context", nil, "`NAME=TEXT` describing the end user's request, recorded only in the audit log; may be repeated")
+	cli.Whole(cmd, "context")
 }
 
 func newJWTSignCommand(c *cli.Env) *cobra.Command {
@@ -62,7 +64,6 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 	f.add(cmd)
 	addContextFlag(cmd, &f.context)
 	return onJWT(c, cli.Wrappable(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		warnOfCommas(c, cmd, "aud")
 		f.subGiven = cmd.Flags().Changed("sub")
 		req, err := f.request(c)
 		if err != nil {

@@ -128,7 +128,6 @@ func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func() (wir
 				return p, err
 			}
 		}
-		warnOfCommas(c, cmd, "scope", "audience", "require", "allow", "forbid", "audit-claim")
 		if err := applyEncryptFlags(c, cmd, enc, &p); err != nil {
 			return p, err
 		}

@@ -57,7 +57,7 @@ func pgpKeysFlag(cmd *cobra.Command, shares *int) (keys []string, err error) {
 	if err != nil || !cmd.Flags().Changed("pgp-keys") {
 		return nil, err
 	}
-	if names = cli.TrimList(names); len(names) == 0 {
+	if len(names) == 0 {
 		return nil, cli.Usage(cmd, "--pgp-keys is empty")
 	}
 	if cmd.Flags().Changed("shares") && len(names) != *shares {

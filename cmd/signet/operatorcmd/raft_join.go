@@ -3,7 +3,6 @@ package operatorcmd
 import (
 	"context"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -69,7 +68,7 @@ forwards the request to the leader. No auth token is needed.`,
 		if u, err := url.Parse(*leader); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 			return cli.Usage(cmd, "--leader is a URL such as https://10.0.0.1:8200")
 		}
-		if joins, _, _ := strings.Cut(os.Getenv("SIGNET_ADDR"), ","); sameAddress(*leader, joins) {
+		if joins := client.FromEnvironment().Addresses; len(joins) > 0 && sameAddress(*leader, joins[0]) {
 			return cli.Usage(cmd, "--leader "+cli.Printable(*leader)+" is the node that joins, at SIGNET_ADDR: name a node of the cluster")
 		}
 		req := wire.JoinRequest{LeaderAPIAddr: *leader}

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -119,6 +120,7 @@ func (c *serverConfig) read() error {
 		return slices.MinFunc(syntaxErrors(found), func(a, b error) int { return cmp.Compare(lineOf(a), lineOf(b)) })
 	}
 	c.body, _ = file.Body.(*hclsyntax.Body)
+	readValuesAlike(c.body, reflect.TypeOf(c))
 	var syntax []error
 	if found := gohcl.DecodeBody(file.Body, nil, c); found.HasErrors() {
 		syntax, c.incomplete = syntaxErrors(found), true

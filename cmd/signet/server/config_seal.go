@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/wrap"
 )
@@ -79,7 +80,7 @@ func (c *serverConfig) newSeal(b *sealConfig) (seal.Wrapper, error) {
 	var timeoutErr error
 	if b.Timeout != "" {
 		var err error
-		if timeout, err = time.ParseDuration(b.Timeout); err != nil || timeout <= 0 {
+		if timeout, err = wire.ParseDuration(b.Timeout); err != nil || timeout <= 0 {
 			timeout, timeoutErr = 0, blockFieldErrorf("seal", b.Kind, "timeout", "%q is not a duration, such as 10s", b.Timeout)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 )
 
@@ -28,7 +29,7 @@ func (c *serverConfig) checkSnapshots() error {
 	setDefault(&s.Every, "24h")
 	var found []error
 	var err error
-	if s.every, err = time.ParseDuration(s.Every); err != nil || s.every < kms.MinBackupEvery {
+	if s.every, err = wire.ParseDuration(s.Every); err != nil || s.every < kms.MinBackupEvery {
 		found = append(found, fieldErrorf("every", "%q is not a duration of at least %s, such as 24h", s.Every, kms.MinBackupEvery))
 	}
 	if s.Keep == 0 {

@@ -1,10 +1,12 @@
 package approle
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
@@ -33,7 +35,7 @@ func checkCredentials(c *node.Call, at *mounts.Mount, roleID, secretID string) (
 	if len(roleID) > credential.MaxRoleID || len(text.Reveal()) > credential.MaxCustomSecret {
 		return nil, "form"
 	}
-	role := c.View.AppRoleByID(roleID)
+	role := cmp.Or(c.View.AppRoleByID(roleID), c.View.AppRoleByID(savedtext.Secret(roleID))) // a custom role id may have quotes of its own
 	known := role != nil && (at == nil || mountOf(c, role).UUID == at.UUID)
 	if !known {
 		role = &authstate.AppRole{} // continue with a dummy role, so that timing does not reveal whether the role id exists

@@ -13,7 +13,7 @@ package libcrypto
 
 import "crypto"
 
-// DisableVariable names the environment variable that, if not empty, keeps the library from being
+// DisableVariable names the environment variable that, unless empty or false, keeps the library from being
 // loaded.
 const DisableVariable = "SIGNET_NO_LIBCRYPTO"
 

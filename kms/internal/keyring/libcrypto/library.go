@@ -3,13 +3,16 @@
 package libcrypto
 
 import (
+	"cmp"
 	"crypto/fips140"
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 const (
@@ -32,7 +35,7 @@ type library struct {
 var loaded = sync.OnceValues(func() (*library, error) { return load(libraryFile, oldestVersion) })
 
 func load(file string, oldest uint32) (*library, error) {
-	if os.Getenv(DisableVariable) != "" {
+	if off, err := wire.ParseBool(cmp.Or(savedtext.Getenv(DisableVariable), "false")); off || err != nil {
 		return nil, errors.New(DisableVariable + " is set")
 	}
 	if fips140.Enabled() {

@@ -1,0 +1,123 @@
+package api
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+// query holds the parameters of a request's URL, and remembers which of them were read. A successful
+// response warns of the others, so handlers read the query only through [request.query].
+type query []parameter
+
+type parameter struct {
+	name, value string
+	malformed   bool // has a semicolon or a bad escape, for which net/url would drop it
+	read        bool
+}
+
+// query returns the request's parameters.
+func (rq *request) query() query {
+	if rq.parameters != nil || rq.r.URL.RawQuery == "" {
+		return rq.parameters
+	}
+	for pair := range strings.SplitSeq(rq.r.URL.RawQuery, "&") {
+		rawName, rawValue, _ := strings.Cut(pair, "=")
+		name, badName := url.QueryUnescape(rawName)
+		value, badValue := url.QueryUnescape(rawValue)
+		if pair != "" {
+			malformed := badName != nil || badValue != nil || strings.Contains(pair, ";")
+			rq.parameters = append(rq.parameters, parameter{name: name, value: value, malformed: malformed})
+		}
+	}
+	return rq.parameters
+}
+
+// rawQuery returns the query as it was sent, for an operation that refuses unknown parameters itself.
+func (rq *request) rawQuery() string {
+	rq.queryReported = true
+	return rq.r.URL.RawQuery
+}
+
+// Has reports whether a parameter is present, and does not count as reading it.
+func (q query) Has(name string) bool {
+	return slices.ContainsFunc(q, func(p parameter) bool { return p.name == name && !p.malformed })
+}
+
+// Get returns the first value of a parameter, or "". Values that differ from it stay unread.
+func (q query) Get(name string) (value string) {
+	found := false
+	for i, p := range q {
+		if p.name == name && !p.malformed && (!found || p.value == value) {
+			value, found, q[i].read = p.value, true, true
+		}
+	}
+	return value
+}
+
+// boolean reads a parameter with [wire.ParseBool]. Without a value it stays unread and unset.
+func (q query) boolean(name string) (b wire.Bool, err error) {
+	for i, p := range q {
+		if p.name != name || p.value == "" && !p.malformed {
+			continue
+		}
+		value, bad := wire.ParseBool(p.value)
+		if bad != nil || b.Set && b.Value != value {
+			return wire.Bool{}, errBoolean(name)
+		}
+		b, q[i].read = wire.BoolOf(value), true
+	}
+	return b, nil
+}
+
+// safeguard is like boolean, for a parameter whose omission could do permanent harm. It needs a value.
+func (q query) safeguard(name string) (bool, error) {
+	b, err := q.boolean(name)
+	if err == nil && !b.Set && q.Has(name) {
+		err = errBoolean(name)
+	}
+	return b.Value, err
+}
+
+func errBoolean(name string) error {
+	return errs.Errorf(errs.BadRequest, "%s must be true or false: write ?%[1]s=true or ?%[1]s=false, once", name)
+}
+
+// asksFor reports whether a boolean parameter is true. If it is no boolean, the refusal is audited.
+func (rq *request) asksFor(name string) (bool, error) {
+	b, err := rq.query().boolean(name)
+	if err != nil {
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
+	}
+	return b.Value, err
+}
+
+// unreadParameters returns a warning about the parameters that had no effect, or "". It does so once
+// for a request.
+func (rq *request) unreadParameters() string {
+	if rq.queryReported || rq.r.URL.RawQuery == "" || rq.route == nil || rq.route.auth == gateway {
+		return ""
+	}
+	rq.queryReported = true
+	var names []string
+	hidden := false
+	for _, p := range rq.query() {
+		switch {
+		case p.read || slices.Contains(names, p.name):
+		case !safeToEcho(p.name) || len(names) == maxIgnoredNames:
+			hidden = true
+		default:
+			names = append(names, p.name)
+		}
+	}
+	if slices.Sort(names); hidden {
+		names = append(names, "...")
+	}
+	if names == nil {
+		return ""
+	}
+	return "Endpoint ignored these parameters of the query, which are unknown here, repeated or without a valid value: [" + strings.Join(names, " ") + "]"
+}
