@@ -12,9 +12,9 @@ import (
 	"github.com/signet-kms/signet/kms/jwt"
 )
 
-// This file implements the authorization endpoint for gateways: nginx (auth_request), Traefik
-// (ForwardAuth) and Envoy (ext_authz over HTTP). They call it for each end-user request and act on
-// the status.
+// This file implements the authorization endpoint for gateways: nginx (auth_request), Traefik and
+// Caddy (forward auth) and Envoy (ext_authz over HTTP). They call it for each end-user request and
+// act on the status.
 //
 // The gateway states its requirements for the token, such as the audience. They must travel in a
 // part of the request that the end user cannot change. Some gateways append the end user's path to
@@ -200,7 +200,7 @@ func authorizeJWT(rq *request) error {
 }
 
 // setClaims puts the token's claims in response headers, which the gateway copies into the end
-// user's request. Even empty headers are set, so that they overwrite any that the end user forged.
+// user's request. Even empty headers are set, so that most gateways overwrite a forged one with them.
 func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Subject"] = []string{plainHeader(p.Subject)}
 	h["X-Signet-Client-Id"] = []string{plainHeader(p.ClientID)}

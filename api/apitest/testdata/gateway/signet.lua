@@ -1,4 +1,5 @@
-local url = "http://127.0.0.1:8200/v1/jwt/authorize/acme?audience=api://orders&profile=access&scope=orders:read"
+local url = "http://signet.example/v1/jwt/authorize/acme?audience=api://orders&profile=access&scope=orders:read"
+local via = "unix@/run/haproxy/signet.sock" -- "listen signet" in haproxy.cfg, which adds TLS
 local token = os.getenv("SIGNET_GATEWAY_TOKEN")
 
 core.register_action("signet", { "http-req" }, function(txn)
@@ -11,7 +12,7 @@ core.register_action("signet", { "http-req" }, function(txn)
             table.insert(ask["authorization"], value)
         end
     end
-    local answer = core.httpclient():head({ url = url, headers = ask, timeout = 5000 })
+    local answer = core.httpclient():head({ url = url, dst = via, headers = ask, timeout = 5000 })
 
     if answer.status == 401 or answer.status == 403 then
         local reply = txn:reply({ status = answer.status })
@@ -26,7 +27,7 @@ core.register_action("signet", { "http-req" }, function(txn)
     -- What a client sends under these names goes, in any spelling that an application may
     -- read as the same. The application goes by these headers, and needs no token.
     for name in pairs(sent) do
-        if name:gsub("[_.]", "-"):find("^x%-signet%-") then
+        if name:gsub("%W", "-"):find("^x%-signet%-") then
             txn.http:req_del_header(name)
         end
     end
