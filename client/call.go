@@ -62,7 +62,7 @@ type response struct {
 }
 
 // exchange performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
-// error from the token source or from encoding the request.
+// error from the token source or from encoding the request. It reports the warnings in the headers.
 func (c *Client) exchange(ctx context.Context, cl call) (*response, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -90,6 +90,7 @@ func (c *Client) exchange(ctx context.Context, cl call) (*response, error) {
 			got, err = c.try(ctx, cl, route.at, token, idemKey, body)
 		}
 		if err == nil {
+			c.warnAll(got.warnings)
 			return got, nil
 		}
 		cl.batchable = nil // retry alone, since the batch may be what failed
@@ -327,7 +328,6 @@ func (c *Client) run(ctx context.Context, cl call) error {
 	if err != nil {
 		return err
 	}
-	c.warnAll(got.warnings)
 	if len(got.body) == 0 {
 		return nil
 	}

@@ -36,7 +36,6 @@ func (r Raft) Snapshot(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	r.c.warnAll(resp.Header.Values(wire.HeaderWarning))
 	out := &errWriter{w: w}
 	if err := checkSnapshot(io.TeeReader(resp.Body, out)); err != nil {
 		switch {
@@ -189,6 +188,7 @@ func (c *Client) openStream(ctx context.Context, cl call, body io.Reader) (*http
 		resp, reached, err := c.openStreamAt(ctx, cl, base, token, idemKey, sent)
 		if err == nil {
 			c.nodes.markHealthy(at)
+			c.warnAll(resp.Header.Values(wire.HeaderWarning))
 			return resp, nil
 		}
 		serverErr := (*Error)(nil)

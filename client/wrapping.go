@@ -100,7 +100,7 @@ func (c *Client) fetchWrapInfo(ctx context.Context, cl call) (*wire.WrapInfo, er
 			return nil, err
 		}
 	}
-	c.warnAll(append(got.warnings, env.Warnings...))
+	c.warnAll(env.Warnings)
 	switch {
 	case env.WrapInfo != nil && env.WrapInfo.Token.Reveal() != "":
 		return env.WrapInfo, nil
@@ -167,7 +167,7 @@ func (w Wrapping) Unwrap(ctx context.Context, token Secret, data any) (*wire.Aut
 	if err := cl.decode(got, &env); err != nil {
 		return nil, err
 	}
-	w.c.warnAll(append(got.warnings, env.Warnings...))
+	w.c.warnAll(env.Warnings)
 	if data != nil && len(env.Data) != 0 {
 		err = cl.decode(&response{body: env.Data}, data)
 	}

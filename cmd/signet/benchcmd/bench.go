@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -129,7 +130,7 @@ func (op benchOp) unsupportedFlag(cmd *cobra.Command) string {
 }
 
 func runBench(ctx context.Context, c *cli.Env, op benchOp, o benchOptions) error {
-	cl, err := benchClient(ctx, o.concurrency)
+	cl, err := benchClient(ctx, c, o.concurrency)
 	if err != nil {
 		return err
 	}
@@ -186,7 +187,7 @@ var errNothingMeasured = errors.New("no operation ended in time: give a longer -
 
 // benchClient returns a client that connects as a program's does, but reports a failure instead of
 // waiting to try again. It keeps up to one connection per worker and reads the token only once.
-func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
+func benchClient(ctx context.Context, c *cli.Env, concurrency int) (*client.Client, error) {
 	cfg := client.FromEnvironment()
 	token, err := cfg.Token(ctx)
 	if err != nil {
@@ -195,6 +196,12 @@ func benchClient(ctx context.Context, concurrency int) (*client.Client, error) {
 	cfg.Token = client.StaticToken(token)
 	// No such wait fits a call's timeout. Attempts: 1 would also turn off the SDK's HTTP/1.1 connections.
 	cfg.Retry = client.Retry{MinWait: time.Hour, MaxWait: time.Hour}
+	var warned sync.Map // every operation would repeat the warning
+	cfg.Warn = func(text string) {
+		if _, again := warned.LoadOrStore(text, true); !again {
+			c.Note("warning: " + text)
+		}
+	}
 	cfg.IdleConnections = concurrency
 	cfg.NoCoalescing = true // only --batch decides how many operations a request has
 	return client.New(cfg)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
@@ -235,7 +236,7 @@ func TestBenchConnectsLikeTheSDKAndDoesNotRetry(t *testing.T) {
 	t.Setenv("SIGNET_ADDR", server.URL)
 	t.Setenv("SIGNET_CACERT", ca)
 	t.Setenv("SIGNET_TOKEN", "sgt.x")
-	cl, err := benchClient(t.Context(), 1)
+	cl, err := benchClient(t.Context(), &cli.Env{Stderr: io.Discard}, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

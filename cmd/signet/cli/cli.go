@@ -2,7 +2,9 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"slices"
@@ -22,6 +24,8 @@ type Env struct {
 	output         string // output format from -o; if empty, $SIGNET_FORMAT applies
 	hasDashes      bool   // whether the user wrote "--", which WithDashValues may also insert
 	dashesAt       int    // number of arguments before "--", or -1
+
+	warnedOfAddress bool // a command may connect several times
 }
 
 // IsLiteral reports whether the argument at index i came after the user's "--". An argument that
@@ -41,6 +45,10 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 		cfg.Retry.Attempts = 6 * several // retry long enough to outlast a leader election
 	}
 	cfg.Warn = func(text string) { c.Note("warning: " + text) }
+	if unread := unreadVariable("ADDR"); unread != "" && len(cfg.Addresses) == 0 && !c.warnedOfAddress {
+		c.warnedOfAddress = true
+		c.Note("warning: " + unread + "; the address is " + AddressInUse())
+	}
 	return client.New(cfg)
 }
 
@@ -95,7 +103,7 @@ func extraArgument(cmd *cobra.Command, word string) error {
 // command may be called without a subcommand.
 func SubcommandRequired(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return unknownCommand(cmd, args[0])
+		return unknownCommand(cmd, args)
 	}
 	if cmd.HasParent() {
 		return Usage(cmd, cmd.CommandPath()+" needs a subcommand: "+subcommands(cmd))
@@ -120,28 +128,44 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	defer stop()
 	context.AfterFunc(ctx, stop)
 
+	err := c.execute(ctx, root, args)
+	code := report(c.Stderr, err)
+	if hint := typographyHint(args); hint != "" && (code == ExitUsage || errors.Is(err, fs.ErrNotExist)) && !strings.Contains(err.Error(), "typographic") {
+		_, _ = io.WriteString(c.Stderr, "hint: "+hint+"\n")
+	}
+	return code
+}
+
+func (c *Env) execute(ctx context.Context, root *cobra.Command, args []string) error {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		// Cobra reports a bad flag before it checks the arguments, so the real problem may be an
 		// unknown subcommand.
-		if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
-			return unknownCommand(cmd, args[0])
+		if parsed := cmd.Flags().Args(); cmd.HasSubCommands() && len(parsed) > 0 {
+			return unknownCommand(cmd, args[slices.Index(args, parsed[0]):])
 		}
-		return flagError(cmd, err.Error())
+		err = flagError(cmd, err.Error())
+		if wrong := (*usageError)(nil); cmd.HasSubCommands() && errors.As(err, &wrong) && strings.HasPrefix(wrong.hint, "see: ") {
+			wrong.hint = "flags follow the whole name of their command; " + wrong.hint
+		}
+		return err
 	})
 	args, err := translateVaultFlags(root, args)
+	if err == nil {
+		args, err = checkSpelling(root, args)
+	}
 	if err != nil {
-		return report(c.Stderr, err)
+		return err
 	}
 	c.hasDashes = slices.Contains(args, "--")
 	args = WithDashValues(root, args)
 	if err := c.prepareFlags(root, args); err != nil {
-		return report(c.Stderr, err)
+		return err
 	}
 	root.SetArgs(args)
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
-	return report(c.Stderr, withMountHint(cmd, err))
+	return withMountHint(cmd, err)
 }

@@ -42,13 +42,31 @@ func DescribeResponse(err *client.Error) string {
 	if message == "" {
 		message = strings.ToLower(http.StatusText(err.Status))
 	}
-	if err.Code == "" {
+	switch {
+	case err.Code != "":
+	case isTooLong(err):
+		message = tooLong
+	case isPlainToTLS(err):
+		message = "the server answers https, not http"
+	default:
 		message = fmt.Sprintf("the response, with status %d, is not from a Signet server: %s", err.Status, message)
 	}
 	if err.Code == wire.Internal && err.RequestID != "" {
 		message += " (request " + err.RequestID + ")"
 	}
 	return strings.TrimRight(message, ".") + unknownOutcome(err)
+}
+
+// The next two refusals come from a node's HTTP server, and so have no code.
+
+const tooLong = "the request's URL and headers are too long: a node accepts 64 KiB, and a proxy may accept less"
+
+func isTooLong(err *client.Error) bool {
+	return err.Status == http.StatusRequestHeaderFieldsTooLarge || err.Status == http.StatusRequestURITooLong
+}
+
+func isPlainToTLS(err *client.Error) bool {
+	return strings.Contains(strings.Join(err.Errors, " "), "HTTP request to an HTTPS server")
 }
 
 func describeNetwork(err *client.NetworkError) string {
@@ -59,6 +77,8 @@ func describeNetwork(err *client.NetworkError) string {
 		return "timed out waiting for " + err.Address
 	case isPlainHTTP(err):
 		return err.Address + " answers http, not https"
+	case strings.Contains(err.Err.Error(), "ErrCode=COMPRESSION_ERROR"), strings.Contains(err.Err.Error(), "header list larger"):
+		return tooLong // as HTTP/2 says it; net/http exports neither error
 	case errors.Is(err, client.ErrBadAnswer):
 		return err.Err.Error()
 	}
@@ -89,13 +109,13 @@ func Hints(err error) []string {
 	}
 	network := (*client.NetworkError)(nil)
 	if errors.As(err, &network) {
-		return hintsForNetwork(network)
+		return append(optionalHint(portHint(network)), hintsForNetwork(network)...)
 	}
 	switch {
 	case errors.Is(err, client.ErrNoToken):
-		return []string{"store one with: signet login"}
+		return append(optionalHint(unreadVariable("TOKEN")), "store one with: signet login")
 	case errors.Is(err, client.ErrBadAddress), errors.Is(err, client.ErrPlaintext):
-		return []string{"SIGNET_ADDR is " + AddressInUse()}
+		return hintsForBadAddress()
 	case errors.Is(err, client.ErrBadTLS):
 		return []string{"look at SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY"}
 	case errors.Is(err, client.ErrTokenFile):
@@ -109,14 +129,6 @@ func optionalHint(hint string) []string {
 		return nil
 	}
 	return []string{hint}
-}
-
-// AddressInUse returns the configured server address, formatted for messages.
-func AddressInUse() string {
-	if address := os.Getenv("SIGNET_ADDR"); address != "" {
-		return address
-	}
-	return client.DefaultAddress + ", the default"
 }
 
 func hintsForNetwork(err *client.NetworkError) []string {
@@ -137,7 +149,7 @@ func hintsForNetwork(err *client.NetworkError) []string {
 		}
 	case isPlainHTTP(err):
 		return []string{"a development server speaks http: set SIGNET_ADDR=" + strings.Replace(err.Address, "https://", "http://", 1)}
-	case errors.As(err, &lookup):
+	case errors.As(err, &lookup), errors.Is(err, client.ErrBadAnswer) && !errors.Is(err, client.ErrOutcomeUnknown) && strings.Contains(err.Error(), "redirect"):
 		return []string{"SIGNET_ADDR is " + AddressInUse()}
 	case errors.Is(err, client.ErrOutcomeUnknown):
 		return []string{
@@ -169,7 +181,7 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.NotInitialized:
 		return []string{"initialize it, once, with: signet operator init"}
 	case wire.InvalidToken:
-		return []string{"log in with another one: signet login" + envTokenNote()}
+		return append(optionalHint(unreadVariable("TOKEN")), "log in with another one: signet login"+envTokenNote())
 	case wire.PermissionDenied:
 		if err.Path == "sys/policies/check" {
 			return []string{
@@ -258,7 +270,10 @@ func hintsForResponse(err *client.Error) []string {
 	if strings.HasPrefix(string(err.Code), "share_") && err.Path == "sys/unseal" { // the server rejected an unseal share
 		return []string{"it did not count; check a share without using it: signet operator verify-share"}
 	}
-	if err.Code == "" && strings.Contains(strings.Join(err.Errors, " "), "HTTPS server") {
+	if err.Code == "" && isTooLong(err) {
+		return []string{"shorten the long flag, or look at the token"}
+	}
+	if err.Code == "" && isPlainToTLS(err) {
 		return []string{"the server speaks https: set SIGNET_ADDR=" + strings.ReplaceAll(AddressInUse(), "http://", "https://")}
 	}
 	if err.Code == "" {

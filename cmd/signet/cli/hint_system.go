@@ -42,7 +42,7 @@ func hintsForCertificate(err error) (hints []string, ok bool) {
 		if file := os.Getenv("SIGNET_CACERT"); file != "" {
 			return []string{"SIGNET_CACERT is " + file + ": it does not hold the CA that issued the server's certificate"}, true
 		}
-		return []string{"set SIGNET_CACERT to the PEM file of the CA that issued the server's certificate"}, true
+		return append(optionalHint(unreadVariable("CACERT")), "set SIGNET_CACERT to the PEM file of the CA that issued the server's certificate"), true
 	case errors.As(err, &hostname):
 		return []string{"put a name that the certificate is for into SIGNET_ADDR"}, true
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:

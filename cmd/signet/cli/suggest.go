@@ -4,35 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
-
-// vaultEquivalent returns the Signet equivalent of a Vault command, or "".
-func vaultEquivalent(command string) string {
-	raft := "signet operator raft "
-	switch command {
-	case "signet secrets":
-		return "signet mount, with enable, list, tune, move and disable"
-	case "signet auth":
-		return "signet mount, with auth/PATH for the path; to log in, signet login or signet approle login"
-	case "signet transit":
-		return "signet key, with import and import-version"
-	case "signet wrapping unwrap":
-		return "signet unwrap"
-	case raft + "list-peers", "signet operator members":
-		return raft + "list"
-	case raft + "remove-peer":
-		return raft + "remove NODE_ID"
-	case raft + "snapshot":
-		return "signet operator snapshot, with save, inspect and restore"
-	case raft + "autopilot get-config":
-		return raft + "autopilot config"
-	case raft + "autopilot set-config":
-		return raft + "autopilot config set"
-	}
-	return ""
-}
 
 // equivalentFlag returns how cmd spells one of Vault's flags or parameters, or "". name has no dashes
 // in front.
@@ -41,13 +17,31 @@ func equivalentFlag(cmd *cobra.Command, name string) string {
 	if cmd.CommandPath() == "signet mount enable" && (name == "path" || name == "type") {
 		return "signet mount enable PATH for transit, and signet mount enable auth/PATH for AppRole"
 	}
-	renamed := map[string]string{"path": "mount", "format": "output", "convergent-encryption": "convergent", "associated-data": "aad"}
+	renamed := map[string]string{
+		"path": "mount", "format": "output", "convergent-encryption": "convergent", "associated-data": "aad",
+		"detailed": "detail", "dev-root-token-id": "dev-root-token", "dev-listen-address": "listen",
+	}
 	for _, name := range []string{name, renamed[name]} {
 		if f := cmd.Flag(name); f != nil && !f.Hidden {
 			return "--" + name
 		}
 	}
-	return ""
+	found := vaultFlagEquivalent(cmd, name)
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && stem(f.Name) == stem(name) {
+			found = "--" + f.Name
+		}
+	})
+	return found
+}
+
+// stem reduces a name to what --dryRun and --dry-run, or --policies and --policy, have in common.
+func stem(name string) string {
+	name = strings.ToLower(strings.ReplaceAll(name, "-", ""))
+	for _, ending := range []string{"s", "ie", "y"} {
+		name = strings.TrimSuffix(name, ending)
+	}
+	return name
 }
 
 // synonymCommand maps a verb from other tools to a subcommand of cmd, such as "ls" to "list". It
@@ -89,13 +83,30 @@ func commandsNamed(cmd *cobra.Command, name string) []string {
 	return out
 }
 
-func unknownCommand(cmd *cobra.Command, name string) error {
-	hint := "one of: " + subcommands(cmd)
+// commandIn returns the command that a word names when it is split at spaces, dashes and the like, as
+// "key list" and "key-list" do. It returns "" if there is none.
+func commandIn(cmd *cobra.Command, word string) string {
+	words := strings.FieldsFunc(strings.ToLower(word), func(r rune) bool { return !unicode.IsLetter(r) })
+	if sub, rest, err := cmd.Find(words); err == nil && sub != cmd && len(rest) == 0 {
+		return sub.CommandPath()
+	}
+	return ""
+}
+
+// unknownCommand returns the error for arguments that begin with no subcommand of cmd.
+func unknownCommand(cmd *cobra.Command, args []string) error {
+	name, hint := args[0], "one of: "+subcommands(cmd)
 	if cmd.SuggestionsMinimumDistance <= 0 {
 		cmd.SuggestionsMinimumDistance = 2
 	}
-	if ours := vaultEquivalent(cmd.CommandPath() + " " + name); ours != "" {
-		hint = "the equivalent is: " + ours
+	if vault := vaultCommandHint(cmd, args); vault != "" {
+		hint = vault
+	} else if name == "signet" || name == "vault" || name == "bao" {
+		hint = "leave out the word " + name
+	} else if name == "help" {
+		hint = "see: " + cmd.CommandPath() + " --help"
+	} else if ours := commandIn(cmd, name); ours != "" {
+		hint = "did you mean: " + ours
 	} else if ours := synonymCommand(cmd, name); ours != "" {
 		hint = "the equivalent is: " + ours
 	} else if found := commandsNamed(cmd.Root(), name); len(found) > 0 {

@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+const useVaultCommand = "the vault command works too, with VAULT_ADDR and VAULT_TOKEN"
+
+// vaultCommandHint says what to use instead of one of Vault's commands, or returns "". args begin
+// with the word that cmd does not know.
+func vaultCommandHint(cmd *cobra.Command, args []string) string {
+	const is, raft = "the equivalent is: signet ", "operator raft "
+	switch strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "signet ") {
+	case "read", "write", "list", "delete", "patch":
+		if i := slices.IndexFunc(args, func(arg string) bool { return strings.Contains(arg, "/") }); i > 0 {
+			return "signet takes names, not API paths: see " + commandForPath(strings.Trim(args[i], "/")) + " --help; " + useVaultCommand
+		}
+	case "secrets":
+		return is + "mount, with enable, list, tune, move and disable"
+	case "auth":
+		return is + "mount, with auth/PATH for the path; to log in, signet login or signet approle login"
+	case "transit":
+		return is + "key, with import and import-version"
+	case "wrapping unwrap":
+		return is + "unwrap"
+	case "token capabilities":
+		return is + "policy check PATH"
+	case "version-history":
+		return is + "status, which shows the version that runs"
+	case raft + "list-peers", "operator members":
+		return is + raft + "list"
+	case raft + "remove-peer":
+		return is + raft + "remove NODE_ID"
+	case raft + "snapshot":
+		return is + "operator snapshot, with save, inspect and restore"
+	case raft + "autopilot get-config":
+		return is + raft + "autopilot config"
+	case raft + "autopilot set-config":
+		return is + raft + "autopilot config set"
+	case "operator diagnose":
+		return is + "server --config FILE --check"
+	case "operator usage", "operator utilization":
+		return is + "audit report"
+	case "operator migrate":
+		return "Signet has only its own raft storage; docs/coming-from-vault.md moves Vault's keys, and signet operator migrate-seal changes the seal"
+	case "audit enable", "audit disable", "audit list":
+		return "the audit log is always on, and sink blocks in the configuration file ship it; read it with: signet audit search"
+	case "lease":
+		return "Signet has no leases; tokens are renewed and revoked with: signet token"
+	case "kv":
+		return "Signet has no KV engine, and stores no secrets; store what signet encrypt makes of them"
+	case "pki", "ssh", "transform":
+		return "Signet has no engine but transit; for a certificate from your CA, see: signet key csr --help"
+	case "namespace":
+		return "Signet has no namespaces; give each team its own mount and policies: signet mount enable PATH"
+	case "plugin":
+		return "Signet has no plugins; transit and AppRole are enabled with: signet mount enable PATH"
+	case "agent", "proxy":
+		return "Signet has no agent or proxy; a machine gets its token with: signet approle login"
+	case "path-help":
+		return "Signet has no help for paths; docs/api.md describes every endpoint"
+	case "monitor", "debug", "events":
+		return "a node logs to its stderr; follow its requests with: signet audit tail"
+	case "policy fmt":
+		return "Signet has no formatter; vault policy fmt works on the same files"
+	case "print":
+		return "signet prints no stored token; describe it with: signet token lookup"
+	}
+	return ""
+}
+
+// commandForPath returns the command that serves an API path, or "signet".
+func commandForPath(path string) string {
+	if verb := parseKeyPath(path).verb; verb == "keys" {
+		return "signet key"
+	} else if verb != "" && verb != "datakey" {
+		return "signet " + verb
+	}
+	path, _ = atAppRole(path)
+	for _, p := range []struct{ prefix, command string }{
+		{"auth/approle", "approle"}, {"auth/token/roles", "token role"}, {"auth/token", "token"}, {"identity/applications", "application"},
+		{"jwt/issuers", "issuer"}, {"jwt/grant", "grant"}, {"jwt/", "jwt"}, {"sys/polic", "policy"}, {"sys/mounts", "mount"}, {"sys/auth", "mount"},
+		{"sys/quotas", "quota"}, {"sys/wrapping", "wrapping"}, {"sys/audit", "audit"}, {"sys/health", "status"}, {"sys/storage/raft", "operator"},
+	} {
+		if strings.HasPrefix(path, p.prefix) {
+			return "signet " + p.command
+		}
+	}
+	return "signet"
+}
+
+// vaultFlagEquivalent returns what replaces one of the flags that all of Vault's commands have, or "".
+func vaultFlagEquivalent(cmd *cobra.Command, name string) string {
+	switch name {
+	case "address", "addr", "url":
+		return "the variable SIGNET_ADDR"
+	case "token":
+		return "the variable SIGNET_TOKEN, or signet login"
+	case "ca-cert", "cacert", "ca-path":
+		return "the variable SIGNET_CACERT"
+	case "tls-skip-verify", "insecure":
+		return "the variable SIGNET_CACERT, since the server's certificate is always checked"
+	case "client-cert", "client-key":
+		return "the variables SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY"
+	case "namespace", "ns":
+		return "a mount for each team, since Signet has no namespaces"
+	case "field", "json":
+		if cmd.Flag("output") != nil {
+			return "--output json, and a tool such as jq"
+		}
+	case "method":
+		if cmd.CommandPath() == "signet login" {
+			return "signet approle login for AppRole; Signet has no other method but tokens"
+		}
+	}
+	return ""
+}
