@@ -4,7 +4,10 @@ import (
 	"net/http"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 )
+
+var errBodyIsForm = errs.New(http.StatusBadRequest, wire.InvalidJSON, `the body is a form, not a JSON object: this endpoint takes only JSON, such as {"name": "value"}`)
 
 // nothing is the request or response type that stands for an empty body.
 type nothing struct{}
@@ -61,7 +64,10 @@ func (rq *request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		return err
 	}
 	text := b.buf
-	if !rq.route.own && isForm(rq.r, text) {
+	if isForm(rq.r, text) {
+		if rq.route.own {
+			return errBodyIsForm
+		}
 		if text, err = formToJSON(text); err != nil {
 			return err
 		}
@@ -72,6 +78,7 @@ func (rq *request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 		}
 	}
 	warning, err := decodeJSON(text, in, rq.route.own)
+	err = listKnownFields(err, text, in)
 	if warning != "" {
 		rq.warned = wire.Warnings{warning}
 	}

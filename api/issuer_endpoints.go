@@ -61,6 +61,8 @@ type oauthRequest struct {
 	bearer bool                // the caller sent a token instead of a client's credentials
 	form   map[string]string   // nil until the body is read
 	token  *oauth.TokenRequest // the form's parameters, kept for a further attempt
+
+	resources map[string][]string // resource or audience → its values, which are not in form; see cutResources
 }
 
 func servePreflight(rq *request) error {
@@ -126,14 +128,20 @@ func (rq *request) readOAuthForm() (map[string]string, error) {
 		return nil, err
 	}
 	defer rq.releaseBody(b)
-	rq.oauth.form, err = parseFormBody(b.buf)
-	return rq.oauth.form, err
+	text := string(b.buf)
+	if rq.oauth.use == approle.UseToken {
+		if text, rq.oauth.resources, err = cutResources(text); err != nil {
+			return nil, err
+		}
+	}
+	rq.oauth.form, err = parseFormBody([]byte(text))
+	return rq.oauth.form, nameRepeated(err, text)
 }
 
 func serveToken(rq *request) (err error) {
 	req := rq.oauth.token
 	if req == nil {
-		if req, err = tokenRequestOf(rq.oauth.form); err != nil {
+		if req, err = tokenRequestOf(rq.oauth); err != nil {
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
 		}
@@ -143,8 +151,10 @@ func serveToken(rq *request) (err error) {
 	defer cancel()
 	out, err := rq.s.kms.OAuth.Token(ctx, rq.call, rq.vars["issuer"], req)
 	if err != nil {
-		return explainCommas(err, req.Scope)
+		return err
 	}
+	rq.warnOfParameters()
+	rq.warnInHeaders()
 	rq.w.Header()["Pragma"] = noCache
 	rq.write(http.StatusOK, &out)
 	return nil

@@ -1,9 +1,7 @@
 package api
 
 import (
-	"errors"
 	"net/http"
-	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -37,36 +35,17 @@ func consent(rq *request, in *wire.ConsentRequest) (wire.ConsentData, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.OAuth.Consent(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
-	return out, explainCommas(err, in.Scope)
+	return rq.s.kms.OAuth.Consent(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
 }
 
 func replaceGrant(rq *request, in *wire.GrantRequest) (wire.Grant, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
 	ctx, cancel := rq.context()
 	defer cancel()
-	out, err := rq.s.kms.OAuth.ReplaceGrant(ctx, rq.call, rq.vars["issuer"], *in)
-	if in.Scope != nil {
-		err = explainCommas(err, *in.Scope)
-	}
-	return out, err
+	return rq.s.kms.OAuth.ReplaceGrant(ctx, rq.call, rq.vars["issuer"], *in)
 }
 
 func listGrants(rq *request, in *wire.GrantsRequest) (wire.Grants, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
 	return rq.s.kms.OAuth.ListGrants(rq.call, rq.vars["issuer"], *in)
-}
-
-// explainCommas adds a hint to the refusal of a scope that has commas. A comma is valid within one
-// scope (RFC 6749, section 3.3), so it cannot be taken for a separator.
-func explainCommas(err error, scope string) error {
-	if !strings.Contains(scope, ",") || errs.IsStale(err) {
-		return err
-	}
-	for _, refusal := range [...]*errs.Error{errs.InvalidScope, errs.ClaimNotAllowed} {
-		if errors.Is(err, refusal) && strings.Contains(err.Error(), "scope") {
-			return errs.Rephrase(refusal, err.Error()+"; scopes are separated by spaces, not commas")
-		}
-	}
-	return err
 }

@@ -21,7 +21,7 @@ func TestInvalidConsentsAreRefused(t *testing.T) {
 		{fields{"sub": strings.Repeat("a", 1025)}, wire.BadRequest, "'sub' must be"},
 		{fields{"sub": "shop"}, wire.BadRequest, "must differ"},
 		{fields{"scope": "orders:read stock:read"}, wire.ClaimNotAllowed, "stock:read"},
-		{fields{"scope": "orders:read\torders:write"}, wire.BadRequest, "'scope' must be"},
+		{fields{"scope": "orders:read\torders:write"}, wire.BadRequest, "'scope' has the character U+0009"},
 		{fields{"aud": "api://stock"}, wire.ClaimNotAllowed, "api://stock"},
 		{fields{"claims": []string{"role"}}, wire.ClaimNotAllowed, "claims"},
 		{fields{"claims": fields{"exp": 1}}, wire.ClaimNotAllowed, "exp"},

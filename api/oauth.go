@@ -21,7 +21,7 @@ import (
 // introspectJWT implements token introspection (RFC 7662).
 func introspectJWT(rq *request) error {
 	params, err := rq.readForm()
-	form := jwt.Form{Token: params["token"], Audience: params["audience"], Err: err}
+	form := jwt.Form{Token: withoutBearer(params["token"]), Audience: params["audience"], Err: err}
 	if rq.oauth != nil && err == nil { // below /v1/, callers may rely on other parameters being ignored
 		form.Audience, form.Err = demandedAudience(params)
 	}
@@ -29,9 +29,26 @@ func introspectJWT(rq *request) error {
 	if err != nil {
 		return err
 	}
+	rq.warnInHeaders()
 	rq.w.Header()["Pragma"] = noCache
 	rq.send(http.StatusOK, response)
 	return nil
+}
+
+// withoutBearer removes the scheme from the value of an Authorization header that was sent as a token.
+// An introspection has no other way to tell its caller than to call a valid token inactive.
+func withoutBearer(token string) string {
+	if scheme, rest, ok := strings.Cut(token, " "); ok && strings.EqualFold(scheme, "Bearer") {
+		return rest
+	}
+	return token
+}
+
+// warnInHeaders sends the warnings of a response whose body has no place for them.
+func (rq *request) warnInHeaders() {
+	for _, warning := range rq.warnings() {
+		rq.w.Header().Add(wire.HeaderWarning, warning)
+	}
 }
 
 // revocationJWT implements token revocation (RFC 7009).
@@ -117,11 +134,13 @@ func (rq *request) failOAuth(status int, code wire.Code, texts []string) {
 	switch {
 	case rq.oauth != nil && !rq.oauth.bearer && (code == wire.InvalidToken || code == wire.InvalidCredentials || code == wire.ApplicationBlocked):
 		status, out.Error, out.Code = http.StatusUnauthorized, "invalid_client", wire.InvalidCredentials
-		out.Description = "the client is unknown or blocked, or its secret is wrong"
-		out.Errors = []string{out.Description}
+		out.Errors = []string{"the client is unknown or blocked, or its secret is wrong"}
+		out.Description = out.Errors[0] + rq.clientHint()
 		if rq.r.Header.Get("Authorization") != "" || rq.oauth.form["client_id"] == "" { // a page would make the browser ask for a password
 			rq.w.Header()["Www-Authenticate"] = []string{`Basic realm="signet", charset="UTF-8"`}
 		}
+	case code == wire.MethodNotAllowed:
+		out.Description += ": send a form with POST"
 	case slices.Contains(tokenErrors, code):
 		out.Error = string(code)
 	case tokenEndpoint && code == wire.PermissionDenied:

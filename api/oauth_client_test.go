@@ -30,20 +30,21 @@ func TestClientAuthentication(t *testing.T) {
 	p.form("token", own.with(fields{"client_secret": p.secret}), basicAuth("web", p.secret)...).fails(400, "invalid_request")
 	p.form("token", own.with(fields{"client_id": "shop"}), basicAuth("web", p.secret)...).fails(400, "invalid_request")
 
-	// All failures look the same. Only a request that could be a page's lacks the challenge.
+	// All failures look the same, but for a hint that depends on the request alone. Only a request that could be a page's lacks the challenge.
 	unknown := post("nobody", p.secret)
 	invalid := func(a answer, challenge bool) answer {
 		t.Helper()
 		if got := a.Header().Get("WWW-Authenticate"); strings.HasPrefix(got, "Basic ") != challenge {
 			t.Errorf("WWW-Authenticate is %q", got)
 		}
-		return a.fails(401, "invalid_client").has("errors", unknown.text("errors"), "error_description", unknown.text("error_description"), "code", "invalid_credentials").wroteNothing()
+		return a.fails(401, "invalid_client").has("errors", unknown.text("errors"), "code", "invalid_credentials").wroteNothing()
 	}
 	for _, pair := range [][2]string{
 		{"nobody", ""}, {"web", ""}, {"web", p.secret + "x"}, {"WEB", p.secret}, {"web", sibling}, {siblingID, sibling}, {"shop", shopSecret}, {shopID, shopSecret},
 	} {
-		invalid(post(pair[0], pair[1]), false)
-		invalid(p.form("token", own, basicAuth(pair[0], pair[1])...), true)
+		described := post("nobody", pair[1]).text("error_description")
+		invalid(post(pair[0], pair[1]), false).has("error_description", described)
+		invalid(p.form("token", own, basicAuth(pair[0], pair[1])...), true).has("error_description", described)
 	}
 	invalid(p.form("token", own), true)
 	invalid(p.form("token", own, "Authorization", "Basic !"), true)

@@ -96,7 +96,7 @@ func formParameters(action string) []member {
 			{"code_verifier", secret, "required with authorization_code (RFC 7636)"},
 			{"refresh_token", secret, "required with refresh_token"},
 			{"scope", "text", "space-separated; default all that is granted, or none with client_credentials"},
-			{"resource", "text", "one audience for the access token (RFC 8707); `audience` means the same. Near misses such as `aud`, `scopes` and `scope[]` are refused"},
+			{"resource", "text", "an audience for the access token (RFC 8707), and may be repeated; `audience` means the same. Near misses such as `aud`, `scopes` and `scope[]` are refused"},
 		},
 		"jwt/revocation": {{"token", secret, "one JWT, refresh token or code; several are refused"}},
 		"jwt/introspect": {{"token", secret, ""}, {"audience", "text", "an audience that the token must have; below `/issuers/`, `aud` and `resource` mean the same"}},

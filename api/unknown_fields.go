@@ -10,10 +10,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/readback"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 const (
@@ -139,4 +142,21 @@ func (g *ignoredFields) warning() string {
 		b.WriteString("; " + strconv.Itoa(g.hidden) + " more not shown because they may be misplaced values")
 	}
 	return b.String()
+}
+
+// listKnownFields adds the fields of the request in to the refusal of an unknown one at the top level.
+func listKnownFields(err error, body []byte, in any) error {
+	var refusal *errs.Error
+	if err == nil || errs.Code(err) != string(wire.UnknownField) || !errors.As(err, &refusal) {
+		return err
+	}
+	known := readback.Fields(reflect.TypeOf(in).Elem())
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(trimJSON(body), &members, lenientJSON) // the body is valid JSON
+	for name := range members {
+		if known[name] == nil && len(known) != 0 {
+			return errs.Rephrase(refusal, err.Error()+", and knows: "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+		}
+	}
+	return err
 }

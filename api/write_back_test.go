@@ -71,13 +71,14 @@ func TestWhatIsReadCanBeWrittenBack(t *testing.T) {
 			if text := p.must(c.path, first.data()).text("warnings"); strings.Contains(text, "read-only") || strings.Contains(text, "replaced") {
 				t.Errorf("an unchanged document got the warning %s", text)
 			}
+			p.must(c.path, p.must(c.path, first.data()).data())                                 // the response to a write
 			p.send("PUT", "/v1/"+c.path, first.Body.String(), wire.HeaderToken, rootToken).ok() // with its envelope
 			same(p, first, "update_time")
 
 			fresh.must(c.path, first.data()).warns("read-only")
 			same(fresh, first, "creation_time", "update_time", "versions")
 
-			p.must(c.path, p.root("GET", c.path, nil).data().with(fields{"name": "other"})).warns("differ from what is stored: name]")
+			p.must(c.path, p.root("GET", c.path, nil).data().with(fields{"name": "other"})).warns("differ from what is stored: name")
 			p.root("PUT", c.path, first.data().with(fields{"nmae": "other"})).refused(400, wire.UnknownField, "/nmae")
 		})
 	}

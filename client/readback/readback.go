@@ -42,6 +42,9 @@ func Split[Request, Response any](document []byte) (body []byte, _ ReadOnly, _ e
 	if len(readOnly) == 0 {
 		return document, nil, nil
 	}
+	for name := range Fields(reflect.TypeFor[wire.Effective]()) { // the response to a write has these too
+		delete(members, name)
+	}
 	body, err := json.Marshal(members, json.Deterministic(true))
 	return body, readOnly, err
 }

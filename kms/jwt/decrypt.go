@@ -51,6 +51,7 @@ func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token st
 		if t.reason != jose.ReasonNone {
 			a.Note("reason", string(t.reason))
 			out = Verdict{Reason: string(t.reason)}
+			w.hintAtVerdict(token, &t)
 			hintSigned(c, token, t.reason)
 		} else {
 			out = Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw}

@@ -68,7 +68,11 @@ func (i *IssuerView) jwksURI() string {
 	if i.JWKSURI != "" || checkWebURL("issuer", i.URL, false) != nil {
 		return i.JWKSURI
 	}
-	return strings.TrimSuffix(i.URL, "/") + "/jwks.json"
+	return defaultJWKSURI(i.URL)
+}
+
+func defaultJWKSURI(issuerURL string) string {
+	return strings.TrimSuffix(issuerURL, "/") + "/jwks.json"
 }
 
 func newDocuments(i *IssuerView, o offer) *documents {

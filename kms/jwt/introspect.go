@@ -70,6 +70,9 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
 		if t.reason != jose.ReasonNone {
 			a.Note("reason", string(t.reason))
+			if what := DescribeNonJWT(f.Token); what != "" { // unlike the reason, this tells nothing about the state
+				c.Warnings = append(c.Warnings, what)
+			}
 			return nil
 		}
 		requireAudience(c, t.claims)

@@ -89,6 +89,10 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	} else if req.Rotation.Period.Value != 0 {
 		warnOfImportedKey(c, name)
 	}
+	if err == nil {
+		warnOfURLs(c, &req, &info, old == nil)
+		warnOfImportedKID(c, name, req.Import)
+	}
 	return info, err
 }
 
@@ -173,6 +177,9 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	set := was
 	if err := set.apply(r); err != nil {
 		return nil, err
+	}
+	if was.jwksURI == "" && set.jwksURI == viewOf(c.View, old).jwksURI() { // the default, as a read shows it
+		set.jwksURI = ""
 	}
 	cmd := &issuerstate.ConfigIssuer{
 		Name: old.Name, MaxAge: ifChanged(was.maxAge, set.maxAge), Leeway: ifChanged(was.leeway, set.leeway),

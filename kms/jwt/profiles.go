@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -14,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/transit"
@@ -65,6 +67,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	if text := change.String(); text != "" {
 		c.Warnings = append(c.Warnings, "the write has replaced the whole profile, which "+text+"; to change only the given fields, send 'merge' (signet profile update)")
 	}
+	c.Warnings = append(c.Warnings, profileWarnings(definition, old)...)
 	p := c.View.Profile(issuer, name)
 	if p == nil { // this is a retry, and the profile has since been deleted
 		return wire.ProfileData{}, errs.ProfileNotFound
@@ -88,6 +91,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	}
 	defer unlock()
 	var change profile.Change
+	var warnings []string
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update | policy.Read}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		a.Note("merge", "true")
@@ -106,6 +110,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		if cmd, change, err = s.putProfile(ctx, c, a, i, name, old.Profile, definition); err != nil {
 			return nil, err
 		}
+		warnings = profileWarnings(definition, old.Profile)
 		return cmd, s.replica.AwaitLevel(ctx, cmd) // without its basis, the command could undo a concurrent change
 	})
 	if err != nil {
@@ -114,6 +119,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	if change.Reset = nil; change.Widened != nil {
 		c.Warnings = append(c.Warnings, "the update "+change.String())
 	}
+	c.Warnings = append(c.Warnings, warnings...)
 	if p := c.View.Profile(issuer, name); p != nil {
 		return describeProfile(p)
 	}
@@ -279,6 +285,7 @@ func (s *Service) ListProfiles(c *node.Call, issuer string) ([]string, error) {
 // DeleteProfile removes a profile, if it exists. Tokens issued with it remain valid. The caller
 // needs the delete capability. Errors: errs.IssuerNotFound, errs.KeyDeleted.
 func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name string) error {
+	inUse := false
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)
 		if _, err := FindIssuer(c.View, issuer); err != nil {
@@ -287,7 +294,11 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 		if c.View.Profile(issuer, name) == nil {
 			return nil, nil
 		}
+		inUse = slices.ContainsFunc(c.View.Grants.Clients(issuer), func(client *grant.Client) bool { return slices.Contains(client.Profiles, name) })
 		return &issuerstate.DeleteProfile{Issuer: issuer, Name: name}, nil
 	})
+	if err == nil && inUse { // minor, so that the status stays 204
+		c.MinorWarnings = append(c.MinorWarnings, "an OAuth client still names the profile: its logins under it cannot refresh, unless the profile is written again")
+	}
 	return err
 }

@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -254,8 +256,11 @@ func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 	switch {
 	case err != nil:
 		return err
+	case t == nil && r.issuer.outlivedKey(r.c, text):
+		f.out.Expired = true
+		return nil
 	case t == nil:
-		why := "its format, key or signature is invalid"
+		why := cmp.Or(DescribeNonJWT(text), "its format, key or signature is invalid; if it is another issuer's, revoke it there")
 		if _, err := jose.ParseEncrypted(text); err == nil {
 			why = "it is encrypted; revoke the inner token by its jti, or send this one to jwt/revocation"
 		}
@@ -273,6 +278,23 @@ func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 	}
 	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: min(exp, issuerstate.MaxCutOff)}
 	return nil
+}
+
+// outlivedKey reports whether text claims to be a token of the issuer whose key version is gone, as every
+// token is some time after a rotation. Its signature cannot be checked, and nobody accepts it any more.
+func (i *IssuerView) outlivedKey(c *node.Call, text string) bool {
+	t, err := jose.Parse(text)
+	if err != nil || t.Header.KID == "" {
+		return false
+	}
+	claims, err := jose.ParseClaims(t.Payload)
+	if err != nil || claims.Issuer != i.URL {
+		return false
+	}
+	if v := i.byKID[t.Header.KID]; v != nil {
+		return v.State == keystate.Destroyed && !v.IsLost() // a backup can bring a lost version back
+	}
+	return expiredEverywhere(c, claims.Expires.Unix()+1)
 }
 
 // rejectOtherIssuer returns errs.BadRequest if the token's iss names another issuer in this

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
@@ -18,17 +20,27 @@ func padded(name string) bool {
 }
 
 // WarnOfSubject adds a warning to the call if a user's sub has white space or a byte order mark
-// around it.
+// around it, or an invisible character in it.
 func WarnOfSubject(c *node.Call, subject string) {
 	if padded(subject) {
 		c.Warnings = append(c.Warnings, "'sub' has white space or a byte order mark around it: it is not trimmed, so it names a different user")
+	} else if profile.HasHiddenText(subject) {
+		c.Warnings = append(c.Warnings, "'sub' has an invisible character: it is not removed, so it names a different user")
 	}
 }
 
 // warnOfItems warns of revocations that probably do less than the caller means.
 func (r *revoker) warnOfItems() {
-	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return padded(it.JTI) || padded(it.Subject) || padded(it.ClientID) }) {
+	if r.anyName(padded) {
 		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has white space or a byte order mark around it: only tokens that match it exactly are revoked")
+	} else if r.anyName(profile.HasHiddenText) {
+		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has an invisible character: only tokens that match it exactly are revoked")
+	}
+	if r.anyName(isToken) {
+		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id holds a whole token, which is not revoked that way: send it as 'token'")
+	}
+	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return it.Expires > 100*nowSeconds(r.c) }) {
+		r.c.Warnings = append(r.c.Warnings, "'exp' seems to be in milliseconds, not seconds, and is ignored: the revocation is kept for the issuer's longest token lifetime")
 	}
 	// The other warnings are only for a caller who may read what they reveal.
 	profiles := slices.Collect(maps.Keys(r.issuer.profiles))
@@ -53,6 +65,15 @@ func (r *revoker) warnOfItems() {
 	r.warnOfUsers("'client_id' is empty, so the user is logged out of every client, but no grant is removed: name a client to remove its grant", func(it *RevokeRequest) bool {
 		return it.EmptyClientID && len(r.c.View.Grants.GrantsOf(r.issuer.Name, &r.issuer.issued, it.Subject, grant.Seconds(r.c.View.Time))) != 0
 	})
+}
+
+// anyName reports whether the jti, sub or client_id of any item matches.
+func (r *revoker) anyName(matches func(string) bool) bool {
+	return slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return matches(it.JTI) || matches(it.Subject) || matches(it.ClientID) })
+}
+
+func isToken(text string) bool {
+	return credential.IsGrantToken(text) || strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2
 }
 
 // warnOfUsers adds one warning if it applies to any valid item that has a subject.

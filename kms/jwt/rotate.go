@@ -69,6 +69,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 	})
 	if err == nil {
 		warnOfImportedKey(c, name)
+		warnOfImportedKID(c, name, i)
 	}
 	return s.finishScheduleChange(c, name, err)
 }

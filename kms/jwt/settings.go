@@ -179,9 +179,9 @@ func CheckURI(field, text string) error {
 	if len(text) > maxIssuerURL {
 		return bad(fmt.Sprintf("must be at most %d bytes", maxIssuerURL))
 	}
-	for i := range len(text) {
-		if c := text[i]; c <= ' ' || c >= 0x7f || strings.IndexByte("\"<>\\^`{|}", c) >= 0 {
-			return bad("contains a character that is not allowed in a URL; escape it as %XX")
+	for _, r := range text {
+		if r <= ' ' || r >= 0x7f || strings.ContainsRune("\"<>\\^`{|}", r) {
+			return bad(fmt.Sprintf("contains a character that is not allowed in a URL, %U; remove it, or escape it as %%XX", r))
 		}
 	}
 	return nil

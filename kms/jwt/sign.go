@@ -2,6 +2,7 @@ package jwt
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -104,6 +105,12 @@ func (w *Minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error)
 	if err != nil {
 		return audit.ItemHash{}, notAllowed(err, req)
 	}
+	if len(w.call.Warnings) == 0 { // once for a batch
+		WarnOfSubject(w.call, q.Subject)
+		if len(w.rules.Audiences()) == 0 && slices.ContainsFunc(q.Audience, profile.HasHiddenText) {
+			w.call.Warnings = append(w.call.Warnings, "'aud' has white space around it or an invisible character in it, and verifiers compare it exactly")
+		}
+	}
 	return w.sign(issued, out)
 }
 
@@ -124,7 +131,7 @@ func notAllowed(err error, req *SignRequest) error {
 	default:
 		text += ": " + QuoteTarget(claim.Value)
 	}
-	return &RefusedClaim{Claim: claim.Claim, text: text}
+	return &RefusedClaim{Claim: claim.Claim, text: text + claim.Hint}
 }
 
 // QuoteTarget quotes an audience or a scope for an error message. A URL of up to 128 bytes is shown

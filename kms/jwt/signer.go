@@ -94,7 +94,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	case err != nil:
 		return nil, err
 	case i.signer == nil:
-		return nil, errs.Errorf(errs.NoSigningKey, "no version of the key of the issuer %s is active", i.Name)
+		return nil, i.noSigningKey(c)
 	}
 	c.ProducesWith(i.signer)
 	c.Profile = p.Profile

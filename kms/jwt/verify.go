@@ -219,6 +219,7 @@ func (w *verifier) verdict(text string, out *Verdict) (checkedToken, error) {
 	case err != nil:
 	case t.reason != jose.ReasonNone:
 		out.Reason = string(t.reason)
+		w.hintAtVerdict(text, &t)
 		hintEncrypted(w.c, text, t.reason)
 	default:
 		*out = Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw}

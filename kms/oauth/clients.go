@@ -2,6 +2,7 @@ package oauth
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,6 +56,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 	if err != nil {
 		return wire.OAuthClientData{}, err
 	}
+	if dropped := droppedItems(c, client); dropped != nil {
+		c.Warnings = append(c.Warnings, "the client no longer has "+strings.Join(dropped, ", "))
+	}
 	if replaced != nil {
 		c.Warnings = append(c.Warnings, "the write has replaced the whole client, which drops or changes what it had in "+strings.Join(replaced, ", "))
 	}
@@ -69,6 +73,19 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		described.Created = min(described.Created, now.Created)
 	}
 	return describeClient(&described), nil
+}
+
+// droppedItems lists what a write has removed from a client's lists, if the caller may read the client.
+func droppedItems(c *node.Call, client *grant.Client) (dropped []string) {
+	old, _ := c.Overwritten.(wire.OAuthClientData)
+	for _, list := range [][2][]string{{old.GrantTypes, client.GrantTypes}, {old.Profiles, client.Profiles}, {old.RedirectURIs, client.RedirectURIs}} {
+		for _, item := range list[0] {
+			if !slices.Contains(list[1], item) {
+				dropped = append(dropped, jwt.QuoteTarget(item))
+			}
+		}
+	}
+	return dropped
 }
 
 func issuerRef(i *issuerstate.Issuer) state.IssuerRef {

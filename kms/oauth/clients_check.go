@@ -121,6 +121,9 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)
 	}
+	if !client.May(grant.AuthorizationCode) && client.RedirectURIs != nil {
+		warn("'redirect_uris' has no effect without the grant type authorization_code")
+	}
 	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil && client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
 		warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
 	}

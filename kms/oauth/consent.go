@@ -193,11 +193,14 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 // Errors: errs.BadRequest, *profile.ClaimError.
 func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 	scope, ok := profile.NormalScopes(text)
-	if !ok || len(scope) > grant.MaxScope {
-		return "", errs.Errorf(errs.BadRequest, "'scope' must be at most 256 scopes in 4 KiB, with spaces between them (RFC 6749, section 3.3)")
+	switch {
+	case !ok:
+		return "", errs.Errorf(errs.BadRequest, "'scope' %s", profile.ScopeFault(text))
+	case len(scope) > grant.MaxScope:
+		return "", errs.Errorf(errs.BadRequest, "'scope' has %d bytes, and a grant holds at most %d", len(scope), grant.MaxScope)
 	}
 	if refused := profile.FirstUngranted(scope, profiles...); refused != "" {
-		return "", &profile.ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: refused}
+		return "", profile.RefuseScope(refused, profiles...)
 	}
 	return scope, nil
 }

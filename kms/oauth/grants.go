@@ -60,6 +60,7 @@ func describeGrant(g *grant.Grant, client *grant.Client) wire.Grant {
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.NotFound, errs.BadRequest, errs.ClaimNotAllowed;
 // errors from [node.Node.Write].
 func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string, req wire.GrantRequest) (wire.Grant, error) {
+	dropsRights := false
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/grant/replace", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
 		i, err := jwt.FindIssuer(c.View, issuer)
@@ -77,13 +78,18 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 		a.Record.Claims = s.jwt.AuditSubject(gate.HashReplacedSubject, i, req.Subject)
 		a.Note("client_id", client.Name)
 		s.noteTerms(a, i, terms.Scope, terms.Rights)
-		if i.Grant(c, client, req.Subject) == nil {
+		old := i.Grant(c, client, req.Subject)
+		if old == nil {
 			return nil, errNoGrant
 		}
+		dropsRights = len(old.Rights) != 0 && req.Claims.Kind() != '{'
 		return &state.ReplaceGrant{IssuerRef: issuerRef(i.Issuer), Terms: terms}, nil
 	})
 	if err != nil {
 		return wire.Grant{}, err
+	}
+	if dropsRights {
+		c.Warnings = append(c.Warnings, "the request has no 'claims', so the grant has lost all its rights; to keep them, send them again")
 	}
 	if i, err := jwt.FindIssuer(c.View, issuer); err == nil {
 		client := c.View.Grants.Client(issuer, req.ClientID)

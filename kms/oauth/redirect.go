@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
@@ -44,8 +45,14 @@ func checkRedirectURI(text string) error {
 // mayRedirect reports whether a URI is one of the client's. The port of a loopback address may
 // differ, because a native application listens on any free one (RFC 9700, section 2.1).
 func mayRedirect(client *grant.Client, uri string) bool {
-	portless := withoutLoopbackPort(uri)
-	return slices.ContainsFunc(client.RedirectURIs, func(registered string) bool { return withoutLoopbackPort(registered) == portless })
+	return slices.Contains(withoutLoopbackPorts(client.RedirectURIs), withoutLoopbackPort(uri))
+}
+
+func withoutLoopbackPorts(uris []string) (portless []string) {
+	for _, uri := range uris {
+		portless = append(portless, withoutLoopbackPort(uri))
+	}
+	return portless
 }
 
 // withoutLoopbackPort removes the port from an http URI of a loopback host, and changes nothing else.
@@ -69,7 +76,8 @@ func checkCodeRequest(client *grant.Client, r *wire.ConsentRequest) error {
 	case r.RedirectURI == "":
 		return errs.Errorf(errs.BadRequest, "'redirect_uri' is missing: a code needs it beside 'code_challenge'")
 	case !mayRedirect(client, r.RedirectURI):
-		return errs.Errorf(errs.BadRequest, "'redirect_uri' %s is not among the redirect_uris of the client %s; do not send the browser there", jwt.QuoteTarget(r.RedirectURI), client.Name)
+		return errs.Errorf(errs.BadRequest, "'redirect_uri' %s is not among the redirect_uris of the client %s%s; do not send the browser there",
+			jwt.QuoteTarget(r.RedirectURI), client.Name, profile.NearMiss(withoutLoopbackPort(r.RedirectURI), withoutLoopbackPorts(client.RedirectURIs)))
 	case r.CodeChallenge == "":
 		return errs.Errorf(errs.BadRequest, "'code_challenge' is missing: every code needs PKCE with S256 (RFC 7636)")
 	case r.CodeChallengeMethod != "" && r.CodeChallengeMethod != "S256":

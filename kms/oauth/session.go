@@ -2,6 +2,7 @@ package oauth
 
 import (
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -34,12 +35,14 @@ type session struct {
 	app    authstate.Application // the client's application, as the claims' templates saw it
 	former []byte                // rights of the user's other logins, which this login replaces; nil if there is none
 
-	scope    string   // scope that the request narrows the access token to; empty for all
-	audience []string // audiences of the access token
+	scope     string   // scope that the request narrows the access token to; empty for all
+	audience  []string // audiences of the access token
+	resources bool     // the request has named these audiences, so none may be left out
 
-	out     wire.ConsentData
-	granted string // scope of the access token
-	issued  int64  // its iat
+	out      wire.ConsentData
+	granted  string // scope of the access token
+	issued   int64  // its iat
+	narrowed bool   // it lacks claims or audiences of the login
 }
 
 func (w *session) close() { w.signer.Close() }
@@ -79,7 +82,7 @@ func (w *session) claims(grantScope string, rights []byte) (*profile.Request, er
 	case w.granted == "" && w.token.Scope != "":
 		return nil, errs.Errorf(errs.InvalidScope, "none of the token's scopes is granted any longer")
 	case profile.CommonScopes(w.scope, w.granted) != w.scope:
-		return nil, errs.Errorf(errs.InvalidScope, "the scope exceeds what is granted: %s", w.granted)
+		return nil, errs.Errorf(errs.InvalidScope, "the scope exceeds what is granted: %s%s", w.granted, profile.ScopeHint(w.scope, strings.Fields(w.granted)))
 	case w.scope != "":
 		w.granted = w.scope
 	}
@@ -87,7 +90,11 @@ func (w *session) claims(grantScope string, rights []byte) (*profile.Request, er
 	if rules := w.minter.Rules(); !w.login {
 		// The profile may have changed, and the rights may come from a login under another one. Leave
 		// out what it does not allow, because a refusal would log the user out.
-		q.Audience, q.Claims = rules.AllowedAudiences(q.Audience), rules.AllowedClaims(q.Claims)
+		all := *q
+		if q.Claims = rules.AllowedClaims(q.Claims); !w.resources {
+			q.Audience = rules.AllowedAudiences(q.Audience)
+		}
+		w.narrowed = len(q.Claims) != len(all.Claims) || len(q.Audience) != len(all.Audience)
 	}
 	return q, nil
 }
@@ -119,6 +126,9 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 		return err
 	}
 	w.out = wire.ConsentData{Token: wire.SecretOf(string(access.Token)), JTI: access.JTI, KID: access.KID, ExpiresAt: access.Expires}
+	if w.narrowed {
+		w.c.Warnings = append(w.c.Warnings, "the access token lacks claims or audiences of the login that its profile does not allow")
+	}
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
 	}

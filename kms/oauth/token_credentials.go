@@ -3,6 +3,7 @@ package oauth
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -17,10 +18,7 @@ import (
 // clientCredentials issues a token to a client for itself (RFC 6749, section 4.4). Like jwt/sign, it
 // writes nothing to the raft log.
 func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenRequest) (out wire.TokenResponse, err error) {
-	sign := &profile.Request{Subject: c.Caller.Application, HasSubject: true, Scope: req.Scope}
-	if req.Resource != "" {
-		sign.Audience = []string{req.Resource}
-	}
+	sign := &profile.Request{Subject: c.Caller.Application, HasSubject: true, Scope: req.Scope, Audience: req.Resources}
 	var client *grant.Client
 	var profileName string
 	var refused error
@@ -85,6 +83,7 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (st
 		return "", err
 	}
 	refusal, scope, forUsers := errs.UnauthorizedClient, "", ""
+	var audiences, scopes []string // of the profiles that refuse them
 	for _, name := range client.Profiles {
 		if !i.HasProfile(name) {
 			continue
@@ -94,8 +93,10 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (st
 			return "", err
 		}
 		if _, err := rules.Audience(req.Audience); err != nil {
-			refusal = errs.InvalidTarget
-		} else if scope = profile.FirstUngranted(req.Scope, rules); scope == "" {
+			refusal, audiences = errs.InvalidTarget, append(audiences, rules.Audiences()...)
+		} else if scope = profile.FirstUngranted(req.Scope, rules); scope != "" {
+			scopes = append(scopes, rules.Scopes()...)
+		} else {
 			if rules.MatchesSubject(client.Name) {
 				return name, maySign(c, i.Name, name)
 			}
@@ -106,13 +107,18 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (st
 	case forUsers != "":
 		return "", errs.Errorf(errs.UnauthorizedClient, "the token's sub is the client's name, %s, which the subject pattern of the profile %s refuses: widen the pattern, or give the client another profile", client.Name, forUsers)
 	case scope != "":
-		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s", jwt.QuoteTarget(scope))
+		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s%s", jwt.QuoteTarget(scope), profile.ScopeHint(scope, scopes))
 	case refusal == errs.UnauthorizedClient:
 		return "", errs.Errorf(refusal, "all profiles of the client %s were deleted", client.Name)
 	case req.Audience == nil:
 		return "", errs.Errorf(refusal, "the parameter 'resource' is missing, and no profile of the client has exactly one audience")
 	}
-	return "", errs.Errorf(refusal, "no profile of the client has the audience %s", jwt.QuoteTarget(req.Audience[0]))
+	for _, a := range req.Audience {
+		if !slices.Contains(audiences, a) {
+			return "", errs.Errorf(refusal, "no profile of the client has the audience %s%s", jwt.QuoteTarget(a), profile.NearMiss(a, audiences))
+		}
+	}
+	return "", errs.Errorf(refusal, "no single profile of the client has all of these resources: ask for a token for each")
 }
 
 func maySign(c *node.Call, issuer, profileName string) error {

@@ -28,7 +28,7 @@ type TokenRequest struct {
 	CodeVerifier string
 	RefreshToken string
 	Scope        string
-	Resource     string // audience of the access token (RFC 8707)
+	Resources    []string // distinct audiences of the access token (RFC 8707)
 
 	countedProfile string // see limitSigning
 }
@@ -42,13 +42,14 @@ type TokenRequest struct {
 func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *TokenRequest) (wire.TokenResponse, error) {
 	var ok bool
 	var err error
-	switch req.Scope, ok = profile.NormalScopes(req.Scope); {
+	asked := req.Scope
+	switch req.Scope, ok = profile.NormalScopes(asked); {
 	case req.GrantType == "":
 		err = missingParameter("grant_type")
 	case !knownGrantType(req.GrantType):
 		err = errs.UnsupportedGrantType
 	case !ok:
-		err = errs.Errorf(errs.InvalidScope, "scope must be at most 256 scopes with spaces between them (RFC 6749, section 3.3)")
+		err = errs.Errorf(errs.InvalidScope, "scope %s", profile.ScopeFault(asked))
 	case req.GrantType == grant.ClientCredentials:
 		return s.clientCredentials(c, issuer, req)
 	default:
@@ -76,13 +77,27 @@ func (req *TokenRequest) joinWrapped(c *node.Call, issuer string) (err error) {
 	return err
 }
 
-// explainMixUp rephrases errs.InvalidGrant if the client presented an access token.
+// explainMixUp rephrases errs.InvalidGrant if the client presented another kind of token.
 func (req *TokenRequest) explainMixUp(err error) error {
-	name, text := req.presented()
-	if errors.Is(err, errs.InvalidGrant) && !errs.IsStale(err) && strings.HasPrefix(*text, "ey") && strings.Count(*text, ".") >= 2 {
-		return errs.Errorf(errs.InvalidGrant, "'%s' holds a JWT, such as an access token: send the refresh token (sgr.*) or the code (sgc.*) instead", name)
+	if !errors.Is(err, errs.InvalidGrant) || errs.IsStale(err) {
+		return err
 	}
-	return err
+	const instead = ": send the refresh token (sgr.*) or the code (sgc.*) instead"
+	var holds string
+	name, text := req.presented()
+	switch prefix, _, _ := strings.Cut(*text, "."); {
+	case strings.HasPrefix(*text, "ey") && strings.Count(*text, ".") >= 2:
+		holds = "a JWT, such as an access token" + instead
+	case prefix == "sgt", prefix == "sgb", prefix == "sgw", prefix == "sgs":
+		holds = "a token or a secret id for Signet's own API" + instead
+	case prefix == "sgc" && name != "code":
+		holds = "an authorization code: send it as 'code', with grant_type=authorization_code"
+	case prefix == "sgr" && name == "code":
+		holds = "a refresh token: send it as 'refresh_token', with grant_type=refresh_token"
+	default:
+		return err
+	}
+	return errs.Errorf(errs.InvalidGrant, "'%s' holds %s", name, holds)
 }
 
 func missingParameter(name string) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/raftstore/testhook"
@@ -100,11 +101,13 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if err := w.s.jwt.LimitUser(w.c, w.issuer, w.token.Subject); err != nil {
 		return nil, err
 	}
-	if w.audience = w.token.Audience; req.Resource != "" {
-		if !slices.Contains(w.audience, req.Resource) {
-			return nil, errs.Errorf(errs.InvalidTarget, "the resource %s is not among the audiences of the login", jwt.QuoteTarget(req.Resource))
+	for _, resource := range req.Resources {
+		if !slices.Contains(w.token.Audience, resource) {
+			return nil, errs.Errorf(errs.InvalidTarget, "the resource %s is not among the audiences of the login%s", jwt.QuoteTarget(resource), profile.NearMiss(resource, w.token.Audience))
 		}
-		w.audience = []string{req.Resource}
+	}
+	if w.audience = w.token.Audience; req.Resources != nil {
+		w.audience, w.resources = req.Resources, true
 	}
 	if err := w.prepare(a, g.Scope, g.Rights); err != nil {
 		if errors.Is(err, errs.ClaimNotAllowed) {
@@ -146,10 +149,12 @@ func (w *session) checkHolder(a *gate.Admission, req *TokenRequest) error {
 		return nil
 	case !validVerifier(req.CodeVerifier):
 		return refuse("wrong_verifier", "code_verifier must be 43 to 128 letters, digits and -._~ (RFC 7636, section 4.1)")
+	case req.CodeVerifier == w.token.Challenge:
+		return refuse("wrong_verifier", "code_verifier does not fit the code_challenge: it is the challenge itself, so send the text that was hashed to make it")
 	case !verifies(req.CodeVerifier, w.token.Challenge):
 		return refuse("wrong_verifier", "code_verifier does not fit the code_challenge")
 	case req.RedirectURI != w.token.RedirectURI || !mayRedirect(w.client, req.RedirectURI):
-		return refuse("wrong_redirect", "redirect_uri is not the one that the code was sent to")
+		return refuse("wrong_redirect", "redirect_uri is not the one that the code was sent to"+profile.NearMiss(req.RedirectURI, []string{w.token.RedirectURI}))
 	}
 	return nil
 }

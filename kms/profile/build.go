@@ -73,6 +73,10 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 	}
 	w.text("iss", f.Issuer)
 	if err := r.writeTargets(w, q); err != nil {
+		var misplaced *ClaimError // a sub or an aud among the claims explains why the field is missing
+		if errors.As(r.CheckClaimNames(q.Claims), &misplaced) && misplaced.Hint != "" {
+			return nil, misplaced
+		}
 		return nil, err
 	}
 	w.text("client_id", f.ClientID)
@@ -147,7 +151,7 @@ func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 func (r *Rules) checkClaimName(name string, before []mark) error {
 	key := foldName(name)
 	if why, closed := r.closed[key]; closed {
-		return refuse(name, why)
+		return &ClaimError{Claim: name, Why: why, Hint: reservedHint(key)}
 	}
 	switch {
 	case r.anyClaim && !plainName(name):
@@ -163,6 +167,19 @@ func (r *Rules) checkClaimName(name string, before []mark) error {
 		}
 	}
 	return nil
+}
+
+// reservedHint says how a caller influences a claim that it cannot send, or returns "".
+func reservedHint(name string) string {
+	switch name {
+	case "sub", "aud", "scope":
+		return "; give it as the request's own '" + name + "', beside the claims"
+	case "exp":
+		return "; it follows from 'ttl'"
+	case "nbf":
+		return "; give a delay as the request's own 'nbf', beside the claims"
+	}
+	return ""
 }
 
 // checkPayload runs the checks that need the complete payload.

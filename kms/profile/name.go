@@ -16,6 +16,7 @@ type ClaimError struct {
 	Claim string // the claim name, or one of "ttl", "nbf", "claims" and "token"
 	Why   string // description of the violated rule, in lower case
 	Value string // the rejected value, set only for ttl, nbf, aud and scope; untrusted input
+	Hint  string // the way out, to follow the message and the value; see NearMiss
 }
 
 // Error returns "claim: why".

@@ -85,7 +85,7 @@ func (r *Rules) audienceOf(q *Request) ([]string, error) {
 		case !validTokenText(a):
 			return nil, refuse("aud", "must be 1 to 1024 characters in UTF-8 without control characters")
 		case len(r.audience) > 0 && !slices.Contains(r.audience, a):
-			return nil, refuseValue("aud", "is not among the audiences that the profile allows", a)
+			return nil, &ClaimError{Claim: "aud", Why: "is not among the audiences that the profile allows", Value: a, Hint: NearMiss(a, r.audience)}
 		case slices.Contains(q.Audience[:i], a):
 			return nil, refuseValue("aud", "appears twice", a)
 		}
@@ -96,7 +96,7 @@ func (r *Rules) audienceOf(q *Request) ([]string, error) {
 // mayGrant checks that the profile allows every scope in list and that none is repeated.
 func (r *Rules) mayGrant(list string) error {
 	if !jose.ValidScopes(list) {
-		return refuse("scope", "must be scopes with one space between them, each of printable ASCII without \" and \\ (RFC 6749, section 3.3)")
+		return refuse("scope", ScopeFault(list))
 	}
 	for n, rest := 0, list; rest != ""; n++ {
 		before := list[:len(list)-len(rest)]
@@ -106,10 +106,19 @@ func (r *Rules) mayGrant(list string) error {
 		case n >= maxScopes:
 			return refuse("scope", "must not be more than 256 scopes")
 		case !slices.Contains(r.scopes, one):
-			return refuseValue("scope", "is not among the scopes that the profile grants", one)
+			return RefuseScope(one, r)
 		case jose.ScopeIn(strings.TrimSuffix(before, " "), one):
 			return refuseValue("scope", "has a scope twice", one)
 		}
 	}
 	return nil
+}
+
+// RefuseScope returns the *ClaimError for a scope that none of the profiles grants.
+func RefuseScope(scope string, profiles ...*Rules) error {
+	var granted []string
+	for _, r := range profiles {
+		granted = append(granted, r.scopes...)
+	}
+	return &ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: scope, Hint: ScopeHint(scope, granted)}
 }

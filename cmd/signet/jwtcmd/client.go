@@ -26,14 +26,16 @@ func newClientWriteCommand(c *cli.Env) *cobra.Command {
 Register the application first: signet application write NAME
 
 The command replaces all settings of an existing client, and keeps its grants. If that
-drops or changes a setting, it asks first at a terminal, and warns otherwise.
+drops or changes a setting, it asks first at a terminal, and warns otherwise. To change
+one setting, give the others with -f, as "signet client read -o json" prints them.
 
 The client's secrets are the secret ids of one of the application's roles. A page or a
 phone app cannot keep a secret: give it --auth-method none and --allow-unbound-tokens.
 Whoever steals its tokens can use them.`,
 		Example: `  signet client write acme web --profile access --grant-type client_credentials
   signet client write acme shop --profile access --grant-type authorization_code,refresh_token \
-    --redirect-uri https://shop.example/cb --auth-method none --allow-unbound-tokens`,
+    --redirect-uri https://shop.example/cb --auth-method none --allow-unbound-tokens
+  signet client read acme shop -o json | signet client write acme shop -f - --profile access,stock`,
 	}
 	var req wire.OAuthClient
 	f := cmd.Flags()
@@ -44,9 +46,22 @@ Whoever steals its tokens can use them.`,
 		"auth-method", "client_secret_basic (default), client_secret_post or none")
 	f.StringVar(&req.AppRole, "approle", "", "`role` whose secret ids are the client's secrets (default: NAME)")
 	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; required with --auth-method none")
+	file := addFileFlag(cmd, "client")
 	confirm := newConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		req.Profiles, req.GrantTypes = splitWords(req.Profiles), splitWords(req.GrantTypes)
+		if cmd.Flags().Changed("file") {
+			saved, err := cli.ReadDocument[wire.OAuthClient](c, *file, "see one with: signet client read ISSUER NAME -o json",
+				func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
+			if err != nil {
+				return err
+			}
+			*unbound = *unbound || saved.AuthMethod == wire.AuthNone && saved.DPoPBound == wire.BoolOf(false)
+			if err := cli.Overlay(&saved, req); err != nil {
+				return err
+			}
+			req = saved
+		}
 		switch {
 		case len(req.Profiles) == 0:
 			return cli.UsageError("--profile is missing", "see the profiles with: signet profile list "+cli.Printable(args[0]))

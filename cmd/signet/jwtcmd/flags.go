@@ -36,3 +36,8 @@ func splitWords(list []string) (words []string) {
 
 // nextURI matches the start of a second URI in a value, also of an app's, such as com.example:/cb.
 var nextURI = regexp.MustCompile(`[,\s][A-Za-z][A-Za-z0-9+.-]*:/`)
+
+// addFileFlag adds -f to the command that writes an object of this kind.
+func addFileFlag(cmd *cobra.Command, kind string) *string {
+	return cmd.Flags().StringP("file", "f", "", "JSON `file` with the settings, as signet "+kind+" read -o json prints them; - is stdin; flags override it")
+}

@@ -70,7 +70,7 @@ otherwise.`,
 				return err
 			}
 		}
-		if req.Context, err = parseContext(pairs); err != nil {
+		if req.Context, err = parseContext(c, pairs); err != nil {
 			return err
 		}
 		if req.Claims, err = claims.claimsJSON(c); err != nil {

@@ -30,7 +30,7 @@ func onJWT(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j client
 		if err != nil {
 			return err
 		}
-		return do(ctx, cl.JWT(), args)
+		return explainArguments(cmd.Context(), cl.JWT(), args, do(ctx, cl.JWT(), args))
 	})
 }
 
@@ -46,8 +46,9 @@ func onIssuer(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j cli
 	})
 }
 
-// addIssuerFlags adds the flags shared by issuer create and issuer config.
-func addIssuerFlags(cmd *cobra.Command, req *wire.IssuerRequest) {
+// addIssuerFlags adds the flags shared by issuer create and issuer config. It returns the function
+// that adds the settings of -f to req.
+func addIssuerFlags(c *cli.Env, cmd *cobra.Command, req *wire.IssuerRequest) func(ctx context.Context, j client.JWT, name string) error {
 	f := cmd.Flags()
 	f.Var(cli.DurationFlag{To: &req.JWKSMaxAge}, "jwks-max-age", "how long verifiers may cache the public keys, 1s to 24h (default 5m)")
 	f.Var(cli.DurationFlag{To: &req.Leeway}, "leeway", "clock skew tolerated in verification, at most 60s (default 30s)")
@@ -56,6 +57,25 @@ func addIssuerFlags(cmd *cobra.Command, req *wire.IssuerRequest) {
 	f.Var(cli.StringFlag{To: &req.JWKSURI}, "jwks-uri", "where verifiers find the keys (default: the issuer URL and /jwks.json)")
 	f.Var(cli.StringFlag{To: &req.AuthorizationEndpoint}, "authorization-endpoint", "`URL` of your login page, which the metadata names for OAuth clients (\"\" removes it)")
 	cli.AddBoolFlag(cmd, &req.DeletionAllowed, "deletion-allowed", "the issuer may be deleted")
+	file := addFileFlag(cmd, "issuer")
+	return func(ctx context.Context, j client.JWT, name string) error {
+		if !f.Changed("file") {
+			return nil
+		}
+		saved, err := cli.ReadDocument[wire.IssuerRequest](c, *file, "see one with: signet issuer read NAME -o json",
+			func() (wire.IssuerData, error) { return j.ReadIssuer(ctx, name) })
+		switch {
+		case err != nil:
+			return err
+		case saved.Import != nil:
+			return cli.UsageError(cli.InputName(*file)+": import is not a setting", "give the key with --import")
+		case saved.JWKSURI.Value == strings.TrimSuffix(saved.Issuer.Value, "/")+"/jwks.json" && f.Changed("issuer"):
+			saved.JWKSURI = wire.String{} // it was the default, which follows the URL
+		}
+		err = cli.Overlay(&saved, *req)
+		*req = saved
+		return err
+	}
 }
 
 func newIssuerCreateCommand(c *cli.Env) *cobra.Command {
@@ -90,10 +110,13 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 	f.Var(cli.StringFlag{To: &req.Issuer}, "issuer", "https `URL` of the issuer; with --import, the iss of the existing tokens (required)")
 	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256)")
 	f.Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048 (default), rsa-3072 or rsa-4096")
-	addIssuerFlags(cmd, &req)
+	readFile := addIssuerFlags(c, cmd, &req)
 	var from importFlags
 	from.add(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		if err := readFile(ctx, j, name); err != nil {
+			return wire.IssuerData{}, err
+		}
 		if req.Issuer.Value == "" {
 			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing: the URL that tokens name as their iss")
 		}
@@ -122,9 +145,12 @@ would do that, the command asks first at a terminal, and warns otherwise.`,
 		Example: "  signet issuer config acme --rotation-period 30d --lead-time 1h\n  signet issuer config acme --deletion-allowed",
 	}
 	var req wire.IssuerRequest
-	addIssuerFlags(cmd, &req)
+	readFile := addIssuerFlags(c, cmd, &req)
 	confirm := newConfirmer(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
+		if err := readFile(ctx, j, name); err != nil {
+			return wire.IssuerData{}, err
+		}
 		if req == (wire.IssuerRequest{}) {
 			return wire.IssuerData{}, cli.Usage(cmd, "give at least one setting to change")
 		}

@@ -26,13 +26,14 @@ func noteIssuerImported(c *cli.Env, issuer, file string) {
 
 // importFlags are the flags for importing an issuer's key.
 type importFlags struct {
+	env       *cli.Env
 	keys      *keyfile.Reader
 	file, kid string
 	ttl       wire.Duration
 }
 
 func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
-	f.keys = keyfile.NewReader(c, cmd)
+	f.env, f.keys = c, keyfile.NewReader(c, cmd)
 	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; - for stdin")
 	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the JWK's kid, or the RFC 7638 thumbprint)")
 	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
@@ -65,6 +66,9 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 		return nil, err
 	}
 	out := &wire.IssuerImport{Ciphertext: key.Ciphertext, HashFunction: key.HashFunction, TokenTTL: f.ttl}
+	if f.kid != "" && kid != "" && kid != f.kid {
+		f.env.Note("warning: --kid replaces the JWK's own kid, " + cli.Printable(kid) + ": tokens that name that one will not verify")
+	}
 	if kid = cmp.Or(f.kid, kid); kid != "" {
 		out.KID = wire.StringOf(kid)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -29,7 +28,12 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 		switch {
 		case len(args) < len(names):
 			return cli.Usage(cmd, names[len(args)]+" is missing")
-		case len(names) > 0 && len(args) == 1 && strings.HasPrefix(args[0], "eyJ") && !mountpath.ValidName(args[0]):
+		case len(args) == len(names)+2 && strings.EqualFold(args[len(names)], "Bearer"):
+			return cli.Usage(cmd, "too many arguments: give the token without the word Bearer")
+		case len(names) > 0 && len(args) <= 2 && (args[0] == "-" || isToken(args[0]) || looksLikeFile(args[0]) && cli.IsFile(args[0])):
+			if len(args) == 2 {
+				return cli.Usage(cmd, names[0]+" comes first, and then the token")
+			}
 			return cli.Usage(cmd, names[0]+" is missing before the token")
 		case len(args) > len(names)+1:
 			return cli.Usage(cmd, fmt.Sprintf("too many arguments: %d, want %s and a token", len(args), strings.Join(names, ", ")))

@@ -83,7 +83,7 @@ func (f *jwtSignFlags) request(c *cli.Env) (wire.JWTSignRequest, error) {
 		req.Subject = &f.sub
 	}
 	var err error
-	if req.Context, err = parseContext(f.context); err != nil {
+	if req.Context, err = parseContext(c, f.context); err != nil {
 		return req, err
 	}
 	req.Claims, err = f.claimsJSON(c)
@@ -91,7 +91,7 @@ func (f *jwtSignFlags) request(c *cli.Env) (wire.JWTSignRequest, error) {
 }
 
 // parseContext converts the values of --context to a map, which is nil if there are none.
-func parseContext(pairs []string) (out map[string]string, err error) {
+func parseContext(c *cli.Env, pairs []string) (out map[string]string, err error) {
 	for _, pair := range pairs {
 		name, value, ok := strings.Cut(pair, "=")
 		if !ok || name == "" {
@@ -99,6 +99,9 @@ func parseContext(pairs []string) (out map[string]string, err error) {
 		}
 		if out == nil {
 			out = map[string]string{}
+		}
+		if before, twice := out[name]; twice && before != value {
+			c.Note("warning: --context " + cli.Printable(name) + " is given twice, and only its last value is recorded")
 		}
 		out[name] = value
 	}

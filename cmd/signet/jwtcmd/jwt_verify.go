@@ -88,7 +88,7 @@ func reasonText(reason wire.JWTReason) string {
 	case wire.ReasonBadSignature:
 		return "the signature does not match the key that the token names"
 	case wire.ReasonUnknownKey:
-		return "this issuer accepts no key with the token's kid; an imported key has the --kid given at import"
+		return "this issuer accepts no key with the token's kid: it may be another issuer's; an imported key has the --kid given at import"
 	case wire.ReasonWrongType:
 		return "its typ is not the required one, or it does not match the required profile"
 	case wire.ReasonWrongIssuer:

@@ -1,7 +1,6 @@
 package jwtcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,13 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -26,10 +24,6 @@ func NewProfileCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("profile", "write, update, read, list and delete an issuer's token profiles",
 		newProfileWriteCommand(c), newProfileUpdateCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
 }
-
-// maxProfile is the size limit for a profile file, in bytes. It is higher than the server's limit,
-// so that an oversized profile gets the server's error message.
-const maxProfile = 1 << 20
 
 func newProfileWriteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -41,8 +35,8 @@ Settings that are not given return to their defaults. If that widens or resets a
 existing profile, the command asks first at a terminal, and warns otherwise. To change
 single settings, use signet profile update.
 
-The flags cover the common settings. For the rest, use a JSON file (- for stdin) in
-the format of the profile field of "signet profile read -o json".
+The flags cover the common settings. For the rest, use a JSON file (- for stdin):
+the output of "signet profile read -o json", or its profile field.
 
 Without --audience, callers may choose any audience. Without --allow, they may add any
 claim that is not reserved. With --no-claims, they may add none.`,
@@ -54,7 +48,7 @@ claim that is not reserved. With --no-claims, they may add none.`,
 	given := addProfileInput(c, cmd, "the whole profile")
 	confirm := newConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		p, err := given()
+		p, err := given(ctx, j, args)
 		if err != nil {
 			return err
 		}
@@ -96,7 +90,7 @@ encrypt and audit_claims.`,
 		if none, _ := cmd.Flags().GetBool("no-claims"); !none && cmd.Flags().Changed("no-claims") && !cmd.Flags().Changed("allow") {
 			return cli.UsageError("--no-claims=false does not say which claims to allow", "name them with --allow, or allow all with --clear claims.allowed")
 		}
-		p, err := given()
+		p, err := given(ctx, j, args)
 		if err != nil {
 			return err
 		}
@@ -112,19 +106,19 @@ encrypt and audit_claims.`,
 
 // addProfileInput adds the flags that give a profile's settings, and returns the function that reads
 // them. content says what a file holds.
-func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func() (wire.Profile, error) {
+func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func(context.Context, client.JWT, []string) (wire.Profile, error) {
 	var p wire.Profile
 	f := cmd.Flags()
 	file := f.StringP("file", "f", "", "read "+content+" from a JSON `file`; - is stdin")
 	addProfileFlags(cmd, &p)
 	enc := addEncryptFlags(cmd)
 	none := f.Bool("no-claims", false, "do not let callers add claims")
-	return func() (wire.Profile, error) {
+	return func(ctx context.Context, j client.JWT, args []string) (_ wire.Profile, err error) {
 		if *file != "" {
 			if others := changedProfileFlag(cmd); others != "" {
 				return p, cli.Usage(cmd, "-f defines "+content+", so --"+others+" cannot be used with it")
 			}
-			if err := readProfile(c, *file, &p); err != nil {
+			if p, err = readProfile(ctx, c, j, args, *file); err != nil {
 				return p, err
 			}
 		}
@@ -171,37 +165,21 @@ func changedProfileFlag(cmd *cobra.Command) string {
 	return ""
 }
 
-// readProfile reads a profile from a file. Unknown JSON fields are errors, so that a typo cannot
-// silently drop a rule.
-func readProfile(c *cli.Env, name string, into *wire.Profile) error {
-	content, err := c.ReadText(name, maxProfile)
-	if err != nil {
-		return err
-	}
+// readProfile reads a profile's settings from a file. args are the names of its issuer and itself.
+func readProfile(ctx context.Context, c *cli.Env, j client.JWT, args []string, file string) (wire.Profile, error) {
 	const hint = "see one with: signet profile read ISSUER NAME -o json"
-	if mistake := cmp.Or(savedtext.DescribeJSONError(content), savedtext.DescribeDuplicateName(content)); mistake != "" {
-		return cli.UsageError(cli.InputName(name)+", "+mistake, hint)
+	document, err := cli.ReadDocument[readback.Profile](c, file, hint, func() (wire.ProfileData, error) { return j.ReadProfile(ctx, args[0], args[1]) })
+	if err != nil {
+		return wire.Profile{}, err
 	}
-	// Also accept the output of "profile read -o json", where the profile is in the "profile"
-	// field.
-	var read struct {
-		Profile jsontext.Value `json:"profile"`
+	if document.Merge.Set || document.Clear != nil {
+		return wire.Profile{}, cli.UsageError(cli.InputName(file)+": merge and clear are not settings", "use signet profile update, and its --clear")
 	}
-	if json.Unmarshal(content, &read) == nil && read.Profile != nil {
-		var printed wire.ProfileData
-		err = json.Unmarshal(content, &printed, json.RejectUnknownMembers(true))
-		*into = printed.Profile
-	} else {
-		err = json.Unmarshal(content, into, json.RejectUnknownMembers(true))
+	p, err := document.Settings()
+	if err != nil {
+		return p, cli.UsageError(cli.InputName(file)+": "+err.Error(), hint)
 	}
-	if at := (*json.SemanticError)(nil); errors.As(err, &at) {
-		problem := "has the wrong type"
-		if errors.Is(err, json.ErrUnknownName) {
-			problem = "is not known"
-		}
-		return cli.UsageError(cli.InputName(name)+": the member "+cli.Printable(string(at.JSONPointer))+" "+problem, hint)
-	}
-	return err
+	return p, nil
 }
 
 func newProfileReadCommand(c *cli.Env) *cobra.Command {
@@ -238,8 +216,12 @@ func newProfileDeleteCommand(c *cli.Env) *cobra.Command {
 		Long: `Deletes a profile. Tokens already issued from it stay valid until they expire or are
 revoked.`}
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		_, readErr := j.ReadProfile(ctx, args[0], args[1])
 		if err := j.DeleteProfile(ctx, args[0], args[1]); err != nil {
 			return err
+		}
+		if errors.Is(readErr, client.ErrNotFound) { // only a note, because scripts read the output
+			c.Note("warning: there was no profile named " + cli.Printable(args[1]))
 		}
 		return c.Print(map[string]string{"deleted": args[1]}, cli.Line("deleted: "+cli.Printable(args[1])))
 	})

@@ -1,0 +1,84 @@
+package jwt
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// accessCredential matches what gives access to Signet itself: a token, a wrapping token or a secret id.
+var accessCredential = regexp.MustCompile(`^sg[tbws]\.[\w-]{43,}$`)
+
+// DescribeNonJWT says what text is, if its form shows that it is something else than a bare JWT. It
+// returns "" otherwise. The answer depends on no state, so anybody may see it.
+func DescribeNonJWT(text string) string {
+	scheme, _, labelled := strings.Cut(text, " ")
+	switch {
+	case credential.IsGrantToken(text):
+		return "this is a refresh token or an authorization code, not a JWT: exchange it at the token endpoint for an access token"
+	case accessCredential.MatchString(text):
+		return "this is a token or a secret id for Signet's own API, not a JWT: look it up or revoke it below auth/"
+	case labelled && (strings.EqualFold(scheme, "Bearer") || strings.EqualFold(scheme, "Authorization:")):
+		return "the token has 'Bearer ' in front: send only what follows it"
+	case !strings.Contains(text, "eyJ"):
+		return ""
+	case strings.ContainsFunc(text, func(r rune) bool { return r == ' ' || profile.Invisible(r) }):
+		return "the token has white space, a line break or an invisible character in or around it: send it alone, on one line"
+	case strings.ContainsAny(text, `"'`):
+		return "the token is in quotes, or inside JSON: send it alone"
+	}
+	return ""
+}
+
+// hintAtVerdict adds a warning, once per request, if a token is inactive because of a slip in the request.
+func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
+	if len(w.c.Warnings) != 0 {
+		return
+	}
+	var warning string
+	of := func(subject, hint string) {
+		if hint != "" {
+			warning = subject + hint
+		}
+	}
+	switch {
+	case t.reason == jose.ReasonMalformed, t.reason == jose.ReasonWrongType && !t.verified:
+		warning = DescribeNonJWT(text)
+	case t.reason == jose.ReasonWrongIssuer:
+		of("the token's iss is not the issuer's URL", profile.NearMiss(t.claims.Issuer, []string{w.issuer.URL}))
+	case t.reason == jose.ReasonWrongAudience:
+		of("the required audience is not the token's", profile.NearMiss(w.required.Audience, t.claims.Audience))
+	case t.reason == jose.ReasonInsufficientScope:
+		of("the required scope is not the token's", profile.ScopeHint(w.required.Scope, strings.Fields(t.claims.Scope)))
+	case t.reason == jose.ReasonWrongType && !w.typeMatches(t.token.Header.Typ) && w.typeMatches(profile.DefaultType):
+		warning = "an access token (typ at+jwt) is required, and this is another kind of token, such as an ID token"
+	}
+	if warning != "" {
+		w.c.Warnings = append(w.c.Warnings, warning)
+	}
+}
+
+// noSigningKey returns errs.NoSigningKey with the cause and the remedy.
+func (i *IssuerView) noSigningKey(c *node.Call) error {
+	suspended := func(v *keystate.KeyVersion) bool {
+		return v.State == keystate.Suspended && v.Number == i.key.SignerNumber()
+	}
+	remedy := "rotate its key for a new version"
+	switch at := slices.IndexFunc(i.versions, suspended); {
+	case at >= 0 && c.View.AwaitsEnable(i.versions[at]):
+		remedy = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
+	case at >= 0:
+		remedy = "the signing version is suspended; reactivate it with 'signet issuer state', or rotate the key"
+	case i.pending != nil:
+		remedy = "the next one becomes active after " + clock.Format(i.pending.ActiveAt)
+	}
+	return errs.Errorf(errs.NoSigningKey, "no version of the key of the issuer %s is active: %s", i.Name, remedy)
+}

@@ -1,0 +1,35 @@
+package profile
+
+import (
+	"slices"
+	"strings"
+)
+
+// Warnings describes valid settings that have no effect, or another than their author probably expects.
+func (r *Rules) Warnings() (warnings []string) {
+	pattern := ""
+	if r.subject != nil {
+		pattern = r.subject.String()
+	}
+	if pattern != "" && !strings.ContainsAny(pattern, "^$") && !strings.Contains(pattern, `\A`) && !strings.Contains(pattern, `\z`) && !strings.HasPrefix(pattern, ".") {
+		warnings = append(warnings, "'subject' is a regular expression without ^ or $, so it matches anywhere in a sub: for a prefix, write it like ^user:")
+	}
+	if HasHiddenText(pattern) {
+		warnings = append(warnings, "'subject' has white space around it or an invisible character in it, which a sub must then have too")
+	}
+	if slices.ContainsFunc(r.audience, HasHiddenText) {
+		warnings = append(warnings, "an audience has white space around it or an invisible character in it, and verifiers compare it exactly")
+	}
+	for _, name := range r.audited {
+		if r.whyUnsatisfiable(name) != "" {
+			warnings = append(warnings, "audit_claims: "+showName(name)+" has no effect, because no token of the profile can have that claim")
+			break
+		}
+	}
+	return warnings
+}
+
+// HasHiddenText reports whether a name has a space at either end, or an invisible character anywhere.
+func HasHiddenText(name string) bool {
+	return strings.Trim(name, " ") != name || strings.ContainsFunc(name, func(r rune) bool { return (r < ' ' || r > '~') && Invisible(r) })
+}
