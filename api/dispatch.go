@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -21,14 +22,19 @@ var (
 // (see errs.IsStale), it is retried on the latest state.
 func (s *Server) run(rq *request, observe observeFunc) {
 	start, returned := time.Now(), false
+	var err error
 	defer func() {
 		if !returned && rq.outcome == "" { // the handler panicked
 			rq.outcome = wire.Internal
 		}
+		lists := rq.origin.Method == methodList || strings.HasSuffix(rq.route.action, "/list")
+		if lists && rq.outcome == wire.NotFound && (err == nil || err == errs.NotFound) { // an empty page or list
+			rq.outcome = ""
+		}
 		observe(time.Since(start), rq.outcome)
 	}()
 	defer rq.release()
-	err := rq.parseConsistency()
+	err = rq.parseConsistency()
 	if rq.mustWrap && !rq.route.wrappable() {
 		err = errs.CannotWrap
 	}

@@ -79,7 +79,8 @@ func (r *replied) checkErrorRecord(recs []audit.Parsed, failed bool) []string {
 	for _, rec := range recs {
 		// An issuer's endpoints do not tell a client that it is blocked.
 		hidden := atIssuer(r.path) && r.code == "invalid_credentials" && rec.Code == "application_blocked"
-		if (rec.Code == r.code || hidden) && rec.Outcome != audit.OutcomeOK {
+		emptyList := r.code == "not_found" && rec.Lists() && rec.Outcome == audit.OutcomeOK
+		if emptyList || (rec.Code == r.code || hidden) && rec.Outcome != audit.OutcomeOK {
 			return nil
 		}
 	}

@@ -18,7 +18,7 @@ var ErrInvalid = errors.New("invalid audit search")
 // record, and the request record matches if one of its items does. An item with an error code is
 // refused, even if its batch is ok.
 type Filter struct {
-	Who         string   `json:"who,omitempty"` // accessor, display name or application
+	Who         string   `json:"who,omitempty"` // accessor, application, display name, or the name that a token was given
 	Accessor    string   `json:"accessor,omitempty"`
 	Application string   `json:"application,omitempty"`
 	Address     string   `json:"address,omitempty"` // IP address or CIDR block
@@ -35,6 +35,9 @@ type Filter struct {
 	Hashes      []string `json:"hashes,omitempty"` // any one of these keyed hashes, as input, output or claim
 	Kind        string   `json:"kind,omitempty"`   // one of Kinds
 	Texts       []string `json:"texts,omitempty"`  // each is a part of some value, in any case
+
+	// WhoRoles are roles, as in Fields["role"], whose logins also meet Who. A login has no caller yet.
+	WhoRoles []string `json:"who_roles,omitempty"`
 
 	// SkipReads leaves out successful reads other than backups, and renewals of console sessions.
 	SkipReads bool `json:"skip_reads,omitzero"`

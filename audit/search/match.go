@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/mountpath"
 )
 
 // event is the unit that a filter matches: a request, an item of a batch, or the requests with one
@@ -43,6 +46,7 @@ func eventOf(r *audit.Record) event {
 type matcher struct {
 	Filter
 	network  netip.Prefix
+	token    string   // the display name of a token that was named Who
 	lowered  []string // Texts in lower case
 	excluded []*matcher
 	doubts   []string // of the events that were left out
@@ -54,7 +58,7 @@ type matcher struct {
 
 func newMatcher(f Filter) *matcher {
 	network, _ := parseNetwork(f.Address)
-	m := &matcher{Filter: f, network: network}
+	m := &matcher{Filter: f, network: network, token: tokenName(f.Who)}
 	for _, text := range f.Texts {
 		m.lowered = append(m.lowered, strings.ToLower(text))
 	}
@@ -62,6 +66,20 @@ func newMatcher(f Filter) *matcher {
 		m.excluded = append(m.excluded, newMatcher(x))
 	}
 	return m
+}
+
+// tokenName returns the display name of a token that was created with the given name. A token that
+// somebody named root must not pass for the root token, above all in an exclusion.
+func tokenName(name string) string {
+	if name == "" || name == "root" {
+		return name
+	}
+	return "token-" + strings.Map(func(r rune) rune {
+		if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
+			return r
+		}
+		return '-'
+	}, name)
 }
 
 // terms returns values that every matching batch has, the most selective first.
@@ -85,7 +103,10 @@ func (m *matcher) terms() (all [][]audit.Term) {
 	} else {
 		anyOf(audit.Term{Value: m.KID}, audit.Term{Value: m.KIDKey})
 	}
-	for _, value := range []string{m.Accessor, m.Who, m.Application, m.Code, m.Key, m.Type} {
+	if len(m.WhoRoles) == 0 { // roles are not indexed
+		anyOf(audit.Term{Value: m.Who}, audit.Term{Value: m.token})
+	}
+	for _, value := range []string{m.Accessor, m.Application, m.Code, m.Key, m.Type} {
 		anyOf(audit.Term{Value: value})
 	}
 	if m.network.IsSingleIP() {
@@ -94,7 +115,11 @@ func (m *matcher) terms() (all [][]audit.Term) {
 	if !strings.HasSuffix(m.Operation, "*") {
 		anyOf(operationTerm(m.Operation))
 	}
-	anyOf(audit.Term{Field: "outcome", Value: m.Outcome, Respelled: m.Outcome == audit.OutcomeRefused}) // an item has only a code
+	outcome := []audit.Term{{Field: "outcome", Value: m.Outcome, Respelled: m.Outcome == audit.OutcomeRefused}} // an item has only a code
+	if m.Outcome == audit.OutcomeOK {
+		outcome = append(outcome, audit.Term{Field: "code", Value: "not_found"}) // see Record.IsRefusedEmptyList
+	}
+	anyOf(outcome...)
 	return all
 }
 
@@ -112,6 +137,11 @@ func operationTerm(name string) audit.Term {
 // match returns the matching events of a record or batch. They are valid until the next call.
 func (m *matcher) match(batch []audit.Entry) []event {
 	r := batch[0].Record.WithSample()
+	if r.IsRefusedEmptyList() {
+		done := *r
+		done.Outcome, done.Code = audit.OutcomeOK, ""
+		r = &done
+	}
 	m.events, m.dropped = m.events[:0], false
 	if !m.matchesRequest(r) || !is(m.Type, r.Type) && m.Type != batch[len(batch)-1].Record.Type {
 		return nil
@@ -154,11 +184,15 @@ func is[T comparable](wanted, value T) bool {
 // matchesRequest checks the fields that all items of a batch share.
 func (m *matcher) matchesRequest(r *audit.Record) bool {
 	return is(m.RequestID, r.RequestID) && is(m.Accessor, r.Accessor) && is(m.Application, r.Application) &&
-		(is(m.Who, r.Accessor) || m.Who == r.DisplayName || m.Who == r.Application) &&
-		m.matchesOperation(r) && m.matchesMount(r) &&
+		m.matchesWho(r) && m.matchesOperation(r) && m.matchesMount(r) &&
 		(m.From.IsZero() || !r.Time.Before(m.From)) && (m.To.IsZero() || r.Time.Before(m.To)) &&
 		(m.Address == "" || m.network.Contains(r.Address())) &&
 		(m.Kind == "" || hasKind(r, m.Kind)) && !(m.SkipReads && isRoutine(r))
+}
+
+func (m *matcher) matchesWho(r *audit.Record) bool {
+	return is(m.Who, r.Accessor) || m.Who == r.DisplayName || m.token == r.DisplayName || m.Who == r.Application ||
+		len(m.WhoRoles) > 0 && slices.Contains(m.WhoRoles, r.Fields["role"]) && (r.Accessor == "" || mountpath.IsLogin(r.OperationName()))
 }
 
 // wantsType reports whether a matching batch's records of this type are hits.
@@ -167,9 +201,10 @@ func (m *matcher) wantsType(recordType string) bool {
 }
 
 // matchesMount also accepts a move to the mount. If a key is asked for, transit/ includes the requests
-// to issuers, which use its keys.
+// to issuers, which use its keys. What a count shows as a mount, such as sys, is one here too.
 func (m *matcher) matchesMount(r *audit.Record) bool {
-	return m.Mount == "" || m.Mount == r.Mount() || m.Mount == r.Fields["to"] && r.Fields["mount"] != "" ||
+	return m.Mount == "" || m.Mount == r.Mount() || m.Mount == mountOf(r) || m.Mount == mountpath.Token && strings.HasPrefix(r.Path, mountpath.Token+"/") ||
+		m.Mount == r.Fields["to"] && r.Fields["mount"] != "" ||
 		m.Mount == "transit" && (m.Key != "" || m.KID != "") && strings.HasPrefix(r.OperationName(), "jwt/")
 }
 

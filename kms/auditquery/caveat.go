@@ -210,7 +210,7 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 		}
 		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
 		if p.answer.Rules < matchRules && f.differsWithoutRules(p.answer) {
-			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by kind, outcome and key version "+
+			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by caller, kind, outcome and key version "+
 				"miss or miscount some records; finish the upgrade", p.id))
 		}
 	}
@@ -238,7 +238,8 @@ func (f *fanout) explain(doubt string) string {
 
 // differsWithoutRules reports whether a node from before matchRules 1 may have given another answer
 // than this release would. For such a node certificate requests and revocations are no uses, nothing
-// raises a doubt, and a batch is ok even if all its items failed.
+// raises a doubt, a batch is ok even if all its items failed, an empty list is refused, and a token has
+// only its display name.
 func (f *fanout) differsWithoutRules(a *answer) bool {
 	filter := &f.filter
 	asks := func(operation string) bool {
@@ -248,7 +249,12 @@ func (f *fanout) differsWithoutRules(a *answer) bool {
 	byKind := func(f search.Filter) bool { return f.Kind == search.KindUse || f.Kind == search.KindChange }
 	isBatch := func(h search.Hit) bool { return strings.Contains(h.Line, `"items":`) }
 	usesKeys := asks("transit/") || strings.HasPrefix(filter.Operation, "transit/") || asks("jwt/") || strings.HasPrefix(filter.Operation, "jwt/")
-	return (byKind(*filter) || slices.ContainsFunc(filter.Exclude, byKind)) && (asks("transit/keys/csr") || asks("jwt/revocation")) ||
+	isEmptyList := func(h search.Hit) bool {
+		return strings.Contains(h.Line, `"code":"not_found"`) && strings.Contains(h.Line, `"method":"LIST"`)
+	}
+	return filter.Outcome == audit.OutcomeRefused && slices.ContainsFunc(a.Hits, isEmptyList) ||
+		filter.Who != "" && a.isEmpty() && mayBeGivenName(f.call, filter.Who) ||
+		(byKind(*filter) || slices.ContainsFunc(filter.Exclude, byKind)) && (asks("transit/keys/csr") || asks("jwt/revocation")) ||
 		filter.KID != "" && filter.KIDKey == "" && usesKeys ||
 		asks("transit/rewrap") && f.mayBeRewrapped() ||
 		filter.Outcome == audit.OutcomeOK && usesKeys && (slices.ContainsFunc(a.Hits, isBatch) || a.Counts.Total.Requests > 0)

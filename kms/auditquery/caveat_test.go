@@ -31,6 +31,16 @@ func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
 	}
 }
 
+func TestEmptyListOfAnEarlierReleaseMarksItsRefusals(t *testing.T) {
+	t.Parallel()
+	f := &fanout{filter: search.Filter{Outcome: "refused"}}
+	for method, want := range map[string]bool{"LIST": true, "GET": false} {
+		if f.differsWithoutRules(&answer{Hits: []search.Hit{{Line: `{"method":"` + method + `","code":"not_found"}`}}}) != want {
+			t.Errorf("%s: want %t", method, want)
+		}
+	}
+}
+
 // A node of an earlier release refuses a question with a member that it does not know.
 func TestOrdinaryQuestionHasNoNewMembers(t *testing.T) {
 	t.Parallel()

@@ -72,7 +72,7 @@ func (p *parameters) list(name string) (items []string) {
 }
 
 func (p *parameters) choice(name string, choices ...string) string {
-	value := p.raw(name)
+	value := strings.ToLower(p.raw(name))
 	p.require(value == "" || slices.Contains(choices, value), "%s must be one of %s", name, strings.Join(choices, ", "))
 	return value
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/search"
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
@@ -84,6 +85,9 @@ func parseQuery(raw string, count bool) (*query, error) {
 	if count {
 		every := p.duration("every", time.Second, 366*24*time.Hour)
 		q.Mode, q.By, q.Seconds = counting, p.list("by"), int64(every/time.Second)
+		for i, name := range q.By {
+			q.By[i] = fieldName(name)
+		}
 		p.require(len(q.By) <= maxBy, "by takes at most %d fields", maxBy)
 	} else {
 		order, follow := mode(p.choice("order", string(newestFirst), string(oldestFirst))), p.flag("follow")
@@ -107,8 +111,25 @@ func parseQuery(raw string, count bool) (*query, error) {
 
 var keyedHash = regexp.MustCompile(`^` + audit.HashPrefix + `[0-9a-f]{64}$`)
 
-// cutMount accepts a key that is written with its mount, as reports write it: "team/eu/web".
+// fieldName returns the parameter or column for a name as flags, records or table headings spell it.
+func fieldName(name string) string {
+	if strings.HasPrefix(name, "fields.") {
+		return name
+	}
+	name = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(name)), "-", "_")
+	if name == "remote" {
+		return "address"
+	}
+	return name
+}
+
+// cutMount accepts a key that is written with its mount, as reports write it, or as the path of a request
+// to it: "team/eu/web", "/v1/team/eu/keys/web".
 func cutMount(mount, key string) (string, string) {
+	mount, key = strings.TrimPrefix(mount, "/v1/"), strings.TrimPrefix(key, "/v1/")
+	if at, rest, ok := mountpath.CutTransit(key); ok && mount == "" && strings.Count(rest, "/") == 1 {
+		return at, (&audit.Record{Path: key}).KeyName()
+	}
 	if at := strings.LastIndexByte(key, '/'); mount == "" && at > 0 && at < len(key)-1 {
 		mount, key = key[:at], key[at+1:]
 	}
@@ -123,6 +144,7 @@ func (p *parameters) exclusions() (filters []search.Filter, nodes []string) {
 	}
 	for _, text := range values {
 		name, value, _ := strings.Cut(text, ":")
+		name, value = fieldName(name), strings.TrimSpace(value)
 		one := &parameters{values: url.Values{name: {value}}}
 		if f, node := one.filter(), one.text("node"); node != "" {
 			nodes = append(nodes, node)
@@ -146,6 +168,13 @@ func (p *parameters) filter() search.Filter {
 		Hashes:  p.list("hash"), Kind: p.choice("kind", search.Kinds()...), Texts: p.repeated("text"),
 	}
 	f.Mount, f.Key = cutMount(p.text("mount"), f.Key)
+	f.Code = strings.NewReplacer(" ", "_", "-", "_").Replace(strings.ToLower(f.Code))
+	if name := strings.Trim(strings.TrimPrefix(strings.TrimLeft(f.Operation, "/"), "v1/"), "/"); strings.Contains(name, "/") {
+		f.Operation = name
+	}
+	for i, text := range f.Texts {
+		f.Texts[i] = cmp.Or(strings.TrimPrefix(text, "/v1/"), text) // records have paths without it
+	}
 	p.require(!strings.ContainsAny(f.Mount, "*,|"), "mount must be the path of one mount, without a wildcard")
 	for _, hash := range f.Hashes {
 		p.require(keyedHash.MatchString(hash), "hash must be %s and 64 hex digits, from a record or from sys/audit-hash", audit.HashPrefix)

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/mounts"
-	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // Operations in audit records.
@@ -80,12 +80,19 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		defer leave()
 		if q.after == "" {
 			warnOfUnknownKey(c, q.Filter.Mount, q.Filter.Key)
+			for _, x := range q.Filter.Exclude {
+				warnOfUnknownKey(c, x.Mount, x.Key)
+			}
 		}
 		f.resolveKIDs()
+		f.resolveRoles()
 		f.checkMount()
 		f.checkHashes()
 		f.checkRebuild()
 		ask(f)
+		if q.after == "" {
+			f.explainFilters()
+		}
 		return nil
 	})
 }
@@ -94,13 +101,14 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 // records outlive their keys and mounts. Either name may be "".
 func warnOfUnknownKey(c *node.Call, mount, name string) {
 	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
-	quote := func(s string) string { return stateerr.Quote(gate.Scrub(s)) }
 	switch m, with := c.View.Mounts().At(mount+"/"), mountsWith(c, name); {
-	case mount != "" && m == nil:
-		warn("nothing is mounted at %s now", quote(mount))
+	case mount != "" && m == nil && !mountpath.Reserved(mount):
+		warn("nothing is mounted at %s now%s", quote(mount), otherMeaning(c, mount))
 	case name == "":
+	case mountpath.Reserved(mount):
+		warn("keys are in transit engines, and issuers in none; leave out the mount %s", mount)
 	case len(with) == 0 || mount != "" && !slices.Contains(with, mount):
-		warn("no key or issuer is named %s now", quote(name))
+		warn("no key or issuer is named %s now%s", quote(name), otherMeaning(c, name))
 	case mount == "" && len(with) > 1:
 		warn("%d mounts have a key named %s; name the mount to see only one", len(with), quote(name))
 	}

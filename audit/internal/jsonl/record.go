@@ -145,6 +145,15 @@ func (r *Record) OperationName() string {
 	return r.Path
 }
 
+// Lists reports whether the request asked for a list.
+func (r *Record) Lists() bool { return r.Method == "LIST" || strings.HasSuffix(r.Operation, "/list") }
+
+// IsRefusedEmptyList reports whether r is an empty list as releases up to 0.5.0 recorded it: as a
+// refusal. Their records of secret ids do not show whether the role existed, so these stay refusals.
+func (r *Record) IsRefusedEmptyList() bool {
+	return r.Code == "not_found" && r.Lists() && r.Operation != "" && r.Fields["role"] == ""
+}
+
 // WithSample returns r, or for an alarm a copy with the caller, request ID and jti of its sample
 // request. The alarm's record has these only in Fields, because it is no request of that caller.
 func (r *Record) WithSample() *Record {

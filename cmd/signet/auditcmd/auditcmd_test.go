@@ -151,6 +151,9 @@ func TestUsageErrors(t *testing.T) {
 		"search -o xml": "csv", "search --until x": "not a time", "report --until 60d": "earlier", "count --every 5": "duration",
 		"search --text a --text=": "empty", "search --exclude jti:" + token + " --exclude who:a": "command line", "search --seq 1": "one --node",
 		"search --node a --seq 0": "range", "search --node a --seq 5-4": "range",
+		"search --text " + strings.Repeat("x", 100_000): "at most 512 bytes", "search" + strings.Repeat(" --text a", 65): "8 for --text",
+		"search --node " + strings.Repeat("a,", 65): "at most 64", "search --issuer acme": "use --key", "tail --role=ci": "use --who",
+		"report --user ci": "use signet audit count --who", "search --colour": "unknown flag",
 		"count --node=": "empty", "tail -n 10001": "0 to 10000", "tail -f --until 1h": "combined",
 	} {
 		var out bytes.Buffer

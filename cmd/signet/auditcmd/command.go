@@ -2,6 +2,8 @@ package auditcmd
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,6 +49,13 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 	}
 	cmd.Flags().VarP(cli.ChoiceFlag{To: &r.format, Choices: []string{formatTable, formatJSON, formatCSV}},
 		"output", "o", "`format`: table, json or csv (default: SIGNET_FORMAT, or table)")
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		name, _ := strings.CutPrefix(err.Error(), "unknown flag: --")
+		if ours := flagInstead(cmd, name); ours != "" {
+			return cli.UsageError(err.Error(), "use "+ours)
+		}
+		return cmd.Root().FlagErrorFunc()(cmd, err)
+	})
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if r.format == "" {
 			if r.format, err = c.Format(); err != nil {
@@ -71,6 +80,23 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 		return withHint(err)
 	}
 	return cmd
+}
+
+// flagInstead returns the flag of cmd that does what people expect of another one, or "".
+func flagInstead(cmd *cobra.Command, name string) string {
+	for ours, guesses := range map[string]string{
+		"who": "user caller role client client-id display-name token-name", "key": "issuer", "text": "path policy profile grep",
+		"remote": "ip source", "since": "from start after", "until": "to end before", "outcome": "status result", "by": "group-by",
+	} {
+		switch {
+		case !slices.Contains(strings.Fields(guesses), name):
+		case cmd.Flag(ours) != nil:
+			return "--" + ours
+		default:
+			return "signet audit count --" + ours
+		}
+	}
+	return ""
 }
 
 func withHint(err error) error {

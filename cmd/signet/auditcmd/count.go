@@ -28,7 +28,7 @@ stderr says why. Requires read and sudo on sys/audit/count.`,
 		if *width != "" && !timed {
 			return cli.Usage(cmd, "--every is a duration such as 10m, 1h, 1d or 1w")
 		}
-		if i := slices.Index(*by, "remote"); i >= 0 { // the name in records and flags
+		if i := slices.Index(*by, "remote"); i >= 0 { // a node of release 0.5.0 knows only this name
 			(*by)[i] = "address"
 		}
 		counts, err := r.sys.CountAudit(ctx, r.filter, *by, every)

@@ -100,13 +100,13 @@ func (r *run) finish(c wire.AuditCoverage) error {
 func (r *run) noteNoMatch() {
 	r.Note("no record matches")
 	if r.filter.Who != "" {
-		r.Note("names must match exactly; list the callers with: signet audit count --by who")
+		r.Note("names must match whole and in their case, unlike --text; list the callers with: signet audit count --by who")
 	}
-	if r.filter.Who != "" || r.filter.Application != "" {
-		r.Note("logins without an application name only their role; list the refused ones with: signet audit count --outcome refused --by fields.role,code")
+	if r.filter.Accessor != "" {
+		r.Note("--accessor finds the requests that a token made; find those about a token or a secret id with --text")
 	}
 	if r.filter.Operation != "" || r.filter.Code != "" {
-		r.Note("list the operations and codes with: signet audit count --by operation,code")
+		r.Note("an operation is not always the path, and a code is no HTTP status; list both with: signet audit count --by operation,code")
 	}
 	if len(r.filter.Hashes) > 0 {
 		r.Note("a message or plaintext must match byte for byte, including a final newline; claims in audit_claims are not hashed")

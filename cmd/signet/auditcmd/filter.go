@@ -1,6 +1,7 @@
 package auditcmd
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -47,6 +48,14 @@ func (t *textFlag) Set(value string) error {
 
 var credential = regexp.MustCompile(`sg(t|s|w|b|j1)\.[\w-]{20}|eyJ[\w-]{8,}\.`)
 
+// The server's limits. It cannot name them if a request is too large to be read.
+const (
+	maxText   = 512 // bytes of one value
+	maxValues = 64  // of one flag; some take fewer
+)
+
+func tooLong(value string) bool { return len(value) > maxText }
+
 func (t *textFlag) check(cmd *cobra.Command) error {
 	all := []string{*t.to}
 	if t.list != nil {
@@ -55,11 +64,16 @@ func (t *textFlag) check(cmd *cobra.Command) error {
 	switch {
 	case len(t.values) > 1 && t.list == nil:
 		return cli.Usage(cmd, "--"+t.name+" is given more than once; ask once for each value")
+	case len(t.values) > maxValues:
+		return cli.Usage(cmd, "--"+t.name+" is given too often; the limits are 8 for --text and 32 for --exclude")
 	case len(t.values) > 0 && slices.Contains(all, ""):
 		return cli.Usage(cmd, "--"+t.name+" is empty; give a value or leave it out")
 	case slices.ContainsFunc(all, credential.MatchString):
 		return cli.UsageError("--"+t.name+" was given a token, which does not belong on a command line",
 			"for a JWT use --jti - < FILE; for a service token use --who with the accessor from: signet token lookup")
+	case slices.ContainsFunc(all, tooLong):
+		return cli.UsageError(fmt.Sprintf("--%s takes at most %d bytes", t.name, maxText),
+			"the log holds no messages or plaintexts; find one by its keyed hash: --key NAME --value-file FILE")
 	}
 	return nil
 }
@@ -88,7 +102,7 @@ func (f *filterFlags) addScope(cmd *cobra.Command) {
 func addFilters(cmd *cobra.Command) *filterFlags {
 	f := new(filterFlags)
 	f.addScope(cmd)
-	f.text(cmd, &f.filter.Who, "who", "the `caller`: an accessor, a display name such as token-ci, or an application")
+	f.text(cmd, &f.filter.Who, "who", "the `caller`: a token's name or accessor, an application, an OAuth client, or a role that logs in")
 	f.text(cmd, &f.filter.Accessor, "accessor", "`accessor` of the caller's token")
 	f.text(cmd, &f.filter.Application, "application", "`name` of the caller's application")
 	f.text(cmd, &f.filter.Address, "remote", "the caller's IP `address`, or a CIDR block")
@@ -161,6 +175,8 @@ func (f *filterFlags) conflict(cmd *cobra.Command) string {
 	switch {
 	case cmd.Flags().Changed("hash") && len(hashes) == 0 || slices.ContainsFunc(hashes, notHash):
 		return "--hash begins with hmac-sha256:; to find a value, use --value-file"
+	case len(hashes) > maxValues || len(f.filter.Nodes) > maxValues || slices.ContainsFunc(slices.Concat(hashes, f.filter.Nodes), tooLong):
+		return fmt.Sprintf("--hash and --node take at most %d values of %d bytes", maxValues, maxText)
 	case cmd.Flags().Changed("node") && len(f.filter.Nodes) == 0:
 		return "--node is empty; give a value or leave it out"
 	case f.seqs != "" && len(f.filter.Nodes) != 1:

@@ -53,6 +53,14 @@ func (f fields) itemCodes() map[string]int {
 	return codes
 }
 
+// isRefusedEmptyList reports whether an earlier release recorded an empty list as a refusal. Filters take
+// it for a success, so a table does too.
+func (f fields) isRefusedEmptyList() bool {
+	operation := f.text("operation")
+	lists := f.text("method") == "LIST" || strings.HasSuffix(operation, "/list")
+	return f.text("code") == "not_found" && lists && operation != "" && !strings.Contains(string(f["fields"]), `"role":`)
+}
+
 // text returns a string without its quotes, any other value as JSON, or "".
 func (f fields) text(name string) string {
 	if plain, err := jsontext.AppendUnquote(nil, f[name]); err == nil {
@@ -111,6 +119,9 @@ func (p *recordPrinter) header() cli.Row {
 func (p *recordPrinter) row(r wire.AuditRecord, f fields) cli.Row {
 	if p.format == formatCSV {
 		return csvRow(f.text)
+	}
+	if f.isRefusedEmptyList() {
+		f["outcome"], f["code"] = jsontext.Value(`"ok"`), nil
 	}
 	return cli.Row{
 		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, cmp.Or(f.text("application"), f.text("display_name"), f.text("accessor")),

@@ -25,3 +25,19 @@ func TestTableShowsWhyAJWTWasRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestTableShowsAnEmptyListOfAnEarlierReleaseAsOK(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		`"operation":"transit/keys/list","method":"LIST"`:                                 "ok",
+		`"operation":"transit/keys/read","method":"GET"`:                                  "refused",
+		`"operation":"auth/approle/secret-id/list","method":"LIST","fields":{"role":"a"}`: "refused",
+	} {
+		r := wire.AuditRecord{Line: `{"outcome":"refused","code":"not_found",` + line + `}`}
+		f, err := fieldsOf(r)
+		row := (&recordPrinter{run: &run{format: formatTable}}).row(r, f)
+		if err != nil || row[5] != want || strings.Contains(row[6].(string), "not_found") != (want == "refused") {
+			t.Errorf("%s: %v, %v", line, row, err)
+		}
+	}
+}

@@ -53,6 +53,9 @@ missing at the end. Requires read and sudo on sys/audit/search.`,
 		if err := printer.print(latest); err != nil {
 			return err
 		}
+		if *lines > 0 && s.found == 0 {
+			r.noteNoMatch()
+		}
 		if err := r.finish(s.AuditCoverage); !*follow {
 			return err
 		}

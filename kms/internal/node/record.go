@@ -13,9 +13,13 @@ import (
 
 // Record writes the audit record of an admitted operation that ended with err, which may be nil.
 // Only the error's code is recorded, because its text may quote the caller's input.
+// An empty list is a success, although Vault's API answers it with 404.
 // Errors: errs.AuditUnavailable, or errs.OutcomeUnknown if the outcome of a write can never be
 // recorded.
 func (n *Node) Record(a *gate.Admission, err error) error {
+	if err == errs.NotFound && a.Record.Lists() { // an error with a text of its own names something that is missing
+		err = nil
+	}
 	closeErr := a.Close(translate.Outcome(err), errs.Code(err))
 	if errors.Is(closeErr, audit.ErrLost) {
 		return translate.ErrOutcomeLost

@@ -105,8 +105,12 @@ function phraseOf(r) {
   return phrases.get(r.operation) ?? (nouns.has(area) ? `${verb} ${nouns.get(area)}` : undefined);
 }
 
+/** An empty list, which releases up to 0.5.0 recorded as refused. See Record.IsRefusedEmptyList in the server. */
+const isEmptyList = (r) => r.code === "not_found" && r.operation && (r.method === "LIST" || r.operation.endsWith("/list")) && !r.fields?.role;
+
 /** Returns { did, object, outcome, why }, such as "signed with", "web", "ok". Only what happened is in the past tense. */
 function sentenceOf(r) {
+  if (isEmptyList(r)) return sentenceOf({ ...r, outcome: "ok", code: undefined });
   const more = r.fields ?? {}, known = phraseOf(r);
   const name = r.issuer ? [r.issuer, r.profile].filter(Boolean).join("/") : r.key;
   const byName = known && name && /^(transit|jwt)\//.test(r.path); // on another mount, the path says more
@@ -212,7 +216,7 @@ export function Detail({ record, aroundLink, onPick, onClose }) {
           <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
           <div class="row">
             <a class="button small" href=${aroundLink}>Around it</a>
-            ${r.outcome === "refused" && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
+            ${r.outcome === "refused" && !isEmptyList(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
             <span class="spacer" /><${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
           </div>
           ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
