@@ -106,6 +106,27 @@ func TestReloadingDoesNotTurnTLSOn(t *testing.T) {
 	}
 }
 
+func TestReloadNamesWhatNeedsARestart(t *testing.T) {
+	t.Parallel()
+	const before = "log_level = \"info\"\nui = true\naudit {\n}\n"
+	for after, want := range map[string]string{
+		"# new\nui = \"True\"\nlog_level = \"trace\"": "",
+		"ui = false":              "settings=ui\n",
+		"":                        "settings=ui\n",
+		"ui = true\nsnapshots {}": "settings=snapshots\n",
+		"ui = true\naudit {\nsink \"stdout\" {}\n}": "settings=audit.sink\n",
+		"ui = true\naudit { keep_for = \"9d\" }":    "settings=audit.keep_for\n",
+	} {
+		cfg := &serverConfig{file: filepath.Join(t.TempDir(), "signet.hcl")}
+		noErrors(t, os.WriteFile(cfg.file, []byte(before), 0o600), cfg.read(), os.WriteFile(cfg.file, []byte(after), 0o600))
+		logger, log := recordingLogger()
+		cfg.reload(logger)
+		if text := log.String(); !strings.Contains(text, want) || strings.Contains(text, "need a restart") != (want != "") {
+			t.Errorf("%q: %s", after, text)
+		}
+	}
+}
+
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
 	var s servedCertificate

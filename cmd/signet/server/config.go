@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/hcl/v2"
@@ -24,7 +25,6 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/buildinfo"
-	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/members"
@@ -57,6 +57,7 @@ type serverConfig struct {
 	file       string          // path of the configuration file; "" for a development node
 	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
 	incomplete bool            // whether some fields could not be decoded
+	warnings   []error         // settings without effect, or with another one than they seem to have
 	dev        bool
 	rootToken  string         // value of --dev-root-token
 	temporary  bool           // whether to remove DataDir on exit
@@ -84,14 +85,10 @@ const defaultListen = "127.0.0.1:8200"
 // loadServerConfig reads the configuration file, or builds the configuration of a development
 // node. Errors name the file, line and field.
 func loadServerConfig(f serverFlags) (*serverConfig, error) {
-	switch {
-	case f.dev && f.config != "":
-		return nil, cli.UsageError("--dev and --config are mutually exclusive", "a development node has no configuration file")
-	case !f.dev && f.config == "":
-		return nil, cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
-	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
-		return nil, cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "a configured node takes them from its file")
-	case f.dev:
+	if err := f.validate(); err != nil {
+		return nil, err
+	}
+	if f.dev {
 		return devConfig(f)
 	}
 	c := &serverConfig{file: savedtext.ExpandHome(f.config)}
@@ -105,6 +102,9 @@ func loadServerConfig(f serverFlags) (*serverConfig, error) {
 // a cli.ErrorList.
 func (c *serverConfig) read() error {
 	text, err := os.ReadFile(c.file)
+	if errors.Is(err, syscall.EISDIR) {
+		return fmt.Errorf("configuration: %s is a directory; a node reads one file, so name that, and join several into one", c.file)
+	}
 	if err != nil {
 		return fmt.Errorf("configuration: %w", err)
 	}
@@ -117,15 +117,18 @@ func (c *serverConfig) read() error {
 	file, found := hclsyntax.ParseConfig(text, c.file, hcl.InitialPos)
 	if found.HasErrors() {
 		// Report only the first syntax error. Later ones are often caused by it.
-		return slices.MinFunc(syntaxErrors(found), func(a, b error) int { return cmp.Compare(lineOf(a), lineOf(b)) })
+		return cmp.Or(otherFormat(c.file, text), slices.MinFunc(c.syntaxErrors(text, found), byLine))
 	}
 	c.body, _ = file.Body.(*hclsyntax.Body)
 	readValuesAlike(c.body, reflect.TypeOf(c))
 	var syntax []error
 	if found := gohcl.DecodeBody(file.Body, nil, c); found.HasErrors() {
-		syntax, c.incomplete = syntaxErrors(found), true
+		syntax, c.incomplete = c.syntaxErrors(text, found), true
 	}
-	return c.collectErrors(syntax, c.complete())
+	c.warnOfValues(text)
+	err = c.collectErrors(syntax, c.complete())
+	c.warn(c.withoutEffect())
+	return err
 }
 
 // complete applies defaults and validates the values. It returns all errors, joined.
@@ -256,7 +259,7 @@ func (c *serverConfig) checkListener() error {
 		found = append(found, fieldErrorf("listener", "there is more than one; a node has one address"))
 	}
 	if l.Kind != "tcp" {
-		found = append(found, fieldErrorf("listener", "type %q is unknown; use tcp", l.Kind))
+		found = append(found, fieldErrorf("listener", "type %q is unknown; use tcp, on a loopback address for local clients", l.Kind))
 	}
 	_, port, err := net.SplitHostPort(l.Address)
 	if err == nil {
@@ -264,7 +267,7 @@ func (c *serverConfig) checkListener() error {
 	}
 	switch {
 	case err != nil:
-		found = append(found, fieldErrorf("address", "%q is not host:port, such as 0.0.0.0:8200", l.Address))
+		found = append(found, blockFieldErrorf("listener", l.Kind, "address", "%q is not host:port, such as 0.0.0.0:8200", l.Address))
 	case l.TLSDisable && !isLoopback(l.Address):
 		found = append(found, fieldErrorf("tls_disable", "%s is not a loopback address, and tokens must not be sent unencrypted", l.Address))
 	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):

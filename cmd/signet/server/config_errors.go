@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -32,30 +31,6 @@ func fieldErrorf(field, format string, args ...any) error {
 // blockFieldErrorf is like fieldErrorf, for a field name that occurs in several blocks.
 func blockFieldErrorf(block, label, field, format string, args ...any) error {
 	return &fieldError{field: field, err: fmt.Errorf(format, args...), block: [2]string{block, label}}
-}
-
-// syntaxErrors converts HCL diagnostics to errors with a file and line.
-func syntaxErrors(err error) []error {
-	var all hcl.Diagnostics
-	if !errors.As(err, &all) || slices.ContainsFunc(all, func(d *hcl.Diagnostic) bool { return d.Subject == nil }) {
-		return []error{fmt.Errorf("configuration: %w", err)}
-	}
-	var out []error
-	for _, d := range all {
-		text := strings.TrimSuffix(strings.ReplaceAll(d.Detail, "\n", " "), ".")
-		switch d.Summary {
-		case "Missing newline after argument":
-			text = `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`
-		case "Variables not allowed":
-			text = `a string needs quotes, such as "n1"; true and false are lower case`
-		case "Unsuitable value type":
-			if strings.HasSuffix(text, "value must be known") && len(out) > 0 {
-				continue // it follows from the error before it
-			}
-		}
-		out = append(out, &lineError{d.Subject.Filename, d.Subject.Start.Line, fmt.Errorf("%s; %s", strings.ToLower(d.Summary), text)})
-	}
-	return out
 }
 
 // lineError is an error with a line number in the configuration file. The number is 0 if the error
@@ -113,7 +88,7 @@ func lineIn(body *hclsyntax.Body, field string, block [2]string, inside bool) in
 
 // collectErrors merges syntax errors and validation errors into one list, sorted by line. A syntax
 // error can cause spurious validation errors, so it hides any validation error that is on the same
-// line or has no line number.
+// line or has no line number. A warning on the line of an error may be its cause, and becomes its hint.
 func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	all := slices.Clone(syntax)
 	for _, one := range flattenErrors(err) {
@@ -123,14 +98,23 @@ func (c *serverConfig) collectErrors(syntax []error, err error) error {
 			all = append(all, one)
 		}
 	}
+	for i, one := range all {
+		if at := slices.IndexFunc(c.warnings, func(w error) bool { return lineOf(one) != 0 && lineOf(w) == lineOf(one) }); at >= 0 {
+			if why := errors.Unwrap(c.warnings[at]).Error(); !strings.HasSuffix(one.Error(), why) {
+				all[i] = cli.WithHints(one, why)
+			}
+			c.warnings = slices.Delete(c.warnings, at, at+1)
+		}
+	}
 	if len(all) == 0 {
 		return nil
 	}
-	// Sort by line. An error without a line has line 0, which wraps around to the largest uint and
-	// sorts last.
-	slices.SortStableFunc(all, func(a, b error) int { return cmp.Compare(uint(lineOf(a)-1), uint(lineOf(b)-1)) })
+	slices.SortStableFunc(all, byLine)
 	return cli.ErrorList(all)
 }
+
+// byLine orders errors. Line 0 wraps around to the largest uint, so that errors without a line come last.
+func byLine(a, b error) int { return cmp.Compare(uint(lineOf(a)-1), uint(lineOf(b)-1)) }
 
 // lineOf returns the line of a lineError, or 0.
 func lineOf(err error) int {

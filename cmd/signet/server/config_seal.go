@@ -109,7 +109,7 @@ func (c *serverConfig) newSeal(b *sealConfig) (seal.Wrapper, error) {
 		w, err := c.newTransit(b, timeout)
 		return w, errors.Join(timeoutErr, err)
 	}
-	return nil, fieldErrorf("seal", "type %q is unknown; use shamir, transit or exec", b.Kind)
+	return nil, fieldErrorf("seal", "type %q is unknown; use shamir, transit or exec, which reaches a cloud KMS or an HSM through a command: see docs/auto-unseal.md", b.Kind)
 }
 
 func (c *serverConfig) newTransit(b *sealConfig, timeout time.Duration) (seal.Wrapper, error) {

@@ -79,13 +79,14 @@ func TestCheckNamesTheLinesOfSinks(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		err := checkConfig(serverFlags{config: file}, io.Discard)
+		var out strings.Builder
+		fmt.Fprintln(&out, checkConfig(serverFlags{config: file}, io.Discard, &out))
 		found := false
-		for _, one := range flattenErrors(err) {
-			found = found || lineOf(one) == 3+strings.Count(block, ";") && strings.Contains(one.Error(), want)
+		for line := range strings.Lines(out.String()) {
+			found = found || strings.Contains(line, fmt.Sprintf(".hcl:%d: ", 3+strings.Count(block, ";"))) && strings.Contains(line, want)
 		}
-		if !found || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%s: %v, want %q", block, err, want)
+		if !found || strings.Contains(out.String(), "hunter2") {
+			t.Errorf("%s: %s, want %q", block, &out, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/savedtext"
@@ -21,6 +22,11 @@ type keyPair struct {
 
 // readKeyPair reads a certificate and its key. It rejects a world-readable key file.
 func readKeyPair(certFile, keyFile string) (*keyPair, error) {
+	for _, f := range [][2]string{{"tls_key_file", keyFile}, {"tls_cert_file", certFile}} {
+		if strings.Contains(f[1], "-----BEGIN") { // the errors below would print it
+			return nil, fieldErrorf(f[0], "want the name of a file, not its PEM text")
+		}
+	}
 	if info, err := os.Stat(keyFile); err == nil && info.Mode().Perm()&0o007 != 0 {
 		return nil, fieldErrorf("tls_key_file", "%s can be read by everybody (mode %04o); run chmod 600 on it", keyFile, info.Mode().Perm())
 	}

@@ -5,6 +5,7 @@ package server
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"syscall"
 	"time"
@@ -13,7 +14,7 @@ import (
 // loadTLS loads the certificate if TLS is enabled. It runs before the data directory is created, so
 // that a start with a bad certificate leaves nothing behind.
 func (c *serverConfig) loadTLS() error {
-	if c.listener.TLSDisable {
+	if l := c.listener; l.TLSDisable || l.TLSCertFile == "" || l.TLSKeyFile == "" { // checkListener refuses a missing file
 		return nil
 	}
 	pair, err := readKeyPair(c.listener.TLSCertFile, c.listener.TLSKeyFile)
@@ -50,6 +51,8 @@ func describeListenError(address string, err error) string {
 		return address + " is not an address of this machine: choose one of its own, or 0.0.0.0 for all of them"
 	case errors.Is(err, syscall.EACCES):
 		return address + ": this user may not open that port; choose one above 1023, or grant CAP_NET_BIND_SERVICE"
+	case errors.As(err, new(*net.DNSError)):
+		return fmt.Sprintf("%s cannot be resolved (%v); write an IP address of this machine, or a name for one", address, err)
 	}
 	return err.Error()
 }

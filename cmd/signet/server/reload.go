@@ -5,6 +5,7 @@ package server
 import (
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
@@ -59,6 +60,14 @@ func (c *serverConfig) reload(logger hclog.Logger) {
 	}
 	if fileErr != nil {
 		logger.Error("could not reload all of the configuration", "error", fileErr)
+	}
+	for _, warning := range fresh.warnings {
+		logger.Warn("check the configuration", "what", warning)
+	}
+	if fileErr == nil {
+		if names := c.needsRestart(fresh); names != nil {
+			logger.Warn("these changes need a restart, and are not in effect", "settings", strings.Join(names, ", "))
+		}
 	}
 	if err := c.reloadCertificate(logger, fresh.listener); err != nil {
 		logger.Error("could not reload the certificate; the one in use stays", "error", fresh.withLine(err))

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
@@ -21,7 +22,6 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 // serverFlags are the flags of signet server.
@@ -32,6 +32,37 @@ type serverFlags struct {
 	rootToken string
 	listen    string
 	dataDir   string
+}
+
+func (f serverFlags) validate() error {
+	switch {
+	case f.dev && f.config != "":
+		return cli.UsageError("--dev and --config are mutually exclusive", "a development node has no configuration file")
+	case !f.dev && f.config == "":
+		return cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
+	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
+		return cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "a configured node takes them from its file")
+	}
+	return nil
+}
+
+// acceptVaultFlags accepts the flags of vault server that have an equivalent, and explains the others.
+func acceptVaultFlags(cmd *cobra.Command) {
+	refusals := map[string]string{}
+	for names, hint := range map[string]string{
+		"log-level":  "set log_level in the configuration file",
+		"log-format": "set log_format in the configuration file",
+		"log-file log-rotate-bytes log-rotate-duration log-rotate-max-files": "the server logs to stderr",
+		"dev-tls dev-tls-cert-dir dev-tls-san":                               "a development node serves plaintext; for TLS use --config",
+		"dev-no-store-token":                                                 "leave it out: a development node stores no token",
+		"recovery":                                                           "to regain a lost quorum, see: signet operator recover --help",
+		"dev-plugin-dir dev-kv-v1 dev-no-kv dev-ha experiment":               "leave it out: Signet does not have this feature",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			refusals[name] = hint
+		}
+	}
+	cli.AcceptVaultFlags(cmd, map[string]string{"dev-root-token-id": "dev-root-token", "dev-listen-address": "listen", "test-verify-only": "check"}, refusals)
 }
 
 // NewCommand returns "signet server".
@@ -52,20 +83,26 @@ and unsealed. Without --data-dir, its data is deleted on exit.
 SIGHUP rotates the audit log, and reloads the TLS certificate and the log level.
 Once listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
 		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",
-		Args:    cli.ExactArgs(),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && cli.IsFile(args[0]) {
+				return cli.Usage(cmd, "give the file as --config FILE; a node reads only one")
+			}
+			return cli.ExactArgs()(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.check {
-				return checkConfig(f, cmd.OutOrStdout())
+				return checkConfig(f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 			}
 			return runServer(cmd.Context(), f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL)")
-	cmd.Flags().BoolVar(&f.check, "check", false, "validate the configuration and the files it names, report all errors, and exit")
+	cmd.Flags().BoolVar(&f.check, "check", false, "report all that would keep a node from starting with this configuration, and exit")
 	cmd.Flags().BoolVar(&f.dev, "dev", false, "development node: loopback, plaintext, unsealed at once")
 	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "", "root token of a development node (default: a random one, printed)")
 	cmd.Flags().StringVar(&f.listen, "listen", "", "address of a development node (default 127.0.0.1:8200)")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "data directory of a development node (default: a temporary one)")
+	acceptVaultFlags(cmd)
 	return cmd
 }
 
@@ -78,7 +115,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		return err
 	}
 	defer cfg.cleanup()
-	if err := cfg.loadTLS(); err != nil {
+	if err := cfg.collectErrors(nil, cfg.prepare()); err != nil {
 		return err
 	}
 	if err := cfg.makeDataDir(); err != nil {
@@ -91,17 +128,15 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	}
 	logRSA(logger)
 	cfg.warnAboutDataDir(logger)
+	cfg.warn(ignoredVariables(cfg.dev))
+	for _, warning := range cfg.warnings {
+		logger.Warn("check the configuration", "what", warning)
+	}
 	defer cfg.cert.watch(logger, clock.Now, certificateCheckInterval)()
 
 	service, err := kms.Open(cfg.serviceConfig(logger))
-	if errors.Is(err, raftstore.ErrNodeID) {
-		return cfg.withLine(fieldErrorf("node_id", "%w", err))
-	}
-	if errors.Is(err, raftstore.ErrPortMissing) {
-		return cfg.withLine(fieldErrorf("cluster_addr", "%w", err))
-	}
 	if err != nil {
-		return err
+		return cfg.withLine(blameField(err))
 	}
 	defer func() {
 		if err := service.Close(); err != nil {

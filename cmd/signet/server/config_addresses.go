@@ -1,0 +1,78 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"context"
+	"errors"
+	"net"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// checkAddresses returns an error for each port that this node could not open. A port may be in use
+// if a node runs in the data directory: it is probably that node's.
+func (c *serverConfig) checkAddresses() error {
+	try := func(field, address string) (*net.TCPAddr, error) {
+		if address == "" {
+			return nil, nil
+		}
+		addr, err := net.ResolveTCPAddr("tcp", address)
+		if err == nil {
+			err = tryBind(addr)
+		}
+		// Ask for the lock only now, when a start would fail anyway.
+		if err == nil || errors.Is(err, syscall.EADDRINUSE) && raftstore.InUse(filepath.Join(c.DataDir, "raft")) {
+			return addr, nil
+		}
+		if field == "cluster_addr" && errors.Is(err, syscall.EADDRNOTAVAIL) {
+			return nil, fieldErrorf(field, "%s is not an address of this machine; the node listens there, so choose one of its own that the other nodes can reach", address)
+		}
+		return nil, fieldErrorf(field, "%s", describeListenError(address, err))
+	}
+	api, apiErr := try("address", c.listener.Address)
+	if wrong, ok := errors.AsType[*fieldError](apiErr); ok {
+		wrong.block = [2]string{"listener", c.listener.Kind} // seals and sinks have an address too
+	}
+	cluster, clusterErr := try("cluster_addr", c.clusterPort())
+	if api != nil && cluster != nil && api.Port == cluster.Port && (api.IP == nil || api.IP.IsUnspecified() || api.IP.Equal(cluster.IP)) {
+		clusterErr = fieldErrorf("cluster_addr", "port %d is the listener's; the cluster needs a port of its own, such as 8201", api.Port)
+	}
+	return errors.Join(apiErr, clusterErr)
+}
+
+// tryBind binds a socket as net.Listen does, but never listens. So it takes no client's connection, and
+// with SO_REUSEADDR Linux lets a node that starts at this moment have the port.
+func tryBind(addr *net.TCPAddr) error {
+	tried := errors.New("bound")
+	config := net.ListenConfig{Control: func(network, _ string, raw syscall.RawConn) error {
+		var to unix.Sockaddr
+		if network == "tcp4" {
+			v4 := &unix.SockaddrInet4{Port: addr.Port}
+			copy(v4.Addr[:], addr.IP.To4())
+			to = v4
+		} else {
+			v6 := &unix.SockaddrInet6{Port: addr.Port}
+			if !addr.IP.IsUnspecified() {
+				copy(v6.Addr[:], addr.IP)
+			}
+			to = v6
+		}
+		var err error
+		if failed := raw.Control(func(fd uintptr) { err = unix.Bind(int(fd), to) }); failed != nil {
+			return failed
+		}
+		if err == nil || addr.Zone != "" { // a link-local address is left to the start
+			return tried
+		}
+		return err
+	}}
+	if _, err := config.Listen(context.Background(), "tcp", addr.String()); !errors.Is(err, tried) {
+		return err
+	}
+	return nil
+}

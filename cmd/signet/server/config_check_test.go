@@ -1,0 +1,178 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// check runs --check on a configuration in which ";" ends a line and DIR is dir. It returns the
+// warnings, and the errors with their hints.
+func check(t *testing.T, dir, text string) (warnings, refusals string) {
+	t.Helper()
+	if !strings.Contains(text, "listener") {
+		text += `;listener "tcp" { address = "127.0.0.1:0" }`
+	}
+	if !strings.Contains(text, "data_dir") {
+		text += `;data_dir = "DIR/data"`
+	}
+	file := filepath.Join(dir, "signet.hcl")
+	noErrors(t, os.WriteFile(file, []byte(strings.NewReplacer(";", "\n", "DIR", dir).Replace(text)), 0o600))
+	var out strings.Builder
+	for _, err := range flattenErrors(checkConfig(serverFlags{config: file}, io.Discard, &out)) {
+		refusals += fmt.Sprintln(err, cli.Hints(err))
+	}
+	return out.String(), refusals
+}
+
+func TestConfigurationErrorsNameTheCause(t *testing.T) {
+	t.Parallel()
+	const listener = `listener "tcp" {;address = "127.0.0.1:0";`
+	for text, want := range map[string]string{
+		`sink "stdout" {}`:                      "sink belongs in the audit block, not at the top level",
+		`retry_join {}`:                         "belongs in the raft block",
+		`raft {;leader_api_addr = "x";}`:        "belongs in the retry_join block in the raft block, not in the raft block",
+		`tls_cert_file = "x"`:                   "belongs in the listener block",
+		listener + `ui = true;}`:                ":3: unsupported argument; ui belongs at the top level",
+		`audit {;seal "shamir" {};}`:            "seal belongs at the top level, not in the audit block",
+		`Node-ID = "a"`:                         "write Node-ID as node_id",
+		`audit = {}`:                            "define a block",
+		`snapshots {;colour = 1;}`:              "are directory, every, keep",
+		`audit "file" {}`:                       "always on",
+		`storage "raft" {;retry_join {};}`:      "retry_join blocks in raft",
+		`disable_mlock = true`:                  "locks its memory",
+		`telemetry {}`:                          "/v1/sys/metrics",
+		listener + `tls_min_version = "x";}`:    "TLS 1.2 and 1.3",
+		listener + `cluster_address = "x";}`:    "write cluster_addr",
+		`seal "awskms" {;region = "x";}`:        "exec, which reaches a cloud KMS",
+		"node_id\u00a0= \"a\"":                  "column 8 has a no-break space (U+00A0)",
+		"node_id = \u201ca\u201d":               "column 11 has a typographic (smart) quote (U+201C)",
+		"node_id = \"a\u201d":                   "column 13 has a typographic (smart) quote",
+		"node\u200b_id = \"a\"":                 "column 5 has an invisible character (U+200B)",
+		"n\u043ede_id = \"a\"":                  "column 2 has a character that is not ASCII (U+043E)",
+		"node_id =\xa0\"a\"":                    "column 10 has a byte that is not UTF-8",
+		"log_level = \"info\u200b\"":            "column 18 has an invisible character",
+		`{"data_dir": "d"}`:                     "JSON is not read",
+		`api_addr = "https://${A}:${B}"`:        "not expanded",
+		`node_id = "${A:-a}"`:                   "not expanded",
+		`node_id = $HOSTNAME`:                   "not expanded",
+		`node_id = env("A")`:                    "not expanded",
+		`api_addr = "https://{{ GetIP }}:8200"`: "not expanded",
+
+		listener + `tls_cert_file = "x";tls_key_file = "-----BEGIN hunter2";}`: "not its PEM text",
+	} {
+		if warnings, refusals := check(t, t.TempDir(), text); !strings.Contains(refusals, want) || strings.Count(refusals, "\n") != 1 || warnings != "" || strings.Contains(refusals, "hunter2") {
+			t.Errorf("%s: %s%s, want one error with %q", text, warnings, refusals, want)
+		}
+	}
+}
+
+func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
+	t.Parallel()
+	expired := writeKeyPair(t, -2*oneDay, -oneDay)
+	const listener, seal = `listener "tcp" {;address = "127.0.0.1:0";`, `seal "transit" {;address = "http://127.0.0.1:1";key_name = "k";`
+	for text, want := range map[string]string{
+		"cluster_name = \"Zürich\" # it\u2019s ours": "",
+
+		`node_id = ""`:                             "counts as left out",
+		`data_dir = "DIR/$HOME"`:                   "not expanded",
+		`data_dir = "DIR/a "`:                      "ends with a space",
+		"data_dir = \"DIR/a\u200b\"":               "invisible character",
+		`snapshots { keep = 0 }`:                   "0 means the default",
+		`snapshots { directory = "/dev/null" }`:    "writes no backups",
+		`api_addr = "https://0.0.0.0:8200"`:        "wildcard",
+		`api_addr = "https://127.0.0.1:0"`:         "does not serve https",
+		`audit {;group = "0";mode = "0600";}`:      "leave the mode out",
+		seal + `token = "env://A";}`:               "not expanded",
+		seal + `token_file = "DIR/none";}`:         "cannot unseal it",
+		seal + `token = "a";tls_server_name="a";}`: "tls_ fields have no effect",
+
+		`alarms {;learn_for = "1h";disable = ["new_network"];}`: "new_network is in disable",
+		listener + `tls_disable = true;tls_key_file = "x";}`:    "have no effect",
+
+		listener + fmt.Sprintf("tls_cert_file = %q;tls_key_file = %q;}", expired.certFile, expired.keyFile): "has expired",
+	} {
+		warnings, refusals := check(t, t.TempDir(), text)
+		if !strings.Contains(warnings, want) || (warnings == "") != (want == "") || refusals != "" && !strings.Contains(refusals, "not a member") {
+			t.Errorf("%s: %s%s, want a warning with %q", text, warnings, refusals, want)
+		}
+	}
+}
+
+func TestCheckRefusesWhatAStartWould(t *testing.T) {
+	t.Parallel()
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	noErrors(t, err)
+	defer busy.Close()
+	listener := func(address string) string {
+		return fmt.Sprintf(`listener "tcp" {;address = %q;tls_cert_file = "c";tls_key_file = "k";};`, address)
+	}
+	inUse := fmt.Sprintf(`listener "tcp" { address = "%s" };`, busy.Addr())
+	_, port, _ := net.SplitHostPort(busy.Addr().String())
+	for _, c := range []struct {
+		text, file string // file is made in the data directory, and locked
+		want       string
+	}{
+		{listener("203.0.113.77:8200"), "", "not an address of this machine"},
+		{listener("0.0.0.0:" + port), "", "is in use"},
+		{listener("a..b:8200"), "", "cannot be resolved"},
+		{inUse, "", "is in use"},
+		{inUse, "raft/lock", ""},
+		{inUse + `cluster_addr = "https://127.0.0.1:` + port + `"`, "raft/lock", "a port of its own"},
+		{`cluster_addr = "https://` + busy.Addr().String() + `"`, "", "cluster_addr: " + busy.Addr().String() + " is in use"},
+		{`cluster_addr = "https://127.0.0.1:99999"`, "", "invalid port"},
+		{`node_id = "a/b"`, "", "node_id: wrong node id"},
+		{`node_id = "b"`, "raft/node-id", `belongs to "a"`},
+		{"", "raft/raft.db", "identity of this node is damaged"},
+		{"", "raft/restore-unfinished", "restore"},
+		{"", "raft", "raft is not a directory"},
+		{"", "audit/audit.log/x", "not a regular file"},
+		{"", devMarkerFile, "development node"},
+		{`data_dir = "DIR/dangling"`, "", "link to nothing"},
+	} {
+		dir := t.TempDir()
+		noErrors(t, os.Symlink("none", filepath.Join(dir, "dangling")))
+		if path := filepath.Join(dir, "data", c.file); c.file != "" {
+			noErrors(t, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte("a\n"), 0o600))
+			f, err := os.Open(path)
+			noErrors(t, err, unix.Flock(int(f.Fd()), unix.LOCK_EX))
+			defer f.Close()
+		}
+		if _, refusals := check(t, dir, c.text); !strings.Contains(refusals, c.want) || (refusals == "") != (c.want == "") {
+			t.Errorf("%s with %q: %s, want %q", c.text, c.file, refusals, c.want)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "data")); c.file == "" && err == nil {
+			t.Errorf("%s: made the data directory", c.text)
+		}
+	}
+}
+
+func TestCheckKnowsWhatAnotherUserCannotDo(t *testing.T) {
+	t.Parallel()
+	dir, other := t.TempDir(), account{uid: os.Geteuid() + 1, groups: []int{4242}}
+	if err := other.canOpenStore(dir); !errors.Is(err, fs.ErrPermission) {
+		t.Errorf("another user's store: %v", err)
+	}
+	for gid, allowed := range map[int]bool{4242: true, 4243: false} {
+		if err := other.canOpenAudit(audit.Options{Dir: dir, GID: &gid}); (err == nil) != allowed {
+			t.Errorf("group %d: %v", gid, err)
+		}
+	}
+	noErrors(t, os.Chmod(dir, 0o500))
+	if err := canWriteIn(dir + "/new"); (err == nil) != (os.Geteuid() == 0) {
+		t.Errorf("a read-only directory: %v", err)
+	}
+}
