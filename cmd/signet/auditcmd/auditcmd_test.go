@@ -153,7 +153,7 @@ func TestUsageErrors(t *testing.T) {
 		"search --node a --seq 0": "range", "search --node a --seq 5-4": "range",
 		"search --text " + strings.Repeat("x", 100_000): "at most 512 bytes", "search" + strings.Repeat(" --text a", 65): "8 for --text",
 		"search --node " + strings.Repeat("a,", 65): "at most 64", "search --issuer acme": "use --key", "tail --role=ci": "use --who",
-		"report --user ci": "use signet audit count --who", "search --colour": "unknown flag",
+		"report --user ci": "use signet audit count --who", "search --colour": "unknown flag", "count --by " + strings.Repeat("x", 513): "at most 512",
 		"count --node=": "empty", "tail -n 10001": "0 to 10000", "tail -f --until 1h": "combined",
 	} {
 		var out bytes.Buffer

@@ -2,7 +2,9 @@ package auditcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,6 +29,9 @@ stderr says why. Requires read and sudo on sys/audit/count.`,
 		every, timed := parseAge(*width)
 		if *width != "" && !timed {
 			return cli.Usage(cmd, "--every is a duration such as 10m, 1h, 1d or 1w")
+		}
+		if tooLong(strings.Join(*by, ",")) {
+			return cli.Usage(cmd, fmt.Sprintf("--by takes at most %d bytes", maxText))
 		}
 		if i := slices.Index(*by, "remote"); i >= 0 { // a node of release 0.5.0 knows only this name
 			(*by)[i] = "address"
