@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
@@ -53,6 +54,38 @@ func (rq *request) versions() (r transit.VersionRange, err error) {
 func contextOf(q query) transit.Field {
 	raw, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(q.Get("context"), " ", "+")) // an unescaped + arrives as a space
 	return transit.Field{Bytes: raw, Set: q.Has("context"), Err: err}
+}
+
+// configKey changes a key's settings. The body may be what a read of the key returned: a field that
+// cannot be written gets a warning only if the key has another value.
+func configKey(rq *request) error {
+	var readOnly readback.ReadOnly
+	split := func(text []byte) ([]byte, error) {
+		if tooDeep(text) {
+			return text, nil
+		}
+		body, fields, err := readback.Split[wire.KeyConfigRequest, wire.KeyData](trimJSON(text))
+		if err != nil {
+			return text, nil // decodeJSON explains it or, for a repeated name, accepts it
+		}
+		readOnly = fields
+		delete(readOnly, "keys") // a read and a write show different versions, in different detail
+		delete(readOnly, "version_info")
+		delete(readOnly, "version_states")
+		return body, nil
+	}
+	return handleRewritten(split, func(rq *request, in *wire.KeyConfigRequest) (transit.KeyInfo, error) {
+		ctx, cancel := rq.context()
+		defer cancel()
+		key, err := rq.s.kms.Transit.ConfigKey(ctx, rq.call, rq.key(), *in)
+		if err != nil {
+			return key, err
+		}
+		if warning := readOnly.Warning(key); warning != "" {
+			rq.warned = append(rq.warned, warning)
+		}
+		return key, nil
+	})(rq)
 }
 
 // listKeys lists active keys or, with ?deleted=true, deleted keys awaiting destruction.
@@ -114,7 +147,7 @@ func (rq *request) grace() (*time.Duration, error) {
 func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	chains := rq.vars["kind"] == wire.ExportCertificateChain
 	if rq.vars["kind"] != wire.ExportPublicKey && !chains {
-		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
+		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key(), rq.vars["kind"])
 	}
 	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(rq.query())}
 	format := rq.query().Get("format")
@@ -133,6 +166,9 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	if err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
+	}
+	if chains && (format == "der" || r.Context.Set) {
+		rq.warned = append(rq.warned, "Endpoint ignored format and context: a certificate chain is PEM, and derived keys have none")
 	}
 	if chains {
 		return rq.s.kms.Transit.ExportCertificates(rq.call, rq.key(), r)
@@ -164,7 +200,7 @@ func checkExportFormat(format string) error {
 }
 
 func backupKey(rq *request, _ *nothing) (nothing, error) {
-	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key())
+	return nothing{}, rq.s.kms.Transit.ExportKey(rq.call, rq.key(), "")
 }
 
 func wrappingKey(rq *request, _ *nothing) (*wire.WrappingKey, error) {

@@ -42,7 +42,7 @@ func (s *Server) transitKeyRoutes() []*route {
 		{"DELETE", "{mount}/keys/{name}", controlBody, commit, token, vaultAPI, "transit/keys/delete",
 			"Delete a key, if its settings allow it. The key is destroyed after the grace period.", handle(deleteKey)},
 		{"POST PUT", "{mount}/keys/{name}/config", controlBody, commit, token, vaultAPI, "transit/keys/config",
-			"Change a key's settings.", writeNamed(k.Transit.ConfigKey)},
+			"Change a key's settings.", configKey},
 		{"POST PUT", "{mount}/keys/{name}/rotate", controlBody, making, token, vaultAPI, "transit/keys/rotate",
 			"Add a version to a key.", trigger(k.Transit.RotateKey)},
 		{"POST PUT", "{mount}/keys/{name}/import", controlBody, making, token, vaultAPI, "transit/keys/import",

@@ -110,11 +110,14 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 	} else {
 		rq.warnOutsideBatch(sent{"plaintext", filled(in.Plaintext)}, sent{"associated_data", filled(in.AssociatedData)}, sent{"context", filled(in.Context)}, sent{"nonce", filled(in.Nonce)}, sent{"padding_scheme", in.PaddingScheme != ""})
 	}
-	results, err := rq.encryptOrUpsert(in, items, batch)
+	upsert := transit.UpsertOptions{Type: in.Type, Convergent: in.ConvergentEncryption.Value}
+	results, err := rq.encryptOrUpsert(upsert, items, batch)
 	if err != nil {
 		return nil, err
 	}
+	upsert.WarnOfUnused(rq.call, rq.key())
 	if !batch {
+		rq.warnWithoutBatch(in.PartialFailureResponseCode)
 		return singleResponse{&results[0], versionedMember("ciphertext")}, nil
 	}
 	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.EncryptItem) string { return it.Reference })
@@ -124,7 +127,7 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 
 // encryptOrUpsert gives a request for a missing key as much time as one that creates a key. The
 // route stays a quick one, whose response may be withheld: a repeated request finds the key.
-func (rq *request) encryptOrUpsert(in *wire.EncryptRequest, items []transit.Item, batch bool) ([]transit.Result, error) {
+func (rq *request) encryptOrUpsert(upsert transit.UpsertOptions, items []transit.Item, batch bool) ([]transit.Result, error) {
 	ref := rq.key()
 	if !transit.KeyMissing(rq.call, ref) {
 		return rq.s.kms.Transit.Encrypt(rq.call, ref, items, batch)
@@ -132,7 +135,7 @@ func (rq *request) encryptOrUpsert(in *wire.EncryptRequest, items []transit.Item
 	rq.clearReadDeadline()
 	ctx, cancel := context.WithTimeout(rq.r.Context(), making)
 	defer cancel()
-	return rq.s.kms.Transit.Upsert(ctx, rq.call, ref, transit.UpsertOptions{Type: in.Type, Convergent: in.ConvergentEncryption.Value}, items, batch)
+	return rq.s.kms.Transit.Upsert(ctx, rq.call, ref, upsert, items, batch)
 }
 
 func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
@@ -154,11 +157,19 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 		return nil, err
 	}
 	if !batch {
+		rq.warnWithoutBatch(in.PartialFailureResponseCode)
 		return singleResponse{&results[0], plaintextMember}, nil
 	}
 	out := newBatchResponse(results, in.BatchInput, plaintextMember, func(it *wire.DecryptItem) string { return it.Reference })
 	rq.setBatchStatus(results, in.PartialFailureResponseCode, http.StatusBadRequest)
 	return out, nil
+}
+
+// warnWithoutBatch warns of a partial_failure_response_code in a request that is no batch.
+func (rq *request) warnWithoutBatch(status wire.Int) {
+	if status.Value != 0 && status.Value != http.StatusBadRequest {
+		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it applies only to batch_input")
+	}
 }
 
 // setBatchStatus sets the HTTP status of a batch with failed items. It uses the client's

@@ -160,7 +160,7 @@ func TestRSAEncryptionOverHTTP(t *testing.T) {
 	data := c.post("datakey/plaintext/rsa", `{"bits":512}`)
 	c.says(200, data["plaintext"].(string), "decrypt/rsa", `{"ciphertext":%q}`, data["ciphertext"])
 	for _, bad := range []string{strings.Replace(moved, ":v2:", ":v1:", 1), "vault:v1:" + zeros(256), "vault:v1:" + zeros(3)} {
-		c.says(400, "altered, belongs to another key version, or was not padded with oaep", "decrypt/rsa", `{"ciphertext":%q}`, bad)
+		c.says(400, "another key, mount or key version, or was not padded with oaep", "decrypt/rsa", `{"ciphertext":%q}`, bad)
 	}
 	for _, f := range [][2]string{
 		{"encrypt/", "padding_scheme"}, {"decrypt/", "padding_scheme"}, {"datakey/wrapped/", "padding_scheme"},

@@ -1,7 +1,11 @@
 package api
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -30,13 +34,17 @@ func hmac(rq *request, in *wire.HMACRequest) (any, error) {
 // body. The arguments are the values of the body field and of its legacy alias, in order of
 // precedence.
 func (rq *request) hash(name, oldName string) string {
-	switch {
-	case rq.vars["hash"] != "":
-		return rq.vars["hash"]
-	case name != "":
-		return name
+	return rq.firstGiven("hash algorithm", rq.vars["hash"], name, oldName)
+}
+
+// firstGiven returns the first value that is not empty, of a setting that a request can give in its path
+// and in its body. It warns if another one differs.
+func (rq *request) firstGiven(setting string, values ...string) string {
+	first := cmp.Or(values...)
+	if slices.ContainsFunc(values, func(v string) bool { return v != "" && v != first }) {
+		rq.warned = append(rq.warned, "Endpoint ignored a second "+setting+" and used "+kms.Quote(first)+": give it once")
 	}
-	return oldName
+	return first
 }
 
 // versionOf returns a batch item's key version, which defaults to the request's.

@@ -14,18 +14,18 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	source, count := rq.vars["source"], rq.vars["bytes"]
 	switch count {
 	case "platform", "all", "seal": // the path names a source instead of a byte count, as Vault allows
-		source, count = count, ""
+		source, count = count, source
 	}
-	if source == "" {
-		source = in.Source
-	}
+	source = rq.firstGiven("source", source, in.Source)
 	item := transit.Item{Count: countOf(in.Bytes), Format: in.Format}
 	if count != "" {
 		n, err := strconv.ParseInt(count, 10, 64)
 		if err != nil {
-			n = 0 // Transit.Random will refuse 0 as out of range
+			n = transit.NoCount
 		}
-		item.Count = n
+		if item.Count = n; in.Bytes.Set && in.Bytes.Value != n {
+			rq.warned = append(rq.warned, "Endpoint ignored bytes in the body: the path has another number")
+		}
 	}
 	items, batch := []transit.Item{item}, in.BatchInput != nil
 	if batch {

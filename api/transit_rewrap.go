@@ -27,6 +27,7 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 		return nil, err
 	}
 	if !batch {
+		rq.warnWithoutBatch(in.PartialFailureResponseCode)
 		return &wire.EncryptData{Ciphertext: results[0].Text, KeyVersion: int(results[0].Version)}, nil
 	}
 	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.RewrapItem) string { return it.Reference })

@@ -18,7 +18,7 @@ func join(prefix string, names ...string) (string, error) {
 	b.WriteString(prefix)
 	for _, name := range names {
 		if !validName(name) {
-			return "", fmt.Errorf("%q: %w", oneLine(name), ErrBadName)
+			return "", fmt.Errorf("%q: %w%s", oneLine(name), ErrBadName, hiddenCharacter(name))
 		}
 		if b.Len() > 0 {
 			b.WriteByte('/')
@@ -26,6 +26,17 @@ func join(prefix string, names ...string) (string, error) {
 		b.WriteString(name)
 	}
 	return b.String(), nil
+}
+
+// hiddenCharacter returns the end of a message about a name with a character that cannot be seen, or
+// that may look like a valid one. For other names it returns "".
+func hiddenCharacter(name string) string {
+	for i, r := range name {
+		if r <= ' ' || r > '~' {
+			return fmt.Sprintf("; character %d is %U, which may be invisible: type the name again", i+1, r)
+		}
+	}
+	return ""
 }
 
 func validName(name string) bool {

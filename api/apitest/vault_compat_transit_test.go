@@ -161,7 +161,7 @@ func compatEmptyContext(t *testing.T, n *apitest.Node) {
 func compatKeyCreation(t *testing.T, n *apitest.Node) {
 	before := n.Get("transit/keys/ec", n.Root())
 	r := wantStatus(t, n.Post("transit/keys/ec", n.Root(), object{"type": "rsa-4096"}), 200)
-	if fmt.Sprint(strs(r, "warnings")) != "[key ec already existed]" || r.Text("data", "type") != "ecdsa-p256" {
+	if !strings.HasPrefix(fmt.Sprint(strs(r, "warnings")), "[key ec already existed Endpoint ignored type:") || r.Text("data", "type") != "ecdsa-p256" {
 		t.Errorf("create of an existing key: %s", r)
 	}
 	if after := n.Get("transit/keys/ec", n.Root()); fmt.Sprint(after.At("data")) != fmt.Sprint(before.At("data")) {

@@ -45,6 +45,9 @@ func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 		case m == nil && grace != nil && *grace == 0:
 			return nil, checkDestroyed(c, r)
 		case m == nil:
+			if other := elsewhere(c, r); other != "" {
+				c.MinorWarnings = append(c.MinorWarnings, "nothing was disabled"+other)
+			}
 			return nil, nil
 		}
 		fresh, err := leftBehind(c, m)
@@ -118,7 +121,7 @@ func findDeleted(c *node.Call, a *gate.Admission, accessor string) (*mounts.Moun
 			return m, nil
 		}
 	}
-	return nil, errs.Errorf(errs.NotFound, "no deleted mount with this accessor has keys left; sys/deleted-mounts lists those that do")
+	return nil, errs.Errorf(errs.NotFound, "no deleted mount with this accessor has keys left; sys/deleted-mounts lists those that do, with the accessor to use in place of the path")
 }
 
 // Undelete brings a deleted mount back with its keys, at its old path unless the request names

@@ -2,6 +2,8 @@ package mount
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -47,6 +49,9 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		}
 		a.Note("mount_type", m.Type)
 		settings := req.Config
+		if settings.Description.Value != "" && settings.Description.Value != req.Description.Value || len(settings.Options) != 0 && !maps.Equal(settings.Options, req.Options) {
+			c.MinorWarnings = append(c.MinorWarnings, "Endpoint ignored description and options inside config: they belong beside it")
+		}
 		settings.Description, settings.Options = wire.String{Value: req.Description.Value, Set: true}, req.Options
 		if err := applySettings(c, a, m, &settings, &req); err != nil {
 			return nil, err
@@ -74,6 +79,10 @@ func (s *Service) checkType(r Ref, typ string) error {
 	switch {
 	case slices.Contains(types, typ):
 		return nil
+	case r.isAuth() && typ == mounts.TransitMount:
+		return errs.Errorf(errs.Unsupported, "transit is a secrets engine, not an auth method: enable it at sys/mounts/PATH")
+	case slices.Contains(s.auth.Types(), typ):
+		return errs.Errorf(errs.Unsupported, "%s is an auth method, not a secrets engine: enable it at sys/auth/PATH", typ)
 	case typ == "":
 		return errs.Errorf(errs.BadRequest, "backend type must be specified as a string: use %s", want)
 	}
@@ -86,6 +95,9 @@ func checkFree(c *node.Call, path string, moving *mounts.Mount) error {
 		return errs.Errorf(errs.BadRequest, "the mount's path looks like a token or a share, and would be visible to anyone who can list mounts")
 	}
 	if err := mountpath.Check(path); err != nil {
+		if at := strings.IndexFunc(path, func(r rune) bool { return r <= ' ' || r > '~' }); at >= 0 {
+			return errs.Errorf(errs.BadRequest, "%v; character %d is %U", err, at+1, []rune(path[at:])[0])
+		}
 		return errs.Errorf(errs.BadRequest, "%v", err)
 	}
 	except := ""
@@ -94,6 +106,9 @@ func checkFree(c *node.Call, path string, moving *mounts.Mount) error {
 	}
 	there := c.View.Mounts().InTheWay(path+"/", except)
 	if there != nil && (moving == nil || !c.View.MountGivesWay(there, path+"/")) {
+		if there.Path != path+"/" {
+			return fmt.Errorf("%w: mounts do not nest, so choose a path beside it", inUse(there))
+		}
 		return inUse(there)
 	}
 	return nil
@@ -106,7 +121,7 @@ func (s *Service) Tune(ctx context.Context, c *node.Call, r Ref, req wire.MountS
 	return s.write(ctx, c, "sys/mounts/write", policy.Update, r, func(a *gate.Admission) (state.Command, error) {
 		old := find(c, r)
 		if old == nil {
-			return nil, missing(r)
+			return nil, missing(c, r)
 		}
 		m := *old
 		switch err := applySettings(c, a, &m, &req, &wire.EnableMountRequest{}); {

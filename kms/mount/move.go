@@ -28,7 +28,7 @@ func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountReques
 		case from.Path == "" || to.Path == "":
 			return nil, errs.Errorf(errs.BadRequest, "both 'from' and 'to' path must be specified as a string")
 		case m == nil:
-			return nil, s.node.AfterBarrier(ctx, c, errs.Errorf(errs.BadRequest, "no matching mount at %q", gate.ScrubPath(from.Path)+"/"))
+			return nil, s.node.AfterBarrier(ctx, c, errs.Errorf(errs.BadRequest, "no matching mount at %q%s", gate.ScrubPath(from.Path)+"/", elsewhere(c, from)))
 		case from.isAuth() != to.isAuth():
 			return nil, errs.Errorf(errs.BadRequest, "cannot remount between secrets engines and auth methods: 'from' and 'to' must both begin with auth/, or neither")
 		case from == to:

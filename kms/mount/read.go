@@ -44,7 +44,7 @@ func (s *Service) Read(c *node.Call, r Ref) (out wire.Mount, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/mounts", Need: policy.Read}, func(*gate.Admission) error {
 		m := find(c, r)
 		if m == nil {
-			return missing(r)
+			return missing(c, r)
 		}
 		out = describe(m)
 		return nil
@@ -52,10 +52,17 @@ func (s *Service) Read(c *node.Call, r Ref) (out wire.Mount, err error) {
 	return out, err
 }
 
+// Tuning is the response to a read of a mount's settings. The options are not in wire.MountTune, which
+// programs compare with ==.
+type Tuning struct {
+	wire.MountTune
+	Options map[string]string `json:"options,omitempty"`
+}
+
 // ReadTune is like Read, but returns only the settings, with the lifetimes that are in effect.
-func (s *Service) ReadTune(c *node.Call, r Ref) (wire.MountTune, error) {
+func (s *Service) ReadTune(c *node.Call, r Ref) (Tuning, error) {
 	m, err := s.Read(c, r)
-	out := wire.MountTune{Description: m.Description, MountConfig: m.Config}
+	out := Tuning{wire.MountTune{Description: m.Description, MountConfig: m.Config}, m.Options}
 	out.DefaultLeaseTTL = cmp.Or(out.DefaultLeaseTTL, int64(auth.DefaultTTL.Seconds()))
 	out.MaxLeaseTTL = cmp.Or(out.MaxLeaseTTL, int64(auth.MaxTTL.Seconds()))
 	return out, err

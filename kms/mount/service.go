@@ -79,9 +79,23 @@ func find(c *node.Call, r Ref) *mounts.Mount {
 }
 
 // missing returns errs.NoMount with Vault's wording.
-func missing(r Ref) error {
+func missing(c *node.Call, r Ref) error {
 	noun := map[Kind]string{Engines: "secret engine mount", AuthMethods: "auth engine", AuditDevices: "audit device"}[r.Kind]
-	return errs.Errorf(errs.NoMount, "No %s at %s/", noun, gate.ScrubPath(r.Path))
+	return errs.Errorf(errs.NoMount, "No %s at %s/%s", noun, gate.ScrubPath(r.Path), elsewhere(c, r))
+}
+
+// elsewhere returns the end of a message about the missing mount r, if the other table has a mount of
+// that name and the caller may list it. Otherwise it returns "".
+func elsewhere(c *node.Call, r Ref) string {
+	name := strings.TrimPrefix(r.Path, "auth/")
+	switch {
+	case r.Kind == AuditDevices:
+	case find(c, Ref{AuthMethods, name}) != nil && c.Caller.Allow("sys/auth", policy.Read):
+		return "; auth/" + name + "/ is an auth method, which is managed at sys/auth/" + name
+	case find(c, Ref{Engines, name}) != nil && c.Caller.Allow("sys/mounts", policy.Read):
+		return "; " + name + "/ is an engine, which is managed at sys/mounts/" + name
+	}
+	return ""
 }
 
 // write runs a change of the mount table. A command that build returns for an auth method below

@@ -37,7 +37,7 @@ func applySettings(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.M
 		}
 		m.Description = d.Value
 	}
-	return errs.First(applyLifetimes(a, m, req), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
+	return errs.First(applyLifetimes(c, a, m, req, fixed.Type.Set), applyTokenType(a, m, req.TokenType), applyReported(c, m, req, fixed))
 }
 
 func checkDescription(text string) error {
@@ -47,7 +47,8 @@ func checkDescription(text string) error {
 	return nil
 }
 
-func applyLifetimes(a *gate.Admission, m *mounts.Mount, req *wire.MountSettings) error {
+func applyLifetimes(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.MountSettings, enabling bool) error {
+	hadDefault := m.DefaultTTL != 0
 	for _, d := range []struct {
 		field  string
 		from   wire.MountTTL
@@ -60,10 +61,17 @@ func applyLifetimes(a *gate.Admission, m *mounts.Mount, req *wire.MountSettings)
 		case v < 0 || v > maxLifetime || v%time.Second != 0:
 			return errs.Errorf(errs.BadRequest, "%s must be whole seconds from 0 (the system's %s) to 876000h, not %s", d.field, d.system, v)
 		}
+		if v := d.from.Value; m.Type == mounts.TransitMount && v != 0 && v != cmp.Or(clock.Seconds(*d.to), d.system) {
+			c.MinorWarnings = append(c.MinorWarnings, d.field+" is stored but has no effect: a transit engine issues no leases; for the lifetime of tokens, tune their auth method")
+		}
 		*d.to = int64(d.from.Value / time.Second)
 		a.Note(d.field, d.from.Value.String())
 	}
-	if longest := cmp.Or(clock.Seconds(m.MaxTTL), auth.MaxTTL); clock.Seconds(m.DefaultTTL) > longest {
+	longest := cmp.Or(clock.Seconds(m.MaxTTL), auth.MaxTTL)
+	if !enabling && !hadDefault && clock.Seconds(m.DefaultTTL) == auth.DefaultTTL && auth.DefaultTTL > longest {
+		m.DefaultTTL = 0 // a read reports the system's default even above the mount's maximum, and is written back so
+	}
+	if clock.Seconds(m.DefaultTTL) > longest {
 		return errs.Errorf(errs.BadRequest, "default_lease_ttl (%s) cannot be greater than max_lease_ttl (%s)", clock.Seconds(m.DefaultTTL), longest)
 	}
 	return nil
@@ -117,6 +125,8 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	flag("external_entropy_access", fixed.ExternalEntropyAccess, &out.ExternalEntropyAccess)
 	if fixed.Type.Set { // as in Vault, a tune ignores force_no_cache, which clients always send as false
 		flag("force_no_cache", req.ForceNoCache, &out.Config.ForceNoCache)
+	} else if req.ForceNoCache.Value && !out.Config.ForceNoCache {
+		c.MinorWarnings = append(c.MinorWarnings, "Endpoint ignored force_no_cache: it cannot be tuned, and has no effect here")
 	}
 	flag("local", fixed.Local, &out.Local)
 	flag("seal_wrap", fixed.SealWrap, &out.SealWrap)

@@ -1,6 +1,8 @@
 package transit
 
 import (
+	"slices"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -26,7 +28,7 @@ type Item struct {
 	Ciphertext string // ciphertext to decrypt or rewrap
 	AAD        Field
 	CMAC       bool   // true if the caller asked to verify a CMAC, which is not supported
-	Context    Field  // selects the key if the transit key is derived; otherwise ignored
+	Context    Field  // selects the key if the transit key is derived; otherwise ignored, with a warning
 	Nonce      Field  // must be empty when encrypting: the server chooses nonces
 	Version    int64  // key version to sign, HMAC, encrypt or rewrap with; 0 selects the default
 	Count      int64  // number of random bytes to generate
@@ -181,13 +183,22 @@ func runBatch(c *node.Call, a *gate.Admission, items []Item, results []Result, p
 	return stopped
 }
 
-// checkedInput returns the item's input. If there is no input, it fails with the given message.
-func (it *Item) checkedInput(missing string) ([]byte, error) {
+// checkedInput returns the item's input. Errors name the request's field and the operation, its verb.
+func (it *Item) checkedInput(field, verb string) ([]byte, error) {
 	if !it.Input.Set {
-		return nil, errs.Errorf(errs.BadRequest, "%s", missing)
+		return nil, errs.Errorf(errs.BadRequest, "missing %s to %s: send it in the field '%s', in base64", field, verb, field)
 	}
 	if it.Input.Err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "unable to decode input as base64: %s", it.Input.Err)
+		return nil, errs.Errorf(errs.BadRequest, "unable to decode %s as base64: %s; %s", field, it.Input.Err, wantBase64)
 	}
 	return it.Input.Bytes, nil
+}
+
+// wantBase64 ends the error for a binary field that does not decode.
+const wantBase64 = "send standard base64 with padding, as the base64 command prints it: not the text itself, and not base64url, which has - and _"
+
+// wrongType returns the error for an operation that keys of type t cannot do. It names the types that can.
+func wrongType(t keystate.KeyType, purpose string, can func(keystate.KeyType) bool) error {
+	able := slices.DeleteFunc(keystate.KeyTypes(), func(t keystate.KeyType) bool { return !can(t) })
+	return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s; that needs a key of one of the types %v", t, purpose, able)
 }

@@ -8,8 +8,10 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
+	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -34,7 +36,7 @@ func chainPEM(chain [][]byte) string {
 
 // SetCertificate stores the certificate chain of a key version, in place of any earlier one. The
 // first certificate must be for the version's public key. As in Vault, neither signatures nor dates
-// are checked. It requires the update capability.
+// are checked, but a chain that is out of order or has expired gets a warning. It requires the update capability.
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.KeyTypeUnsupported, errs.BadRequest,
 // errs.VersionTooNew, errs.VersionTooOld, errs.VersionState.
@@ -45,18 +47,19 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 		if err := errs.First(err, badPEM); err != nil {
 			return nil, err
 		}
-		leaf, err := checkChain(chain)
-		if err != nil {
-			return nil, err
-		}
 		v, err := amendableVersion(c, k, cmp.Or(req.Version.Value, int64(k.SignerNumber())), "a certificate")
 		if err != nil {
 			return nil, err
 		}
 		a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
-		if !bytes.Equal(leaf, v.Public) {
+		certs, err := checkChain(chain, v.Public)
+		if err != nil {
+			return nil, err
+		}
+		if leaf := certs[0].RawSubjectPublicKeyInfo; !bytes.Equal(leaf, v.Public) {
 			return nil, leafMismatch(c, k, v, leaf)
 		}
+		warnOfChain(c, certs)
 		sum := sha256.Sum256(chain[0])
 		a.Note("certificate_sha256", hex.EncodeToString(sum[:]))
 		return &keystate.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Certificates: chain}, nil
@@ -89,27 +92,49 @@ func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key,
 	return k, nil
 }
 
-// checkChain checks that a chain has one leaf certificate, at its start, and returns the leaf's
-// public key as SPKI DER.
-func checkChain(chain [][]byte) (leaf []byte, err error) {
+// checkChain parses a chain that is not empty, and checks that it has one leaf certificate, at its start.
+// public is the key that the leaf should have, as SPKI DER; it serves only to explain a wrong order.
+func checkChain(chain [][]byte, public []byte) (certs []*x509.Certificate, err error) {
 	size := 0
 	for i, der := range chain {
 		if size += len(der); size > maxChain || i >= keystate.MaxCertificates {
 			return nil, errs.Errorf(errs.BadRequest, "a certificate chain has at most %d certificates and %d KiB", keystate.MaxCertificates, maxChain>>10)
 		}
 		cert, err := x509.ParseCertificate(der)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, errs.Errorf(errs.BadRequest, "certificate %d of the chain is not a valid X.509 certificate", i+1)
-		case i == 0 && cert.BasicConstraintsValid && cert.IsCA:
-			return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate: it is a CA's; put the key's own certificate first")
-		case i == 0:
-			leaf = cert.RawSubjectPublicKeyInfo
-		case cert.BasicConstraintsValid && !cert.IsCA:
-			return nil, errs.Errorf(errs.BadRequest, "provided certificate chain contains more than one leaf certificate: certificate %d is not a CA's", i+1)
+		}
+		certs = append(certs, cert)
+	}
+	own := slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return bytes.Equal(cert.RawSubjectPublicKeyInfo, public) })
+	switch {
+	case own > 0:
+		return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate for this key: the chain is in the wrong order; put certificate %d first, and each issuer after the certificate that it signed", own+1)
+	case own == 0 && certs[0].IsCA:
+		return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate: it is for this key, but has CA:TRUE; have it issued with basicConstraints=CA:FALSE")
+	case certs[0].IsCA:
+		return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate: it is a CA's; put the key's own certificate first")
+	}
+	for i, cert := range certs[1:] {
+		if cert.BasicConstraintsValid && !cert.IsCA {
+			return nil, errs.Errorf(errs.BadRequest, "provided certificate chain contains more than one leaf certificate: certificate %d is not a CA's", i+2)
 		}
 	}
-	return leaf, nil
+	return certs, nil
+}
+
+// warnOfChain warns of the first certificate that has expired, and the first that its issuer does not follow.
+func warnOfChain(c *node.Call, certs []*x509.Certificate) {
+	now := time.Unix(0, c.Now())
+	if i := slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return now.After(cert.NotAfter) }); i >= 0 {
+		warn(c, fmt.Sprintf("certificate %d of the chain expired at %s", i+1, certs[i].NotAfter.Format(time.RFC3339)))
+	}
+	for i, next := range certs[1:] {
+		if !bytes.Equal(certs[i].RawIssuer, next.RawSubject) {
+			warn(c, fmt.Sprintf("certificate %d of the chain is not the issuer of certificate %d; the chain was stored in this order, but verifiers expect each issuer after the certificate that it signed", i+2, i+1))
+			return
+		}
+	}
 }
 
 // leafMismatch returns the error for a certificate that is not for v. It names the right version, if any.

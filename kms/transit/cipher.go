@@ -2,7 +2,6 @@ package transit
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -31,7 +30,7 @@ func cipherFor(u *keyring.Use, k *keystate.Key, it *Item) cipher {
 func (it *Item) checkCipherOptions(k *keystate.Key) error {
 	switch {
 	case it.AAD.Err != nil:
-		return errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s", it.AAD.Err)
+		return errs.Errorf(errs.BadRequest, "unable to decode associated_data as base64: %s; %s", it.AAD.Err, wantBase64)
 	case it.Nonce.Err != nil:
 		return errs.Errorf(errs.Unsupported, "unable to decode nonce as base64; omit it, since nonces are chosen by the server")
 	}
@@ -48,7 +47,7 @@ func (it *Item) checkNoNonce() error {
 
 // checkPlaintext validates an item that is to be encrypted with k.
 func (it *Item) checkPlaintext(k *keystate.Key) error {
-	plain, err := it.checkedInput("missing plaintext to encrypt")
+	plain, err := it.checkedInput("plaintext", "encrypt")
 	if err = errs.First(it.checkCipherOptions(k), it.checkNoNonce(), err); err != nil || !k.Type.RSA() {
 		return err
 	}
@@ -56,7 +55,7 @@ func (it *Item) checkPlaintext(k *keystate.Key) error {
 }
 
 // checkPadding accepts no padding scheme or OAEP for an RSA key. DESIGN.md explains why PKCS #1
-// v1.5 is refused. Other keys ignore the field; see warnOfPadding.
+// v1.5 is refused. Other keys ignore the field; see warnOfCipherOptions.
 func checkPadding(k *keystate.Key, scheme string) error {
 	switch {
 	case scheme == "", !k.Type.RSA():
@@ -68,14 +67,6 @@ func checkPadding(k *keystate.Key, scheme string) error {
 			"use oaep, and convert old ciphertexts in Vault: rewrap with decrypt_padding_scheme=pkcs1v15 and encrypt_padding_scheme=oaep")
 	}
 	return nil
-}
-
-// warnOfPadding warns, once a request, of a padding scheme that k has no use for.
-func warnOfPadding(c *node.Call, k *keystate.Key, it *Item) {
-	const warning = "Endpoint ignored the padding scheme: only RSA keys take one"
-	if (it.EncryptPadding != "" || it.DecryptPadding != "") && !k.Type.RSA() && !slices.Contains(c.Warnings, warning) {
-		c.Warnings = append(c.Warnings, warning)
-	}
 }
 
 // encryptingVersion returns the version to encrypt an item with, and counts the encryption.
@@ -94,9 +85,10 @@ func explainCiphertext(k *keystate.Key, err error) error {
 	switch {
 	case !errors.Is(err, keyring.ErrCiphertext):
 	case k.Type.RSA():
-		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered, belongs to another key version, or was not padded with oaep and SHA-256")
+		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, belongs to another key, mount or key version, "+
+			"or was not padded with oaep and SHA-256 for both the digest and MGF1 (Java uses SHA-1 for MGF1 unless it gets an OAEPParameterSpec)")
 	case k.Derived:
-		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered, or it belongs to another key version, another context or other associated data")
+		return errs.Errorf(errs.BadCiphertext, "invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, or it belongs to another key, mount or key version, another context or other associated data")
 	}
 	return err
 }

@@ -49,7 +49,7 @@ func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.
 			return err
 		}
 		a.Record.Alg, a.Record.KeyVersion, a.Record.KID = string(k.Type), v.Number, v.KID
-		info, err := csrInfo(req.CSR.Value, v.Public)
+		info, err := csrInfo(c, req.CSR.Value, v)
 		if err != nil {
 			return err
 		}
@@ -81,8 +81,8 @@ func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.
 // because the two operations need different permissions.
 const hashCSR = "csr"
 
-// csrInfo returns the bytes to sign. The template's own key and signature are ignored.
-func csrInfo(template string, spki []byte) ([]byte, error) {
+// csrInfo returns the bytes to sign. The template's own key, its identifier and its signature are left out.
+func csrInfo(c *node.Call, template string, v *keystate.KeyVersion) ([]byte, error) {
 	info := requestInfo{Subject: asn1.RawValue{Tag: asn1.TagSequence, IsCompound: true}}
 	if template != "" {
 		blocks, err := pemBlocks("csr", template, 1, "CERTIFICATE REQUEST", "NEW CERTIFICATE REQUEST")
@@ -96,8 +96,11 @@ func csrInfo(template string, spki []byte) ([]byte, error) {
 		if err != nil {
 			return nil, errs.Errorf(errs.BadRequest, "'csr' is not a valid PKCS #10 certificate request; make one with 'openssl req -new' and any key")
 		}
+		if info.Attributes, err = fitExtensions(c, v.Type, info.Attributes); err != nil {
+			return nil, err
+		}
 	}
-	info.Version, info.PublicKey = 0, asn1.RawValue{FullBytes: spki}
+	info.Version, info.PublicKey = 0, asn1.RawValue{FullBytes: v.Public}
 	return asn1.Marshal(info)
 }
 

@@ -1,8 +1,6 @@
 package transit
 
 import (
-	"slices"
-
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -40,7 +38,7 @@ func CheckTokenKey(k *keystate.Key) error {
 func checkContext(k *keystate.Key, context Field) error {
 	switch {
 	case context.Err != nil:
-		return errs.Errorf(errs.BadRequest, "failed to base64-decode context: %s", context.Err)
+		return errs.Errorf(errs.BadRequest, "failed to base64-decode context: %s; %s", context.Err, wantBase64)
 	case k.Derived && len(context.Bytes) == 0:
 		return errs.Errorf(errs.BadRequest, "missing 'context' for key derivation; the key %s is derived, so each request and each item of a batch needs a context", k.Name)
 	}
@@ -63,13 +61,6 @@ func (s *Service) auditContext(t *keyOperation, k *keystate.Key, it *Item) []aud
 		return nil
 	}
 	return []audit.Claim{{Name: "context", Value: s.node.Hash(gate.HashContext(t.op.Name), t.op.Key, it.Context.Bytes)}}
-}
-
-// warnOfHMACContext tells a caller that sent a context that it does not separate HMACs.
-func warnOfHMACContext(c *node.Call, items []Item) {
-	if slices.ContainsFunc(items, func(it Item) bool { return len(it.Context.Bytes) > 0 || it.Context.Err != nil }) {
-		c.Warnings = append(c.Warnings, "Endpoint ignored context: a key version has one HMAC key, even if the key is derived")
-	}
 }
 
 // derivePublicKeys fills in the public keys of a derived Ed25519 key for a context. The versions

@@ -35,7 +35,7 @@ func (s *Service) encryptItem(c *node.Call, u *keyring.Use, k *keystate.Key, it 
 	if err := it.checkPlaintext(k); err != nil {
 		return r, audited, err
 	}
-	warnOfPadding(c, k, it)
+	warnOfCipherOptions(c, k, it)
 	audited[0] = it.Input.Bytes
 	v, err := s.encryptingVersion(c, k, it)
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *Service) Decrypt(c *node.Call, ref KeyRef, items []Item, batch bool) ([
 func requireEncryption(purpose string) func(k *keystate.Key) error {
 	return func(k *keystate.Key) error {
 		if !k.Type.Encrypts() {
-			return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support %s", k.Type, purpose)
+			return wrongType(k.Type, purpose, keystate.KeyType.Encrypts)
 		}
 		return nil
 	}
@@ -90,9 +90,9 @@ func parseCiphertext(c *node.Call, k *keystate.Key, it *Item, missing string) (*
 	if err := it.checkCipherOptions(k); err != nil {
 		return nil, nil, err
 	}
-	warnOfPadding(c, k, it)
+	warnOfCipherOptions(c, k, it)
 	if it.Ciphertext == "" {
-		return nil, nil, errs.Errorf(errs.BadRequest, "%s", missing)
+		return nil, nil, errs.Errorf(errs.BadRequest, "%s: send it in the field 'ciphertext'", missing)
 	}
 	number, ct, err := parseResult(it.Ciphertext, false, errs.BadCiphertext)
 	if err != nil {

@@ -41,15 +41,15 @@ func formatResult(version uint32, raw []byte, jws bool) string {
 func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw []byte, err error) {
 	rest, ok := strings.CutPrefix(strings.Trim(text, " \t\r\n"), resultPrefix)
 	if !ok {
-		return 0, nil, errs.Errorf(kind, "%s: no prefix", kind.Error())
+		return 0, nil, errs.Errorf(kind, "%s: no prefix; %s", kind.Error(), explainPrefix(text))
 	}
 	number, encoded, ok := strings.Cut(rest, ":")
 	if !ok || strings.Contains(encoded, ":") {
-		return 0, nil, errs.Errorf(kind, "%s: wrong number of fields", kind.Error())
+		return 0, nil, errs.Errorf(kind, "%s: wrong number of fields; send one whole value, with one prefix, as in vault:v1:BASE64", kind.Error())
 	}
 	n, err := strconv.ParseUint(number, 10, 32)
 	if err != nil || n == 0 || number[0] == '0' || number[0] == '+' {
-		return 0, nil, errs.Errorf(kind, "%s: version number could not be decoded", kind.Error())
+		return 0, nil, errs.Errorf(kind, "%s: version number could not be decoded; versions count from 1, as in vault:v1:BASE64", kind.Error())
 	}
 	enc := base64.StdEncoding.Strict()
 	if jws {
@@ -57,7 +57,36 @@ func parseResult(text string, jws bool, kind *errs.Error) (version uint32, raw [
 	}
 	// DecodeString skips line breaks. Reject them, so that each value has only one encoding.
 	if raw, err = enc.DecodeString(encoded); err != nil || strings.ContainsAny(encoded, "\r\n") {
-		return 0, nil, errs.Errorf(kind, "%s: unable to decode as base64", kind.Error())
+		return 0, nil, errs.Errorf(kind, "%s: unable to decode as base64; %s", kind.Error(), explainEncoding(encoded, jws, kind))
 	}
 	return uint32(n), raw, nil
+}
+
+// explainPrefix says why text does not begin with resultPrefix. It quotes nothing: text may be a plaintext.
+func explainPrefix(text string) string {
+	switch {
+	case strings.Contains(text, resultPrefix):
+		return "there are quotes, invisible characters or other text before vault:v: send the value alone"
+	case strings.HasPrefix(text, "dmF1bHQ6d"):
+		return "the value was encoded in base64 once more: send it as it was returned, beginning with vault:v"
+	case strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2:
+		return "this is a JWT, which jwt/verify and jwt/decrypt take"
+	}
+	return "send the whole value, which begins with vault:v; for one that was made elsewhere, put vault:v1: before its base64, with the key's version in place of 1"
+}
+
+// explainEncoding says why the last field of a value does not decode.
+func explainEncoding(encoded string, jws bool, kind *errs.Error) string {
+	_, notURL := base64.RawURLEncoding.DecodeString(encoded)
+	switch {
+	case strings.ContainsFunc(encoded, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"'%\`, r) }):
+		return "it has spaces, line breaks, quotes, escapes or invisible characters; in a form, + must be written as %2B"
+	case jws && strings.ContainsAny(encoded, "+/="):
+		return "marshaling_algorithm=jws takes base64url without padding, and this is standard base64: omit it, unless the signature was made with it"
+	case !jws && notURL == nil && kind == errs.BadSignature:
+		return "it is cut off, or was made with marshaling_algorithm=jws, which must then be set here too"
+	case !jws && strings.ContainsAny(encoded, "-_"):
+		return "it is base64url: send standard base64 with padding"
+	}
+	return "it is cut off or altered, or has lost its padding"
 }

@@ -30,7 +30,7 @@ func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batc
 			return h.CheckMAC()
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("missing input to hmac")
+			input, err := it.checkedInput("input", "hmac")
 			if err != nil {
 				return r, audited, err
 			}
@@ -51,7 +51,7 @@ func (s *Service) HMAC(c *node.Call, ref KeyRef, hash string, items []Item, batc
 
 // verifyHMAC implements Verify for HMACs. The caller sets mixed if the batch also contains
 // signatures. As in Vault, such a batch is an error.
-func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item, batch, mixed bool) ([]Result, error) {
+func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch, mixed bool) ([]Result, error) {
 	var h keyring.Hash
 	return s.run(c, &keyOperation{
 		op: node.Operation{Name: "transit/verify", Need: policy.Update, Action: pass.VerifyHMAC}, ref: ref, items: items, batch: batch,
@@ -61,13 +61,15 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item
 			if mixed {
 				return errs.Errorf(errs.BadRequest, "elements of batch_input must all provide either 'signature' or 'hmac'")
 			}
-			if h, err = keyring.ParseHash(hash); err != nil {
+			warnOfHMACContext(c, items)
+			warnOfHMACOptions(c, &opts)
+			if h, err = keyring.ParseHash(opts.Hash); err != nil {
 				return err
 			}
 			return h.CheckVerifyMAC()
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("missing input to verify")
+			input, err := it.checkedInput("input", "verify")
 			if err != nil {
 				return r, audited, err
 			}
@@ -85,6 +87,9 @@ func (s *Service) verifyHMAC(c *node.Call, ref KeyRef, hash string, items []Item
 			}
 			audited[1] = mac
 			valid, err := u.VerifyHMAC(v, h, input, mac)
+			if err == nil && !valid && !batch {
+				explainInvalidHMAC(c, h, mac)
+			}
 			return Result{Valid: valid, Version: number}, audited, err
 		},
 	})

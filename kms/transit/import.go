@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"github.com/signet-kms/signet/client/algname"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -40,9 +41,9 @@ func checkWrappedKey(i *wire.IssuerImport) error {
 	case !i.Ciphertext.IsSet():
 		return errs.Errorf(errs.BadRequest, "'ciphertext' is missing: send the key wrapped with the public key from this mount's wrapping_key")
 	case err != nil:
-		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64")
+		return errs.Errorf(errs.BadRequest, "unable to decode 'ciphertext' as base64; it is the wrapped key, not PEM: %s", wantBase64)
 	case keyring.CheckWrapHash(i.HashFunction.Value) != nil:
-		return errs.Errorf(errs.BadRequest, "'hash_function' must be one of %v", keyring.WrapHashes())
+		return errs.Errorf(errs.BadRequest, "'hash_function' is not known; %s", algname.Advice(i.HashFunction.Value, keyring.WrapHashes()))
 	case i.TokenTTL.Value < 0 || i.TokenTTL.Value%time.Second != 0 || i.TokenTTL.Value > profile.MaxTTL*time.Second:
 		return errs.Errorf(errs.BadRequest, "'token_ttl' must be in whole seconds, at most ten years, or 0 if unknown, not %s", i.TokenTTL.Value)
 	}
@@ -82,6 +83,9 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 	})
 	if err != nil {
 		return nil, 0, err
+	}
+	if g.Doubt != "" {
+		warn(c, g.Doubt)
 	}
 	if completes != nil && bytes.Equal(g.Public, completes.Public) {
 		at.Number = completes.Number
@@ -139,7 +143,7 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	defer unlock()
 	result, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: pass.Import, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		typ, err := checkImport(&req, ref.Name)
+		typ, err := checkImport(c, &req, ref.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -165,10 +169,10 @@ func (s *Service) ImportKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	return describeAfterWrite(c, ref, result)
 }
 
-func checkImport(r *wire.KeyImportRequest, name string) (keystate.KeyType, error) {
+func checkImport(c *node.Call, r *wire.KeyImportRequest, name string) (keystate.KeyType, error) {
 	create := wire.KeyCreateRequest{
 		Type: r.Type, ParameterSet: r.ParameterSet, Derived: r.Derived, ConvergentEncryption: r.ConvergentEncryption,
-		Exportable: r.Exportable, AllowPlaintextBackup: r.AllowPlaintextBackup, AutoRotatePeriod: r.AutoRotatePeriod,
+		Exportable: r.Exportable, AllowPlaintextBackup: r.AllowPlaintextBackup, AutoRotatePeriod: r.AutoRotatePeriod, Context: r.Context,
 	}
 	typ, err := checkCreate(&create)
 	switch {
@@ -179,6 +183,7 @@ func checkImport(r *wire.KeyImportRequest, name string) (keystate.KeyType, error
 	case r.AutoRotatePeriod.Value != 0 && !r.AllowRotation.Value:
 		return "", errs.Errorf(errs.BadRequest, "allow_rotation must be set to true if auto-rotation is enabled")
 	}
+	warnOfNewKeyOptions(c, typ, &create)
 	return typ, nil
 }
 

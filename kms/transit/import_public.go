@@ -39,6 +39,7 @@ func importMaterial(ctx context.Context, s *Service, c *node.Call, a *gate.Admis
 	case k.Derived:
 		return nil, 0, errs.Errorf(errs.BadRequest, "a derived key cannot be imported as a public key: the key of each context is derived from the private key")
 	}
+	warnIgnored(c, wrapped.HashFunction.Value != "" && wrapped.HashFunction.Value != "SHA256", "hash_function", "a public key is not wrapped")
 	a.Note("imported", "true")
 	a.Note("public_only", "true")
 	v, err = importedVersion(c, a, at, k.Type, g)
@@ -108,9 +109,25 @@ func pemBlocks(field, text string, most int, labels ...string) (blocks [][]byte,
 	}
 	switch {
 	case len(blocks) == 0 || len(blocks) != bytes.Count(all, []byte("-----BEGIN ")): // pem.Decode skips a damaged block
-		return nil, errs.Errorf(errs.BadRequest, "'%s' must be PEM with only complete blocks that begin with -----BEGIN %s-----", field, labels[0])
+		return nil, errs.Errorf(errs.BadRequest, "'%s' must be PEM with only complete blocks that begin with -----BEGIN %s-----%s", field, labels[0], explainPEM(all, labels))
 	case len(blocks) > most:
 		return nil, errs.Errorf(errs.BadRequest, "'%s' has %d PEM blocks, and the limit is %d", field, len(blocks), most)
 	}
 	return blocks, nil
+}
+
+// explainPEM returns the end of the error for a text that has a well-known block without one of the wanted labels.
+func explainPEM(text []byte, wanted []string) string {
+	for _, other := range [][2]string{
+		{"CERTIFICATE", "a certificate: 'openssl x509 -pubkey -noout' gives its public key, and 'openssl x509 -x509toreq' a request"},
+		{"CERTIFICATE REQUEST", "a certificate request: a CA makes the certificate from it"},
+		{"PUBLIC KEY", "a bare public key"},
+		{"RSA PUBLIC KEY", "an RSA public key in PKCS #1: convert it with 'openssl rsa -RSAPublicKey_in -pubout'"},
+		{"PKCS7", "a PKCS #7 bundle: convert it with 'openssl pkcs7 -print_certs'"},
+	} {
+		if !slices.Contains(wanted, other[0]) && bytes.Contains(text, []byte("-----BEGIN "+other[0]+"-----")) {
+			return "; it holds " + other[1]
+		}
+	}
+	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 
+	"github.com/signet-kms/signet/client/algname"
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -23,7 +24,11 @@ func keyTypeOf(name, parameterSet string) (keystate.KeyType, error) {
 	if typ := keystate.KeyType(name); typ.Known() {
 		return typ, nil
 	}
-	return "", errs.Errorf(errs.UnknownKeyType, "unknown key type %s; use one of %v", stateerr.Quote(name), keystate.KeyTypes())
+	var choices []string
+	for _, typ := range keystate.KeyTypes() {
+		choices = append(choices, string(typ))
+	}
+	return "", errs.Errorf(errs.UnknownKeyType, "unknown key type %s; %s", stateerr.Quote(name), algname.Advice(name, choices))
 }
 
 // withParameterSet combines the ML-DSA type that "type" names, if it names one of the three, with

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
+	"math"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
@@ -20,6 +21,9 @@ const (
 	MaxRandom      = 128 << 10 // limit for one item
 	MaxRandomBatch = 1 << 20   // limit for all items of a batch together
 )
+
+// NoCount is the Item.Count for a path that has a word in place of the number of bytes.
+const NoCount = math.MinInt64
 
 // keylessOperation describes an operation that uses no key, for Service.runKeyless.
 type keylessOperation struct {
@@ -89,6 +93,9 @@ func (s Keyless) Random(c *node.Call, mount, source string, items []Item, batch 
 			return nil
 		},
 		process: func(it *Item) (r Result, err error) {
+			if it.Count == NoCount {
+				return r, errs.Errorf(errs.BadRequest, "the path must end in a number of bytes between 1 and %d, or in platform or all; format belongs in the body", MaxRandom)
+			}
 			if it.Count < 1 || it.Count > MaxRandom {
 				return r, errs.Errorf(errs.BadRequest, "bytes must be between 1 and %d, not %d", MaxRandom, it.Count)
 			}
@@ -118,7 +125,7 @@ func (s Keyless) Hash(c *node.Call, mount, algorithm, format string, items []Ite
 			return err
 		},
 		process: func(it *Item) (r Result, err error) {
-			input, err := it.checkedInput("missing input to hash")
+			input, err := it.checkedInput("input", "hash")
 			if err != nil {
 				return r, err
 			}

@@ -35,13 +35,10 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	if (!exists || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
 		need = policy.Create
 	}
+	typ, invalid := checkCreate(&req)
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "transit/keys/create", Need: need, Action: pass.Generate, Key: mount + "/" + ref.Name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = ref.Name
-		typ, err := checkCreate(&req)
-		if err != nil {
-			return nil, err
-		}
-		if err := checkKeyName(ref.Name); err != nil {
+		if err := errs.First(invalid, checkKeyName(ref.Name)); err != nil {
 			return nil, err
 		}
 		if exists {
@@ -61,14 +58,12 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	}
 	switch {
 	case exists && !c.Replayed:
-		c.Warnings = append(c.Warnings, fmt.Sprintf("key %s already existed", ref.Name))
-		if req.Derived.Value && !old.Derived || req.ConvergentEncryption.Value && !old.Convergent {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("it has derived=%t and convergent_encryption=%t, which cannot be changed", old.Derived, old.Convergent))
-		}
+		warnOfExistingKey(c, old, typ, &req)
 	case req.Type == string(keystate.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
 	if !exists {
+		warnOfNewKeyOptions(c, typ, &req)
 		WarnOfLostName(c, mount, ref.Name)
 	}
 	return describeAfterWrite(c, ref, result)

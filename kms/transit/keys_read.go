@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
 // KeyInfo describes a key and holds no plaintext key material. Its JSON is that of wire.KeyData.
@@ -71,10 +72,16 @@ func (s *Service) ExportPublicKey(c *node.Call, ref KeyRef, r VersionRange) (Key
 
 // ExportKey always fails, because private keys cannot be exported. It still requires the read
 // capability, so that unauthorized callers learn nothing from the error.
-func (s *Service) ExportKey(c *node.Call, ref KeyRef) error {
+// kind is the type of export that the path names, or "" for a backup.
+func (s *Service) ExportKey(c *node.Call, ref KeyRef, kind string) error {
 	return s.node.Read(c, node.Operation{Name: "transit/export", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = ref.Name
-		return errs.ExportRefused
+		const public = "export/public-key/NAME and export/certificate-chain/NAME give the public parts of a key"
+		switch kind {
+		case "", "encryption-key", "signing-key", "hmac-key", "cmac-key":
+			return errs.Errorf(errs.ExportRefused, "%v; %s", errs.ExportRefused, public)
+		}
+		return errs.Errorf(errs.ExportRefused, "unknown export type %s; private key material is not exportable, and %s", stateerr.Quote(gate.Scrub(kind)), public)
 	})
 }
 
@@ -137,7 +144,10 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		}
 		out = describeKey(c.View.State, k, r)
 		out.withVersionInfo = true
-		if r.Only == 0 && r.After == nil && r.Limit == 0 {
+		warnOfContext(c, k, r.Context)
+		warnIgnored(c, k.Derived && !k.Type.Asymmetric() && len(r.Context.Bytes) > 0, "context", "a symmetric key has no public key to derive")
+		warnIgnored(c, r.Only != 0 && !export && (r.After != nil || r.Limit != 0), "after and limit", "version selects one version")
+		if r.Only == 0 && r.After == nil && (r.Limit == 0 || export) {
 			warnOmitted(c, out, r.first(k))
 		}
 		if export {

@@ -18,7 +18,7 @@ func TestCreateOfAnExistingKeyChangesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	c := n.RootCall("transit/keys/web")
 	info, err := n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "rsa-2048"})
-	if err != nil || info.Type != keystate.Ed25519 || info.Latest != 1 || len(c.Warnings) != 1 {
+	if err != nil || info.Type != keystate.Ed25519 || info.Latest != 1 || len(c.Warnings) != 2 {
 		t.Fatalf("second create: %+v, %v, warnings %q", info.Key, err, c.Warnings)
 	}
 }

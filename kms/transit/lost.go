@@ -2,12 +2,17 @@ package transit
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// explainMissing returns notFound, with the remedy if the key was lost in a disaster recovery.
+// explainMissing returns notFound, with the remedy if the key was lost in a disaster recovery, or if
+// its name is that of a hash.
 func explainMissing(c *node.Call, mount, name string, notFound error) error {
+	if notFound != nil && (strings.HasPrefix(name, "sha2-") || strings.HasPrefix(name, "sha3-")) && c.View.LostKey(mount, name) == nil {
+		return fmt.Errorf("%w; in the path, the key's name comes before the hash", notFound)
+	}
 	if notFound == nil || c.View.LostKey(mount, name) == nil {
 		return notFound
 	}

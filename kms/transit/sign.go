@@ -1,8 +1,10 @@
 package transit
 
 import (
-	"slices"
+	"fmt"
 
+	"github.com/signet-kms/signet/client/algname"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -40,18 +42,19 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 	case "pkcs1v15":
 		out.PKCS1v15 = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "unsupported signature algorithm %s; use pss or pkcs1v15", stateerr.Quote(o.Padding))
+		return out, errs.Errorf(errs.BadRequest, "unsupported signature algorithm %s; signature_algorithm is the padding of RSA: %s", stateerr.Quote(o.Padding), algname.Advice(o.Padding, []string{wire.PaddingPSS, wire.PaddingPKCS1v15}))
 	}
 	switch o.Marshaling {
 	case "", "asn1":
 	case "jws":
 		out.JWS = true
 	default:
-		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; use asn1 or jws", stateerr.Quote(o.Marshaling))
+		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; %s", stateerr.Quote(o.Marshaling), algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS}))
 	}
-	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 && !slices.Contains(c.Warnings, zeroSalt) {
-		c.Warnings = append(c.Warnings, zeroSalt)
+	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 {
+		warn(c, zeroSalt)
 	}
+	warnOfSignOptions(c, k.Type, out)
 	return out, nil
 }
 
@@ -68,7 +71,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 		hashKinds: [2]string{gate.HashSigned, gate.HashSignature},
 		check: func(k *keystate.Key) (err error) {
 			if !k.Type.Signs() {
-				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support signing", k.Type)
+				return fmt.Errorf("%w; any key can make an HMAC", wrongType(k.Type, "signing", keystate.KeyType.Signs))
 			}
 			if o, err = opts.parse(c, k); err != nil {
 				return err
@@ -76,17 +79,18 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			return o.CheckSign(k.Type)
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("missing input to sign")
+			input, err := it.checkedInput("input", "sign")
 			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err
 			}
 			audited[0] = input
+			warnOfContext(c, k, it.Context)
 			v, err := ProducingVersion(c, k, it.Version, "signing")
 			if err != nil {
 				return r, audited, err
 			}
 			sig, public, err := signWith(u, k, v, o, it)
-			if err != nil {
+			if err = checkDigest(c, o, input, err); err != nil {
 				return r, audited, err
 			}
 			audited[1] = sig

@@ -21,6 +21,16 @@ type UpsertOptions struct {
 	Convergent bool
 }
 
+// WarnOfUnused warns of the options that do not describe the key with which the call has encrypted.
+func (o UpsertOptions) WarnOfUnused(c *node.Call, ref KeyRef) {
+	if o == (UpsertOptions{}) {
+		return
+	}
+	if k, _ := FindKey(c, ref, nil); k != nil {
+		warnOfUpsertOptions(c, k, o)
+	}
+}
+
 // upsertAttempts limits how often a creation is tried after it lost a race with another write.
 const upsertAttempts = 4
 
@@ -131,10 +141,9 @@ func (s *Service) createToEncrypt(ctx context.Context, c *node.Call, ref KeyRef,
 // for that key and its first version, so that a mistaken request does not fix the key's settings
 // permanently.
 func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (keystate.Key, error) {
-	hasContext := func(it Item) bool { return len(it.Context.Bytes) > 0 || it.Context.Err != nil }
-	k := keystate.Key{Name: name, Derived: hasContext(items[0]), Convergent: opts.Convergent}
+	k := keystate.Key{Name: name, Derived: items[0].hasContext(), Convergent: opts.Convergent}
 	switch {
-	case slices.ContainsFunc(items, func(it Item) bool { return hasContext(it) != k.Derived }):
+	case slices.ContainsFunc(items, func(it Item) bool { return it.hasContext() != k.Derived }):
 		return k, errs.Errorf(errs.BadRequest, "context should be set either in all the request blocks or in none, because it decides whether the new key is derived")
 	case k.Convergent && !k.Derived:
 		return k, errs.Errorf(errs.BadRequest, "convergent encryption requires derivation to be enabled, so context is required")

@@ -1,6 +1,8 @@
 package transit
 
 import (
+	"fmt"
+
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -25,7 +27,7 @@ func (s *Service) Verify(c *node.Call, ref KeyRef, opts SignOptions, items []Ite
 		}
 	}
 	if macs > 0 {
-		return s.verifyHMAC(c, ref, opts.Hash, items, batch, signatures > 0)
+		return s.verifyHMAC(c, ref, opts, items, batch, signatures > 0)
 	}
 	return s.verifySignature(c, ref, opts, items, batch)
 }
@@ -38,7 +40,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 		hashKinds: [2]string{gate.HashVerified, gate.HashSignature},
 		check: func(k *keystate.Key) (err error) {
 			if !k.Type.Signs() {
-				return errs.Errorf(errs.KeyTypeUnsupported, "key type %s does not support verification of a signature", k.Type)
+				return fmt.Errorf("%w; an HMAC belongs in the field 'hmac'", wrongType(k.Type, "verification of a signature", keystate.KeyType.Signs))
 			}
 			if o, err = opts.parse(c, k); err != nil {
 				return err
@@ -46,11 +48,12 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			return o.Check(k.Type)
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
-			input, err := it.checkedInput("missing input to verify")
+			input, err := it.checkedInput("input", "verify")
 			if err = errs.First(err, checkContext(k, it.Context)); err != nil {
 				return r, audited, err
 			}
 			audited[0] = input
+			warnOfContext(c, k, it.Context)
 			if err := it.checkSignatureOrHMAC(); err != nil {
 				return r, audited, err
 			}
@@ -64,7 +67,10 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			}
 			audited[1] = sig
 			valid, err := verifyWith(u, k, v, o, it, sig)
-			return Result{Valid: valid, Version: number}, audited, err
+			if err == nil && !valid && !batch {
+				explainInvalid(c, u, v, o, input, sig)
+			}
+			return Result{Valid: valid, Version: number}, audited, checkDigest(c, o, input, err)
 		},
 	})
 }

@@ -25,11 +25,11 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 	case requested < 0:
 		return nil, errs.Errorf(errs.BadRequest, "requested version for %s is negative", purpose)
 	case requested > int64(k.Latest):
-		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version", purpose)
+		return nil, errs.Errorf(errs.VersionTooNew, "requested version for %s is higher than the latest key version, which is %d", purpose, k.Latest)
 	case requested != 0 && requested < int64(max(k.MinEncryption, k.MinDecryption, k.MinAvailable)):
 		// Versions below MinDecryption are refused too, because nobody could decrypt or verify
 		// their output.
-		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version", purpose)
+		return nil, errs.Errorf(errs.VersionTooOld, "requested version for %s is less than the minimum encryption key version, which is %d; omit key_version", purpose, max(k.MinEncryption, k.MinDecryption, k.MinAvailable))
 	}
 	number := uint32(requested)
 	if number == 0 {
@@ -50,9 +50,11 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.Error) (*keystate.KeyVersion, error) {
 	switch {
 	case number > k.Latest:
-		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new", kind.Error())
-	case number < k.MinDecryption || number < k.MinAvailable:
-		return nil, errs.VersionTooOld
+		return nil, errs.Errorf(errs.VersionTooNew, "%s: version is too new: it names version %d and the latest of the key %s is %d, so it was made by another key, mount or cluster", kind.Error(), number, k.Name, k.Latest)
+	case number < k.MinAvailable:
+		return nil, errs.Errorf(errs.VersionTooOld, "%v: version %d is erased, and the oldest of the key %s is %d", errs.VersionTooOld, number, k.Name, k.MinAvailable)
+	case number < k.MinDecryption:
+		return nil, errs.Errorf(errs.VersionTooOld, "%v: it names version %d, and min_decryption_version of the key %s is %d; lower that to accept it", errs.VersionTooOld, number, k.Name, k.MinDecryption)
 	}
 	v, err := findVersion(c, k, number)
 	if err == nil && !v.State.Accepts() {

@@ -38,6 +38,13 @@ func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
 	return r
 }
 
+// NoteUnused warns if --line-break was given. Call it for a key that is not symmetric.
+func (r *Reader) NoteUnused() {
+	if r.lineBreak != "" {
+		r.env.Note("warning: --line-break has no effect: it applies only to symmetric keys")
+	}
+}
+
 // readKeyFile returns the key in the named file: a private key in PKCS #8 DER, or a symmetric
 // secret if raw is true. For a JWK file it also returns the key ID. The caller must zero the key
 // after use. Errors never quote the file's content.
@@ -52,6 +59,7 @@ func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []
 	switch kid = parseKID(content); {
 	case !raw:
 		defer clear(content)
+		r.NoteUnused()
 		key, err = parsePrivateKey(content)
 	case r.lineBreak == "keep":
 		return content, "", nil

@@ -2,6 +2,7 @@ package mountcmd
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -66,6 +67,13 @@ func listDeleted(ctx context.Context, c *cli.Env, m client.Mounts) error {
 	return c.Print(wire.DeletedMounts{Mounts: gone}, cli.Columns(rows...))
 }
 
+func withAccessorHint(err error) error {
+	if errors.Is(err, client.ErrBadName) || cli.CodeOf(err) == wire.NotFound {
+		return cli.WithHints(err, "give the accessor, not the path; see it with: signet mount list --deleted")
+	}
+	return err
+}
+
 func newUndeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "undelete ACCESSOR", Short: "bring back a disabled engine with its keys", Args: cli.ExactArgs("ACCESSOR"),
@@ -77,7 +85,7 @@ func newUndeleteCommand(c *cli.Env) *cobra.Command {
 			return cli.Usage(cmd, "--path is empty")
 		}
 		if err := m.Undelete(ctx, args[0], *path); err != nil {
-			return err
+			return withAccessorHint(err)
 		}
 		return c.Print(map[string]string{"undeleted": args[0]}, cli.Line("undeleted: "+cli.Printable(args[0])))
 	})
@@ -99,7 +107,7 @@ func newDestroyCommand(c *cli.Env) *cobra.Command {
 			}
 		}
 		if err := m.Destroy(ctx, args[0]); err != nil {
-			return err
+			return withAccessorHint(err)
 		}
 		return c.Print(cli.DeleteResult{Deleted: args[0], Destroyed: true}, cli.Line("destroyed: "+cli.Printable(args[0])))
 	})

@@ -94,8 +94,20 @@ reach it with --mount. An auth method requires the sudo capability.`,
 		if err := m.Enable(ctx, args[0], req); err != nil {
 			return err
 		}
+		warnOfVaultType(c, strings.Trim(args[0], "/"))
 		return printDone(c, "enabled", args[0])
 	})
+}
+
+// warnOfVaultType warns if a new mount's path is the name of a type that Vault has, since Vault's
+// commands take the type as their argument.
+func warnOfVaultType(c *cli.Env, path string) {
+	const types = "alicloud aws azure cert cf consul database gcp gcpkms github jwt kerberos keymgmt kmip kubernetes kv ldap nomad oci oidc okta " +
+		"rabbitmq radius saml ssh terraform totp transform userpass"
+	name, isAuth := strings.CutPrefix(path, "auth/")
+	if slices.Contains(strings.Fields(types), name) {
+		c.Note("warning: " + name + " is only the path: this is " + map[bool]string{true: "AppRole, the only auth method", false: "transit, the only engine"}[isAuth] + " that Signet has")
+	}
 }
 
 func newTuneCommand(c *cli.Env) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client/algname"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -22,12 +23,12 @@ func signFlags(cmd *cobra.Command, o *wire.SignOptions) {
 
 // HashFlags adds --hash, --padding and --marshaling.
 func HashFlags(cmd *cobra.Command, o *wire.SignOptions) {
-	cmd.Flags().Var(cli.ChoiceFlag{To: &o.HashAlgorithm, Choices: []string{
+	cmd.Flags().Var(algorithmFlag{to: &o.HashAlgorithm, choices: []string{
 		wire.HashSHA2_224, wire.HashSHA2_256, wire.HashSHA2_384, wire.HashSHA2_512,
 		wire.HashSHA3_224, wire.HashSHA3_256, wire.HashSHA3_384, wire.HashSHA3_512, wire.HashSHA1, wire.HashNone,
 	}}, "hash", "hash of the input: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
-	cmd.Flags().Var(cli.ChoiceFlag{To: &o.SignatureAlgorithm, Choices: []string{wire.PaddingPSS, wire.PaddingPKCS1v15}}, "padding", "RSA: pss (default) or pkcs1v15")
-	cmd.Flags().Var(cli.ChoiceFlag{To: &o.MarshalingAlgorithm, Choices: []string{wire.MarshalingASN1, wire.MarshalingJWS}}, "marshaling", "asn1 (default) or jws")
+	cmd.Flags().Var(algorithmFlag{to: &o.SignatureAlgorithm, choices: []string{wire.PaddingPSS, wire.PaddingPKCS1v15}}, "padding", "RSA: pss (default) or pkcs1v15")
+	cmd.Flags().Var(algorithmFlag{to: &o.MarshalingAlgorithm, choices: []string{wire.MarshalingASN1, wire.MarshalingJWS}}, "marshaling", "asn1 (default) or jws")
 }
 
 func keyVersionFlag(cmd *cobra.Command, to *wire.Int) {
@@ -39,26 +40,46 @@ func aadFlag(cmd *cobra.Command, to *wire.Bytes) {
 }
 
 func contextFlag(cmd *cobra.Command, to *wire.Bytes) {
-	cmd.Flags().Var(bytesFlag{to}, "context", "for a derived key: use the key of this `text`; other keys ignore it")
+	cmd.Flags().Var(bytesFlag{to}, "context", "for a derived key: use the key of this `text`; other keys ignore it, with a warning")
 }
 
-// checkContext refuses an empty --context, and warns of one in base64, which is how Vault's command
-// takes it. Any text selects a key, so the server cannot notice that mistake.
-func checkContext(c *cli.Env, cmd *cobra.Command) error {
-	if !cmd.Flags().Changed("context") {
-		return nil
-	}
-	text := cmd.Flag("context").Value.String()
-	if text == "" { // an encryption that creates its key would make one that is not derived
-		return cli.Usage(cmd, "--context is empty")
-	}
-	decoded, err := base64.StdEncoding.Strict().DecodeString(text)
-	readable := len(decoded) > 3 && !bytes.ContainsFunc(decoded, func(r rune) bool { return r < ' ' || r > '~' })
-	if err == nil && (readable || strings.HasSuffix(text, "=")) {
-		c.Note("warning: --context looks like base64, but is used as it is; for a context from Vault or the API, give the decoded text")
+// checkTextFlags refuses an empty --context. It warns of a --context or --aad in base64, which is how
+// Vault's command takes them. Any text is valid, so the server cannot notice that mistake.
+func checkTextFlags(c *cli.Env, cmd *cobra.Command) error {
+	for _, flag := range [][2]string{{"context", "a context"}, {"aad", "associated data"}} {
+		name, noun := flag[0], flag[1]
+		if !cmd.Flags().Changed(name) {
+			continue
+		}
+		text := cmd.Flag(name).Value.String()
+		if text == "" && name == "context" { // an encryption that creates its key would make one that is not derived
+			return cli.Usage(cmd, "--context is empty")
+		}
+		decoded, err := base64.StdEncoding.Strict().DecodeString(text)
+		readable := len(decoded) > 3 && !bytes.ContainsFunc(decoded, func(r rune) bool { return r < ' ' || r > '~' })
+		if err == nil && (readable || strings.HasSuffix(text, "=")) {
+			c.Note("warning: --" + name + " looks like base64, but is used as it is; for " + noun + " from Vault or the API, give the decoded text")
+		}
 	}
 	return nil
 }
+
+// algorithmFlag takes one of its choices. It refuses another program's name for one with the name to use.
+type algorithmFlag struct {
+	to      *string
+	choices []string
+}
+
+func (f algorithmFlag) String() string { return cli.ChoiceFlag{To: f.to}.String() }
+
+func (f algorithmFlag) Set(text string) error {
+	if (cli.ChoiceFlag{To: f.to, Choices: f.choices}).Set(text) != nil {
+		return errors.New(algname.Advice(text, f.choices))
+	}
+	return nil
+}
+
+func (f algorithmFlag) Type() string { return "name" }
 
 // versionFlag is a flag that sets a request's key version. The value 0 leaves the version unset, so
 // the server uses its default.

@@ -26,7 +26,7 @@ type, has its own HMAC key. To check an HMAC: signet verify --hmac`,
 		Example: "  signet hmac web release.tar\n  signet verify web --hmac vault:v1:qL8c… release.tar",
 	}
 	var req wire.HMACRequest
-	cmd.Flags().Var(cli.ChoiceFlag{To: &req.HashAlgorithm, Choices: macHashes()}, "hash", "hash function: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
+	cmd.Flags().Var(algorithmFlag{to: &req.HashAlgorithm, choices: macHashes()}, "hash", "hash function: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
 	keyVersionFlag(cmd, &req.KeyVersion)
 	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
 		req.Input = wire.BytesOf(input)

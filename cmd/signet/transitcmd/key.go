@@ -52,7 +52,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		Example: "  signet key create web --type ecdsa-p256",
 	}
 	var req wire.KeyCreateRequest
-	cmd.Flags().Var(cli.ChoiceFlag{To: &req.Type, Choices: append(keyTypes(), mldsaFamily)}, "type", "type of the key (required)")
+	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: append(keyTypes(), mldsaFamily)}, "type", "type of the key (required)")
 	cmd.Flags().Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d")
 	cli.AddBoolFlag(cmd, &req.Derived, "derived", "derive a key for the --context of each operation (ciphers and ed25519)")
 	cli.AddBoolFlag(cmd, &req.ConvergentEncryption, "convergent", "with --derived: equal plaintexts in one context give equal ciphertexts")

@@ -97,6 +97,10 @@ func readPEM(c *cli.Env, name, label, hint string) (string, error) {
 		return "", cli.UsageError(cli.InputName(name)+" seems to be DER, not PEM", "convert it with: openssl "+tool+" -inform DER -in FILE")
 	case label == "PUBLIC KEY" && !bytes.Contains(text, []byte(label)) && bytes.Contains(text, []byte("CERTIFICATE-----")):
 		return "", cli.UsageError(cli.InputName(name)+" holds a certificate", "take its public key with: openssl x509 -pubkey -noout -in FILE")
+	case label == "CERTIFICATE" && !bytes.Contains(text, []byte(label+"-----")) && bytes.Contains(text, []byte("REQUEST-----")):
+		return "", cli.UsageError(cli.InputName(name)+" holds a certificate request, not a certificate", hint)
+	case label == "CERTIFICATE" && bytes.Contains(text, []byte("BEGIN PKCS7-----")):
+		return "", cli.UsageError(cli.InputName(name)+" holds a PKCS #7 bundle", "convert it with: openssl pkcs7 -print_certs -in FILE")
 	case label == "PUBLIC KEY" && (bytes.HasPrefix(text, []byte("ssh-")) || bytes.HasPrefix(text, []byte("ecdsa-sha2-"))):
 		return "", cli.UsageError(cli.InputName(name)+" holds an OpenSSH public key", "convert it with: ssh-keygen -e -m PKCS8 -f FILE")
 	case err != nil || !bytes.Contains(text, []byte(label+"-----")):

@@ -34,7 +34,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		Example: "  signet key import web web.pem --type ecdsa-p256\n  openssl pkcs8 -topk8 -nocrypt -in old.pem | signet key import web - --type rsa-2048",
 	}
 	var req wire.KeyImportRequest
-	cmd.Flags().Var(cli.ChoiceFlag{To: &req.Type, Choices: keyTypes()}, "type", "type of the key (required)")
+	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: keyTypes()}, "type", "type of the key (required)")
 	keys := keyfile.NewReader(c, cmd)
 	rotation := cmd.Flags().Bool("allow-rotation", false, "let the server generate later versions; once it has, no more can be imported")
 	public := cmd.Flags().Bool("public", false, "import a public key alone")
@@ -46,6 +46,7 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 		}
 		var err error
 		if *public {
+			keys.NoteUnused()
 			var text string
 			text, err = readPublicKey(c, args[1])
 			req.PublicKey = wire.StringOf(text)
@@ -83,6 +84,7 @@ func newKeyImportVersionCommand(c *cli.Env) *cobra.Command {
 		case completes && *public:
 			return cli.Usage(cmd, "--key-version takes a private key, and cannot be used with --public")
 		case *public:
+			keys.NoteUnused()
 			return importPublicVersion(ctx, c, t, args[0], args[1])
 		}
 		old, err := t.ReadKey(ctx, args[0])

@@ -1,13 +1,18 @@
 package transitcmd
 
 import (
+	"cmp"
 	"context"
 	"crypto"
+	"crypto/ed25519"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/pem"
+	"errors"
 	"fmt"
-	"io"
 	"maps"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -104,18 +109,53 @@ type publicKey struct {
 }
 
 func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, opts client.SignerOptions) error {
+	var out publicKey
 	signer, err := t.Signer(ctx, name, opts)
+	if err == nil {
+		out.Version, out.KID = signer.Version(), signer.KeyID()
+		out.PublicKey, err = spkiPEM(signer.Public())
+	} else if errors.Is(err, client.ErrNotASigningKey) {
+		out, err = withoutSigner(ctx, t, name, opts.Version, err)
+	}
 	if err != nil {
 		return err
 	}
-	pem, err := spkiPEM(signer.Public())
-	if err != nil {
-		return fmt.Errorf("encode the public key of version %d: %w", signer.Version(), err)
+	if opts.Context != "" {
+		if key, err := t.ReadKeyVersion(ctx, name, out.Version); err == nil && !key.Derived {
+			c.Note("warning: --context has no effect: the key is not derived")
+		}
 	}
-	return c.Print(publicKey{signer.Version(), signer.KeyID(), pem}, func(w io.Writer) error {
-		_, err := io.WriteString(w, pem)
-		return err
-	})
+	return c.Print(out, verbatim(out.PublicKey))
+}
+
+// withoutSigner returns the public key of a version that has no private key. For a symmetric key it
+// says that there is none, and for any other it returns noSigner.
+func withoutSigner(ctx context.Context, t client.Transit, name string, version int, noSigner error) (publicKey, error) {
+	key, err := t.ReadKeyNewest(ctx, name, 2) // the default version is the latest, or the one before a pending one
+	if err == nil && version != 0 {
+		key, err = t.ReadKeyVersion(ctx, name, version)
+	}
+	version = cmp.Or(version, key.DefaultVersion)
+	v := key.Keys[strconv.Itoa(version)]
+	switch {
+	case err == nil && !key.SupportsSigning:
+		return publicKey{}, fmt.Errorf("the key %s is of type %s, which is symmetric: it has no public key and cannot sign", name, key.FullType())
+	case err != nil || !v.PublicOnly:
+		return publicKey{}, noSigner
+	}
+	out := publicKey{version, v.KID, v.PublicKey}
+	raw, notRaw := base64.StdEncoding.DecodeString(v.PublicKey)
+	if notRaw != nil { // it is PEM already
+		return out, nil
+	}
+	var public crypto.PublicKey = ed25519.PublicKey(raw)
+	if key.Type != wire.KeyEd25519 {
+		if public, err = mldsakey.NewPublicKey(mldsakey.Parameters(strings.ToUpper(key.FullType())), raw); err != nil {
+			return publicKey{}, err
+		}
+	}
+	out.PublicKey, err = spkiPEM(public)
+	return out, err
 }
 
 // spkiPEM encodes a public key of any type, including Ed25519, in the format openssl reads.

@@ -2,13 +2,17 @@ package transitcmd
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -28,8 +32,14 @@ func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t cl
 		if *mount == "" { // an empty --mount probably comes from an unset shell variable, so do not use the default
 			return cli.Usage(cmd, "--mount is empty")
 		}
-		if err := checkContext(c, cmd); err != nil {
+		if err := checkTextFlags(c, cmd); err != nil {
 			return err
+		}
+		// Every command with two arguments takes a key and a file.
+		if len(args) == 2 && (args[0] == "-" || cli.IsFile(args[0])) && args[1] != "-" {
+			if _, err := os.Stat(savedtext.ExpandHome(args[1])); errors.Is(err, fs.ErrNotExist) {
+				return cli.UsageError("the second argument names no file, but the first does", "the key's name comes first, and the file second")
+			}
 		}
 		cl, err := c.Connect()
 		if err != nil {
@@ -41,6 +51,19 @@ func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t cl
 		}
 		return err
 	})
+}
+
+// largeInputHint returns the way out for an input that is too large for cmd, or "" if there is none.
+func largeInputHint(cmd *cobra.Command) string {
+	switch name := cmd.Name(); {
+	case name == "encrypt":
+		return "encrypt it locally with a data key from " + cli.Printable(strings.Trim(cmd.Flag("mount").Value.String(), "/")) + "/datakey/plaintext/KEY, and keep that key's ciphertext beside it"
+	case name == "hmac", cmd.Flags().Changed("hmac"), cmd.Flags().Changed("hmac-file"):
+		return "use its hash as the input, both to make the HMAC and to verify it: openssl dgst -sha256 -binary FILE"
+	case name == "sign", name == "verify":
+		return name + " the hash of it instead, with --prehashed: openssl dgst -sha256 -binary FILE gives it; ed25519 needs -sha512 and --hash sha2-512, and ml-dsa takes the hash without --prehashed"
+	}
+	return ""
 }
 
 // result is the output of a command built with onInput.
@@ -56,8 +79,8 @@ func onInput(c *cli.Env, cmd *cobra.Command, limit int64, call func(ctx context.
 	cmd.Args = cli.ExactArgs("KEY", "FILE or - (stdin)")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		input, err := c.ReadInput(args[1], limit)
-		if cli.IsTooLarge(err) && cmd.Flag("prehashed") != nil {
-			return cli.UsageError(err.Error(), "sign the hash of it instead, with --prehashed")
+		if hint := largeInputHint(cmd); hint != "" && cli.IsTooLarge(err) {
+			return cli.UsageError(err.Error(), hint)
 		}
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ var (
 	ErrDigestLength = errors.New("prehashed input has the wrong length")
 	// ErrCiphertext means that the ciphertext, the key version or the associated data is wrong.
 	// These cases are indistinguishable.
-	ErrCiphertext = errors.New("invalid ciphertext: unable to decrypt: it was altered, or it belongs to another key version or other associated data")
+	ErrCiphertext = errors.New("invalid ciphertext: unable to decrypt: it was altered or is no ciphertext, or it belongs to another key, mount or key version, or to other associated data")
 )
 
 // JOSE errors.
@@ -53,13 +53,14 @@ var (
 	ErrPublicOnly = fmt.Errorf("a key version that has only a public key %w this operation; import its private key with import_version", ErrUnsupported)
 	// ErrUnwrap is returned for every failure to unwrap an imported key. Distinguishing the causes
 	// would create a decryption oracle (Bleichenbacher 1998, Manger 2001).
-	ErrUnwrap = errors.New("the ciphertext does not unwrap: it was altered, or wrapped for another wrapping key or with another hash_function")
+	ErrUnwrap = errors.New("the ciphertext does not unwrap: it was altered, is for the wrapping key of another mount or cluster, or was not wrapped " +
+		"with RSA-OAEP (hash_function for both the digest and MGF1) of an AES-256 key, followed by AES-KWP of the key to import")
 	// ErrImport means that an imported key was decrypted but is not acceptable. It comes with a
 	// reason, which reveals at most the key's type and size.
 	ErrImport = errors.New("the key is not imported")
 	// ErrKeySize means that an HMAC key's size is outside MinKeySize to MaxKeySize, or that a size
 	// was given for another type.
-	ErrKeySize = fmt.Errorf("invalid key_size: keys of type hmac have %d to %d bytes, and other types take none", MinKeySize, MaxKeySize)
+	ErrKeySize = fmt.Errorf("invalid key_size: keys of type hmac have %d to %d bytes, and other types take none: their size is part of the type, as in rsa-3072", MinKeySize, MaxKeySize)
 )
 
 // Errors that are not the client's fault.

@@ -8,6 +8,7 @@ import (
 	"crypto/sha512"
 	"fmt"
 
+	"github.com/signet-kms/signet/client/algname"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
@@ -36,7 +37,8 @@ func ParseHash(s string) (Hash, error) {
 		return "", fmt.Errorf("%w mldsa-mu: an external mu cannot be signed; send the message itself, without prehashed, which gives an equivalent signature", ErrHash)
 	}
 	if !h.known() {
-		return "", fmt.Errorf("%w %s", ErrHash, stateerr.Quote(s))
+		choices := []string{string(SHA224), string(SHA256), string(SHA384), string(SHA512), string(SHA3_224), string(SHA3_256), string(SHA3_384), string(SHA3_512)}
+		return "", fmt.Errorf("%w %s; %s", ErrHash, stateerr.Quote(s), algname.Advice(s, choices))
 	}
 	return h, nil
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/rsa"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
@@ -117,6 +118,9 @@ func (s *session) adoptImported(v *keystate.KeyVersion, i *Imported) (*Generated
 		v.Number, v.KID = i.Completes.Number, i.Completes.KID
 		g, err = sealVersion(s.b, v, h)
 	}
+	if err == nil && !v.Type.Asymmetric() {
+		g.Doubt = doubtKey(v.Type, plain)
+	}
 	if err != nil || v.Type != keystate.HMAC {
 		return g, 0, err
 	}
@@ -129,6 +133,16 @@ func (s *session) adoptImported(v *keystate.KeyVersion, i *Imported) (*Generated
 		g.Fingerprint = sum.Sum(nil)
 	}
 	return g, len(plain), nil
+}
+
+// doubtKey returns a warning if the bytes of a symmetric key are text or an encoded key. They are not
+// refused, because another system may use them just so. For an HMAC key a passphrase is usual.
+func doubtKey(t keystate.KeyType, raw []byte) string {
+	what, remedy := Mistaken(raw)
+	if what == "" || what == PlainText && t == keystate.HMAC {
+		return ""
+	}
+	return fmt.Sprintf("the %d bytes of the key are %s, and were imported as they are; unless the key's other users take them so too, %s, and import the key again", len(raw), what, remedy)
 }
 
 // unwrap decrypts imported key material. The caller must wipe the result. Every failure returns

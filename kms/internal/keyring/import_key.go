@@ -58,6 +58,9 @@ func importPrivate(t keystate.KeyType, der []byte) (key.Key, error) {
 	if k, isMLDSA, err := importMLDSA(t, der); isMLDSA {
 		return k, err
 	}
+	if isPublicKey(der) {
+		return nil, importError("it is a public key, not a PKCS #8 private key; wrap the private key, or send the public one in PEM as public_key")
+	}
 	if !wholePKCS8(der) {
 		return nil, importError("it is not a PKCS #8 private key in DER (see 'openssl pkcs8 -topk8 -nocrypt -outform DER'), or it has trailing data")
 	}
@@ -126,9 +129,9 @@ func importSymmetric(t keystate.KeyType, raw []byte, shortest int) (key.Key, err
 	size := symmetricBytes(t)
 	switch {
 	case t == keystate.HMAC && (len(raw) < shortest || len(raw) > MaxKeySize):
-		return nil, importError("it has %d bytes, and an hmac key must have %d to %d", len(raw), shortest, MaxKeySize)
+		return nil, importError("it has %d bytes, and an hmac key must have %d to %d%s", len(raw), shortest, MaxKeySize, mistakenSuffix(raw))
 	case t != keystate.HMAC && len(raw) != size:
-		return nil, importError("it has %d bytes, and a key of type %s has %d", len(raw), t, size)
+		return nil, importError("it has %d bytes, and a key of type %s has %d%s", len(raw), t, size, mistakenSuffix(raw))
 	case bytes.Count(raw, raw[:1]) == len(raw):
 		return nil, importError("all its bytes are the same")
 	}

@@ -112,7 +112,7 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 		return o.Hash.Sum(input), nil
 	case o.Hash != HashNone:
 		if want := o.Hash.std().Size(); len(input) != want {
-			return nil, fmt.Errorf("%w: %d bytes, %s has %d", ErrDigestLength, len(input), o.Hash.orDefault(), want)
+			return nil, fmt.Errorf("%w: %d bytes, %s has %d; hash_algorithm must name the hash that made the input", ErrDigestLength, len(input), o.Hash.orDefault(), want)
 		}
 		return input, nil
 	case t.RSA():
@@ -130,6 +130,21 @@ func (o Options) digest(t keystate.KeyType, input []byte) ([]byte, error) {
 		return input, nil
 	}
 	return nil, fmt.Errorf("%w: %d bytes, a digest for %s has 28, 32, 48 or 64", ErrDigestLength, len(input), t)
+}
+
+// Fits reports whether sig has the length and encoding of a signature by a key of type t.
+func (o Options) Fits(t keystate.KeyType, sig []byte) bool {
+	switch {
+	case t.RSA():
+		return len(sig) == rsaBits(t)/8
+	case t.ECDSA() && o.JWS:
+		return len(sig) == 2*scalarSize(curve(t))
+	case t.ECDSA():
+		_, err := rawFromDER(sig, scalarSize(curve(t)))
+		return err == nil
+	}
+	// RFC 8032, section 5.1.6, and FIPS 204, table 2.
+	return len(sig) == map[keystate.KeyType]int{keystate.Ed25519: 64, keystate.MLDSA44: 2420, keystate.MLDSA65: 3309, keystate.MLDSA87: 4627}[t]
 }
 
 func unknownType(t keystate.KeyType) error { return fmt.Errorf("%w %s", ErrKeyType, t) }

@@ -1,0 +1,93 @@
+package transit
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// A signature that does not verify is no error, so its likely cause goes into a warning. All of this
+// follows from the request and the public key. Decryption must never do the like: it would be an oracle.
+
+// maxRetried is the largest input, in bytes, for which a failed verification tries other options.
+const maxRetried = 1 << 20
+
+// explainInvalid warns if sig, which did not verify, has the wrong form for v or verifies with other
+// options. It verifies at most six times, and so is not for batches.
+func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyring.Options, input, sig []byte) {
+	if !o.Fits(v.Type, sig) {
+		if o.JWS = !o.JWS; o.Fits(v.Type, sig) {
+			warn(c, "the signature has the form of the other marshaling_algorithm: asn1 is DER in base64, and jws is R and S in base64url without padding")
+		} else {
+			warn(c, fmt.Sprintf("a value of %d bytes in this form is no signature by a key of type %s: it is cut off, of another key, or a ciphertext or an hmac", len(sig), v.Type))
+		}
+		return
+	}
+	if !v.Type.RSA() && !v.Type.ECDSA() || len(input) > maxRetried {
+		return
+	}
+	hashes, paddings := []keyring.Hash{keyring.SHA256, keyring.SHA384, keyring.SHA512}, []string{""}
+	if o.Prehashed {
+		hashes = []keyring.Hash{o.Hash}
+	}
+	if v.Type.RSA() {
+		paddings = []string{wire.PaddingPSS, wire.PaddingPKCS1v15}
+	}
+	for _, h := range hashes {
+		for _, padding := range paddings {
+			other := keyring.Options{Hash: h, Prehashed: o.Prehashed, PKCS1v15: padding == wire.PaddingPKCS1v15, JWS: o.JWS}
+			if h == o.Hash && (padding == "" || other.PKCS1v15 == o.PKCS1v15) {
+				continue
+			}
+			if valid, _ := u.Verify(v, other, input, sig); valid {
+				warn(c, "the signature was made with other options: "+strings.TrimSuffix("hash_algorithm="+string(h)+" signature_algorithm="+padding, " signature_algorithm="))
+				return
+			}
+		}
+	}
+}
+
+// explainInvalidHMAC warns if mac, which did not verify, is not as long as the output of h.
+func explainInvalidHMAC(c *node.Call, h keyring.Hash, mac []byte) {
+	if size := len(h.Sum(nil)); len(mac) != size {
+		warn(c, fmt.Sprintf("the hmac has %d bytes, and %s gives %d: it was made with another hash_algorithm, is cut off, or is a signature or a ciphertext", len(mac), h, size))
+	}
+}
+
+// checkDigest deals with a prehashed input that is the text of a digest. It returns err, the result of
+// using the input, with that cause if the length was wrong. If the length happened to fit, it warns.
+func checkDigest(c *node.Call, o keyring.Options, input []byte, err error) error {
+	const longest = 512 // a line of sha512sum fits
+	if !o.Prehashed || len(input) > longest {
+		return err
+	}
+	var cause string
+	if what, remedy := keyring.Mistaken(input); what != "" && (what != keyring.PlainText || o.Hash != keyring.HashNone) {
+		cause = "the prehashed input is " + what + ", not the bytes of a digest: " + remedy
+	} else if sentAsHex(input) {
+		cause = "the prehashed input is hex digits, which were read as base64: send the bytes of the digest in base64"
+	}
+	switch {
+	case cause == "":
+	case err == nil:
+		warn(c, cause)
+	case errors.Is(err, keyring.ErrDigestLength):
+		return fmt.Errorf("%w; %s", err, cause)
+	}
+	return err
+}
+
+// sentAsHex reports whether the base64 of input has only hex digits, and is not that of zeros.
+func sentAsHex(input []byte) bool {
+	if len(input) < 24 || len(input)%3 != 0 {
+		return false
+	}
+	text := base64.StdEncoding.EncodeToString(input)
+	return strings.Trim(text, "0123456789abcdefABCDEF") == "" && strings.Trim(text, "A") != ""
+}
