@@ -110,6 +110,7 @@ func TestTransitParametersWithoutEffect(t *testing.T) {
 		{"transit/sign/ec/sha2-384", `{"prehashed":true,"input":"` + digits + `"}`, 200, "read as base64"},
 		{"transit/verify/ec", `{"prehashed":true,"signature":"vault:v1:AAAA","input":"` + digits + `"}`, 400, "read as base64"},
 
+		{"transit/keys/rotate", "", 200, "created a key named rotate"},
 		{"transit/keys/a", `{"parameter_set":"65"}`, 200, "ignored parameter_set"},
 		{"transit/keys/b", `{"derived":true,"context":"YQ=="}`, 200, "ignored context"},
 		{"transit/keys/c", `{"auto_rotate_period":"1h500ms"}`, 200, "cut to 1h0m0s"},
@@ -277,6 +278,7 @@ func TestMountNearMisses(t *testing.T) {
 		{"sys/mounts/eu/tune", `{"max_lease_ttl":"1h"}`, 204, "max_lease_ttl is stored but has no effect"},
 		{"sys/mounts/eu/tune", `{"force_no_cache":true}`, 204, "ignored force_no_cache"},
 		{"sys/mounts/us", `{"type":"transit","config":{"description":"x"}}`, 204, "inside config"},
+		{"sys/mounts/tune/eu", `{"description":"x"}`, 400, "sys/mounts/PATH/tune"},
 		{"sys/mounts/eu/west", `{"type":"transit"}`, 400, "do not nest"},
 		{"sys/mounts/x", `{"type":"approle"}`, 400, "enable it at sys/auth/PATH"},
 		{"sys/auth/x", `{"type":"transit"}`, 400, "enable it at sys/mounts/PATH"},

@@ -83,6 +83,8 @@ func (s *Service) checkType(r Ref, typ string) error {
 		return errs.Errorf(errs.Unsupported, "transit is a secrets engine, not an auth method: enable it at sys/mounts/PATH")
 	case slices.Contains(s.auth.Types(), typ):
 		return errs.Errorf(errs.Unsupported, "%s is an auth method, not a secrets engine: enable it at sys/auth/PATH", typ)
+	case typ == "" && strings.HasPrefix(r.Path, "tune/"):
+		return errs.Errorf(errs.BadRequest, "backend type must be specified as a string; to tune a mount, put its path first: sys/%s/PATH/tune", r.Kind)
 	case typ == "":
 		return errs.Errorf(errs.BadRequest, "backend type must be specified as a string: use %s", want)
 	}

@@ -64,6 +64,9 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	}
 	if !exists {
 		warnOfNewKeyOptions(c, typ, &req)
+		if ref.Name == "config" || ref.Name == "rotate" {
+			warn(c, "this created a key named "+ref.Name+"; the endpoint of that name is keys/NAME/"+ref.Name+", and the mount's settings are at config/keys")
+		}
 		WarnOfLostName(c, mount, ref.Name)
 	}
 	return describeAfterWrite(c, ref, result)
