@@ -45,7 +45,7 @@ type body struct {
 func (rq *request) readBody(from *budget) (*body, error) {
 	r, limit := rq.r, rq.route.body
 	if r.ContentLength > limit {
-		return nil, bodyTooLarge(limit)
+		return nil, rq.route.tooLarge()
 	}
 	if r.ContentLength > smallBody {
 		rq.extendDeadlines()
@@ -67,7 +67,7 @@ func (rq *request) readBody(from *budget) (*body, error) {
 		b.buf = b.buf[:len(b.buf)+n]
 		switch {
 		case int64(len(b.buf)) > limit:
-			err = bodyTooLarge(limit)
+			err = rq.route.tooLarge()
 		case err == io.EOF:
 			rq.bodyRead = true
 			if rq.route.timeout > quick || len(b.buf) > tiny {

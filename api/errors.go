@@ -13,7 +13,7 @@ import (
 // Errors with fixed messages.
 var (
 	errBadPath                 = errs.New(http.StatusBadRequest, wire.BadPath, `the path is not canonical: encoded slashes, backslashes, control characters such as a line break, needless escapes, "." and ".." are refused`)
-	errName                    = errs.New(http.StatusBadRequest, wire.BadPath, "invalid name in the path: use 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit")
+	errName                    = errs.New(http.StatusBadRequest, wire.BadPath, "invalid name in the path: use 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit; if it looks right, it has a space or an invisible character")
 	errNamespace               = errs.New(http.StatusBadRequest, wire.NamespaceUnsupported, "namespaces other than root are not supported: unset VAULT_NAMESPACE, or leave out the header X-Vault-Namespace")
 	errHost                    = errs.New(http.StatusForbidden, wire.BadRequest, "a development node answers only to a loopback host name, such as 127.0.0.1 or localhost")
 	errOverloaded              = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many large requests at once; try again shortly")

@@ -68,6 +68,10 @@ func lacks() []lack {
 		{"auth/userpass auth/ldap auth/oidc auth/jwt auth/kubernetes auth/cert auth/github auth/aws auth/azure auth/gcp auth/okta auth/radius " +
 			"auth/+/login/+ auth/+/config auth/+/users auth/+/groups auth/+/certs auth/+/oidc",
 			"Signet has no auth methods but tokens and AppRole; log in at auth/approle/login"},
+		{"MOUNT/keys/+/sign MOUNT/keys/+/verify MOUNT/keys/+/encrypt MOUNT/keys/+/decrypt MOUNT/keys/+/rewrap MOUNT/keys/+/hmac MOUNT/keys/+/datakey MOUNT/keys/+/export",
+			"to use a key, put the operation before its name, without keys/: sign/NAME, encrypt/NAME, datakey/plaintext/NAME, export/public-key/NAME"},
+		{"transit/import transit/import_version transit/trim transit/csr transit/set-certificate transit/undelete transit/state",
+			"to manage a key, put the operation after its name: keys/NAME/import, keys/NAME/trim, keys/NAME/csr"},
 		{"MOUNT/byok-export", "Signet has no byok-export: private keys never leave; make the key elsewhere, and import it into both servers"},
 		{"MOUNT/cache-config", "Signet has no cache-config: its cache of keys needs no settings, so leave this step out"},
 		{"MOUNT/cmac", "Signet has no CMAC; use hmac"},

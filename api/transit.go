@@ -201,3 +201,15 @@ func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, othe
 		rq.outcome = "" // clear the failed item's error, so that the metrics agree with the status and count a success
 	}
 }
+
+// tooLarge returns the error for a body over the route's limit, with the way out if transit has one.
+func (r *route) tooLarge() error {
+	switch err := bodyTooLarge(r.body); r.action {
+	case "transit/encrypt":
+		return fmt.Errorf("%w; encrypt larger data yourself, with a data key from datakey/plaintext/NAME", err)
+	case "transit/sign", "transit/verify":
+		return fmt.Errorf("%w; send the hash of a larger input, with prehashed=true", err)
+	default:
+		return err
+	}
+}

@@ -133,6 +133,7 @@ func TestTransitMessagesNameTheCause(t *testing.T) {
 	t.Parallel()
 	s, made := serverWithKeys(t)
 	sealed, sig := made("ciphertext", "encrypt/aes", `{"plaintext":"aGk="}`), made("signature", "sign/ed", `{"input":"aGk="}`)
+	large := strings.Repeat(" ", dataBody+1)
 	open := func(text string) string { return fmt.Sprintf(`{"ciphertext":%q}`, text) }
 	checkRemarks(t, s, []remark{
 		{"transit/encrypt/aes", `{"plaintext":"hello world"}`, 400, "decode plaintext as base64"},
@@ -169,6 +170,11 @@ func TestTransitMessagesNameTheCause(t *testing.T) {
 		{"transit/keys/x", `{"type":"rsa-2048","key_size":2048}`, 400, "part of the type"},
 		{"transit/keys/x/import", `{"ciphertext":"AAAA","hash_function":"sha2-256"}`, 400, "called SHA256"},
 		{"transit/keys/x/import", `{"public_key":"-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"}`, 400, "holds a certificate"},
+		{"transit/keys/ec/sign", "", 404, "before its name"},
+		{"transit/import/ec", "", 404, "after its name"},
+		{"GET transit/keys/ec%E2%80%8B", "", 400, "invisible character"},
+		{"transit/encrypt/aes", large, 413, "32 MiB; encrypt larger data yourself, with a data key"},
+		{"transit/sign/ec", large, 413, "prehashed=true"},
 		{"transit/random/hex", "", 400, "format belongs in the body"},
 		{"GET transit/export/ec/public-key", "", 400, "unknown export type"},
 		{"GET transit/export/signing-key/ec", "", 400, "export/public-key/NAME"},
