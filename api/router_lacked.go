@@ -15,11 +15,13 @@ type lack struct {
 	advice string
 }
 
+const issuerPaths = "an issuer's endpoints are /issuers/ISSUER/ followed by token, revoke, introspect, jwks.json or .well-known/openid-configuration, " +
+	"and /.well-known/oauth-authorization-server/issuers/ISSUER"
+
 // lacks lists the endpoints of Vault and OpenBao that Signet lacks, and the paths that other servers
 // have for what Signet keeps elsewhere. The first match wins. Only a request without a route, or
 // without a mount, is looked up here.
 func lacks() []lack {
-	const issuers = "an issuer's endpoints are /issuers/ISSUER/ followed by token, revoke, introspect, jwks.json or .well-known/openid-configuration"
 	return []lack{
 		{"sys/leases/renew sys/renew", "Signet has no leases; renew a token at auth/token/renew or auth/token/renew-accessor"},
 		{"sys/leases/tidy auth/token/tidy", "Signet has no tidy for tokens and leases, and needs none: expired tokens are removed automatically"},
@@ -58,8 +60,8 @@ func lacks() []lack {
 		{"sys/license sys/activation-flags sys/experiments", "Signet has no licence, activation flags or experiments: nothing needs to be turned on"},
 		{"sys/version-history", "Signet has no version history; sys/health has the version that runs"},
 		{"sys/events", "Signet has no event subscriptions; follow the audit log at sys/audit/search"},
-		{"sys/well-known", "Signet has no redirects of well-known paths; " + issuers},
-		{"identity/oidc", "Signet has no identity/oidc; create an issuer at jwt/issuers/ISSUER, and sign tokens at jwt/sign/ISSUER/PROFILE; " + issuers},
+		{"sys/well-known", "Signet has no redirects of well-known paths; " + issuerPaths},
+		{"identity/oidc", "Signet has no identity/oidc; create an issuer at jwt/issuers/ISSUER, and sign tokens at jwt/sign/ISSUER/PROFILE; " + issuerPaths},
 		{"identity/entity identity/entity-alias identity/alias identity/persona identity/group identity/group-alias identity/lookup",
 			"Signet has no entities, aliases or groups; identity/applications groups roles and their tokens"},
 		{"cubbyhole/response", "Signet has no cubbyhole; unwrap a response at sys/wrapping/unwrap"},
@@ -80,10 +82,14 @@ func lacks() []lack {
 		{"secret kv +/data +/metadata +/subkeys", "Signet has no KV engine, and stores no secrets; encrypt them at transit/encrypt/NAME, and store the ciphertext yourself"},
 		{"pki pki_int pki-int +/issue +/root/generate +/intermediate", "Signet has no PKI engine; transit/keys/NAME/csr makes a request for your CA, and set-certificate stores its answer"},
 		{"database ssh totp aws azure gcp consul nomad rabbitmq ldap kubernetes transform +/creds +/static-creds", "Signet has no secrets engine but transit; keep this one in Vault"},
-		{"jwt/token /token /oauth /oauth2 /.well-known /jwks /jwks.json", issuers},
+		{"keys sign verify encrypt decrypt rewrap hmac datakey", "the path lacks its mount, such as transit/"},
+		{"MOUNT/datakey", "a data key is at datakey/plaintext/NAME or datakey/wrapped/NAME"},
+		{"transit/rotate", "a key is rotated at keys/NAME/rotate"},
+		{"auth/token/login", "a token needs no login; send it in X-Vault-Token, and check it at auth/token/lookup-self"},
+		{"jwt/token jwt/jwks jwt/issuers/+/jwks.json jwt/issuers/+/.well-known /token /oauth /oauth2 /.well-known /jwks /jwks.json", issuerPaths},
 		{"/issuers/+/authorize /issuers/+/userinfo /authorize /userinfo",
 			"Signet has no authorization or userinfo endpoint; your own login page records the consent at /v1/jwt/grant/ISSUER/PROFILE"},
-		{"/health /healthz /livez /readyz /ready health", "a node's health is at /v1/sys/health"},
+		{"/health /healthz /livez /readyz /ready health sys/status", "a node's health is at /v1/sys/health"},
 		{"/ui", "this node serves no console: its configuration has ui = false"},
 	}
 }

@@ -28,6 +28,8 @@ func (t *router) noRoute(r *http.Request) error {
 	case asksForHelp(r):
 		why = noHelp
 	case why != "":
+	case strings.HasPrefix(r.URL.Path, "/issuers"):
+		why = "no such endpoint; " + issuerPaths
 	case first == "":
 		why = "no such endpoint; the API's paths begin with /v1/, and docs/api.md lists them"
 	case first == "auth":
@@ -160,7 +162,9 @@ func (p *pattern) slip(given []string) edit {
 	kind, at := oneEdit(len(given), len(want), func(i, j int) bool {
 		return given[i] == want[j] || isVariable(want[j]) && (want[j] != "{mount}" || !mountpath.Reserved(given[i]))
 	})
-	telling := func(word string) bool { return word != "v1" && !isVariable(word) && !mountpath.Reserved(word) }
+	telling := func(word string) bool {
+		return word != "v1" && word != "token" && !isVariable(word) && !mountpath.Reserved(word)
+	}
 	switch {
 	case kind == replaced && !sameWord(given[at], want[at]):
 		return unrelated
