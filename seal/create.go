@@ -2,6 +2,7 @@ package seal
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/signet-kms/signet/seal/barrier"
 	"github.com/signet-kms/signet/seal/shamir"
@@ -18,7 +19,7 @@ type Params struct {
 // CheckShares checks that n shares with threshold k are valid. Errors wrap ErrParams.
 func CheckShares(n, k int) error {
 	if err := shamir.Check(n, k); err != nil {
-		return fmt.Errorf("%w: %w", ErrParams, err)
+		return reworded{fmt.Errorf("%w: %w", ErrParams, err), strings.TrimPrefix(err.Error(), "shamir: ")}
 	}
 	return nil
 }

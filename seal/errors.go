@@ -22,6 +22,8 @@ var (
 	// ErrShareGeneration means that the share belongs to this cluster, but to an older or newer set
 	// of shares. Each rekey creates a new set.
 	ErrShareGeneration = errors.New("seal: the share is of another generation")
+	// ErrShareNewer is the ErrShareGeneration of a share that is newer than the seal record.
+	ErrShareNewer = fmt.Errorf("%w", ErrShareGeneration)
 	// ErrShareIndex means that the share's index is out of range.
 	ErrShareIndex = errors.New("seal: the share has a number that this cluster did not hand out")
 	// ErrShareWrong means that the share has the right format, cluster and generation but the wrong

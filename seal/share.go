@@ -84,7 +84,16 @@ func (s Share) Wipe() { clear(s.raw()[:]) }
 // decodeShare decodes a hex or base64 share, checking only the alphabet and length.
 // Errors: ErrShareEncoding, ErrShareLength.
 func decodeShare(text string) (*shareBytes, error) {
-	if text = strings.TrimSpace(text); len(text) > maxText {
+	text = strings.TrimSpace(text)
+	raw, err := decodeTrimmed(text)
+	if err != nil {
+		return nil, explainMalformed(text, err)
+	}
+	return raw, nil
+}
+
+func decodeTrimmed(text string) (*shareBytes, error) {
+	if len(text) > maxText {
 		return nil, fmt.Errorf("%w (it has %d bytes; a share has %d characters in hex, %d in base64)", ErrShareLength, len(text), hexLength, base64Length)
 	}
 	strayHex, strayBase64 := firstStray(text, isHex), firstStray(text, isBase64)
@@ -95,10 +104,8 @@ func decodeShare(text string) (*shareBytes, error) {
 	}
 	length := len([]rune(text))
 	switch {
-	case stray != 0 && length > base64Length && length != hexLength:
-		return nil, fmt.Errorf("%w (character %d of %d); remove any label or other text around the share, and put each share on its own line", ErrShareEncoding, stray, length)
 	case stray != 0:
-		return nil, fmt.Errorf("%w (character %d of %d)", ErrShareEncoding, stray, length)
+		return nil, strayError([]rune(text), stray)
 	case length >= 2*base64Length:
 		return nil, fmt.Errorf("%w (it has %d characters; a share has %d in hex, %d in base64); if these are several shares, the line breaks between them are missing", ErrShareLength, length, hexLength, base64Length)
 	case asHex && length != hexLength, !asHex && length != base64Length:
@@ -115,6 +122,18 @@ func decodeShare(text string) (*shareBytes, error) {
 		return nil, ErrShareEncoding // do not wrap err, because it may quote part of the share
 	}
 	return raw, nil
+}
+
+// strayError describes the character of text at the 1-based position at.
+func strayError(text []rune, at int) error {
+	err := fmt.Errorf("%w (character %d of %d)", ErrShareEncoding, at, len(text))
+	if name := strayName(text[at-1]); name != "" {
+		err = fmt.Errorf("%w; that character is %s (%U)", err, name, text[at-1])
+	}
+	if len(text) > base64Length && len(text) != hexLength {
+		err = fmt.Errorf("%w; remove any label or other text around the share, and put each share on its own line", err)
+	}
+	return err
 }
 
 // firstStray returns the 1-based position of the first character that the predicate rejects, or 0

@@ -62,12 +62,12 @@ func (r *Record) checkShare(raw *shareBytes) error {
 		return fmt.Errorf("%w (its cluster tag is %x, this cluster's is %x)", ErrShareForeign, raw[offTag:offGeneration], want)
 	}
 	if g := binary.BigEndian.Uint32(raw[offGeneration:]); g != r.Generation {
-		advice := "a rekey has replaced it"
+		err, advice := ErrShareGeneration, "a rekey has replaced it"
 		if g > r.Generation {
-			advice = "if its rekey was interrupted before verification or cancelled, the old shares are still the valid ones: use those; " +
-				"if that rekey did finish, the data here is older than it, and a restarted node catches up once a majority of nodes runs, sealed or not"
+			err, advice = ErrShareNewer, "if its rekey finished, the data here is older than it, and a restarted node catches up once a majority of nodes runs, sealed or not; "+
+				"if that rekey was interrupted before verification or cancelled, the old shares are still the valid ones"
 		}
-		return fmt.Errorf("%w (share %d is of generation %d, want %d): %s", ErrShareGeneration, index, g, r.Generation, advice)
+		return fmt.Errorf("%w (share %d is of generation %d, want %d): %s", err, index, g, r.Generation, advice)
 	}
 	if !plausible {
 		return fmt.Errorf("%w (share %d, there are %d)", ErrShareIndex, index, r.Shares)

@@ -2,6 +2,8 @@ package pgp
 
 import (
 	"bytes"
+	"cmp"
+
 	//lint:ignore SA1019 the type is needed only to refuse oversized keys
 	"crypto/dsa"
 	"encoding/base64"
@@ -51,10 +53,18 @@ func Parse(data []byte) (*Key, error) {
 		return nil, fmt.Errorf("it is longer than %d KiB: export it with 'gpg --export --export-options export-minimal NAME'", MaxKey>>10)
 	}
 	binary, err := decode(data)
-	if err == nil {
-		err = checkPackets(binary)
-	}
 	if err != nil {
+		return nil, err
+	}
+	k, err := parseBinary(binary)
+	if err != nil && !errors.Is(err, errPrivate) {
+		err = cmp.Or(checkVersion5(binary), err)
+	}
+	return k, err
+}
+
+func parseBinary(binary []byte) (*Key, error) {
+	if err := checkPackets(binary); err != nil {
 		return nil, err
 	}
 	entity, err := openpgp.ReadEntity(packet.NewReader(bytes.NewReader(binary)))
@@ -68,6 +78,27 @@ func Parse(data []byte) (*Key, error) {
 	return k, nil
 }
 
+// checkVersion5 returns an error if a key has a packet of version 5, which is LibrePGP's and which
+// the library does not read. Skipping such a subkey would encrypt to a weaker one than its holder chose.
+func checkVersion5(binary []byte) error {
+	const secretKey, publicKey, secretSubkey, publicSubkey = 5, 6, 7, 14 // RFC 9580, section 5
+	const which = "of version 5 (LibrePGP), which GnuPG uses for Ed448, Cv448 and Kyber and which is not supported: "
+	for r := packet.NewOpaqueReader(bytes.NewReader(binary)); ; {
+		p, err := r.Next()
+		switch {
+		case err != nil:
+			return nil
+		case !bytes.HasPrefix(p.Contents, []byte{5}):
+		case p.Tag == secretKey || p.Tag == secretSubkey:
+			return errPrivate
+		case p.Tag == publicKey:
+			return errors.New("it is a key " + which + "use a key with RSA, Curve25519 or a NIST curve")
+		case p.Tag == publicSubkey:
+			return errors.New("it has a subkey " + which + "export only another encryption subkey, with: gpg --export 'SUBKEY-FINGERPRINT!'")
+		}
+	}
+}
+
 const armorStart = "-----BEGIN PGP"
 
 // decode removes armor and base64.
@@ -76,7 +107,7 @@ func decode(data []byte) ([]byte, error) {
 	if err != nil || !utf8.Valid(decoded) {
 		return data, nil // binary
 	}
-	text := strings.Trim(strings.TrimSpace(string(decoded)), `"'`)
+	text := strings.Trim(strings.TrimSpace(savedtext.Plain(string(decoded))), `"'`)
 	switch blocks := strings.Count(text, armorStart); {
 	case text == "":
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
@@ -84,6 +115,10 @@ func decode(data []byte) ([]byte, error) {
 		return nil, errors.New("keybase names are not looked up: give the public key itself")
 	case strings.Contains(text, "PRIVATE KEY"):
 		return nil, errPrivate
+	case strings.Contains(text, "-----BEGIN PGP MESSAGE") && blocks == 1, IsMessage(text):
+		return nil, errors.New("it is an encrypted message, not an OpenPGP public key: export one with 'gpg --export NAME'")
+	case strings.HasPrefix(text, "ssh-"), blocks == 0 && strings.Contains(text, "-----BEGIN "):
+		return nil, errors.New("it is an SSH or PEM key or a certificate, not an OpenPGP public key: export one with 'gpg --export NAME'")
 	case blocks > 1:
 		return nil, errSeveral
 	case blocks == 1:
@@ -102,7 +137,9 @@ func unarmor(text string) ([]byte, error) {
 		lines[i] = strings.TrimSpace(lines[i])
 	}
 	block, err := armor.Decode(strings.NewReader(strings.Join(lines, "\n")))
-	if err != nil {
+	if err != nil && strings.Contains(text, "-----END PGP") {
+		return nil, errors.New("its ASCII armor has lost its line breaks or the empty line after the header, or is quoted: give the key as 'gpg --export --armor NAME' wrote it, or in base64")
+	} else if err != nil {
 		return nil, errNotKey
 	}
 	binary, err := io.ReadAll(block.Body)

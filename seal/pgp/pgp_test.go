@@ -55,6 +55,8 @@ func forms(binary []byte, armored string) map[string]string {
 		"UTF-16LE":        "\xff\xfe" + wide + "\x00",
 		"UTF-16BE":        "\xfe\xff\x00" + wide,
 		"indented":        "\t " + strings.ReplaceAll(armored, "\n", " \n\t "),
+		"no-break spaces": strings.ReplaceAll(armored, " ", "\u00a0"),
+		"zero-width":      strings.ReplaceAll(armored, "\n", "\u200b\n"),
 		"within a mail":   "Here is my key:\n\n" + armored + "\nRegards\n",
 		"at the limit":    armored + strings.Repeat(" ", MaxKey-len(armored)),
 	}
@@ -64,6 +66,22 @@ func wantRefused(t *testing.T, name, data, want string) {
 	t.Helper()
 	if key, err := Parse([]byte(data)); key != nil || err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("%s: got %v, want an error with %q", name, err, want)
+	}
+}
+
+// withVersion5Subkey returns a key whose subkey claims to be of version 5.
+func withVersion5Subkey(t *testing.T, binary []byte) string {
+	t.Helper()
+	var out strings.Builder
+	for r := packet.NewOpaqueReader(bytes.NewReader(binary)); ; {
+		p, err := r.Next()
+		if err != nil {
+			return out.String()
+		}
+		if p.Tag == 14 {
+			p.Contents[0] = 5
+		}
+		must(t, p.Serialize(&out))
 	}
 }
 
@@ -79,6 +97,14 @@ func TestBadInput(t *testing.T) {
 		{"two blocks", armored + armored, "several keys"},
 		{"first line only", armored[:37], "not an OpenPGP public key"},
 		{"half of the armor", armored[:len(armored)/2], "export"},
+		{"one line", strings.ReplaceAll(armored, "\n", " "), "lost its line breaks"},
+		{"quoted in a reply", strings.ReplaceAll(armored, "\n", "\n> "), "is quoted"},
+		{"message", strings.ReplaceAll(armored, "PUBLIC KEY BLOCK", "MESSAGE"), "an encrypted message"},
+		{"SSH key", "ssh-ed25519 AAAA hunter2", "an SSH or PEM key"},
+		{"PEM key", "-----BEGIN PUBLIC KEY-----\nhunter2", "an SSH or PEM key"},
+		{"version 5 key", "\x98\x06\x05\x67\x74\x85\x80\x16", "a key of version 5"},
+		{"version 5 subkey", withVersion5Subkey(t, binary), "gpg --export 'SUBKEY-FINGERPRINT!'"},
+		{"version 5 private key", "\x94\x06\x05\x67\x74\x85\x80\x16", "it is a private key"},
 		{"stray character", armored[:60] + "!" + armored[61:], "armor is damaged"},
 		{"changed user id", strings.Replace(string(binary), "holder", "Holder", 1), "damaged"},
 		{"long", armored + strings.Repeat(" ", MaxKey+1-len(armored)), "longer than 256 KiB"},
