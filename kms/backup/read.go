@@ -39,13 +39,18 @@ type Checksums struct {
 func NewReader(r io.Reader) (*Reader, error) {
 	b := &Reader{from: &source{r: r}, state: sha256.New()}
 	b.in = bufio.NewReaderSize(b.from, 64<<10)
+	head, _ := b.in.Peek(sniffSize) // b.from keeps an I/O error
+	if len(head) == 0 && b.from.err == nil {
+		return nil, formatError("it is empty, or cut short")
+	}
 	var err error
+	notGzip := withIdentity("it is not a gzip file", head)
 	if b.gzip, err = gzip.NewReader(b.in); err != nil {
-		return nil, b.classifyError(err, "it is not a gzip file")
+		return nil, b.classifyError(err, notGzip)
 	}
 	b.gzip.Multistream(false)
 	if h := b.gzip.Header; h.Name != "" || h.Comment != "" || len(h.Extra) != 0 || !h.ModTime.IsZero() {
-		return nil, formatError("its gzip header has unexpected fields")
+		return nil, formatError("its gzip header has unexpected fields: if it was compressed again, use the file as it was saved")
 	}
 	b.tar = tar.NewReader(b.gzip)
 	meta, err := b.readSmallFile(fileMeta, maxMeta)
@@ -92,6 +97,9 @@ func (b *Reader) next(name string) (int64, error) {
 	want := header(name, h.Size)
 	if h.Name != want.Name || h.Typeflag != want.Typeflag || h.Mode != want.Mode || h.Format != want.Format ||
 		h.Uid != 0 || h.Gid != 0 || h.Uname != "" || h.Gname != "" || h.Linkname != "" || len(h.PAXRecords) != 0 || h.ModTime.Unix() != 0 {
+		if name == fileMeta { // Vault's snapshots begin with a file of the same name
+			return 0, formatError("unexpected archive entry in place of %s: it is a repacked backup or another archive, such as a snapshot of Vault, which Signet cannot read", name)
+		}
 		return 0, formatError("unexpected archive entry in place of %s", name)
 	}
 	return h.Size, nil

@@ -141,6 +141,9 @@ type Tombstones struct {
 func ReadTombstones(r io.Reader, fn func(line []byte) error) (*Tombstones, error) {
 	from := &source{r: r}
 	in := &lines{r: bufio.NewReaderSize(from, 64<<10), from: from}
+	if head, _ := in.r.Peek(sniffSize); identify(head) != "" && !bytes.HasPrefix(head, []byte(tombstonesStart)) {
+		return nil, tombstonesError("%s", withIdentity("it has no valid format identifier", head))
+	}
 	sum := sha256.New()
 	count := func(b []byte) {
 		sum.Write(b)
