@@ -2,7 +2,10 @@ package api
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -36,8 +39,16 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 	err = rq.s.kms.Members.Join(ctx, rq.origin, in.JoinToken.Reveal(), func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		return rq.s.cfg.Admit(ctx, in.LeaderAPIAddr, string(savedtext.PEM([]byte(in.LeaderCACert))), req)
 	})
-	if err != nil {
+	if err != nil && in.Retry.Value && errors.Is(err, errs.NotAdmitted) {
+		return none, fmt.Errorf("%w; retry has no effect: for a node that keeps trying, configure retry_join", err)
+	} else if err != nil {
 		return none, err
+	}
+	if in.NonVoter.Value && rq.s.kms.Members.WillVote() {
+		rq.warned = append(rq.warned, "non_voter has no effect: the join token makes this node a voter; demote it with 'signet operator raft demote'")
+	}
+	if in.LeaderCACert != "" && strings.HasPrefix(strings.ToLower(in.LeaderAPIAddr), "http://") {
+		rq.warned = append(rq.warned, "leader_ca_cert has no effect, because leader_api_addr is not https")
 	}
 	return bare[*wire.JoinResponse]{&wire.JoinResponse{Joined: true}}, nil
 }

@@ -88,6 +88,8 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 		if err != nil || in.Key.Reveal() == "" {
 			return describeSeal(rq, st), err
 		}
+	} else if in.Nonce != "" {
+		rq.warned = append(rq.warned, "nonce has no effect without reset; a share for a rekey or a new root token goes to that ceremony's update endpoint")
 	}
 	ctx, cancel := rq.context()
 	defer cancel()

@@ -105,6 +105,9 @@ func TestJoinRefusals(t *testing.T) {
 
 	wantText(t, wantError(t, requestJoin(n, first, "nonsense"), 400, "bad_request"), "malformed join token")
 	wantText(t, wantError(t, requestJoin(n, first, ""), 400, "bad_request"), "join_token is missing")
+	wantText(t, wantError(t, requestJoin(n, first, good[:40]), 400, "bad_request"), "it was cut")
+	wantText(t, wantError(t, requestJoin(n, first, strings.Split(good, ".")[1]), 400, "bad_request"), "only the id")
+	wantText(t, wantError(t, n.Post("sys/storage/raft/join", "", object{"leader_api_addr": n.URL(), "join_token": good, "retry": true}), 502, "not_admitted"), "retry has no effect")
 	unknownID := good[:10] + "A" + good[11:]
 	if unknownID == good {
 		unknownID = good[:10] + "B" + good[11:]
@@ -112,7 +115,7 @@ func TestJoinRefusals(t *testing.T) {
 	wantError(t, requestJoin(n, first, others), 400, "invalid_credentials")    // the token is from another cluster
 	wantError(t, requestJoin(n, b.Nodes[0], good), 400, "invalid_credentials") // the request goes to the wrong cluster
 	wantError(t, requestJoin(n, first, unknownID), 400, "invalid_credentials")
-	wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials")
+	wantText(t, wantError(t, requestJoin(n, first, a.JoinToken("n7", false)), 400, "invalid_credentials"), "this node's id is n2")
 	forged := good[:strings.LastIndex(good, ".")] + others[strings.LastIndex(others, "."):]
 	wantText(t, wantError(t, requestJoin(n, first, forged), 400, "invalid_credentials"), "not in the cluster that issued the join token")
 	if h := n.Get("sys/health", ""); h.Status != 501 {
@@ -221,7 +224,7 @@ func TestJoinTokenPassedAsIDIsNotLogged(t *testing.T) {
 	c := apitest.NewCluster(t, 1)
 	n, token := c.Nodes[0], c.JoinToken("late", false)
 	r := n.Do("DELETE", "sys/storage/raft/join-token/"+token, n.Root(), nil)
-	wantError(t, r, 404, "not_found")
+	wantText(t, wantError(t, r, 404, "not_found"), "this is the join token itself")
 	for _, record := range records(t, n, ofRequest(r)) {
 		if strings.Contains(record.Path, token[:20]) {
 			t.Errorf("recorded: %s", record.Path)
@@ -260,7 +263,7 @@ func TestJoinTokensAreListedAndRevoked(t *testing.T) {
 	for range 2 { // a repeat with the same idempotency key also succeeds
 		wantStatus(t, f.Do("DELETE", path+"/"+id, root, nil, idempotencyHeader, "revoke"), 204)
 	}
-	wantError(t, leader.Do("DELETE", path+"/"+id, root, nil), 404, "not_found")
+	wantStatus(t, leader.Do("DELETE", path+"/"+id, root, nil), 204) // and so does one without
 	n := c.Add("n3")
 	n.Start()
 	wantError(t, requestJoin(n, leader, token), 400, "invalid_credentials")

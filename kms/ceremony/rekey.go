@@ -63,12 +63,12 @@ func newRekeyPlan(req wire.RekeyRequest) (*rekeyPlan, error) {
 	if req.Backup.Value || req.BackupAsVault.Value || req.StoredShares.Value != 0 {
 		return nil, errs.Errorf(errs.Unsupported, "the server never stores shares: omit backup and stored_shares, and use require_verification so that no share gets lost")
 	}
-	err := seal.CheckShares(p.shares, p.threshold)
-	if err == nil {
-		p.keys, err = pgp.ParseList(req.PGPKeys, p.shares)
-	}
+	err := sealing.CheckSplit("secret", p.shares, p.threshold)
 	if err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "%s", strings.TrimPrefix(err.Error(), "seal: "))
+		return nil, err
+	}
+	if p.keys, err = pgp.ParseList(req.PGPKeys, p.shares); err != nil {
+		return nil, errs.Errorf(errs.BadRequest, "%v", err)
 	}
 	return p, nil
 }
@@ -135,6 +135,9 @@ func (s *Service) SubmitOldShare(ctx context.Context, c *node.Call, req wire.Cer
 	}
 	old, p := s.rekey.shares, s.rekey.plan
 	share, err := s.rekey.checkShare(old, req)
+	if s.proofs().matches(req.Nonce) {
+		err = errs.Errorf(errs.CeremonyNonce, "this is the verification nonce: send the new shares to the rekey's verify endpoint, with 'signet operator rekey --verify'")
+	}
 	if s.proofs() != nil && old.matches(req.Nonce) {
 		err = errs.Errorf(errs.BadRequest, "the new shares were already handed out: send them back with the verification nonce, or cancel the rekey if they are lost")
 	}

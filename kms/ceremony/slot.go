@@ -3,6 +3,7 @@ package ceremony
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -111,6 +112,10 @@ func (s *slot[P]) checkNonce(t *tally, nonce string) error {
 	switch {
 	case s.shares == nil:
 		why = fmt.Sprintf("no %s is in progress at node %s: a ceremony stays at the node where it started, and ends if that node restarts", s.name, id)
+	case strings.TrimSpace(nonce) == "":
+		why = fmt.Sprintf("'nonce' is missing: send that of the %s in progress at node %s, which its status shows", s.name, id)
+	case seal.Identify(nonce) == seal.AShare:
+		why = "'nonce' holds a share: the share goes into 'key', and the nonce is in the ceremony's status"
 	case !t.matches(nonce):
 		why = fmt.Sprintf("the nonce is not that of the %s in progress at node %s: ask the person who started it", s.name, id)
 	default:

@@ -134,15 +134,15 @@ func TestBadSharesAreNamedAndNotCounted(t *testing.T) {
 		good := e.shares[1]
 		e.wantError(e.submit(e.holder(), good, ""), errs.CeremonyNonce, "no "+e.kind+" is in progress")
 		nonce := e.start(e.holder())
-		e.Succeeds(e.submit(e.holder(), " '"+e.shares[0]+"'\r\n", " "+nonce+"\n"))
+		e.Succeeds(e.submit(e.holder(), " '"+e.shares[0]+"'\r\n", " \""+nonce+"\u200b\"\n"))
 		for _, c := range []struct {
 			key, nonce string
 			want       error
 			text       string
 		}{
-			{good, "", errs.CeremonyNonce, "the nonce is not"},
+			{good, "", errs.CeremonyNonce, "'nonce' is missing"},
 			{good, nonce[1:], errs.CeremonyNonce, "the nonce is not"},
-			{nonce, good, errs.CeremonyNonce, "the nonce is not"},
+			{nonce, good, errs.CeremonyNonce, "'nonce' holds a share"},
 			{" \n", nonce, errs.BadRequest, "'key'"},
 			{good[2:], nonce, errs.ShareLength, "94 characters"},
 			{"!" + good[1:], nonce, errs.ShareEncoding, "character 1"},

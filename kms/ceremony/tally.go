@@ -4,7 +4,6 @@ import (
 	"crypto/subtle"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -51,5 +50,5 @@ func (t *tally) note(a *gate.Admission, share int) {
 func (t *tally) lacksOne() bool { return len(t.given)+1 >= t.required }
 
 func (t *tally) matches(nonce string) bool {
-	return t != nil && subtle.ConstantTimeCompare([]byte(strings.TrimSpace(nonce)), []byte(t.nonce)) == 1
+	return t != nil && subtle.ConstantTimeCompare([]byte(savedtext.Secret(nonce)), []byte(t.nonce)) == 1
 }

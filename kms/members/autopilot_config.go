@@ -71,6 +71,9 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 		if err := checkAutopilot(set); err != nil {
 			return nil, err
 		}
+		if !set.Cleanup && (req.DeadServerLastContactThreshold.Set || req.MinQuorum.Value != 0) {
+			c.MinorWarnings = append(c.MinorWarnings, "dead_server_last_contact_threshold and min_quorum have no effect while cleanup_dead_servers is false")
+		}
 		a.Note("cleanup_dead_servers", fmt.Sprint(set.Cleanup))
 		a.Note("min_quorum", fmt.Sprint(set.MinQuorum))
 		a.Note("dead_server_last_contact_threshold", time.Duration(set.DeadAfter).String())

@@ -38,6 +38,22 @@ func (s *Service) activeMember(nodeID string) *raftstore.Member {
 	return nil
 }
 
+// unknownMember returns the errs.NotFound for a request that names no member.
+func (s *Service) unknownMember(nodeID string) error {
+	if nodeID == "" {
+		return fmt.Errorf("%w: server_id is missing: the node_id of a node of the cluster", errs.NotFound)
+	}
+	var ids []string
+	if membership, err := s.machine.Membership(); err == nil {
+		for _, m := range membership.Members {
+			if !m.Removed && len(ids) < errs.MaxNamed {
+				ids = append(ids, m.NodeID)
+			}
+		}
+	}
+	return fmt.Errorf("%w: no node %s in the cluster: give a node_id, such as %s", errs.NotFound, stateerr.Quote(nodeID), strings.Join(ids, ", "))
+}
+
 // otherVoters returns the voters in raft's configuration except nodeID, and reports whether nodeID
 // is a member and whether it votes.
 func (s *Service) otherVoters(nodeID string) (others []string, member, votes bool, err error) {
@@ -129,8 +145,8 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, err
 	}
 	known := membership.Member(nodeID)
-	if known != nil && known.Removed && !member || known == nil {
-		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, stateerr.Quote(nodeID))
+	if known == nil || known.Removed && !member && kind != memberRemove { // a removal may be repeated
+		return machine.Applied{}, s.unknownMember(nodeID)
 	}
 	if votes && len(others) < m.minVoters {
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/subtle"
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,13 +13,15 @@ import (
 	"github.com/signet-kms/signet/kms/internal/clusterca"
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/raftstore"
 )
 
 // Join adds this node to a cluster. The node must have no data. The send callback delivers the
-// request to a node of that cluster. Join returns once the membership is on disk; the leader then
-// replicates the cluster's data to this node.
+// request to a node of that cluster. Once the membership is on disk, the leader replicates the
+// cluster's data to this node. Join waits briefly for the seal record, so that the seal status
+// that follows is the cluster's.
 //
 // Join holds no lock while it waits for the response. Otherwise an unauthenticated caller could
 // block this node by naming a target that never responds; see joinLimiter. If this node is
@@ -34,7 +37,14 @@ func (s *Service) Join(ctx context.Context, o node.Origin, token string, send fu
 	rec := s.node.NewRecord(o, "sys/storage/raft/join")
 	rec.Outcome = audit.OutcomeOK
 	s.audit.AppendLate(rec)
+	s.replica.Await(ctx, replica.ContactWait, func() bool { return s.machine.SharesRecord() != nil })
 	return nil
+}
+
+// WillVote reports whether this node is a voter, or becomes one once it has caught up.
+func (s *Service) WillVote() bool {
+	m := s.store.MemberList().Member(s.store.Identity().NodeID)
+	return m != nil && m.Suffrage == raftstore.Voter
 }
 
 var errHasState = errs.Errorf(errs.Initialized, "this node has cluster state already: join with an empty data directory")
@@ -70,6 +80,8 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	switch {
 	case err != nil && evicted:
 		return errs.Errorf(errs.Busy, "a newer join request replaced this one before the cluster responded; try again")
+	case errors.Is(err, errs.InvalidCredentials):
+		return fmt.Errorf("%w; this node's id is %s", err, id.NodeID)
 	case err != nil:
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -21,6 +22,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
+	"github.com/signet-kms/signet/seal"
 )
 
 const (
@@ -29,7 +31,10 @@ const (
 	joinTokenPrefix = "sgj1" // token type and format version
 )
 
-var memberID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+var (
+	memberID    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+	joinTokenID = regexp.MustCompile(`^[A-Za-z0-9]{12}$`)
+)
 
 // CreateJoinToken creates an expiring join token that is bound to a node id, a role (voter or
 // replica) and the cluster's CA. The caller needs the update and sudo capabilities on
@@ -47,7 +52,7 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		case err != nil:
 			return nil, err
 		case !memberID.MatchString(req.NodeID):
-			return nil, fmt.Errorf("%w: node_id must be the id of the joining node: letters, digits, '.', '_' and '-'", errs.BadRequest)
+			return nil, fmt.Errorf("%w: node_id must be the id of the joining node: 1 to 128 letters, digits, '.', '_' and '-'", errs.BadRequest)
 		case ttl < time.Minute || ttl > maxJoinTokenTTL:
 			return nil, fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
 		case s.cfg.Store.Listen == "": // this node has no cluster port
@@ -121,8 +126,19 @@ func joinHash(id string, secret []byte) []byte {
 
 // parseJoinToken splits a join token into its id, its secret and the pinned hash of the CA's key.
 func parseJoinToken(token string) (id string, secret []byte, pin [32]byte, err error) {
-	bad := fmt.Errorf("%w: malformed join token: create one with 'signet operator raft join-token' on the cluster", errs.BadRequest)
-	parts := strings.Split(strings.TrimSpace(token), ".")
+	token = savedtext.Secret(token)
+	why := "it was cut or changed"
+	switch kind := seal.Identify(token); {
+	case strings.HasPrefix(token, joinTokenPrefix+"."):
+	case kind != "":
+		why = "this is " + kind
+	case joinTokenID.MatchString(token):
+		why = "this is only the id of one"
+	default:
+		why = "it must begin with " + joinTokenPrefix
+	}
+	bad := fmt.Errorf("%w: malformed join token: %s; create one with 'signet operator raft join-token' on the cluster", errs.BadRequest, why)
+	parts := strings.Split(token, ".")
 	if len(parts) != 4 || parts[0] != joinTokenPrefix {
 		return "", nil, pin, bad
 	}
@@ -159,17 +175,34 @@ func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 }
 
 // DeleteJoinToken revokes a join token. A node that already joined with it remains a member. The
-// caller needs the delete and sudo capabilities on sys/storage/raft/join-token/ID. Error:
-// errs.NotFound.
+// caller needs the delete and sudo capabilities on sys/storage/raft/join-token/ID. A token that is
+// gone gets a warning. Error: errs.NotFound if id is not that of a join token, which would stay valid.
 func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("join_token", id)
 		t := c.View.JoinToken(id)
 		if t == nil {
-			return nil, fmt.Errorf("%w: no join token %s", errs.NotFound, stateerr.Quote(id))
+			return nil, missingJoinToken(c, id)
 		}
 		a.Note("node_id", t.NodeID)
 		return &clusterstate.DeleteJoinToken{ID: id}, nil
 	})
 	return err
+}
+
+// missingJoinToken answers a request to revoke a join token that does not exist under id.
+func missingJoinToken(c *node.Call, id string) error {
+	for _, t := range c.View.Membership.JoinTokens {
+		switch {
+		case t.NodeID == id:
+			return fmt.Errorf("%w: no join token %s: that is the id of a node, whose join token has the id %s", errs.NotFound, stateerr.Quote(id), t.ID)
+		case strings.HasPrefix(id, joinTokenPrefix+"."+t.ID+"."):
+			return fmt.Errorf("%w: this is the join token itself: revoke it by its id, which is its second part", errs.NotFound)
+		}
+	}
+	if !joinTokenID.MatchString(id) {
+		return fmt.Errorf("%w: no join token %s: an id has 12 letters and digits", errs.NotFound, stateerr.Quote(id))
+	}
+	c.MinorWarnings = append(c.MinorWarnings, "there is no join token with this id: it has expired or was revoked, or the id is mistyped")
+	return nil
 }

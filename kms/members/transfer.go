@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -80,7 +79,7 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 			return "", fmt.Errorf("%w: node %s has no vote: it gets one when it has caught up, unless it is a replica, which must be promoted first", errs.BadRequest, wanted)
 		}
 	}
-	return "", fmt.Errorf("%w: no node %s in the cluster", errs.NotFound, stateerr.Quote(wanted))
+	return "", s.unknownMember(wanted)
 }
 
 // StepDown tries to transfer leadership before this node stops or seals. A transfer interrupts

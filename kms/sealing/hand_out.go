@@ -3,6 +3,7 @@ package sealing
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -10,6 +11,15 @@ import (
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/pgp"
 )
+
+// CheckSplit validates the fields PREFIX_shares and PREFIX_threshold of a request for new shares.
+// Error: errs.BadRequest.
+func CheckSplit(prefix string, shares, threshold int) error {
+	if err := seal.CheckShares(shares, threshold); err != nil {
+		return errs.Errorf(errs.BadRequest, "%[1]s_shares and %[1]s_threshold: %[2]s", prefix, strings.TrimPrefix(err.Error(), "seal: "))
+	}
+	return nil
+}
 
 // EncodeShares returns new shares in hex and in base64, for the one response that shows them. If
 // keys is not empty, each share is first encrypted to the key at the same position. As in Vault,

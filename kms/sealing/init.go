@@ -78,8 +78,7 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 	if req.Shares == 0 && req.Threshold == 0 {
 		req.Shares, req.Threshold = 5, 3
 	}
-	if err := seal.CheckShares(req.Shares, req.Threshold); err != nil {
-		err = fmt.Errorf("%w: %w", errs.BadRequest, err)
+	if err := CheckSplit(req.fieldPrefix(), req.Shares, req.Threshold); err != nil {
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
@@ -101,16 +100,21 @@ func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*In
 }
 
 // checkShareKind requires recovery shares if auto-unseal is configured, and unseal shares if it is
-// not. The error text matches Vault's.
+// not. The error text begins as Vault's does.
 func (s *Service) checkShareKind(req InitRequest) error {
 	if auto := len(s.cfg.Seals) > 0; req.Recovery == auto || req.Shares == 0 && req.Threshold == 0 {
 		return nil
 	}
-	which := "secret_shares,secret_threshold"
+	return errs.Errorf(errs.BadRequest, "parameters %[1]s_shares,%[1]s_threshold not applicable to seal type %[2]s: give %[3]s_shares and %[3]s_threshold instead",
+		req.fieldPrefix(), s.sealType(), InitRequest{Recovery: !req.Recovery}.fieldPrefix())
+}
+
+// fieldPrefix returns the first word of the API's names for Shares and Threshold.
+func (req InitRequest) fieldPrefix() string {
 	if req.Recovery {
-		which = "recovery_shares,recovery_threshold"
+		return "recovery"
 	}
-	return errs.Errorf(errs.BadRequest, "parameters %s not applicable to seal type %s", which, s.sealType())
+	return "secret"
 }
 
 func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest, to recipients) (*InitResult, error) {

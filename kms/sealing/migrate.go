@@ -2,6 +2,7 @@ package sealing
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -145,7 +146,11 @@ func (s *Service) MigrateSeal(ctx context.Context, c *node.Call, to string) (wir
 // configured wrappers.
 func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	var out []seal.Wrapper
+	types := []string{seal.TypeShamir}
 	for _, w := range s.cfg.Seals {
+		if !slices.Contains(types, w.Type()) {
+			types = append(types, w.Type())
+		}
 		if to == "" || w.Type() == to {
 			out = append(out, w)
 		}
@@ -154,7 +159,7 @@ func (s *Service) sealsFor(to string) ([]seal.Wrapper, error) {
 	case len(out) == 0 && to == "":
 		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal, and nothing was changed: ask a node whose configuration has one, or pass --to %s ('to' in the request) to unseal with shares only", seal.TypeShamir)
 	case len(out) == 0 && to != seal.TypeShamir:
-		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal of the requested type; add one and restart the node")
+		return nil, errs.Errorf(errs.BadRequest, "the configuration of this node has no seal of the requested type: choose one of %s, or add the seal and restart the node", strings.Join(types, ", "))
 	}
 	return out, nil
 }

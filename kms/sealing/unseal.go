@@ -45,11 +45,12 @@ func (w *wrongShares) add(now time.Time) error {
 // serving. An invalid share is reported and audited, and does not count towards the threshold.
 //
 // Errors: errs.NotInitialized, errs.RateLimited, the errs.Share* errors, and errs.NoLeader if the
-// node is unsealed but cannot serve yet.
+// node cannot judge the share yet, or is unsealed but cannot serve yet.
 func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (SealStatus, error) {
+	behind := s.awaitSharesRecord(ctx, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if err := s.replica.CheckInitialized(); err != nil {
+	if err := errs.First(behind, s.replica.CheckInitialized()); err != nil {
 		s.node.Reject(o, nil, err)
 		return SealStatus{}, err
 	}
@@ -146,11 +147,12 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened) (err error) {
 }
 
 // VerifyShare validates and identifies a share without submitting it. Errors: errs.NotInitialized,
-// errs.RateLimited, the errs.Share* errors.
+// errs.NoLeader, errs.RateLimited, the errs.Share* errors.
 func (s *Service) VerifyShare(o node.Origin, share string) (seal.ShareInfo, error) {
+	behind := s.awaitSharesRecord(s.node.Running, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if err := s.replica.CheckInitialized(); err != nil {
+	if err := errs.First(behind, s.replica.CheckInitialized()); err != nil {
 		s.node.Reject(o, nil, err)
 		return seal.ShareInfo{}, err
 	}

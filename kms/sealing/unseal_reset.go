@@ -37,11 +37,12 @@ var errResetNeedsProof = errs.Errorf(errs.PermissionDenied, "shares were given f
 // minutes, the request must include a valid share or come from an address that submitted one. A
 // non-empty nonce must match the unseal in progress.
 //
-// Errors: errs.NotInitialized, errs.PermissionDenied, errs.RateLimited, the errs.Share* errors.
+// Errors: errs.NotInitialized, errs.NoLeader, errs.PermissionDenied, errs.RateLimited, the errs.Share* errors.
 func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, error) {
+	behind := s.awaitSharesRecord(s.node.Running, share)
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	err := s.replica.CheckInitialized()
+	err := errs.First(behind, s.replica.CheckInitialized())
 	if err == nil && s.ceremony.unsealing != nil && s.ceremony.unsealing.Progress().Submitted > 0 {
 		err = s.checkReset(o, nonce, share)
 	}

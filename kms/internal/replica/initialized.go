@@ -18,7 +18,7 @@ func (r *Replica) CheckInitialized() error {
 	case r.cfg.Joins:
 		return r.joining()
 	default:
-		return errs.NotInitialized
+		return errNotInitialized
 	}
 	if r.removed() {
 		return errRemoved
@@ -26,8 +26,12 @@ func (r *Replica) CheckInitialized() error {
 	if r.refusedByPeers() {
 		return errRefused
 	}
-	return errs.Errorf(errs.NoLeader, "the node has just started and has not replayed its log yet; try again shortly")
+	// The command of release 0.5.0 retries on the words "has just started".
+	return errs.Errorf(errs.NoLeader, "the node has just started and has not replayed its log yet; try again shortly, "+
+		"and if this lasts, check that a majority of voters runs, sealed or not, and can reach this node's cluster_addr")
 }
+
+var errNotInitialized = errs.Errorf(errs.NotInitialized, "%s, or let this node join an existing cluster with 'signet operator raft join'", errs.NotInitialized)
 
 var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; give it an empty data directory to join as a new node")
 
@@ -68,9 +72,10 @@ func (r *Replica) SetJoinError(why error) {
 
 func (r *Replica) joining() error {
 	if why := r.joinError.Load(); why != nil {
-		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s", *why)
+		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s; it tries again by itself, with the token from 'signet operator raft join-token %s' in its join_token_file",
+			*why, r.store.Identity().NodeID)
 	}
-	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster")
+	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster; try again shortly")
 }
 
 // Initialized reports whether the cluster is initialized. It also reports true while the node has
