@@ -87,8 +87,8 @@ const environmentHelp = `{{if not .HasParent}}
 Environment:
   SIGNET_ADDR         address of the server (https://127.0.0.1:8200), or of several
                       nodes of one cluster with commas between them: the first one
-                      that serves is used; single-node commands, such as unseal
-                      and seal, go to the first address only
+                      that serves is used; status and unseal go to every node, and
+                      single-node commands, such as seal, to the first only
   SIGNET_TOKEN        token; without it the one that "signet login" stored
   SIGNET_CACERT       PEM file of the CA of the server's certificate
   SIGNET_CLIENT_CERT  PEM file of a client certificate

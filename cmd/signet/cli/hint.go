@@ -21,8 +21,6 @@ func DescribeResponse(err *client.Error) string {
 	switch err.Code {
 	case wire.Sealed:
 		return "the server is sealed"
-	case wire.NotInitialized:
-		return "the server is not initialized"
 	case wire.InvalidToken:
 		if ceremonyCommand(err.Path) == "" { // for a ceremony, the server explains how to do without a token
 			return "permission denied: the token is not valid (any more)"
@@ -105,7 +103,7 @@ func Hints(err error) []string {
 	}
 	apiErr := (*client.Error)(nil)
 	if errors.As(err, &apiErr) {
-		return hintsForResponse(apiErr)
+		return append(hintsForResponse(apiErr), nodeStateHints(apiErr)...)
 	}
 	network := (*client.NetworkError)(nil)
 	if errors.As(err, &network) {
@@ -178,8 +176,6 @@ func hintsForResponse(err *client.Error) []string {
 	switch err.Code {
 	case wire.Sealed:
 		return []string{"unseal it, one share at a time, with: signet operator unseal", "check the progress with: signet status"}
-	case wire.NotInitialized:
-		return []string{"initialize it, once, with: signet operator init"}
 	case wire.InvalidToken:
 		return append(optionalHint(unreadVariable("TOKEN")), "log in with another one: signet login"+envTokenNote())
 	case wire.PermissionDenied:
@@ -255,7 +251,7 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.EncryptionsSpent:
 		return []string{"make a new version with: signet key rotate " + parseKeyPath(err.Path).Args()}
 	case wire.NoLeader, wire.NoLease:
-		return []string{"an election may be in progress: try again in a moment, see signet status"}
+		return []string{"see the node's state and its leader with: signet status"}
 	case wire.OutcomeUnknown:
 		return []string{"check the result before you retry", "with an --idempotency-key, the same command can be run again safely"}
 	case wire.RateLimited:

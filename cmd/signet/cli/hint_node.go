@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // firstNodeHints explains that a request did not fail over. It returns nil if there is only one
@@ -27,4 +28,13 @@ func concernsOneNode(path string) bool {
 		return true
 	}
 	return ceremonyCommand(path) != ""
+}
+
+// nodeStateHints returns firstNodeHints for a refusal that another node might not have given.
+func nodeStateHints(err *client.Error) []string {
+	switch err.Code {
+	case wire.Sealed, wire.NotInitialized, wire.AlreadyInitialized, wire.NoLeader, wire.NoLease, wire.CeremonyNonce:
+		return firstNodeHints(err.Path)
+	}
+	return nil
 }

@@ -3,10 +3,10 @@ package operatorcmd
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -27,7 +27,7 @@ func (f *ceremonyFlags) register(cmd *cobra.Command) {
 // that cannot accompany it.
 func (f *ceremonyFlags) check(cmd *cobra.Command, conflicts ...[]string) error {
 	given := cmd.Flags().Changed
-	if f.nonce = strings.TrimSpace(f.nonce); given("nonce") && f.nonce == "" {
+	if f.nonce = savedtext.Secret(f.nonce); given("nonce") && f.nonce == "" {
 		return cli.Usage(cmd, "--nonce is empty")
 	}
 	for _, names := range append(conflicts, []string{"init", "nonce", "status", "cancel"}, []string{"status", "cancel"}) {
@@ -39,8 +39,12 @@ func (f *ceremonyFlags) check(cmd *cobra.Command, conflicts ...[]string) error {
 }
 
 func checkThreshold(cmd *cobra.Command, shares, threshold int) error {
-	if threshold < 1 || threshold > shares {
-		return cli.Usage(cmd, fmt.Sprintf("--threshold is between 1 and --shares, not %d of %d", threshold, shares))
+	if threshold >= 1 && threshold <= shares {
+		return nil
 	}
-	return nil
+	text := fmt.Sprintf("--threshold is between 1 and --shares, not %d of %d", threshold, shares)
+	if given := cmd.Flags().Changed; !given("threshold") || !given("shares") {
+		text += "; give both flags, since one of these numbers is a default"
+	}
+	return cli.Usage(cmd, text)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +27,7 @@ its shares only if that seal is unavailable.`,
 	cmd.Flags().String("root-token-pgp-key", "", "encrypt the root token to the public key in this `file`")
 	cli.AcceptVaultFlags(cmd, map[string]string{
 		"key-shares": "shares", "key-threshold": "threshold", "recovery-shares": "shares", "recovery-threshold": "threshold", "recovery-pgp-keys": "pgp-keys",
-	}, nil)
+	}, map[string]string{"status": "see whether the server is initialized with: signet status", "stored-shares": "the server never stores shares: omit the flag"})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		req, err := initRequest(cmd, *shares, *threshold)
 		if err != nil {
@@ -41,9 +42,23 @@ its shares only if that seal is unavailable.`,
 		if err != nil {
 			return err
 		}
-		return c.PrintOnce(out, func(w io.Writer) error { return initTable(w, out, req) },
+		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(w, out, req) },
 			"nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
+		noteOtherNodes(ctx, c)
+		return err
 	})
+}
+
+// noteOtherNodes says what init means for the other addresses in SIGNET_ADDR.
+func noteOtherNodes(ctx context.Context, c *cli.Env) {
+	cfg := client.FromEnvironment()
+	if len(cfg.Addresses) < 2 {
+		return
+	}
+	c.Note("initialized only " + cli.Printable(cfg.Addresses[0]) + ": unseal it, then let the other nodes join it; see signet operator raft join-token")
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	warnOfOtherClusters(c, statusesOf(ctx, c, cfg))
 }
 
 // initRequest validates the flags and reads the PGP keys.

@@ -2,6 +2,7 @@ package operatorcmd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -36,7 +37,7 @@ LEVEL    highest feature level it supports; the cluster upgrades automatically t
 
 LEASE MS      time left on its serving lease
 CLOCK MS      how far its clock is ahead of the voters' median
-AUDIT FREE    bytes free on the file system of its audit log
+AUDIT FREE    free space on the file system of its audit log
 SEALED SINCE  when it started or was sealed, if it is sealed
 SHARES        number of valid shares it has received, if it is sealed`,
 	}
@@ -66,8 +67,24 @@ func addDetailColumns(rows []cli.Row, servers []wire.RaftServer) {
 		if !s.SealedSince.IsZero() {
 			since = utc(s.SealedSince)
 		}
-		rows[i+1] = append(rows[i+1], orDash(s.LeaseLeftMs), orDash(s.ClockOffsetMs), orDash(s.AuditFreeBytes), since, orDash(s.UnsealProgress))
+		free := "-"
+		if s.AuditFreeBytes != nil {
+			free = byteSize(float64(*s.AuditFreeBytes))
+		}
+		rows[i+1] = append(rows[i+1], orDash(s.LeaseLeftMs), orDash(s.ClockOffsetMs), free, since, orDash(s.UnsealProgress))
 	}
+}
+
+// byteSize formats a number of bytes as the configuration takes it, such as "1.5GiB".
+func byteSize(n float64) string {
+	if n < 1024 {
+		return fmt.Sprintf("%.0fB", n)
+	}
+	units := "KMGTPE"
+	for n /= 1024; n >= 1023.95 && len(units) > 1; n /= 1024 { // from 1023.95, rounding would show 1024.0
+		units = units[1:]
+	}
+	return fmt.Sprintf("%.1f%ciB", n, units[0])
 }
 
 func orDash[T any](value *T) any {

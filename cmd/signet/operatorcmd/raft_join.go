@@ -25,6 +25,7 @@ cannot be tricked into joining a different one.`,
 	f := cmd.Flags()
 	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, a minute to a day (default 1h)")
 	replica := f.Bool("replica", false, "join as a replica, which serves all requests but does not vote")
+	cli.AcceptVaultFlags(cmd, map[string]string{"non-voter": "replica"}, nil)
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
 		req.NodeID = args[0]
 		cli.SetIfChanged(*replica, &req.NonVoter, wire.BoolOf(true))
@@ -51,7 +52,7 @@ cannot be tricked into joining a different one.`,
 
 func newRaftJoinCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "join --leader URL [-]", Short: "make the node at SIGNET_ADDR a member of a cluster", Args: cli.SecretFromStdin,
+		Use: "join --leader URL [-]", Short: "make the node at SIGNET_ADDR a member of a cluster", Args: joinArgs,
 		Long: `Joins the uninitialized node at SIGNET_ADDR to a cluster. The join token is read from
 a hidden prompt, stdin or a file. --leader may be any node of the cluster, which
 forwards the request to the leader. No auth token is needed.`,
@@ -61,6 +62,12 @@ forwards the request to the leader. No auth token is needed.`,
 	leader := f.String("leader", "", "`URL` of a node of the cluster, as the joining node reaches it")
 	ca := f.String("leader-ca", "", "PEM `file` of the CA of that node's certificate (default: the joining node's system roots)")
 	from := f.String("token-file", "-", "`file` with the join token, or - for the terminal or stdin")
+	const tokenOnly = "a node proves itself with a join token; see: signet operator raft join-token --help"
+	cli.AcceptVaultFlags(cmd, nil, map[string]string{
+		"leader-ca-cert": "name the PEM file with --leader-ca", "leader-client-cert": tokenOnly, "leader-client-key": tokenOnly,
+		"retry":     "a node keeps trying if its configuration has a retry_join block",
+		"non-voter": "the join token decides that: signet operator raft join-token NODE_ID --replica",
+	})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if *leader == "" {
 			return cli.Usage(cmd, "--leader is missing: the URL of a node of the cluster")
@@ -89,8 +96,20 @@ forwards the request to the leader. No auth token is needed.`,
 		if err := cl.Raft().Join(ctx, req); err != nil {
 			return err
 		}
-		return c.Print(wire.JoinResponse{Joined: true}, cli.Line("joined; now unseal it, with the shares of the cluster: signet operator unseal"))
+		next := "now unseal it, with the shares of the cluster: signet operator unseal"
+		if s, err := cl.Sys().SealStatus(ctx); err == nil && s.RecoverySeal && !s.Migration {
+			next = "it unseals by itself: see signet status"
+		}
+		return c.Print(wire.JoinResponse{Joined: true}, cli.Line("joined"+targetSuffix()+"; "+next))
 	})
+}
+
+// joinArgs is cli.SecretFromStdin, with advice for Vault's way to name the leader.
+func joinArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 && (strings.HasPrefix(args[0], "https://") || strings.HasPrefix(args[0], "http://")) {
+		return cli.UsageError("the leader's URL is not an argument", "write: signet operator raft join --leader URL < join-token")
+	}
+	return cli.SecretFromStdin(cmd, args)
 }
 
 // sameAddress reports whether two URLs are equal, ignoring case and trailing slashes.
@@ -144,9 +163,13 @@ already joined with it remains a member.`,
 		if err != nil {
 			return err
 		}
-		if err := cl.Raft().RevokeJoinToken(ctx, args[0]); err != nil {
+		id := args[0]
+		if parts := strings.Split(id, "."); len(parts) == 4 && parts[0] == "sgj1" { // the whole token, whose secret must not go into a path
+			id = parts[1]
+		}
+		if err := cl.Raft().RevokeJoinToken(ctx, id); err != nil {
 			return err
 		}
-		return c.Print(map[string]string{"revoked": args[0]}, cli.Line("revoked: "+cli.Printable(args[0])))
+		return c.Print(map[string]string{"revoked": id}, cli.Line("revoked: "+cli.Printable(id)))
 	})
 }

@@ -42,6 +42,15 @@ to disk. Requires read on sys/storage/raft/snapshot.`,
 	})
 }
 
+// openBackup opens a backup for sending to a server.
+func openBackup(name string) (*os.File, error) {
+	path := savedtext.ExpandHome(name)
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return nil, cli.WithHints(errors.New(name+" is a directory"), "name one file that 'signet operator snapshot save' or the schedule wrote")
+	}
+	return os.Open(path)
+}
+
 // snapshotVerdict is the result of signet operator snapshot verify.
 type snapshotVerdict struct {
 	Valid  bool                 `json:"valid"`
@@ -57,7 +66,7 @@ anything. Exits with 4 if it is damaged, forged or from another cluster. Require
 update and sudo on sys/storage/raft/snapshot-verify.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		f, err := os.Open(savedtext.ExpandHome(args[0]))
+		f, err := openBackup(args[0])
 		if err != nil {
 			return err
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -63,7 +62,7 @@ into the new cluster with --force.`,
 		if *dry && *yes {
 			return cli.Usage(cmd, "either --dry-run or --yes")
 		}
-		f, err := os.Open(savedtext.ExpandHome(args[0]))
+		f, err := openBackup(args[0])
 		if err != nil {
 			return err
 		}

@@ -155,6 +155,8 @@ func unsealProgress(s wire.SealStatus) string {
 		return "not initialized"
 	case !s.Sealed:
 		return fmt.Sprintf("unsealed (any %d of %d shares unseal it)", s.T, s.N)
+	case s.T == 0:
+		return "the node has not loaded the cluster's log yet"
 	}
 	text := fmt.Sprintf("%d of %d shares given, of %d that exist", s.Progress, s.T, s.N)
 	if s.Waiting != "" && !hasAutoUnseal(s) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"syscall"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -21,12 +22,7 @@ type nodeStatus struct {
 // showStatuses prints the status of each node in cfg. If no node responds, it returns the first
 // node's error. If any node is sealed, it returns cli.ErrSealedShown.
 func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
-	nodes := make([]nodeStatus, len(cfg.Addresses))
-	var wg sync.WaitGroup
-	for i, address := range cfg.Addresses {
-		wg.Go(func() { nodes[i] = statusOf(ctx, c, cfg, address) })
-	}
-	wg.Wait()
+	nodes := statusesOf(ctx, c, cfg)
 	responded, sealed := 0, false
 	rows := []cli.Row{{"ADDRESS", "ROLE", "SEALED", "HEALTH", "LEADER", "VERSION"}}
 	for _, n := range nodes {
@@ -38,7 +34,9 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 		responded, sealed = responded+1, sealed || s.Seal.Sealed
 		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, s.health(), s.leader(), s.Seal.Version})
 	}
-	if responded == 0 {
+	if responded == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
+		return cli.WithHints(nodes[0].err, "no other node answers either; SIGNET_ADDR is "+cli.AddressInUse())
+	} else if responded == 0 {
 		return nodes[0].err
 	}
 	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(rows...)); err != nil {
@@ -52,10 +50,21 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 			c.Note("warning: " + cli.Printable(n.Address+": "+n.Status.Seal.SealWarning))
 		}
 	}
+	warnOfOtherClusters(c, nodes)
 	if sealed {
 		return cli.ErrSealedShown
 	}
 	return nil
+}
+
+func statusesOf(ctx context.Context, c *cli.Env, cfg client.Config) []nodeStatus {
+	nodes := make([]nodeStatus, len(cfg.Addresses))
+	var wg sync.WaitGroup
+	for i, address := range cfg.Addresses {
+		wg.Go(func() { nodes[i] = statusOf(ctx, c, cfg, address) })
+	}
+	wg.Wait()
+	return nodes
 }
 
 func statusOf(ctx context.Context, c *cli.Env, cfg client.Config, address string) nodeStatus {
@@ -70,9 +79,29 @@ func statusOf(ctx context.Context, c *cli.Env, cfg client.Config, address string
 			return n
 		}
 	}
-	n.err, n.Error = err, err.Error()
-	if apiErr := (*client.Error)(nil); errors.As(err, &apiErr) {
-		n.Error = cli.DescribeResponse(apiErr)
-	}
+	n.err, n.Error = err, describeFailure(err)
 	return n
+}
+
+// describeFailure returns the text for one node's error in a report on several.
+func describeFailure(err error) string {
+	if apiErr := (*client.Error)(nil); errors.As(err, &apiErr) {
+		return cli.DescribeResponse(apiErr)
+	}
+	return err.Error()
+}
+
+// warnOfOtherClusters warns if the nodes that responded are not all of one cluster, since requests
+// fail over between them.
+func warnOfOtherClusters(c *cli.Env, nodes []nodeStatus) {
+	var first *nodeStatus
+	for i, n := range nodes {
+		switch {
+		case n.err != nil || n.Status.Seal.ClusterID == "":
+		case first == nil:
+			first = &nodes[i]
+		case n.Status.Seal.ClusterID != first.Status.Seal.ClusterID:
+			c.Note("warning: " + cli.Printable(n.Address+" and "+first.Address) + " are of different clusters; SIGNET_ADDR must name the nodes of one")
+		}
+	}
 }

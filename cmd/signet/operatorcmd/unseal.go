@@ -2,7 +2,6 @@ package operatorcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -19,98 +18,117 @@ func newUnsealCommand(c *cli.Env) *cobra.Command {
 		Use: "unseal [-]", Short: "submit a share to unseal the server", Args: cli.SecretFromStdin,
 		Long: `Submits one share, entered at a hidden prompt. If stdin is a pipe, each line is a
 share. An invalid share is reported immediately and does not count. The command
-then exits with 1 and ignores later lines; earlier shares still count.`,
+then exits with 1 and ignores later lines; earlier shares still count.
+
+With several addresses in SIGNET_ADDR, gives the shares to each sealed node and prints
+one line per node. Exits with 1 if a node is unreachable, is not in the cluster or
+refuses a share, and with 3 if the first node is unsealed but another needs more shares.`,
 		Example: "  signet operator unseal\n  signet operator unseal < shares",
 	}
 	reset := cmd.Flags().Bool("reset", false, "discard the shares submitted so far")
+	cli.AcceptVaultFlags(cmd, nil, map[string]string{"migrate": "unseal without it, then run: signet operator migrate-seal"})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
-		cl, err := c.Connect()
+		cfg := client.FromEnvironment()
+		cfg.Timeout = unsealTimeout
+		cl, err := c.ConnectWith(cfg)
 		if err != nil {
 			return err
+		}
+		var shares []client.Secret
+		if !*reset {
+			if shares, err = readShares(ctx, c); err != nil {
+				return err
+			}
 		}
 		var s wire.SealStatus
-		if *reset {
+		switch {
+		case len(cfg.Addresses) > 1:
+			return unsealNodes(ctx, c, cfg, shares)
+		case *reset:
 			s, err = cl.Sys().ResetUnseal(ctx)
-		} else {
-			s, err = submitShares(ctx, c, cl)
+		default:
+			s, err = submitShares(ctx, cl, shares, c.Note)
 		}
 		if err != nil {
 			return err
 		}
-		return c.Print(s, cli.Line(unsealProgress(s)+targetSuffix()))
+		return c.Print(s, cli.Line(unsealProgress(s)))
 	})
 }
 
-// isDuplicateShare reports whether the server already has this share, for example from an interrupted
-// unseal.
-func isDuplicateShare(err error) bool {
-	var refused *client.Error
-	return errors.As(err, &refused) && refused.Code == wire.ShareRepeated
+const (
+	// unsealTimeout allows for the SDK's attempts at a node that holds each while it catches up.
+	unsealTimeout = time.Minute
+	// startupWait is the longest that a healthy node takes to load its raft log after starting.
+	startupWait = 10 * time.Second
+	// probeTimeout limits the request for the seal status of one of several nodes.
+	probeTimeout = 10 * time.Second
+)
+
+// readShares reads one share from a prompt, or any number from a pipe.
+func readShares(ctx context.Context, c *cli.Env) ([]client.Secret, error) {
+	if !c.Interactive() {
+		return c.PipedSecrets("share")
+	}
+	share, err := c.PromptSecret(ctx, "share")
+	return []client.Secret{share}, err
 }
 
-// unsealWithRetry submits a share. It retries for a few seconds if the node is still starting, so that
-// the user need not type the share again.
-func unsealWithRetry(ctx context.Context, cl *client.Client, share client.Secret) (wire.SealStatus, error) {
-	until := time.Now().Add(startupWait)
+// untilJudged repeats a request with a share for up to wait while the node cannot judge it, so that
+// the user need not type the share again. Nodes of release 0.5.0 and earlier do not wait themselves.
+func untilJudged[T any](ctx context.Context, wait time.Duration, share client.Secret, send func(context.Context, client.Secret) (T, error)) (T, error) {
+	until := time.Now().Add(wait)
 	for {
-		s, err := cl.Sys().Unseal(ctx, share)
-		if cli.CodeOf(err) != wire.NoLeader || !strings.Contains(err.Error(), "has just started") || time.Now().After(until) {
-			return s, err
+		out, err := send(ctx, share)
+		if cli.CodeOf(err) != wire.NoLeader || time.Now().After(until) {
+			return out, err
 		}
 		select {
 		case <-ctx.Done():
-			return s, err
+			return out, err
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }
 
-// startupWait is the longest that a healthy node takes to load its raft log after starting.
-const startupWait = 10 * time.Second
-
-func submitShares(ctx context.Context, c *cli.Env, cl *client.Client) (s wire.SealStatus, err error) {
-	if c.Interactive() {
-		share, err := c.PromptSecret(ctx, "share")
-		if err != nil {
-			return s, err
-		}
-		return unsealWithRetry(ctx, cl, share)
-	}
-	shares, err := c.PipedSecrets("share")
-	if err != nil {
-		return s, err
-	}
+// submitShares gives shares to one node until it is unsealed or refuses one. Among several shares, it
+// skips those that the node has, for example from an interrupted unseal. The status is the last that
+// the node reported, also after an error.
+func submitShares(ctx context.Context, cl *client.Client, shares []client.Secret, note func(string)) (s wire.SealStatus, err error) {
 	for i, share := range shares {
-		if s, err = unsealWithRetry(ctx, cl, share); isDuplicateShare(err) && len(shares) > 1 {
-			c.Note(fmt.Sprintf("share %d of %d on stdin was given before: skipped", i+1, len(shares)))
-			if s, err = cl.Sys().SealStatus(ctx); err == nil {
-				continue
-			}
+		var next wire.SealStatus
+		next, err = untilJudged(ctx, startupWait, share, cl.Sys().Unseal)
+		if cli.CodeOf(err) == wire.ShareRepeated && len(shares) > 1 {
+			note(fmt.Sprintf("share %d of %d on stdin was given before: skipped", i+1, len(shares)))
+			next, err = cl.Sys().SealStatus(ctx)
 		}
 		if err != nil {
-			if len(shares) > 1 {
-				c.Note(fmt.Sprintf("share %d of %d on stdin was refused", i+1, len(shares)))
-				noteStop(ctx, c, cl, err, len(shares)-i-1)
-			}
+			noteStop(ctx, cl, err, i+1, len(shares), note)
 			return s, err
 		}
-		if !s.Sealed {
+		if s = next; !s.Sealed {
 			break
 		}
 	}
 	return s, nil
 }
 
-// noteStop reports how many piped shares were left unsent after err, and the node's progress.
-func noteStop(ctx context.Context, c *cli.Env, cl *client.Client, err error, unsent int) {
-	if unsent > 0 {
-		c.Note(fmt.Sprintf("unseal stops there and ignored the rest of stdin (%d more): run it again with the shares that are left", unsent))
+// noteStop reports which of several piped shares met err, how many were left unsent, and the node's
+// progress. It blames no share for a fault of the node.
+func noteStop(ctx context.Context, cl *client.Client, err error, number, of int, note func(string)) {
+	switch {
+	case of == 1:
+		return
+	case shareFault(err) == "" && cli.CodeOf(err) != wire.RateLimited:
+		note(fmt.Sprintf("unseal stopped at share %d of %d on stdin", number, of))
+		return
 	}
-	if shareFault(err) == "" {
-		return // the node may be unreachable
+	note(fmt.Sprintf("share %d of %d on stdin was refused", number, of))
+	if number < of {
+		note(fmt.Sprintf("unseal stops there and ignored the rest of stdin (%d more): run it again with the shares that are left", of-number))
 	}
 	if s, err := cl.Sys().SealStatus(ctx); err == nil {
-		c.Note(unsealProgress(s) + targetSuffix())
+		note(unsealProgress(s))
 	}
 }
 
@@ -120,7 +138,9 @@ func newVerifyShareCommand(c *cli.Env) *cobra.Command {
 		Long: "Checks a share, typed without echo or piped in, against the server. It does not count towards unsealing.",
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
-		cl, err := c.Connect()
+		cfg := client.FromEnvironment()
+		cfg.Timeout = unsealTimeout
+		cl, err := c.ConnectWith(cfg)
 		if err != nil {
 			return err
 		}
@@ -128,7 +148,7 @@ func newVerifyShareCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		out, err := cl.Sys().VerifyShare(ctx, share)
+		out, err := untilJudged(ctx, startupWait, share, cl.Sys().VerifyShare)
 		if err != nil {
 			return err
 		}

@@ -2,46 +2,31 @@ package operatorcmd
 
 import (
 	"context"
-	"io"
-	"net/http"
-	"net/http/httptest"
+	"errors"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// A share is resubmitted while the node is starting. Other errors are reported immediately.
-func TestUnsealRetriesWhileNodeStarts(t *testing.T) {
+// A share is sent again while the node cannot judge it, whatever the node's words, and for a bounded time.
+func TestUntilJudged(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
-		why   string
-		fails int // number of requests that the server fails before it succeeds
-		good  bool
-		most  int // maximum number of requests that the client may send
-	}{
-		{"the node has just started and has not replayed its log yet; try again shortly", 5, true, 6},
-		{"the cluster has had no leader for 20s", 5, false, 4},
-	} {
-		asked := 0
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if asked++; asked <= row.fails {
-				w.WriteHeader(http.StatusServiceUnavailable)
-				_, _ = io.WriteString(w, `{"errors":["`+row.why+`"],"code":"no_leader"}`)
-				return
+		code  wire.Code
+		wait  time.Duration
+		asked int
+	}{{wire.NoLeader, time.Hour, 3}, {wire.NoLeader, -1, 1}, {wire.NotInitialized, time.Hour, 1}, {wire.ShareGeneration, time.Hour, 1}} {
+		asked, refusal := 0, &client.Error{Code: row.code}
+		_, err := untilJudged(t.Context(), row.wait, wire.SecretOf("share"), func(context.Context, client.Secret) (bool, error) {
+			if asked++; asked < 3 {
+				return false, refusal
 			}
-			_, _ = io.WriteString(w, `{"type":"shamir","initialized":true,"sealed":false,"t":1,"n":1}`)
-		}))
-		cl, err := (&cli.Env{Stderr: io.Discard}).ConnectWith(client.Config{Addresses: []string{server.URL}})
-		if err != nil {
-			t.Fatal(err)
+			return true, nil
+		})
+		if asked != row.asked || errors.Is(err, refusal) != (asked < 3) {
+			t.Errorf("%s for %v: %v after %d requests", row.code, row.wait, err, asked)
 		}
-		_, err = unsealWithRetry(context.Background(), cl, wire.SecretOf("share"))
-		if (err == nil) != row.good || asked > row.most {
-			t.Errorf("%s: %v after %d requests", row.why, err, asked)
-		}
-		cl.Close()
-		server.Close()
 	}
 }
