@@ -171,7 +171,7 @@ func TestInputParameters(t *testing.T) {
 		{"jwt/grant/acme", fields{"scope": 4711}, "want text"},
 		{"jwt/revoke/acme", fields{"token": []int{4711}}, "want text"},
 		{"jwt/revoke/acme", fields{"batch_input": []fields{{"sub": 4711}}}, "want text"},
-		{clientsAt + "web", fields{"grant_types": "4711"}, "want a list of strings"},
+		{clientsAt + "web", fields{"grant_types": 4711}, "want a list of strings"},
 	} {
 		if a := p.root("POST", c.path, c.body).refused(400, wire.BadRequest, c.wants); strings.Contains(a.text("errors"), "4711") {
 			t.Errorf("the value is echoed: %s", a.Body)

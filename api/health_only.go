@@ -16,7 +16,7 @@ func WithHealthOnly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, healthOnlyKey{}, true)
 }
 
-var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, or try again shortly")
+var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, try again shortly, or raise the listener's max_connections or max_connections_per_source")
 
 // checkHealthOnly enforces the restrictions of [WithHealthOnly].
 func (rq *request) checkHealthOnly() error {

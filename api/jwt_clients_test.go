@@ -27,7 +27,7 @@ func TestInvalidClientsAreRefused(t *testing.T) {
 		{fields{"grant_types": []string{}}, "'grant_types' is missing"},
 		{fields{"grant_types": []string{"password"}}, "'grant_types' must be"},
 		{fields{"grant_types": []string{"refresh_token", "refresh_token"}}, "twice"},
-		{fields{"grant_types": "refresh_token"}, "wrong type"},
+		{fields{"grant_types": 1}, "wrong type"},
 		{fields{"profiles": nil}, "'profiles' is missing"},
 		{fields{"profiles": []string{"access", "absent"}}, "has no profile"},
 		{fields{"redirect_uris": nil}, "'redirect_uris' is missing"},

@@ -112,7 +112,7 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	grace, err := rq.grace()
-	undelete, bad := rq.query().safeguard("undelete")
+	undelete, bad := rq.query().explicit("undelete")
 	if err = errs.First(err, bad); err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err

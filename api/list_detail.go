@@ -21,17 +21,16 @@ func listApplications(rq *request, _ *nothing) (any, error) {
 // namesOrDetails lists names or, with ?detail=true, one page of names and their descriptions.
 func namesOrDetails(rq *request, names func(*kms.Call) ([]string, error), details kms.Listing) (any, error) {
 	q := rq.query()
-	detail, err := rq.asksFor("detail")
-	if err != nil {
-		return nil, err
-	}
-	if !detail {
+	detail, err := q.explicit("detail")
+	if err == nil && !detail {
 		all, err := names(rq.call)
 		return &wire.Keys{Keys: all}, err
 	}
-	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(wire.MaxDetailPage)))
-	if err != nil || limit < 1 || limit > wire.MaxDetailPage {
-		err = errs.Errorf(errs.BadRequest, "with ?detail=true, limit must be 1 to %d", wire.MaxDetailPage)
+	limit, bad := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(wire.MaxDetailPage)))
+	if err == nil && (bad != nil || q.isMalformed() || limit < 1 || limit > wire.MaxDetailPage) {
+		err = errs.Errorf(errs.BadRequest, "with ?detail=true, limit must be 1 to %d, and the query must be escaped as %%XX", wire.MaxDetailPage)
+	}
+	if err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
 	}

@@ -189,7 +189,7 @@ func TestDetailIsNeverMisread(t *testing.T) {
 	p := newDetailTester(t)
 	for _, list := range detailedLists() {
 		for _, query := range []string{
-			"detail", "detail=", "detail=1", "detail=TRUE", "detail=%zz", "detail=true;limit=1", "detail=true&detail=false", "detail=false&detail=true",
+			"detail", "detail=", "detail=yes", "detail=%zz", "detail=true;limit=1", "detail=true&detail=false", "detail=false&detail=true",
 			"detail=true&limit=0", "detail=true&limit=-1", "detail=true&limit=1001", "detail=true&limit=x", "detail=true&after=%zz",
 		} {
 			if a := p.list(rootToken, list+"?"+query).refused(400, wire.BadRequest, "detail"); a.record().Outcome != audit.OutcomeRefused {

@@ -91,6 +91,10 @@ func (m *metrics) observer(operation string) observeFunc {
 // read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
 // anyone.
 func serveMetrics(rq *request) error {
+	legacy, err := rq.query().boolean("legacy")
+	if err != nil {
+		return err
+	}
 	m := rq.s.metrics
 	if rq.s.kms.Sealing.Sealed() {
 		rq.s.kms.Core.Count("sys/metrics")
@@ -119,9 +123,7 @@ func serveMetrics(rq *request) error {
 	} else {
 		rq.s.kms.Core.Count("sys/metrics")
 	}
-	if legacy, err := rq.query().boolean("legacy"); err != nil {
-		return err
-	} else if !legacy.Or(true) {
+	if !legacy.Or(true) {
 		rq.serveText(m.current)
 	} else {
 		rq.serveText(m.open)

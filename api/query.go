@@ -73,8 +73,8 @@ func (q query) boolean(name string) (b wire.Bool, err error) {
 	return b, nil
 }
 
-// safeguard is like boolean, for a parameter whose omission could do permanent harm. It needs a value.
-func (q query) safeguard(name string) (bool, error) {
+// explicit is like boolean, but refuses a parameter without a value.
+func (q query) explicit(name string) (bool, error) {
 	b, err := q.boolean(name)
 	if err == nil && !b.Set && q.Has(name) {
 		err = errBoolean(name)
@@ -84,6 +84,10 @@ func (q query) safeguard(name string) (bool, error) {
 
 func errBoolean(name string) error {
 	return errs.Errorf(errs.BadRequest, "%s must be true or false: write ?%[1]s=true or ?%[1]s=false, once", name)
+}
+
+func (q query) isMalformed() bool {
+	return slices.ContainsFunc(q, func(p parameter) bool { return p.malformed })
 }
 
 // asksFor reports whether a boolean parameter is true. If it is no boolean, the refusal is audited.
@@ -105,8 +109,9 @@ func (rq *request) unreadParameters() string {
 	var names []string
 	hidden := false
 	for _, p := range rq.query() {
-		switch {
+		switch on, err := wire.ParseBool(p.value); {
 		case p.read || slices.Contains(names, p.name):
+		case p.name == "detail" && err == nil && !on: // every list honours that
 		case !safeToEcho(p.name) || len(names) == maxIgnoredNames:
 			hidden = true
 		default:

@@ -50,7 +50,7 @@ func restoreOptions(rq *request, force bool) (snapshot.RestoreOptions, error) {
 	o := snapshot.RestoreOptions{Force: force}
 	q := rq.query()
 	var err error
-	if o.DryRun, err = q.safeguard("dry_run"); err != nil || len(q) > 1 || len(q) == 1 && !q.Has("dry_run") {
+	if o.DryRun, err = q.explicit("dry_run"); err != nil || len(q) > 1 || len(q) == 1 && !q.Has("dry_run") {
 		return o, errDryRun
 	}
 	switch keys := rq.r.Header[wire.HeaderIdempotencyKey]; {

@@ -125,7 +125,7 @@ func WriteTokenFile(path string, token Secret) (err error) {
 // maxToken is the size limit for a token, in bytes. The server issues no longer batch token.
 const maxToken = 4096
 
-var errBadToken = errors.New("a token is one line of printable characters")
+var errBadToken = fmt.Errorf("a token is one line of printable characters, without spaces and at most %d", maxToken)
 
 // checkToken rejects a token that is not a valid header value (a pasted line break, a binary file).
 // Such a token must not reach net/http, which might quote it in an error message.

@@ -196,7 +196,7 @@ func TestADryRunChangesNothing(t *testing.T) {
 		t.Errorf("%+v, %v", status, err)
 	}
 	wantError(t, n.Get("auth/token/lookup-self", token), 403, "invalid_token")
-	for _, query := range []string{"dry_run=1", "dry_run", "dry_run=true&dry_run=true", "dryrun=true"} {
+	for _, query := range []string{"dry_run=yes", "dry_run", "dry_run=true&dry_run=true", "dryrun=true"} {
 		wantError(t, n.Post(restorePath+"?"+query, n.Root(), raw), 400, "bad_request")
 	}
 	if got := generation(n); got != "1" {

@@ -24,7 +24,7 @@ type pattern struct {
 
 var (
 	errPatternLong  = errors.New("must be a regular expression of at most 1024 bytes")
-	errPatternSteps = errors.New("is too large a regular expression: use fewer repetitions")
+	errPatternSteps = fmt.Errorf("is too large a regular expression: use fewer repetitions, so that it compiles to at most %d steps", maxPatternSteps)
 )
 
 // compilePattern compiles an RE2 expression. Matching is unanchored and takes linear time.

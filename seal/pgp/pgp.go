@@ -170,7 +170,7 @@ func checkPackets(binary []byte) error {
 				return fmt.Errorf("it has more than %d bits", maxKeyBits)
 			}
 			if k, ok := p.PublicKey.(*dsa.PublicKey); ok && k.Q.BitLen() > maxSubgroupBits {
-				return errors.New("its DSA parameters are too large")
+				return fmt.Errorf("its DSA parameters are too large: the subgroup may have %d bits", maxSubgroupBits)
 			}
 			if !p.IsSubkey {
 				primary, primaries = p, primaries+1

@@ -50,7 +50,7 @@ func (t token) read() (string, error) {
 	}
 	defer clear(b)
 	if len(b) > maxToken {
-		return "", fmt.Errorf("%s is too large for a token", t.file)
+		return "", fmt.Errorf("%s is too large for a token: the limit is %d bytes", t.file, maxToken)
 	}
 	decoded, err := savedtext.Decode(b)
 	if err != nil {

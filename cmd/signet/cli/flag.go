@@ -167,7 +167,7 @@ func (f CountFlag) String() string {
 }
 
 func (f CountFlag) Set(text string) error {
-	n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 31)
+	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
 		return wire.ErrWantInt
 	}

@@ -35,7 +35,7 @@ func (c *Env) readFlagsAlike(cmd *cobra.Command) {
 		switch f.Value.Type() {
 		case "bool":
 			read = canonical(wire.ParseBool, strconv.FormatBool)
-		case "int", "int64":
+		case "int", "int64", "N":
 			read = canonical(wire.ParseInt, func(n int64) string { return strconv.FormatInt(n, 10) })
 		case "duration":
 			read = canonical(wire.ParseDuration, time.Duration.String)

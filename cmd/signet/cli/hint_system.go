@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"syscall"
+
+	"github.com/signet-kms/signet/client/savedtext"
 )
 
 // hintsForFile returns hints for file system errors, such as those on the configuration file,
@@ -39,7 +41,7 @@ func hintsForCertificate(err error) (hints []string, ok bool) {
 	)
 	switch {
 	case errors.As(err, &unknownCA):
-		if file := os.Getenv("SIGNET_CACERT"); file != "" {
+		if file := savedtext.Getenv("SIGNET_CACERT"); file != "" {
 			return []string{"SIGNET_CACERT is " + file + ": it does not hold the CA that issued the server's certificate"}, true
 		}
 		return append(optionalHint(unreadVariable("CACERT")), "set SIGNET_CACERT to the PEM file of the CA that issued the server's certificate"), true

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
@@ -94,7 +95,7 @@ func IsFile(text string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// ReadSecretFile returns the secret in a file. It fails if other users can access the file.
+// ReadSecretFile returns the join token in a file, which it reads like piped input. It fails if other users can access the file.
 func ReadSecretFile(name string) (string, error) {
 	name = savedtext.ExpandHome(name)
 	info, err := os.Stat(name)
@@ -115,9 +116,12 @@ func ReadSecretFile(name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
-	secret := savedtext.Secret(string(text))
-	if secret == "" {
+	secrets, err := new(Env).secretsIn(string(text), "join token")
+	switch secrets = slices.DeleteFunc(secrets, func(s string) bool { return s == "" }); {
+	case err != nil || len(secrets) > 1:
+		return "", fmt.Errorf("%s must hold one token, or the whole output of the command that made it", name)
+	case len(secrets) == 0:
 		return "", fmt.Errorf("%s is empty", name)
 	}
-	return secret, nil
+	return secrets[0], nil
 }

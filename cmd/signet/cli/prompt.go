@@ -91,7 +91,7 @@ func (c *Env) PipedSecrets(kind string) ([]client.Secret, error) {
 			return nil, ErrEncrypted
 		}
 		if len(secret) > maxSecret {
-			return nil, UsageError("a line on stdin is too long for a "+kind, "")
+			return nil, UsageError(fmt.Sprintf("a line on stdin is too long for a %s: the limit is %d bytes", kind, maxSecret), "")
 		}
 		if secret != "" {
 			out = append(out, wire.SecretOf(secret))
@@ -147,9 +147,10 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 // parseSecret extracts the secret from an input line. For an AppRole secret id it only trims the
 // line, because a custom secret id may contain any character.
 func parseSecret(kind, line string) string {
-	if line = strings.TrimSpace(savedtext.Plain(line)); kind == "secret id" {
-		return line
+	if kind == "secret id" {
+		return strings.TrimSpace(line)
 	}
+	line = savedtext.Plain(line)
 	if kind == "share" {
 		line = soleShare(line)
 	}

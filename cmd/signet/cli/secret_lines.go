@@ -14,10 +14,11 @@ import (
 const byteOrderMark = "\ufeff"
 
 var (
-	jsonStart = regexp.MustCompile(`^[ \t]*[{\[]\s*(?:"|$)`)
-	comment   = regexp.MustCompile(`^\s*#.*|\s#\s.*`)
-	shareLike = regexp.MustCompile(`\b(?:01[0-9a-fA-F]{94}|A[Q-Za-f][A-Za-z0-9+/]{62})(?:[\s"',\x60]|$)`)
-	longWord  = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
+	jsonStart         = regexp.MustCompile(`^[ \t]*[{\[]\s*(?:"|$)`)
+	comment           = regexp.MustCompile(`^\s*#.*|\s#\s.*`)
+	shareLike         = regexp.MustCompile(`\b(?:01[0-9a-fA-F]{94}|A[Q-Za-f][A-Za-z0-9+/]{62})(?:[\s"',\x60]|$)`)
+	generatedSecretID = regexp.MustCompile(`sgs\.[\w-]{43,}`)
+	longWord          = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
 )
 
 // secretLine is a line of stdin, or one secret of a JSON value on stdin.
@@ -81,6 +82,8 @@ func secretsInJSON(value any, kind string) (secrets []string) {
 			}
 		case "wrapping token":
 			fields = []string{"token", "wrap_info"}
+		case "join token":
+			fields = []string{"join_token", "token", "data"}
 		case "token":
 			fields = []string{"root_token", "client_token", "auth", "cluster"}
 		}
@@ -128,6 +131,9 @@ func soleShare(line string) string {
 // secretsIn returns the secrets in all of stdin. Some may be empty.
 func (c *Env) secretsIn(text, kind string) (secrets []string, err error) {
 	if kind == "secret id" { // a custom secret id may look like a comment or JSON
+		if found := generatedSecretID.FindAllString(text, 2); len(found) == 1 && jsonStart.MatchString(text) {
+			return found, nil
+		}
 		if secrets = savedtext.Labelled(text, kind); secrets == nil {
 			for line := range strings.Lines(text) {
 				secrets = append(secrets, parseSecret(kind, line))

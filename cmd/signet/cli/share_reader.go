@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 
@@ -85,7 +86,7 @@ func (r *ShareReader) fill(ctx context.Context) error {
 		}
 	}
 	if r.raw = append(r.raw, chunk...); len(r.raw) > 256*maxSecret {
-		return UsageError("stdin is too long for a list of shares", "")
+		return UsageError(fmt.Sprintf("stdin is too long for a list of shares: the limit is %d bytes", 256*maxSecret), "")
 	}
 	decoded, err := savedtext.Decode(r.raw)
 	if err != nil && r.ended {

@@ -236,7 +236,7 @@ func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 		return secret, true, nil
 	case strings.ContainsAny(line, "\r\n"):
 		return nil, false, cli.UsageError("the secret has more than one line", bareSecretHint)
-	case savedtext.Secret(line) != line, settingLine.MatchString(line):
+	case savedtext.Secret(line) != savedtext.Plain(line), settingLine.MatchString(line):
 		return nil, false, cli.UsageError("there is a name, quotes or spaces around the secret, as in a settings file", bareSecretHint)
 	}
 	return text, false, nil

@@ -2,6 +2,7 @@ package translate
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,7 +10,9 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/wrapped"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -192,10 +195,24 @@ func Error(err error) error {
 	}
 	for _, t := range translations {
 		if errors.Is(err, t.from) {
-			return &translated{t.to, strings.TrimPrefix(err.Error(), "seal: "), t.from}
+			return &translated{t.to, strings.TrimPrefix(err.Error(), "seal: ") + limitOf(t.from), t.from}
 		}
 	}
 	return err
+}
+
+// limitOf names the limit behind a refusal, as the end of its message. The packages that define the
+// limits import stateerr, so its texts cannot.
+func limitOf(refusal error) string {
+	switch refusal {
+	case stateerr.ErrWrappedByCaller:
+		return fmt.Sprintf(" (the limit is %d MiB)", wrapped.MaxPerOwner>>20)
+	case stateerr.ErrWrappedFull:
+		return fmt.Sprintf(" (the limit is %d MiB)", wrapped.MaxTotal>>20)
+	case stateerr.ErrTooManyJoinToken:
+		return fmt.Sprintf(" (the limit is %d)", clusterstate.MaxJoinTokens)
+	}
+	return ""
 }
 
 // Repeated converts a *stateerr.Spent to an *errs.SpentError, and returns other errors unchanged.

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// parseFlags runs a command line without the command's action, and returns the command.
+func parseFlags(line ...string) (cmd *cobra.Command, code int, stderr string) {
+	var said strings.Builder
+	c := &cli.Env{Stdout: io.Discard, Stderr: &said}
+	root := newRootCommand(c)
+	cmd, _, _ = root.Find(line)
+	cmd.RunE = func(*cobra.Command, []string) error { return nil }
+	code = c.Execute(root, line)
+	return cmd, code, said.String()
+}
+
+// Every flag of one type reads the same text in the same way. A flag of a new type needs a row here.
+func TestFlagsOfOneTypeAreReadAlike(t *testing.T) {
+	t.Parallel()
+	const refused = "refused"
+	lists := map[string]string{" a, b,,c,": "[a,b,c]", "\"a,b\"\r\nc": `["a,b",c]`}
+	numbers := map[string]string{"7 ": "7", "010": refused, "0x10": refused}
+	forms := map[string]map[string]string{ // type → text → value
+		"bool": {"True": "true", "0": "false", "no": refused}, "int": numbers, "int64": numbers, "N": numbers,
+		"duration":    {"2d ": "48h0m0s", "90": "1m30s", "-1h": refused},
+		"stringSlice": lists, "stringArray": lists, "scopes": {"a, b c,": "a b c"},
+	}
+	var walk func(*cobra.Command)
+	walk = func(cmd *cobra.Command) {
+		for _, sub := range cmd.Commands() {
+			walk(sub)
+		}
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			kind := f.Value.Type()
+			if f.Name == "claim" || f.Name == "context" { // their values are any text
+				return
+			}
+			if forms[kind] == nil && (strings.HasPrefix(kind, "uint") || strings.HasPrefix(kind, "int") || strings.Contains(kind, "Slice") || strings.HasPrefix(kind, "stringTo")) {
+				t.Errorf("%s --%s: pflag's type %s has rules of its own", cmd.CommandPath(), f.Name, kind)
+			}
+			for text, want := range forms[kind] {
+				parsed, _, stderr := parseFlags(append(strings.Fields(cmd.CommandPath())[1:], "--"+f.Name+"="+text)...)
+				got := refused
+				if given := parsed.Flags().Lookup(f.Name); given.Changed {
+					got = given.Value.String()
+				}
+				if got != want || got == refused && !strings.Contains(stderr, "--"+f.Name) {
+					t.Errorf("%s --%s=%q: %s, want %s; %s", cmd.CommandPath(), f.Name, text, got, want, stderr)
+				}
+			}
+		})
+	}
+	walk(newRootCommand(&cli.Env{}))
+}
+
+func TestAmbiguousFlagValues(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		line        string
+		code        int
+		flag, value string
+		said        string // "" for nothing
+	}{
+		{"profile write a p --audience https://a/x,https://b/y", 0, "audience", "[https://a/x,https://b/y]", ""},
+		{"profile write a p --audience https://a/x,y", 0, "audience", `["https://a/x,y"]`, "repeat --audience"},
+		{`profile write a p --audience "CN=a,O=b"`, 0, "audience", `["CN=a,O=b"]`, ""},
+		{"jwt sign a p --claim roles=a,b", 0, "claim", `["roles=a,b"]`, ""},
+		{"jwt sign a p --claim a=1,b=2", 0, "claim", `["a=1,b=2"]`, "repeat --claim"},
+		{"token create --renewable false", 2, "renewable", "true", "write --renewable=true or --renewable=false"},
+		{"key delete web --now No", 2, "now", "false", "--now takes its value after ="},
+		{"key read --public false", 0, "public", "true", "the word after it is an argument"},
+		{"key read --public -- false", 0, "public", "true", ""},
+	} {
+		cmd, code, said := parseFlags(strings.Fields(c.line)...)
+		if value := cmd.Flag(c.flag).Value.String(); code != c.code || value != c.value || !strings.Contains(said, c.said) || c.said == "" && said != "" {
+			t.Errorf("%s: exit %d, value %s, %q", c.line, code, value, said)
+		}
+	}
+}
