@@ -96,7 +96,7 @@ func TestOAuthNearMisses(t *testing.T) {
 		"holds a Signet token":    basic("web:" + apiToken),
 		"unwrap it":               basic("web:sgw.x"),
 		"no client's name has":    basic("'web':" + p.secret),
-		"has no secret":       basic("web:"),
+		"has no secret":           basic("web:"),
 		"must be URL-encoded as ": basic("web:a+b"),
 	} {
 		p.form("token", fields{"grant_type": "client_credentials"}, headers...).fails(401, "invalid_client").mentions(text)
@@ -144,6 +144,7 @@ func TestJWTNearMisses(t *testing.T) {
 	for text, request := range map[string]fields{
 		"the request's own 'sub'": {"claims": fields{"sub": "ann"}},
 		"follows from 'ttl'":      {"sub": "ann", "claims": fields{"exp": 1}},
+		"a delay, not a time":     {"sub": "ann", "nbf": 1_790_000_000},
 		"not commas":              {"sub": "ann", "scope": "orders:read,orders:write"},
 		"one space between them":  {"sub": "ann", "scope": "orders:read "},
 		"a trailing slash":        {"sub": "ann", "aud": "api://orders/"},
@@ -178,6 +179,9 @@ func TestSettingsWithoutEffectGetWarnings(t *testing.T) {
 		{"jwt/issuers/b", fields{"issuer": "https://b.example/issuers/acme"}, "name of another issuer"},
 		{"jwt/issuers/c", fields{"issuer": "https://c.example", "alg": "HS256", "jwks_uri": "https://c.example/jwks.json"}, "'jwks_uri' has no effect"},
 		{"jwt/issuers/d", p.root("GET", "jwt/issuers/acme", nil).data().with(fields{"issuer": "https://d.example"}), "that of another issuer"},
+		{"jwt/rotate/d", nil, ""},
+		{"jwt/issuers/d", fields{"rotation": fields{"lead_time": "1h"}}, "the pending version keeps its time"},
+		{profileAt, fields{"scopes": []string{"a,b"}}, "counts as one scope"},
 		{profileAt, fields{"subject": "user:*"}, "matches anywhere"},
 		{profileAt, fields{"subject": "^user:\u200b"}, "'subject' has white space"},
 		{profileAt, fields{"merge": true, "audience": []string{"api "}}, "an audience has white space"},

@@ -103,7 +103,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	}
 	v := iv.byKID[kid]
 	if v == nil {
-		return nil, nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s", name, gate.Scrub(kid))
+		return nil, nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s; a read of the issuer shows the kid of each version", name, gate.Scrub(kid))
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
 	a.Note("state", string(v.State))

@@ -92,6 +92,9 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	if err == nil {
 		warnOfURLs(c, &req, &info, old == nil)
 		warnOfImportedKID(c, name, req.Import)
+		if old != nil && req.Rotation.LeadTime.Set && info.Rotation.LeadTime != secondsOf(old.Lead) {
+			warnOfPendingVersion(c, &info)
+		}
 	}
 	return info, err
 }

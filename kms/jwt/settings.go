@@ -123,7 +123,7 @@ func (s *settings) check() error {
 	case !between(s.leeway, 0, maxLeeway):
 		return errs.Errorf(errs.BadRequest, "'leeway' must be 0 to 60 s, not %s", clock.Seconds(s.leeway))
 	case s.lead < 2*s.maxAge:
-		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs", 2*s.maxAge, clock.Seconds(s.lead))
+		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs; set a longer lead time too", 2*s.maxAge, clock.Seconds(s.lead))
 	case !between(s.lead, 0, transit.MaxLeadTime):
 		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at most 90 days, not %s", clock.Seconds(s.lead))
 	case s.period != 0 && s.period < s.lead+s.maxAge:

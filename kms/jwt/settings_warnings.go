@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -45,6 +46,13 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 		warn("'jwks_uri' has no effect: the key of an " + i.Alg + " issuer is a shared secret, and is not published")
 	case created && (own != nil && jwksURLPath.MatchString(uri) || isJWKSOfOther(c, i.Name, uri)):
 		warn("'jwks_uri' seems to be that of another issuer, where verifiers will not find the keys of this one; set it to \"\" for the default")
+	}
+}
+
+// warnOfPendingVersion warns that a new lead time does not move a rotation that has begun.
+func warnOfPendingVersion(c *node.Call, i *wire.IssuerData) {
+	if slices.ContainsFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.State == wire.StatePending }) {
+		c.Warnings = append(c.Warnings, "the new lead time applies from the next rotation on: the pending version keeps its time, unless you cancel the rotation and rotate again")
 	}
 }
 

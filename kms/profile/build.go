@@ -104,7 +104,11 @@ func (r *Rules) lifetime(q *Request) (int64, error) {
 		return 0, refuseValue("ttl", fmt.Sprintf("must be 1 to %d seconds", r.maxTTL), strconv.FormatInt(q.TTL, 10))
 	}
 	if q.NotBefore < 0 || q.NotBefore > r.maxNBF {
-		return 0, refuseValue("nbf", fmt.Sprintf("must be 0 to %d seconds from now", r.maxNBF), strconv.FormatInt(q.NotBefore, 10))
+		refusal := &ClaimError{Claim: "nbf", Why: fmt.Sprintf("must be 0 to %d seconds from now", r.maxNBF), Value: strconv.FormatInt(q.NotBefore, 10)}
+		if q.NotBefore > MaxTTL {
+			refusal.Hint = "; it is a delay, not a time since 1970"
+		}
+		return 0, refusal
 	}
 	return ttl, nil
 }

@@ -20,6 +20,9 @@ func (r *Rules) Warnings() (warnings []string) {
 	if slices.ContainsFunc(r.audience, HasHiddenText) {
 		warnings = append(warnings, "an audience has white space around it or an invisible character in it, and verifiers compare it exactly")
 	}
+	if slices.ContainsFunc(r.scopes, func(scope string) bool { return strings.Contains(scope, ",") }) {
+		warnings = append(warnings, "an item of 'scopes' has a comma, and counts as one scope: give each scope as an item of its own")
+	}
 	for _, name := range r.audited {
 		if r.whyUnsatisfiable(name) != "" {
 			warnings = append(warnings, "audit_claims: "+showName(name)+" has no effect, because no token of the profile can have that claim")

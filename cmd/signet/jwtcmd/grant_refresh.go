@@ -69,7 +69,7 @@ and ends the login.`,
 // refreshArgs accepts the issuer and an optional "-". It echoes no argument, which may be the token.
 func refreshArgs(cmd *cobra.Command, args []string) error {
 	switch {
-	case len(args) == 0:
+	case len(args) == 0, args[0] == "-":
 		return cli.Usage(cmd, "ISSUER is missing")
 	case savedtext.GrantTokens(args[0]) != nil:
 		return errGrantTokenArgument

@@ -52,6 +52,8 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 			return nil, cli.Usage(cmd, "--kid requires --import")
 		case f.ttl.Set:
 			return nil, cli.Usage(cmd, "--token-ttl requires --import")
+		case cmd.Flags().Changed("line-break"):
+			f.env.Note("warning: --line-break has no effect without --import")
 		}
 		return nil, nil
 	case cmd.Flags().Changed(cli.IdempotencyFlag):

@@ -106,14 +106,20 @@ const (
 	codePrefix    = "sgc."
 )
 
-// DescribeGrantToken explains why a refresh token or an authorization code is of no use as a JWT. It
-// returns "" for any other token.
+// DescribeGrantToken explains why a refresh token, an authorization code or one of Signet's own tokens is
+// of no use as a JWT. It returns "" for any other token.
 func DescribeGrantToken(token string) string {
 	switch {
 	case strings.HasPrefix(token, refreshPrefix):
 		return "a refresh token, which only the token endpoint can read; get an access token for it with: signet grant refresh"
 	case strings.HasPrefix(token, codePrefix):
 		return "an authorization code, which only the token endpoint can read; the client exchanges it there for an access token"
+	case strings.HasPrefix(token, "sgt."), strings.HasPrefix(token, "sgb."):
+		return "a token for Signet's own API, not a JWT; see it with: signet token lookup"
+	case strings.HasPrefix(token, "sgs."):
+		return "a secret id, not a JWT; a client exchanges it at the token endpoint for an access token"
+	case strings.HasPrefix(token, "sgw."):
+		return "a wrapping token, not a JWT; get its content with: signet unwrap"
 	}
 	return ""
 }
