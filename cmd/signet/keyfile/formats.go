@@ -175,6 +175,9 @@ func readJWK(text []byte) (key jose.JSONWebKey, err error) {
 		return key, err
 	}
 	if err := key.UnmarshalJSON(text); err != nil {
+		if strings.Contains(err.Error(), "x5") { // go-jose has no error values
+			return key, cli.UsageError("the JWK's x5c, x5t or x5u is malformed or belongs to another key", "check that it is the right key, and remove those members: they are not imported")
+		}
 		return key, cli.UsageError("the JWK does not parse or is of an unknown type", "")
 	}
 	return key, nil
