@@ -102,6 +102,7 @@ const (
 	KindMoveMount           Kind = 77
 	KindDeleteMount         Kind = 78
 	KindRevokeWrappedOwner  Kind = 79
+	KindRevokePath          Kind = 80
 )
 
 // kindInfo describes one kind of command.
@@ -190,6 +191,7 @@ var kinds = [...]kindInfo{
 	KindMoveMount:           {empty[MoveMount], stored.VaultLevel, withBarrier},
 	KindDeleteMount:         {empty[DeleteMount], stored.VaultLevel, withBarrier},
 	KindRevokeWrappedOwner:  {empty[RevokeWrappedOwner], wrappedShareLevel, withBarrier},
+	KindRevokePath:          {empty[RevokePath], revokePathLevel, withBarrier},
 }
 
 // kindByType is the inverse of kinds.
@@ -274,4 +276,5 @@ func (*DeleteMount) IsCommand()        {}
 func (*PutWrapped) IsCommand()         {}
 func (*TakeWrapped) IsCommand()        {}
 func (*RevokeWrappedOwner) IsCommand() {}
+func (*RevokePath) IsCommand()         {}
 func (*CommitRestore) IsCommand()      {}

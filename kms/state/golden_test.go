@@ -133,6 +133,7 @@ func goldenCommands() map[string]Command {
 		"put-wrapped":   &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
 		"take-wrapped":  &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},
 		"put-wrapped-maker":    &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Maker: hash("m"), Path: "p", Created: 1, TTL: 2, Sealed: []byte{3}}},
+		"revoke-path":          &RevokePath{Prefix: "auth/approle/login", ID: "i"},
 		"revoke-wrapped-owner": &RevokeWrappedOwner{Owner: "o"},
 		"put-quota-items":      &authstate.PutQuota{Quota: authstate.Quota{Name: "q", Per: authstate.QuotaPerToken, Rate: 1, Interval: 1, Items: true}},
 		"turn-refresh":         &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Refresh: true}},

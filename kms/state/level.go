@@ -18,7 +18,8 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //	   batch tokens
 //	7  commands carry their mount, client or issuer as a Basis; sessions end with an orphaning revocation;
 //	   lost keys; shares of wrapped responses; rate limits that count items
-const Level uint64 = 7
+//	8  revoking tokens by the path that issued them
+const Level uint64 = 8
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1

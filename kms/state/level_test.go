@@ -73,6 +73,9 @@ func TestEveryCommandHasALevel(t *testing.T) {
 		if k > KindDeleteMount {
 			want = 7
 		}
+		if k >= KindRevokePath {
+			want = 8
+		}
 		if got := LevelOf(c); got != want || got > Level {
 			t.Errorf("command kind %d needs level %d, want %d of at most %d", k, got, want, Level)
 		}

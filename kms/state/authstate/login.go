@@ -10,6 +10,9 @@ import (
 // LoginPath is the Token.Path of tokens created by a login at the built-in AppRole mount.
 const LoginPath = "auth/approle/login"
 
+// RootPath is the Token.Path of the root tokens that come from the shares.
+const RootPath = "auth/token/root"
+
 // FromLogin reports whether t was created by a login at any auth method.
 func (t *Token) FromLogin() bool {
 	return strings.HasPrefix(t.Path, "auth/") && strings.HasSuffix(t.Path, "/login") && !strings.HasPrefix(t.Path, "auth/token/")
@@ -26,7 +29,7 @@ func (t *Token) LoginMount(table mounts.Table) *mounts.Mount {
 // RevokeLogins revokes the tokens of an auth method of any type, with their children.
 func (tx *Txn) RevokeLogins(m *mounts.Mount) {
 	if path := m.LoginPath(); m.Type != mounts.TransitMount { // an engine has no tokens, which saves the scan
-		tx.removeTrees(func(t *Token) bool { return t.Path == path })
+		tx.RevokeTokens(func(t *Token) bool { return t.Path == path })
 	}
 }
 

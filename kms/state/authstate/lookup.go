@@ -69,6 +69,17 @@ func (s *Table) Accessors() []string {
 	return out
 }
 
+// CountTokens returns the number of selected tokens. It scans all of them.
+func (s *Table) CountTokens(selected func(*Token) bool) (n int) {
+	s.TokenTree.Root().Walk(func(_ []byte, t *Token) bool {
+		if selected(t) {
+			n++
+		}
+		return false
+	})
+	return n
+}
+
 // Policy returns the named policy, or nil.
 func (s *Table) Policy(name string) *Policy { return s.PolicyTree.At([]byte(name)) }
 

@@ -73,9 +73,9 @@ func (tx *Txn) removeTree(hash []byte) int {
 	return removed
 }
 
-// removeTrees removes the selected tokens with their descendants, and returns how many it removed.
+// RevokeTokens removes the selected tokens with their descendants, and returns how many it removed.
 // It scans all tokens: an index would slow every login and every unseal, for a rare operation.
-func (tx *Txn) removeTrees(selected func(*Token) bool) (removed int) {
+func (tx *Txn) RevokeTokens(selected func(*Token) bool) (removed int) {
 	for _, t := range tx.TokenTree.Values(nil) {
 		if selected(t) {
 			removed += tx.removeTree(t.Hash)

@@ -34,7 +34,7 @@ type Mount struct {
 	Enabled   int64  `codec:"e,omitempty"` // when an operator enabled the mount, in Unix nanoseconds; 0 for a built-in one
 	Deleted   int64  `codec:"y,omitempty"` // deletion time, which the keys deleted with the mount share
 	MovedFrom string `codec:"f,omitempty"` // path before the latest move
-	MoveID    string `codec:"m,omitempty"` // UUID of the latest move
+	MoveID    string `codec:"m,omitempty"` // UUID of the latest move or state.RevokePath, either of which ends the batch tokens of logins
 }
 
 // NoGrace is the Mount.Grace value that destroys keys as soon as they are deleted.
