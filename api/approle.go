@@ -33,3 +33,9 @@ func unblockApplication(rq *request, _ *struct{}) (nothing, error) {
 	defer cancel()
 	return nothing{}, rq.s.kms.Auth.UnblockApplication(ctx, rq.call, rq.vars["name"])
 }
+
+func writeApplication(rq *request, in *wire.ApplicationRequest) (nothing, error) {
+	ctx, cancel := rq.context()
+	defer cancel()
+	return nothing{}, rq.s.kms.Auth.WriteApplication(ctx, rq.call, rq.vars["name"], *in)
+}

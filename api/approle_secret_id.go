@@ -1,16 +1,21 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
 func createSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
+	if in.SecretID.Reveal() != "" {
+		rq.warned = append(rq.warned, "Endpoint ignored secret_id and generated one: a secret id of your choice goes to custom-secret-id")
+	}
 	return issueSecretID(rq, in, nil)
 }
 
@@ -22,6 +27,7 @@ func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretID
 func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
+	auth.WarnOfFractions(&rq.call.Warnings, in)
 	text, info, err := rq.s.kms.AppRole.CreateSecretID(ctx, rq.call, rq.vars["role"], approle.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
 		TTL: optional(in.TTL.Set, in.TTL.Value), Uses: optional(in.NumUses.Set, in.NumUses.Value),
@@ -74,7 +80,8 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	return nothing{}, rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
+	err = rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
+	return rq.alreadyGone(err, fmt.Sprint("nothing was destroyed: ", err))
 }
 
 // bySecretID reads the secret id from the request and ignores any accessor. For a DELETE it falls
@@ -85,7 +92,7 @@ func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) 
 		text = pastedCredential(rq.query().Get("secret_id"))
 	}
 	if text == "" {
-		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id"))
+		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id; an accessor goes to the path with secret-id-accessor"))
 	}
 	return approle.SecretIDRef{Text: kms.SecretIDFrom(text)}, nil
 }
@@ -96,7 +103,7 @@ func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef,
 		accessor = rq.query().Get("secret_id_accessor")
 	}
 	if accessor == "" {
-		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor"))
+		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor; a secret id itself goes to the path with secret-id"))
 	}
 	return approle.SecretIDRef{Accessor: accessor}, nil
 }

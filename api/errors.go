@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -44,14 +45,25 @@ func describeError(err error) (status int, code wire.Code, texts []string) {
 	switch {
 	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
 		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
-	case code == wire.TokenNotFound && err.Error() == errs.TokenNotFound.Error():
+	case code == wire.TokenNotFound && strings.HasPrefix(err.Error(), errs.TokenNotFound.Error()):
 		return http.StatusForbidden, code, []string{err.Error()} // Vault's auth/token/lookup returns 403 for an unknown token
 	case errors.Is(err, errCeremonyNeedsToken), errors.Is(err, errCeremonyAlwaysNeedsToken):
 		return status, code, []string{err.Error()}
 	case code == wire.InvalidToken:
-		return status, code, []string{"permission denied", "invalid token"}
+		return status, code, withMistake(err, known, "permission denied", "invalid token")
+	case code == wire.InvalidCredentials && strings.HasPrefix(err.Error(), known.Error()):
+		return status, code, withMistake(err, known, known.Error())
 	}
 	return status, code, []string{err.Error()}
+}
+
+// withMistake returns Vault's texts for a refused credential, which clients compare, and then what err says
+// about the credential's form.
+func withMistake(err error, known *errs.Error, texts ...string) []string {
+	if mistake, ok := strings.CutPrefix(err.Error(), known.Error()+"; "); ok {
+		return append(texts, mistake)
+	}
+	return texts
 }
 
 // retryAfter returns the Retry-After header value in seconds, or "" to omit the header.

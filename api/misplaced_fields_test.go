@@ -29,7 +29,7 @@ func TestIneffectiveFieldsGetWarning(t *testing.T) {
 		{appRole + "/token-ttl", `{"token_ttl":5,"token_max_ttl":10}`, 200, "ignored token_max_ttl:"},
 		{appRole + "/token-ttl", `{"token_ttl":5,"application":"","token_num_uses":0,"bind_secret_id":true}`, 200, "ignored bind_secret_id:"},
 		{appRole + "?token_ttl=7&other=1", "", 200, "belong in the body: [token_ttl]"},
-		{appRole + "?other=1", `{"token_ttl":7}`, 204, "[other]"},
+		{appRole + "?other=1", `{"token_ttl":0}`, 204, "[other]"},
 	} {
 		w := do(s, "POST", "/v1/"+c.path, rootToken, c.body)
 		said := w.Body.String() + w.Header().Get(wire.HeaderWarning)

@@ -75,7 +75,7 @@ func TestRevokingAnAccessorThatIsGone(t *testing.T) {
 	const path = "auth/token/revoke-accessor"
 	accessor := authFrom(t, s, rootToken, "auth/token/create", `{}`).Accessor
 	body := func(text string) string { return fmt.Sprintf(`{"accessor":%q}`, text) }
-	for _, damaged := range []string{"", accessor[1:], accessor + "\n", `"` + accessor + `"`} {
+	for _, damaged := range []string{"", accessor[1:], accessor + "-"} {
 		wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(damaged)), 400, "invalid accessor")
 	}
 	wantReply(t, do(s, "POST", "/v1/"+path, rootToken, body(accessor)), 204, "")
@@ -84,12 +84,4 @@ func TestRevokingAnAccessorThatIsGone(t *testing.T) {
 	console := openTestSession(t, s, rootToken)
 	console.body = body(accessor)
 	console.want(t, 400, "POST", path)
-}
-
-func TestRevokingByPrefixNamesTheWayOut(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	for _, path := range []string{"leases/revoke-prefix/auth/approle/login", "leases/revoke", "revoke-prefix/auth/approle", "revoke"} {
-		wantReply(t, do(s, "PUT", "/v1/sys/"+path, rootToken, ""), 404, "signet application block")
-	}
 }

@@ -1,23 +1,86 @@
 package api
 
 import (
+	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
-// serves is like router.serves, but knows the mounts that exist now.
-func (rq *request) serves(rule string) bool {
-	if m := rq.call.View.Mounts().Covering(rule); m != nil {
-		inTable := m.Type
-		if strings.HasPrefix(m.Path, "auth/") {
-			inTable = "auth/" + m.Type
-		}
-		rule = inTable + strings.TrimPrefix(rule, m.Name())
+// inTable returns a rule's path as the route table has it, given the mounts that exist now.
+func (rq *request) inTable(rule string) string {
+	m := rq.call.View.Mounts().Covering(rule)
+	switch {
+	case m == nil:
+		return rule
+	case strings.HasPrefix(m.Path, "auth/"):
+		return "auth/" + m.Type + strings.TrimPrefix(rule, m.Name())
 	}
-	return rq.s.router.serves(rule)
+	return m.Type + strings.TrimPrefix(rule, m.Name())
+}
+
+// serves is like router.serves, but knows the mounts that exist now.
+func (rq *request) serves(rule string) bool { return rq.s.router.serves(rq.inTable(rule)) }
+
+// flawOfRule is the callback of auth.WarnOfRules.
+func (rq *request) flawOfRule(rule string, granted policy.Capability) string {
+	endpoints, open := rq.s.router.endpointsOf(rq.inTable(rule))
+	var used policy.Capability
+	for method, routes := range endpoints {
+		for _, r := range routes {
+			if method == methodList || !strings.HasSuffix(rule, "/") {
+				used |= capabilitiesFor(method, r)
+			}
+		}
+	}
+	switch {
+	case open && rq.lacksMount(rule):
+		return "nothing is mounted at %q, so the rule for this path does nothing until a mount is there"
+	case open, granted == 0:
+		return ""
+	case len(endpoints) == 0:
+		return "nothing is served at %q, so the rule for this path does nothing"
+	case used == 0 && strings.HasSuffix(rule, "/"):
+		return "the rule for %q does nothing: a path that ends in a slash matches only a list, and none is there; add * for the paths below it"
+	case used == 0 && granted == policy.Deny:
+		return "the rule for %q denies nothing: requests to this path need no token, so no policy applies"
+	case used != 0 && granted&(used|policy.Deny|policy.Sudo) == 0:
+		return "the rule for %q allows no request: it grants " + granted.String() + ", and requests to this path need " + strings.Join(used.Strings(), " or ")
+	}
+	return ""
+}
+
+// capabilitiesFor returns the capabilities of which a request to a route needs one, or 0 if no policy applies.
+func capabilitiesFor(method string, r *route) policy.Capability {
+	switch {
+	case r.auth == public && r.action != "sys/wrapping/unwrap" && r.action != "sys/metrics":
+		return 0
+	case method == methodList:
+		return policy.List
+	case method == http.MethodGet, method == http.MethodHead:
+		return policy.Read
+	case method == http.MethodDelete:
+		return policy.Delete
+	case creates.MatchString(r.pattern):
+		return policy.Create | policy.Update
+	}
+	return policy.Update
+}
+
+// creates matches the patterns of the routes at which the capability create can allow a write.
+var creates = regexp.MustCompile(`/(keys|encrypt|issuers|profiles|applications|roles?)/\{\w+\}$`)
+
+// lacksMount reports whether a rule names a mount, without wildcards, that does not exist.
+func (rq *request) lacksMount(rule string) bool {
+	table := rq.call.View.Mounts()
+	literal := rule[:strings.IndexAny(rule+"*", "*+")]
+	return !strings.HasPrefix(rule, "sys/") && table.Covering(rule) == nil &&
+		!slices.ContainsFunc(table.All(), func(m *mounts.Mount) bool { return strings.HasPrefix(m.Path, literal) })
 }
 
 // serves reports whether a policy rule's path, which may contain wildcards, can match a route. It
@@ -25,12 +88,22 @@ func (rq *request) serves(rule string) bool {
 // may be added later. So the result is true for kv/data/x and auth/ldap/login/x, but false for the
 // typo transit/sing/x.
 func (t *router) serves(rule string) bool {
+	endpoints, open := t.endpointsOf(rule)
+	return open || len(endpoints) > 0
+}
+
+// endpointsOf returns the routes that a rule's path can match, by method. open is true instead if the
+// route table cannot tell, as for a path under an unknown mount.
+func (t *router) endpointsOf(rule string) (endpoints map[string][]*route, open bool) {
 	rest, glob := strings.CutSuffix(rule, "*")
 	if auth.PolicyPath(rest) != rest {
-		return false // the rule has a policy name with upper-case letters; it never matches, because such names are lower-cased in request paths
+		return nil, false // the rule has a policy name with upper-case letters; it never matches, because such names are lower-cased in request paths
 	}
 	if strings.HasPrefix(rest, "sys/mounts/") || strings.HasPrefix(rest, "sys/auth/") {
-		return true // a mount's path has any number of segments
+		return nil, true // a mount's path has any number of segments
+	}
+	if f, ok := fold(rest); ok && f.variable == "prefix" { // and so has the path of tokens
+		rest = f.path
 	}
 	words := strings.Split(rest, "/")
 	if last := len(words) - 1; !glob && words[last] == "" {
@@ -40,15 +113,20 @@ func (t *router) serves(rule string) bool {
 	if words[0] == "auth" {
 		place = words[:min(2, len(words))]
 	}
+	if slices.Contains(place, "+") {
+		return nil, true
+	}
 	below := append(slices.Clone(place), "")
-	known := false
+	endpoints, known := map[string][]*route{}, false
 	for _, p := range t.patterns {
 		if p.matchesRule(words, glob) {
-			return true
+			for method, e := range p.methods {
+				endpoints[method] = append(endpoints[method], e.route)
+			}
 		}
 		known = known || p.matchesRule(below, true)
 	}
-	return !known || slices.Contains(place, "+")
+	return endpoints, !known && len(endpoints) == 0
 }
 
 // matchesRule reports whether some path matches both this route pattern and a policy
@@ -69,6 +147,8 @@ func (p *pattern) matchesRule(words []string, glob bool) bool {
 			segment = mountpath.Transit
 		}
 		switch {
+		case isVariable(segment) && word != "+" && word != "" && !mountpath.ValidName(word):
+			return false // such as :name or $KEY
 		case begins:
 			return isVariable(segment) || strings.HasPrefix(segment, word)
 		case !isVariable(segment) && word != "+" && word != segment:

@@ -29,7 +29,19 @@ func fold(path string) (f folded, ok bool) {
 			return folded{table + mountpath.Transit + name[len(mount):], "name", mount}, strings.Contains(mount, "/")
 		}
 	}
+	for _, t := range tails {
+		if tail, ok := strings.CutPrefix(path, t.table); ok {
+			return folded{t.table + mountpath.Transit, t.variable, tail}, strings.Contains(tail, "/")
+		}
+	}
 	return f, false
+}
+
+// tails lists the other paths whose last variable may have several segments: the path of tokens, and a
+// policy's name as Vault allows it, which gets its own refusal. It is read-only.
+var tails = [...]struct{ table, variable string }{
+	{"sys/leases/revoke-prefix/", "prefix"}, {"sys/leases/revoke-force/", "prefix"}, {"sys/revoke-prefix/", "prefix"}, {"sys/revoke-force/", "prefix"},
+	{"sys/policies/acl/", "policy"}, {"sys/policy/", "policy"},
 }
 
 // validNames reports whether each part of a mount's path is a valid name.

@@ -1,5 +1,7 @@
 package api
 
+import "github.com/signet-kms/signet/client/wire"
+
 // applicationRoutes returns the routes that manage applications.
 func (s *Server) applicationRoutes() []*route {
 	k := s.kms
@@ -11,7 +13,7 @@ func (s *Server) applicationRoutes() []*route {
 			"Describe an application.", readNamed(k.Auth.ReadApplication)},
 		{"POST PUT", "identity/applications/{name}", controlBody, commit, token, signetAPI,
 			"identity/applications/write", "Register an application, or change one.",
-			updateNamed(k.Auth.WriteApplication)},
+			writeBack[wire.ApplicationData](writeApplication)},
 		{"DELETE", "identity/applications/{name}", noBody, commit, token, signetAPI, "identity/applications/delete",
 			"Delete an application that no role refers to, and revoke its tokens.", remove(k.Auth.DeleteApplication)},
 		{"POST PUT", "identity/applications/{name}/block", controlBody, commit, token, signetAPI,

@@ -77,5 +77,15 @@ func (s *Server) tokenRoutes() []*route {
 			"Revoke a token by its accessor.", handle(revokeAccessor)},
 		{"POST PUT", "auth/token/revoke-orphan", controlBody, commit, token, vaultAPI, "auth/token/revoke",
 			"Revoke a token and keep its children. Needs sudo.", handle(revokeOrphan)},
+		{"POST PUT", "sys/leases/revoke-prefix/{prefix}", controlBody, commit, token, vaultAPI, "auth/token/revoke-prefix",
+			"Revoke the tokens that were [issued at or below a path](access.md#revoke-tokens-by-path), such as " +
+				"`auth/approle/login`, and their children. Needs sudo.",
+			writeNamed(k.Auth.RevokePath)},
+		{"POST PUT", "sys/leases/revoke-force/{prefix}", controlBody, commit, token, vaultAPI, "auth/token/revoke-prefix",
+			"The same as `sys/leases/revoke-prefix`, which never needs force.", writeNamed(k.Auth.RevokePath)},
+		{"POST PUT", "sys/revoke-prefix/{prefix}", controlBody, commit, token, vaultAPI, "auth/token/revoke-prefix",
+			"Vault's legacy path for `sys/leases/revoke-prefix`.", writeNamed(k.Auth.RevokePath)},
+		{"POST PUT", "sys/revoke-force/{prefix}", controlBody, commit, token, vaultAPI, "auth/token/revoke-prefix",
+			"Vault's legacy path for `sys/leases/revoke-force`.", writeNamed(k.Auth.RevokePath)},
 	}
 }

@@ -1,9 +1,7 @@
 package api
 
 import (
-	"errors"
 	"net/http"
-	"regexp"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -33,12 +31,15 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 	ttl := in.TTL.Value
 	if !in.TTL.Set {
 		ttl = in.Lease.Value
+	} else if in.Lease.Value != 0 && in.Lease.Value != ttl {
+		rq.warned = append(rq.warned, "Endpoint ignored lease: it is the older name of ttl, which has another value")
 	}
+	auth.WarnOfFractions(&rq.call.Warnings, in)
 	ctx, cancel := rq.context()
 	defer cancel()
 	token, info, err := rq.s.kms.Auth.CreateToken(ctx, rq.call, auth.TokenRequest{
 		Policies: in.Policies, Meta: in.Meta, DisplayName: in.DisplayName, TTL: ttl, Period: in.Period.Value,
-		ExplicitMax: in.ExplicitMaxTTL.Value, Uses: in.NumUses.Value, NotRenewable: !in.Renewable.Or(true),
+		ExplicitMax: in.ExplicitMaxTTL.Value, Uses: in.NumUses.Value, NotRenewable: !in.Renewable.Or(true), Renewable: in.Renewable.Value,
 		NoDefaultPolicy: in.NoDefaultPolicy.Value, Orphan: orphan || in.NoParent.Value, OrphanPath: orphan, Role: role, Type: requestedType(in.Type),
 	})
 	if err != nil {
@@ -124,6 +125,9 @@ func lookupToken(rq *request, ref auth.TokenRef, token string) (*wire.TokenData,
 }
 
 func renewSelf(rq *request, in *wire.RenewRequest) (issued, error) {
+	if in.Accessor != "" || in.Token.Reveal() != "" && in.Token.Reveal() != rq.token {
+		rq.warned = append(rq.warned, "Endpoint ignored token and accessor, and renewed the caller's own token: another goes to auth/token/renew or renew-accessor")
+	}
 	return renewToken(rq, auth.TokenRef{Self: true}, in, rq.token)
 }
 
@@ -138,6 +142,7 @@ func renewAccessor(rq *request, in *wire.RenewRequest) (issued, error) {
 func renewToken(rq *request, ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
+	auth.WarnOfFractions(&rq.call.Warnings, in)
 	t, err := rq.s.kms.Auth.RenewToken(ctx, rq.call, ref, in.Increment.Value)
 	if err != nil {
 		return issued{}, err
@@ -153,25 +158,25 @@ func revoke(rq *request, in *wire.TokenRequest) (nothing, error) {
 	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, false)
 }
 
-// revokeAccessor answers a success with a warning if the token is gone, because clean-up scripts for
-// Vault revoke twice. The error stays for a text that is no accessor, and for the SDK and the console,
-// which would tell a person "revoked". The audit record says token_not_found in any case.
 func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
-	ref := byAccessor(in.Accessor)
-	_, err := revokeToken(rq, ref, false)
-	if !errors.Is(err, errs.TokenNotFound) || errs.IsStale(err) || fromSDK(rq.r) || rq.r.Header.Get(wire.HeaderSession) != "" ||
-		!tokenAccessor.MatchString(in.Accessor) && !wrapping.Names(ref) {
+	_, err := revokeToken(rq, byAccessor(in.Accessor), false)
+	return rq.alreadyGone(err, "nothing was revoked: no token has this accessor; it has expired, was revoked, or was mistyped")
+}
+
+// alreadyGone turns the error for a credential that is gone into a success with a warning, because
+// clean-up scripts revoke twice. The error stays for a value of the wrong form, and for the SDK and the
+// console, whose released versions would tell a person "revoked". The audit record has it in any case.
+func (rq *request) alreadyGone(err error, warning string) (nothing, error) {
+	if !auth.IsGone(err) || fromSDK(rq.r) || rq.r.Header.Get(wire.HeaderSession) != "" {
 		return nothing{}, err
 	}
-	rq.warned = append(rq.warned, "nothing was revoked: no token has this accessor; it has expired, was revoked, or was mistyped")
+	rq.warned = append(rq.warned, warning)
 	return nothing{}, nil
 }
 
-// tokenAccessor is the form of a service token's accessor.
-var tokenAccessor = regexp.MustCompile(`^[0-9A-Za-z]{24}$`)
-
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
-	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
+	_, err := revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
+	return rq.alreadyGone(err, "nothing was revoked: the token had already expired or been revoked")
 }
 
 func revokeToken(rq *request, ref auth.TokenRef, orphan bool) (nothing, error) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
@@ -68,8 +69,10 @@ func sendWrapped(rq *request, status int, body []byte) {
 		if r.Accessor = out.auth.Accessor; rq.route.auth == public {
 			r.Login = out.auth
 		}
+		warnOfShorterLife(rq, "token", out.auth.LeaseDuration)
 	case *wire.SecretIDCreated:
 		r.Accessor = out.Accessor
+		warnOfShorterLife(rq, "secret id", out.TTL)
 	}
 	if status >= http.StatusMultipleChoices {
 		r.Status = http.StatusBadRequest // after other statuses, clients would repeat the unwrap and lose the response
@@ -83,6 +86,14 @@ func sendWrapped(rq *request, status int, body []byte) {
 		return
 	}
 	sendWrapInfo(rq, info)
+}
+
+// warnOfShorterLife warns if the credential in a response, which lives for the given seconds, expires
+// before its wrapping token.
+func warnOfShorterLife(rq *request, kind string, seconds int64) {
+	if ttl := time.Duration(seconds) * time.Second; ttl != 0 && ttl < rq.origin.WrapTTL {
+		rq.warned = append(rq.warned, fmt.Sprintf("the wrapped %s expires in %s, before its wrapping token: its lifetime does not wait for the unwrap", kind, ttl))
+	}
 }
 
 func sendWrapInfo(rq *request, info *wire.WrapInfo) {
@@ -126,7 +137,11 @@ func lookupWrapping(rq *request, in *wire.TokenRequest) (*wire.WrappingData, err
 func rewrapResponse(rq *request, in *wire.TokenRequest) (*wire.WrapInfo, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	return rq.s.kms.Wrapping.Rewrap(ctx, rq.call, kms.TokenFrom(in.Token.Reveal()))
+	info, err := rq.s.kms.Wrapping.Rewrap(ctx, rq.call, kms.TokenFrom(in.Token.Reveal()))
+	if err == nil && rq.mustWrap && rq.origin.WrapTTL != time.Duration(info.TTL)*time.Second {
+		rq.warned = append(rq.warned, wire.HeaderWrapTTL+" is ignored: a rewrap keeps the lifetime of the old wrapping token")
+	}
+	return info, err
 }
 
 // beginWithTokens starts the call of a route whose credential may be in the body.

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -89,18 +90,32 @@ func (t Token) Revoke(ctx context.Context, token Secret) error {
 	})
 }
 
-// RevokeAccessor is like Revoke for the token with the given accessor.
+// RevokeAccessor is like Revoke for the token with the given accessor. If there is none, the error
+// matches [ErrNotFound].
 func (t Token) RevokeAccessor(ctx context.Context, accessor string) error {
 	return t.c.run(ctx, call{
 		method: http.MethodPost, path: "auth/token/revoke-accessor", mutates: true, body: wire.AccessorRequest{Accessor: accessor},
 	})
 }
 
-// RevokeOrphan revokes a token but not its children, which become orphans.
+// RevokeOrphan revokes a token but not its children, which become orphans. If the token is gone, the
+// error matches [ErrNotFound].
 func (t Token) RevokeOrphan(ctx context.Context, token Secret) error {
 	return t.c.run(ctx, call{
 		method: http.MethodPut, path: "auth/token/revoke-orphan", mutates: true, body: wire.TokenRequest{Token: token},
 	})
+}
+
+// RevokePath revokes the tokens that were issued at or below a path, such as "auth/approle/login" or
+// "auth/token/create/ROLE", and their children. Batch tokens of logins end too. It returns the number of
+// service tokens revoked, and requires sudo.
+func (t Token) RevokePath(ctx context.Context, path string) (int, error) {
+	path, err := join("sys/leases/revoke-prefix", strings.Split(strings.TrimPrefix(strings.Trim(path, "/"), "v1/"), "/")...)
+	if err != nil {
+		return 0, err
+	}
+	out, err := fetch[wire.RevokedTokens](ctx, t.c, call{method: http.MethodPut, path: path, mutates: true})
+	return out.Tokens, err
 }
 
 func (t Token) auth(ctx context.Context, path, method string, body any) (*wire.Auth, error) {

@@ -23,6 +23,16 @@ func tokenRevocations() (rows []revocationCase) {
 			n.Must("auth/token/revoke-orphan", object{"token": token})
 		},
 	}
+	for _, typ := range []string{"service", "batch"} {
+		rows = append(rows, revocationCase{way: "a " + typ + " token revoked by its login path", give: func(w *caseEnv) (func(*apitest.Node), func(*apitest.Node) bool) {
+			mount := "auth/" + w.name
+			w.n.Must("sys/"+mount, object{"type": "approle"})
+			w.n.Must(mount+"/role/r", object{"role_id": mount, "token_type": typ})
+			login := object{"role_id": mount, "secret_id": w.n.Must(mount+"/role/r/secret-id", nil).Text("data", "secret_id")}
+			token := w.n.Must(mount+"/login", login).Text("auth", "client_token")
+			return func(n *apitest.Node) { n.Must("sys/leases/revoke-prefix/"+mount, nil) }, acceptsToken(token)
+		}})
+	}
 	for state, settings := range states {
 		for way, revoke := range ways {
 			if state == "orphan" && way == "by its parent" {

@@ -80,3 +80,13 @@ type TokenData struct {
 	Type            string `json:"type"` // "service" or "batch"
 	Renewable       bool   `json:"renewable"`
 }
+
+// RevokePathRequest is the body of PUT sys/leases/revoke-prefix/:prefix.
+type RevokePathRequest struct {
+	Sync Bool `json:"sync,omitzero"` // accepted for Vault's clients; the revocation is always complete when the response is sent
+}
+
+// RevokedTokens is the response data for PUT sys/leases/revoke-prefix/:prefix.
+type RevokedTokens struct {
+	Tokens int `json:"tokens"` // service tokens revoked, including descendants; 0 for a request repeated under its idempotency key
+}

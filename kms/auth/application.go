@@ -46,6 +46,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		next := authstate.Application{Name: name}
 		if old != nil {
 			next = *old
+			c.Overwrites(describeApplication(c, old, c.View.AppRolesOf(name)))
 		}
 		if err := applyApplication(&req, &next); err != nil {
 			return nil, err
@@ -98,7 +99,7 @@ func applyApplication(r *wire.ApplicationRequest, a *authstate.Application) erro
 func checkText(name, text string, limit int) error {
 	switch {
 	case len(text) > limit:
-		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes", name, limit)
+		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes, not %d", name, limit, len(text))
 	case gate.LooksSecret(text):
 		return errs.Errorf(errs.BadRequest, "%s looks like a token, a secret id or a share, and is stored and shown in clear", name)
 	}
@@ -212,6 +213,7 @@ func (s *Service) DeleteApplication(ctx context.Context, c *node.Call, name stri
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": name}
+		c.WarnIfGone(c.View.Application(name) == nil, "application")
 		warnOfUnrevokedJWTs(c, name)
 		return &state.DeleteApplication{Name: name}, nil
 	})

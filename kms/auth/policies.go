@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -107,6 +108,9 @@ func (s *Service) requireCanonicalName(c *node.Call, name string) error {
 		err = errs.Errorf(errs.BadPolicy, "policy names must be lower case, without spaces: use %s", stateerr.Quote(canonical))
 	}
 	if err = translate.Error(err); err != nil {
+		if strings.Contains(name, "/") { // no endpoint has such a path, and Vault's clients take the 404 of a read for "no such policy"
+			err = errs.New(http.StatusNotFound, wire.UnsupportedPath, err.Error()+"; write a dash in place of each slash")
+		}
 		s.node.Reject(c.Origin, c, err)
 	}
 	return err
@@ -151,14 +155,22 @@ func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 // DeletePolicy removes a policy, if it exists. The caller needs the delete capability. Error:
 // errs.PolicyProtected for root and default.
 func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) error {
-	if err := s.requireCanonicalName(c, name); err != nil {
-		return err
+	_, impossible := policy.CanonicalName(name)
+	if impossible == nil {
+		if err := s.requireCanonicalName(c, name); err != nil {
+			return err
+		}
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
+		if impossible != nil {
+			c.MinorWarnings = append(c.MinorWarnings, "nothing was deleted: a "+policy.ErrName.Error())
+			return nil, nil
+		}
 		if err := policy.Deletable(name); err != nil {
 			return nil, err
 		}
 		a.Record.Fields = map[string]string{"policy": name}
+		c.WarnIfGone(c.View.Policy(name) == nil, "policy")
 		return &authstate.DeletePolicy{Name: name}, nil
 	})
 	return err

@@ -56,11 +56,13 @@ func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admissio
 	a.Record.Fields["role_policies"], a.Record.Fields["application"] = strings.Join(r.Policies, ", "), r.Application
 	longest := LongestTTL(m)
 	if period := clock.Seconds(r.Period); period > longest && r.Period != oldPeriod {
-		return errs.Errorf(errs.BadRequest, "token_period must be at most %s, not %s", longest, period)
+		return errs.Errorf(errs.BadRequest, "token_period must be at most %s, not %s; tune the max_lease_ttl of %s to allow more", longest, period, m.Name())
 	}
 	if clock.Seconds(r.MaxTTL) > longest {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
 	}
+	c.MinorWarnings = append(c.MinorWarnings, r.lifetimeWarnings(m)...)
+	r.warnOfMountType(c, m)
 	warnOfTokenType(c, r.TokenType)
 	return nil
 }

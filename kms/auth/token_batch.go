@@ -66,7 +66,6 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 			return err
 		}
 		// A role's period or explicit max TTL limits the token's TTL, and has no other effect.
-		c.Warnings = append(c.Warnings, req.applyRole(role)...)
 		record, err := newTokenRecord(c, &req, role, policies)
 		if err != nil {
 			return err

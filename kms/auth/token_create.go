@@ -31,6 +31,7 @@ type TokenRequest struct {
 	ExplicitMax     time.Duration // maximum total lifetime, including renewals; 0 if none
 	Uses            int64         // 0 means unlimited
 	NotRenewable    bool
+	Renewable       bool // the request says that the token is to be renewable, which is also the default
 	NoDefaultPolicy bool
 	Orphan          bool   // create the token without a parent; ignored if Role is set
 	OrphanPath      bool   // the request came through auth/token/create-orphan
@@ -68,7 +69,7 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 			return nil, err
 		}
 		if req.Role != "" && role == nil {
-			return nil, errs.Errorf(errs.BadRequest, "unknown role %s", stateerr.Quote(req.Role))
+			return nil, errs.Errorf(errs.BadRequest, "unknown role %s: no token role has this name; the role of an auth method is used by logging in there", stateerr.Quote(req.Role))
 		}
 		policies, err := grantable(c, &req, role)
 		if err != nil {
@@ -77,7 +78,6 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		if err := req.checkSudo(c, role); err != nil {
 			return nil, err
 		}
-		c.Warnings = append(c.Warnings, req.applyRole(role)...)
 		if record, err = newTokenRecord(c, &req, role, policies); err != nil {
 			return nil, err
 		}
@@ -104,7 +104,7 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 func checkCreator(c *node.Call) error {
 	switch {
 	case c.UseConsumed:
-		return errs.Errorf(errs.BadRequest, "restricted use token cannot generate child tokens")
+		return errs.Errorf(errs.BadRequest, "restricted use token cannot generate child tokens: use a token without num_uses")
 	case c.Token.Batch() != nil:
 		return errBatchCreates
 	}
@@ -131,7 +131,13 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 	if role == nil {
 		return nil
 	}
+	if r.Renewable && role.NotRenewable {
+		warnings = append(warnings, "renewable is ignored: the tokens of this role cannot be renewed")
+	}
 	r.NotRenewable = r.NotRenewable || role.NotRenewable
+	if r.Type != "" && r.wantsBatch(role) != (r.Type == authstate.BatchType) {
+		warnings = append(warnings, "type is ignored: the role issues only "+role.TokenType+" tokens")
+	}
 	if r.Orphan && !role.Orphan {
 		warnings = append(warnings, "no_parent is ignored: the role decides whether its tokens are orphans, and this one has a parent")
 	}
@@ -140,6 +146,9 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 		r.TTL = clock.Seconds(role.TTL)
 	}
 	if role.Uses != 0 && (r.Uses == 0 || role.Uses < r.Uses) {
+		if r.Uses != 0 {
+			warnings = append(warnings, fmt.Sprintf("num_uses of %d is cut to the role's token_num_uses of %d", r.Uses, role.Uses))
+		}
 		r.Uses = role.Uses
 	}
 	lesser := func(requested *time.Duration, limit int64, label string) {
@@ -183,8 +192,27 @@ func (r *TokenRequest) check(policies []string) error {
 	return nil
 }
 
-// newTokenRecord describes a new token, except for its hash and accessor.
-func newTokenRecord(c *node.Call, req *TokenRequest, role *authstate.TokenRole, policies []string) (authstate.Token, error) {
+// warnOfOverrides warns of the parameters of a request that the new token t does not reflect, unless
+// applyRole or grantTTL has done so.
+func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
+	warn := func(when bool, text string) {
+		if when {
+			c.Warnings = append(c.Warnings, text)
+		}
+	}
+	warn(r.TTL != 0 && t.Period != 0 && r.TTL != clock.Seconds(t.Period), fmt.Sprintf("ttl is ignored: a periodic token lives for its period, %s", clock.Seconds(t.Period)))
+	warn(r.ExplicitMax != 0 && t.Period == 0 && clock.Seconds(t.ExplicitMax) > LongestTTL(tokenMount(c)), CutByMount("explicit_max_ttl", r.ExplicitMax, tokenMount(c)))
+	warn(r.NoDefaultPolicy && slices.Contains(r.Policies, policy.DefaultName), "no_default_policy has removed default from the policies that were asked for")
+	warn(r.DisplayName != "" && t.DisplayName != "token-"+r.DisplayName, "a display name has only letters, digits and dashes, so the token is named "+t.DisplayName)
+	if r.TTL != 0 || r.Period != 0 {
+		warnOfParent(c, t.Parent, t.Expire)
+	}
+}
+
+// newTokenRecord describes the token that a request and its role yield, except for its hash and accessor.
+func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole, policies []string) (authstate.Token, error) {
+	req := new(*asked)
+	c.Warnings = append(c.Warnings, req.applyRole(role)...)
 	if err := req.check(policies); err != nil {
 		return authstate.Token{}, err
 	}
@@ -194,7 +222,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *authstate.TokenRole, 
 	}
 	now := c.Now()
 	t := authstate.Token{
-		Policies: policies, Meta: req.Meta, Path: "auth/token/create",
+		Policies: policies, Meta: req.Meta, Path: createPath,
 		DisplayName: displayName(req.DisplayName), Created: now, TTL: int64(ttl / time.Second), Renewable: !req.NotRenewable && ttl != 0,
 		Period: int64(period / time.Second), ExplicitMax: int64(explicit / time.Second), Uses: req.Uses,
 		// A token inherits its creator's address binding, unless a role overrides it below.
@@ -211,7 +239,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *authstate.TokenRole, 
 		}
 		t.Role, t.BoundCIDRs = role.Name, role.BoundCIDRs
 	case req.OrphanPath:
-		t.Path = "auth/token/create-orphan"
+		t.Path = orphanPath
 	}
 	if ttl != 0 {
 		t.Expire = now + int64(ttl)
@@ -222,6 +250,7 @@ func newTokenRecord(c *node.Call, req *TokenRequest, role *authstate.TokenRole, 
 			return authstate.Token{}, errs.Errorf(errs.BadRequest, "the caller's token already has %d ancestors, which is the limit: create an orphan, or use a token higher in the chain", maxGenerations-1)
 		}
 	}
+	asked.warnOfOverrides(c, &t)
 	return t, nil
 }
 
@@ -241,7 +270,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 		ttl = explicit
 	case c.Token.Expire != 0:
 		// As in Vault, an expiring root token cannot create a non-expiring one.
-		return 0, 0, 0, errs.Errorf(errs.BadRequest, "expiring root tokens cannot create non-expiring root tokens")
+		return 0, 0, 0, errs.Errorf(errs.BadRequest, "expiring root tokens cannot create non-expiring root tokens: give a ttl, or other policies")
 	default:
 		return 0, 0, 0, nil
 	}

@@ -34,7 +34,7 @@ func grantable(c *node.Call, req *TokenRequest, role *authstate.TokenRole) ([]st
 	for _, name := range requested {
 		name, err := policy.CanonicalName(name)
 		if err != nil {
-			return nil, fmt.Errorf("%w: policy %w", errs.BadRequest, err)
+			return nil, fmt.Errorf("%w: %w", errs.BadRequest, err)
 		}
 		if gate.LooksSecret(name) {
 			return nil, fmt.Errorf("%w: a policy's name looks like a token or a share, and would appear in every audit record of the new token", errs.BadRequest)

@@ -96,8 +96,12 @@ func (s *Service) renewal(c *node.Call, t *authstate.Token, increment time.Durat
 		return nil, errs.Errorf(errs.TokenNotRenewable, "the role of the login was deleted; log in with another role")
 	case t.Role != "" && c.View.TokenRole(t.Role) == nil:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
-	case !t.Renewable || t.Expire == 0 || increment < 0:
-		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable")
+	case t.Expire == 0:
+		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token never expires")
+	case !t.Renewable:
+		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: the token was created so, or its role was deleted since; get a new token")
+	case increment < 0:
+		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: increment must not be negative")
 	case c.LastUse() && t.ID() == c.Token.ID():
 		return nil, errs.Errorf(errs.TokenNotRenewable, "lease is not renewable: this request was the token's last use")
 	}
@@ -106,15 +110,22 @@ func (s *Service) renewal(c *node.Call, t *authstate.Token, increment time.Durat
 		return nil, err
 	}
 	c.UsesMount(limits.mount)
-	if increment = field.WholeSeconds(increment); increment == 0 {
+	asked := field.WholeSeconds(increment)
+	if period := clock.Seconds(limits.period); asked != 0 && period != 0 && asked != period {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("increment is ignored: a periodic token is renewed for its period, %s", period))
+	}
+	if increment = asked; increment == 0 {
 		increment = clock.Seconds(limits.ttl)
 	}
 	now := c.Now()
 	ttl, warnings := grantTTL(limits.mount, clock.Seconds(limits.maxTTL), increment, clock.Seconds(limits.period), clock.Seconds(t.ExplicitMax), time.Duration(now-t.Created))
 	if ttl <= 0 {
-		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew")
+		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew: the token is %s old, which is more than its role or auth method allows now; get a new token", time.Duration(now-t.Created).Round(time.Second))
 	}
 	c.Warnings = append(c.Warnings, warnings...)
+	if asked != 0 {
+		warnOfParent(c, t.Parent, now+int64(ttl))
+	}
 	return &authstate.RenewToken{Hash: t.Hash, Expire: now + int64(ttl), Role: limits.role, Basis: limits.basis}, nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -38,12 +37,14 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 		}
 		if errors.Is(err, errs.TokenNotFound) {
 			if ref.Accessor == "" && !orphan {
-				switch text := ref.Token.Reveal(); {
+				switch flaw := ref.flaw(c); {
 				case ref.Self:
-				case text == "":
+				case ref.Token.Reveal() == "":
 					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
-				case !c.View.Cluster.Dev && !credential.ValidToken(c.View.Cluster.TokenKey, text):
-					c.Warnings = append(c.Warnings, "nothing was revoked: the token is incomplete or not from this cluster")
+				case flaw != "":
+					c.Warnings = append(c.Warnings, "nothing was revoked: the token "+flaw)
+				default:
+					c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the token had already expired or been revoked")
 				}
 				return nil, nil // the token does not exist; revoking twice is not an error
 			}

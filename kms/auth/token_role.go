@@ -3,6 +3,7 @@ package auth
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
@@ -30,6 +32,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
+	WarnOfFractions(&c.MinorWarnings, &req)
 	field.ResolveOlderNames(c, &req)
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Update, policy.Create)
 	if err != nil {
@@ -54,6 +57,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		}
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
 		c.Warnings = append(c.Warnings, roleWarnings(&role, LongestTTL(tokenMount(c)))...)
+		c.MinorWarnings = append(c.MinorWarnings, overriddenSettings(&role, tokenMount(c))...)
 		if req.AllowedPolicies != nil {
 			warnOfPolicies(c, &c.MinorWarnings, role.Allowed)
 		}
@@ -96,6 +100,9 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 			continue
 		}
 		out, err := field.CanonicalList(list.from, list.canon)
+		if errors.Is(err, policy.ErrName) && !strings.HasSuffix(list.field, "_glob") && strings.Contains(strings.Join(list.from, ""), "*") {
+			return fmt.Errorf("%w: %s: %w; a pattern belongs in %[2]s_glob", errs.BadRequest, list.field, err)
+		}
 		if err != nil {
 			return fmt.Errorf("%w: %s: %w", errs.BadRequest, list.field, err)
 		}
@@ -174,6 +181,19 @@ func roleWarnings(r *authstate.TokenRole, longest time.Duration) (out []string) 
 	return out
 }
 
+// overriddenSettings names the settings of a role that others of its settings, or the mount m, override.
+func overriddenSettings(r *authstate.TokenRole, m *mounts.Mount) []string {
+	longest := int64(LongestTTL(m) / time.Second) // roleWarnings covers a TTL or period beyond it
+	out := (&Role{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: r.ExplicitMax}).lifetimeWarnings(m)
+	if i := slices.IndexFunc(r.Allowed, func(name string) bool { return disallows(r, name) }); i >= 0 {
+		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, or that name no policies, are refused", r.Allowed[i]))
+	}
+	if r.Period != 0 && r.NotRenewable {
+		out = append(out, "the role's tokens cannot be renewed, so they end after one token_period")
+	}
+	return out
+}
+
 // ReadTokenRole describes a role. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, error) {
 	var role wire.TokenRoleData
@@ -218,6 +238,7 @@ func (s *Service) DeleteTokenRole(ctx context.Context, c *node.Call, name string
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
+		c.WarnIfGone(c.View.TokenRole(name) == nil, "token role")
 		return &authstate.DeleteTokenRole{Name: name}, nil
 	})
 	return err

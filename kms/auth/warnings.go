@@ -2,7 +2,6 @@ package auth
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -29,19 +28,22 @@ func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	errs.WarnMissing(to, "policy", missing, "grants nothing until it is written")
 }
 
-// WarnOfRules warns about policy rules that match no route, and so would silently do nothing. The
-// callback reports whether any route matches a rule's path, which may contain wildcards. Pass
-// &c.Warnings as the destination, or &c.MinorWarnings if the response has no body.
-func WarnOfRules(c *node.Call, to *[]string, text string, served func(path string) bool) {
+// WarnOfRules warns about policy rules that would silently do nothing. The callback returns the warning
+// for such a rule, with %q in place of its path, and otherwise "". Pass &c.Warnings as the
+// destination, or &c.MinorWarnings if the response has no body.
+func WarnOfRules(to *[]string, text string, flaw func(path string, granted policy.Capability) string) {
 	p, err := policy.Parse("policy", text)
 	if err != nil {
 		return // the parse error is reported elsewhere
 	}
-	paths := slices.DeleteFunc(p.Paths(), served)
-	for _, path := range paths[:min(len(paths), errs.MaxNamed)] {
-		*to = append(*to, fmt.Sprintf("nothing is served at %q, so the rule for this path does nothing", gate.Scrub(path)))
+	var warnings []string
+	for _, path := range p.Paths() {
+		if why := flaw(path, p.Granted(path)); why != "" {
+			warnings = append(warnings, fmt.Sprintf(why, gate.Scrub(path)))
+		}
 	}
-	if more := len(paths) - errs.MaxNamed; more > 0 {
-		*to = append(*to, fmt.Sprintf("%d more rules are for paths at which nothing is served", more))
+	*to = append(*to, warnings[:min(len(warnings), errs.MaxNamed)]...)
+	if more := len(warnings) - errs.MaxNamed; more > 0 {
+		*to = append(*to, fmt.Sprintf("%d more rules do nothing", more))
 	}
 }

@@ -202,6 +202,15 @@ func (p *Policy) Paths() []string {
 	return out
 }
 
+// Granted returns the capabilities of the rule with a pattern from Paths.
+func (p *Policy) Granted(pattern string) Capability {
+	at, found := slices.BinarySearchFunc(p.rules, pattern, func(r rule, pattern string) int { return strings.Compare(r.pattern, pattern) })
+	if !found {
+		return 0
+	}
+	return p.rules[at].caps
+}
+
 // Rules returns the number of rules, one per pattern.
 func (p *Policy) Rules() int { return len(p.rules) }
 

@@ -59,12 +59,35 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		}
 		if q.Items {
 			a.Note("count_items", "true")
-		} else if old := c.View.Quota(q.Name); old != nil && old.Items && !req.CountItems.Set {
-			c.MinorWarnings = append(c.MinorWarnings, "the write has replaced the whole limit, which counted the items of a batch and now counts requests; send count_items to keep that")
+		}
+		if lost := lostSettings(c.View.Quota(q.Name), &q, &req); lost != nil {
+			c.MinorWarnings = append(c.MinorWarnings, "the write has replaced the whole limit, and reset "+strings.Join(lost, ", ")+"; send each setting that is to stay")
 		}
 		return &authstate.PutQuota{Quota: q}, nil
 	})
 	return err
+}
+
+// lostSettings names the settings of old, which may be nil, that req has reset by leaving them out.
+func lostSettings(old, next *authstate.Quota, req *wire.QuotaRequest) (lost []string) {
+	if old == nil {
+		return nil
+	}
+	for _, s := range []struct {
+		name          string
+		given, stayed bool
+	}{
+		{"path", next.Path != "", old.Path == next.Path}, // the SDK always sends it
+		{"per", req.Per.Set, old.Per == next.Per},
+		{"interval", req.Interval.Set, old.Interval == next.Interval},
+		{"block_interval", req.BlockInterval.Set, old.Block == next.Block},
+		{"count_items", req.CountItems.Set, old.Items == next.Items},
+	} {
+		if !s.given && !s.stayed {
+			lost = append(lost, s.name)
+		}
+	}
+	return lost
 }
 
 func checkQuota(q *authstate.Quota) error {
@@ -75,7 +98,7 @@ func checkQuota(q *authstate.Quota) error {
 	case gate.LooksSecret(q.Name) || gate.LooksSecret(q.Path):
 		return errs.Errorf(errs.BadRequest, "the quota's name or path looks like a token or a share, and both are visible to rate-limited clients")
 	case !(q.Rate > 0) || math.IsInf(q.Rate, 0): // unlike q.Rate <= 0, !(q.Rate > 0) is also true for NaN
-		return errs.Errorf(errs.BadRequest, "'rate' is missing: give a positive number of requests, such as 100 or 0.5")
+		return errs.Errorf(errs.BadRequest, "'rate' is missing or not above 0: give a positive number of requests, such as 100 or 0.5")
 	case q.Rate > maxQuotaBurst:
 		return errs.Errorf(errs.BadRequest, "'rate' must be at most %d (effectively unlimited), not %v", int64(maxQuotaBurst), q.Rate)
 	case interval < minInterval || interval > maxQuotaTime:
@@ -151,6 +174,7 @@ func (s *Service) List(c *node.Call) ([]string, error) {
 func (s *Service) Delete(ctx context.Context, c *node.Call, name string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/quotas/delete", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"quota": name}
+		c.WarnIfGone(c.View.Quota(name) == nil, "rate limit")
 		return &authstate.DeleteQuota{Name: name}, nil
 	})
 	return err

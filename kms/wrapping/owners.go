@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
@@ -20,8 +19,6 @@ import (
 
 // maxListed is the most owners that Owners describes.
 const maxListed = 1000
-
-var errNoOwner = errs.Errorf(errs.NotFound, "no owner with this id has wrapped responses; sys/wrapping/owners lists the ids")
 
 // ownerID names an owner in the API. The stored name may hold slashes, or the hash of a token.
 func ownerID(owner string) string {
@@ -77,7 +74,7 @@ func ownerName(c *node.Call, owner string) string {
 }
 
 // RevokeOwner revokes all wrapping tokens of the owner with an id from Owners. It needs the delete and
-// sudo capabilities. Errors: errs.NotFound, errs.ClusterLevel.
+// sudo capabilities. An unknown owner gets a warning. Error: errs.ClusterLevel.
 func (s *Service) RevokeOwner(ctx context.Context, c *node.Call, id string) error {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/wrapping/owners/revoke", Need: policy.Delete | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
 		var found string
@@ -87,7 +84,8 @@ func (s *Service) RevokeOwner(ctx context.Context, c *node.Call, id string) erro
 			}
 		})
 		if found == "" {
-			return nil, s.node.AfterBarrier(ctx, c, errNoOwner)
+			c.Warnings = append(c.Warnings, "nothing was revoked: no owner with this id has wrapped responses; sys/wrapping/owners lists the ids")
+			return nil, nil
 		}
 		a.Note("owner", ownerName(c, found))
 		a.Note("responses", strconv.Itoa(len(c.View.Wrapped.OwnedBy(found))))

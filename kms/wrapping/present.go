@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -36,7 +37,7 @@ func find(c *node.Call, token credential.Token, rec *audit.Record) (*wrapped.Ent
 	expire, ours := token.WrappingExpiry(c.View.Cluster.TokenKey)
 	if !ours {
 		note(rec, "cause", causeUnknown)
-		return nil, errInvalid
+		return nil, auth.Malformed(errInvalid, credential.Misplaced(token.Reveal(), credential.FormWrapping))
 	}
 	hash := token.Hash()
 	note(rec, "wrapping_accessor", wrapped.AccessorOf(hash))

@@ -73,6 +73,8 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 		}
 		if _, ours := ref.Token.WrappingExpiry(c.View.Cluster.TokenKey); !ours {
 			c.Warnings = append(c.Warnings, "nothing was revoked: the token is incomplete or not from this cluster")
+		} else {
+			c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the wrapping token had already expired or been used")
 		}
 		return nil, nil
 	})

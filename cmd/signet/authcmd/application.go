@@ -32,6 +32,7 @@ the role's.`,
 	description := f.String("description", "", "free-form `text` describing the application")
 	policies := f.StringSlice("policy", nil, "`policy` for its tokens (repeatable)")
 	metadata := cli.AddPairsFlag(cmd, "metadata", "`name=value` for use in claim templates; replaces all existing metadata")
+	addFileFlag(cmd, "application")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("owner"), &req.Owner, wire.StringOf(*owner))
 		cli.SetIfChanged(f.Changed("description"), &req.Description, wire.StringOf(*description))
@@ -39,6 +40,9 @@ the role's.`,
 		cli.SetIfChanged(len(metadata) > 0, &req.Metadata, wire.Map(metadata))
 		cl, err := c.Connect()
 		if err != nil {
+			return err
+		}
+		if req, err = withFile(c, cmd, req, func() (wire.ApplicationData, error) { return cl.Application().Read(ctx, args[0]) }); err != nil {
 			return err
 		}
 		if err := cl.Application().Write(ctx, args[0], req); err != nil {

@@ -54,6 +54,7 @@ policies.`,
 	f.StringSlice("policy", nil, "`policy` of the tokens (repeatable)")
 	f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
 	f.StringSlice("secret-id-bound-cidr", nil, "`address` or prefix that logins may come from")
+	addFileFlag(cmd, "approle")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		if err := cli.SetLists(cmd, lists); err != nil {
 			return err
@@ -64,6 +65,9 @@ policies.`,
 		cli.SetIfChanged(f.Changed("num-uses"), &req.TokenNumUses, wire.IntOf(*uses))
 		cl, err := c.Connect()
 		if err != nil {
+			return err
+		}
+		if req, err = withFile(c, cmd, req, func() (wire.AppRoleData, error) { return appRoleOf(cmd, cl).ReadRole(ctx, args[0]) }); err != nil {
 			return err
 		}
 		if err := appRoleOf(cmd, cl).WriteRole(ctx, args[0], req); err != nil {

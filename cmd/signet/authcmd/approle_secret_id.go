@@ -102,13 +102,16 @@ func orNever(at time.Time) any {
 func newSecretIDDestroyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "destroy ROLE ACCESSOR", Short: "destroy a secret id by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR"),
 		Long: `Destroys a secret id, so that it can no longer be used to log in. Tokens from earlier
-logins stay valid.`}
+logins stay valid. A secret id that is already gone is no error.`}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
-		if err := appRoleOf(cmd, cl).DestroySecretID(ctx, args[0], args[1]); err != nil {
+		if err := appRoleOf(cmd, cl).DestroySecretID(ctx, args[0], args[1]); isGone(err) {
+			c.Note("warning: nothing was destroyed: " + cli.Printable(args[0]) + " is no role, or has no secret id with this accessor")
+			return c.Print(map[string]string{"missing": args[1]}, cli.Line("there was no such secret id"))
+		} else if err != nil {
 			return err
 		}
 		return c.Print(map[string]string{"destroyed": args[1]}, cli.Line("destroyed: "+cli.Printable(args[1])))

@@ -40,6 +40,9 @@ in ~/.signet-token, readable only by you.`,
 			if cli.HasWrappingToken(token.Reveal()) {
 				return cli.WithHints(errBadLogin, cli.UnwrapHint)
 			}
+			if refused := (*client.Error)(nil); errors.As(err, &refused) && len(refused.Errors) == 3 { // the third says what the value is
+				return cli.WithHints(errBadLogin, refused.Errors[2])
+			}
 			return cli.WithHints(errBadLogin,
 				"it was mistyped, has expired or was revoked, or belongs to a server other than "+cli.AddressInUse(),
 				"with a role id and a secret id: signet approle login ROLE_ID",

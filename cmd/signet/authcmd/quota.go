@@ -1,8 +1,10 @@
 package authcmd
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -18,11 +20,21 @@ func newQuotaCommand(c *cli.Env) *cobra.Command {
 		newQuotaWriteCommand(c), newQuotaReadCommand(c), newQuotaListCommand(c), newQuotaDeleteCommand(c))
 }
 
+// quotaSettings is the part of wire.QuotaRequest that Signet honours.
+type quotaSettings struct {
+	Path       wire.String   `json:"path,omitzero"`
+	Per        wire.String   `json:"per,omitzero"`
+	Rate       wire.Float    `json:"rate,omitzero"`
+	Interval   wire.Duration `json:"interval,omitzero"`
+	Block      wire.Duration `json:"block_interval,omitzero"`
+	CountItems wire.Bool     `json:"count_items,omitzero"`
+}
+
 func newQuotaWriteCommand(c *cli.Env) *cobra.Command {
 	var rate, interval, block = wire.Float{}, wire.DurationOf(time.Second), wire.Duration{}
 	var path string
 	var countItems bool
-	per := wire.QuotaPerSource
+	per, pers := wire.QuotaPerSource, []string{wire.QuotaPerSource, wire.QuotaPerToken, wire.QuotaPerApplication}
 	cmd := &cobra.Command{
 		Use: "write NAME --rate N", Short: "create or replace a rate limit", Args: cli.ExactArgs("NAME"),
 		Long: `Creates or replaces a rate limit: the number of requests per interval for each source
@@ -42,23 +54,35 @@ always manage them.`,
   signet quota write everybody --rate 200 --block 1m`,
 	}
 	f := cmd.Flags()
-	f.Var(cli.FloatFlag{To: &rate}, "rate", "requests per interval, greater than 0 (required)")
+	f.Var(cli.FloatFlag{To: &rate}, "rate", "requests per interval, greater than 0 (required without --file)")
 	f.Var(cli.DurationFlag{To: &interval}, "interval", "the interval, 1ms to 24h")
 	f.StringVar(&path, "path", "", "path to limit, such as transit or transit/sign/web* (default: everything)")
-	f.Var(cli.ChoiceFlag{To: &per, Choices: []string{wire.QuotaPerSource, wire.QuotaPerToken, wire.QuotaPerApplication}}, "per", "count requests per source (address), token or application")
+	f.Var(cli.ChoiceFlag{To: &per, Choices: pers}, "per", "count requests per source (address), token or application")
 	f.Var(cli.DurationFlag{To: &block}, "block", "block a client for this long once it exceeds the limit")
 	f.BoolVar(&countItems, "count-items", false, "count each item of a batch as a request")
+	addFileFlag(cmd, "quota")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		if !rate.Set {
+		q := quotaSettings{Rate: rate, Block: block}
+		cli.SetIfChanged(f.Changed("path"), &q.Path, wire.StringOf(path))
+		cli.SetIfChanged(f.Changed("per"), &q.Per, wire.StringOf(per))
+		cli.SetIfChanged(f.Changed("interval"), &q.Interval, interval)
+		cli.SetIfChanged(f.Changed("count-items"), &q.CountItems, wire.BoolOf(countItems))
+		if !rate.Set && !f.Changed("file") {
 			return cli.Usage(cmd, "--rate is missing")
 		}
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
+		if q, err = withFile(c, cmd, q, func() (wire.QuotaData, error) { return cl.Sys().ReadQuota(ctx, args[0]) }); err != nil {
+			return err
+		}
+		if per = cmp.Or(q.Per.Value, per); !slices.Contains(pers, per) {
+			return cli.Usage(cmd, "per must be source, token or application")
+		}
 		err = cl.Sys().WriteQuota(ctx, args[0], client.Quota{
-			Path: path, PerToken: per == wire.QuotaPerToken, PerApplication: per == wire.QuotaPerApplication, Rate: rate.Value, Interval: interval.Value, Block: block.Value,
-			CountItems: countItems,
+			Path: q.Path.Value, PerToken: per == wire.QuotaPerToken, PerApplication: per == wire.QuotaPerApplication, Rate: q.Rate.Value,
+			Interval: cmp.Or(q.Interval.Value, interval.Value), Block: q.Block.Value, CountItems: q.CountItems.Value,
 		})
 		if err != nil {
 			return err

@@ -49,6 +49,7 @@ get the caller's policies. Disallowed policies are never granted.`,
 	orphan := f.Bool("orphan", false, "create tokens that survive revocation of their creator's token")
 	renewable := f.Bool("renewable", true, "allow the tokens to be renewed")
 	noDefault := f.Bool("no-default-policy", false, "do not attach the default policy")
+	addFileFlag(cmd, "token role")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		if err := cli.SetLists(cmd, lists); err != nil {
 			return err
@@ -61,6 +62,9 @@ get the caller's policies. Disallowed policies are never granted.`,
 		cli.SetIfChanged(f.Changed("no-default-policy"), &req.TokenNoDefaultPolicy, wire.BoolOf(*noDefault))
 		cl, err := c.Connect()
 		if err != nil {
+			return err
+		}
+		if req, err = withFile(c, cmd, req, func() (wire.TokenRoleData, error) { return cl.Token().ReadRole(ctx, args[0]) }); err != nil {
 			return err
 		}
 		if err := cl.Token().WriteRole(ctx, args[0], req); err != nil {

@@ -195,12 +195,15 @@ func newWrappingRevokeOwnerCommand(c *cli.Env) *cobra.Command {
 responses are lost, also those that a recipient still expects. Needs sudo.`,
 	}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
+		cl, missed, err := connectToRevoke(c)
 		if err != nil {
 			return err
 		}
 		if err := cl.Wrapping().RevokeOwner(ctx, args[0]); err != nil {
 			return err
+		}
+		if *missed {
+			return c.Print(map[string]string{"missing": args[0]}, cli.Line("there was no such owner"))
 		}
 		return c.Print(map[string]string{"revoked": args[0]}, cli.Line("revoked the wrapping tokens of "+cli.Printable(args[0])))
 	})
@@ -220,7 +223,7 @@ func withWrappingHints(err error) error {
 	switch {
 	case errors.Is(err, client.ErrCreationPath):
 		return cli.WithHints(err, "the token was not used; somebody may have replaced it on its way")
-	case errors.Is(err, client.ErrNotFound):
+	case isGone(err):
 		return cli.WithHints(err,
 			"it was mistyped, has expired or was used, or belongs to a server other than "+cli.AddressInUse(),
 			"if it should still be valid, somebody else may have its secret: have that revoked")

@@ -44,7 +44,9 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 	if several := len(cfg.Addresses); several > 1 {
 		cfg.Retry.Attempts = 6 * several // retry long enough to outlast a leader election
 	}
-	cfg.Warn = func(text string) { c.Note("warning: " + text) }
+	if cfg.Warn == nil {
+		cfg.Warn = func(text string) { c.Note("warning: " + text) }
+	}
 	if unread := unreadVariable("ADDR"); unread != "" && len(cfg.Addresses) == 0 && !c.warnedOfAddress {
 		c.warnedOfAddress = true
 		c.Note("warning: " + unread + "; the address is " + AddressInUse())

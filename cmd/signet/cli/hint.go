@@ -22,6 +22,9 @@ func DescribeResponse(err *client.Error) string {
 	case wire.Sealed:
 		return "the server is sealed"
 	case wire.InvalidToken:
+		if len(err.Errors) == 3 { // the third says what was sent in the place of a token
+			return "permission denied: " + err.Errors[2]
+		}
 		if ceremonyCommand(err.Path) == "" { // for a ceremony, the server explains how to do without a token
 			return "permission denied: the token is not valid (any more)"
 		}
@@ -202,6 +205,9 @@ func hintsForResponse(err *client.Error) []string {
 			"only if nobody received them and it was never used: stop it, empty its data directory, start it, and initialize it again",
 		}
 	case wire.TokenNotFound:
+		if strings.Contains(err.Error(), ": the value ") { // the server has named the mistake
+			return nil
+		}
 		return []string{"it has expired, was revoked, or was mistyped"}
 	case wire.UnsupportedPath:
 		if k := parseKeyPath(err.Path); k.flag() != "" {

@@ -71,6 +71,9 @@ func capability(err *client.Error) string {
 	if strings.HasPrefix(err.Path, "sys/quotas/") || strings.HasPrefix(err.Path, "sys/wrapping/owners") {
 		return quotaCapability(err) + " and sudo"
 	}
+	if strings.HasPrefix(err.Path, "sys/leases/") || err.Path == "auth/token/revoke-orphan" {
+		return "update and sudo"
+	}
 	switch err.Path {
 	case "sys/seal", "sys/audit-rotate", "sys/rotate", "sys/rotate/config", "sys/migrate-seal":
 		if err.Method != http.MethodGet {

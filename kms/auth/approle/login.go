@@ -3,6 +3,7 @@ package approle
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -108,16 +109,46 @@ func (f *credentials) hash() []byte {
 // requires one. Consuming a use of the secret id and creating the token are one atomic write, so n
 // uses allow exactly n logins.
 //
-// All invalid credentials give the same error, errs.InvalidCredentials. [auth.Service.Login] lists
-// the other errors.
+// All invalid credentials give errs.InvalidCredentials, whose text depends only on the form of what
+// was sent. [auth.Service.Login] lists the other errors.
 func (s *Service) Login(ctx context.Context, c *node.Call, req wire.LoginRequest) (credential.Token, auth.TokenInfo, error) {
-	return s.auth.Login(ctx, c, s, mountPath(c), func(m *mounts.Mount) (*auth.Login, error) {
+	token, info, err := s.auth.Login(ctx, c, s, mountPath(c), func(m *mounts.Mount) (*auth.Login, error) {
 		found, err := verify(c, m, req.RoleID.Value, req.SecretID.Reveal())
 		if err != nil {
 			return nil, err
 		}
+		if found.secret == nil && req.SecretID.Reveal() != "" {
+			c.Warnings = append(c.Warnings, "secret_id was not checked: the role's bind_secret_id is false")
+		}
 		return found.login(c), nil
 	})
+	if errors.Is(err, errs.InvalidCredentials) && !errs.IsStale(err) {
+		if mistake := describeMistake(strings.TrimSpace(req.RoleID.Value), strings.TrimSpace(req.SecretID.Reveal())); mistake != "" {
+			err = errs.Errorf(errs.InvalidCredentials, "%v; %s", errs.InvalidCredentials, mistake)
+		}
+	}
+	return token, info, err
+}
+
+// describeMistake says what is wrong with the form of a login's credentials, or returns "". It does not see
+// the state, so it cannot tell a client what exists.
+func describeMistake(roleID, secretID string) string {
+	roleFlaw, secretFlaw := credential.Misplaced(roleID, credential.FormUUID), credential.Misplaced(secretID, credential.FormSecretID)
+	switch {
+	case roleID == "":
+		return "role_id is missing"
+	case credential.HasForm(roleID, credential.FormSecretID) && secretID != "" && !credential.HasForm(secretID, credential.FormSecretID):
+		return "role_id and secret_id seem to be swapped: role_id holds a secret id"
+	case roleFlaw != "":
+		return "role_id " + roleFlaw
+	case secretFlaw != "":
+		return "secret_id " + secretFlaw
+	case !credential.HasForm(roleID, credential.FormUUID):
+		return "role_id is not a UUID, as it is unless one was chosen; if it is the role's name, read the id with signet approle role-id ROLE"
+	case secretID == "":
+		return "no secret_id was sent, which a role requires unless its bind_secret_id is false"
+	}
+	return ""
 }
 
 // login describes the credentials to package auth.

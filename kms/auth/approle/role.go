@@ -73,7 +73,8 @@ func (s *Service) DeleteRole(ctx context.Context, c *node.Call, name string) err
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": name}
-		_, storedName, err := s.findRole(c, name)
+		r, storedName, err := s.findRole(c, name)
+		c.WarnIfGone(r == nil, "role")
 		return &authstate.DeleteAppRole{Name: storedName}, err
 	})
 	return err

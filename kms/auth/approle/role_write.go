@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -68,10 +69,12 @@ func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, 
 		if old == nil {
 			var err error
 			if from, err = fresh(); err != nil || from == nil {
+				c.WarnIfGone(err == nil, "role")
 				return nil, err
 			}
 		}
 		role := *from
+		auth.WarnOfFractions(&c.MinorWarnings, &req)
 		if err := s.apply(ctx, c, a, &role, &req); err != nil {
 			return nil, err
 		}
@@ -102,6 +105,12 @@ func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, ro
 	}
 	if role.NoSecretID && len(role.SecretCIDRs) == 0 && len(bound) == 0 {
 		return errs.Errorf(errs.BadRequest, "at least one constraint should be enabled on the role: bind_secret_id, secret_id_bound_cidrs or token_bound_cidrs")
+	}
+	switch m := mountOf(c, role); {
+	case role.NoSecretID && (role.SecretTTL != 0 || role.SecretUses != 0):
+		c.MinorWarnings = append(c.MinorWarnings, "secret_id_ttl and secret_id_num_uses have no effect while bind_secret_id is false")
+	case clock.Seconds(role.SecretTTL) > auth.LongestTTL(m):
+		c.MinorWarnings = append(c.MinorWarnings, auth.CutByMount("secret_id_ttl", clock.Seconds(role.SecretTTL), m))
 	}
 	t := tokenSettings(role)
 	err = s.auth.ChangeRole(ctx, c, a, mountOf(c, role), &t, auth.RoleRequest{

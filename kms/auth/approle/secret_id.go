@@ -1,6 +1,7 @@
 package approle
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -70,7 +71,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		case err != nil:
 			return nil, err
 		case r.NoSecretID:
-			return nil, errs.Errorf(errs.BadRequest, "bind_secret_id is not set on the role")
+			return nil, errs.Errorf(errs.BadRequest, "bind_secret_id is not set on the role, so its logins need no secret id")
 		}
 		if err := req.check(r); err != nil {
 			return nil, err
@@ -87,7 +88,11 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		if req.Uses != nil {
 			record.Uses = *req.Uses
 		}
-		if record.TTL = min(record.TTL, int64(auth.LongestTTL(mountOf(c, r))/time.Second)); record.TTL != 0 {
+		if m := mountOf(c, r); clock.Seconds(record.TTL) > auth.LongestTTL(m) {
+			c.Warnings = append(c.Warnings, auth.CutByMount("the secret id's TTL", clock.Seconds(record.TTL), m))
+			record.TTL = int64(auth.LongestTTL(m) / time.Second)
+		}
+		if record.TTL != 0 {
 			record.Expire = now + int64(clock.Seconds(record.TTL))
 		}
 		a.Record.Fields["secret_id_accessor"] = record.Accessor
@@ -133,7 +138,7 @@ func (q *SecretIDRequest) check(r *authstate.AppRole) error {
 			return errs.Errorf(errs.BadRequest, "%s: %v", list.field, err)
 		}
 		if !authstate.BoundsInside(out, list.role) {
-			return errs.Errorf(errs.BadRequest, "%s is not within the addresses that the role allows", list.field)
+			return errs.Errorf(errs.BadRequest, "%s is not within the addresses that the role allows, which are %s", list.field, strings.Join(list.role, ", "))
 		}
 		*list.requested = out
 	}
@@ -204,7 +209,11 @@ func (s *Service) findSecretID(c *node.Call, role string, ref SecretIDRef, now i
 		id = nil
 	}
 	if id == nil && ref.Accessor != "" {
-		return nil, errs.Errorf(errs.NotFound, "failed to find accessor entry for secret_id_accessor: %s", stateerr.Quote(ref.Accessor))
+		err := errs.Errorf(errs.NotFound, "failed to find accessor entry for secret_id_accessor: %s", stateerr.Quote(ref.Accessor))
+		if !credential.HasForm(ref.Accessor, credential.FormUUID) {
+			err = auth.Malformed(err, cmp.Or(credential.Misplaced(ref.Accessor, credential.FormUUID), "is not a UUID, as every accessor of a secret id is"))
+		}
+		return nil, err
 	}
 	return id, nil
 }
@@ -243,7 +252,11 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
 		if id == nil {
-			c.MinorWarnings = append(c.MinorWarnings, "nothing was destroyed: the role does not have this secret id, or no longer has it")
+			warning := "nothing was destroyed: the role does not have this secret id, or no longer has it"
+			if cause := credential.Misplaced(ref.Text.Reveal(), credential.FormSecretID); cause != "" {
+				warning += "; the value " + cause
+			}
+			c.MinorWarnings = append(c.MinorWarnings, warning)
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor

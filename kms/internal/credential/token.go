@@ -101,5 +101,5 @@ func TokenHash(token string) [32]byte {
 // AsRoot returns the record that makes t a root token without expiry or parent. now is in Unix
 // nanoseconds.
 func (t Token) AsRoot(now int64) authstate.Token {
-	return authstate.Token{Hash: t.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: "auth/token/root", Created: now}
+	return authstate.Token{Hash: t.Hash(), Accessor: random.Text(24), Policies: []string{"root"}, DisplayName: "root", Path: authstate.RootPath, Created: now}
 }

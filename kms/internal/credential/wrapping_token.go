@@ -20,6 +20,7 @@ import (
 const (
 	wrappingPrefix = "sgw."
 	wrappingSigned = tokenRandom + 8
+	wrappingLength = len(wrappingPrefix) + ((wrappingSigned+tokenMAC)*8+5)/6
 	wrappingDomain = "signet wrapping token mac v1"
 )
 

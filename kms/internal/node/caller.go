@@ -49,6 +49,9 @@ func (n *Node) Identify(c *Call, token string) error {
 		if credential.ValidToken(c.View.Cluster.TokenKey, token) && n.NeedsLatest(c, errs.InvalidToken) {
 			return errs.Stale(errs.InvalidToken)
 		}
+		if cause := credential.Misplaced(token, credential.FormToken); cause != "" {
+			return errs.Errorf(errs.InvalidToken, "%v; the client token %s", errs.InvalidToken, cause)
+		}
 		return errs.InvalidToken
 	}
 	if len(t.BoundCIDRs) != 0 && !access.AddressIn(t.BoundCIDRs, c.Remote) {

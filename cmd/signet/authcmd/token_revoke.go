@@ -1,0 +1,109 @@
+package authcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newTokenRevokeCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke -|--accessor A|--self|--path PATH", Short: "revoke a token and the tokens created with it",
+		Long: `Revokes a token and all tokens created with it. Select the token with --self,
+--accessor, or - to read it from a hidden prompt or stdin. A token that is already
+gone is no error.
+
+--path revokes all tokens that were issued at or below a path, as "token lookup" shows
+it, and the batch tokens of the logins there. It requires sudo. Secret ids stay valid,
+so their holders can log in again.`,
+		Example: `  signet token revoke --accessor "$ACCESSOR"
+  signet token revoke --path auth/approle/login
+  signet token revoke --path auth/token/create/ci`,
+	}
+	cli.AcceptVaultFlags(cmd, nil, map[string]string{"mode": "for -mode=path write --path PATH, and for -mode=orphan --keep-children"})
+	w := tokenArgs(cmd)
+	self := cmd.Flags().Bool("self", false, "revoke the current token")
+	path := cli.AddNonEmptyFlag(cmd, "path", "revoke all tokens that were issued at or below this `path`")
+	cli.Single(cmd, "path")
+	keep := cmd.Flags().Bool("keep-children", false, "keep the tokens created with it (only with -)")
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
+		if chosen := countTrue(w.stdin, *w.accessor != "", *self, *path != ""); chosen != 1 {
+			return cli.Usage(cmd, "say which token: one of -, --accessor, --self and --path")
+		}
+		if *keep && !w.stdin {
+			return cli.Usage(cmd, "--keep-children requires -")
+		}
+		cl, missed, err := connectToRevoke(c)
+		if err != nil {
+			return err
+		}
+		if *path != "" {
+			n, err := cl.Token().RevokePath(ctx, *path)
+			if err != nil {
+				return err
+			}
+			return c.Print(wire.RevokedTokens{Tokens: n}, cli.Line(fmt.Sprint("service tokens revoked: ", n)))
+		}
+		if err := revoke(ctx, c, cl, w, *keep); isGone(err) {
+			c.Note("warning: nothing was revoked: the token has expired, was revoked, or was mistyped")
+			*missed = true
+		} else if err != nil {
+			return err
+		}
+		if *missed {
+			return c.Print(map[string]bool{"revoked": false}, cli.Line("there was no such token"))
+		}
+		return c.Print(map[string]bool{"revoked": true}, cli.Line("revoked"))
+	})
+}
+
+// connectToRevoke is like c.Connect. *missed becomes true once the server warns that it found nothing to revoke.
+func connectToRevoke(c *cli.Env) (_ *client.Client, missed *bool, _ error) {
+	cfg, missed := client.FromEnvironment(), new(bool)
+	cfg.Warn = func(text string) {
+		*missed = *missed || strings.HasPrefix(text, "nothing was revoked")
+		c.Note("warning: " + text)
+	}
+	cl, err := c.ConnectWith(cfg)
+	return cl, missed, err
+}
+
+func revoke(ctx context.Context, c *cli.Env, cl *client.Client, w *tokenSelector, keepChildren bool) error {
+	switch {
+	case *w.accessor != "":
+		return cl.Token().RevokeAccessor(ctx, *w.accessor)
+	case !w.stdin:
+		return cl.Token().RevokeSelf(ctx)
+	}
+	token, err := c.ReadSecret(ctx, "token")
+	if err != nil {
+		return err
+	}
+	if keepChildren {
+		return cl.Token().RevokeOrphan(ctx, token)
+	}
+	return cl.Token().Revoke(ctx, token)
+}
+
+// isGone reports whether err means that a credential does not exist, but may have existed.
+func isGone(err error) bool { return errors.Is(err, client.ErrNotFound) && !isMalformed(err) }
+
+// isMalformed reports whether the server has said that a value does not have the form of the credential
+// that it asked for.
+func isMalformed(err error) bool { return err != nil && strings.Contains(err.Error(), ": the value ") }
+
+func countTrue(conditions ...bool) (n int) {
+	for _, c := range conditions {
+		if c {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,50 @@
+package auth
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// malformedError marks a "not found" for a value that never was what the request should hold.
+type malformedError struct{ error }
+
+func (e malformedError) Unwrap() error { return e.error }
+
+// Malformed adds a cause such as credential.Misplaced returns to a "not found" error, so that IsGone
+// does not match it. Without a cause it returns err.
+func Malformed(err error, cause string) error {
+	if cause == "" {
+		return err
+	}
+	return malformedError{fmt.Errorf("%w: the value %s", err, cause)}
+}
+
+// IsGone reports whether err means that a credential does not exist, but may have existed.
+func IsGone(err error) bool {
+	return (errors.Is(err, errs.TokenNotFound) || errors.Is(err, errs.NotFound)) && !errs.IsStale(err) && !errors.As(err, new(malformedError))
+}
+
+// flaw says why no token of this cluster can ever have matched ref, or returns "".
+func (ref TokenRef) flaw(c *node.Call) string {
+	text := ref.Token.Reveal()
+	switch {
+	case ref.Self:
+		return ""
+	case ref.Accessor != "" && credential.HasForm(ref.Accessor, credential.FormAccessor):
+		return ""
+	case ref.Accessor == " ":
+		return "is missing: name it in 'accessor'"
+	case ref.Accessor != "":
+		return cmp.Or(credential.Misplaced(ref.Accessor, credential.FormAccessor), "does not have the 24 letters and digits of an accessor")
+	case text == "":
+		return "is missing: name it in 'token'; an accessor goes to the endpoint that ends in -accessor"
+	case credential.ValidToken(c.View.Cluster.TokenKey, text):
+		return ""
+	}
+	return cmp.Or(credential.Misplaced(text, credential.FormToken), "is incomplete or not from this cluster")
+}

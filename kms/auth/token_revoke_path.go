@@ -1,0 +1,80 @@
+package auth
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// The Token.Path of tokens that do not come from a login. A token role adds its name to createPath.
+const (
+	createPath = "auth/token/create"
+	orphanPath = "auth/token/create-orphan"
+)
+
+// RevokePath revokes the tokens that were issued at or below a path, with their descendants and the batch
+// tokens of the logins there. Once it returns, no node accepts any of them. The path consists of whole
+// segments. The caller needs the update and sudo capabilities.
+//
+// Errors: errs.BadRequest for a path at which no token can be issued, errs.ClusterLevel.
+func (s *Service) RevokePath(ctx context.Context, c *node.Call, prefix string, _ wire.RevokePathRequest) (wire.RevokedTokens, error) {
+	cmd := &state.RevokePath{Prefix: prefix, ID: random.UUID()}
+	op := node.Operation{Name: "auth/token/revoke-prefix", Need: policy.Update | policy.Sudo}
+	result, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		if err := checkTokenPath(c, cmd); err != nil {
+			return nil, err
+		}
+		a.Note("prefix", prefix)
+		a.Note("tokens", strconv.Itoa(c.View.CountTokens(func(t *authstate.Token) bool { return cmd.Covers(t.Path) })))
+		return cmd, nil
+	})
+	if err != nil {
+		return wire.RevokedTokens{}, err
+	}
+	revoked, counted := result.(int) // a repeated request has no count
+	switch {
+	case coversCreation(cmd):
+		c.Warnings = append(c.Warnings, "batch tokens that were created at this path stay valid until they expire, unless their parent was revoked; "+
+			"to end them, revoke that parent, block their application or delete their policies")
+	case !counted || revoked > 0:
+	case len(cmd.Methods(c.View.Mounts())) > 0:
+		c.Warnings = append(c.Warnings, "no service token of this path was left; its batch tokens, if it had any, have ended")
+	default:
+		c.Warnings = append(c.Warnings, "nothing was revoked: no auth method is enabled at this path, and no token has it; check its spelling")
+	}
+	if c.Token.Batch() == nil && c.View.Token(c.Token.Hash) == nil {
+		c.Warnings = append(c.Warnings, "the token of this request was revoked too")
+	}
+	return wire.RevokedTokens{Tokens: revoked}, nil
+}
+
+// coversCreation reports whether cmd covers a path at which tokens are created without a login.
+func coversCreation(cmd *state.RevokePath) bool {
+	return cmd.Covers(createPath) || cmd.Covers(orphanPath) || strings.HasPrefix(cmd.Prefix, createPath+"/")
+}
+
+// checkTokenPath refuses a path that no token can have. A warning would not do, because Vault's commands
+// print none here. A path without a mount passes: the mount may be gone, and its tokens with it.
+func checkTokenPath(c *node.Call, cmd *state.RevokePath) error {
+	table := c.View.Mounts()
+	switch {
+	case gate.LooksSecret(cmd.Prefix):
+		return errs.Errorf(errs.BadRequest, "nothing was revoked: the prefix looks like a token or another secret, not a path; a single token goes to auth/token/revoke")
+	case cmd.Prefix == authstate.RootPath:
+		return errs.Errorf(errs.BadRequest, "nothing was revoked: no prefix covers the root tokens that come from the shares; revoke each by its accessor")
+	case coversCreation(cmd), cmd.Covers(authstate.SessionPath), len(cmd.Methods(table)) > 0,
+		strings.HasPrefix(cmd.Prefix, "auth/") && table.Covering(cmd.Prefix) == nil:
+		return nil
+	}
+	return errs.Errorf(errs.BadRequest, "nothing was revoked: no token is issued at or below this prefix; give the path that a token's lookup shows, or its first segments: "+
+		"auth/MOUNT/login, which covers all roles of the mount, auth/token/create or auth/token/create/ROLE")
+}
