@@ -47,11 +47,19 @@ func startRsyslog(t *testing.T) *rsyslog {
 	return r
 }
 
-// examples returns the page's code blocks in one language, with the test's own addresses and paths.
-func (r *rsyslog) examples(language string, replacements ...string) (blocks []string) {
-	page := string(readFile(r.t, "../../docs/audit-shipping.md"))
+// shippingExamples returns the page's code blocks in one language.
+func shippingExamples(t *testing.T, language string) (blocks []string) {
+	page := string(readFile(t, "../../docs/audit-shipping.md"))
 	for _, block := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page, -1) {
-		text := regexp.MustCompile(`"/[^"]+`).ReplaceAllStringFunc(block[1], func(path string) string {
+		blocks = append(blocks, block[1])
+	}
+	return blocks
+}
+
+// examples is shippingExamples with the test's own addresses and paths.
+func (r *rsyslog) examples(language string, replacements ...string) (blocks []string) {
+	for _, block := range shippingExamples(r.t, language) {
+		text := regexp.MustCompile(`"/[^"]+`).ReplaceAllStringFunc(block, func(path string) string {
 			return `"` + cmp.Or(map[string]string{".pem": r.cert, ".key": r.key}[filepath.Ext(path)], filepath.Join(r.dir, filepath.Base(path)))
 		})
 		text = strings.NewReplacer(append(replacements, "logs.example.com:6514", r.tls, "logs.example.com:514", r.tcp)...).Replace(text)
@@ -129,6 +137,7 @@ func awaitShipped(t *testing.T, name string, last uint64, received func() string
 // returns no records if the credentials or the envelope are wrong.
 func unwrapShipped(r *http.Request, body string) (records, reply string) {
 	lines := slices.Collect(strings.Lines(body))
+	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("signet:sink-secret"))
 	switch r.URL.Path + " " + r.Header.Get("Authorization") + " " + r.Header.Get("Content-Type") {
 	case "/signet Bearer sink-secret application/x-ndjson":
 		return body, ""
@@ -144,7 +153,7 @@ func unwrapShipped(r *http.Request, body string) (records, reply string) {
 			}
 		}
 		return records, `{"text":"Success","code":0}`
-	case "/_bulk ApiKey sink-secret application/x-ndjson":
+	case "/_bulk ApiKey sink-secret application/x-ndjson", "/_bulk " + basic + " application/x-ndjson":
 		var items []string
 		for pair := range slices.Chunk(lines, 2) {
 			if json.Valid([]byte(pair[0])) && strings.HasPrefix(pair[0], `{"create":{"_index":"logs-signet.audit-default","_id":"`) {
@@ -152,7 +161,7 @@ func unwrapShipped(r *http.Request, body string) (records, reply string) {
 			}
 		}
 		return records, `{"errors":false,"items":[` + strings.Join(items, ",") + "]}"
-	case "/loki/api/v1/push Basic " + base64.StdEncoding.EncodeToString([]byte("signet:sink-secret")) + " application/json":
+	case "/loki/api/v1/push " + basic + " application/json":
 		var push struct {
 			Streams [1]struct {
 				Stream map[string]string

@@ -48,11 +48,15 @@ func TestDocumentedSinks(t *testing.T) {
 		t.Skip("needs logrotate")
 	}
 	r := startRsyslog(t)
-	got := map[string]*daemon.Log{"/signet": {}, "/services/collector/event": {}, "/_bulk": {}, "/loki/api/v1/push": {}}
+	got := map[string]*daemon.Log{"/signet": {}, "/services/collector/event": {}, "/_bulk": {}, "opensearch": {}, "/loki/api/v1/push": {}}
 	web := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if body, err := io.ReadAll(req.Body); err == nil {
+		if body, err := io.ReadAll(req.Body); err == nil && req.Method == http.MethodPost {
 			records, reply := unwrapShipped(req, string(body))
-			io.WriteString(got[req.URL.Path], records)
+			receiver := req.URL.Path
+			if _, _, basic := req.BasicAuth(); basic && receiver == "/_bulk" {
+				receiver = "opensearch"
+			}
+			io.WriteString(got[receiver], records)
 			io.WriteString(w, reply)
 		}
 	}))
@@ -61,11 +65,11 @@ func TestDocumentedSinks(t *testing.T) {
 	web.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	web.StartTLS()
 	t.Cleanup(web.Close)
-	for _, name := range []string{"collector.token", "splunk.token", "elastic.token", "loki.password"} {
+	for _, name := range []string{"collector.token", "splunk.token", "elastic.token", "opensearch.password", "loki.password"} {
 		must(t, os.WriteFile(filepath.Join(r.dir, name), []byte("sink-secret\r\n"), 0o600))
 	}
 	at := web.Listener.Addr().String()
-	blocks := r.examples("hcl", "collector.example.com", at, "splunk.example.com:8088", at, "elastic.example.com:9200", at, "loki.example.com:3100", at)
+	blocks := r.examples("hcl", "collector.example.com", at, "splunk.example.com:8088", at, "elastic.example.com:9200", at, "opensearch.example.com:9200", at, "loki.example.com:3100", at)
 	blocks[0] = strings.TrimSuffix(strings.TrimPrefix(blocks[0], "audit {"), "}\n")
 	n := nodeWithKeys(t, apitest.AuditBlock(append(blocks,
 		fmt.Sprintf("sink \"syslog\" {\nname = \"untrusted\"\naddress = %q\n}", r.tls),

@@ -1,6 +1,7 @@
 package ship
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -48,8 +49,8 @@ func (c *Settings) loadTLS() (*tls.Config, error) {
 	return config, errors.Join(found...)
 }
 
-// authScheme matches the start of a header that was saved along with its token.
-var authScheme = regexp.MustCompile(`(?i)^(authorization:\s*)?(bearer|splunk|apikey)(\s+|$)`)
+// authScheme matches a scheme that was saved along with its token.
+var authScheme = regexp.MustCompile(`(?i)^(bearer|splunk|apikey)(\s+|$)`)
 
 // readSecret returns the sink's token or password. A password loses only its line ending.
 func (c *Settings) readSecret() (string, error) {
@@ -66,10 +67,16 @@ func (c *Settings) readSecret() (string, error) {
 		return "", settingErrorf("token_file", "%w", err)
 	}
 	token = strings.Trim(token, wrapping)
+	if name, value, ok := strings.Cut(token, ":"); ok && strings.EqualFold(name, cmp.Or(c.TokenHeader, "Authorization")) {
+		token = strings.Trim(value, wrapping)
+	}
 	checked := strings.ReplaceAll(token, " ", "") // with token_header, the file has the header's whole value
 	if c.TokenHeader == "" {
 		token = strings.Trim(authScheme.ReplaceAllString(token, ""), wrapping)
 		checked = token
+		if strings.HasPrefix(strings.ToLower(token), "basic ") {
+			return "", settingErrorf("token_file", "%s holds a Basic login, not a token; use username and password_file", c.TokenFile)
+		}
 	}
 	if checked == "" || !visibleASCII.MatchString(checked) {
 		return "", settingErrorf("token_file", "%s must hold only the token, in ASCII without spaces", c.TokenFile)

@@ -159,6 +159,10 @@ func serve(t *testing.T, answer func(body string, h http.Header) (int, string)) 
 		if err != nil {
 			return // the sink timed out in the middle of the body, and sends it again
 		}
+		if r.Method != http.MethodPost {
+			http.Error(w, "the index exists", http.StatusBadRequest)
+			return
+		}
 		status, reply := answer(string(body), w.Header())
 		if status/100 == 2 {
 			got.Write(body)
@@ -168,6 +172,31 @@ func serve(t *testing.T, answer func(body string, h http.Header) (int, string)) 
 	}))
 	t.Cleanup(server.Close)
 	return server.URL, got
+}
+
+// answerAll starts a receiver for a kind of sink. It accepts a request as that kind's API does,
+// unless refuse returns a status.
+func answerAll(t *testing.T, kind string, refuse func(body string, h http.Header) int) (url string, got *buffer) {
+	return serve(t, func(body string, h http.Header) (int, string) {
+		switch status := refuse(body, h); {
+		case status != 0:
+			return status, ""
+		case kind == Splunk:
+			return 200, `{"text":"Success","code":0}`
+		case kind == Elastic:
+			return 200, bulkReply(body, func(int, string) string { return `"status":201` })
+		}
+		return 204, ""
+	})
+}
+
+// bulkReply answers a bulk request with the members that item returns for each document.
+func bulkReply(body string, item func(i int, document string) string) string {
+	var items []string
+	for pair := range slices.Chunk(slices.Collect(strings.Lines(body)), 2) {
+		items = append(items, `{"create":{`+item(len(items), pair[1])+"}}")
+	}
+	return `{"items":[` + strings.Join(items, ",") + "]}"
 }
 
 func accept(string, http.Header) (int, string) { return 200, "" }

@@ -8,65 +8,97 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"time"
 )
 
 const (
 	maxResponse = 2 << 20
-	// rejections is how often a record must be rejected on its own before it may be skipped.
-	rejections = 3
-	// minSlowBytes limits how far timeouts shrink a request, since an unreachable receiver causes them too.
+	// minSlowBytes limits how far timeouts and 429s shrink a request, since they have other causes too.
 	minSlowBytes = 4 << 10
 )
+
+// httpAPI is the protocol of a kind that posts its batches.
+type httpAPI struct {
+	name        string // of the receiver, for errors; "" if it may be anything
+	path        string // for a url that has none
+	contentType string
+	scheme      string // the authentication scheme of a token
+	otherLogin  string // ends the advice for a token that is refused
+
+	// post sends one batch. With an error it returns how many leading events were accepted.
+	post func(*httpTransport, context.Context, []event) (int, error)
+}
+
+func (a httpAPI) transport(w *worker) transport {
+	return &httpTransport{Sink: w.Sink, api: a, now: w.shipper.o.Audit.Now, recordSkip: w.recordRejected, maxBytes: maxBatchBytes}
+}
+
+// checkURL is the advice for a url that leads to something else.
+func (a httpAPI) checkURL() string {
+	if a.name == "" {
+		return "check the url and its path"
+	}
+	return fmt.Sprintf("check the url: it needs the host and port of %s, and no path or the whole of %s", a.name, a.path)
+}
 
 // httpTransport posts batches, one at a time.
 type httpTransport struct {
 	Sink
-	post    postFunc
-	now     func() time.Time
-	skipped func(event) error // records that an event was replaced
+	api        httpAPI
+	now        func() time.Time
+	recordSkip func(event) error // records that an event was replaced
 
-	client   *http.Client
-	maxBytes int    // size of the records in one request; lowered by a 413 or a timeout
-	suspect  uint64 // seq of the last record that was rejected on its own
-	strikes  int    // how often it was
-}
+	client    *http.Client
+	maxBytes  int  // size of the records in one request; lowered by a 413, a 429 or a timeout
+	throttled bool // the last response was a 429 with Retry-After
+	hasIndex  bool // for Elastic: the bulk API has stored a record
 
-// postFunc sends one batch. With an error it returns how many leading events were accepted.
-type postFunc func(*httpTransport, context.Context, []event) (int, error)
-
-// posting returns the transport of a kind that sends its batches with post.
-func posting(post postFunc) func(*worker) transport {
-	return func(w *worker) transport {
-		return &httpTransport{Sink: w.Sink, post: post, now: w.shipper.o.Audit.Now, skipped: w.recordRejected, maxBytes: maxBatchBytes}
-	}
+	suspect uint64  // seq of the last record that was rejected on its own
+	strikes int     // how often it was
+	skipped []event // those that may point to a fault of the setup, without their bodies
 }
 
 // send posts the events. It halves a request that is rejected for its content, so that all records
-// before the offending one are delivered.
+// before the offending one are delivered. DESIGN.md explains what it does about a 429.
 func (t *httpTransport) send(ctx context.Context, events []event) (done int, _ error) {
 	limit := len(events)
 	if events[0].seq == t.suspect {
 		limit = 1 // some receivers store the rest of a rejected request, on every retry
 	}
+	tooMuch := 0 // size of the request that has just got a 429
 	for done < len(events) {
 		batch, size := t.fit(events[done:min(len(events), done+limit)])
-		accepted, err := t.post(t, ctx, batch)
+		accepted, err := t.api.post(t, ctx, batch)
 		if err == nil {
-			done, limit = done+len(batch), min(2*limit, len(events))
-			t.maxBytes = min(t.maxBytes+t.maxBytes/64+1, maxBatchBytes) // the receiver's limit may have been raised
+			t.forgetSkipped(batch)
+			done, limit, t.throttled = done+len(batch), min(2*limit, len(events)), false
+			t.maxBytes = min(t.maxBytes+t.maxBytes/16+1, maxBatchBytes) // the receiver's limit may have been raised
+			if tooMuch > 0 {
+				t.maxBytes, limit, tooMuch = max(tooMuch/2, minSlowBytes), len(events), 0
+			}
 			continue
 		}
+		t.forgetSkipped(batch[:accepted])
 		done += accepted
 		refusal, ok := errors.AsType[*httpError](err)
+		busy := ok && refusal.status == http.StatusTooManyRequests && len(batch) > 1
 		switch {
 		case timedOut(err) && size > minSlowBytes:
 			t.maxBytes = size / 2 // or a slow receiver would never finish a batch of a backlog
 			return done, err
+		case busy && refusal.retryAfter == 0:
+			tooMuch, limit = size, 1 // if one record passes now, the limit is on size
+		case busy:
+			if t.throttled { // waiting as told has not helped
+				t.maxBytes = size / 2
+			}
+			t.throttled = true
+			return done, err
 		case !ok || !refusal.aboutContent():
 			return done, err
 		case len(batch) == 1 || refusal.item:
-			if err := t.replace(ctx, events[done], err); err != nil {
+			if err := t.replace(ctx, events[done], refusal); err != nil {
 				return done, err
 			}
 			done, limit = done+1, 1
@@ -90,45 +122,28 @@ func (t *httpTransport) fit(events []event) (_ []event, size int) {
 	return events, size
 }
 
-// replace sends a placeholder for a rejected record, if the sink allows that. A receiver that
-// rejects the placeholder too is misconfigured, and nothing is skipped.
-func (t *httpTransport) replace(ctx context.Context, e event, cause error) error {
-	if t.suspect != e.seq {
-		t.suspect, t.strikes = e.seq, 0
-	}
-	if !t.SkipRejected {
-		return fmt.Errorf(`record %d is rejected: %w; correct the receiver, or set on_reject = "skip"`, e.seq, cause)
-	}
-	if t.strikes++; t.strikes < rejections {
-		return fmt.Errorf("record %d is rejected: %w", e.seq, cause)
-	}
-	placeholder := e
-	placeholder.sum += "-rejected" // leaves the id free for the real record
-	placeholder.body = fmt.Appendf(nil, `{"seq":%d,"time":%q,"type":"node","node":%s,"operation":%q}`, e.seq, e.time.Format(time.RFC3339Nano), quote(e.node), opRejected)
-	if t.ECS {
-		placeholder.body = toECS(placeholder.body, placeholder)
-	}
-	if _, err := t.post(t, ctx, []event{placeholder}); err != nil {
-		return fmt.Errorf("record %d and its placeholder are rejected: %w", e.seq, err)
-	}
-	return t.skipped(e)
-}
-
 // postLines sends events as newline-delimited JSON.
 func (t *httpTransport) postLines(ctx context.Context, events []event) (int, error) {
-	_, _, err := t.request(ctx, "application/x-ndjson", "Bearer", appendLines(nil, events))
+	r, err := t.post(ctx, appendLines(nil, events))
+	if err == nil && r.isWebPage() {
+		err = t.foreignAnswer(r, "")
+	}
 	return 0, err
 }
 
-// request posts body. scheme is the authentication scheme of a token. A status other than 2xx gives
-// an *httpError, along with the response.
-func (t *httpTransport) request(ctx context.Context, contentType, scheme string, body []byte) (status int, reply []byte, err error) {
+// post sends body to the sink's url.
+func (t *httpTransport) post(ctx context.Context, body []byte) (response, error) {
+	return t.request(ctx, http.MethodPost, t.Target, t.api.contentType, body)
+}
+
+// request returns an *httpError for a status other than 2xx, along with the response.
+func (t *httpTransport) request(ctx context.Context, method, target, contentType string, body []byte) (r response, err error) {
 	if err := t.connect(); err != nil {
-		return 0, nil, err
+		return r, err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.Target, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, errors.New("the url is invalid")
+		return r, errors.New("the url is invalid")
 	}
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("User-Agent", "signet")
@@ -136,23 +151,30 @@ func (t *httpTransport) request(ctx context.Context, contentType, scheme string,
 	if t.Tenant != "" {
 		req.Header.Set("X-Scope-OrgID", t.Tenant)
 	}
-	if err := t.authorize(req, scheme); err != nil {
-		return 0, nil, err
+	if err := t.authorize(req, t.api.scheme); err != nil {
+		return r, err
 	}
 	resp, err := t.client.Do(req)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err // some receivers take a secret in the path or query
 	}
 	if err != nil {
-		return 0, nil, err
+		if quotesResponse.MatchString(err.Error()) {
+			err = errNotHTTP
+		}
+		return r, err
 	}
 	defer resp.Body.Close()
-	reply, err = io.ReadAll(io.LimitReader(resp.Body, maxResponse))
-	if resp.StatusCode/100 != 2 {
-		err = &httpError{status: resp.StatusCode, retryAfter: parseRetryAfter(resp.Header.Get("Retry-After"), time.Now())}
+	r = response{status: resp.StatusCode, header: resp.Header, quote: func(text string) string { return quoteWithout(text, t.secretsOf(req)) }}
+	r.body, err = io.ReadAll(io.LimitReader(resp.Body, maxResponse))
+	if r.status/100 != 2 {
+		err = t.refusal(r)
 	}
-	return resp.StatusCode, reply, err
+	return r, err
 }
+
+// quotesResponse matches the errors in which net/http quotes a response, which may echo the request.
+var quotesResponse = regexp.MustCompile(`malformed (HTTP|MIME)|Location header`)
 
 func (t *httpTransport) authorize(req *http.Request, scheme string) error {
 	if t.Secret == nil {

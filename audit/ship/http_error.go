@@ -1,6 +1,7 @@
 package ship
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,11 +12,11 @@ import (
 
 const maxRetryAfter = 5 * time.Minute
 
-// httpError is a receiver's refusal. It never quotes free text of the response, which may echo
-// credentials or records.
+// httpError is a receiver's refusal.
 type httpError struct {
 	status     int
-	detail     string
+	reason     string // text of the response is here only through response.quote
+	advice     string
 	item       bool // the status is that of the first record not accepted
 	setup      bool // the cause is not in the records, whatever the status
 	diverted   bool // the record was refused despite a 2xx
@@ -24,16 +25,11 @@ type httpError struct {
 
 func (e *httpError) Error() string {
 	text := fmt.Sprintf("status %d", e.status)
-	if e.detail != "" {
-		text += " (" + e.detail + ")"
+	if e.reason != "" {
+		text += " (" + e.reason + ")"
 	}
-	switch {
-	case e.status/100 == 3:
-		text += "; redirects are not followed, so set url to the final address"
-	case e.status == http.StatusUnauthorized || e.status == http.StatusForbidden:
-		text += "; check the sink's credentials and their permissions"
-	case e.status == http.StatusNotFound || e.status == http.StatusMethodNotAllowed:
-		text += "; check the path of the url"
+	if e.advice != "" {
+		text += "; " + e.advice
 	}
 	return text
 }
@@ -41,6 +37,58 @@ func (e *httpError) Error() string {
 // aboutContent reports whether other or fewer records might be accepted.
 func (e *httpError) aboutContent() bool {
 	return e.diverted || !e.setup && (e.status == http.StatusBadRequest || e.status == http.StatusRequestEntityTooLarge || e.status == http.StatusUnprocessableEntity)
+}
+
+// refusal returns the error for a response that does not confirm its request.
+func (t *httpTransport) refusal(r response) *httpError {
+	e := &httpError{status: r.status, reason: r.quote(r.reason()), advice: t.adviceFor(r.status), retryAfter: parseRetryAfter(r.header.Get("Retry-After"), time.Now())}
+	// These faults of the setup come with a status that suggests another cause.
+	for _, known := range []struct{ phrase, advice string }{
+		{"HTTP request to an HTTPS server", adviceUseHTTPS},     // Go
+		{"HTTP request was sent to HTTPS port", adviceUseHTTPS}, // nginx
+		{"plain HTTP to an SSL-enabled server", adviceUseHTTPS}, // Apache
+		{"No required SSL certificate", adviceClientCert},
+		{"-xsrf header", "this is Kibana or OpenSearch Dashboards; " + t.api.checkURL()},
+		{"no org id", "Loki wants a tenant; set tenant"},
+		{"cluster_block_exception", adviceWriteBlock},
+	} {
+		if bytes.Contains(r.body, []byte(known.phrase)) {
+			e.advice, e.setup = known.advice, true
+		}
+	}
+	return e
+}
+
+// foreignAnswer returns the error for a 2xx that is not the answer of the sink's API.
+func (t *httpTransport) foreignAnswer(r response, what string) error {
+	if r.isWebPage() {
+		what = "the response is a web page, such as a login page or a dashboard"
+	}
+	return &httpError{status: r.status, reason: r.quote(r.reason()), advice: what + "; " + t.api.checkURL()}
+}
+
+// adviceFor returns the way out that a status suggests, if any.
+func (t *httpTransport) adviceFor(status int) string {
+	denied := status == http.StatusUnauthorized || status == http.StatusForbidden
+	switch {
+	case status/100 == 3:
+		return "redirects are not followed, so set url to the final address; if that is a login page, check the sink's credentials"
+	case denied && t.Secret == nil:
+		return "check the sink's credentials: it has neither a token_file nor a password_file"
+	case status == http.StatusUnauthorized && t.TokenHeader != "":
+		return "check the sink's credentials: token_file is sent as the whole value of " + t.TokenHeader + ", so it must include any word such as Bearer"
+	case status == http.StatusUnauthorized && t.Username == "":
+		return "check the sink's credentials: the token is sent as " + t.api.scheme + t.api.otherLogin
+	case denied:
+		return "check the sink's credentials and their permissions"
+	case status == http.StatusProxyAuthRequired:
+		return "the proxy wants credentials; check HTTP_PROXY and NO_PROXY"
+	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
+		return t.api.checkURL()
+	case status == http.StatusUnsupportedMediaType:
+		return "the receiver does not take " + t.api.contentType + "; check the sink's type and url"
+	}
+	return ""
 }
 
 // timedOut reports whether the sink, the receiver or a gateway gave up waiting.

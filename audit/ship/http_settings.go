@@ -1,7 +1,6 @@
 package ship
 
 import (
-	"cmp"
 	"errors"
 	"net/netip"
 	"net/url"
@@ -12,7 +11,8 @@ import (
 var headerName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 
 func httpKind() kind {
-	return kind{name: HTTP, settings: basicSettings + "token_header", configure: (*Settings).configurePlainHTTP, transport: posting((*httpTransport).postLines)}
+	api := httpAPI{contentType: "application/x-ndjson", scheme: "Bearer", otherLogin: "; for another header or scheme, set token_header", post: (*httpTransport).postLines}
+	return kind{name: HTTP, settings: basicSettings + "token_header", configure: (*Settings).configurePlainHTTP, transport: api.transport}
 }
 
 func (c *Settings) configurePlainHTTP(s *Sink) error {
@@ -61,7 +61,13 @@ func (c *Settings) configureURL(s *Sink, endpoint func(*url.URL) error) error {
 }
 
 // defaultPath gives u the path of the receiver's API if it has none.
-func defaultPath(u *url.URL, path string) { u.Path = cmp.Or(strings.TrimRight(u.Path, "/"), path) }
+func defaultPath(u *url.URL, path string) {
+	if u.Path = strings.Trim(u.Path, "/"); u.Path == "" {
+		u.Path = path
+	} else {
+		u.Path = "/" + u.Path // one slash, also where the address that it was added to ended in one
+	}
+}
 
 func isLoopback(host string) bool {
 	addr, err := netip.ParseAddr(host)

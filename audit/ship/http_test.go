@@ -51,6 +51,117 @@ func TestBatchesThatTimeOutAreSplit(t *testing.T) {
 	}
 }
 
+func TestRequestsShrinkForA429AndRecover(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{HTTP, Splunk, Elastic, Loki} {
+		for _, retryAfter := range []string{"", "1"} {
+			t.Run(kind+retryAfter, func(t *testing.T) {
+				f := setup(t, audit.Options{})
+				var limit atomic.Int64
+				limit.Store(10_000)
+				url, got := answerAll(t, kind, func(body string, h http.Header) int {
+					if h.Set("Retry-After", retryAfter); int64(len(body)) > limit.Load() {
+						return 429
+					}
+					return 0
+				})
+				f.add(300, "k")
+				f.prepare(Sink{Kind: kind, Target: url})
+				eventually(t, "the backlog arrives", func() bool { return f.drive() == nil })
+				equal(t, strings.Count(got.String(), "transit/sign"), 300)
+
+				limit.Store(1 << 30)
+				for range 100 {
+					f.add(1, "k")
+					must(t, f.drive())
+				}
+				equal(t, f.transport.(*httpTransport).maxBytes, maxBatchBytes)
+			})
+		}
+	}
+}
+
+// Smaller requests would only get less through a limit on their number.
+func TestRateLimitDoesNotShrinkRequests(t *testing.T) {
+	t.Parallel()
+	for retryAfter, want := range map[string]struct{ attempts, requests int64 }{"": {5, 10}, "1": {1, 1}} {
+		t.Run(retryAfter, func(t *testing.T) {
+			f := setup(t, audit.Options{})
+			var requests atomic.Int64
+			url, _ := answerAll(t, HTTP, func(_ string, h http.Header) int {
+				if h.Set("Retry-After", retryAfter); requests.Add(1) <= want.requests {
+					return 429
+				}
+				return 0
+			})
+			f.add(300, "k")
+			f.prepare(Sink{Kind: HTTP, Target: url})
+			for range want.attempts {
+				f.wantFailure("status 429")
+			}
+			must(t, f.drive())
+			equal(t, requests.Load(), want.requests+1)
+		})
+	}
+}
+
+// The receiver takes placeholders and the node's own records, which lie between the others.
+func TestSkipEndsAtAFaultOfTheSetup(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{HTTP, Splunk, Elastic, Loki} {
+		for _, status := range []int{400, 413, 422} {
+			t.Run(fmt.Sprint(kind, status), func(t *testing.T) {
+				f := setup(t, audit.Options{})
+				var mended atomic.Bool
+				url, got := answerAll(t, kind, func(body string, _ http.Header) int {
+					if strings.Contains(body, "release") && !mended.Load() {
+						return status
+					}
+					return 0
+				})
+				for i := range maxSkipped + 5 {
+					f.add(1, fmt.Sprint("release", i))
+					f.add(1, "")
+				}
+				f.prepare(Sink{Kind: kind, Target: url, SkipRejected: true})
+				for range 2 * rejections * maxSkipped {
+					f.wantFailure("is rejected")
+				}
+				equal(t, f.lost[causeRejected].Load(), maxSkipped)
+				contains(t, f.messages.String(), "so the sink waits")
+				mended.Store(true)
+				must(t, f.drive())
+				equal(t, strings.Count(got.String(), "release"), 5)
+			})
+		}
+	}
+}
+
+func TestSkipGoesOnForExceptions(t *testing.T) {
+	t.Parallel()
+	for name, between := range map[string]func(*fixture){
+		"similar records pass": func(f *fixture) { f.add(1, "k") },
+		"they are rare":        func(f *fixture) { f.add(skipMemory/(maxSkipped-2), "other") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := setup(t, audit.Options{})
+			url, _ := answerAll(t, HTTP, func(body string, _ http.Header) int {
+				if strings.Contains(body, "poison") {
+					return 400
+				}
+				return 0
+			})
+			for range maxSkipped + 2 {
+				must(t, f.log.Append(&audit.Record{Operation: "transit/sign", Key: "k", JTI: "poison"}))
+				between(f)
+			}
+			f.prepare(Sink{Kind: HTTP, Target: url, SkipRejected: true})
+			eventually(t, "the sink catches up", func() bool { return f.drive() == nil })
+			equal(t, f.lost[causeRejected].Load(), maxSkipped+2)
+		})
+	}
+}
+
 // Loki and Elasticsearch store the rest of a batch, so every retry would repeat it.
 func TestRejectedRecordIsRetriedAlone(t *testing.T) {
 	f := setup(t, audit.Options{})
@@ -93,54 +204,6 @@ func TestRejectedRecord(t *testing.T) {
 	contains(t, f.text(1), `"reason":"rejected","seqs":"7-7"`)
 }
 
-func TestResponsesThatConfirmNothing(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		kind        string
-		status      int
-		reply, want string
-	}{
-		{HTTP, 307, "", "redirects are not followed"},
-		{HTTP, 302, "", "redirects are not followed"},
-		{HTTP, 400, "hunter2", "and its placeholder are rejected"},
-		{HTTP, 401, "hunter2", "credentials"},
-		{HTTP, 404, "", "path"},
-		{Splunk, 200, "<html>", "not that of an HTTP Event Collector"},
-		{Splunk, 400, `{"code":7}`, "index"},
-		{Splunk, 400, `{"code":10}`, "acknowledgment"},
-		{Splunk, 400, `{"code":28}`, "acknowledgment"},
-		{Splunk, 200, `{"code":17}`, "check the url"},
-		{Splunk, 503, `{"code":9}`, "HEC code 9"},
-		{Elastic, 200, `{"errors":false,"items":[]}`, "for each record"},
-		{Loki, 260, "", "status 260"},
-		{Loki, 200, "<html>", "status 200"},
-	} {
-		t.Run(fmt.Sprint(c.kind, c.status), func(t *testing.T) {
-			f := setup(t, audit.Options{})
-			elsewhere, _ := serve(t, accept)
-			url, _ := serve(t, func(_ string, h http.Header) (int, string) {
-				h.Set("Location", elsewhere)
-				return c.status, c.reply
-			})
-			f.prepare(Sink{Kind: c.kind, Target: url, SkipRejected: true, Secret: func() (string, error) { return "hunter2", nil }})
-			for range rejections {
-				f.wantFailure("")
-			}
-			f.wantFailure(c.want)
-			equal(t, f.confirmed.seq, 0)
-			equal(t, strings.Contains(f.messages.String(), "hunter2"), false)
-		})
-	}
-}
-
-func TestErrorsOmitTheURL(t *testing.T) {
-	f := setup(t, audit.Options{})
-	url, _ := serve(t, func(string, http.Header) (int, string) { panic(http.ErrAbortHandler) })
-	f.prepare(Sink{Kind: HTTP, Target: url + "/hunter2?key=hunter2"})
-	f.wantFailure("")
-	equal(t, strings.Contains(f.messages.String(), "hunter2"), false)
-}
-
 func TestSecretIsReadForEveryRequest(t *testing.T) {
 	t.Parallel()
 	secret, failure := "a", error(nil)
@@ -164,52 +227,6 @@ func TestRetryAfter(t *testing.T) {
 	} {
 		equal(t, parseRetryAfter(text, time.Unix(0, 0)), want)
 	}
-}
-
-func TestElasticItemErrors(t *testing.T) {
-	f := setup(t, audit.Options{})
-	var stored buffer // the action lines, which have the ids
-	var refusal atomic.Int64
-	url, _ := serve(t, func(body string, _ http.Header) (int, string) {
-		var items []string
-		for lines := strings.SplitAfter(body, "\n"); len(lines) > 1; lines = lines[2:] {
-			status := int64(201)
-			switch {
-			case !strings.HasPrefix(lines[1], `{"@timestamp":"`):
-				status = 400
-			case strings.Contains(stored.String(), lines[0]):
-				status = 409
-			case strings.Contains(lines[1], "poison") && refusal.Load() != 0:
-				status = refusal.Load()
-			default:
-				stored.Write([]byte(lines[0]))
-			}
-			items = append(items, fmt.Sprintf(`{"create":{"status":%d,"error":{"type":"some_exception"}}}`, status))
-		}
-		return 200, `{"items":[` + strings.Join(items, ",") + "]}"
-	})
-	f.add(1, "poison")
-	f.add(3, "k")
-	f.prepare(Sink{Kind: Elastic, Target: url})
-	refusal.Store(429)
-	f.wantFailure("status 429")
-	refusal.Store(400)
-	f.wantFailure("record 2 is rejected: status 400 (some_exception)")
-	equal(t, f.confirmed.seq, 1)
-	refusal.Store(0)
-	must(t, f.drive())
-	equal(t, strings.Count(stored.String(), "\n"), int(f.log.Committed()))
-}
-
-func TestElasticFailureStoreIsARejection(t *testing.T) {
-	f := setup(t, audit.Options{})
-	url, _ := serve(t, func(string, http.Header) (int, string) {
-		return 200, `{"errors":false,"items":[{"create":{"status":201}},{"create":{"status":201,"failure_store":"used"}}]}`
-	})
-	f.prepare(Sink{Kind: Elastic, Target: url})
-	must(t, f.restore(t.Context()))
-	f.wantFailure("record 2 is rejected")
-	equal(t, f.confirmed.seq, 1)
 }
 
 func TestLokiGetsOldRecordsWithTheCurrentTime(t *testing.T) {

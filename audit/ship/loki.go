@@ -9,20 +9,30 @@ import (
 	"net/url"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 )
 
 var lokiLabel = regexp.MustCompile(`^[A-Za-z]\w*$`)
 
+const lokiPath = "/loki/api/v1/push"
+
 func lokiKind() kind {
-	return kind{name: Loki, settings: basicSettings + "tenant labels", configure: (*Settings).configureLoki, transport: posting((*httpTransport).postLoki)}
+	api := httpAPI{
+		name: "Loki (usually 3100), not of Grafana", path: lokiPath, contentType: "application/json",
+		scheme: "Bearer", otherLogin: "; Grafana Cloud needs username and password_file instead", post: (*httpTransport).postLoki,
+	}
+	return kind{name: Loki, settings: basicSettings + "tenant labels", configure: (*Settings).configureLoki, transport: api.transport}
 }
 
 func (c *Settings) configureLoki(s *Sink) error {
 	s.Tenant, s.Labels = c.Tenant, c.Labels
 	found := []error{
-		c.configureHTTP(s, func(u *url.URL) error { defaultPath(u, "/loki/api/v1/push"); return nil }),
+		c.configureHTTP(s, func(u *url.URL) error {
+			defaultPath(u, lokiPath)
+			return refuseIf(strings.HasSuffix(u.Path, "/otlp/v1/logs"), "url", "the OpenTelemetry endpoint would find no records in the sink's requests; use "+lokiPath)
+		}),
 		refuseIf(!visibleASCII.MatchString(c.Tenant), "tenant", "want ASCII without spaces"),
 	}
 	for name := range c.Labels {
@@ -63,10 +73,14 @@ func (t *httpTransport) pushLoki(ctx context.Context, events []event, restamp bo
 	if err != nil {
 		return nil, err
 	}
-	status, reply, err := t.request(ctx, "application/json", "Bearer", body)
+	r, err := t.post(ctx, body)
 	// Loki answers 260 while it discards a tenant's entries, and a login page answers 200 with text.
-	if err == nil && status != http.StatusNoContent && (status != http.StatusOK || len(reply) > 0) {
-		err = &httpError{status: status, detail: "Loki answers 204 when it stores entries"}
+	switch {
+	case err != nil || r.status == http.StatusNoContent || r.status == http.StatusOK && len(r.body) == 0:
+	case r.status == 260:
+		err = &httpError{status: r.status, reason: r.quote(r.reason()), advice: "Loki blocks this tenant's ingestion"}
+	default:
+		err = t.foreignAnswer(r, "Loki answers 204 when it stores entries")
 	}
-	return reply, err
+	return r.body, err
 }

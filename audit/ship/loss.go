@@ -3,6 +3,7 @@ package ship
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/signet-kms/signet/audit"
 )
@@ -36,6 +37,7 @@ func (w *worker) recordLoss(h audit.Hole) error {
 // counted and logged, or the log would feed itself.
 func (w *worker) recordRejected(e event) error {
 	h := audit.Hole{From: e.seq, To: e.seq, Cause: causeRejected}
+	w.warnedAt = time.Time{} // the reason for the next loss, or for the end of skipping, is logged too
 	if e.operation == opLost {
 		w.countLoss(h)
 		return nil

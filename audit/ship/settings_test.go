@@ -1,8 +1,10 @@
 package ship
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/audit"
@@ -18,6 +20,8 @@ func TestSinkCredentialsAsPeopleSaveThem(t *testing.T) {
 		"Authorization: Splunk ab":       {"ab", "Authorization: Splunk ab"},
 		"Splunk \n":                      {"", "Splunk "},
 		"\u200bab\u00a0\n":               {"ab", "\u200bab\u00a0"},
+		"Basic YTpi":                     {"", "Basic YTpi"},
+		"\"bearer ab\"":                  {"ab", `"bearer ab"`},
 		"a b":                            {"", "a b"},
 		"a\nb":                           {},
 		"\n":                             {},
@@ -30,6 +34,29 @@ func TestSinkCredentialsAsPeopleSaveThem(t *testing.T) {
 				t.Errorf("%q: %q, %v", content, got, err)
 			}
 		}
+	}
+}
+
+func TestTokenSavedWithItsHeader(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "secret")
+	for content, want := range map[string]string{"x-api-key: Token ab\n": "Token ab", "id:ab": "id:ab"} {
+		must(t, os.WriteFile(file, []byte(content), 0o600))
+		got, err := (&Settings{TokenFile: file, TokenHeader: "X-Api-Key"}).readSecret()
+		must(t, err)
+		equal(t, got, want)
+	}
+}
+
+// A receiver could answer these with success and store nothing.
+func TestSettingsThatWouldLoseRecords(t *testing.T) {
+	t.Parallel()
+	_, err := Configure(Loki, Settings{URL: "https://localhost/otlp/v1/logs/"}, nil, Host{})
+	contains(t, fmt.Sprint(err), "use /loki/api/v1/push")
+	for index, want := range map[string]string{"index=main": "one index", "main,security": "one index", " security ": "<nil>"} {
+		s, err := Configure(Splunk, Settings{URL: "https://localhost", TokenFile: "t", Index: index}, nil, Host{})
+		contains(t, fmt.Sprint(err), want)
+		equal(t, s.Index, strings.TrimSpace(index))
 	}
 }
 
@@ -67,6 +94,8 @@ func TestSinkTargetsAsPeopleTypeThem(t *testing.T) {
 		"https://localhost/services/collector":       {"splunk", Settings{URL: "https://localhost/services/collector", TokenFile: "t"}},
 		"https://localhost/_bulk?pipeline=p":         {"elastic", Settings{URL: "https://localhost?pipeline=p"}},
 		"https://localhost/_bulk":                    {"elastic", Settings{URL: "https://localhost/_bulk/"}},
+		"https://localhost:1/_bulk":                  {"elastic", Settings{URL: "https://localhost:1//_bulk/_bulk"}},
+		"https://localhost:1/loki/api/v1/push":       {"loki", Settings{URL: "https://localhost:1//loki/api/v1/push"}},
 		"https://localhost/loki/api/v1/push":         {"loki", Settings{URL: "https://localhost/loki/api/v1/push/"}},
 		resolvePath(home + "/out"):                   {"file", Settings{Path: "~/out"}},
 	} {

@@ -5,23 +5,36 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 )
 
+const splunkPath = "/services/collector/event"
+
+// splunkIndex matches what can name an index. Splunk may drop the events of any other in silence.
+var splunkIndex = regexp.MustCompile(`^[\w.-]*$`)
+
 func splunkKind() kind {
-	return kind{name: Splunk, settings: httpSettings + "index", configure: (*Settings).configureSplunk, transport: posting((*httpTransport).postSplunk)}
+	api := httpAPI{
+		name: "the HTTP Event Collector (usually 8088), not of Splunk Web", path: splunkPath, contentType: "application/json",
+		scheme: "Splunk", otherLogin: "; it must be a token of the HTTP Event Collector", post: (*httpTransport).postSplunk,
+	}
+	return kind{name: Splunk, settings: httpSettings + "index", configure: (*Settings).configureSplunk, transport: api.transport}
 }
 
 func (c *Settings) configureSplunk(s *Sink) error {
-	s.Index = c.Index
+	s.Index = strings.TrimSpace(c.Index)
 	err := c.configureHTTP(s, func(u *url.URL) error {
-		defaultPath(u, "/services/collector/event")
+		defaultPath(u, splunkPath)
 		return refuseIf(strings.Contains(u.Path, "/collector/raw"),
-			"url", "the raw endpoint would ignore the time and index of records; use /services/collector/event")
+			"url", "the raw endpoint would ignore the time and index of records; use "+splunkPath)
 	})
-	return errors.Join(err, refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"))
+	return errors.Join(err,
+		refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"),
+		refuseIf(!splunkIndex.MatchString(s.Index), "index", "want the name of one index, in letters, digits, - and _"),
+	)
 }
 
 // postSplunk sends events to the HTTP Event Collector's JSON endpoint.
@@ -35,29 +48,28 @@ func (t *httpTransport) postSplunk(ctx context.Context, events []event) (int, er
 		body = fmt.Appendf(body, `{"time":%d.%06d,"host":%s,"source":"signet","sourcetype":"signet:audit",%s"event":%s}`+"\n",
 			e.time.Unix(), e.time.Nanosecond()/1000, quote(e.node), index, e.body)
 	}
-	_, reply, err := t.request(ctx, "application/json", "Splunk", body)
-	var result struct {
-		Code *int `json:"code"`
-	}
-	if json.Unmarshal(reply, &result) != nil || result.Code == nil {
-		if err == nil {
-			err = errors.New("the response is not that of an HTTP Event Collector; check the url")
+	r, err := t.post(ctx, body)
+	result := struct {
+		Code int `json:"code"`
+	}{-1}
+	_ = json.Unmarshal(r.body, &result) // any other body leaves the code at -1
+	if err == nil {
+		switch result.Code {
+		case 0, 24, 25: // the last two warn of a queue that is filling
+			return 0, nil
+		case 17:
+			return 0, t.foreignAnswer(r, "the response is that of the collector's health check")
 		}
-		return 0, err
+		return 0, t.foreignAnswer(r, "the response is not that of an HTTP Event Collector that has accepted events")
 	}
-	if *result.Code == 17 {
-		return 0, errors.New("the response is that of the collector's health check; check the url")
+	if refusal, ok := errors.AsType[*httpError](err); ok && result.Code >= 0 {
+		refusal.reason = strings.TrimSuffix(fmt.Sprintf("HEC code %d: %s", result.Code, refusal.reason), ": ")
+		switch result.Code {
+		case 7:
+			refusal.advice, refusal.setup = "the token may not write to this index; check index and the token's allowed indexes", true
+		case 10, 28: // Splunk Enterprise, Splunk Cloud
+			refusal.advice, refusal.setup = "turn off indexer acknowledgment for this token", true
+		}
 	}
-	refusal, ok := errors.AsType[*httpError](err)
-	if !ok {
-		return 0, err // a 2xx can have a code other than 0, which warns of a queue that is filling
-	}
-	refusal.detail = fmt.Sprintf("HEC code %d", *result.Code)
-	switch *result.Code {
-	case 7:
-		refusal.detail, refusal.setup = "the token may not write to this index", true
-	case 10, 28: // Splunk Enterprise, Splunk Cloud
-		refusal.detail, refusal.setup = "turn off indexer acknowledgment for this token", true
-	}
-	return 0, refusal
+	return 0, err
 }

@@ -22,7 +22,7 @@ type syslogConn struct {
 func (c *syslogConn) watch() {
 	defer close(c.ended)
 	if _, c.err = io.ReadFull(c.stream, make([]byte, 1)); c.err == nil {
-		c.err = errors.New("the receiver sent data, so it is not syslog or expects TLS")
+		c.err = errNotSyslog
 	}
 }
 

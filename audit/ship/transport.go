@@ -10,6 +10,7 @@ type event struct {
 	mark
 	time                     time.Time
 	node, operation, outcome string
+	recordType, key          string
 	body                     []byte // a JSON object in ASCII
 }
 

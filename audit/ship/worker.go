@@ -116,7 +116,7 @@ func (w *worker) read(ctx context.Context, limit uint64) (events []event, _ *aud
 			return events, w.extend(ctx, *entry.Hole), nil
 		}
 		r := &entry.Record
-		e := event{mark: markOf(&entry), time: r.Time, node: r.Node, operation: r.Operation, outcome: r.Outcome}
+		e := event{mark: markOf(&entry), time: r.Time, node: r.Node, operation: r.Operation, outcome: r.Outcome, recordType: r.Type, key: r.KeyName()}
 		if w.ECS {
 			e.body = toECS(entry.Line, e)
 		} else {
@@ -181,7 +181,7 @@ func (w *worker) fail(err error) time.Duration {
 	if errors.Is(err, errFileChanged) && w.backoff == w.shipper.o.poll {
 		return w.backoff // logrotate is routine
 	}
-	w.warn("could not deliver to an audit sink; will retry", err)
+	w.warn("could not deliver to an audit sink; will retry", w.explainConnection(err))
 	w.failing.Store(true)
 	w.failures.Add(1)
 	if refusal, ok := errors.AsType[*httpError](err); ok {
