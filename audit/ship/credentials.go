@@ -61,12 +61,12 @@ func (c *Settings) readSecret() (string, error) {
 		}
 		return password, nil
 	}
-	const wrapping = " \t\u00a0\u200b\"'“”‘’"
+	const wrapping = " \t\"'`"
 	token, err := readCredential(c.TokenFile)
 	if err != nil {
 		return "", settingErrorf("token_file", "%w", err)
 	}
-	token = strings.Trim(token, wrapping)
+	token = strings.Trim(savedtext.Plain(token), wrapping)
 	if name, value, ok := strings.Cut(token, ":"); ok && strings.EqualFold(name, cmp.Or(c.TokenHeader, "Authorization")) {
 		token = strings.Trim(value, wrapping)
 	}

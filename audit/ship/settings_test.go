@@ -20,6 +20,7 @@ func TestSinkCredentialsAsPeopleSaveThem(t *testing.T) {
 		"Authorization: Splunk ab":       {"ab", "Authorization: Splunk ab"},
 		"Splunk \n":                      {"", "Splunk "},
 		"\u200bab\u00a0\n":               {"ab", "\u200bab\u00a0"},
+		"`ApiKey\u00a0a\u2011\u200eb`":   {"a-b", "`ApiKey\u00a0a\u2011\u200eb`"},
 		"Basic YTpi":                     {"", "Basic YTpi"},
 		"\"bearer ab\"":                  {"ab", `"bearer ab"`},
 		"a b":                            {"", "a b"},
