@@ -30,7 +30,7 @@ func (f ScopeFlag) String() string {
 
 func (f ScopeFlag) Set(text string) error {
 	scopes := strings.Fields(*f.To)
-	for _, scope := range strings.Fields(strings.Join(wire.ParseList(text), " ")) {
+	for _, scope := range strings.Fields(Scopes(text)) {
 		if !slices.Contains(scopes, scope) {
 			scopes = append(scopes, scope)
 		}
@@ -38,6 +38,9 @@ func (f ScopeFlag) Set(text string) error {
 	*f.To = strings.Join(scopes, " ")
 	return nil
 }
+
+// Scopes converts a list of scopes with commas to OAuth's form, which has spaces.
+func Scopes(text string) string { return strings.Join(wire.ParseList(text), " ") }
 
 func (ScopeFlag) Type() string { return "scopes" }
 

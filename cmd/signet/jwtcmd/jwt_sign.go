@@ -78,7 +78,7 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 }
 
 func (f *jwtSignFlags) request(c *cli.Env) (wire.JWTSignRequest, error) {
-	req := wire.JWTSignRequest{JWTSignInput: wire.JWTSignInput{Audience: f.aud, Scope: f.scope, TTL: f.ttl, NotBefore: f.nbf}}
+	req := wire.JWTSignRequest{JWTSignInput: wire.JWTSignInput{Audience: f.aud, Scope: cli.Scopes(f.scope), TTL: f.ttl, NotBefore: f.nbf}}
 	if f.subGiven {
 		req.Subject = &f.sub
 	}
