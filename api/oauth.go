@@ -63,6 +63,7 @@ func revocationJWT(rq *request) error {
 	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars["issuer"], form); err != nil {
 		return err
 	}
+	rq.warnInHeaders()
 	delete(rq.w.Header(), "Content-Type")
 	rq.writeHeader(http.StatusOK)
 	return nil

@@ -109,7 +109,7 @@ func TestOAuthNearMisses(t *testing.T) {
 	p.form("token", exchangeOf(code).with(fields{"code_verifier": pkceChallenge})).fails(400, "invalid_grant").mentions("the challenge itself")
 	p.form("token", exchangeOf(code).with(fields{"redirect_uri": callback + "?code=x"})).fails(400, "invalid_grant").mentions("its query")
 	p.root("POST", consentAt, codeLoginOf("bob").with(fields{"redirect_uri": strings.Replace(callback, "https", "http", 1)})).refused(400, wire.BadRequest, "http and https")
-	p.form("revoke", fields{"client_id": "shop", "token": apiToken}).fails(400, "unsupported_token_type").mentions("below auth/")
+	p.form("revoke", fields{"client_id": "shop", "token": apiToken}).ok().mentions("nothing was revoked")
 	p.form("introspect", fields{"token": "Bearer " + access}, wire.HeaderToken, rootToken).has("active", "true")
 	p.form("introspect", fields{"token": refresh}, wire.HeaderToken, rootToken).has("active", "false").mentions("refresh token")
 	p.send("GET", "/issuers/acme/token", "").mentions("send a form with POST")

@@ -25,8 +25,7 @@ import (
 // Tokens of a suspended version are revoked normally, because the version may be reactivated.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err, errs.WrongClient,
-// errs.Unsupported if the decryption key is not available or the token is one for Signet itself,
-// errs.RateLimited; errors from [node.Node.Write].
+// errs.Unsupported if the decryption key is not available, errs.RateLimited; errors from [node.Node.Write].
 func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer string, f Form) error {
 	op := node.Operation{Name: "jwt/revocation", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
 	var i *IssuerView
@@ -57,9 +56,6 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		if credential.IsGrantToken(f.Token) {
 			return s.revokeFamily(c, a, i, f.Token)
 		}
-		if accessCredential.MatchString(f.Token) { // success would leave a live credential that its owner believes revoked
-			return nil, errs.Rephrase(errs.Unsupported, DescribeNonJWT(f.Token))
-		}
 		signed, err := s.signedPart(c, a, i, f.Token)
 		if err != nil {
 			return nil, err
@@ -69,6 +65,9 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 			err = rejectOtherIssuer(c, i, t.claims)
 		}
 		if err == nil && t == nil {
+			if what := DescribeNonJWT(f.Token); what != "" {
+				c.Warnings = append(c.Warnings, "nothing was revoked: "+what)
+			}
 			return nil, ignoreInvalid(c, a, "unknown")
 		}
 		// A token whose kid names a compromised key version can never verify, so it needs no
