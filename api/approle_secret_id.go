@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"net/http"
 	"time"
 
@@ -80,8 +79,8 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()
-	err = rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
-	return rq.alreadyGone(err, fmt.Sprint("nothing was destroyed: ", err))
+	ref.MayBeGone = rq.mayBeGone()
+	return nothing{}, rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
 }
 
 // bySecretID reads the secret id from the request and ignores any accessor. For a DELETE it falls

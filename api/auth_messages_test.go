@@ -43,7 +43,7 @@ func TestRemovingWhatIsGoneSucceedsWithAWarning(t *testing.T) {
 	w.saysEach([]saying{
 		{"POST auth/token/revoke", token, 204, ""},
 		{"POST auth/token/revoke", token, 204, "already expired or been revoked"},
-		{"POST auth/token/revoke-orphan", token, 200, "already expired or been revoked"},
+		{"POST auth/token/revoke-orphan", token, 200, "nothing was revoked"},
 		{"POST auth/token/revoke-orphan", `{"token":"sgt.short"}`, 400, "9 characters instead of 47"},
 		{destroy, accessor, 204, ""},
 		{destroy, accessor, 200, "nothing was destroyed"},

@@ -41,7 +41,7 @@ func (rq *request) flawOfRule(rule string, granted policy.Capability) string {
 	switch {
 	case open && rq.lacksMount(rule):
 		return "nothing is mounted at %q, so the rule for this path does nothing until a mount is there"
-	case open, granted == 0:
+	case open, granted == 0 && len(endpoints) > 0:
 		return ""
 	case len(endpoints) == 0:
 		return "nothing is served at %q, so the rule for this path does nothing"

@@ -159,27 +159,21 @@ func revoke(rq *request, in *wire.TokenRequest) (nothing, error) {
 }
 
 func revokeAccessor(rq *request, in *wire.AccessorRequest) (nothing, error) {
-	_, err := revokeToken(rq, byAccessor(in.Accessor), false)
-	return rq.alreadyGone(err, "nothing was revoked: no token has this accessor; it has expired, was revoked, or was mistyped")
+	return revokeToken(rq, byAccessor(in.Accessor), false)
 }
 
-// alreadyGone turns the error for a credential that is gone into a success with a warning, because
-// clean-up scripts revoke twice. The error stays for a value of the wrong form, and for the SDK and the
-// console, whose released versions would tell a person "revoked". The audit record has it in any case.
-func (rq *request) alreadyGone(err error, warning string) (nothing, error) {
-	if !auth.IsGone(err) || fromSDK(rq.r) || rq.r.Header.Get(wire.HeaderSession) != "" {
-		return nothing{}, err
-	}
-	rq.warned = append(rq.warned, warning)
-	return nothing{}, nil
+// mayBeGone reports whether revoking a credential that is gone succeeds, with a warning, because clean-up
+// scripts revoke twice. The SDK and the console get the error: released versions would tell a person "revoked".
+func (rq *request) mayBeGone() bool {
+	return !fromSDK(rq.r) && rq.r.Header.Get(wire.HeaderSession) == ""
 }
 
 func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
-	_, err := revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
-	return rq.alreadyGone(err, "nothing was revoked: the token had already expired or been revoked")
+	return revokeToken(rq, auth.TokenRef{Token: kms.TokenFrom(in.Token.Reveal())}, true)
 }
 
 func revokeToken(rq *request, ref auth.TokenRef, orphan bool) (nothing, error) {
+	ref.MayBeGone = rq.mayBeGone()
 	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
 	ctx, cancel := rq.context()
 	defer cancel()

@@ -46,6 +46,8 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 		if strings.HasSuffix(pattern, "{role}") {
 			n.Must("auth/token/roles/"+name, object{"allowed_policies": "default"})
 		}
+	case "sys/leases/revoke-prefix/{prefix}", "sys/leases/revoke-force/{prefix}", "sys/revoke-prefix/{prefix}", "sys/revoke-force/{prefix}":
+		w.path = r.fill("{prefix}", "auth/token/create/"+name)
 	case "sys/wrapping/wrap":
 		w.body, w.headers, w.spends = object{"a": "b"}, []string{wrapHeader, "60"}, true
 	case "sys/wrapping/rewrap":

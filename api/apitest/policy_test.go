@@ -129,7 +129,8 @@ func TestPolicyWarnsOfUnroutedPaths(t *testing.T) {
 		}
 		return strs(wantStatus(t, r, 200), "warnings")
 	}
-	want := `[nothing is served at "transit/sing/web", so the rule for this path does nothing]`
+	want := `[nothing is mounted at "kv/data/x", so the rule for this path does nothing until a mount is there ` +
+		`nothing is served at "transit/sing/web", so the rule for this path does nothing]`
 	for what, r := range map[string]apitest.Reply{
 		"write": n.Do("PUT", "sys/policies/acl/web", n.Root(), object{"policy": text}),
 		"older": n.Do("PUT", "sys/policy/web", n.Root(), object{"policy": text}),
@@ -145,7 +146,7 @@ func TestPolicyWarnsOfUnroutedPaths(t *testing.T) {
 		fmt.Fprintf(&many, "path \"sys/none/%d\" {}\n", i)
 	}
 	r := n.Do("PUT", "sys/policies/acl/many", n.Root(), object{"policy": many.String()})
-	if got := warned(r); len(got) != 9 || got[8] != "4 more rules are for paths at which nothing is served" {
+	if got := warned(r); len(got) != 9 || got[8] != "4 more rules do nothing" {
 		t.Errorf("%q", got)
 	}
 	r = n.Do("PUT", "sys/policies/acl/secret", n.Root(), object{"policy": `path "transit/` + n.Root() + `" {}`})

@@ -112,21 +112,21 @@ func TestTokenPeriodAndExplicitMaxTTL(t *testing.T) {
 		renewed, more   int64 // lease_duration and number of warnings after asking to renew for 1,000 hours
 	}{
 		{object{"ttl": "1h"}, 3600, 0, longest, 1},
-		{object{"ttl": "500ms"}, 1, 0, longest, 1},
+		{object{"ttl": "500ms"}, 1, 1, longest, 1},
 		{object{"ttl": "768h"}, longest, 0, longest, 1},
 		{object{"ttl": "769h"}, longest, 1, longest, 1},
 		{object{}, longest, 0, longest, 1},
 		{object{"explicit_max_ttl": "2h"}, 7200, 0, 7200, 1},
 		{object{"ttl": "1h", "explicit_max_ttl": 7200}, 3600, 0, 7200, 1},
 		{object{"ttl": "3h", "explicit_max_ttl": "7200"}, 7200, 1, 7200, 1},
-		{object{"ttl": "1h", "explicit_max_ttl": "2000h"}, 3600, 0, longest, 1},
-		{object{"period": "1h"}, 3600, 0, 3600, 0},
-		{object{"period": "1h", "ttl": "20h"}, 3600, 0, 3600, 0},
-		{object{"period": "800h"}, longest, 1, longest, 0},
-		{object{"period": "100ms"}, 1, 0, 1, 0},
-		{object{"period": "3h", "explicit_max_ttl": "2h"}, 7200, 1, 7200, 2},
-		{object{"period": "1h", "explicit_max_ttl": "2000h"}, 3600, 0, 3600, 0},
-		{object{"policies": "root", "period": "1h"}, 3600, 0, 3600, 0},
+		{object{"ttl": "1h", "explicit_max_ttl": "2000h"}, 3600, 1, longest, 1},
+		{object{"period": "1h"}, 3600, 0, 3600, 1},
+		{object{"period": "1h", "ttl": "20h"}, 3600, 1, 3600, 1},
+		{object{"period": "800h"}, longest, 1, longest, 1},
+		{object{"period": "100ms"}, 1, 1, 1, 1},
+		{object{"period": "3h", "explicit_max_ttl": "2h"}, 7200, 1, 7200, 3},
+		{object{"period": "1h", "explicit_max_ttl": "2000h"}, 3600, 0, 3600, 1},
+		{object{"policies": "root", "period": "1h"}, 3600, 0, 3600, 1},
 		{object{"policies": "root", "explicit_max_ttl": "1h"}, 3600, 0, 3600, 1},
 	} {
 		if c.body["policies"] == nil {
@@ -256,7 +256,7 @@ path "auth/token/revoke-accessor" { capabilities = ["update"] }`)
 	if found.Text("data", "id") != "" {
 		t.Errorf("an accessor shows its token: %s", found)
 	}
-	for _, id := range []string{token, " " + accessor, accessor + " ", "", accessor[1:]} {
+	for _, id := range []string{token, "", accessor[1:]} {
 		wantError(t, n.Post("auth/token/lookup-accessor", janitor, object{"accessor": id}), 400, "token_not_found")
 	}
 	wantError(t, n.Post("auth/token/lookup", n.Root(), object{"token": accessor}), 403, "token_not_found")

@@ -89,6 +89,8 @@ type TokenRef struct {
 	Self     bool
 	Token    credential.Token
 	Accessor string
+
+	MayBeGone bool // a revocation answers a warning instead of an error for which IsGone is true
 }
 
 func (s *Service) resolve(c *node.Call, ref TokenRef) (*authstate.Token, error) {

@@ -14,13 +14,16 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 )
 
+// NothingRevoked is the warning for TokenRef.MayBeGone.
+const NothingRevoked = "nothing was revoked: the token has expired, was revoked, or was mistyped"
+
 // RevokeToken removes a token and all its descendants in one command. Once it returns, no new
 // request is accepted with any of them. The caller needs the update capability.
 //
 // If orphan is true, the token's children are kept as orphans. This also requires sudo.
 //
 // Errors: errs.BadRequest if no token is given, or a valid batch token. An unknown token is an error
-// (errs.TokenNotFound) only if ref is an accessor or orphan is true.
+// (errs.TokenNotFound) only if ref is an accessor or orphan is true, and see TokenRef.MayBeGone.
 func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, orphan bool) error {
 	need := policy.Update
 	if orphan {
@@ -47,6 +50,10 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 					c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the token had already expired or been revoked")
 				}
 				return nil, nil // the token does not exist; revoking twice is not an error
+			}
+			if ref.MayBeGone && IsGone(err) {
+				c.Warnings = append(c.Warnings, NothingRevoked)
+				return nil, nil
 			}
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}

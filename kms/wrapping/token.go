@@ -68,6 +68,10 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 			proposed = true
 			return &state.RevokeWrapped{TakeWrapped: state.TakeWrapped{Hash: e.Hash}}, nil
 		}
+		if ref.Accessor != "" && ref.MayBeGone {
+			c.Warnings = append(c.Warnings, auth.NothingRevoked)
+			return nil, nil
+		}
 		if ref.Accessor != "" {
 			return nil, s.node.AfterBarrier(ctx, c, errAccessor)
 		}
@@ -79,7 +83,9 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 		return nil, nil
 	})
 	if proposed && errors.Is(err, errs.TokenNotFound) { // the token was used or expired meanwhile
-		if err = nil; ref.Accessor != "" {
+		if err = nil; ref.MayBeGone {
+			c.Warnings = append(c.Warnings, auth.NothingRevoked)
+		} else if ref.Accessor != "" {
 			err = errAccessor
 		}
 		s.node.Refresh(c)

@@ -189,6 +189,8 @@ func (s *Service) ListSecretIDs(c *node.Call, role string) ([]string, error) {
 type SecretIDRef struct {
 	Text     credential.SecretIDText
 	Accessor string // if set, Text is ignored
+
+	MayBeGone bool // as in auth.TokenRef
 }
 
 // findSecretID looks up a secret id by value or by accessor. An unknown value returns nil and no
@@ -248,6 +250,10 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "auth/approle/secret-id/destroy", Need: need}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"role": role}
 		id, err := s.findSecretID(c, role, ref, 0) // passing 0 as the current time skips the expiry check, which a fast clock could get wrong
+		if ref.MayBeGone && auth.IsGone(err) {
+			c.Warnings = append(c.Warnings, "nothing was destroyed: "+err.Error())
+			return nil, nil
+		}
 		if err != nil {
 			return nil, s.node.AfterBarrier(ctx, c, err)
 		}
