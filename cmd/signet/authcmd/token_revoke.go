@@ -2,7 +2,6 @@ package authcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -92,8 +91,12 @@ func revoke(ctx context.Context, c *cli.Env, cl *client.Client, w *tokenSelector
 	return cl.Token().Revoke(ctx, token)
 }
 
-// isGone reports whether err means that a credential does not exist, but may have existed.
-func isGone(err error) bool { return errors.Is(err, client.ErrNotFound) && !isMalformed(err) }
+// isGone reports whether err means that a credential does not exist, but may have existed. It goes by the
+// code, because a 404 may also be that of a mistyped mount or of a proxy, and the credential still valid.
+func isGone(err error) bool {
+	code := cli.CodeOf(err)
+	return (code == wire.TokenNotFound || code == wire.NotFound) && !isMalformed(err)
+}
 
 // isMalformed reports whether the server has said that a value does not have the form of the credential
 // that it asked for.
