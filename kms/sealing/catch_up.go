@@ -17,10 +17,17 @@ const catchUpWait = 12 * time.Second
 var errBehind = errs.Errorf(errs.NoLeader, "this node has just started or was cut off, and has not caught up with the cluster's log, so it cannot judge the share yet: "+
 	"the share did not count, send it again shortly; the node catches up once a majority of voters runs, sealed or not")
 
+// maxWaitingShares limits the requests that wait. They are unauthenticated, anybody can write a share that
+// looks newer, and each polls and asks the other members for their status.
+const maxWaitingShares = 16
+
+var errTooManyWaiting = errs.Errorf(errs.NoLeader, "this node cannot judge the share yet, and %d others wait already, which is the limit: "+
+	"the share did not count, send it again shortly", maxWaitingShares)
+
 // awaitSharesRecord waits a bounded time for a seal record that can judge share. It does not wait if
 // the node's record is as new as the share, so a node without peers unseals as it is.
 //
-// It returns errBehind if the record may still be on its way. After nil, the caller judges by what
+// It returns errs.NoLeader if the record may still be on its way. After nil, the caller judges by what
 // the node has. The caller must not hold node.Lifecycle, which a join needs.
 func (s *Service) awaitSharesRecord(ctx context.Context, share string) error {
 	canJudge := func() bool {
@@ -30,6 +37,13 @@ func (s *Service) awaitSharesRecord(ctx context.Context, share string) error {
 		}
 		_, err := record.Check(share)
 		return !errors.Is(err, seal.ErrShareNewer) || !s.replica.HasPeers() || s.replica.OwnStatus(false).Serving
+	}
+	if canJudge() {
+		return nil
+	}
+	defer s.waitingShares.Add(-1)
+	if s.waitingShares.Add(1) > maxWaitingShares {
+		return errTooManyWaiting
 	}
 	for _, limit := range []time.Duration{replica.ContactWait, catchUpWait - replica.ContactWait} {
 		if s.replica.Await(ctx, limit, canJudge) {

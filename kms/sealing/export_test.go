@@ -13,3 +13,5 @@ const (
 )
 
 func (s *Service) SetLastShare(at time.Time) { s.ceremony.sources.last = at }
+
+func (s *Service) FillShareWaits() { s.waitingShares.Store(maxWaitingShares) }

@@ -3,12 +3,20 @@ package sealing_test
 import (
 	"bytes"
 	"errors"
+	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/sealing"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 func TestWrongSharesAreSlowedDown(t *testing.T) {
@@ -46,4 +54,27 @@ func TestNoOpUnsealResetsDoNotFillAuditLog(t *testing.T) {
 	if bytes.Contains(n.AuditLog(), []byte("unseal-reset")) {
 		t.Fatal("an unauthenticated client can fill the log with resets")
 	}
+}
+
+func TestFewSharesWaitAtATime(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	joining, err := kms.Open(config.Config{
+		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true},
+		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
+		Logger: hclog.NewNullLogger(), Joins: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer joining.Close()
+	joining.Sealing.FillShareWaits()
+	if _, err := joining.Sealing.VerifyShare(node.Origin{}, "00"); !errors.Is(err, errs.NoLeader) || !strings.Contains(err.Error(), "wait already") {
+		t.Errorf("one share too many: %v", err)
+	}
+	// A share that can be judged needs no place, so the limit cannot be used to keep a node sealed.
+	n := kmstest.NewNode(t)
+	n.Succeeds(n.Sealing.Seal(n.RootCall("sys/seal")))
+	n.Sealing.FillShareWaits()
+	n.Unseal()
 }
