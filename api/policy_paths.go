@@ -27,9 +27,24 @@ func (rq *request) inTable(rule string) string {
 // serves is like router.serves, but knows the mounts that exist now.
 func (rq *request) serves(rule string) bool { return rq.s.router.serves(rq.inTable(rule)) }
 
+// seesMountOf reports whether a warning may tell if a rule's mount exists. Every token may check a policy,
+// and could otherwise spell out the names of the mounts with rules such as "a*" and "ab*".
+func (rq *request) seesMountOf(rule string) bool {
+	table := "sys/mounts"
+	if strings.HasPrefix(rule, "auth/") {
+		table = "sys/auth"
+	}
+	writesPolicy := rq.vars["policy"] != ""
+	return writesPolicy || rq.call.Caller.Allow(table, policy.Read)
+}
+
 // flawOfRule is the callback of auth.WarnOfRules.
 func (rq *request) flawOfRule(rule string, granted policy.Capability) string {
-	endpoints, open := rq.s.router.endpointsOf(rq.inTable(rule))
+	inTable, seesMount := rule, rq.seesMountOf(rule)
+	if seesMount {
+		inTable = rq.inTable(rule)
+	}
+	endpoints, open := rq.s.router.endpointsOf(inTable)
 	var used policy.Capability
 	for method, routes := range endpoints {
 		for _, r := range routes {
@@ -39,7 +54,7 @@ func (rq *request) flawOfRule(rule string, granted policy.Capability) string {
 		}
 	}
 	switch {
-	case open && rq.lacksMount(rule):
+	case open && seesMount && rq.lacksMount(rule):
 		return "nothing is mounted at %q, so the rule for this path does nothing until a mount is there"
 	case open, granted == 0 && len(endpoints) > 0:
 		return ""
