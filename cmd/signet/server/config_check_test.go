@@ -13,10 +13,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 // check runs --check on a configuration in which ";" ends a line and DIR is dir. It returns the
@@ -156,6 +159,31 @@ func TestCheckRefusesWhatAStartWould(t *testing.T) {
 		}
 		if _, err := os.Stat(filepath.Join(dir, "data")); c.file == "" && err == nil {
 			t.Errorf("%s: made the data directory", c.text)
+		}
+	}
+}
+
+func TestCheckReadsTheMemberList(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	data := filepath.Join(dir, "data")
+	noErrors(t, os.Mkdir(data, 0o700))
+	service, err := kms.Open(kms.Config{
+		Store:  raftstore.Options{Dir: filepath.Join(data, "raft"), Dev: true},
+		Audit:  audit.Options{Dir: filepath.Join(data, "audit")},
+		Logger: hclog.NewNullLogger(),
+	})
+	noErrors(t, err)
+	noErrors(t, service.Close())
+	const two = `{"members":[{"node_id":"a","tls_key":"AA==","suffrage":"voter"},{"node_id":"b","tls_key":"AA==","suffrage":"voter","removed":%t}]}`
+	for list, want := range map[string]string{
+		fmt.Sprintf(two, false): "cluster_addr: ",
+		fmt.Sprintf(two, true):  "",
+		`{"level":1000}`:        "feature level 1000",
+	} {
+		noErrors(t, os.WriteFile(filepath.Join(data, "raft", "roster"), []byte(list), 0o600))
+		if _, refusals := check(t, dir, ""); !strings.Contains(refusals, want) || (refusals == "") != (want == "") {
+			t.Errorf("%s: %s, want %q", list, refusals, want)
 		}
 	}
 }
