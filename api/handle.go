@@ -46,6 +46,7 @@ func handleRewritten[Req, Resp any](rewrite func([]byte) ([]byte, error), do fun
 // decode reads the request body, if the route takes one, and decodes it into the given value.
 func (rq *request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if _, none := in.(*nothing); none || rq.r.Body == nil || rq.r.Body == http.NoBody {
+		rq.warnOfBody()
 		return rq.idempotent(nil)
 	}
 	from := rq.s.bodies

@@ -35,6 +35,15 @@ func (rq *request) warnOfQuery(in any) {
 	}
 }
 
+// warnOfBody adds a warning if a POST or PUT to a route without a body has more in it than the {} or null that
+// clients send. The warning is minor, so that the status stays 204.
+func (rq *request) warnOfBody() {
+	writes := rq.r.Method == http.MethodPost || rq.r.Method == http.MethodPut
+	if writes && rq.call != nil && rq.route.body == noBody && rq.route.timeout != streaming && rq.r.ContentLength > int64(len("null\r\n")) {
+		rq.call.MinorWarnings = append(rq.call.MinorWarnings, "Endpoint ignored the body: it takes no parameters")
+	}
+}
+
 // warnOfUnreadParameters adds a warning if the query has other parameters without effect.
 func (rq *request) warnOfUnreadParameters() {
 	if warning := rq.unreadParameters(); warning != "" {

@@ -41,7 +41,7 @@ func sign(rq *request, in *wire.SignRequest) (any, error) {
 	batch := in.BatchInput != nil
 	for i := range in.BatchInput {
 		it := &in.BatchInput[i]
-		items = append(items, transit.Item{Input: fieldOf(it.Input), Context: fieldOf(it.Context), Version: versionOf(it.KeyVersion, in.KeyVersion)})
+		items = append(items, transit.Item{Input: fieldOf(it.Input), Context: fieldOf(it.Context), Version: rq.versionOf(it.KeyVersion, in.KeyVersion)})
 	}
 	if !batch {
 		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
@@ -103,7 +103,7 @@ func encrypt(rq *request, in *wire.EncryptRequest) (any, error) {
 	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
-		items = append(items, item(b.Plaintext, b.AssociatedData, b.Context, b.Nonce, versionOf(b.KeyVersion, in.KeyVersion), b.PaddingScheme))
+		items = append(items, item(b.Plaintext, b.AssociatedData, b.Context, b.Nonce, rq.versionOf(b.KeyVersion, in.KeyVersion), b.PaddingScheme))
 	}
 	if !batch {
 		items = append(items, item(in.Plaintext, in.AssociatedData, in.Context, in.Nonce, in.KeyVersion.Value, in.PaddingScheme))

@@ -13,7 +13,7 @@ func hmac(rq *request, in *wire.HMACRequest) (any, error) {
 	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
-		items = append(items, transit.Item{Input: fieldOf(b.Input), Context: fieldOf(b.Context), Version: versionOf(b.KeyVersion, in.KeyVersion)})
+		items = append(items, transit.Item{Input: fieldOf(b.Input), Context: fieldOf(b.Context), Version: rq.versionOf(b.KeyVersion, in.KeyVersion)})
 	}
 	if !batch {
 		items = append(items, transit.Item{Input: fieldOf(in.Input), Context: fieldOf(in.Context), Version: in.KeyVersion.Value})
@@ -48,9 +48,14 @@ func (rq *request) firstGiven(setting string, values ...string) string {
 }
 
 // versionOf returns a batch item's key version, which defaults to the request's.
-func versionOf(item, request wire.Int) int64 {
-	if item.Set {
-		return item.Value
+func (rq *request) versionOf(item, request wire.Int) int64 {
+	if !item.Set {
+		return request.Value
 	}
-	return request.Value
+	// A client that sends every field of an item means nothing by its 0.
+	const zero = "an item's key_version of 0 selects the default version, not the request's key_version: leave it out of the item"
+	if item.Value == 0 && request.Value != 0 && !slices.Contains(rq.warned, zero) {
+		rq.warned = append(rq.warned, zero)
+	}
+	return item.Value
 }

@@ -14,7 +14,7 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	items, batch := make([]transit.Item, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	for i := range in.BatchInput {
 		b := &in.BatchInput[i]
-		items = append(items, item(b.Ciphertext, b.AssociatedData, b.Context, b.Nonce, versionOf(b.KeyVersion, in.KeyVersion), b.DecryptPaddingScheme, b.EncryptPaddingScheme))
+		items = append(items, item(b.Ciphertext, b.AssociatedData, b.Context, b.Nonce, rq.versionOf(b.KeyVersion, in.KeyVersion), b.DecryptPaddingScheme, b.EncryptPaddingScheme))
 	}
 	if !batch {
 		items = append(items, item(in.Ciphertext, in.AssociatedData, in.Context, in.Nonce, in.KeyVersion.Value, in.DecryptPaddingScheme, in.EncryptPaddingScheme))

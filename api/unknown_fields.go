@@ -94,7 +94,9 @@ func addJSONFields(to map[string]reflect.Type, t reflect.Type) {
 
 // duplicatesPath reports whether name is a path variable that many Vault clients also send in the
 // body.
-func duplicatesPath(name string) bool { return name == "name" || name == "role_name" || name == "path" }
+func duplicatesPath(name string) bool {
+	return name == "name" || name == "role_name" || name == "path" || name == "prefix"
+}
 
 // add records an unknown field and reports whether the search should continue.
 func (g *ignoredFields) add(name string) bool {

@@ -46,6 +46,11 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 		{"GET transit/keys/k?canary4711", "", 200, "[...]"},
 		{"GET sys/seal-status?x=1", "", 200, "[x]"},
 		{"DELETE sys/policy/p?force=true", "", 204, "[force]"},
+		{"POST sys/rotate", `{"interval":"24h"}`, 204, "ignored the body"},
+		{"POST sys/rotate", "null\n", 204, ""},
+		{"PUT sys/leases/revoke-prefix/auth/approle", `{"prefix":"auth/approle"}`, 200, `"warnings":["no service token`}, // as hvac sends it
+		{"POST transit/encrypt/k", `{"key_version":1,"batch_input":[{"plaintext":"","key_version":0}]}`, 200, "key_version of 0"},
+		{"POST transit/encrypt/k", `{"batch_input":[{"plaintext":"","key_version":0}]}`, 200, ""},
 
 		{"POST " + issuer + "/profiles/p", `{"audience":"api://a, api://b,"}`, 200, `"audience":["api://a","api://b"]`},
 		{"POST " + issuer + "/profiles/p", `{"audience":""}`, 400, "want a list of strings"},
@@ -57,7 +62,7 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 		w := do(s, method, "/v1/"+path, rootToken, c.body)
-		said := w.Body.String() + w.Header().Get(wire.HeaderWarning)
+		said := w.Body.String() + strings.Join(w.Header().Values(wire.HeaderWarning), " ")
 		if w.Code != c.status || !strings.Contains(said, c.want) || c.want == "" && strings.Contains(said, "ignored") || strings.Contains(said, "canary") {
 			t.Errorf("%s %s: %d %s, want %d %q", c.request, c.body, w.Code, said, c.status, c.want)
 		}
