@@ -31,7 +31,8 @@ func (c *Settings) configureLoki(s *Sink) error {
 	found := []error{
 		c.configureHTTP(s, func(u *url.URL) error {
 			defaultPath(u, lokiPath)
-			return refuseIf(strings.HasSuffix(u.Path, "/otlp/v1/logs"), "url", "the OpenTelemetry endpoint would find no records in the sink's requests; use "+lokiPath)
+			s.Warning = refuseIf(strings.HasSuffix(u.Path, "/otlp/v1/logs"), "url", "the OpenTelemetry endpoint finds no records in the sink's requests, so they are lost; use "+lokiPath)
+			return nil
 		}),
 		refuseIf(!visibleASCII.MatchString(c.Tenant), "tenant", "want ASCII without spaces"),
 	}

@@ -52,11 +52,13 @@ func TestTokenSavedWithItsHeader(t *testing.T) {
 // A receiver could answer these with success and store nothing.
 func TestSettingsThatWouldLoseRecords(t *testing.T) {
 	t.Parallel()
-	_, err := Configure(Loki, Settings{URL: "https://localhost/otlp/v1/logs/"}, nil, Host{})
-	contains(t, fmt.Sprint(err), "use /loki/api/v1/push")
+	s, err := Configure(Loki, Settings{URL: "https://localhost/otlp/v1/logs/"}, nil, Host{})
+	must(t, err) // a node with this configuration has always started
+	contains(t, fmt.Sprint(s.Warning), "use /loki/api/v1/push")
 	for index, want := range map[string]string{"index=main": "one index", "main,security": "one index", " security ": "<nil>"} {
 		s, err := Configure(Splunk, Settings{URL: "https://localhost", TokenFile: "t", Index: index}, nil, Host{})
-		contains(t, fmt.Sprint(err), want)
+		must(t, err)
+		contains(t, fmt.Sprint(s.Warning), want)
 		equal(t, s.Index, strings.TrimSpace(index))
 	}
 }

@@ -27,6 +27,7 @@ type Sink struct {
 	Hold      bool   // keep undelivered segments from being pruned; see Holds
 	FirstSeq  uint64 // earlier records are not sent
 	Transient bool   // the sink ends with the process, so it has no cursor file and always starts at FirstSeq
+	Warning   error  // a *SettingError for a setting with which a receiver may confirm records and drop them
 
 	Timeout time.Duration               // for one request, connection attempt or write; default 30 s
 	TLS     func() (*tls.Config, error) // called again after a failure; nil for plain TCP

@@ -31,10 +31,8 @@ func (c *Settings) configureSplunk(s *Sink) error {
 		return refuseIf(strings.Contains(u.Path, "/collector/raw"),
 			"url", "the raw endpoint would ignore the time and index of records; use "+splunkPath)
 	})
-	return errors.Join(err,
-		refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"),
-		refuseIf(!splunkIndex.MatchString(s.Index), "index", "want the name of one index, in letters, digits, - and _"),
-	)
+	s.Warning = refuseIf(!splunkIndex.MatchString(s.Index), "index", "is not the name of one index, in letters, digits, - and _, so Splunk may drop the records")
+	return errors.Join(err, refuseIf(c.TokenFile == "", "token_file", "is required: a file with the collector's token"))
 }
 
 // postSplunk sends events to the HTTP Event Collector's JSON endpoint.

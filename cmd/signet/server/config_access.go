@@ -45,6 +45,12 @@ func canWriteIn(dir string) error {
 	}
 }
 
+// closedToUser reports whether this process is denied writing in dir, or even looking for it.
+func closedToUser(dir string) bool {
+	err := access(dir, unix.W_OK|unix.X_OK)
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)
+}
+
 func access(path string, mode uint32) error {
 	if err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS); err != nil {
 		return &fs.PathError{Op: "write", Path: path, Err: err}

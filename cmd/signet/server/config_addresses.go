@@ -6,17 +6,14 @@ import (
 	"context"
 	"errors"
 	"net"
-	"path/filepath"
 	"syscall"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/signet-kms/signet/raftstore"
 )
 
-// checkAddresses returns an error for each port that this node could not open. A port may be in use
-// if a node runs in the data directory: it is probably that node's.
-func (c *serverConfig) checkAddresses() error {
+// checkAddresses returns an error for each port that this node could not open, unless excused
+// accepts the reason.
+func (c *serverConfig) checkAddresses(excused func(bindErr error) bool) error {
 	try := func(field, address string) (*net.TCPAddr, error) {
 		if address == "" {
 			return nil, nil
@@ -25,8 +22,7 @@ func (c *serverConfig) checkAddresses() error {
 		if err == nil {
 			err = tryBind(addr)
 		}
-		// Ask for the lock only now, when a start would fail anyway.
-		if err == nil || errors.Is(err, syscall.EADDRINUSE) && raftstore.InUse(filepath.Join(c.DataDir, "raft")) {
+		if err == nil || excused(err) {
 			return addr, nil
 		}
 		if field == "cluster_addr" && errors.Is(err, syscall.EADDRNOTAVAIL) {
@@ -39,7 +35,7 @@ func (c *serverConfig) checkAddresses() error {
 		wrong.block = [2]string{"listener", c.listener.Kind} // seals and sinks have an address too
 	}
 	cluster, clusterErr := try("cluster_addr", c.clusterPort())
-	if api != nil && cluster != nil && api.Port == cluster.Port && (api.IP == nil || api.IP.IsUnspecified() || api.IP.Equal(cluster.IP)) {
+	if api != nil && cluster != nil && api.Port != 0 && api.Port == cluster.Port && (api.IP == nil || api.IP.IsUnspecified() || api.IP.Equal(cluster.IP)) {
 		clusterErr = fieldErrorf("cluster_addr", "port %d is the listener's; the cluster needs a port of its own, such as 8201", api.Port)
 	}
 	return errors.Join(apiErr, clusterErr)

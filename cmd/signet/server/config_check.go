@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -20,8 +21,9 @@ import (
 	"github.com/signet-kms/signet/seal/wrap"
 )
 
-// checkConfig implements signet server --check. It returns all errors that would end a start, and
-// prints as warnings what a node would only log. It changes nothing, and a node may be running.
+// checkConfig implements signet server --check. It returns all errors that would end a start, or leave
+// the node without a valid certificate, its seal, a sink or its cluster. It changes nothing, and a node
+// may be running.
 func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
 	if f.dev || f.config == "" {
 		return cli.UsageError("--check needs a configuration", "pass --config FILE")
@@ -32,11 +34,8 @@ func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
 	c := &serverConfig{file: savedtext.ExpandHome(f.config)}
 	found := c.read()
 	if c.body != nil && !c.incomplete { // otherwise some paths and addresses are unknown
-		found = c.collectErrors(flattenErrors(found), errors.Join(c.refuseDevData(), c.prepare(), c.checkDirectories()))
-		c.warn(errors.Join(c.checkLaterFiles(), c.checkOwner("signet server")))
-		if pair := c.cert.current.Load(); pair != nil {
-			c.warn(checkDates(clock.Now(), pair.chain...))
-		}
+		found = c.collectErrors(flattenErrors(found), errors.Join(c.refuseDevData(), c.checkCertificate(), c.checkMachine(closedToUser(c.storeDir())), c.checkLaterFiles()))
+		c.warn(c.checkOwner("signet server"))
 	}
 	c.warn(ignoredVariables(false))
 	for _, warning := range c.warnings {
@@ -50,7 +49,51 @@ func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
 }
 
 // prepare is the part of a start that changes nothing: it loads the certificate and tries the addresses.
-func (c *serverConfig) prepare() error { return errors.Join(c.loadTLS(), c.checkAddresses()) }
+func (c *serverConfig) prepare() error {
+	return errors.Join(c.loadTLS(), c.checkAddresses(c.heldByNode))
+}
+
+func (c *serverConfig) storeDir() string { return filepath.Join(c.DataDir, "raft") }
+
+// heldByNode reports whether a port is in use while a node runs in the data directory, and so is probably
+// that node's. It asks for the lock only when a start would fail anyway.
+func (c *serverConfig) heldByNode(bindErr error) bool {
+	return errors.Is(bindErr, syscall.EADDRINUSE) && raftstore.InUse(c.storeDir())
+}
+
+// checkCertificate loads the certificate. Unlike a start, it refuses one that has expired.
+func (c *serverConfig) checkCertificate() error {
+	err := c.loadTLS()
+	if pair := c.cert.current.Load(); pair != nil {
+		c.warn(checkDates(clock.Now(), pair.chain[1:]...)) // a client may find another path
+		return checkDates(clock.Now(), pair.chain[0])
+	}
+	return err
+}
+
+// checkMachine foresees the errors of ports and directories, as far as this process can stand in for
+// the service. closed says that it may not enter the store, and so cannot see whether a node runs there.
+func (c *serverConfig) checkMachine(closed bool) error {
+	_, noStore := os.Stat(c.storeDir())
+	othersNode := false
+	err := c.checkAddresses(func(bindErr error) bool {
+		privileged := errors.Is(bindErr, syscall.EACCES)
+		switch {
+		case closed && (privileged || errors.Is(bindErr, syscall.EADDRINUSE)):
+			othersNode = true
+			return true
+		case privileged && noStore == nil: // a node has run here, and its unit may grant what a shell lacks
+			c.warn(errors.New("a port below 1024 was not checked, because this process may not open it; the service needs CAP_NET_BIND_SERVICE"))
+			return true
+		}
+		return c.heldByNode(bindErr)
+	})
+	if othersNode {
+		c.warn(fieldErrorf("data_dir", "is closed to this user, and another user's node may run in it; to check the ports and directories too, run --check as the service's user"))
+		return err
+	}
+	return errors.Join(err, c.checkDirectories())
+}
 
 // checkDirectories foresees the errors of opening the store and the audit log.
 func (c *serverConfig) checkDirectories() error {
@@ -66,6 +109,11 @@ func (c *serverConfig) checkDirectories() error {
 	if dataErr == nil || filepath.Dir(c.Audit.Path) != filepath.Clean(c.DataDir) { // or the error would be repeated
 		found = append(found, u.canOpenAudit(c.Audit.parsed))
 	}
+	if c.Snapshots != nil {
+		if err := canWriteIn(c.Snapshots.Directory); err != nil {
+			c.warn(fieldErrorf("directory", "%w; the node starts, but writes no backups", err))
+		}
+	}
 	return errors.Join(found...)
 }
 
@@ -80,26 +128,25 @@ func blameField(err error) error {
 	return err
 }
 
-// checkLaterFiles validates the files that a node reads only when it runs. It starts without them and
-// tries again, because another program may write them later.
+// checkLaterFiles validates the files that a node reads only when it runs. It would start without
+// them, and then not do its job. Only a join token is usually made after the node has started.
 func (c *serverConfig) checkLaterFiles() error {
 	found := []error{c.checkSinkFiles()}
 	// A node that has a member list has joined, and needs no retry_join any more.
-	if _, err := os.Stat(filepath.Join(c.DataDir, "raft", "roster")); c.Raft != nil && errors.Is(err, os.ErrNotExist) {
-		const waits = "; the node starts, but cannot join until that is mended"
+	if _, err := os.Stat(filepath.Join(c.storeDir(), "roster")); c.Raft != nil && errors.Is(err, os.ErrNotExist) {
 		for _, at := range c.Raft.RetryJoin {
 			if _, err := cli.ReadSecretFile(at.JoinTokenFile); errors.Is(err, os.ErrNotExist) {
-				found = append(found, fieldErrorf("join_token_file", "there is no such file yet; the node starts, and waits for it"))
+				c.warn(fieldErrorf("join_token_file", "there is no such file yet; the node starts, and waits for it"))
 			} else if err != nil {
-				found = append(found, fieldErrorf("join_token_file", "%w"+waits, err))
+				found = append(found, fieldErrorf("join_token_file", "%w", err))
 			}
 			if at.LeaderCACertFile == "" {
 				continue
 			}
 			if pem, err := savedtext.ReadPEM(at.LeaderCACertFile); err != nil {
-				found = append(found, fieldErrorf("leader_ca_cert_file", "%w"+waits, err))
+				found = append(found, fieldErrorf("leader_ca_cert_file", "%w", err))
 			} else if !x509.NewCertPool().AppendCertsFromPEM(pem) {
-				found = append(found, fieldErrorf("leader_ca_cert_file", "%s holds no certificate in PEM"+waits, at.LeaderCACertFile))
+				found = append(found, fieldErrorf("leader_ca_cert_file", "%s holds no certificate in PEM", at.LeaderCACertFile))
 			}
 		}
 	}
@@ -108,12 +155,7 @@ func (c *serverConfig) checkLaterFiles() error {
 			continue
 		}
 		if err := wrap.CheckTokenFile(s.TokenFile); err != nil {
-			found = append(found, blockFieldErrorf("seal", s.Kind, "token_file", "%w; the node starts, but this seal cannot unseal it", err))
-		}
-	}
-	if c.Snapshots != nil {
-		if err := canWriteIn(c.Snapshots.Directory); err != nil {
-			found = append(found, fieldErrorf("directory", "%w; the node starts, but writes no backups", err))
+			found = append(found, blockFieldErrorf("seal", s.Kind, "token_file", "%w", err))
 		}
 	}
 	return errors.Join(found...)

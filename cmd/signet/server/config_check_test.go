@@ -85,7 +85,6 @@ func TestConfigurationErrorsNameTheCause(t *testing.T) {
 
 func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 	t.Parallel()
-	expired := writeKeyPair(t, -2*oneDay, -oneDay)
 	const listener, seal = `listener "tcp" {;address = "127.0.0.1:0";`, `seal "transit" {;address = "http://127.0.0.1:1";key_name = "k";`
 	for text, want := range map[string]string{
 		"cluster_name = \"Zürich\" # it\u2019s ours": "",
@@ -100,17 +99,51 @@ func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 		`api_addr = "https://127.0.0.1:0"`:         "does not serve https",
 		`audit {;group = "0";mode = "0600";}`:      "leave the mode out",
 		seal + `token = "env://A";}`:               "not expanded",
-		seal + `token_file = "DIR/none";}`:         "cannot unseal it",
 		seal + `token = "a";tls_server_name="a";}`: "tls_ fields have no effect",
 
 		`alarms {;learn_for = "1h";disable = ["new_network"];}`: "new_network is in disable",
 		listener + `tls_disable = true;tls_key_file = "x";}`:    "have no effect",
 
-		listener + fmt.Sprintf("tls_cert_file = %q;tls_key_file = %q;}", expired.certFile, expired.keyFile): "has expired",
+		`audit {;sink "loki" { url = "https://127.0.0.1:1/otlp/v1/logs" };}`: ":2: url: the OpenTelemetry endpoint",
 	} {
 		warnings, refusals := check(t, t.TempDir(), text)
 		if !strings.Contains(warnings, want) || (warnings == "") != (want == "") || refusals != "" && !strings.Contains(refusals, "not a member") {
 			t.Errorf("%s: %s%s, want a warning with %q", text, warnings, refusals, want)
+		}
+	}
+}
+
+// Scripts restart a node only after --check has passed.
+func TestCheckRefusesWhatANodeStartsWithButCannotUse(t *testing.T) {
+	t.Parallel()
+	expired := writeKeyPair(t, -2*oneDay, -oneDay)
+	const join = `cluster_addr = "https://127.0.0.1:1";raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";`
+	for text, want := range map[string]string{
+		fmt.Sprintf(`listener "tcp" {;address = "127.0.0.1:0";tls_cert_file = %q;tls_key_file = %q;}`, expired.certFile, expired.keyFile): "has expired",
+
+		`seal "transit" {;address = "http://127.0.0.1:1";key_name = "k";token_file = "DIR/none";}`: "token_file: ",
+		`audit {;sink "http" {;url = "https://127.0.0.1:1";token_file = "DIR/none";};}`:            "token_file: ",
+		join + `join_token_file = "DIR/signet.hcl";};}`:                                            "join_token_file: ",
+		join + `join_token_file = "DIR/none";leader_ca_cert_file = "DIR/none";};}`:                 "leader_ca_cert_file: ",
+	} {
+		if warnings, refusals := check(t, t.TempDir(), text); !strings.Contains(refusals, want) {
+			t.Errorf("%s: %s%s, want an error with %q", text, warnings, refusals, want)
+		}
+	}
+}
+
+func TestCheckBesideAnotherUsersNode(t *testing.T) {
+	t.Parallel()
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
+	noErrors(t, err)
+	defer busy.Close()
+	// Only a port that is taken suggests a node. Without one, the directories are judged.
+	for address, running := range map[string]bool{busy.Addr().String(): true, "127.0.0.1:0": false} {
+		c := &serverConfig{file: filepath.Join(t.TempDir(), "signet.hcl")}
+		text := fmt.Sprintf("data_dir = \"/dev/null/data\"\nlistener \"tcp\" { address = %q }", address)
+		noErrors(t, os.WriteFile(c.file, []byte(text), 0o600), c.read())
+		if err := c.checkMachine(true); (err == nil) != running || strings.Contains(fmt.Sprint(c.warnings), "as the service's user") != running {
+			t.Errorf("%s: %v, %v", address, err, c.warnings)
 		}
 	}
 }
@@ -202,5 +235,8 @@ func TestCheckKnowsWhatAnotherUserCannotDo(t *testing.T) {
 	noErrors(t, os.Chmod(dir, 0o500))
 	if err := canWriteIn(dir + "/new"); (err == nil) != (os.Geteuid() == 0) {
 		t.Errorf("a read-only directory: %v", err)
+	}
+	if closedToUser(dir) == (os.Geteuid() == 0) || closedToUser(dir+"/new") {
+		t.Errorf("closed: %t, and a missing directory: %t", closedToUser(dir), closedToUser(dir+"/new"))
 	}
 }

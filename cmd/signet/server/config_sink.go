@@ -47,6 +47,7 @@ func (c *serverConfig) completeSinks() error {
 		if i == maxSinks {
 			err = errors.Join(err, fieldErrorf("sink", "there are %d, at most %d", len(a.Sinks), maxSinks))
 		}
+		c.warn(b.withLines(s.Warning))
 		a.sinks, found = append(a.sinks, s), append(found, b.withLines(err))
 	}
 	a.parsed.HeldBy = ship.Holds(a.Path, a.sinks)

@@ -97,7 +97,7 @@ Once listening, the node prints one line on stdout: signet ready addr=… sealed
 		},
 	}
 	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL)")
-	cmd.Flags().BoolVar(&f.check, "check", false, "report all that would keep a node from starting with this configuration, and exit")
+	cmd.Flags().BoolVar(&f.check, "check", false, "validate the configuration and the files, ports and directories it names, and exit")
 	cmd.Flags().BoolVar(&f.dev, "dev", false, "development node: loopback, plaintext, unsealed at once")
 	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "", "root token of a development node (default: a random one, printed)")
 	cmd.Flags().StringVar(&f.listen, "listen", "", "address of a development node (default 127.0.0.1:8200)")
