@@ -145,8 +145,11 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 		return machine.Applied{}, err
 	}
 	known := membership.Member(nodeID)
-	if known == nil || known.Removed && !member && kind != memberRemove { // a removal may be repeated
+	if known == nil {
 		return machine.Applied{}, s.unknownMember(nodeID)
+	}
+	if known.Removed && !member {
+		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster: it was removed before", errs.NotFound, stateerr.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
 		return machine.Applied{}, fmt.Errorf("%w: without node %s there would be %d voters, and min_quorum is %d", errs.BadRequest, nodeID, len(others), m.minVoters)

@@ -16,7 +16,7 @@ import (
 
 // RemoveMember removes a node permanently. To rejoin, the node needs an empty data directory and a
 // join token. The call returns once the removed node can no longer serve. The request may be sent
-// to any node except the one being removed. Removing a node again succeeds.
+// to any node except the one being removed.
 //
 // The caller needs the update and sudo capabilities on sys/storage/raft/remove-peer. Errors:
 // errs.NotFound; errs.NoLeader; errs.BadRequest if the target is the last voter, is needed for a
@@ -60,9 +60,6 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	if kind == memberRemove && nodeID == s.store.Identity().NodeID {
 		err := fmt.Errorf("%w: node %s is the one that was asked, and cannot remove itself: ask another node of the cluster", errs.BadRequest, nodeID)
 		return errs.First(s.node.Record(a, err), err)
-	}
-	if m := s.store.MemberList().Member(nodeID); kind == memberRemove && m != nil && m.Removed {
-		c.MinorWarnings = append(c.MinorWarnings, "node "+nodeID+" had been removed before")
 	}
 	id := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {

@@ -21,8 +21,9 @@ share. An invalid share is reported immediately and does not count. The command
 then exits with 1 and ignores later lines; earlier shares still count.
 
 With several addresses in SIGNET_ADDR, gives the shares to each sealed node and prints
-one line per node. Exits with 1 if a node is unreachable, is not in the cluster or
-refuses a share, and with 3 if the first node is unsealed but another needs more shares.`,
+one line per node. Exits with 1 if the first node fails or any node refuses a share,
+and with 3 if several shares leave the first node unsealed but another sealed. Another
+node that is down or not in the cluster gets a warning.`,
 		Example: "  signet operator unseal\n  signet operator unseal < shares",
 	}
 	reset := cmd.Flags().Bool("reset", false, "discard the shares submitted so far")

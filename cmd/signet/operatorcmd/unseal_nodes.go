@@ -66,7 +66,7 @@ func unsealNodes(ctx context.Context, c *cli.Env, cfg client.Config, shares []cl
 	if err := printNodes(c, nodes); err != nil {
 		return err
 	}
-	return nodesVerdict(nodes, len(shares) == 0)
+	return nodesVerdict(c, nodes, len(shares))
 }
 
 // eachNode calls do for all nodes at once, so that a slow node delays no other.
@@ -133,22 +133,29 @@ func printNodes(c *cli.Env, nodes []*unsealNode) error {
 	return c.Print(unsealReport{nodes[0].Seal, nodes}, cli.Lines(lines))
 }
 
-// nodesVerdict returns the error that sets the exit code. While the first node still collects
-// shares, a sealed node is no error, so that a script can give one share at a time as it does to a
-// single address.
-func nodesVerdict(nodes []*unsealNode, reset bool) error {
+// nodesVerdict returns the error that sets the exit code. Scripts unseal the first node while the others
+// are down or have yet to join, and give one share at a time. So of the others, only one that has
+// judged the shares can fail the command. The rest get a warning.
+func nodesVerdict(c *cli.Env, nodes []*unsealNode, shares int) error {
 	var failed, sealed int
+	fatal := nodes[0].err != nil
 	for _, n := range nodes {
 		if n.err != nil {
-			failed++
+			failed, fatal = failed+1, fatal || shareFault(n.err) != ""
 		} else if n.Seal.Sealed {
 			sealed++
 		}
 	}
-	switch {
-	case failed > 0:
+	if fatal {
 		return cli.WithHints(fmt.Errorf("%d of %d nodes failed", failed, len(nodes)), "the others are not affected; see each node with: signet status")
-	case sealed > 0 && !reset && !nodes[0].Seal.Sealed:
+	}
+	if shares == 0 || nodes[0].Seal.Sealed {
+		sealed = 0 // nothing says "unsealed" yet
+	}
+	if failed+sealed > 0 {
+		c.Note(fmt.Sprintf("warning: %d of %d nodes failed or are still sealed; see each node with: signet status", failed+sealed, len(nodes)))
+	}
+	if sealed > 0 && shares > 1 {
 		return cli.ErrSealedShown
 	}
 	return nil
