@@ -175,7 +175,7 @@ func TestCredentialInTheWrongPlaceIsNamed(t *testing.T) {
 		w.says(400, text, "POST auth/token/renew", body)
 		if value != wrapping {
 			w.says(403, text, "POST auth/token/lookup", body)
-			w.says(200, text, "POST auth/token/revoke", body)
+			w.says(204, text, "POST auth/token/revoke", body) // 200 at a node that is no development node
 		}
 	}
 	const login, unknown = "POST auth/approle/login", "00000000-0000-0000-0000-000000000000"

@@ -85,3 +85,22 @@ func TestRevokingAnAccessorThatIsGone(t *testing.T) {
 	console.body = body(accessor)
 	console.want(t, 400, "POST", path)
 }
+
+// The vault command and hvac send these fields whatever their user has asked for.
+func TestDefaultsOfVaultsClientsGetNoWarning(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	ask(t, s, "POST", "auth/token/roles/r", `{"renewable":false,"token_type":"batch","orphan":true,"allowed_policies":"default"}`, 204)
+	const path = "/v1/auth/token/create/r"
+	wantReply(t, do(s, "POST", path, rootToken, `{"ttl":"0s","display_name":"","num_uses":0,"renewable":true,"type":"service"}`), 200, `"warnings":null`)
+	wantReply(t, do(s, "POST", path, rootToken, `{"renewable":true}`), 200, "renewable is ignored")
+	wantReply(t, do(s, "POST", path, rootToken, `{"type":"service"}`), 200, "type is ignored")
+}
+
+func TestRevokingAnyTextAtADevelopmentNodeKeepsItsStatus(t *testing.T) {
+	t.Parallel()
+	w := do(newServer(t), "POST", "/v1/auth/token/revoke", rootToken, `{"token":"made-up"}`)
+	if w.Code != 204 || !strings.Contains(w.Header().Get(wire.HeaderWarning), "nothing was revoked") {
+		t.Errorf("%d %v", w.Code, w.Header())
+	}
+}

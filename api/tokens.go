@@ -41,6 +41,7 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 		Policies: in.Policies, Meta: in.Meta, DisplayName: in.DisplayName, TTL: ttl, Period: in.Period.Value,
 		ExplicitMax: in.ExplicitMaxTTL.Value, Uses: in.NumUses.Value, NotRenewable: !in.Renewable.Or(true), Renewable: in.Renewable.Value,
 		NoDefaultPolicy: in.NoDefaultPolicy.Value, Orphan: orphan || in.NoParent.Value, OrphanPath: orphan, Role: role, Type: requestedType(in.Type),
+		SendsDefaults: in.NumUses.Set && in.NumUses.Value == 0, // as the Go client of Vault and hvac do
 	})
 	if err != nil {
 		return issued{}, err

@@ -32,6 +32,7 @@ type TokenRequest struct {
 	Uses            int64         // 0 means unlimited
 	NotRenewable    bool
 	Renewable       bool // the request says that the token is to be renewable, which is also the default
+	SendsDefaults   bool // the client fills in every field, so renewable and the type service may not be the user's choice
 	NoDefaultPolicy bool
 	Orphan          bool   // create the token without a parent; ignored if Role is set
 	OrphanPath      bool   // the request came through auth/token/create-orphan
@@ -131,11 +132,11 @@ func (r *TokenRequest) applyRole(role *authstate.TokenRole) (warnings []string) 
 	if role == nil {
 		return nil
 	}
-	if r.Renewable && role.NotRenewable {
+	if r.Renewable && role.NotRenewable && !r.SendsDefaults {
 		warnings = append(warnings, "renewable is ignored: the tokens of this role cannot be renewed")
 	}
 	r.NotRenewable = r.NotRenewable || role.NotRenewable
-	if r.Type != "" && r.wantsBatch(role) != (r.Type == authstate.BatchType) {
+	if batch := r.Type == authstate.BatchType; r.Type != "" && r.wantsBatch(role) != batch && (batch || !r.SendsDefaults) {
 		warnings = append(warnings, "type is ignored: the role issues only "+role.TokenType+" tokens")
 	}
 	if r.Orphan && !role.Orphan {

@@ -44,6 +44,8 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				case ref.Self:
 				case ref.Token.Reveal() == "":
 					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
+				case flaw != "" && c.View.Cluster.Dev: // its root token has any form, and the status stays 204
+					c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the token "+flaw)
 				case flaw != "":
 					c.Warnings = append(c.Warnings, "nothing was revoked: the token "+flaw)
 				default:

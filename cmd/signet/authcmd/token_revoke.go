@@ -64,10 +64,11 @@ so their holders can log in again.`,
 }
 
 // connectToRevoke is like c.Connect. *missed becomes true once the server warns that it found nothing to revoke.
+// Revoking a whole token twice has always printed "revoked", which is true and which scripts read.
 func connectToRevoke(c *cli.Env) (_ *client.Client, missed *bool, _ error) {
 	cfg, missed := client.FromEnvironment(), new(bool)
 	cfg.Warn = func(text string) {
-		*missed = *missed || strings.HasPrefix(text, "nothing was revoked")
+		*missed = *missed || strings.HasPrefix(text, "nothing was revoked") && !strings.Contains(text, "had already expired")
 		c.Note("warning: " + text)
 	}
 	cl, err := c.ConnectWith(cfg)
