@@ -80,11 +80,7 @@ func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
 func raftConfiguration(rq *request, _ *nothing) (wire.RaftConfiguration, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	digest, err := rq.asksFor("digest")
-	if err != nil {
-		return wire.RaftConfiguration{}, err
-	}
-	return rq.s.kms.Members.List(ctx, rq.call, digest)
+	return rq.s.kms.Members.List(ctx, rq.call, rq.query().boolean("digest").Value)
 }
 
 func scheduledSnapshots(rq *request, _ *nothing) (*wire.ScheduledSnapshots, error) {

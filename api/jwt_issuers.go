@@ -7,9 +7,7 @@ import (
 
 // listIssuers lists active issuers or, with ?deleted=true, deleted issuers awaiting destruction.
 func listIssuers(rq *request, _ *nothing) (any, error) {
-	if deleted, err := rq.asksFor("deleted"); err != nil {
-		return nil, err
-	} else if !deleted {
+	if !rq.query().boolean("deleted").Value {
 		return namesOrDetails(rq, rq.s.kms.JWT.ListIssuers, jwt.IssuerListing())
 	}
 	return rq.s.kms.JWT.DeletedIssuers(rq.call)

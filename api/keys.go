@@ -90,9 +90,7 @@ func configKey(rq *request) error {
 
 // listKeys lists active keys or, with ?deleted=true, deleted keys awaiting destruction.
 func listKeys(rq *request, _ *nothing) (any, error) {
-	if deleted, err := rq.asksFor("deleted"); err != nil {
-		return nil, err
-	} else if !deleted {
+	if !rq.query().boolean("deleted").Value {
 		names := func(c *kms.Call) ([]string, error) { return rq.s.kms.Transit.ListKeys(c, rq.vars["mount"]) }
 		return namesOrDetails(rq, names, transit.KeyListing(rq.vars["mount"]))
 	}
@@ -112,14 +110,13 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
 	grace, err := rq.grace()
-	undelete, bad := rq.query().explicit("undelete")
-	if err = errs.First(err, bad); err != nil {
+	if err != nil {
 		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	// ?undelete=true asks that the key stay recoverable, even if the mount's grace period is zero.
 	least := time.Duration(0)
-	if undelete {
+	if rq.query().switchedOn("undelete", &rq.call.MinorWarnings) {
 		least = transit.DefaultGrace
 	}
 	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -91,9 +92,9 @@ func (m *metrics) observer(operation string) observeFunc {
 // read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
 // anyone.
 func serveMetrics(rq *request) error {
-	legacy, err := rq.query().boolean("legacy")
-	if err != nil {
-		return err
+	legacy := rq.query().boolean("legacy")
+	if q := rq.query(); slices.Contains(q, parameter{name: "format", value: "prometheus"}) {
+		q.Get("format") // scrapers of Vault ask for the format that is the only one here
 	}
 	m := rq.s.metrics
 	if rq.s.kms.Sealing.Sealed() {
@@ -133,5 +134,8 @@ func serveMetrics(rq *request) error {
 
 func (rq *request) serveText(h http.Handler) {
 	rq.w.Header().Del("Content-Type")
+	if warning := rq.unreadParameters(); warning != "" {
+		rq.w.Header().Add(wire.HeaderWarning, warning)
+	}
 	h.ServeHTTP(rq.w, rq.r)
 }

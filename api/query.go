@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -58,45 +59,49 @@ func (q query) Get(name string) (value string) {
 	return value
 }
 
-// boolean reads a parameter with [wire.ParseBool]. Without a value it stays unread and unset.
-func (q query) boolean(name string) (b wire.Bool, err error) {
-	for i, p := range q {
-		if p.name != name || p.value == "" && !p.malformed {
-			continue
-		}
-		value, bad := wire.ParseBool(p.value)
-		if bad != nil || b.Set && b.Value != value {
-			return wire.Bool{}, errBoolean(name)
-		}
-		b, q[i].read = wire.BoolOf(value), true
+// boolean reads the first value of a parameter with [wire.ParseBool]. A value that is no boolean stays
+// unread and counts as absent: programs that send one must go on working.
+func (q query) boolean(name string) wire.Bool {
+	first := slices.IndexFunc(q, func(p parameter) bool { return p.name == name && !p.malformed })
+	if first < 0 {
+		return wire.Bool{}
 	}
-	return b, nil
+	value, err := wire.ParseBool(q[first].value)
+	if err != nil {
+		return wire.Bool{}
+	}
+	q.Get(name)
+	return wire.BoolOf(value)
 }
 
-// explicit is like boolean, but refuses a parameter without a value.
+// explicit is like boolean, but refuses a value that is missing, no boolean or contradicted.
 func (q query) explicit(name string) (bool, error) {
-	b, err := q.boolean(name)
-	if err == nil && !b.Set && q.Has(name) {
-		err = errBoolean(name)
+	b := q.boolean(name)
+	for _, p := range q {
+		if value, err := wire.ParseBool(p.value); p.name == name && (err != nil || p.malformed || value != b.Value) {
+			return false, errs.Errorf(errs.BadRequest, "%s must be true or false: write ?%[1]s=true or ?%[1]s=false, once", name)
+		}
 	}
-	return b.Value, err
+	return b.Value, nil
 }
 
-func errBoolean(name string) error {
-	return errs.Errorf(errs.BadRequest, "%s must be true or false: write ?%[1]s=true or ?%[1]s=false, once", name)
+// switchedOn reads a parameter for which true is the safer guess. It is true if it is present, unless
+// its value says no. A value that is no boolean adds to warnings.
+func (q query) switchedOn(name string, warnings *[]string) bool {
+	text := q.Get(name)
+	on, err := wire.ParseBool(text)
+	switch {
+	case text == "":
+		return q.Has(name)
+	case err != nil:
+		on = !slices.Contains([]string{"no", "n", "off"}, strings.ToLower(text))
+		*warnings = append(*warnings, fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", name, on))
+	}
+	return on
 }
 
 func (q query) isMalformed() bool {
 	return slices.ContainsFunc(q, func(p parameter) bool { return p.malformed })
-}
-
-// asksFor reports whether a boolean parameter is true. If it is no boolean, the refusal is audited.
-func (rq *request) asksFor(name string) (bool, error) {
-	b, err := rq.query().boolean(name)
-	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
-	}
-	return b.Value, err
 }
 
 // unreadParameters returns a warning about the parameters that had no effect, or "". It does so once
@@ -112,6 +117,7 @@ func (rq *request) unreadParameters() string {
 		switch on, err := wire.ParseBool(p.value); {
 		case p.read || slices.Contains(names, p.name):
 		case p.name == "detail" && err == nil && !on: // every list honours that
+		case p.value == "299" && strings.HasSuffix(p.name, "code"): // Vault's Go client sends it to sys/health for each state that Vault has
 		case !safeToEcho(p.name) || len(names) == maxIgnoredNames:
 			hidden = true
 		default:

@@ -26,6 +26,9 @@ func TestRefusalsAreAudited(t *testing.T) {
 		if json.Unmarshal(w.Body.Bytes(), &r) != nil || r.Code == "" {
 			return false
 		}
+		if method == methodList && r.Code == "not_found" && !strings.Contains(path, "/secret-id") { // there the role is missing
+			r.Code = "" // an empty list is recorded as a success
+		}
 		requests[r] = method + " " + path + " " + body
 		return true
 	}

@@ -210,14 +210,10 @@ func (s *Server) normalize(rq *request) error {
 		rq.gatewaySuffix, rq.origin.Method = true, http.MethodPost
 		return nil
 	}
-	if r.Method != http.MethodGet && r.Method != methodList {
-		return nil
-	}
-	list, err := rq.query().boolean("list")
-	if list.Value {
+	if (r.Method == http.MethodGet || r.Method == methodList) && rq.query().boolean("list").Value {
 		rq.origin.Method = methodList
 	}
-	return err
+	return nil
 }
 
 const methodList = "LIST"

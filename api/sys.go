@@ -121,10 +121,7 @@ func sealNode(rq *request, _ *nothing) (nothing, error) {
 // override most of these with query parameters.
 func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	rq.s.kms.Core.Count("sys/health")
-	followerOK, err := acceptsFollower(rq)
-	if err != nil {
-		return bare[*wire.Health]{}, err
-	}
+	followerOK := acceptsFollower(rq)
 	codes := map[string]int{"uninitcode": http.StatusNotImplemented, "sealedcode": http.StatusServiceUnavailable, "standbycode": http.StatusTooManyRequests, "activecode": http.StatusOK}
 	for _, name := range slices.Sorted(maps.Keys(codes)) {
 		if n, err := strconv.Atoi(strings.TrimSpace(rq.query().Get(name))); err == nil && n >= 200 && n <= 599 {
@@ -159,22 +156,11 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	return bare[*wire.Health]{out}, nil
 }
 
-// acceptsFollower reads ?standbyok and ?perfstandbyok. Each is true without a value. So are "yes" and
-// "on", because refusing a probe that has always worked would take every node out of its balancer.
-func acceptsFollower(rq *request) (ok bool, err error) {
-	q := rq.query()
-	for _, name := range []string{"standbyok", "perfstandbyok"} {
-		b, err := q.boolean(name)
-		switch word := strings.ToLower(q.Get(name)); {
-		case err == nil:
-			ok = ok || b.Or(q.Has(name))
-		case word == "yes" || word == "y" || word == "on":
-			ok, rq.warned = true, append(rq.warned, name+" was taken as true: write ?"+name+"=true")
-		default:
-			return false, err
-		}
-	}
-	return ok, nil
+// acceptsFollower reads ?standbyok and ?perfstandbyok. It refuses no value, because that would take every
+// node out of its balancer.
+func acceptsFollower(rq *request) bool {
+	standby := rq.query().switchedOn("standbyok", &rq.warned)
+	return rq.query().switchedOn("perfstandbyok", &rq.warned) || standby
 }
 
 func leader(rq *request, _ *nothing) (bare[wire.Leader], error) {

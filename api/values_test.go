@@ -24,18 +24,24 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 
 		{"GET transit/keys?list=True", "", 200, ""},
 		{"LIST transit/keys?list=1&detail=TRUE&deleted=0", "", 200, "key_info"},
-		{"GET transit/keys?list=yes", "", 400, "list must be true or false"},
-		{"GET transit/keys?list=true&list=false", "", 400, "list must be true or false"},
+		{"GET transit/keys?list=yes", "", 405, "?list=true"},
+		{"GET transit/keys?list=true&list=false", "", 200, "[list]"},
+		{"GET transit/keys/k?list=x", "", 200, "[list]"},
 		{"GET transit/keys/k?list=False", "", 200, ""},
 		{"LIST transit/keys?deleted=True", "", 404, "not_found"},
-		{"LIST transit/keys?deleted=yes", "", 400, "deleted must be true or false"},
-		{"LIST jwt/issuers?deleted=yes", "", 400, "deleted must be true or false"},
-		{"GET sys/storage/raft/configuration?digest=x", "", 400, "digest must be true or false"},
-		{"GET sys/metrics?legacy=no", "", 400, "legacy must be true or false"},
-		{"DELETE transit/keys/k?undelete", "", 400, "undelete must be true or false"},
+		{"LIST transit/keys?deleted=yes", "", 200, "[deleted]"},
+		{"LIST jwt/issuers?deleted=yes", "", 200, "[deleted]"},
+		{"GET sys/storage/raft/configuration?digest=x", "", 200, "[digest]"},
+		{"GET sys/metrics?legacy=no", "", 200, "[legacy]"},
+		{"GET sys/metrics?format=prometheus", "", 200, ""},
+		{"POST transit/keys/gone", "", 200, ""},
+		{"POST transit/keys/gone/config", `{"deletion_allowed":true}`, 200, ""},
+		{"DELETE transit/keys/gone?undelete=yes", "", 204, "undelete was taken as true"},
+		{"DELETE transit/keys/gone?undelete", "", 204, ""},
 		{"GET sys/audit/search?skip_reads=True&limit=1", "", 200, "records"},
 		{"GET sys/health?standbyok&perfstandbyok=False&sealedcode=200", "", 200, ""},
-		{"GET sys/health?standbyok=no", "", 400, "standbyok must be true or false"},
+		{"GET sys/health?standbyok=no", "", 200, "standbyok was taken as false"},
+		{"GET sys/health?sealedcode=299&drsecondarycode=299&haunhealthycode=299", "", 200, ""},
 		{"GET sys/health?standbyok=yes", "", 200, "standbyok was taken as true"},
 		{"GET sys/health?sealedcode=ok", "", 200, "sealedcode was ignored"},
 
@@ -64,7 +70,7 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 		w := do(s, method, "/v1/"+path, rootToken, c.body)
 		said := w.Body.String() + strings.Join(w.Header().Values(wire.HeaderWarning), " ")
 		if w.Code != c.status || !strings.Contains(said, c.want) || c.want == "" && strings.Contains(said, "ignored") || strings.Contains(said, "canary") {
-			t.Errorf("%s %s: %d %s, want %d %q", c.request, c.body, w.Code, said, c.status, c.want)
+			t.Errorf("%s %s: %d %s, want %d %q", c.request, c.body, w.Code, said[max(0, len(said)-2000):], c.status, c.want)
 		}
 	}
 }
@@ -72,11 +78,11 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 func TestAcceptsFollower(t *testing.T) {
 	t.Parallel()
 	for query, want := range map[string]bool{
-		"standbyok": true, "standbyok=": true, "perfstandbyok=True": true, "standbyok=0&perfstandbyok=1": true, "standbyok=on": true,
-		"": false, "standbyok=false": false, "standbyok=0": false, "perfstandbyok=False": false,
+		"standbyok": true, "standbyok=": true, "perfstandbyok=True": true, "standbyok=0&perfstandbyok=1": true, "standbyok=on": true, "standbyok=x": true,
+		"": false, "standbyok=false": false, "standbyok=0": false, "standbyok=No": false, "perfstandbyok=False": false,
 	} {
-		if got, err := acceptsFollower(&request{r: httptest.NewRequest("GET", "/?"+query, nil)}); err != nil || got != want {
-			t.Errorf("%q: %v, %v", query, got, err)
+		if got := acceptsFollower(&request{r: httptest.NewRequest("GET", "/?"+query, nil)}); got != want {
+			t.Errorf("%q: %v", query, got)
 		}
 	}
 }

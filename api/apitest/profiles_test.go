@@ -126,7 +126,7 @@ func TestProfilesThatAreRefused(t *testing.T) {
 		"a member twice":        {`{"ttl":1,"ttl":2}`, "invalid_json"},
 		"a claim forced twice":  {`{"claims":{"forced":{"a":1,"a":2}}}`, "invalid_json"},
 		"a list":                {`[]`, "invalid_json"},
-		"audience as a text":    {`{"audience":"a"}`, "bad_request"},
+		"audience as a number":  {`{"audience":1}`, "bad_request"},
 	} {
 		wantError(t, put(c[0]), 400, c[1])
 		_ = what

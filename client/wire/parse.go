@@ -64,13 +64,15 @@ func ParseList(text string) StringList {
 }
 
 var (
-	hasScheme   = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`)
-	urlWithPath = regexp.MustCompile(`://[^/?]*[/?]`)
-	namePart    = regexp.MustCompile(`^[A-Za-z]+=`)
+	startsURI = regexp.MustCompile(`^(?:[A-Za-z][A-Za-z0-9+.-]*:/|urn:)`)
+	// takesCommas matches the start of a value in which commas are usual: a URI up to its path or query,
+	// a tag URI (RFC 4151) or a distinguished name (RFC 4514).
+	takesCommas = regexp.MustCompile(`:/[^/]|://[^/?]*[/?]|^tag:[\w@-]+\.[\w@.-]+$|^[\w.]+=`)
+	prose       = regexp.MustCompile(`\pL \pL|\pL\.$`)
 )
 
-// MayBeOneValue reports whether [ParseList] would cut text inside what is probably one value: the path
-// or query of a URL, or a distinguished name (RFC 4514).
+// MayBeOneValue reports whether [ParseList] would cut text inside what is probably one value: a URI, a
+// distinguished name, or prose such as "Acme, Inc.".
 func MayBeOneValue(text string) bool {
 	if strings.Contains(text, `"`) { // quotes show where the items end
 		return false
@@ -78,7 +80,7 @@ func MayBeOneValue(text string) bool {
 	items := ParseList(text)
 	for i := 1; i < len(items); i++ {
 		before, after := items[i-1], items[i]
-		if urlWithPath.MatchString(before) && !hasScheme.MatchString(after) || namePart.MatchString(before) && namePart.MatchString(after) {
+		if !startsURI.MatchString(after) && (takesCommas.MatchString(before) || prose.MatchString(before) || prose.MatchString(after)) {
 			return true
 		}
 	}

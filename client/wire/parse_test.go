@@ -54,7 +54,9 @@ func TestMayBeOneValue(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
 		"a,b": false, "api://a,b": false, "https://a/x, https://b/y": false, "https://a/x,": false, `"https://a/x",b`: false,
-		"https://a/x,y": true, "https://a?ids=1,2": true, "CN=a, O=b": true,
+		"https://a/x,y": true, "https://a?ids=1,2": true, "CN=a, O=b": true, `CN=Doe\, John,O=b`: true, "https://a?x=1,y:2": true,
+		"com.example:/cb,x": true, "tag:example.com,2026:api": true, "Acme, Inc.": true, "Orders API, staging": true,
+		"tag:read,tag:write": false, "https://a/x,urn:b": false, "role, dept": false,
 	} {
 		if got := MayBeOneValue(text); got != want {
 			t.Errorf("%q: %v", text, got)

@@ -27,7 +27,7 @@ func TestFlagsOfOneTypeAreReadAlike(t *testing.T) {
 	t.Parallel()
 	const refused = "refused"
 	lists := map[string]string{" a, b,,c,": "[a,b,c]", "\"a,b\"\r\nc": `["a,b",c]`}
-	numbers := map[string]string{"7 ": "7", "010": refused, "0x10": refused}
+	numbers := map[string]string{"7 ": "7", "010": "10", "08": "8", "0x10": "16", "+1": "1", "1.5": refused}
 	forms := map[string]map[string]string{ // type → text → value
 		"bool": {"True": "true", "0": "false", "no": refused}, "int": numbers, "int64": numbers, "N": numbers,
 		"duration":    {"2d ": "48h0m0s", "90": "1m30s", "-1h": refused},
@@ -72,6 +72,7 @@ func TestAmbiguousFlagValues(t *testing.T) {
 		{"profile write a p --audience https://a/x,https://b/y", 0, "audience", "[https://a/x,https://b/y]", ""},
 		{"profile write a p --audience https://a/x,y", 0, "audience", `["https://a/x,y"]`, "repeat --audience"},
 		{`profile write a p --audience "CN=a,O=b"`, 0, "audience", `["CN=a,O=b"]`, ""},
+		{"client write a c --redirect-uri com.example:/cb?ids=1,a:2", 0, "redirect-uri", `["com.example:/cb?ids=1,a:2"]`, "repeat --redirect-uri"},
 		{"jwt sign a p --claim roles=a,b", 0, "claim", `["roles=a,b"]`, ""},
 		{"jwt sign a p --claim a=1,b=2", 0, "claim", `["a=1,b=2"]`, "repeat --claim"},
 		{"token create --renewable false", 2, "renewable", "true", "write --renewable=true or --renewable=false"},

@@ -36,7 +36,7 @@ func (c *Env) readFlagsAlike(cmd *cobra.Command) {
 		case "bool":
 			read = canonical(wire.ParseBool, strconv.FormatBool)
 		case "int", "int64", "N":
-			read = canonical(wire.ParseInt, func(n int64) string { return strconv.FormatInt(n, 10) })
+			read = canonical(parseFlagInt, func(n int64) string { return strconv.FormatInt(n, 10) })
 		case "duration":
 			read = canonical(wire.ParseDuration, time.Duration.String)
 		case "stringSlice":
@@ -75,6 +75,16 @@ func canonical[T any](parse func(string) (T, error), format func(T) string) func
 		}
 		return []string{format(value)}, nil
 	}
+}
+
+// parseFlagInt reads 010 as ten, and also takes Go's other forms, such as +1 and 0x10, as pflag does.
+func parseFlagInt(text string) (int64, error) {
+	for _, base := range []int{10, 0} {
+		if n, err := strconv.ParseInt(strings.TrimSpace(text), base, 64); err == nil {
+			return n, nil
+		}
+	}
+	return 0, wire.ErrWantInt
 }
 
 func csvLine(items []string) string {
