@@ -34,6 +34,9 @@ func PEM(text []byte) []byte {
 	out := make([]byte, 0, len(from)+12*len(boundaries)+1) // never grows, so that no copy is left behind
 	done := 0
 	for _, at := range boundaries {
+		if bytes.HasSuffix(bytes.TrimRight(from[done:at[0]], " \t"), []byte("#")) {
+			continue // commented out, perhaps to withdraw trust in a CA
+		}
 		out = append(appendLines(out, from[done:at[0]]), "-----"...)
 		out = append(out, bytes.Join(bytes.Fields(from[at[2]:at[5]]), []byte(" "))...)
 		out, done = append(out, "-----\n"...), at[1]

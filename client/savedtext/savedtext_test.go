@@ -2,6 +2,7 @@ package savedtext
 
 import (
 	"encoding/binary"
+	"encoding/pem"
 	"slices"
 	"strings"
 	"testing"
@@ -205,5 +206,13 @@ func TestGrantTokens(t *testing.T) {
 		if got := strings.Join(GrantTokens(text), " "); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestCommentedOutBlockStaysSo(t *testing.T) {
+	t.Parallel()
+	const text = "# -----BEGIN CERTIFICATE-----\nb2xk\n-----END CERTIFICATE-----\n-----BEGIN CERTIFICATE-----\nbmV3\n-----END CERTIFICATE-----\n"
+	if block, rest := pem.Decode(PEM([]byte(text))); block == nil || string(block.Bytes) != "new" || len(rest) > 0 {
+		t.Errorf("got %v and %q", block, rest)
 	}
 }
