@@ -42,9 +42,9 @@ func addCompletion(c *cli.Env, cmd *cobra.Command) {
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		word := ""
-		switch choice, fixed := f.Value.(cli.ChoiceFlag); {
+		switch choice, fixed := f.Value.(interface{ Completions() []string }); {
 		case fixed:
-			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(choice.Choices, cobra.ShellCompDirectiveNoFileComp))
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(choice.Completions(), cobra.ShellCompDirectiveNoFileComp))
 			return
 		case strings.HasSuffix(f.Name, "policy"):
 			word = "POLICY"

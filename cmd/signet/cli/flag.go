@@ -60,6 +60,9 @@ func (f ChoiceFlag) Set(text string) error {
 
 func (f ChoiceFlag) Type() string { return "name" }
 
+// Completions returns the words that a shell offers for the flag.
+func (f ChoiceFlag) Completions() []string { return f.Choices }
+
 // boolFlag sets an optional boolean field.
 type boolFlag struct{ to *wire.Bool }
 

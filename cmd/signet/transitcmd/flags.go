@@ -81,6 +81,8 @@ func (f algorithmFlag) Set(text string) error {
 
 func (f algorithmFlag) Type() string { return "name" }
 
+func (f algorithmFlag) Completions() []string { return f.choices }
+
 // versionFlag is a flag that sets a request's key version. The value 0 leaves the version unset, so
 // the server uses its default.
 type versionFlag struct{ to *wire.Int }
