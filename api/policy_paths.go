@@ -9,7 +9,6 @@ import (
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/mounts"
 )
 
 // inTable returns a rule's path as the route table has it, given the mounts that exist now.
@@ -94,8 +93,12 @@ var creates = regexp.MustCompile(`/(keys|encrypt|issuers|profiles|applications|r
 func (rq *request) lacksMount(rule string) bool {
 	table := rq.call.View.Mounts()
 	literal := rule[:strings.IndexAny(rule+"*", "*+")]
-	return !strings.HasPrefix(rule, "sys/") && table.Covering(rule) == nil &&
-		!slices.ContainsFunc(table.All(), func(m *mounts.Mount) bool { return strings.HasPrefix(m.Path, literal) })
+	for _, m := range table.All() {
+		if strings.HasPrefix(m.Path, literal) {
+			return false
+		}
+	}
+	return !strings.HasPrefix(rule, "sys/") && table.Covering(rule) == nil
 }
 
 // serves reports whether a policy rule's path, which may contain wildcards, can match a route. It
