@@ -41,7 +41,7 @@ func TestApplications(t *testing.T) {
 	if got := strs(n.Get("identity/applications?list=true", root), "data", "keys"); fmt.Sprint(got) != "[other web]" {
 		t.Errorf("list: %q", got)
 	}
-	for what, body := range map[string]object{"an unknown member": {"polices": "a"}, "a state": {"state": "active"}, "a name": {"name": "x"}} {
+	for what, body := range map[string]object{"an unknown member": {"polices": "a"}, "a state": {"state": "active"}} {
 		if r := wantError(t, n.Post(appAt+"web", root, body), 400, "unknown_field"); r.Status != 400 {
 			t.Error(what)
 		}

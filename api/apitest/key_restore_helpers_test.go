@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 )
@@ -23,7 +24,7 @@ func certifiedKey(t *testing.T, n *apitest.Node, name string) string {
 	t.Helper()
 	public, private, _ := ed25519.GenerateKey(nil)
 	spki, _ := x509.MarshalPKIXPublicKey(public)
-	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
+	der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{NotAfter: time.Now().Add(time.Hour)}, &x509.Certificate{}, public, private)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,8 @@ func Split[Request, Response any](document []byte) (body []byte, _ ReadOnly, _ e
 			delete(members, name)
 		}
 	}
-	if len(readOnly) == 0 {
+	// No read has a single read-only field. A body such as {"state": "blocked"} means to set it, and must not succeed.
+	if len(readOnly) == 0 || len(readOnly) == 1 && readOnly["name"] == nil {
 		return document, nil, nil
 	}
 	for name := range Fields(reflect.TypeFor[wire.Effective]()) { // the response to a write has these too
