@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -30,6 +31,7 @@ type archiver struct {
 	events *events
 	cancel context.CancelFunc
 	done   chan struct{}
+	allow  atomic.Pointer[func(last uint64) bool] // see Log.BeforePruning
 
 	// Shared by the readers of the log.
 	layouts layoutCache

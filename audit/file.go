@@ -39,6 +39,7 @@ type file struct {
 	group    []byte               // reusable buffer in which f.number prefixes records with their sequence numbers
 	times    segmentTimes
 	recent   recent
+	leaves   leafQueue
 	position positionFile
 
 	startupHeader  header    // header for a rotation that Open scheduled; its reason is "" if none is pending
@@ -78,7 +79,7 @@ func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 	}
 	switch err {
 	case nil:
-		f.recent.add(first, b)
+		f.remember(first, b)
 		if f.end = end; sync {
 			f.synced = end
 		}
@@ -94,6 +95,12 @@ func (f *file) commit(lines []byte, sync bool) (first uint64, err error) {
 		f.full = isFull(err)
 	}
 	return first, err
+}
+
+// remember keeps committed lines in memory, for copytruncate and for the hash tree.
+func (f *file) remember(first uint64, lines []byte) {
+	f.recent.add(first, lines)
+	f.leaves.add(lines)
 }
 
 // number prefixes each line with its seq and notes its time. It also returns where the segment will

@@ -23,6 +23,7 @@ type Log struct {
 	packs       sync.Pool // holds *pack
 	housekeeper housekeeper
 	archive     *archiver
+	found       uint64       // see Found
 	free        atomic.Int64 // free disk space in bytes, as last measured
 	observer    atomic.Pointer[func(*Record)]
 }
@@ -64,7 +65,7 @@ func Open(o Options) (*Log, error) {
 		end: f.end, began: f.began,
 	}
 	j.idle.L = &j.mu
-	l := &Log{journal: j, now: o.Now, logger: o.Logger}
+	l := &Log{journal: j, now: o.Now, logger: o.Logger, found: max(f.end.seq, f.skipTo)}
 	l.archive = newArchiver(l, f)
 	f.archive = l.archive
 	l.flood.init()

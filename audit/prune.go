@@ -81,8 +81,10 @@ func (a *archiver) remove(s segment, rule string) error {
 		Type: TypeNode, Operation: opPrune, Outcome: OutcomeOK,
 		Fields: map[string]string{"pruned": pruned, "rule": rule, "bytes": strconv.FormatInt(s.size, 10)},
 	}
-	if sinks := a.heldBy(last); sinks != "" {
-		if free, err := a.dir.free(); err != nil || free >= shortSpace {
+	free, err := a.dir.free()
+	short := err == nil && free < shortSpace
+	if sinks := a.heldBy(last, short); sinks != "" {
+		if !short {
 			return errHeld
 		}
 		record.Fields["held_by"] = sinks
@@ -107,11 +109,16 @@ func (a *archiver) remove(s segment, rule string) error {
 
 var errHeld = errors.New("a sink still needs the segment")
 
-func (a *archiver) heldBy(last uint64) string {
-	if a.o.HeldBy == nil {
-		return ""
+// heldBy returns who still needs a segment. The tree is told last, and only of a segment that would go.
+func (a *archiver) heldBy(last uint64, short bool) string {
+	var holders []string
+	if a.o.HeldBy != nil {
+		holders = a.o.HeldBy(last)
 	}
-	return strings.Join(a.o.HeldBy(last), ",")
+	if allow := a.allow.Load(); allow != nil && (short || len(holders) == 0) && !(*allow)(last) {
+		holders = append(holders, treeHolder)
+	}
+	return strings.Join(holders, ",")
 }
 
 // lastSeq returns the sequence number of a segment's last record. If the segment has no index file,

@@ -111,7 +111,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 		return asFatal(err)
 	}
 	if len(group) > 0 {
-		f.recent.add(f.end.seq+1, group)
+		f.remember(f.end.seq+1, group)
 	}
 	f.archive.noteRotation(seq, h.previous, f.recent)
 	f.begin(h, seq, now, line)
@@ -122,7 +122,7 @@ func (f *file) rotate(reason Reason, end mark, group []byte) error {
 func (f *file) begin(h header, seq uint64, at time.Time, line []byte) {
 	f.end = mark{segment: seq, seq: seq, size: int64(len(line))}
 	f.synced, f.began, f.recent, f.startupHeader, f.tail = f.end, at.Round(0), recent{}, header{}, 0
-	f.recent.add(seq, line)
+	f.remember(seq, line)
 	f.times = segmentTimes{}
 	f.times.add(line)
 	_ = f.position.open(f.dir) // recreate the position file if it was deleted; on failure the old descriptor stays in use

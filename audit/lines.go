@@ -1,0 +1,117 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"time"
+)
+
+// Lines passes the lines of the segments that should hold seqs to visit, as they stand in the files:
+// unparsed, without their line breaks, and without regard to any index. seq is the number with which a
+// line begins, or 0. What cannot be decompressed is left out, as is a segment that is gone.
+//
+// If paced is set, it yields to requests as Scan does. It returns the error of ctx, or an error if the
+// log cannot be read.
+func (l *Log) Lines(ctx context.Context, seqs Span, paced bool, visit func(seq uint64, line []byte)) error {
+	resumed := time.Now()
+	pause := func() error {
+		if !paced {
+			return ctx.Err()
+		}
+		wait, _ := l.archive.pacer.charge(l.usage(), time.Since(resumed))
+		defer func() { resumed = time.Now() }()
+		return sleep(ctx, wait)
+	}
+	var after uint64 // lines up to this seq were visited before their file changed
+	for next, tries := max(seqs.From, 1), 0; next <= seqs.To; {
+		v, err := l.view()
+		if err != nil || next > v.end.seq {
+			return readError(err)
+		}
+		s := v.around(next)
+		last, err := l.segmentLines(&v, s, after, pause, visit)
+		if err == nil && last != s.To {
+			err = l.confirm(&v, s)
+		}
+		if errors.Is(err, errStale) && tries < maxRetries {
+			after = max(after, min(last, s.To))
+			next = max(next, after+1)
+			tries++
+			err = sleep(ctx, time.Duration(tries)*20*time.Millisecond)
+		} else {
+			next, after, tries = s.To+1, 0, 0
+			if s.From == v.end.segment {
+				after = s.To // it may be read again, once it has grown
+			}
+		}
+		if err != nil {
+			return readError(err)
+		}
+	}
+	return nil
+}
+
+// segmentLines visits the lines of segment s that follow seq after, and returns the seq of the last.
+func (l *Log) segmentLines(v *view, s Span, after uint64, pause func() error, visit func(uint64, []byte)) (last uint64, err error) {
+	name, size := segmentName(s.From, plainSuffix), int64(1<<63-1)
+	if s.From == v.end.segment {
+		name, size = fileName, v.end.size
+	}
+	f, err := l.archive.dir.openToRead(name)
+	if errors.Is(err, fs.ErrNotExist) && name != fileName {
+		f, err = l.archive.dir.openToRead(segmentName(s.From, gzipSuffix))
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	r, err := uncompressed(io.LimitReader(f, size))
+	for lines, n := newScanner(r, 0), 0; err == nil; n++ {
+		var line []byte
+		if line, _, err = lines.readLine(); err != nil {
+			break
+		}
+		seq := seqOf(line)
+		if n == 0 && seq != s.From { // the next segment may have taken the name
+			if err := l.confirm(v, s); err != nil {
+				return 0, err
+			}
+		}
+		if n%1024 == 0 {
+			if err := pause(); err != nil {
+				return last, err
+			}
+		}
+		if last = seq; after == 0 || seq > after {
+			after = 0
+			visit(seq, line[:len(line)-1])
+		}
+	}
+	if isFileError(err) {
+		return last, err
+	}
+	return last, nil
+}
+
+// maxCutDistance is how many records after a gap RecordedMissing looks for the one that notes it.
+const maxCutDistance = 5_000_000
+
+// RecordedMissing returns the seqs from gap on that the log itself lists as missing, because another
+// program moved or emptied their file.
+func (l *Log) RecordedMissing(ctx context.Context, gap Span) (missing []Span, err error) {
+	err = l.Scan(ctx, Scan{
+		Seqs:  Span{gap.From, gap.To + maxCutDistance},
+		Terms: [][]Term{{{Field: "operation", Value: opSegment}, {Field: "operation", Value: opCut}}},
+		Visit: func(batch []Entry) bool {
+			if r := &batch[0].Record; isOwn(r, opSegment) || isOwn(r, opCut) {
+				missing = append(missing, parseSpans(r.Fields["missing"])...)
+			}
+			return true
+		},
+	})
+	return missing, err
+}

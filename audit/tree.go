@@ -1,0 +1,74 @@
+package audit
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"syscall"
+
+	"github.com/signet-kms/signet/audit/merkle"
+)
+
+// TreeDir is the directory, in the log's, that has a directory for each hash tree.
+const TreeDir = "tree"
+
+// treeHolder stands for the hash tree among the sinks that hold a segment.
+const treeHolder = "(checkpoint)"
+
+// Tree returns the directory of the hash tree with the given id. It is created by the first write.
+func (l *Log) Tree(id string) merkle.Store {
+	d := l.archive.dir
+	return merkle.Store{Root: d.Root, Dir: path.Join(TreeDir, id), Access: d.setTreeAccess}
+}
+
+// setTreeAccess gives a file or a directory the configured mode and group.
+func (d *directory) setTreeAccess(f *os.File) error {
+	if info, err := f.Stat(); err == nil && info.IsDir() {
+		return setAccess(f, directoryMode(d.mode), d.gid)
+	}
+	return d.setAccess(f)
+}
+
+// applyTreeAccess is the part of applyAccess for the trees. They have many files, so it goes by their
+// common directory, which it changes last.
+func (d *directory) applyTreeAccess() error {
+	info, err := d.Lstat(TreeDir)
+	if err != nil || info.Mode().Perm() == directoryMode(d.mode) && (d.gid < 0 || int(info.Sys().(*syscall.Stat_t).Gid) == d.gid) {
+		return nil
+	}
+	set := func(name string) error {
+		f, err := d.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		return d.setTreeAccess(f)
+	}
+	err = fs.WalkDir(d.FS(), TreeDir, func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || name == TreeDir {
+			return err
+		}
+		return set(name)
+	})
+	if err != nil {
+		return err
+	}
+	return set(TreeDir)
+}
+
+// Found returns the highest seq that had been used when the log was opened. Later records are this
+// process's own.
+func (l *Log) Found() uint64 { return l.found }
+
+// Sync makes all committed records survive a power failure, and returns Synced.
+func (l *Log) Sync() uint64 {
+	l.journal.flush()
+	return l.Synced()
+}
+
+// BeforePruning sets a function that is asked before a segment is pruned, given its last seq. If it
+// reports false, the segment is pruned only while less than 1 GiB is free.
+func (l *Log) BeforePruning(allow func(last uint64) bool) { l.archive.allow.Store(&allow) }
+
+// Prune has the pruning rules applied again soon, for segments that were held.
+func (l *Log) Prune() { l.archive.listAgain() }
