@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -114,6 +115,8 @@ func (tx *txn) apply(c Command) error {
 		return c.Apply(tx.issuers)
 	case applier[*authstate.Txn]:
 		return c.Apply(tx.auth)
+	case applier[*auditstate.Txn]:
+		return c.Apply(tx.trees)
 	case applier[*clusterstate.Txn]:
 		return c.Apply(tx.Txn)
 	}
@@ -159,6 +162,7 @@ type txn struct {
 	revocations *revocation.Txn
 	grants      grant.Txn
 	wrapped     *wrapped.Txn
+	trees       *auditstate.Txn
 	dedup       *dedup.Txn
 }
 
@@ -170,6 +174,7 @@ func newTxn(from *State) *txn {
 	tx.keys = s.KeyTable.Edit(b, tx.Txn, &s.mounts, tx.revocations)
 	tx.issuers = s.IssuerTable.Edit(b, tx.keys, tx.grants)
 	tx.auth = s.AuthTable.Edit(b, tx.Txn, &s.mounts)
+	tx.trees = s.Trees.Edit(b, tx.Txn)
 	return tx
 }
 

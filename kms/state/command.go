@@ -3,6 +3,7 @@ package state
 import (
 	"reflect"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
@@ -103,6 +104,10 @@ const (
 	KindDeleteMount         Kind = 78
 	KindRevokeWrappedOwner  Kind = 79
 	KindRevokePath          Kind = 80
+	KindBeginTree           Kind = 81
+	KindCheckpoint          Kind = 82
+	KindAddFindings         Kind = 83
+	KindAcknowledge         Kind = 84
 )
 
 // kindInfo describes one kind of command.
@@ -192,6 +197,10 @@ var kinds = [...]kindInfo{
 	KindDeleteMount:         {empty[DeleteMount], stored.VaultLevel, withBarrier},
 	KindRevokeWrappedOwner:  {empty[RevokeWrappedOwner], wrappedShareLevel, withBarrier},
 	KindRevokePath:          {empty[RevokePath], revokePathLevel, withBarrier},
+	KindBeginTree:           {empty[auditstate.BeginTree], auditstate.Level, noBarrier},
+	KindCheckpoint:          {empty[auditstate.Checkpoint], auditstate.Level, noBarrier},
+	KindAddFindings:         {empty[auditstate.AddFindings], auditstate.Level, noBarrier},
+	KindAcknowledge:         {empty[auditstate.Acknowledge], auditstate.Level, noBarrier},
 }
 
 // kindByType is the inverse of kinds.

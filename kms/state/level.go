@@ -1,6 +1,9 @@
 package state
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import (
+	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
 
 // Level is this build's feature level, which determines the commands it supports. A cluster's level is
 // at most the lowest level of any member, and members propose only commands that the cluster's level
@@ -18,7 +21,7 @@ import "github.com/signet-kms/signet/kms/state/stored"
 //	   batch tokens
 //	7  commands carry their mount, client or issuer as a Basis; sessions end with an orphaning revocation;
 //	   lost keys; shares of wrapped responses; rate limits that count items
-//	8  revoking tokens by the path that issued them
+//	8  revoking tokens by the path that issued them; hash trees over the audit logs
 const Level uint64 = 8
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
@@ -79,6 +82,8 @@ func formatAt(level uint64) int {
 		return 5
 	case level < stored.VaultLevel:
 		return 6
+	case level < auditstate.Level:
+		return 7
 	}
 	return snapshotFormat
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -18,10 +19,10 @@ import (
 // Format 2 added token roles, rate limits, the barrier key version, proposals and idempotency
 // records. Format 3 added issuers, profiles, applications and their credentials, revocations and
 // wrapping keys. Format 4 added membership, join tokens, the seal revision and restores. Format 5
-// is written from feature level 2; see formatAt. Format 6 added clients and grants, and format 7
-// wrapped responses.
+// is written from feature level 2; see formatAt. Format 6 added clients and grants, format 7
+// wrapped responses, and format 8 the audit logs' trees.
 const (
-	snapshotFormat = 7
+	snapshotFormat = 8
 	oldestSnapshot = 1
 )
 
@@ -60,6 +61,9 @@ type header struct {
 	Clients      int `codec:"C,omitempty"`
 	Grants       int `codec:"N,omitempty"`
 	Wrapped      int `codec:"w,omitempty"`
+	Trees        int `codec:"H,omitempty"`
+
+	Quiet auditstate.Quiet `codec:"Q,omitempty"`
 
 	Membership   clusterstate.Membership `codec:"M,omitempty"`
 	SealRevision uint64                  `codec:"Z,omitempty"`
@@ -99,6 +103,7 @@ func (tx *txn) sections(h *header, run Runner) []section {
 		{&h.Clients, tx.grants.ClientSection()},
 		{&h.Grants, tx.grants.GrantSection()},
 		{&h.Wrapped, tx.wrapped.Section()},
+		{&h.Trees, tx.trees.Section()},
 	}
 }
 
@@ -108,7 +113,7 @@ func (s *State) Write(w io.Writer) error {
 	h := &header{
 		Format: formatAt(s.Membership.Level), Index: s.Index, Epoch: s.Epoch, Seq: s.Seq, Time: s.Time, Leapt: s.Leapt, Cluster: s.Cluster,
 		Term: s.Term, TermSince: s.TermSince, TermUses: s.TermUses, Rotation: s.Rotation, Membership: s.Membership, SealRevision: s.SealRevision,
-		Generation: s.Generation, Staging: s.Upload, DisasterRecovery: s.DisasterRecovery,
+		Generation: s.Generation, Staging: s.Upload, DisasterRecovery: s.DisasterRecovery, Quiet: s.Trees.Quiet,
 	}
 	sections := newTxn(s).sections(h, Sequential)
 	for _, part := range sections {
@@ -141,7 +146,7 @@ func Read(r io.Reader, run Runner) (*State, error) {
 	s := New()
 	s.Index, s.Epoch, s.Seq, s.Time, s.Cluster = h.Index, h.Epoch, h.Seq, h.Time, h.Cluster
 	s.Leapt, s.Membership, s.SealRevision, s.Generation = h.Leapt, h.Membership, h.SealRevision, h.Generation
-	s.DisasterRecovery, s.Upload = h.DisasterRecovery, h.Staging
+	s.DisasterRecovery, s.Upload, s.Trees.Quiet = h.DisasterRecovery, h.Staging, h.Quiet
 	s.Term, s.TermSince, s.TermUses, s.Rotation = h.Term, h.TermSince, h.TermUses, h.Rotation
 	if h.Format == oldestSnapshot { // this format predates barrier key rotation, so the key version (Term) is still 1
 		s.Term, s.TermSince = 1, h.Cluster.Created

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
@@ -25,6 +26,7 @@ type State struct {
 	revocations *revocation.Table // JWTs that were revoked, and single-use JWTs that were used
 	Grants      grant.Table       // OAuth clients, and what users allowed them
 	Wrapped     wrapped.Table     // responses that wait for their wrapping token
+	Trees       auditstate.Table  // hash trees over the audit logs
 	Dedup       dedup.Store       // outcomes of recent proposals and idempotent requests
 }
 
@@ -40,7 +42,7 @@ type (
 func New() *State {
 	return &State{
 		ClusterTable{Term: 1}, keystate.NewTable(), issuerstate.NewTable(), authstate.NewTable(),
-		mounts.NewTable(), revocation.NewTable(), grant.NewTable(), wrapped.NewTable(), dedup.New(),
+		mounts.NewTable(), revocation.NewTable(), grant.NewTable(), wrapped.NewTable(), auditstate.NewTable(), dedup.New(),
 	}
 }
 

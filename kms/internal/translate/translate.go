@@ -100,6 +100,7 @@ var translations = []struct {
 	{stateerr.ErrKIDBarred, errs.BadRequest},
 	{stateerr.ErrKeyCompromised, errs.BadRequest},
 	{stateerr.ErrKeyExists, errs.BadRequest},
+	{stateerr.ErrInconsistentTree, errs.BadRequest},
 	{stateerr.ErrKeyMissing, errs.KeyNotFound},
 	{stateerr.ErrNotRestored, errs.BadTransition},
 	{stateerr.ErrKeyDeleted, errs.KeyDeleted},

@@ -41,12 +41,13 @@ type Cluster struct {
 // Txn changes a Table. The Txn of every other subject embeds it, for the time, the feature level and the result.
 type Txn struct {
 	*Table
-	Result any // what the current command returns
+	Previous uint64 // index of the state before the current command
+	Result   any    // what the current command returns
 }
 
 // Begin advances to a command's position and time, and discards an abandoned upload.
 func (tx *Txn) Begin(index, epoch, seq uint64, at int64) {
-	tx.Result, tx.Index, tx.Epoch, tx.Seq = nil, index, epoch, seq
+	tx.Result, tx.Previous, tx.Index, tx.Epoch, tx.Seq = nil, tx.Index, index, epoch, seq
 	if tx.Time != 0 && at-tx.Time > Leap {
 		tx.Leapt = at
 	}

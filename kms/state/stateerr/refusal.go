@@ -54,6 +54,7 @@ const (
 	ErrTooManyMounts      Refusal = "there are 10,000 mounts, which is the limit; disable one first"
 	ErrGenesisTwice       Refusal = "cluster is already initialized"
 	ErrOvertaken          Refusal = "another leader came before this command; nothing was done, try again"
+	ErrInconsistentTree   Refusal = "the checkpoint does not extend the one that the cluster holds for this audit log"
 	ErrStale              Refusal = "what the request was decided on was changed by another request meanwhile; nothing was written, try again"
 )
 

@@ -1,0 +1,123 @@
+package auditstate
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// Limits of findings. MaxText is in bytes.
+const (
+	maxFindings = 256 // of one tree; later ones widen the last of their kind
+	MaxText     = 1024
+)
+
+// Problem is a place where a log contradicts its tree. The kinds are those of wire.AuditProblem.
+type Problem struct {
+	Kind   string `codec:"k"`
+	Seqs   Seqs   `codec:"s"`
+	Detail string `codec:"d,omitempty"`
+}
+
+func (p *Problem) validate() error {
+	if p.Kind == "" || len(p.Kind)+len(p.Detail) > MaxText || p.Seqs.From > p.Seqs.To {
+		return stateerr.Corruptf("a finding against an audit log is malformed")
+	}
+	return nil
+}
+
+// Finding is a Problem on record.
+type Finding struct {
+	Number       uint64           `codec:"n"` // unique among all trees
+	Time         int64            `codec:"t"`
+	Problem      Problem          `codec:"p"`
+	Acknowledged *Acknowledgement `codec:"a,omitempty"`
+}
+
+// Acknowledgement ends the alarm of a finding.
+type Acknowledgement struct {
+	Time   int64  `codec:"t"`
+	By     string `codec:"b"`
+	Reason string `codec:"r"`
+}
+
+// Knows reports whether a finding of the same kind includes the seqs of p.
+func (t *Tree) Knows(p Problem) bool {
+	return slices.ContainsFunc(t.Findings, func(f Finding) bool {
+		return f.Problem.Kind == p.Kind && f.Problem.Seqs.From <= p.Seqs.From && p.Seqs.To <= f.Problem.Seqs.To
+	})
+}
+
+// addFinding changes and stores t, which must be a copy.
+func (tx *Txn) addFinding(t *Tree, p Problem) {
+	defer tx.put(t)
+	if t.Knows(p) {
+		return
+	}
+	t.Findings = slices.Clone(t.Findings)
+	for i, f := range slices.Backward(t.Findings) {
+		if len(t.Findings) >= maxFindings && f.Problem.Kind == p.Kind {
+			p.Seqs = Seqs{min(p.Seqs.From, f.Problem.Seqs.From), max(p.Seqs.To, f.Problem.Seqs.To)}
+			t.Findings[i] = Finding{Number: f.Number, Time: tx.Time, Problem: p}
+			return
+		}
+	}
+	number := uint64(1)
+	for _, other := range tx.table.All() {
+		number += uint64(len(other.Findings))
+	}
+	t.Findings = append(t.Findings, Finding{Number: number, Time: tx.Time, Problem: p})
+}
+
+// AddFindings puts problems on record, except those that are. Result: nil.
+type AddFindings struct {
+	Tree     string    `codec:"i"`
+	Problems []Problem `codec:"p"`
+}
+
+func (c *AddFindings) Validate() error {
+	for _, p := range c.Problems {
+		if err := p.validate(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *AddFindings) Apply(tx *Txn) error {
+	if tx.table.ByID(c.Tree) == nil {
+		return stateerr.ErrStale
+	}
+	for _, p := range c.Problems {
+		tx.addFinding(new(*tx.table.ByID(c.Tree)), p)
+	}
+	return nil
+}
+
+// Acknowledge marks findings by their numbers. One that is acknowledged keeps its first reason. Result: nil.
+type Acknowledge struct {
+	Numbers []uint64 `codec:"n"`
+	By      string   `codec:"b"`
+	Reason  string   `codec:"r"`
+}
+
+func (c *Acknowledge) Validate() error {
+	if c.Reason == "" || len(c.Reason) > MaxText || len(c.By) > MaxText {
+		return stateerr.Corruptf("the acknowledgement of a finding is malformed")
+	}
+	return nil
+}
+
+func (c *Acknowledge) Apply(tx *Txn) error {
+	for _, old := range tx.table.All() {
+		t := *old
+		t.Findings = slices.Clone(t.Findings)
+		for i, f := range t.Findings {
+			if f.Acknowledged == nil && slices.Contains(c.Numbers, f.Number) {
+				t.Findings[i].Acknowledged = &Acknowledgement{tx.Time, c.By, c.Reason}
+				tx.put(&t)
+			}
+		}
+	}
+	return nil
+}
