@@ -38,6 +38,9 @@ func (s *Service) Seal(c *node.Call) error {
 	if err != nil {
 		return err
 	}
+	if s.node.BeforeSeal != nil {
+		s.node.BeforeSeal()
+	}
 	// A sealed leader cannot write, so transfer leadership first.
 	ctx, cancel := context.WithTimeout(context.Background(), sealWaitTimeout)
 	s.members.StepDown(ctx)

@@ -31,7 +31,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	},
 	{
 		reason: "only operations on keys reach clear keys",
-		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
+		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/checkpoint kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
 		to: "kms/internal/keyring",
 	},
 	{reason: "auth methods are found through the mount table", from: "kms/mount kms/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},

@@ -31,10 +31,11 @@ type Node struct {
 	Replica  *replica.Replica
 	Proposer *replica.Proposer
 
-	RateLimit func(*Call, policy.Caller) error // counts a request against the rate limits; set by package quota
-	Lifecycle sync.Mutex                       // serializes init, join, unseal and seal
-	Running   context.Context                  // context for background work; Stop cancels it
-	Due       chan struct{}                    // wakes the scheduler; see WakeScheduler
+	RateLimit  func(*Call, policy.Caller) error // counts a request against the rate limits; set by package quota
+	BeforeSeal func()                           // runs before an operator seals the node; set by package checkpoint
+	Lifecycle  sync.Mutex                       // serializes init, join, unseal and seal
+	Running    context.Context                  // context for background work; Stop cancels it
+	Due        chan struct{}                    // wakes the scheduler; see WakeScheduler
 
 	keyLocks keyLocks
 	fatal    chan error

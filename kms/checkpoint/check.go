@@ -1,0 +1,238 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/merkle"
+	"github.com/signet-kms/signet/client/auditproof"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state/auditstate"
+)
+
+// The background check waits restFactor times as long as it took, within these bounds.
+const (
+	restFactor = 100
+	minRest    = 10 * time.Minute
+	maxRest    = 7 * 24 * time.Hour
+
+	recentRecords = 200_000 // it looks at these first
+)
+
+// Options narrows a comparison. The zero value compares all records at full speed.
+type Options struct {
+	From  uint64 // first seq; 0 for the oldest record that is not pruned
+	To    uint64 // the comparison ends at the first known head that covers this seq; 0 for the latest
+	Paced bool   // yield to requests
+
+	// Visit, if set, gets each line that is compared, without its line break. It may get a line more
+	// than once. Only the result tells whether the lines were authentic.
+	Visit func(seq uint64, line []byte)
+}
+
+// Check is the result of comparing the files with a tree.
+type Check struct {
+	Tree     *auditstate.Tree
+	Time     time.Time
+	Seqs     wire.AuditSeqs // what was compared; From exceeds To if nothing was
+	Problems []wire.AuditProblem
+	Unhashed []wire.AuditSeqs // records that stand in the place of placeholders
+
+	derived bool
+}
+
+// Check compares this node's files with one of its Local trees, repairs the tiles, and has the cluster
+// record new problems as findings. If that fails, the result is returned with the error.
+func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Check, error) {
+	v, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.compare(ctx, v, t, o)
+	if err == nil && o.From > t.First && !c.derived {
+		o.From = 0 // the fault may lie in the tiles that it started from
+		c, err = s.compare(ctx, v, t, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if fresh := unknown(t, c.Problems); len(fresh) > 0 {
+		// A finding is permanent, so rule out that logrotate or pruning moved a file under the reader.
+		again, err := s.compare(ctx, v, t, o)
+		if err != nil {
+			return nil, err
+		}
+		again.Problems = slices.DeleteFunc(again.Problems, func(p wire.AuditProblem) bool {
+			return !slices.ContainsFunc(c.Problems, func(q wire.AuditProblem) bool { return p.From <= q.To && q.From <= p.To })
+		})
+		c = again
+		if err := s.Report(ctx, t, unknown(t, c.Problems)...); err != nil {
+			return c, err
+		}
+	}
+	if o.From <= t.First && o.To == 0 {
+		s.mu.Lock()
+		s.checked[t.ID] = c
+		s.mu.Unlock()
+	}
+	return c, nil
+}
+
+// LastCheck returns the last comparison of a whole tree in this process, or nil.
+func (s *Service) LastCheck(id string) *Check {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.checked[id]
+}
+
+// unknown returns the problems that no finding explains. The finding that ended a tree explains
+// everything after its start.
+func unknown(t *auditstate.Tree, problems []wire.AuditProblem) (fresh []auditstate.Problem) {
+	for _, p := range problems {
+		problem := auditstate.Problem{Kind: p.Kind, Seqs: auditstate.Seqs(p.AuditSeqs)}
+		explained := t.Ended && slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
+			seqs := f.Problem.Seqs
+			return seqs.To == t.Last() && (seqs.From <= p.From || p.Kind == wire.AuditRewritten && seqs.From <= p.To)
+		})
+		if !explained && !t.Knows(problem) {
+			fresh = append(fresh, problem)
+		}
+	}
+	return fresh
+}
+
+// Report has the cluster record findings against a tree, unless it has them.
+func (s *Service) Report(ctx context.Context, t *auditstate.Tree, problems ...auditstate.Problem) error {
+	if problems = slices.DeleteFunc(problems, t.Knows); len(problems) == 0 {
+		return nil
+	}
+	for _, p := range problems {
+		s.say.Error("the audit log contradicts its checkpoint; see signet audit verify", "tree", t.ID, "finding", describeProblem(p).String())
+	}
+	_, err := s.propose(ctx, &auditstate.AddFindings{Tree: t.ID, Problems: problems})
+	return err
+}
+
+// compare is Check without findings.
+func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tree, o Options) (*Check, error) {
+	current := s.current(v)
+	if current == nil {
+		current = t
+	}
+	heads := auditproof.Heads(Describe(v.State, t))
+	for o.To != 0 && len(heads) > 1 && t.First+uint64(heads[len(heads)-2].N) > o.To {
+		heads = heads[:len(heads)-1]
+	}
+	for {
+		from := max(o.From, s.pruned(current)+1)
+		pass := func(repair *merkle.Result) (*merkle.Comparison, *merkle.Result, error) {
+			c := s.log.Tree(t.ID).Compare(t.First, from, heads)
+			c.Repair(repair)
+			err := s.log.Lines(ctx, audit.Span(c.Seqs()), o.Paced, func(seq uint64, line []byte) {
+				if c.Line(seq, line); o.Visit != nil && c.Seqs().Has(seq) {
+					o.Visit(seq, line)
+				}
+			})
+			if err != nil {
+				return nil, nil, err
+			}
+			r, err := c.Finish()
+			return c, r, err
+		}
+		c, r, err := pass(nil)
+		if err != nil {
+			return nil, err
+		}
+		if s.pruned(current) >= from && (len(r.Problems) > 0 || r.Stale) {
+			continue // pruning has overtaken the comparison
+		}
+		if r.Stale && r.Derived {
+			if _, _, err := pass(r); err != nil {
+				return nil, err
+			}
+		}
+		if err := s.excuse(ctx, r, max(current.Pruned, s.pruning.Load())); err != nil {
+			return nil, err
+		}
+		return &Check{Tree: t, Time: clock.Now(), Seqs: c.Seqs(), Problems: r.Problems, Unhashed: r.Unhashed, derived: r.Derived}, nil
+	}
+}
+
+// excuse sorts out the removed records that were pruned, and those that the log lists as missing.
+func (s *Service) excuse(ctx context.Context, r *merkle.Result, pruned uint64) error {
+	r.Reclassify(wire.AuditSeqs{From: 1, To: pruned}, "")
+	var gaps audit.Span
+	for _, p := range r.Problems {
+		if p.Kind == wire.AuditRemoved {
+			if gaps.To = p.To; gaps.From == 0 {
+				gaps.From = p.From
+			}
+		}
+	}
+	if gaps.From == 0 {
+		return nil
+	}
+	missing, err := s.log.RecordedMissing(ctx, gaps)
+	for _, seqs := range missing {
+		r.Reclassify(wire.AuditSeqs(seqs), wire.AuditMissing)
+	}
+	return err
+}
+
+// RunChecks compares the files with the trees after each unseal, when the log notices a loss, and
+// then again and again, with about one percent of one core.
+func (s *Service) RunChecks(ctx context.Context) {
+	type cause struct {
+		serving, missing uint64
+		damaged          int
+	}
+	var last cause
+	var due time.Time
+	for ; ctx.Err() == nil; clock.Sleep(ctx, retry) {
+		stats := s.log.Stats()
+		now := cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged}
+		if _, err := s.view(); err != nil || now == last && time.Now().Before(due) {
+			continue
+		}
+		began := time.Now()
+		switch err := s.checkAll(ctx); {
+		case err == nil:
+			last, due = now, time.Now().Add(min(max(restFactor*time.Since(began), minRest), maxRest))
+		case errors.Is(err, errBusy):
+		case ctx.Err() == nil:
+			s.say.Warn("the audit log could not be compared with its checkpoint; trying again", "error", err)
+			last, due = now, time.Now().Add(max(time.Minute, time.Since(began)))
+		}
+	}
+}
+
+func (s *Service) checkAll(ctx context.Context) error {
+	if !s.Waiting().IsZero() {
+		return errBusy
+	}
+	want := s.log.Committed()
+	t, err := s.Checkpoint(ctx)
+	if err != nil || t.Last() < want {
+		return errBusy
+	}
+	if t.Head.Size > 2*recentRecords {
+		if _, err := s.Check(ctx, t, Options{From: t.Last() - recentRecords, Paced: true}); err != nil {
+			return err
+		}
+	}
+	v, err := s.view()
+	if err != nil {
+		return errBusy
+	}
+	for _, t := range slices.Backward(s.Local(v)) {
+		if _, err := s.Check(ctx, t, Options{Paced: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

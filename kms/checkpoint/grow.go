@@ -1,0 +1,176 @@
+package checkpoint
+
+import (
+	"context"
+	"fmt"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/merkle"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state/auditstate"
+)
+
+var errBusy = errs.Errorf(errs.Busy, "the hash tree of the audit log is catching up; try again")
+
+// step makes one checkpoint. It keeps nothing of the tree in memory: every step starts from the head
+// that the cluster holds, so the first one after a crash is like any other.
+func (s *Service) step(ctx context.Context) (*auditstate.Tree, error) {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return nil, errBusy
+	}
+	v, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	t := s.current(v)
+	if t == nil || t != s.published || t.Last() < s.log.Committed() || t.Pruned < min(s.pruning.Load(), t.Last()) {
+		if v, err = s.latest(ctx); err == nil {
+			v, err = s.grow(ctx, v)
+		}
+		if err != nil {
+			return nil, err
+		}
+		t = s.current(v)
+	}
+	s.pruneTiles(v, t)
+	return t, s.publish(v, t)
+}
+
+func (s *Service) current(v *replica.View) *auditstate.Tree {
+	return v.Trees.Current(s.self.NodeID, s.self.Incarnation)
+}
+
+// grow adds the synced records to the tree, and proposes its new head.
+func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, error) {
+	v, edge, err := s.resume(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	t := s.current(v)
+	store := s.log.Tree(t.ID)
+	cmd := &auditstate.Checkpoint{Tree: t.ID, From: t.Head.Size}
+	if cmd.ReadBack, err = s.addLeaves(ctx, t, edge, store); err == nil {
+		err = store.SaveEdge(edge)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("writing the hash tiles: %w", err)
+	}
+	head := edge.Tree()
+	cmd.Size, cmd.Root, cmd.Pruned = head.N, head.Hash[:], min(s.pruning.Load(), t.First+uint64(head.N)-1)
+	if head.N == 0 || head.N == t.Head.Size && cmd.Pruned <= t.Pruned {
+		return v, nil
+	}
+	proof, _, err := store.ProveTree(head, t.Head.Size)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range proof {
+		cmd.Proof = append(cmd.Proof, h[:])
+	}
+	if v, err = s.propose(ctx, cmd); err != nil {
+		return nil, err
+	}
+	if cmd.Pruned > t.Pruned || len(cmd.ReadBack) > 0 {
+		s.log.Prune()
+	}
+	return v, nil
+}
+
+// addLeaves extends edge to the last synced record: after a power cut, later seqs are used again. It
+// returns the seqs that it had to read from disk, apart from adopted ones.
+func (s *Service) addLeaves(ctx context.Context, t *auditstate.Tree, edge *merkle.Edge, store merkle.Store) (readBack []auditstate.Seqs, err error) {
+	last, budget := s.log.Sync(), uint64(maxReadBack)
+	next := func() uint64 { return t.First + uint64(edge.Size()) }
+	for _, run := range append(s.log.Leaves(t.Last()), audit.Leaves{First: last + 1}) {
+		if from, to := next(), min(run.First-1, last, next()+budget-1); from <= to {
+			if err := s.readBack(ctx, audit.Span{From: from, To: to}, edge, store); err != nil {
+				return nil, err
+			}
+			if budget -= to - from + 1; to > t.Adopted {
+				readBack = append(readBack, auditstate.Seqs{From: max(from, t.Adopted+1), To: to})
+			}
+		}
+		for next() >= run.First && next()-run.First < uint64(len(run.Hashes)) && next() <= last {
+			if err := edge.Add(run.Hashes[next()-run.First], store.Save); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return readBack, nil
+}
+
+// readBack adds records from disk. Those that are not there get placeholders.
+func (s *Service) readBack(ctx context.Context, seqs audit.Span, edge *merkle.Edge, store merkle.Store) error {
+	r := s.log.NewReader(seqs.From)
+	for seq := seqs.From; seq <= seqs.To; {
+		e, err := r.Next(ctx)
+		if err == nil && e.Hole == nil {
+			err = edge.Add(tlog.RecordHash(e.Line), store.Save)
+			seq++
+		}
+		for ; err == nil && e.Hole != nil && seq <= min(e.Hole.To, seqs.To); seq++ {
+			err = edge.Add(tlog.RecordHash(merkle.Placeholder(seq)), store.Save)
+		}
+		if ctx.Err() != nil {
+			return errBusy
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pruneTiles removes the tiles of leaves whose records are pruned, in all trees of this directory.
+func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
+	if current.Pruned == 0 {
+		return
+	}
+	gone := s.pruned(current)
+	for _, t := range s.Local(v) {
+		if gone < t.First {
+			continue
+		}
+		keep := []int64{t.Head.Size}
+		for _, h := range t.Earlier {
+			keep = append(keep, h.Size)
+		}
+		if s.HeldSizes != nil {
+			keep = append(keep, s.HeldSizes(t)...)
+		}
+		from, to := s.tilesFrom[t.ID], min(int64(gone-t.First+1), t.Head.Size)
+		if from >= to {
+			continue
+		}
+		if err := s.log.Tree(t.ID).Prune(from, to, keep); err != nil {
+			s.say.Warn("hash tiles of pruned records could not be removed", "error", err)
+		}
+		s.tilesFrom[t.ID] = to
+	}
+}
+
+// pruned returns the highest seq that was announced as pruned and is gone, or 0 if that is unknown.
+func (s *Service) pruned(current *auditstate.Tree) uint64 {
+	on, err := s.log.Extent()
+	if err != nil {
+		return 0
+	}
+	return min(max(current.Pruned, s.pruning.Load()), on.From-1)
+}
+
+// Local returns the trees whose files this node should have, oldest first: its current one, and
+// earlier ones of the same audit directory.
+func (s *Service) Local(v *replica.View) (trees []*auditstate.Tree) {
+	current := s.current(v)
+	for _, t := range v.Trees.OfNode(s.self.NodeID) {
+		if t == current || s.log.Tree(t.ID).Exists() {
+			trees = append(trees, t)
+		}
+	}
+	return trees
+}

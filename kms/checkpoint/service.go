@@ -1,0 +1,187 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/auditstate"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+const (
+	period      = 10 * time.Second       // between checkpoints while the log grows
+	poll        = 250 * time.Millisecond // how soon an unseal is noticed, and the pause between steps of catching up
+	retry       = time.Second            // after a checkpoint has failed
+	finalWait   = 2 * time.Second        // for the checkpoint before a seal, a stop or pruning
+	maxReadBack = 100_000                // records that one checkpoint reads from disk
+)
+
+// Service keeps the tree of this node's audit log. It is safe for concurrent use.
+type Service struct {
+	node *node.Node
+	log  *audit.Log
+	say  hclog.Logger
+	self raftstore.Identity
+
+	// OnCheckpoint, if set before Run, is called with each signed checkpoint of this node. It must not block.
+	OnCheckpoint func(t *auditstate.Tree, signed []byte)
+	// HeldSizes, if set before Run, returns the sizes of a tree that witnesses hold. Pruning keeps their tiles.
+	HeldSizes func(t *auditstate.Tree) []int64
+
+	turn      chan struct{} // semaphore for one checkpoint at a time; guards the fields below
+	resumed   string        // id of the tree that this process is known to continue
+	beginning *auditstate.BeginTree
+	published *auditstate.Tree
+	tilesFrom map[string]int64 // tree's id → index of the first leaf whose tile may still be there
+
+	pruning atomic.Uint64 // highest seq that this process has wanted to prune
+	waiting atomic.Int64  // since when records have been without a checkpoint, in Unix nanoseconds; 0 if none are
+
+	mu      sync.Mutex
+	checked map[string]*Check // tree's id → its last full comparison in this process
+}
+
+// New returns the service, and makes pruning wait for it.
+func New(n *node.Node) *Service {
+	s := &Service{
+		node: n, log: n.Audit, say: n.Log.Named("checkpoint"), self: n.Store.Identity(),
+		turn: make(chan struct{}, 1), tilesFrom: map[string]int64{}, checked: map[string]*Check{},
+	}
+	n.Audit.BeforePruning(s.announcePruning)
+	n.BeforeSeal = s.Final
+	return s
+}
+
+// Run makes a checkpoint every ten seconds while the log grows, and one at once after an unseal.
+func (s *Service) Run(ctx context.Context) {
+	var serving uint64
+	var due time.Time
+	var logged string
+	for ; ctx.Err() == nil; clock.Sleep(ctx, poll) {
+		now := s.node.Replica.ServingPeriod.Load()
+		if now != serving {
+			serving, due = now, time.Time{}
+		}
+		if serving == 0 || time.Now().Before(due) {
+			continue
+		}
+		s.waiting.CompareAndSwap(0, clock.Now().UnixNano())
+		want := s.log.Committed()
+		t, err := s.step(ctx)
+		switch {
+		case errors.Is(err, errs.ClusterLevel):
+			s.log.Leaves(want) // the tree will adopt these records
+			s.waiting.Store(0)
+			due = time.Now().Add(retry)
+		case err != nil:
+			if err.Error() != logged && ctx.Err() == nil && !errors.Is(err, errs.Sealed) {
+				s.say.Warn("no checkpoint of the audit log could be made; trying again", "error", err)
+			}
+			logged, due = err.Error(), time.Now().Add(retry)
+		case t.Last() >= want:
+			s.waiting.Store(0)
+			logged, due = "", time.Now().Add(period)
+		}
+	}
+}
+
+// Waiting returns since when this node, while unsealed, has tried in vain to get all its records into
+// a checkpoint, or the zero time. It is also set while the records on disk are being adopted.
+func (s *Service) Waiting() time.Time {
+	if at := s.waiting.Load(); at != 0 && s.node.Replica.ServingPeriod.Load() != 0 {
+		return time.Unix(0, at)
+	}
+	return time.Time{}
+}
+
+// Checkpoint returns this node's tree once the cluster has accepted a head that covers all records
+// committed before the call. While many records on disk are being adopted, it returns after one step,
+// so callers compare Last with the seq that they need.
+//
+// Errors: errs.Sealed, errs.ClusterLevel, those of a write, and file system errors.
+func (s *Service) Checkpoint(ctx context.Context) (*auditstate.Tree, error) {
+	want := s.log.Committed()
+	t, err := s.step(ctx)
+	if err == nil && t.Last() < want {
+		return s.step(ctx)
+	}
+	return t, err
+}
+
+// Begun reports whether this node has a tree.
+func (s *Service) Begun() bool {
+	v, err := s.view()
+	return err == nil && s.current(v) != nil
+}
+
+// Final makes the last checkpoint before a seal or a stop. It gives up after two seconds.
+func (s *Service) Final() {
+	ctx, cancel := context.WithTimeout(context.Background(), finalWait)
+	defer cancel()
+	if _, err := s.Checkpoint(ctx); err != nil && !errors.Is(err, errs.Sealed) && !errors.Is(err, errs.ClusterLevel) {
+		s.say.Warn("the newest audit records have no checkpoint; the next unseal reads them back", "error", err)
+	}
+}
+
+// announcePruning reports whether the cluster knows that the records up to last will be pruned, or
+// need not know. If space is short they go regardless, and the next checkpoint of this process tells.
+func (s *Service) announcePruning(last uint64) bool {
+	s.pruning.Store(max(last, s.pruning.Load())) // only the archiver writes it
+	if members := s.node.Store.MemberList(); members == nil || members.Level < auditstate.Level {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(s.node.Running, finalWait)
+	defer cancel()
+	t, err := s.step(ctx)
+	return err == nil && t.Pruned >= last
+}
+
+// view returns the state, if it has trees.
+func (s *Service) view() (*replica.View, error) {
+	v := s.node.Replica.View()
+	switch {
+	case v == nil || s.node.Replica.ServingPeriod.Load() == 0:
+		return nil, errs.Sealed
+	case !v.AtLevel(auditstate.Level):
+		return nil, errs.Errorf(errs.ClusterLevel, "the audit log has a hash tree from feature level %d on, and the cluster is at %d: upgrade all nodes", auditstate.Level, v.Membership.Level)
+	}
+	return v, nil
+}
+
+// latest is view after this node has caught up with the leader. A stale head would be refused, but
+// must not be taken as grounds for a finding either.
+func (s *Service) latest(ctx context.Context) (*replica.View, error) {
+	if _, err := s.view(); err != nil {
+		return nil, err
+	}
+	if err := s.node.Replica.AwaitFresh(ctx, 0, true); err != nil {
+		return nil, err
+	}
+	return s.view()
+}
+
+// propose commits a command, and returns a state that includes it.
+func (s *Service) propose(ctx context.Context, cmd state.Command) (*replica.View, error) {
+	ctx, cancel := context.WithTimeout(ctx, replica.WriteTimeout)
+	defer cancel()
+	done, err := s.node.Proposer.Propose(ctx, random.ProposalID(), cmd)
+	if err == nil {
+		err = s.node.Replica.AwaitIndex(ctx, done.State.Index)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.view()
+}

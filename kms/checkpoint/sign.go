@@ -1,0 +1,94 @@
+package checkpoint
+
+import (
+	"errors"
+	"time"
+
+	"github.com/signet-kms/signet/client/auditproof"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/auditstate"
+)
+
+func origin(cluster, node, id string) string { return "signet/" + cluster + "/" + node + "/" + id }
+
+// Describe returns a tree of st as clients see it. Its State is left empty.
+func Describe(st *state.State, t *auditstate.Tree) *wire.AuditTree {
+	at := func(nanos int64) time.Time { return time.Unix(0, nanos).UTC() }
+	head := func(h auditstate.Head) wire.AuditTreeHead {
+		return wire.AuditTreeHead{Size: h.Size, Root: h.Root, Time: at(h.Time)}
+	}
+	d := &wire.AuditTree{
+		ID: t.ID, Origin: origin(st.Cluster.ID, t.Node, t.ID), NodeID: t.Node, Previous: t.Previous, Began: at(t.Began),
+		FirstSeq: t.First, AuditTreeHead: head(t.Head), Pruned: t.Pruned, Adopted: t.Adopted,
+	}
+	for _, h := range t.Earlier {
+		d.Earlier = append(d.Earlier, head(h))
+	}
+	for _, seqs := range t.ReadBack {
+		d.ReadBack = append(d.ReadBack, wire.AuditSeqs(seqs))
+	}
+	for _, f := range t.Findings {
+		finding := wire.AuditFinding{Number: f.Number, Time: at(f.Time), AuditProblem: describeProblem(f.Problem), Detail: f.Problem.Detail}
+		if a := f.Acknowledged; a != nil {
+			finding.Acknowledged = &wire.AuditAcknowledgement{Time: at(a.Time), By: a.By, Reason: a.Reason}
+		}
+		d.Findings = append(d.Findings, finding)
+	}
+	return d
+}
+
+func describeProblem(p auditstate.Problem) wire.AuditProblem {
+	return wire.AuditProblem{Kind: p.Kind, AuditSeqs: wire.AuditSeqs(p.Seqs)}
+}
+
+// Signed is what the key of a log vouches for.
+type Signed struct {
+	Key        string // the public key, as a verifier key of c2sp.org/signed-note
+	Checkpoint []byte
+	Statement  []byte // see auditproof.SignStatement
+}
+
+// Sign signs the head of a tree of st. Any node can do that for any tree. If edit is not nil, it may
+// shorten the statement first.
+func Sign(st *state.State, t *auditstate.Tree, edit func(*wire.AuditTree)) (*Signed, error) {
+	d := Describe(st, t)
+	key, err := keyring.NewLogKey(st.Cluster.AuditKey, d.Origin)
+	if err != nil {
+		return nil, err
+	}
+	s := &Signed{Key: key.Public}
+	if s.Checkpoint, err = auditproof.SignCheckpoint(d, key); err != nil {
+		return nil, err
+	}
+	if edit != nil {
+		edit(d)
+	}
+	s.Statement, err = auditproof.SignStatement(d, key)
+	return s, err
+}
+
+// publish puts the checkpoint and the statement of each local tree beside its tiles, so that a copy of
+// the directory can be verified without the cluster.
+func (s *Service) publish(v *replica.View, current *auditstate.Tree) error {
+	if current == s.published {
+		return nil
+	}
+	for _, t := range s.Local(v) {
+		signed, err := Sign(v.State, t, nil)
+		if err != nil {
+			return err
+		}
+		store := s.log.Tree(t.ID)
+		if err := errors.Join(store.WriteNote(auditproof.StatementFile, signed.Statement), store.WriteNote(auditproof.CheckpointFile, signed.Checkpoint)); err != nil {
+			return err
+		}
+		if t == current && s.OnCheckpoint != nil {
+			s.OnCheckpoint(t, signed.Checkpoint)
+		}
+	}
+	s.published = current
+	return nil
+}
