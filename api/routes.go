@@ -71,6 +71,7 @@ func (s *Server) routes() []*route {
 		s.backupRoutes(),
 		s.mountRoutes(),
 		s.monitoringRoutes(),
+		s.auditProofRoutes(),
 		s.policyRoutes(),
 		s.quotaRoutes(),
 		s.jwtIssuerRoutes(),

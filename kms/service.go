@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/ceremony"
+	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/rootkey"
 	"github.com/signet-kms/signet/kms/internal/scheduler"
@@ -20,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/oauth"
+	"github.com/signet-kms/signet/kms/proof"
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/snapshot"
@@ -46,10 +48,12 @@ type Service struct {
 	Sys      *sys.Service
 	Wrapping *wrapping.Service
 
-	Scheduler  *scheduler.Scheduler
-	Shipper    *ship.Shipper // delivers the audit log once the caller starts it
-	Alarms     *alarm.Service
-	AuditQuery *auditquery.Service
+	Scheduler   *scheduler.Scheduler
+	Shipper     *ship.Shipper // delivers the audit log once the caller starts it
+	Alarms      *alarm.Service
+	Checkpoints *checkpoint.Service
+	Proof       *proof.Service
+	AuditQuery  *auditquery.Service
 }
 
 // Open starts a sealed node on a store that may be empty. Errors are those of raftstore.Open
@@ -60,6 +64,7 @@ func Open(cfg Config) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{Core: n, Transit: transit.New(n), Quota: quota.New(n), Snapshot: snapshot.New(n), Members: members.New(n)}
+	s.Checkpoints = checkpoint.New(n)
 	if s.Shipper, err = ship.New(n.Audit, ship.Options{Audit: cfg.Audit, Sinks: cfg.AuditSinks}); err != nil {
 		n.Stop()
 		return nil, errors.Join(err, n.Store.Close(), n.Audit.Close())
@@ -76,13 +81,14 @@ func Open(cfg Config) (*Service, error) {
 	s.Sys = sys.New(n, s.Sealing)
 	s.Wrapping = wrapping.New(n)
 	s.AuditQuery = auditquery.New(n)
+	s.Proof = proof.New(n, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
-		s.Alarms.Run,
+		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks,
 	} {
 		n.Go(func() { run(n.Running) })
 	}
@@ -95,6 +101,7 @@ func (s *Service) Hurry() { s.Core.Replica.Closing.Store(true) }
 
 // Close seals the node and closes the store and the audit log.
 func (s *Service) Close() error {
+	s.Checkpoints.Final()
 	s.Core.Stop()
 	s.Sealing.Close()
 	s.Core.Audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})

@@ -208,6 +208,9 @@ const (
 	// AuditUnavailable (503): the audit log cannot be written (disk full, directory missing), and
 	// every operation needs an audit record.
 	AuditUnavailable Code = "audit_unavailable"
+	// AuditContradicted (409): a record cannot be proved, because the node's files differ from the
+	// checkpoint of its audit log.
+	AuditContradicted Code = "audit_contradicted"
 	// StorageFull (503): the data directory's disk is almost full. Signing still works, and writes
 	// resume automatically when there is space.
 	StorageFull Code = "storage_full"
@@ -251,7 +254,7 @@ func Codes() []Code {
 		AlreadyInitialized, NotInitialized, SealUnavailable,
 		ShareEncoding, ShareLength, ShareDamaged, ShareForeign, ShareGeneration, ShareIndex, ShareWrong, ShareRepeated,
 		CeremonyRunning, CeremonyNonce,
-		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, StorageFull, Overloaded, ClientLeft, RateLimited,
+		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, AuditContradicted, StorageFull, Overloaded, ClientLeft, RateLimited,
 		OutcomeUnknown, IdempotencyMismatch, IdempotencySpent, Internal,
 	}
 }
