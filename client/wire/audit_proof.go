@@ -20,6 +20,8 @@ type AuditLog struct {
 	Committed uint64    `json:"committed,omitzero"` // seq of the node's newest record, if the tree is active
 	Waiting   time.Time `json:"waiting,omitzero"`   // since when records wait for a checkpoint that fails or is catching up
 	Checked   time.Time `json:"checked,omitzero"`   // when the node last compared all its files with the tree
+
+	Witnesses []AuditWitness `json:"witnesses,omitempty"` // those in the node's configuration
 }
 
 // AuditVerifyRequest is the body of POST sys/audit-log/verify.
