@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // rotations returns how often a node's audit log was rotated, by reason. It reads the reason from
@@ -56,6 +57,14 @@ func TestLogrotateUnderLoad(t *testing.T) {
 				}
 			}
 			s.stop(t)
+			if reason == "cut" {
+				n.Tampers()
+				for _, f := range findingsAfterVerify(t, n) {
+					if f.Kind != wire.AuditMissing {
+						t.Errorf("copytruncate causes the finding %s", f)
+					}
+				}
+			}
 			n.Stop()
 			copies, _ := filepath.Glob(n.AuditLog() + ".*.gz")
 			reasons := rotations(t, n)

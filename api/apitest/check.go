@@ -1,6 +1,7 @@
 package apitest
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -164,14 +165,40 @@ func withoutPendingIntents(recs []audit.Parsed) []audit.Parsed {
 
 // alarms returns the strings that never appear in a healthy node's server log.
 func alarms() []string {
-	return []string{"panic", "internal error", "a request failed", "fatal error", "DATA RACE", "goroutine ", "does not encode", "audit record is lost"}
+	return []string{"panic", "internal error", "a request failed", "fatal error", "DATA RACE", "goroutine ", "does not encode", "audit record is lost", logContradicts}
+}
+
+// logContradicts is the message that a node logs for each new finding against its audit log.
+const logContradicts = "the audit log contradicts its checkpoint"
+
+// Tampers makes CheckAll tolerate findings against the node's audit log. Without it, every finding is
+// a false alarm. The other checks of the log still apply.
+func (n *Node) Tampers() { n.tampers = true }
+
+// compareWithTrees has all nodes of the cluster compare their audit logs with their trees, so that a
+// test that ends before the background check still shows its findings to logProblems. It is best
+// effort: the test may have left the node sealed, without a quorum or without its root token.
+func (n *Node) compareWithTrees() {
+	if n.root == "" || n.Get("sys/health?standbyok=true", "").Status != http.StatusOK {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	unchecked := n.httpClient
+	unchecked.observe = func(string, string, Reply) {}
+	for id := ""; ; {
+		r, err := unchecked.SendContext(ctx, "POST", "sys/audit-log/verify", n.root, map[string]string{"id": id})
+		if id = r.Text("data", "id"); err != nil || r.At("data", "done") != false {
+			return
+		}
+	}
 }
 
 func (c checker) logProblems() []string {
 	var out []string
 	for line := range strings.Lines(c.node.Log()) {
 		for _, alarm := range alarms() {
-			if strings.Contains(line, alarm) && alarm != c.node.expected {
+			if strings.Contains(line, alarm) && alarm != c.node.expected && !(alarm == logContradicts && c.node.tampers) {
 				out = append(out, "the log has: "+strings.TrimSpace(line))
 				break
 			}

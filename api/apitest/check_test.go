@@ -132,6 +132,23 @@ func TestCheckAllDetectsInjectedFaults(t *testing.T) {
 		n.Acked(Effect{Description: "a rotation", RequestID: signed.RequestID(), Operation: "transit/keys/rotate"})
 		expect("a rotation was acknowledged")
 	})
+	t.Run("a finding against the log", func(t *testing.T) {
+		write(t, n.AuditLog(), bytes.Replace(log, []byte(signed.RequestID()), []byte(missing.RequestID()), 1))
+		n.Start()
+		n.Unseal()
+		n.compareWithTrees()
+		n.Stop()
+		grown, err := os.ReadFile(n.AuditLog())
+		if err != nil {
+			t.Fatal(err)
+		}
+		write(t, n.AuditLog(), append(bytes.Clone(log), grown[len(log):]...))
+		expect(logContradicts)
+		n.Tampers()
+		if p := n.Problems(); len(p) != 0 {
+			t.Errorf("problems of a test that tampers: %q", p)
+		}
+	})
 	t.Run("a lost effect", func(t *testing.T) {
 		n.Start()
 		n.Unseal()

@@ -55,6 +55,9 @@ func (c *Cluster) add(id string, opts []Option) *Node {
 	} else {
 		n.id, n.clusterAddr = id, daemon.AddressForTest(c.t)
 	}
+	if len(c.Nodes) > 0 {
+		n.compared = c.Nodes[0].compared
+	}
 	n.Configure()
 	c.Nodes = append(c.Nodes, n)
 	return n

@@ -233,6 +233,7 @@ func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
 	n := nodeWithKeys(t)
+	n.Tampers()
 	must(t, os.RemoveAll(n.AuditDir()))
 	wantUnavailable(t, n, "removed, renamed or replaced")
 	n.Stop()
@@ -264,6 +265,7 @@ func TestAuditLogModifiedExternally(t *testing.T) {
 	n.Start()
 	n.Unseal()
 	wantResumed(t, n)
+	n.Tampers()
 	if err := os.Truncate(n.AuditLog(), 100); err != nil {
 		t.Fatal(err)
 	}

@@ -5,9 +5,9 @@
 // Nothing is mocked. The harness observes a node only through its responses, files and server log.
 //
 // Every test ends with the checks of [Node.CheckAll]. The audit log must be intact, with a record
-// for every response and an outcome record for every intent record. Every acknowledged change must
-// still be in effect. No issued secret may appear in a file or the server log, and all files must
-// be private.
+// for every response and an outcome record for every intent record, and no node may find that it
+// contradicts a checkpoint. Every acknowledged change must still be in effect. No issued secret may
+// appear in a file or the server log, and all files must be private.
 //
 // Start with New in node.go and Problems in check.go. The tests in this directory are the server's
 // end-to-end scenarios.

@@ -91,6 +91,8 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 		n.Must(name+"/keys/k", nil)
 		w.path = r.fill("{name}", n.Get("sys/mounts/"+name, n.Root()).Text("data", "accessor"))
 		wantStatus(t, n.Do("DELETE", "sys/mounts/"+name, n.Root(), nil), 204)
+	case "sys/audit-log/acknowledge":
+		w.body = object{"findings": []uint64{newFinding(t, n)}, "reason": "a test"}
 	case "auth/approle/tidy/secret-id":
 	case "sys/rotate", "sys/rotate/keyring":
 	case "sys/migrate-seal":
@@ -207,6 +209,8 @@ func writeRoutes(t *testing.T) []tableRoute {
 		// TestThereIsOneWrappingKey covers it.
 		case r.pattern == "{mount}/wrapping_key":
 			return true
+		case strings.HasPrefix(r.pattern, "sys/audit-log/"): // the others are reads that wait for all nodes
+			return r.pattern != "sys/audit-log/acknowledge"
 		case strings.HasPrefix(r.pattern, "sys/storage/raft/"):
 			return !strings.Contains(r.pattern, "autopilot")
 		}

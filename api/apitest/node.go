@@ -40,6 +40,9 @@ type Node struct {
 	binary string // path of the server binary; "" selects the default
 
 	expected string // an error string that CheckAll tolerates in the log; see Expect
+	tampers  bool   // see Tampers
+
+	compared *sync.Once // for compareWithTrees; the nodes of a cluster share it
 
 	procMu sync.Mutex      // guards proc
 	proc   *daemon.Process // the current server process; nil while the node is stopped
@@ -81,7 +84,7 @@ func Dev(t testing.TB) *Node {
 
 func newNode(t testing.TB, opts []Option) *Node {
 	t.Helper()
-	n := &Node{t: t, dir: t.TempDir(), log: &buffer{}, ledger: ledger{secrets: map[string]string{}}}
+	n := &Node{t: t, dir: t.TempDir(), log: &buffer{}, compared: new(sync.Once), ledger: ledger{secrets: map[string]string{}}}
 	for _, opt := range opts {
 		opt(&n.o)
 	}
@@ -128,6 +131,7 @@ func (n *Node) finish() {
 	defer n.http.CloseIdleConnections()
 	if n.Running() {
 		n.report(checker{n}.liveProblems())
+		n.compared.Do(n.compareWithTrees)
 		n.Stop()
 	}
 	n.report(checker{n}.fileProblems())

@@ -61,6 +61,9 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if path == "sys/policies/check" {
 			body = object{"path": "transit/keys/x"} // this route also rejects unknown fields
 		}
+		if below, ok := strings.CutPrefix(path, "sys/audit-log/"); ok && method != "GET" {
+			body = auditLogBody(t, n, below)
+		}
 		if own := prepareAppRoleRoute(t, n, path); own != nil {
 			body = own
 		}
@@ -346,4 +349,20 @@ func scanMountRoutes(t *testing.T, n *apitest.Node) {
 	scanned("DELETE", "sys/mounts/moved", nil)
 	scanned("GET", "sys/deleted-mounts", nil)
 	scanned("POST", "sys/deleted-mounts/"+accessor+"/undelete", object{"path": "transit"})
+}
+
+// auditLogBody returns a valid request for a route below sys/audit-log/.
+func auditLogBody(t *testing.T, n *apitest.Node, route string) object {
+	t.Helper()
+	logs, err := n.Client(n.Root()).Sys().CheckpointAudit(t.Context())
+	must(t, err)
+	switch l := logs.Logs[0]; route {
+	case "consistency":
+		return object{"tree": l.ID, "from": 1, "to": l.Size}
+	case "receipt":
+		return object{"node": l.NodeID, "seq": l.LastSeq()}
+	case "acknowledge":
+		return object{"findings": []uint64{newFinding(t, n)}, "reason": "a test"}
+	}
+	return object{}
 }

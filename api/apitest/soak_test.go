@@ -74,6 +74,7 @@ func TestThreeMonths(t *testing.T) {
 	}
 	for _, node := range c.Nodes {
 		node.Stop()
+		node.Tampers()
 		must(t, os.RemoveAll(node.AuditDir()))
 		node.Forget()
 		node.Start()

@@ -37,7 +37,8 @@ func kindOf(r *audit.Record) string {
 		"sys/console/session/open", operationRenewSession, "sys/console/session/close":
 		return KindLogin
 	case "audit/question", "audit/public-reads", "sys/audit-hash", "sys/policy/check", "sys/wrapping/lookup", "sys/verify-share",
-		"auth/approle/secret-id/lookup", "sys/storage/raft/snapshot-verify", "transit/hash", "transit/random":
+		"auth/approle/secret-id/lookup", "sys/storage/raft/snapshot-verify", "transit/hash", "transit/random",
+		"sys/audit-log/checkpoint", "sys/audit-log/verify", "sys/audit-log/consistency", "sys/audit-log/receipt":
 		return KindRead
 	default:
 		if mountpath.IsLogin(operation) {

@@ -68,6 +68,11 @@ func TestKeyHoldingTypesAreRedacted(t *testing.T) {
 			t.Error("Tink's key does not print itself any more: revisit this test")
 		}
 	}
+	logKey, err := NewLogKey(make([]byte, 32), "signet/cluster/node/log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	values["LogKey"] = logKey
 	for name, v := range values {
 		var out bytes.Buffer
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d", "%T"} {
