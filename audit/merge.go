@@ -17,6 +17,7 @@ import (
 // segment's first seq.
 type merger struct {
 	report  *Report
+	hashed  *Hashed // nil unless a hash tree judges the lines
 	waiting []*part
 	reading []*part // open files, each positioned at a record
 }
@@ -28,6 +29,8 @@ type part struct {
 	first uint64 // seq of the file's first record; 0 until known
 	file  io.ReadCloser
 	*scanner
+
+	reported bool // its first damage is in the report
 }
 
 type partKind int
@@ -45,6 +48,7 @@ func (m *merger) addActive(path string) error {
 		return nil
 	}
 	if m.report.Files++; ok {
+		p.first = p.rec.Seq
 		m.reading = append(m.reading, p)
 	}
 	return err
@@ -102,6 +106,10 @@ func (m *merger) open(p *part) (ok bool, err error) {
 	if err != nil {
 		return m.drop(p, err), nil
 	}
+	if m.hashed != nil && p.kind == closedPart {
+		p.file = readAhead(r, p.file)
+		r = p.file
+	}
 	p.scanner = newScanner(r, p.first)
 	return m.advance(p), nil
 }
@@ -109,7 +117,7 @@ func (m *merger) open(p *part) (ok bool, err error) {
 // advance reads a file's next record. If no record is left, it closes the file and returns false.
 func (m *merger) advance(p *part) bool {
 	switch {
-	case p.scan():
+	case m.hashed == nil && p.scan(), m.hashed != nil && m.scanHashed(p):
 		return true
 	case p.kind == closedPart && p.lines == 0:
 		return m.drop(p, cmp.Or(p.err, errEmpty))
@@ -125,10 +133,15 @@ func (m *merger) advance(p *part) bool {
 // drop closes a part, reports its damage if there is any, and returns false.
 func (m *merger) drop(p *part, damage error) bool {
 	_ = p.file.Close()
-	if damage != nil {
-		m.report.Damage = append(m.report.Damage, damaged(p.path, damage))
-	}
+	m.noteDamage(p, damage)
 	return false
+}
+
+// noteDamage reports the first damage of a file. damage may be nil.
+func (m *merger) noteDamage(p *part, damage error) {
+	if damage != nil && !p.reported {
+		p.reported, m.report.Damage = true, append(m.report.Damage, damaged(p.path, damage))
+	}
 }
 
 // forEachRecord calls fn once per seq, in order. The line includes its newline.
@@ -144,6 +157,9 @@ func (m *merger) forEachRecord(fn func(line []byte, rec *Parsed) error) error {
 			return err
 		}
 		seq := lowest.rec.Seq
+		if m.hashed != nil {
+			m.pass(lowest, seq, lowest.line)
+		}
 		line = append(line[:0], lowest.line...)
 		m.reading = slices.DeleteFunc(m.reading, func(p *part) bool {
 			if p.rec.Seq != seq {

@@ -17,6 +17,7 @@ type Report struct {
 	First, Last uint64  // lowest and highest sequence number found; 0 if there are no records
 	Pruned      uint64  // highest sequence number that the node has pruned
 	Missing     []Gap   // sequence numbers that are in no file, although the node did not prune them
+	Listed      []Span  // sequence numbers that the log itself lists as missing, whether or not a copy has them
 	Damage      []error // first error in each damaged file; wraps ErrCorrupt and names the file
 	Torn        bool    // true if the active segment ends in a partial, unacknowledged record
 	Rotated     bool    // true if the log rotated during Verify; a reported gap may then be spurious
@@ -45,7 +46,11 @@ func (r *Report) Err() error {
 // Damage and gaps go into the report. Verify itself fails if a file cannot be opened or fn fails.
 // If there is no log, the error is fs.ErrNotExist.
 func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error) (*Report, error) {
-	m := &merger{report: new(Report)}
+	return verify(dir, copies, nil, fn)
+}
+
+func verify(dir string, copies []string, hashed *Hashed, fn func(line []byte, rec Parsed) error) (*Report, error) {
+	m := &merger{report: new(Report), hashed: hashed}
 	defer m.close()
 	// Read the position file, then open the active segment, then list the rotated segments. In this
 	// order a concurrent rotation cannot hide a segment.
@@ -65,28 +70,34 @@ func Verify(dir string, copies []string, fn func(line []byte, rec Parsed) error)
 		return nil, fmt.Errorf("%s holds no audit log: %w", dir, fs.ErrNotExist)
 	}
 	r := m.report
-	var gaps, recorded spans
+	var gaps spans
 	err := m.forEachRecord(func(line []byte, rec *Parsed) error {
 		if rec.Seq > r.Last+1 {
 			gaps = append(gaps, Span{r.Last + 1, rec.Seq - 1})
 		}
-		r.First, r.Last = cmp.Or(r.First, rec.Seq), rec.Seq
+		r.First, r.Last = cmp.Or(r.First, rec.Seq), max(r.Last, rec.Seq)
 		r.Records++
 		if isOwn(rec, opSegment) || isOwn(rec, opCut) {
-			recorded = append(recorded, parseSpans(rec.Fields["missing"])...)
+			r.Listed = append(r.Listed, parseSpans(rec.Fields["missing"])...)
 		} else if isOwn(rec, opPrune) {
 			for _, s := range parseSpans(rec.Fields["pruned"]) {
 				r.Pruned = max(r.Pruned, s.To)
 			}
+		}
+		if hashed != nil {
+			return hashed.Progress(rec.Seq)
 		}
 		if fn == nil {
 			return nil
 		}
 		return fn(line[:len(line)-1], *rec)
 	})
-	for _, gap := range gaps.with(r.Last+1, synced.seq) {
+	if gaps = gaps.with(r.Last+1, synced.seq); hashed != nil {
+		gaps, r.Pruned = gaps.without(hashed.Seqs), hashed.Pruned
+	}
+	for _, gap := range gaps {
 		if gap.From = max(gap.From, r.Pruned+1); gap.From <= gap.To {
-			r.Missing = append(r.Missing, Gap{gap, slices.ContainsFunc(recorded, func(s Span) bool { return s.From <= gap.From && gap.To <= s.To })})
+			r.Missing = append(r.Missing, Gap{gap, slices.ContainsFunc(r.Listed, func(s Span) bool { return s.From <= gap.From && gap.To <= s.To })})
 		}
 	}
 	r.Rotated = syncedIn(dir).segment != synced.segment

@@ -5,5 +5,7 @@
 // It needs no server, and holds no private key.
 //
 // Invariant: nothing that a function returns comes from bytes that no trusted key has signed, or that
-// no proof ties to signed ones.
+// no proof ties to signed ones. The exception is [ParseCheckpoints], which reads the caller's own file.
+//
+// Start reading at [Trust.OpenReceipt].
 package auditproof

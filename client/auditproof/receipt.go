@@ -49,18 +49,17 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 	if err != nil {
 		return nil, fmt.Errorf("it is no receipt, as 'signet audit prove' prints one: %w", err)
 	}
-	proof, signed, _ := strings.Cut(text, "\n\n")
+	proof, signed, whole := strings.Cut(text, "\n\n")
+	if !whole {
+		return nil, errors.New("it has no checkpoint: its end or its empty lines were lost")
+	}
 	c, err := t.OpenCheckpoint([]byte(signed))
 	if err != nil {
 		return nil, err
 	}
-	policy, err := t.Policy(c.Origin)
-	if err != nil {
-		return nil, err
-	}
 	line, statement, _ := bytes.Cut(extra, []byte("\n"))
-	if err := torchwood.VerifyProof(policy, tlog.RecordHash(line), []byte(text)); err != nil {
-		return nil, fmt.Errorf("the record is not in the checkpoint: %w", err)
+	if err := t.checkInclusion(c.Origin, tlog.RecordHash(line), text); err != nil {
+		return nil, err
 	}
 	tree, err := OpenStatement(statement, t)
 	if err != nil {
@@ -80,6 +79,18 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 		return nil, errors.New("it proves no record, but the placeholder for one that was lost")
 	}
 	return r, nil
+}
+
+// checkInclusion verifies that a c2sp.org/tlog-proof leads from a leaf to its checkpoint.
+func (t *Trust) checkInclusion(origin string, leaf tlog.Hash, proof string) error {
+	policy, err := t.Policy(origin)
+	if err != nil {
+		return err
+	}
+	if err := torchwood.VerifyProof(policy, leaf, []byte(proof)); err != nil {
+		return fmt.Errorf("the record or its proof was changed: %w", err)
+	}
+	return nil
 }
 
 // HashedAt returns when a record of a tree was hashed, as one of the Hashed constants.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/note"
 
-	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -32,21 +32,24 @@ func FormatTrust(logs wire.AuditLogs) []byte {
 	return append(text, "quorum none\n"...)
 }
 
-// plain undoes what editors and shells do to a text file: another encoding, CRLF, and blank lines
-// before and after.
-func plain(saved []byte) (string, error) {
-	text, err := savedtext.Decode(saved)
-	return strings.TrimSpace(strings.ReplaceAll(string(text), "\r\n", "\n")) + "\n", err
-}
-
-// ParseTrust parses a trust file.
+// ParseTrust parses a trust file. Its errors quote no line, since the file may be a secret's by mistake.
 func ParseTrust(saved []byte) (*Trust, error) {
 	text, err := plain(saved)
 	if err != nil {
 		return nil, err
 	}
+	text = strings.Map(func(r rune) rune { // ParsePolicy panics on a line of other white space
+		if r != '\n' && unicode.IsSpace(r) {
+			return ' '
+		}
+		return r
+	}, text)
 	if _, err := torchwood.ParsePolicy([]byte(text)); err != nil {
-		return nil, fmt.Errorf("it is no trust file, as 'signet audit trust' prints one: %w", err)
+		why, _, _ := strings.Cut(err.Error(), `"`)
+		if strings.HasPrefix(why, "quorum") {
+			why = "its quorum names no witness or group"
+		}
+		return nil, fmt.Errorf("it is no trust file, as 'signet audit trust' prints one: %s", strings.TrimRight(why, ": "))
 	}
 	t := &Trust{logs: map[string]string{}}
 	for line := range strings.Lines(text) {

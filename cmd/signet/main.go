@@ -65,7 +65,7 @@ decrypts with them on request, and records every use of a key.`,
 	// Some subcommands need the server's packages. They are created here and passed to their parent
 	// commands, so that jwtcmd and operatorcmd depend only on the SDK.
 	jwt := jwtcmd.NewCommand(c, offline.NewJWTDecodeCommand(c))
-	audit := operatorcmd.NewAuditCommand(c, offline.NewAuditVerifyCommand(c))
+	audit := operatorcmd.NewAuditCommand(c, auditcmd.NewVerifyCommand(c, offline.VerifyAuditLog))
 	audit.AddCommand(auditcmd.Commands(c)...)
 	operator := operatorcmd.NewCommand(c, offline.NewSnapshotInspectCommand(c), server.Restore)
 	operator.AddCommand(server.OperatorCommands(c)...)

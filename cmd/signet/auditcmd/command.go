@@ -13,9 +13,12 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// Commands returns the subcommands of "signet audit" that query the logs.
+// Commands returns the subcommands of "signet audit" that query or prove the logs, other than verify.
 func Commands(c *cli.Env) []*cobra.Command {
-	return []*cobra.Command{newSearchCommand(c), newTailCommand(c), newCountCommand(c), newReportCommand(c)}
+	return []*cobra.Command{
+		newSearchCommand(c), newTailCommand(c), newCountCommand(c), newReportCommand(c),
+		newTrustCommand(c), newCheckpointCommand(c), newProveCommand(c), newCheckReceiptCommand(c), newAcknowledgeCommand(c),
+	}
 }
 
 // Output formats.

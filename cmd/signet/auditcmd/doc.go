@@ -1,8 +1,10 @@
-// Package auditcmd implements signet audit search, tail, count and report. It reaches the server
-// only through the SDK.
+// Package auditcmd implements the commands that query the audit logs (search, tail, count, report) and
+// those that prove them (verify, trust, checkpoint, prove, check-receipt, acknowledge). It reaches the
+// server only through the SDK; package offline reads a directory for verify.
 //
-// An answer that lacks a node or a part of a log is printed, explained on stderr, and ends with
-// exit code 5. Text from records cannot control a terminal or become a spreadsheet formula.
+// An answer that lacks a node or a part of a log is printed, explained, and ends with exit code 5.
+// Text from records cannot control a terminal or become a spreadsheet formula.
 //
-// Start reading at search.go. filter.go has the shared flags, and coverage.go decides the exit code.
+// Start reading at search.go and verify.go. filter.go has the shared flags, and coverage.go and package
+// verdict decide the exit codes.
 package auditcmd

@@ -5,7 +5,11 @@ package offline
 import (
 	"context"
 
+	"github.com/signet-kms/signet/cmd/signet/auditcmd/verdict"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-func verifyAuditLog(context.Context, *cli.Env, string, []string) error { return cli.ErrUnsupportedOS }
+// VerifyAuditLog is "signet audit verify DIRECTORY", which this system cannot run.
+func VerifyAuditLog(context.Context, *cli.Env, string, []string, verdict.Options) error {
+	return cli.ErrUnsupportedOS
+}

@@ -6,18 +6,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/auditcmd/verdict"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 // auditVerdict is the result of signet audit verify.
 type auditVerdict struct {
-	Valid    bool       `json:"valid"`
+	verdict.Report
+	TreeChecked bool `json:"tree_checked"` // false without --trust
+
 	Files    int        `json:"files"`
 	Records  uint64     `json:"records"`
 	FirstSeq uint64     `json:"first_seq"`
@@ -33,7 +39,8 @@ type auditGap struct {
 	Recorded bool   `json:"recorded"`
 }
 
-func verifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string) error {
+// VerifyAuditLog is "signet audit verify DIRECTORY". It only reads.
+func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string, o verdict.Options) error {
 	dir = savedtext.ExpandHome(dir)
 	for i := range copies {
 		copies[i] = savedtext.ExpandHome(copies[i])
@@ -46,10 +53,21 @@ func verifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 			return cli.WithHints(err, "arguments after the directory are copies, such as those from logrotate; omit them if there are none")
 		}
 	}
-	interrupted := func([]byte, audit.Parsed) error { return ctx.Err() }
-	r, err := audit.Verify(dir, copies, interrupted)
-	if err == nil && r.Rotated && len(r.Missing) > 0 {
-		r, err = audit.Verify(dir, copies, interrupted)
+	show, calls := c.Progress(), 0
+	progress := func(seq, last uint64) error {
+		if calls++; calls%4096 != 0 {
+			return nil
+		}
+		if last >= seq {
+			show(fmt.Sprintf("at seq %d of %d", seq, last), 0, 0)
+		} else {
+			show(fmt.Sprintf("at seq %d", seq), 0, 0)
+		}
+		return ctx.Err()
+	}
+	r, trees, moved, err := verifyOnce(dir, copies, o, progress)
+	if err == nil && moved && trees.Err() != nil {
+		r, trees, _, err = verifyOnce(dir, copies, o, progress)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return cli.WithHints(err, "the audit directory is <data_dir>/audit, unless the configuration has a path in its audit block")
@@ -58,7 +76,8 @@ func verifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		return err
 	}
 	v := auditVerdict{
-		Valid: r.Err() == nil, Files: r.Files, Records: r.Records, FirstSeq: r.First, LastSeq: r.Last, PrunedTo: r.Pruned,
+		Report: *trees, TreeChecked: o.Trust != nil,
+		Files: r.Files, Records: r.Records, FirstSeq: r.First, LastSeq: r.Last, PrunedTo: r.Pruned,
 		Missing: []auditGap{}, Damage: []string{},
 	}
 	rows := []cli.Row{{"valid", v.Valid}, {"files", v.Files}, {"records", fmt.Sprintf("%d, seq %d to %d", r.Records, r.First, r.Last)}}
@@ -79,5 +98,49 @@ func verifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		}
 		rows = append(rows, cli.Row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
 	}
-	return c.PrintVerdict(v, v.Valid, cli.Columns(rows...))
+	if o.Trust == nil {
+		rows = append(rows, cli.Row{"tree", "not checked against a key, so a record that was replaced by a well-formed one passes; add --trust FILE"})
+	}
+	if err := c.Print(v, func(w io.Writer) error { return errors.Join(cli.Columns(rows...)(w), trees.Print(w)) }); err != nil {
+		return err
+	}
+	if o.Trust != nil {
+		for _, hint := range copyHints(r, trees.Logs) {
+			c.Note(hint)
+		}
+	}
+	return trees.Err()
+}
+
+// verifyOnce reads the files once. moved reports whether a running node has rotated or pruned meanwhile,
+// which can make records seem absent.
+func verifyOnce(dir string, copies []string, o verdict.Options, progress func(seq, last uint64) error) (r *audit.Report, trees *verdict.Report, moved bool, err error) {
+	if trees = new(verdict.Report); o.Trust == nil {
+		r, err = audit.Verify(dir, copies, func(_ []byte, rec audit.Parsed) error { return progress(rec.Seq, 0) })
+	} else {
+		r, moved, err = compareTrees(dir, copies, o, trees, progress)
+	}
+	if err != nil {
+		return nil, nil, false, err
+	}
+	trees.Judge(o, r.Err() == nil)
+	return r, trees, moved || r.Rotated, nil
+}
+
+// copyHints returns the innocent causes that absent records can have in a copy.
+func copyHints(r *audit.Report, logs []*verdict.Log) (hints []string) {
+	has := func(kind string, l *verdict.Log) bool {
+		return slices.ContainsFunc(l.Problems, func(p wire.AuditProblem) bool { return p.Kind == kind })
+	}
+	if n := len(r.Missing); n > 0 && r.Missing[n-1].From > r.Last || len(logs) > 0 && has(wire.AuditCut, logs[len(logs)-1]) {
+		hints = append(hints, "if this copy was made while the node ran, its checkpoint may be newer than its records: "+
+			"copy audit.log and the newest segments once more, and leave tree/ and position as they are")
+	}
+	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditMissing, l) }) {
+		hints = append(hints, "logrotate's copies may have the missing records: name them after the directory")
+	}
+	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditRewritten, l) }) {
+		hints = append(hints, "the hash tiles could not name the records: check that the copy has all of tree/")
+	}
+	return hints
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// NewAuditCommand returns "signet audit". The verify subcommand comes from package offline.
+// NewAuditCommand returns "signet audit". The verify subcommand comes from package auditcmd.
 func NewAuditCommand(c *cli.Env, verify *cobra.Command) *cobra.Command {
-	return cli.Group("audit", "search, rotate and verify the audit log", newAuditRotateCommand(c), verify)
+	return cli.Group("audit", "search, rotate, verify and prove the audit log", newAuditRotateCommand(c), verify)
 }
 
 func newAuditRotateCommand(c *cli.Env) *cobra.Command {

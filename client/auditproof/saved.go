@@ -1,0 +1,77 @@
+package auditproof
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"filippo.io/torchwood"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// signaturePrefix begins each signature line of a note (c2sp.org/signed-note).
+const signaturePrefix = "— "
+
+// plain undoes what editors and shells do to a text file: another encoding, CRLF, blank lines before
+// and after, and the dash of a signature as PowerShell reads it in the code pages 437, 850 and 1252.
+func plain(saved []byte) (string, error) {
+	text, err := savedtext.Decode(saved)
+	const dash = "\n" + signaturePrefix
+	lines := strings.ReplaceAll(string(text), "\r\n", "\n")
+	return strings.TrimSpace(strings.NewReplacer("\nΓÇö ", dash, "\nÔÇö ", dash, "\nâ€” ", dash).Replace(lines)) + "\n", err
+}
+
+// SavedCheckpoint is a checkpoint from a file. [Trust.OpenCheckpoint] verifies Signed.
+type SavedCheckpoint struct {
+	Origin string
+	tlog.Tree
+	Signed []byte
+}
+
+// FormatCheckpoints returns the signed checkpoints of logs as one file, each followed by an empty line.
+func FormatCheckpoints(logs wire.AuditLogs) (text []byte) {
+	for _, l := range logs.Logs {
+		text = fmt.Appendln(text, l.Checkpoint)
+	}
+	return text
+}
+
+// ParseCheckpoints splits a file of one or more signed checkpoints, without checking their signatures.
+// Its errors quote no line.
+func ParseCheckpoints(saved []byte) (all []SavedCheckpoint, err error) {
+	text, err := plain(saved)
+	if err != nil {
+		return nil, err
+	}
+	for text != "" {
+		body, rest, _ := strings.Cut(text, "\n\n")
+		c, err := torchwood.ParseCheckpoint(body + "\n")
+		for strings.HasPrefix(rest, signaturePrefix) {
+			_, rest, _ = strings.Cut(rest, "\n")
+		}
+		signed := text[:len(text)-len(rest)]
+		if err != nil || !strings.Contains(signed, "\n\n"+signaturePrefix) {
+			if len(all) == 0 {
+				return nil, errors.New("it has no signed checkpoint, as 'signet audit checkpoint' prints them")
+			}
+			return nil, fmt.Errorf("what follows its checkpoint number %d is no signed checkpoint", len(all))
+		}
+		all, text = append(all, SavedCheckpoint{c.Origin, c.Tree, []byte(signed)}), strings.TrimLeft(rest, "\n")
+	}
+	return all, nil
+}
+
+// CheckConsistency verifies that later extends earlier, which must not be empty (RFC 6962, section 2.1.2).
+func CheckConsistency(earlier, later tlog.Tree, proof [][]byte) error {
+	hashes := make(tlog.TreeProof, len(proof))
+	for i, h := range proof {
+		if len(h) != tlog.HashSize {
+			return errors.New("a hash of the proof has the wrong length")
+		}
+		hashes[i] = tlog.Hash(h)
+	}
+	return tlog.CheckTree(hashes, later.N, later.Hash, earlier.N, earlier.Hash)
+}

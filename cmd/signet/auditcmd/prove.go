@@ -1,0 +1,178 @@
+package auditcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// maxCandidates is the number of matching records, oldest first, among which prove chooses.
+const maxCandidates = 10_000
+
+func newProveCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "prove {--request-id ID | --jti JTI | --node NODE --seq SEQ}", Short: "print a receipt that proves one audit record",
+		Long: `Prints a record with the proof that it is in its node's log (c2sp.org/tlog-proof).
+Anybody with the trust file can check it offline: see signet audit check-receipt. It
+shows that one record in full, and no other.
+
+For a request it takes the record that tells the outcome, and for a jti the one that
+issued the token; stderr says which. Requires update and sudo on sys/audit-log/receipt,
+and to find the record read and sudo on sys/audit/search.`,
+		Example: `  signet audit prove --request-id 0c1f5a3e-8a0b-4c56-9d2e-7b1a40f6c3d9 > receipt.txt
+  signet audit prove --jti - < token.jwt > receipt.txt
+  signet audit prove --node n1 --seq 4711 > receipt.txt`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 { // not quoted: it may be a token
+				return cli.Usage(cmd, "this command takes only flags, such as --request-id ID")
+			}
+			return nil
+		},
+	}
+	flags := new(filterFlags)
+	flags.text(cmd, &flags.filter.RequestID, "request-id", "`id` of a request")
+	flags.text(cmd, &flags.filter.JTI, "jti", "`id` of a JWT, or - to take it from a JWT on stdin")
+	flags.texts(cmd, &flags.filter.Nodes, "node", "`id` of the node that has the record")
+	flags.text(cmd, &flags.seqs, "seq", "`number` of the record; needs --node")
+	return c.Action(cmd, func(ctx context.Context, _ []string) (err error) {
+		if ways := []string{flags.filter.RequestID, flags.filter.JTI, flags.seqs}; len(slices.DeleteFunc(ways, func(s string) bool { return s == "" })) != 1 {
+			return cli.Usage(cmd, "name the record in one way: --request-id, --jti, or --node with --seq")
+		}
+		r := &run{Env: c}
+		if r.filter, err = flags.resolve(c, cmd); err != nil {
+			return err
+		}
+		if r.filter.FromSeq != r.filter.ToSeq {
+			return cli.Usage(cmd, "a receipt proves one record, so --seq is one number")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		r.sys = cl.Sys()
+		return r.prove(ctx)
+	})
+}
+
+func (r *run) prove(ctx context.Context) (err error) {
+	took := choice{AuditRecord: wire.AuditRecord{Seq: r.filter.FromSeq}}
+	if took.Seq != 0 {
+		took.Node = r.filter.Nodes[0]
+	} else if took, err = r.choose(ctx); err != nil {
+		return withHint(err)
+	}
+	receipt, err := r.sys.AuditReceipt(ctx, took.Node, took.Seq)
+	if err != nil {
+		return withProofHint(err)
+	}
+	r.Note(cli.Printable(fmt.Sprintf("the receipt is for seq %d of node %s%s", took.Seq, took.Node, took.what)))
+	if took.more != "" {
+		r.Note(cli.Printable(took.more))
+	}
+	return r.Print(map[string]any{"node": took.Node, "seq": took.Seq, receiptFile().member: receipt.Receipt}, fileText(r.Env, receipt.Receipt))
+}
+
+// choice is the record to prove.
+type choice struct {
+	wire.AuditRecord
+	what string // describes it, after its seq
+	more string // names the records that complete it
+}
+
+// choose finds the record for a request or a jti.
+func (r *run) choose(ctx context.Context) (took choice, err error) {
+	var found []wire.AuditRecord
+	errChosen := errors.New("chosen")
+	s, err := r.search(ctx, maxCandidates, true, func(page []wire.AuditRecord) error {
+		if found = append(found, page...); r.filter.JTI != "" {
+			if took = issuing(page, r.filter.JTI); took.Seq != 0 {
+				return errChosen
+			}
+		}
+		return nil
+	})
+	if err != nil && err != errChosen {
+		return took, err
+	}
+	if r.filter.JTI == "" {
+		took = outcome(found, r.filter.RequestID)
+	}
+	if took.Seq != 0 {
+		return took, nil
+	}
+	err = errors.New("no record has this request id")
+	hint := "list recent requests with: signet audit search --since 1h -o json"
+	if r.filter.JTI != "" {
+		err, hint = errors.New("no record shows that a token with this jti was issued"), "for the token's state see: signet jwt status"
+	}
+	if len(found) > 0 {
+		hint = fmt.Sprintf("other records name it; prove the first with: signet audit prove --node %s --seq %d", found[0].Node, found[0].Seq)
+	}
+	if incomplete := r.finish(s.AuditCoverage); incomplete != nil {
+		r.Note(err.Error() + ", as far as the logs could be searched")
+		return took, incomplete
+	}
+	return took, cli.WithHints(err, hint)
+}
+
+// outcome chooses the last record of a request that has an outcome, since a result may be withheld
+// after its record is written. Failing that, it takes the intent.
+func outcome(records []wire.AuditRecord, id string) (took choice) {
+	var chunks []wire.AuditSeqs
+	decided := false
+	for _, rec := range records {
+		switch f, _ := fieldsOf(rec); {
+		case f.text("request_id") != id: // an alarm that has the request as its sample
+		case f.text("type") == "chunk":
+			chunks = wire.AddAuditSeqs(chunks, rec.Seq, rec.Seq)
+		case f.text("outcome") != "":
+			took, decided = choice{AuditRecord: rec, what: fmt.Sprintf(": %s, %s", cmp.Or(f.text("operation"), f.text("path")), outcomeOf(f))}, true
+		case !decided:
+			took = choice{rec, ": the intent of " + f.text("operation"), "no record tells the outcome of this write"}
+		}
+	}
+	if len(chunks) > 0 {
+		all := wire.AuditSeqs{From: chunks[0].From, To: chunks[len(chunks)-1].To}
+		took.more = fmt.Sprintf("it is a batch, whose items are in %s; prove them with: signet audit prove --node %s --seq %d", all, took.Node, all.From)
+	}
+	return took
+}
+
+// issuing chooses the record that issued a token: that of its request, or in a batch the chunk with its item.
+func issuing(records []wire.AuditRecord, jti string) choice {
+	for _, rec := range records {
+		var request fields
+		_ = json.Unmarshal([]byte(cmp.Or(rec.Request, rec.Line)), &request) // what is no record issued nothing
+		operation := request.text("operation")
+		if !slices.Contains([]string{"jwt/sign", "jwt/token", "jwt/grant"}, operation) || request.text("outcome") != "ok" {
+			continue
+		}
+		f, _ := fieldsOf(rec)
+		if f.text("jti") == jti {
+			return choice{AuditRecord: rec, what: ": " + operation + ", which issued the token"}
+		}
+		for _, item := range f.items() {
+			if item.text("jti") == jti && item.text("code") == "" {
+				return choice{
+					rec, fmt.Sprintf(": the part of a batch of %s that issued the token, as item %s", operation, item.text("index")),
+					fmt.Sprintf("the batch's own record names the caller; prove it with: signet audit prove --node %s --seq %s", rec.Node, request.text("seq")),
+				}
+			}
+		}
+	}
+	return choice{}
+}
+
+// items returns the items of a chunk.
+func (f fields) items() (items []fields) {
+	_ = json.Unmarshal(f["hashes"], &items) // only chunks have any
+	return items
+}

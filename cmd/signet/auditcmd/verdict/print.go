@@ -1,0 +1,133 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// Why explains a value of wire.AuditLog.Why.
+func Why(why string) string {
+	return cmp.Or(map[string]string{
+		wire.AuditNodeSealed:      "it is sealed; unseal it",
+		wire.AuditNodeSilent:      "it is silent; check that it runs and can be reached",
+		wire.AuditNodeTooOld:      "its release is too old; upgrade it",
+		wire.AuditNodeRemoved:     "it was removed from the cluster; verify a copy of its audit directory",
+		wire.AuditNodeReplaced:    "it no longer has the directory of this tree",
+		wire.AuditNodeUnavailable: "it cannot record the question; check its disk",
+		wire.AuditNodeFailed:      "it failed; see the server log of the node that you asked",
+	}[why], why)
+}
+
+// NoTree says why a member is in wire.AuditLogs.Without.
+const NoTree = "it has no hash tree yet; unseal it, and it begins one"
+
+// NodeOf returns the node in an origin, which is signet/CLUSTER/NODE/TREE.
+func NodeOf(origin string) string { return path.Base(path.Dir(origin)) }
+
+// Print writes a paragraph for each log, and then what belongs to none.
+func (r *Report) Print(w io.Writer) error {
+	var text []byte
+	line := func(indent, label, what string) {
+		text = fmt.Appendf(text, "%s%-11s %s\n", indent, label, cli.Printable(what))
+	}
+	for _, l := range r.Logs {
+		text = fmt.Appendf(text, "node %s: %s\n", cli.Printable(l.NodeID), cli.Printable(l.headline()))
+		l.details(func(label, format string, args ...any) { line("  ", label, fmt.Sprintf(format, args...)) })
+	}
+	for _, node := range r.Without {
+		text = fmt.Appendf(text, "node %s: not compared: %s\n", cli.Printable(node), NoTree)
+	}
+	for _, s := range r.Since {
+		line("", s.Result, fmt.Sprintf("node %s, tree %s: %s", NodeOf(s.Origin), path.Base(s.Origin), s.Detail))
+	}
+	for _, fault := range r.Faults {
+		line("", "fault", fault)
+	}
+	_, err := w.Write(text)
+	return err
+}
+
+func (l *Log) headline() string {
+	switch {
+	case l.Verdict == Whole && len(l.Unhashed)+len(l.Uncovered) > 0:
+		return fmt.Sprintf("whole up to seq %d, apart from the seqs below that nothing proves", l.Compared.To)
+	case l.Verdict == Whole:
+		return fmt.Sprintf("whole up to seq %d", l.Compared.To)
+	case len(l.Problems) > 0 && l.Verdict == Acknowledged:
+		return "the log differs from its checkpoint, as acknowledged"
+	case len(l.Problems) > 0:
+		return "the log differs from its checkpoint"
+	case len(l.Faults) > 0:
+		return "the log is not proved"
+	case l.Error != "":
+		return "not compared: " + l.Error
+	case !l.Done:
+		return "not compared: " + Why(cmp.Or(l.Why, wire.AuditNodeSilent))
+	case l.Verdict == Empty:
+		return "no records to compare"
+	}
+	return "the files match the checkpoint now, but the log has findings"
+}
+
+func (l *Log) details(add func(label, format string, args ...any)) {
+	for _, p := range l.Problems {
+		add("problem", "%s", p)
+	}
+	for _, fault := range l.Faults {
+		add("fault", "%s", fault)
+	}
+	for _, f := range l.Findings {
+		state := "not acknowledged"
+		if a := f.Acknowledged; a != nil {
+			state = fmt.Sprintf("acknowledged by %s at %s: %s", a.By, cli.Cell(a.Time), a.Reason)
+		}
+		if slices.Contains(l.Supplied, f.Number) {
+			state = "these files have the records; " + state
+		}
+		if f.Detail != "" {
+			state = f.Detail + "; " + state
+		}
+		add(fmt.Sprint("finding ", f.Number), "%s; found at %s; %s", f.AuditProblem, cli.Cell(f.Time), state)
+	}
+	add("tree", "%s (%s)", l.Origin, l.State)
+	signature := "signature not checked"
+	if l.Trusted {
+		signature = "signed by a key of the trust file"
+	}
+	if l.Size > 0 {
+		add("checkpoint", "%s, accepted at %s; %s", wire.AuditSeqs{From: l.FirstSeq, To: l.LastSeq()}, cli.Cell(l.Time), signature)
+	}
+	for _, c := range l.Cosigned {
+		add("cosigned", "up to seq %d by %s at %s", l.CosignedTo, c.Witness, cli.Cell(c.Time))
+	}
+	pruned := min(l.Pruned, l.LastSeq())
+	if l.Compared != nil && l.Compared.From > l.FirstSeq {
+		pruned = max(pruned, l.Compared.From-1)
+	} else if l.Done && l.Compared == nil && l.Size > 0 {
+		pruned = l.LastSeq()
+	}
+	if pruned > 0 {
+		add("pruned", "up to seq %d, as the node has announced; not compared", pruned)
+	}
+	if from := max(l.FirstSeq, pruned+1); from <= l.Adopted {
+		add("adopted", "%s: on disk before the tree began at %s, and proved only since then", wire.AuditSeqs{From: from, To: l.Adopted}, cli.Cell(l.Began))
+	}
+	for _, seqs := range l.ReadBack {
+		add("read back", "%s: hashed from disk after a restart, and proved only since then", seqs)
+	}
+	for _, seqs := range l.Unhashed {
+		add("not covered", "%s: lost before they were hashed, so nothing proves the lines that stand there now", seqs)
+	}
+	for _, seqs := range l.Uncovered {
+		add("not covered", "%s: before this tree, and in no other", seqs)
+	}
+	if l.Committed > l.LastSeq() {
+		add("not covered", "%s: after the checkpoint", wire.AuditSeqs{From: l.LastSeq() + 1, To: l.Committed})
+	}
+}
