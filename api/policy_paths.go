@@ -120,7 +120,7 @@ func (t *router) endpointsOf(rule string) (endpoints map[string][]*route, open b
 	if strings.HasPrefix(rest, "sys/mounts/") || strings.HasPrefix(rest, "sys/auth/") {
 		return nil, true // a mount's path has any number of segments
 	}
-	if f, ok := fold(rest); ok && f.variable == "prefix" { // and so has the path of tokens
+	if f, ok := fold(rest); ok && (f.variable == "prefix" || f.variable == "index") { // and so have the path of tokens and the index of a tile
 		rest = f.path
 	}
 	words := strings.Split(rest, "/")

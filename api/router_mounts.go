@@ -29,6 +29,9 @@ func fold(path string) (f folded, ok bool) {
 			return folded{table + mountpath.Transit + name[len(mount):], "name", mount}, strings.Contains(mount, "/")
 		}
 	}
+	if parts := strings.SplitN(path, "/", 6); len(parts) == 6 && parts[3] == "tile" && strings.HasPrefix(path, auditTilesPrefix) {
+		return folded{strings.Join(parts[:5], "/") + "/000", "index", parts[5]}, strings.Contains(parts[5], "/")
+	}
 	for _, t := range tails {
 		if tail, ok := strings.CutPrefix(path, t.table); ok {
 			return folded{t.table + mountpath.Transit, t.variable, tail}, strings.Contains(tail, "/")

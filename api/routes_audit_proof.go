@@ -19,6 +19,10 @@ func (s *Server) auditProofRoutes() []*route {
 			"Return an audit record with the proof that it is in its node's log. Needs sudo.", write(k.Proof.Receipt)},
 		{"POST PUT", "sys/audit-log/acknowledge", controlBody, commit, token, signetAPI, "sys/audit-log/acknowledge",
 			"End the alarms of findings against an audit log, with a reason. Needs sudo.", update(k.Proof.Acknowledge)},
+		{"GET", "sys/audit-tiles/{tree}/checkpoint", noBody, commit, token, signetAPI, "sys/audit-tiles/checkpoint",
+			"Read the checkpoint of an audit log as text, for a monitor (c2sp.org/tlog-tiles).", serveAuditCheckpoint},
+		{"GET", "sys/audit-tiles/{tree}/tile/{level}/{index}", noBody, commit, token, signetAPI, "sys/audit-tiles/tile",
+			"Read a hash tile of an audit log. The index is such as 000, x001/234 or 000.p/5.", serveAuditTile},
 	}
 }
 

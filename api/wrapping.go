@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -40,7 +41,8 @@ func parseWrapTTL(rq *request) error {
 // wrappable reports whether the route's responses can be wrapped. That excludes streams, responses
 // whose form an RFC or a gateway dictates, and all that must work without a caller or a quorum.
 func (r *route) wrappable() bool {
-	return r.auth == token && r.timeout != streaming && r.action != "sys/console/session/open" || mountpath.IsLogin(r.action) || r.action == "sys/wrapping/unwrap"
+	return r.auth == token && r.timeout != streaming && r.action != "sys/console/session/open" && !strings.HasPrefix(r.action, auditTilesPrefix) ||
+		mountpath.IsLogin(r.action) || r.action == "sys/wrapping/unwrap"
 }
 
 // checkWrapping refuses an authenticated request, before it has any effect, if its response is known

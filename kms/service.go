@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/ceremony"
 	"github.com/signet-kms/signet/kms/checkpoint"
+	"github.com/signet-kms/signet/kms/cosign"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/rootkey"
 	"github.com/signet-kms/signet/kms/internal/scheduler"
@@ -26,6 +27,7 @@ import (
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/snapshot"
 	"github.com/signet-kms/signet/kms/sys"
+	"github.com/signet-kms/signet/kms/tiles"
 	"github.com/signet-kms/signet/kms/transit"
 	"github.com/signet-kms/signet/kms/wrapping"
 )
@@ -52,6 +54,8 @@ type Service struct {
 	Shipper     *ship.Shipper // delivers the audit log once the caller starts it
 	Alarms      *alarm.Service
 	Checkpoints *checkpoint.Service
+	Cosign      *cosign.Service
+	Tiles       *tiles.Service
 	Proof       *proof.Service
 	AuditQuery  *auditquery.Service
 }
@@ -65,6 +69,7 @@ func Open(cfg Config) (*Service, error) {
 	}
 	s := &Service{Core: n, Transit: transit.New(n), Quota: quota.New(n), Snapshot: snapshot.New(n), Members: members.New(n)}
 	s.Checkpoints = checkpoint.New(n)
+	s.Cosign = cosign.New(n, s.Checkpoints)
 	if s.Shipper, err = ship.New(n.Audit, ship.Options{Audit: cfg.Audit, Sinks: cfg.AuditSinks}); err != nil {
 		n.Stop()
 		return nil, errors.Join(err, n.Store.Close(), n.Audit.Close())
@@ -81,14 +86,15 @@ func Open(cfg Config) (*Service, error) {
 	s.Sys = sys.New(n, s.Sealing)
 	s.Wrapping = wrapping.New(n)
 	s.AuditQuery = auditquery.New(n)
-	s.Proof = proof.New(n, s.Checkpoints)
+	s.Proof = proof.New(n, s.Checkpoints, s.Cosign)
+	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
-		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks,
+		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run,
 	} {
 		n.Go(func() { run(n.Running) })
 	}
@@ -102,6 +108,7 @@ func (s *Service) Hurry() { s.Core.Replica.Closing.Store(true) }
 // Close seals the node and closes the store and the audit log.
 func (s *Service) Close() error {
 	s.Checkpoints.Final()
+	s.Cosign.Final()
 	s.Core.Stop()
 	s.Sealing.Close()
 	s.Core.Audit.AppendLate(&audit.Record{Type: audit.TypeNode, Operation: "node/stop", Outcome: audit.OutcomeOK})
@@ -116,6 +123,7 @@ func (s *Service) Close() error {
 func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public, private = s.Sys.Collectors()
 	private = append(private, s.Shipper.Collectors()...)
+	private = append(private, s.Cosign.Collectors()...)
 	private = append(private, s.Quota.Collector(), s.Transit.Collector(), s.Alarms.Collector())
 	return append(public, s.Sealing.UnwrapCollector()), append(private, s.Snapshot.Collectors()...)
 }

@@ -23,13 +23,13 @@ type Trust struct {
 	rules     string // the lines other than those of logs
 }
 
-// FormatTrust returns the trust file for logs.
+// FormatTrust returns the trust file for logs, which demands cosignatures if their nodes have witnesses.
 func FormatTrust(logs wire.AuditLogs) []byte {
 	text := []byte("# The public keys of Signet's audit logs (c2sp.org/tlog-policy).\n")
 	for _, l := range logs.Logs {
 		text = fmt.Appendf(text, "log %s\n", l.Key)
 	}
-	return append(text, "quorum none\n"...)
+	return append(text, formatWitnesses(logs.Logs)...)
 }
 
 // ParseTrust parses a trust file. Its errors quote no line, since the file may be a secret's by mistake.

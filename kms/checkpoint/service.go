@@ -35,8 +35,9 @@ type Service struct {
 	say  hclog.Logger
 	self raftstore.Identity
 
-	// OnCheckpoint, if set before Run, is called with each signed checkpoint of this node. It must not block.
-	OnCheckpoint func(t *auditstate.Tree, signed []byte)
+	// OnCheckpoint, if set before Run, gets the signed checkpoint of each Local tree whenever one has changed.
+	// It then writes the tree's checkpoint file, where it adds cosignatures. It must not wait for the network.
+	OnCheckpoint func(t *auditstate.Tree, signed []byte) error
 	// HeldSizes, if set before Run, returns the sizes of a tree that witnesses hold. Pruning keeps their tiles.
 	HeldSizes func(t *auditstate.Tree) []int64
 

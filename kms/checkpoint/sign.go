@@ -82,11 +82,14 @@ func (s *Service) publish(v *replica.View, current *auditstate.Tree) error {
 			return err
 		}
 		store := s.log.Tree(t.ID)
-		if err := errors.Join(store.WriteNote(auditproof.StatementFile, signed.Statement), store.WriteNote(auditproof.CheckpointFile, signed.Checkpoint)); err != nil {
-			return err
+		err = store.WriteNote(auditproof.StatementFile, signed.Statement)
+		if s.OnCheckpoint != nil {
+			err = errors.Join(err, s.OnCheckpoint(t, signed.Checkpoint))
+		} else {
+			err = errors.Join(err, store.WriteNote(auditproof.CheckpointFile, signed.Checkpoint))
 		}
-		if t == current && s.OnCheckpoint != nil {
-			s.OnCheckpoint(t, signed.Checkpoint)
+		if err != nil {
+			return err
 		}
 	}
 	s.published = current

@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/checkpoint"
+	"github.com/signet-kms/signet/kms/cosign"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -34,6 +35,11 @@ func (s *Service) logs(ctx context.Context, c *node.Call, op node.Operation, q l
 		answers, err := s.askLogs.AskAll(ctx, q)
 		if err == nil {
 			out.Logs, out.Without, err = collect(ctx, s, answers, func(l *wire.AuditLog) *wire.AuditLog { return l })
+		}
+		for _, l := range out.Logs {
+			if q.Checkpoint && l.State == wire.AuditTreeActive {
+				c.Warnings = append(c.Warnings, cosign.Warnings(l.NodeID, l.Witnesses)...)
+			}
 		}
 		return err
 	})
@@ -131,10 +137,19 @@ func (s *Service) ownLogs(ctx context.Context, q logsQuestion) (logs []wire.Audi
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range s.checkpoints.Local(v) {
-		l, err := s.ownLog(v, t)
+	local := s.checkpoints.Local(v)
+	var awaited []cosign.Cosigned
+	if q.Checkpoint {
+		awaited = s.cosign.Await(ctx, local...)
+	}
+	for i, t := range local {
+		c := s.cosign.Now(t)
+		if q.Checkpoint {
+			c = awaited[i]
+		}
+		l, err := s.ownLog(v, c)
 		if err == nil && q.Checkpoint {
-			err = s.node.Audit.Tree(t.ID).Keep(t.Head.Size)
+			err = s.node.Audit.Tree(t.ID).Keep(l.Size)
 		}
 		if err != nil {
 			return nil, err
@@ -145,8 +160,10 @@ func (s *Service) ownLogs(ctx context.Context, q logsQuestion) (logs []wire.Audi
 }
 
 // ownLog describes a tree of this node, without its findings.
-func (s *Service) ownLog(v *replica.View, t *auditstate.Tree) (wire.AuditLog, error) {
+func (s *Service) ownLog(v *replica.View, c cosign.Cosigned) (wire.AuditLog, error) {
+	t := c.Tree
 	l, err := signedLog(v, t)
+	l.Checkpoint, l.Witnesses = l.Checkpoint+string(c.Cosignatures), c.Witnesses
 	if l.Findings = nil; !t.Ended && t.Incarnation == s.node.Store.Identity().Incarnation {
 		l.Committed, l.Waiting = s.node.Audit.Committed(), s.checkpoints.Waiting().UTC()
 	}

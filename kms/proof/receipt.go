@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/checkpoint"
+	"github.com/signet-kms/signet/kms/cosign"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -28,6 +29,8 @@ type receiptAnswer struct {
 	Absent       string `json:"absent,omitempty"`       // there is no such record, or no tree has it
 	Later        string `json:"later,omitempty"`        // no checkpoint has it yet
 	Contradicted string `json:"contradicted,omitempty"` // the files differ from the tree
+
+	Witnesses []wire.AuditWitness `json:"witnesses,omitempty"` // as of the receipt's checkpoint
 }
 
 // Receipt returns a record with its inclusion proof, after a checkpoint if it has none yet. It requires
@@ -60,6 +63,7 @@ func (s *Service) Receipt(ctx context.Context, c *node.Call, req wire.AuditRecei
 		case answer.Contradicted != "":
 			return errs.Errorf(errs.AuditContradicted, "seq %d of node %s %s; run 'signet audit verify'", req.Seq, req.Node, answer.Contradicted)
 		}
+		c.Warnings = append(c.Warnings, cosign.Warnings(req.Node, answer.Witnesses)...)
 		return nil
 	})
 	return out, err
@@ -104,6 +108,8 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 }
 
 func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, line []byte) (out receiptAnswer, err error) {
+	cosigned := s.cosign.Await(ctx, t)[0]
+	t = cosigned.Tree
 	var proof tlog.RecordProof
 	var leaf tlog.Hash
 	index := int64(seq - t.First)
@@ -131,7 +137,8 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	if err != nil {
 		return out, err
 	}
-	return receiptAnswer{Receipt: string(auditproof.FormatReceipt(line, index, proof, signed.Checkpoint, signed.Statement))}, nil
+	text := auditproof.FormatReceipt(line, index, proof, append(signed.Checkpoint, cosigned.Cosignatures...), signed.Statement)
+	return receiptAnswer{Receipt: string(text), Witnesses: cosigned.Witnesses}, nil
 }
 
 // withTiles runs read. If the tiles do not lead to the tree's head and repair is set, it has them rebuilt,

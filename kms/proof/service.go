@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/checkpoint"
+	"github.com/signet-kms/signet/kms/cosign"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
@@ -12,6 +13,7 @@ import (
 type Service struct {
 	node        *node.Node
 	checkpoints *checkpoint.Service
+	cosign      *cosign.Service
 
 	askLogs        *node.Question[logsQuestion, []wire.AuditLog]
 	askVerdicts    *node.Question[wire.AuditVerifyRequest, []wire.AuditVerdict]
@@ -23,8 +25,8 @@ type Service struct {
 }
 
 // New returns the service and registers its peer handlers.
-func New(n *node.Node, checkpoints *checkpoint.Service) *Service {
-	s := &Service{node: n, checkpoints: checkpoints, verifications: map[string]*verification{}}
+func New(n *node.Node, checkpoints *checkpoint.Service, cosigner *cosign.Service) *Service {
+	s := &Service{node: n, checkpoints: checkpoints, cosign: cosigner, verifications: map[string]*verification{}}
 	s.askLogs = node.NewQuestion(n, "audit-logs", s.ownLogs)
 	s.askVerdicts = node.NewQuestion(n, "audit-verify", s.ownVerdicts)
 	s.askConsistency = node.NewQuestion(n, "audit-consistency", s.ownConsistency)

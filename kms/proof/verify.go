@@ -151,8 +151,10 @@ func (s *Service) verify(ctx context.Context, job *verification) error {
 	trees := s.checkpoints.Local(v)
 	verdicts := make([]wire.AuditVerdict, len(trees))
 	covered := on.From - 1
-	for i, t := range trees {
-		if verdicts[i].AuditLog, err = s.ownLog(v, t); err != nil {
+	for i, c := range s.cosign.Await(ctx, trees...) {
+		t := c.Tree
+		trees[i] = t
+		if verdicts[i].AuditLog, err = s.ownLog(v, c); err != nil {
 			return err
 		}
 		if covered+1 < t.First {

@@ -22,7 +22,10 @@ func newTrustCommand(c *cli.Env) *cobra.Command {
 		Long: `Prints the trust file (c2sp.org/tlog-policy) that verify and check-receipt take with
 --trust. Keep it where the nodes' administrators cannot change it. Each log has a key of
 its own, so get a new file after a node has joined. Exits with 5 if a member has no log
-with a key yet. Requires read on sys/audit-log/trees.`,
+with a key yet. Requires read on sys/audit-log/trees.
+
+If the nodes have witnesses, the file demands a majority of those that all have. Compare
+their keys with those that the witnesses' operators publish.`,
 		Example: "  signet audit trust > trust.txt",
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {

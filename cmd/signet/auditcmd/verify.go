@@ -116,7 +116,7 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 }
 
 // checkSignature checks that a key of the trust file has signed the head that the node compared with.
-// That head is seconds old, so witnesses need not have cosigned it.
+// The node waits only seconds for its witnesses, so they need not have cosigned it.
 func checkSignature(c *cli.Env, l *verdict.Log, trust *auditproof.Trust) {
 	signed, err := trust.OpenCheckpoint([]byte(l.Checkpoint))
 	switch {

@@ -294,6 +294,7 @@ func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Logger: logger.Named("raftstore"), Now: clock.Now},
 		Audit:       c.Audit.options(logger),
 		AuditSinks:  c.Audit.sinks,
+		Witnesses:   c.Audit.witnesses,
 		Logger:      logger,
 		Version:     buildinfo.Version,
 		APIAddr:     c.APIAddr,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/ship"
+	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/kms/clock"
 )
 
@@ -29,10 +30,12 @@ type auditConfig struct {
 	KeepSize    string `hcl:"keep_size,optional"`
 	KeepFor     string `hcl:"keep_for,optional"`
 
-	Sinks []*sinkConfig `hcl:"sink,block"`
+	Sinks     []*sinkConfig    `hcl:"sink,block"`
+	Witnesses []*witnessConfig `hcl:"witness,block"`
 
-	parsed audit.Options
-	sinks  []ship.Sink // one for each of Sinks
+	parsed    audit.Options
+	sinks     []ship.Sink       // one for each of Sinks
+	witnesses []witness.Witness // one for each of Witnesses
 }
 
 // Size limits for the audit log, in bytes. A segment is one log file. When logrotate moves a
@@ -60,6 +63,7 @@ func (c *serverConfig) completeAudit() error {
 		parseField(&o.KeepSize, "keep_size", a.KeepSize, parseSize),
 		parseField(&o.KeepFor, "keep_for", a.KeepFor, parseRetention),
 		c.completeSinks(),
+		a.completeWitnesses(),
 	)
 	if o.RotateSize != 0 && (o.RotateSize < minSegment || o.RotateSize > maxSegment) {
 		found = errors.Join(found, fieldErrorf("rotate_size", "%q is not between 64KiB and 1GiB", a.RotateSize))

@@ -131,7 +131,7 @@ func blameField(err error) error {
 // checkLaterFiles validates the files that a node reads only when it runs. It would start without
 // them, and then not do its job. Only a join token is usually made after the node has started.
 func (c *serverConfig) checkLaterFiles() error {
-	found := []error{c.checkSinkFiles()}
+	found := []error{c.checkSinkFiles(), c.Audit.checkWitnessFiles()}
 	// A node that has a member list has joined, and needs no retry_join any more.
 	if _, err := os.Stat(filepath.Join(c.storeDir(), "roster")); c.Raft != nil && errors.Is(err, os.ErrNotExist) {
 		for _, at := range c.Raft.RetryJoin {

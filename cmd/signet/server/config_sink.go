@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/signet-kms/signet/audit/ship"
+	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/kms/clock"
 )
 
@@ -47,8 +48,8 @@ func (c *serverConfig) completeSinks() error {
 		if i == maxSinks {
 			err = errors.Join(err, fieldErrorf("sink", "there are %d, at most %d", len(a.Sinks), maxSinks))
 		}
-		c.warn(b.withLines(s.Warning))
-		a.sinks, found = append(a.sinks, s), append(found, b.withLines(err))
+		c.warn(withBlockLines(b.Body, s.Warning))
+		a.sinks, found = append(a.sinks, s), append(found, withBlockLines(b.Body, err))
 	}
 	a.parsed.HeldBy = ship.Holds(a.Path, a.sinks)
 	return errors.Join(found...)
@@ -59,17 +60,19 @@ func (c *serverConfig) completeSinks() error {
 func (c *serverConfig) checkSinkFiles() error {
 	var found []error
 	for i, s := range c.Audit.sinks {
-		found = append(found, c.Audit.Sinks[i].withLines(s.CheckFiles()))
+		found = append(found, withBlockLines(c.Audit.Sinks[i].Body, s.CheckFiles()))
 	}
 	return errors.Join(found...)
 }
 
-// withLines gives each error the line of its field in this block, or else that of the block.
-func (b *sinkConfig) withLines(err error) error {
-	body := b.Body.(*hclsyntax.Body)
+// withBlockLines gives each error the line of its field in a block, or else that of the block.
+func withBlockLines(block hcl.Body, err error) error {
+	body := block.(*hclsyntax.Body)
 	all := flattenErrors(err)
 	for i, one := range all {
 		if wrong, ok := errors.AsType[*ship.SettingError](one); ok {
+			one = &fieldError{field: wrong.Name, err: wrong.Err}
+		} else if wrong, ok := errors.AsType[*witness.SettingError](one); ok {
 			one = &fieldError{field: wrong.Name, err: wrong.Err}
 		}
 		at := body.SrcRange

@@ -66,6 +66,7 @@ func (c *serverConfig) syntaxErrors(text []byte, all hcl.Diagnostics) (out []err
 				"Missing kind for listener":      `write listener "tcp" {`,
 				"Missing kind for seal":          `write its type, as in seal "transit" {`,
 				"Missing kind for sink":          `write its type, as in sink "syslog" {`,
+				"Missing name for witness":       `give it a name, as in witness "example" {`,
 				"Extraneous label for audit":     `write audit { … }: the log is always on, and sink blocks in it send copies elsewhere`,
 			}[d.Summary], detail)
 		}

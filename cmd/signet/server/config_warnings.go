@@ -141,6 +141,9 @@ func (c *serverConfig) needsRestart(fresh *serverConfig) (names []string) {
 		for _, s := range c.Audit.Sinks {
 			all["audit.sink"] += s.Kind + " "
 		}
+		for _, w := range c.Audit.Witnesses {
+			all["audit.witness"] += w.Name + " "
+		}
 		return all
 	}
 	running, wanted := settings(c), settings(fresh)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/ship"
+	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -45,6 +46,7 @@ type Config struct {
 	Store       raftstore.Options // options for the raft store; the node sets Store.Level itself
 	Audit       audit.Options     // options for the audit log; the node sets Audit.Node itself
 	AuditSinks  []ship.Sink
+	Witnesses   []witness.Witness // of the audit log
 	Logger      hclog.Logger
 	Version     string // semantic version of the build
 	APIAddr     string // address advertised to clients

@@ -106,6 +106,18 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 	for _, c := range l.Cosigned {
 		add("cosigned", "up to seq %d by %s at %s", l.CosignedTo, c.Witness, cli.Cell(c.Time))
 	}
+	for _, w := range l.Witnesses {
+		state := "has never cosigned"
+		if w.Size > 0 {
+			state = fmt.Sprintf("cosigned up to seq %d at %s", l.FirstSeq+uint64(w.Size)-1, cli.Cell(w.Time))
+		}
+		if w.Error != "" {
+			state += "; " + w.Error
+		}
+		if !w.Cosigned || len(l.Cosigned) == 0 {
+			add("witness", "%s, as the node says: %s", w.Name, state)
+		}
+	}
 	pruned := min(l.Pruned, l.LastSeq())
 	if l.Compared != nil && l.Compared.From > l.FirstSeq {
 		pruned = max(pruned, l.Compared.From-1)

@@ -1,0 +1,132 @@
+package witness
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"filippo.io/torchwood"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// Settings is a witness block as the configuration file has it.
+type Settings struct {
+	URL        string `hcl:"url,optional"`
+	Key        string `hcl:"key,optional"`
+	CACert     string `hcl:"tls_ca_cert,optional"`
+	TLSDisable bool   `hcl:"tls_disable,optional"`
+}
+
+// Witness is one configured witness. It is safe for concurrent use.
+type Witness struct {
+	Name string
+	Key  string // its verifier key, in canonical form
+
+	verifier note.Verifier
+	endpoint string
+	caFile   string
+}
+
+// SettingError reports an invalid setting. It quotes neither a URL nor a key, which may be secrets.
+type SettingError struct {
+	Name string // of the setting, or "witness" for the whole block
+	Err  error
+}
+
+func (e *SettingError) Error() string { return e.Name + ": " + e.Err.Error() }
+func (e *SettingError) Unwrap() error { return e.Err }
+
+func settingErrorf(name, format string, args ...any) error {
+	return &SettingError{name, fmt.Errorf(format, args...)}
+}
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9][\w./-]{0,127}$`)
+
+// Configure returns a witness. It reads no file: see CheckFiles. The error joins one *SettingError for
+// each problem; even then the Witness has whatever is valid.
+func Configure(name string, c Settings) (Witness, error) {
+	w := Witness{Name: name, caFile: savedtext.ExpandHome(c.CACert)}
+	var badName error
+	if !validName.MatchString(name) {
+		badName = settingErrorf("witness", "its name is not up to 128 letters, digits, and . / - _")
+	}
+	err := errors.Join(badName, w.setURL(c), w.setKey(strings.TrimSpace(c.Key)))
+	return w, err
+}
+
+func (w *Witness) setURL(c Settings) error {
+	u, err := url.Parse(strings.TrimSpace(c.URL))
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || !validPort(u.Port()) {
+		return settingErrorf("url", "want a URL such as https://witness.example.com")
+	}
+	addr, _ := netip.ParseAddr(u.Hostname())
+	switch plain := u.Scheme == "http"; {
+	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
+		return settingErrorf("url", "must not contain credentials, a query or a fragment; a witness knows a log by its signature")
+	case !plain && c.TLSDisable:
+		return settingErrorf("tls_disable", "contradicts an https url; to trust a private certificate, set tls_ca_cert")
+	case plain && c.CACert != "":
+		return settingErrorf("tls_ca_cert", "has no effect with an http url; use https")
+	case plain && !c.TLSDisable && u.Hostname() != "localhost" && !addr.Unmap().IsLoopback():
+		return settingErrorf("url", "over http, anybody on the way can answer that the log was forked; use https, or add tls_disable = true")
+	}
+	w.endpoint = strings.TrimSuffix(strings.TrimRight(u.String(), "/"), addCheckpoint) + addCheckpoint
+	return nil
+}
+
+func validPort(port string) bool {
+	n, err := strconv.ParseUint(port, 10, 16)
+	return port == "" || err == nil && n != 0
+}
+
+func (w *Witness) setKey(key string) error {
+	const want = "the verifier key that the witness's operator publishes, such as witness.example.com+1a2b3c4d+BC…"
+	v, err := torchwood.NewCosignatureVerifier(key)
+	_, notALog := note.NewVerifier(key)
+	switch {
+	case strings.HasPrefix(key, "PRIVATE+KEY+") || strings.Contains(key, "PRIVATE KEY"):
+		return settingErrorf("key", "this is a private key, which only the witness may have; want %s", want)
+	case notALog == nil:
+		return settingErrorf("key", "this key signs logs (type 1), not cosignatures (type 4); want %s", want)
+	case err != nil && strings.Count(key, "+") >= 2:
+		return settingErrorf("key", "%w: it is cut short, changed, or not Ed25519; want %s", err, want)
+	case err != nil:
+		return settingErrorf("key", "want %s", want)
+	case strings.Contains(key, "#"):
+		return settingErrorf("key", "its name has a #, which a trust file cannot hold")
+	}
+	w.Key, w.verifier = v.String(), v
+	return nil
+}
+
+// CheckFiles reads the CA's file. Its error is a *SettingError.
+func (w Witness) CheckFiles() error {
+	_, err := w.loadTLS()
+	return err
+}
+
+func (w Witness) loadTLS() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if w.caFile == "" {
+		return config, nil
+	}
+	if strings.Contains(w.caFile, "-----BEGIN") {
+		return nil, settingErrorf("tls_ca_cert", "want the path of a file, not its content")
+	}
+	pem, err := savedtext.ReadPEM(w.caFile)
+	if err != nil {
+		return nil, settingErrorf("tls_ca_cert", "%w", err)
+	}
+	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, settingErrorf("tls_ca_cert", "%s holds no certificate in PEM", w.caFile)
+	}
+	return config, nil
+}
