@@ -47,7 +47,7 @@ const indexStep = 1_000_000_000
 func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusterstate.DisasterReport, error) {
 	known := Position{Generation: backup.Generation, Index: backup.Index, Epoch: backup.Epoch, Time: backup.Time}
 	if r.Tombstones != nil {
-		if k := r.Known; k.Generation < known.Generation || k.Generation == known.Generation && k.Index < known.Index {
+		if k := r.Known; k.Generation < known.Generation || k.Generation == known.Generation && k.Index < backup.LastChange() {
 			return nil, nil, stateerr.ErrOlderTombstones
 		}
 		known = r.Known

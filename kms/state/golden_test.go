@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
@@ -141,6 +142,14 @@ func goldenCommands() map[string]Command {
 		"config-issuer-login":  &issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
 		"revoke-issued-family": &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{
 			{ID: bytesOf(revocation.ID(hash("i")[:16]).WithKind(revocation.KindSubject)), CutOff: true, Grant: hash("g")[16:], Family: hash("f")[24:]}}},
+
+		"begin-tree": &auditstate.BeginTree{ID: "log", Node: "n1", Incarnation: "i", First: 5, Adopted: 9, Pruned: 4},
+		"begin-next-tree": &auditstate.BeginTree{ID: "next", Node: "n1", Incarnation: "i", First: 12, Previous: "log",
+			Finding: &auditstate.Problem{Kind: "cut", Seqs: auditstate.Seqs{From: 10, To: 11}, Detail: "d"}},
+		"checkpoint": &auditstate.Checkpoint{Tree: "log", From: 1, Size: 2, Root: hash("r"), Proof: [][]byte{hash("p")}, Pruned: 5,
+			ReadBack: []auditstate.Seqs{{From: 6, To: 6}}},
+		"add-findings": &auditstate.AddFindings{Tree: "log", Problems: []auditstate.Problem{{Kind: "changed", Seqs: auditstate.Seqs{From: 6, To: 7}, Detail: "d"}}},
+		"acknowledge":  &auditstate.Acknowledge{Numbers: []uint64{1, 2}, By: "root", Reason: "r"},
 	}
 }
 

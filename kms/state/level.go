@@ -69,6 +69,8 @@ func formatLevel(format int) uint64 {
 		return stored.GrantLevel
 	case format == 7:
 		return stored.VaultLevel
+	case format == 8:
+		return auditstate.Level
 	}
 	return Level // a newer format can only have been introduced by this build
 }

@@ -103,7 +103,7 @@ func TestAutopilotConfigPersists(t *testing.T) {
 // Snapshots and staged backups use a format that every member at the cluster's level can read.
 func TestSnapshotFormatFollowsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	if formatLevel(oldestSnapshot) != 0 || formatLevel(4) != 1 || formatLevel(5) != 2 || formatLevel(6) != 5 || formatLevel(snapshotFormat+1) != Level {
+	if formatLevel(oldestSnapshot) != 0 || formatLevel(4) != 1 || formatLevel(5) != 2 || formatLevel(6) != 5 || formatLevel(7) != 6 || formatLevel(8) != 8 || formatLevel(snapshotFormat+1) != Level {
 		t.Error("a format has another level")
 	}
 	for level := range Level + 1 {

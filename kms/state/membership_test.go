@@ -62,6 +62,7 @@ func TestCommandsThatNeedRevocationBarrier(t *testing.T) {
 		KindPutWrappingKey: true, KindSetClusterLevel: true, KindSetAutopilot: true, KindStageRestore: true, KindAbortRestore: true,
 		KindConfigMount: true, KindResealKeys: true, KindAddConsent: true, KindTurnRefresh: true,
 		KindPutWrapped: true, KindTakeWrapped: true, KindLoginBatch: true,
+		KindBeginTree: true, KindCheckpoint: true, KindAddFindings: true, KindAcknowledge: true,
 	}
 	for k := KindGenesis; k < 1000; k++ {
 		if _, known := newCommand(k); known && BarrierClass(k) == free[k] {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"io"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -86,7 +87,7 @@ func mayMerge(s, backup *State, force bool) error {
 }
 
 // Restorable writes the parts of s that a merge uses. It omits proposals, idempotency records, wrapped
-// responses and membership, and keeps only the IDs of join tokens.
+// responses, the audit logs' trees and membership, and keeps only the IDs of join tokens.
 func (s *State) Restorable(w io.Writer) error {
 	part := *s
 	// Keep the feature level, because Write uses it to pick the snapshot format.
@@ -94,6 +95,6 @@ func (s *State) Restorable(w io.Writer) error {
 	for _, t := range s.Membership.JoinTokens {
 		part.Membership.JoinTokens = append(part.Membership.JoinTokens, clusterstate.JoinToken{ID: t.ID})
 	}
-	part.Dedup, part.Wrapped = dedup.New(), wrapped.NewTable()
+	part.Dedup, part.Wrapped, part.Trees = dedup.New(), wrapped.NewTable(), auditstate.NewTable()
 	return part.Write(w)
 }

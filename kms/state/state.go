@@ -46,6 +46,9 @@ func New() *State {
 	}
 }
 
+// LastChange returns the last index at which more happened than a checkpoint of an audit log.
+func (s *State) LastChange() uint64 { return s.Trees.LastChange(s.Index) }
+
 // NextExpiry returns when the next token, secret ID, grant, wrapped response or revocation entry
 // expires, in Unix nanoseconds, or 0 if none will.
 func (s *State) NextExpiry() (next int64) {

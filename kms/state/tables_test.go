@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -43,6 +44,7 @@ func withEveryTree(t *testing.T) *State {
 		&authstate.PutQuota{Quota: authstate.Quota{Name: "q", Rate: 1, Interval: 1}},
 		&PutMount{Mount: mounts.Mount{UUID: "u", Path: "other/", Type: mounts.TransitMount}, Basis: stored.BasedOn[mounts.Mount](nil)},
 		token("child", "root", m.now+day), approle("ci", "shop"), secretID("ci", "s", 0, m.now+day), putWrapped(m, "w", "owner", 1),
+		&auditstate.BeginTree{ID: "log", Node: "n1", First: 1},
 	} {
 		m.ok(c)
 	}
@@ -79,7 +81,7 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 		{true, true}: `mounts.byUUID mounts.byPath Grants.clients IssuerTable.IssuerTree IssuerTable.ProfileTree
 			KeyTable.KeyTree KeyTable.VersionTree KeyTable.TombstoneTree KeyTable.WrappingTree KeyTable.DeletedIndex
 			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex`,
-		{false, true}: `Grants.grants Grants.removals`,
+		{false, true}: `Grants.grants Grants.removals Trees.trees`,
 		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.ChildIndex AuthTable.TokenExpiryIndex
 			AuthTable.SecretIDTree AuthTable.SecretExpiryIndex Wrapped.entries Wrapped.expiries Wrapped.owned Wrapped.charged
 			Dedup.Proposals Dedup.Once Dedup.OnceTimes Dedup.OnceOrder Dedup.OnceCount`,
@@ -138,7 +140,8 @@ func TestEveryCommandBelongsToASubject(t *testing.T) {
 		if !known {
 			continue
 		}
-		if !ofSubject[*txn](c) && !ofSubject[*clusterstate.Txn](c) && !ofSubject[*keystate.Txn](c) && !ofSubject[*issuerstate.Txn](c) && !ofSubject[*authstate.Txn](c) {
+		if !ofSubject[*txn](c) && !ofSubject[*clusterstate.Txn](c) && !ofSubject[*keystate.Txn](c) && !ofSubject[*issuerstate.Txn](c) && !ofSubject[*authstate.Txn](c) &&
+			!ofSubject[*auditstate.Txn](c) {
 			t.Errorf("%T: Apply, and ReplayResult if it has one, must take the Txn of one subject", c)
 		}
 		if !fits[validator](c, "Validate") || !fits[onceRecorder](c, "OnceResult") || !fits[downgrader](c, "Downgrade") {

@@ -48,6 +48,18 @@ func (t *Tree) Knows(p Problem) bool {
 	})
 }
 
+// OpenFindings counts the findings against all trees that nobody has acknowledged.
+func (t Table) OpenFindings() (open int) {
+	for _, tree := range t.trees.Values(nil) {
+		for _, f := range tree.Findings {
+			if f.Acknowledged == nil {
+				open++
+			}
+		}
+	}
+	return open
+}
+
 // addFinding changes and stores t, which must be a copy.
 func (tx *Txn) addFinding(t *Tree, p Problem) {
 	defer tx.put(t)

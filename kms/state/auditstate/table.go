@@ -38,6 +38,15 @@ type Tree struct {
 // Last returns the seq of the last leaf, which is below First if there is none.
 func (t *Tree) Last() uint64 { return t.First + uint64(t.Head.Size) - 1 }
 
+// AdoptionLeft returns the percentage of the adopted records that have no leaf yet, rounded up.
+func (t *Tree) AdoptionLeft() int {
+	if t.Adopted <= t.Last() {
+		return 0
+	}
+	all := t.Adopted - t.First + 1
+	return int((100*(t.Adopted-t.Last()) + all - 1) / all)
+}
+
 // Head is an accepted checkpoint.
 type Head struct {
 	Number uint64 `codec:"n,omitempty"` // counts the heads of a tree; 0 for the empty tree
