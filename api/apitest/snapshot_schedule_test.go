@@ -1,6 +1,7 @@
 package apitest_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // scheduledIn returns the complete snapshots in dir and the total number of files there.
@@ -133,33 +135,50 @@ func TestAKillLeavesNoHalfSnapshot(t *testing.T) {
 	}
 }
 
-// No new snapshot is written while the state is unchanged.
+// A backup writes an audit record, which leads to a checkpoint. That is no reason for another backup,
+// so an idle cluster comes to rest.
 func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 	skipIfShort(t, needsTime)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
-	eventually(t, "a snapshot comes", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > 0 })
-	time.Sleep(4 * time.Second) // wait for several snapshot intervals
-	files := map[string]int{}
-	for line := range strings.Lines(n.Log()) {
-		if _, file, found := strings.Cut(line, "a scheduled snapshot is on disk: file="); found {
-			name, _, _ := strings.Cut(file, " ")
-			files[name]++
+	written := func() int { return strings.Count(n.Log(), "a scheduled snapshot is on disk") }
+	index := func() int64 { return number(t, n.Get("sys/leader", ""), "raft_committed_index") }
+	schedule := func() (s wire.ScheduledSnapshots) {
+		must(t, json.Unmarshal(mustJSON(t, n.Get("sys/storage/raft/snapshots", n.Root()).At("data")), &s))
+		return s
+	}
+	awaitCurrent := func() {
+		since := time.Now()
+		eventually(t, "the newest backup is current", func() bool { return schedule().CurrentAt.After(since) })
+	}
+	n.Must("sys/audit-log/checkpoint", nil) // the start of the tree is a change
+	awaitCurrent()
+	backups := written()
+	for range 3 {
+		before := index()
+		if n.Must("sys/audit-log/checkpoint", nil); index() == before {
+			t.Fatal("there was no checkpoint")
+		}
+		awaitCurrent()
+	}
+	if s := schedule(); s.Status != wire.ScheduleOK || int64(s.Latest.Index) >= index() {
+		t.Errorf("at index %d the schedule is %+v", index(), s)
+	}
+	const rest = 12 * time.Second // longer than the time between checkpoints
+	for last, since, end := index(), time.Now(), time.Now().Add(5*rest); time.Since(since) < rest; time.Sleep(200 * time.Millisecond) {
+		if now := index(); now != last {
+			last, since = now, time.Now()
+		}
+		if time.Now().After(end) {
+			t.Fatal("an idle node keeps writing raft entries")
 		}
 	}
-	for name, times := range files {
-		if times > 1 {
-			t.Errorf("%s was written %d times", name, times)
-		}
+	if got := written(); got != backups {
+		t.Errorf("checkpoints caused %d backups", got-backups)
 	}
-	whole, _ := scheduledIn(t, dir)
-	if len(files) == 0 || len(whole) > len(files) {
-		t.Errorf("the log has %v, and there are %v", files, whole)
-	}
-	before := len(whole)
 	n.Must("transit/keys/web", object{"type": "ed25519"})
-	eventually(t, "a change is backed up", func() bool { whole, _ := scheduledIn(t, dir); return len(whole) > before || len(whole) == 2 })
+	eventually(t, "a change is backed up", func() bool { return written() > backups })
 }
 
 // A clock that ran ahead can leave snapshots dated in the future. Retention must delete those

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/machine"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -138,9 +139,12 @@ func (r *DisasterRestore) ReadTombstones(file io.Reader) (*TombstonesFile, error
 		return nil, err
 	}
 	m := t.file.Meta
-	if t.olderThan(r.meta) {
-		return nil, errs.Errorf(errs.BadSnapshot, "the tombstones (%s, index %d) are older than the backup (%s, index %d): use newer tombstones",
-			m.Time.Format(time.RFC3339), m.Index, r.meta.Time.Format(time.RFC3339), r.meta.Index)
+	lastChange := r.meta.Index
+	if r.membership.Level >= auditstate.Level && m.CommandEpoch == r.meta.CommandEpoch {
+		lastChange = 0 // only checkpoints may lie between the two, which the state shows once it is decrypted
+	}
+	if err := t.checkAge(r.meta, lastChange); err != nil {
+		return nil, err
 	}
 	r.tombstones = t
 	if t.record.Generation > r.record.Generation {
@@ -214,7 +218,7 @@ func (r *DisasterRestore) Prepare(accept bool) (*Changes, error) {
 	}
 	r.state = b.state
 	if r.tombstones != nil {
-		if err := r.tombstones.authenticate(r.opened); err != nil {
+		if err := errs.First(r.tombstones.authenticate(r.opened), r.tombstones.checkAge(r.meta, r.state.LastChange())); err != nil {
 			return nil, err
 		}
 	}

@@ -81,8 +81,8 @@ func (s *Service) scheduledBackup() (name string, size int64, err error) {
 	warning := b.Warning()
 	s.scheduled.tooLong.Store(warning != "")
 	path, t := filepath.Join(dir, name), b.tombstones()
-	if isIntact(path, readBack) && isIntact(filepath.Join(dir, t.Name()), readTombstonesBack) {
-		return name, 0, errNothingNew // intact files for this raft index already exist
+	if current := b.sameIn(dir); current != "" {
+		return current, 0, errNothingNew
 	}
 	record := &audit.Record{
 		Type: audit.TypeNode, Operation: "node/snapshot", Outcome: audit.OutcomeOK, Fields: map[string]string{"index": fmt.Sprint(b.meta.Index)},

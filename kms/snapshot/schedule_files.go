@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +17,29 @@ import (
 	"github.com/signet-kms/signet/kms/state/tombstone"
 	"github.com/signet-kms/signet/seal"
 )
+
+// sameIn returns the name of an intact backup in dir, with intact tombstones, from which b differs at
+// most by checkpoints of the audit logs, or "". Writing a backup leads to a checkpoint, so that cannot
+// be a reason for the next.
+func (b *Backup) sameIn(dir string) string {
+	for _, name := range slices.Backward(backupsIn(dir)) {
+		index, _ := strconv.ParseUint(backupName.FindStringSubmatch(name)[2], 10, 64) // too large is not in the range
+		if index < b.snap.State.LastChange() || index > b.meta.Index {
+			continue
+		}
+		path := filepath.Join(dir, name)
+		m, _ := readHead(path)
+		if m != nil && m.ClusterID == b.meta.ClusterID && m.ClusterEpoch == b.meta.ClusterEpoch && m.CommandEpoch == b.meta.CommandEpoch && m.Index == index &&
+			isIntact(path, readBack) && isIntact(tombstonesBeside(path), readTombstonesBack) {
+			return name
+		}
+	}
+	return ""
+}
+
+func tombstonesBeside(backup string) string {
+	return strings.TrimSuffix(backup, backupSuffix) + tombstonesSuffix
+}
 
 // isIntact reports whether the file exists and the callback reads it without error.
 func isIntact(path string, read func(io.Reader) error) bool {
@@ -147,8 +171,7 @@ func (s *Service) prune(dir, written, clusterID string) error {
 		// Remove the tombstones file before its backup. Pruning only lists backups, so a tombstones
 		// file left on its own would never be removed.
 		oldest := filepath.Join(dir, others[0].name)
-		tombstones := strings.TrimSuffix(oldest, backupSuffix) + tombstonesSuffix
-		if err := os.Remove(tombstones); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Remove(tombstonesBeside(oldest)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 		if err := os.Remove(oldest); err != nil {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/kms/backup"
@@ -67,7 +66,7 @@ func (b *Backup) tombstones() *Tombstones { return &Tombstones{b, b.snap.State.T
 
 // Name returns a file name that differs only in its suffix from the matching backup's name.
 func (t *Tombstones) Name() string {
-	return strings.TrimSuffix(t.b.Name(), backupSuffix) + tombstonesSuffix
+	return tombstonesBeside(t.b.Name())
 }
 
 // File name suffixes of a backup and of the tombstones file that goes with it.
@@ -137,10 +136,13 @@ func parseTombstones(r io.Reader, clusterID string) (*parsedTombstones, error) {
 	return &parsedTombstones{file, record, set}, nil
 }
 
-// olderThan reports whether the tombstones predate the backup.
-func (t *parsedTombstones) olderThan(m *backup.Meta) bool {
-	own := t.file.Meta
-	return own.Generation < m.Generation || own.Generation == m.Generation && own.Index < m.Index
+// checkAge refuses tombstones from before the backup's last change, which is at the given index.
+func (t *parsedTombstones) checkAge(m *backup.Meta, lastChange uint64) error {
+	if own := t.file.Meta; own.Generation < m.Generation || own.Generation == m.Generation && own.Index < lastChange {
+		return errs.Errorf(errs.BadSnapshot, "the tombstones (%s, index %d) are older than the backup (%s, index %d): use newer tombstones",
+			own.Time.Format(time.RFC3339), own.Index, m.Time.Format(time.RFC3339), m.Index)
+	}
+	return nil
 }
 
 // authenticate verifies that the backup's cluster wrote the tombstones, and returns
