@@ -14,6 +14,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // releaseManifest is the manifest of a data directory written by an earlier release. scripts/releasedata
@@ -69,6 +70,13 @@ type releaseManifest struct {
 		Token   string `json:"token"`
 		Ended   bool   `json:"ended"`
 	} `json:"refreshes"`
+	Proofs *struct {
+		Tree     string             `json:"tree"`
+		Head     wire.AuditTreeHead `json:"head"`
+		Trust    string             `json:"trust"`
+		Receipt  string             `json:"receipt"`
+		Findings int                `json:"findings"`
+	} `json:"proofs"`
 }
 
 // recordedExchange is a request and the response that an earlier release gave to it. The request
@@ -116,6 +124,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			token := m.newGrant(t, n)
 			m.checkNewWrites(t, n, log)
 			m.checkRekey(t, n)
+			m.checkTree(t, n)
 			wantStatus(t, postForm(n, "/issuers/acme/token", "", sampleRefresh("portal", token)), 200)
 			m.checkRefreshes(t, archive)
 		})

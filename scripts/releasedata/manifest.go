@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // manifestFile is the manifest's name in the archive.
@@ -30,6 +32,17 @@ type manifest struct {
 	Logins  []login  `json:"logins,omitempty"`
 
 	Refreshes []refresh `json:"refreshes,omitempty"` // only for releases that support grants
+
+	Proofs *proofs `json:"proofs,omitempty"` // only for releases that keep a hash tree over the audit log
+}
+
+// proofs describes the current tree of the audit log, some time before the server's last exit.
+type proofs struct {
+	Tree     string             `json:"tree"` // its id
+	Head     wire.AuditTreeHead `json:"head"`
+	Trust    string             `json:"trust"`
+	Receipt  string             `json:"receipt"`
+	Findings int                `json:"findings"` // against all trees; each is acknowledged
 }
 
 // refresh is a refresh token with its client's credentials. It expires 30 days after manifest.Made.

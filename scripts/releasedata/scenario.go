@@ -33,7 +33,7 @@ func (d *server) runScenario(v variant) error {
 	if v.snapshot {
 		steps = append(steps, d.awaitSnapshot, d.rekey, d.restartStep(killed), d.writeAfterSnapshot)
 	}
-	steps = append(steps, d.restartStep(stopped), d.recordResponses, d.rekey, func() error { return d.end(last) }, d.countRecords)
+	steps = append(steps, d.restartStep(stopped), d.recordResponses, d.proofs, d.rekey, func() error { return d.end(last) }, d.countRecords)
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
