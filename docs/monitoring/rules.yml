@@ -127,7 +127,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The audit log of {{ $labels.instance }} was damaged or replaced"
-          runbook: docs/audit-log.md#what-the-log-proves
+          runbook: docs/audit-log.md#checks-for-damage
       - alert: SignetAuditRecordsMissing
         expr: increase(signet_audit_missing_records_total[1h]) > 0
         labels: {severity: warning}

@@ -52,6 +52,7 @@ func TestQuickstart(t *testing.T) {
 		`(?m)^   operation     jwt/sign\n   profile       access\n   jti           [\w-]{22}\n   outcome       ok$`,
 		`(?m)^\d+\. Verify it, with the issuer's published keys alone\n   checked by go-jose, from http://127\.0\.0\.1:\d+/issuers/quickstart-issuer/jwks\.json\n`+
 			`   accepted: ES256, sub "user:1", until 20.*Z\n   the same token as one for another audience: refused, as it must be$`,
+		`(?m)^\d+\. Prove that the signature is on record, .*\n(   signet audit .*\n){3}   valid +yes\n(.*\n)+   the same receipt .*: refused, as it must be$`,
 		`(?m)^Done\. The node is stopped, and nothing is left of it\.\n$`,
 	)
 	wantEmpty(t, temporary)
