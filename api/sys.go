@@ -151,6 +151,7 @@ func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
 	out := &wire.Health{
 		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
 		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
+		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
 	}
 	out.SealTokenTTL, out.SealWarning = rq.s.kms.Sealing.SealTokens()
 	return bare[*wire.Health]{out}, nil

@@ -89,7 +89,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Proof = proof.New(n, s.Checkpoints, s.Cosign)
 	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
-	s.Alarms = alarm.New(n)
+	s.Alarms = alarm.New(n, s.Checkpoints)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){

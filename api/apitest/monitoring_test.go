@@ -49,6 +49,7 @@ func TestMonitoring(t *testing.T) {
 	leader, follower := c.Leader(), c.Followers()[0]
 	leader.Must("sys/quotas/rate-limit/all", object{"rate": 10000})
 	eventually(t, "the seal's token is known", func() bool { return leader.Get("sys/seal-status", "").At("seal_token_ttl") != nil })
+	leader.Must("sys/audit-log/checkpoint", nil)
 	full := []string{scrape(t, leader, ""), scrape(t, follower, "")}
 	current := []string{scrape(t, leader, "?legacy=false"), scrape(t, follower, "?legacy=false")}
 	sumOf(t, full[0], "signet_raft_commitTime_count")

@@ -112,6 +112,12 @@ type Health struct {
 	Why string `json:"why,omitzero"`
 	// FeatureLevel is the cluster's feature level. It is absent while the node is sealed.
 	FeatureLevel uint64 `json:"feature_level,omitzero"`
+	// AuditAdoptionLeft is the percentage of the node's earlier audit records that its hash tree has
+	// yet to take in, rounded up. It is absent once all are adopted, and while the node is sealed.
+	AuditAdoptionLeft int `json:"audit_adoption_left,omitzero"`
+	// AuditFindings counts the findings against the audit logs of all nodes that nobody has
+	// acknowledged. It does not affect the HTTP status.
+	AuditFindings int `json:"audit_findings,omitzero"`
 	// SealTokenTTL is the remaining lifetime of the transit seal's token in seconds, as in
 	// sys/seal-status.
 	SealTokenTTL *int64 `json:"seal_token_ttl,omitzero"`

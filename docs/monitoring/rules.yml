@@ -68,6 +68,32 @@ groups:
         annotations:
           summary: "A wrapping token was presented after its one use"
           runbook: docs/monitoring/alarms.md#wrapping_reuse
+      - alert: SignetAuditTampered
+        expr: max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_tampered"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The audit log of {{ $labels.node_id }} contradicts its checkpoint"
+          runbook: docs/monitoring/alarms.md#audit_tampered
+      - alert: SignetAuditLogReplaced
+        expr: max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_log_replaced"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The audit directory of {{ $labels.node_id }} was moved away or emptied"
+          runbook: docs/monitoring/alarms.md#audit_log_replaced
+      - alert: SignetAuditRecordsMissing
+        expr: |
+          max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_records_missing"}) > 0
+          or increase(signet_audit_missing_records_total[1h]) > 0 unless on (job) signet_audit_open_findings
+        labels: {severity: warning}
+        annotations:
+          summary: "Another program cut records out of the audit log of {{ or $labels.node_id $labels.instance }}"
+          runbook: docs/monitoring/alarms.md#audit_records_missing
+      - alert: SignetAuditCheckpointOld
+        expr: signet_alarm_active{alarm="audit_checkpoint_old"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit records of {{ $labels.instance }} get no checkpoint"
+          runbook: docs/monitoring/alarms.md#audit_checkpoint_old
       - alert: SignetDiskLow
         expr: signet_alarm_active{alarm="disk_low"} > 0
         labels: {severity: critical}
@@ -128,12 +154,6 @@ groups:
         annotations:
           summary: "The audit log of {{ $labels.instance }} was damaged or replaced"
           runbook: docs/audit-log.md#checks-for-damage
-      - alert: SignetAuditRecordsMissing
-        expr: increase(signet_audit_missing_records_total[1h]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "Another program cut records out of the audit log of {{ $labels.instance }}"
-          runbook: docs/audit-log.md#logrotate
       - alert: SignetAuditMaintenanceFails
         expr: increase(signet_audit_maintenance_failures_total[1h]) > 0
         labels: {severity: warning}

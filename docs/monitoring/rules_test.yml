@@ -25,6 +25,14 @@ tests:
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="wrapping_reuse"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="refresh_shared"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="wrapping_reuse"}', values: 0x60}
+      - {series: 'signet_audit_open_findings{job="signet",instance="a",alarm="audit_tampered",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_audit_open_findings{job="signet",instance="b",alarm="audit_tampered",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_audit_open_findings{job="signet",instance="a",alarm="audit_log_replaced",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_audit_open_findings{job="signet",instance="b",alarm="audit_log_replaced",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_audit_open_findings{job="signet",instance="a",alarm="audit_records_missing",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_audit_open_findings{job="signet",instance="b",alarm="audit_records_missing",node_id="n1"}', values: 0x19 1x40}
+      - {series: 'signet_alarm_active{job="signet",instance="a",alarm="audit_checkpoint_old"}', values: 0x19 1x40}
+      - {series: 'signet_alarm_active{job="signet",instance="b",alarm="audit_checkpoint_old"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="disk_low"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="disk_low"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="certificate_expiry"}', values: 0x19 1x40}
@@ -48,6 +56,10 @@ tests:
           - {labels: '{alertname="SignetRefreshReuse"}', value: 1}
           - {labels: '{alertname="SignetRefreshShared"}', value: 1}
           - {labels: '{alertname="SignetWrappingReuse"}', value: 1}
+          - {labels: '{alertname="SignetAuditTampered"}', value: 1}
+          - {labels: '{alertname="SignetAuditLogReplaced"}', value: 1}
+          - {labels: '{alertname="SignetAuditRecordsMissing"}', value: 1}
+          - {labels: '{alertname="SignetAuditCheckpointOld"}', value: 1}
           - {labels: '{alertname="SignetDiskLow"}', value: 1}
           - {labels: '{alertname="SignetCertificateExpiry"}', value: 1}
           - {labels: '{alertname="SignetSealTokenExpiry"}', value: 1}
@@ -133,3 +145,20 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples: []
+  - name: a finding outlasts its node, and ends with its acknowledgement
+    interval: 1m
+    input_series:
+      - {series: 'signet_audit_open_findings{job="signet",instance="a",alarm="audit_records_missing",node_id="n1"}', values: 0x4 1x4 stale}
+      - {series: 'signet_audit_open_findings{job="signet",instance="b",alarm="audit_records_missing",node_id="n1"}', values: 0x4 1x24 0x10}
+      - {series: 'signet_audit_missing_records_total{job="signet",instance="a"}', values: 0x4 7x4 stale}
+    alert_rule_test:
+      - alertname: SignetAuditRecordsMissing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {job: signet, alarm: audit_records_missing, node_id: n1, severity: warning}
+            exp_annotations:
+              summary: "Another program cut records out of the audit log of n1"
+              runbook: docs/monitoring/alarms.md#audit_records_missing
+      - alertname: SignetAuditRecordsMissing
+        eval_time: 35m
+        exp_alerts: []

@@ -32,3 +32,10 @@ func (s *Service) PeerFails(err error) {
 	defer s.round.Unlock()
 	s.noteSilent(map[string]*peer{"n2": {err: err}})
 }
+
+// SetMaxStall sets how long records may wait for a checkpoint without an alarm.
+func (s *Service) SetMaxStall(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.maxStall = d
+}

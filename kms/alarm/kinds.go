@@ -12,6 +12,10 @@ const (
 	refreshReuse   = "refresh_reuse"
 	refreshShared  = "refresh_shared"
 	wrappingReuse  = "wrapping_reuse"
+	auditTampered  = "audit_tampered"
+	auditReplaced  = "audit_log_replaced"
+	auditMissing   = "audit_records_missing"
+	checkpointOld  = "audit_checkpoint_old"
 	diskLow        = "disk_low"
 	certificate    = "certificate_expiry"
 	sealToken      = "seal_token_expiry"
@@ -20,7 +24,7 @@ const (
 // kind describes an alarm.
 type kind struct {
 	name   string
-	local  bool // a condition of one node, instead of a count of events in the cluster
+	local  bool // a condition that each node checks for itself, instead of a count of events in the cluster
 	detail string
 }
 
@@ -35,6 +39,10 @@ var kinds = [...]kind{
 	{refreshReuse, false, "a refresh token or an authorization code was used again"},
 	{refreshShared, false, "two holders keep refreshing the same login"},
 	{wrappingReuse, false, "a wrapping token was presented after its one use"},
+	{auditTampered, true, "an audit log contradicts its checkpoint"},
+	{auditReplaced, true, "the directory of an audit log was moved away or emptied"},
+	{auditMissing, true, "another program took records out of an audit log"},
+	{checkpointOld, true, "audit records get no checkpoint"},
 	{diskLow, true, "little disk space is left"},
 	{certificate, true, "the TLS certificate expires soon or has expired"},
 	{sealToken, true, "the token of a transit seal expires soon or has expired"},

@@ -5,9 +5,10 @@ import "github.com/prometheus/client_golang/prometheus"
 type collector struct {
 	s                                                            *Service
 	active, raised, events, threshold, networks, dropped, silent *prometheus.Desc
+	findings, stalled, uncovered, checkpointed                   *prometheus.Desc
 }
 
-// Collector returns the metrics of the alarms. Subjects are never labels.
+// Collector returns the metrics of the alarms. No subject that a caller can choose is a label.
 func (s *Service) Collector() prometheus.Collector {
 	desc := func(name, help string, labels ...string) *prometheus.Desc {
 		return prometheus.NewDesc(name, help, labels, nil)
@@ -21,10 +22,21 @@ func (s *Service) Collector() prometheus.Collector {
 		networks:  desc("signet_alarm_known_networks", "Known pairs of application and network."),
 		dropped:   desc("signet_alarm_dropped_networks_total", "Times a network was not remembered because a limit was reached."),
 		silent:    desc("signet_alarm_silent_peers", "Members whose events this node cannot count: down, sealed or of an older release."),
+
+		findings:     desc("signet_audit_open_findings", "Findings against the audit log of any node that nobody has acknowledged, by their alarm.", "alarm", "node_id"),
+		stalled:      desc("signet_audit_checkpoint_stalled_seconds", "How long records have waited in vain for a checkpoint; 0 while checkpoints succeed."),
+		uncovered:    desc("signet_audit_checkpoint_lag_records", "Audit records that no checkpoint covers yet, including those still to be adopted."),
+		checkpointed: desc("signet_audit_checkpoint_timestamp_seconds", "When the cluster accepted the latest checkpoint. It ages on an idle node."),
 	}
 }
 
-func (c *collector) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(c, out) }
+func (c *collector) Describe(out chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{
+		c.active, c.raised, c.events, c.threshold, c.networks, c.dropped, c.silent, c.findings, c.stalled, c.uncovered, c.checkpointed,
+	} {
+		out <- d
+	}
+}
 
 func (c *collector) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
@@ -37,8 +49,20 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	known, _, dropped := s.networks.stats()
 	gauge(c.networks, float64(known))
 	counter(c.dropped, float64(dropped))
+	if v := s.node.Replica.View(); v != nil {
+		for k, open := range openFindings(v.State) {
+			if s.enabled(k.Alarm) {
+				gauge(c.findings, float64(len(open)), k.Alarm, k.Subject)
+			}
+		}
+	}
+	if t := s.ownTree(); t != nil {
+		gauge(c.uncovered, max(0, float64(s.node.Audit.Committed())-float64(t.Last())))
+		gauge(c.checkpointed, float64(t.Head.Time/1e9))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	gauge(c.stalled, s.stall.length().Seconds())
 	gauge(c.silent, float64(s.silent))
 	active := map[string]float64{}
 	for k := range s.active {

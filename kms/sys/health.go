@@ -25,6 +25,8 @@ type Health struct {
 	ClusterName string
 	ClusterID   string
 	Level       uint64 // the cluster's feature level; 0 while sealed
+
+	AuditAdoptionLeft, AuditFindings int // as in wire.Health
 }
 
 // Health returns this node's status. It requires no token.
@@ -32,6 +34,10 @@ func (s *Service) Health() Health {
 	h := Health{Initialized: s.replica.Initialized(), Sealed: true, Now: clock.Now(), Version: s.cfg.Version, NodeID: s.store.Identity().NodeID}
 	if v := s.replica.View(); v != nil {
 		h.Sealed, h.ClusterName, h.ClusterID, h.Level = false, v.Cluster.Name, v.Cluster.ID, v.Membership.Level
+		h.AuditFindings = v.Trees.OpenFindings()
+		if t := v.Trees.Current(h.NodeID, s.store.Identity().Incarnation); t != nil {
+			h.AuditAdoptionLeft = t.AdoptionLeft()
+		}
 	}
 	_, err := s.node.Begin(node.Origin{})
 	h.Serving = err == nil

@@ -61,6 +61,11 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 	if s.Seal.SealWarning != "" {
 		c.Note("warning: " + cli.Printable(s.Seal.SealWarning))
 	}
+	for _, note := range []string{s.adoption(), s.findings()} {
+		if note != "" {
+			c.Note(note)
+		}
+	}
 	if err == nil && s.Seal.Sealed {
 		return cli.ErrSealedShown
 	}
@@ -77,6 +82,22 @@ func (s status) health() string {
 		text += " (" + cli.Printable(s.Health.Why) + ")"
 	}
 	return text
+}
+
+// adoption describes how far the hash tree has taken in the node's earlier audit records, or returns "".
+func (s status) adoption() string {
+	if s.Health.AuditAdoptionLeft == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s is adding its earlier audit records to its hash tree: %d %% done", cli.Printable(s.Health.NodeID), 100-s.Health.AuditAdoptionLeft)
+}
+
+// findings warns of the cluster's open findings, or returns "".
+func (s status) findings() string {
+	if s.Health.AuditFindings == 0 {
+		return ""
+	}
+	return fmt.Sprintf("warning: open findings against the audit logs: %d; see 'signet audit verify'", s.Health.AuditFindings)
 }
 
 // role returns the raft role that the node reports.

@@ -1,6 +1,7 @@
 package operatorcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -42,13 +43,22 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(rows...)); err != nil {
 		return err
 	}
+	findings := ""
 	for _, n := range nodes {
+		if n.err == nil {
+			if findings = cmp.Or(findings, n.Status.findings()); n.Status.adoption() != "" {
+				c.Note(n.Status.adoption())
+			}
+		}
 		if n.err == nil && n.Status.Seal.Waiting != "" {
 			c.Note(cli.Printable(n.Address + " is sealed: " + n.Status.Seal.Waiting))
 		}
 		if n.err == nil && n.Status.Seal.SealWarning != "" {
 			c.Note("warning: " + cli.Printable(n.Address+": "+n.Status.Seal.SealWarning))
 		}
+	}
+	if findings != "" {
+		c.Note(findings)
 	}
 	warnOfOtherClusters(c, nodes)
 	if sealed {
