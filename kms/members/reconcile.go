@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -19,7 +20,16 @@ import (
 
 // membershipCommand builds the command that replaces the membership with next.
 func (s *Service) membershipCommand(next *raftstore.MemberList, change clusterstate.SetMembership) (*machine.WithMembership, error) {
+	current, err := s.machine.Membership()
+	if err != nil {
+		return nil, err
+	}
+	departs := func(m raftstore.Member) bool {
+		after := next.Member(m.NodeID)
+		return !m.Removed && (after == nil || after.Removed || after.Incarnation != m.Incarnation)
+	}
 	change.Version = next.Version
+	change.Departure = next.Level >= clusterstate.DepartureLevel && (next.Epoch != current.Epoch || slices.ContainsFunc(current.Members, departs))
 	return s.attachMembership(next, &change)
 }
 

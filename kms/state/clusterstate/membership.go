@@ -16,6 +16,7 @@ type Membership struct {
 	JoinTokens []JoinToken   `codec:"j,omitempty"`
 	Level      uint64        `codec:"l,omitempty"` // the cluster's feature level; never decreases
 	Autopilot  *Autopilot    `codec:"a,omitempty"` // nil means DefaultAutopilot
+	Departed   int64         `codec:"d,omitempty"` // when a node was last removed at DepartureLevel or above, in Unix nanoseconds
 }
 
 // JoinToken lets one node join the cluster once. Only the token's hash is stored.
@@ -90,7 +91,15 @@ type SetMembership struct {
 	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
 	JoinToken   string        `codec:"j,omitempty"` // ID of the join token that a joining node used, if any
 	Incarnation string        `codec:"i,omitempty"`
+	Departure   bool          `codec:"d,omitempty"` // the new record removes a node, or ends a quorum recovery
 }
+
+// DepartureLevel is the feature level that introduced SetMembership.Departure.
+const DepartureLevel uint64 = 8
+
+func (c *SetMembership) MinLevel() uint64 { return stored.LevelIf(c.Departure, DepartureLevel) }
+
+func (c *SetMembership) Downgrade(uint64) stored.Command { d := *c; d.Departure = false; return &d }
 
 func (c *SetMembership) Apply(tx *Txn) error {
 	m := &tx.Membership
@@ -112,6 +121,9 @@ func (c *SetMembership) Apply(tx *Txn) error {
 	m.Version, m.JoinTokens = c.Version, tokens
 	if len(c.CAKey) != 0 {
 		m.CAKey = c.CAKey
+	}
+	if c.Departure {
+		m.Departed = tx.Time
 	}
 	return nil
 }
