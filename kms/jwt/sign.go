@@ -66,7 +66,7 @@ func (s *Service) Sign(c *node.Call, issuer, profileName string, reqs []SignRequ
 			return w.batch(c, a, reqs, out)
 		}
 		audited, err := w.mint(&reqs[0], &out[0])
-		a.Record.JTI, a.Record.Claims, a.Record.Output = audited.JTI, audited.Claims, audited.Output
+		a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
 		return RefuseClaim(a, err)
 	})
 	if err != nil {

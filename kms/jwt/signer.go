@@ -143,7 +143,7 @@ func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out Sign
 	if err != nil {
 		return out, RefuseClaim(a, err)
 	}
-	a.Record.JTI, a.Record.Claims, a.Record.Output = audited.JTI, audited.Claims, audited.Output
+	a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
 	return out, nil
 }
 
@@ -163,13 +163,15 @@ func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, 
 		return audit.ItemHash{}, err
 	}
 	token = jose.AppendSignature(token, sig)
+	var inner string
 	if w.encrypter != nil {
+		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // the recipient can present it alone
 		if token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes()); err != nil {
 			return audit.ItemHash{}, err
 		}
 	}
 	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
-	return audit.ItemHash{Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
+	return audit.ItemHash{Input: inner, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
 }
 
 // dateNow returns the timestamp for a new token in Unix nanoseconds. It is never ahead of the
