@@ -23,6 +23,7 @@ import (
 	"github.com/signet-kms/signet/kms/mount"
 	"github.com/signet-kms/signet/kms/oauth"
 	"github.com/signet-kms/signet/kms/proof"
+	"github.com/signet-kms/signet/kms/provenance"
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/snapshot"
@@ -57,6 +58,7 @@ type Service struct {
 	Cosign      *cosign.Service
 	Tiles       *tiles.Service
 	Proof       *proof.Service
+	Provenance  *provenance.Service
 	AuditQuery  *auditquery.Service
 }
 
@@ -88,6 +90,7 @@ func Open(cfg Config) (*Service, error) {
 	s.AuditQuery = auditquery.New(n)
 	s.Proof = proof.New(n, s.Checkpoints, s.Cosign)
 	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)
+	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n, s.Checkpoints)
 

@@ -103,7 +103,7 @@ func issuerBody(t *testing.T, n *apitest.Node, pattern, name, token string) any 
 		nested := object{"encrypt": object{"transit_key": "nested", "alg": "RSA-OAEP-256", "enc": "A128GCM"}}
 		n.Must("jwt/issuers/"+name+"/profiles/nested", nested)
 		return object{"token": n.Must("jwt/sign/"+name+"/nested", object{"sub": "user:1", "aud": []string{"api"}}).Text("data", "token")}
-	case "jwt/verify/{issuer}":
+	case "jwt/verify/{issuer}", "jwt/status/{issuer}":
 		return object{"token": token}
 	case "jwt/authorize/{issuer}":
 		return nil

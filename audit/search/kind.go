@@ -38,7 +38,7 @@ func kindOf(r *audit.Record) string {
 		return KindLogin
 	case "audit/question", "audit/public-reads", "sys/audit-hash", "sys/policy/check", "sys/wrapping/lookup", "sys/verify-share",
 		"auth/approle/secret-id/lookup", "sys/storage/raft/snapshot-verify", "transit/hash", "transit/random",
-		"sys/audit-log/checkpoint", "sys/audit-log/verify", "sys/audit-log/consistency", "sys/audit-log/receipt":
+		"sys/audit-log/checkpoint", "sys/audit-log/verify", "sys/audit-log/consistency", "sys/audit-log/receipt", "jwt/status":
 		return KindRead
 	default:
 		if mountpath.IsLogin(operation) {

@@ -16,7 +16,8 @@
 //
 // Results go to stdout and everything else to stderr. The exit code is 0 only on success, 1 for a
 // server or network error, 2 for a usage error, 3 if the server is sealed, 4 for a negative
-// verdict, and 5 for an incomplete answer from the audit logs.
+// verdict, 5 for an incomplete answer from the audit logs, and 6 for a token that shows that its key
+// has leaked.
 //
 // Start reading at main.go. DESIGN.md explains how to add a command.
 package main

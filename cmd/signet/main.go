@@ -96,5 +96,5 @@ Environment:
   SIGNET_FORMAT       table or json
 
 Exit codes: 0 done, 1 server or network error, 2 usage, 3 sealed, 4 negative verdict,
-            5 incomplete answer from the audit logs
+            5 incomplete answer from the audit logs, 6 a key has leaked
 {{end}}`

@@ -21,6 +21,7 @@ const (
 	ExitSealed     = 3
 	ExitNegative   = 4
 	ExitIncomplete = 5
+	ExitLeaked     = 6
 )
 
 // usageError reports an invalid command line, environment or input.
@@ -70,6 +71,9 @@ var ErrVerdict = errors.New("the verdict is negative")
 // the missing parts.
 var ErrIncomplete = errors.New("the answer is incomplete")
 
+// ErrLeaked causes exit code 6. A command returns it after printing that a key was used outside Signet.
+var ErrLeaked = errors.New("a key has leaked")
+
 // ErrSealedShown sets exit code 3 after a command has printed that the server is sealed.
 var ErrSealedShown = errors.New("the server is sealed")
 
@@ -83,6 +87,8 @@ func report(stderr io.Writer, err error) int {
 		return ExitNegative
 	case errors.Is(err, ErrIncomplete):
 		return ExitIncomplete
+	case errors.Is(err, ErrLeaked):
+		return ExitLeaked
 	case errors.Is(err, ErrSealedShown):
 		return ExitSealed
 	}

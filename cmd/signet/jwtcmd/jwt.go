@@ -17,8 +17,8 @@ const maxTokenInput = 64<<10 + 16
 
 // NewCommand returns "signet jwt". The decode subcommand comes from package offline.
 func NewCommand(c *cli.Env, decode *cobra.Command) *cobra.Command {
-	return cli.Group("jwt", "issue, verify, decrypt, revoke and read tokens for other services",
-		newJWTSignCommand(c), newJWTVerifyCommand(c), newJWTDecryptCommand(c), newJWTRevokeCommand(c), newJWTIntrospectCommand(c), decode)
+	return cli.Group("jwt", "issue, verify, decrypt, revoke, trace and read tokens for other services",
+		newJWTSignCommand(c), newJWTVerifyCommand(c), newJWTDecryptCommand(c), newJWTRevokeCommand(c), newJWTIntrospectCommand(c), newJWTStatusCommand(c), decode)
 }
 
 // TokenArgs returns a validator that requires one argument per name. One more argument may follow:

@@ -1,0 +1,136 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newJWTStatusCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "status ISSUER [TOKEN|FILE|-]", Short: "show a token's state and history, and whether it was issued here", Args: TokenArgs("ISSUER"),
+		Long: `Searches the audit logs of all nodes for a token. It does not use the token up. Exits with
+0 if it was issued here, whatever its state; with 6 if it has a valid signature and was never
+issued here, which means that the key has leaked; with 4 if neither a record nor a valid
+signature speaks for it; and with 5 if the logs cannot tell. Requires update and sudo on
+jwt/status/ISSUER. Without TOKEN and --jti, reads from stdin.` + UntrustedTokenHelp,
+		Example: "  signet jwt status acme - < token.jwt\n  signet jwt status acme --jti 3q2-7wAAAAAAAAAAAAAAAA",
+	}
+	var req wire.JWTStatusRequest
+	cmd.Flags().StringVar(&req.JTI, "jti", "", "look for this `id` instead of a token; a forger can copy it")
+	cli.Single(cmd, "jti")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		switch {
+		case givenEmpty(cmd, "jti"):
+			return cli.UsageError("--jti is empty", emptyFlagHint)
+		case req.JTI != "" && len(args) > 1:
+			return cli.Usage(cmd, "give a token or --jti, not both")
+		case req.JTI == "":
+			token, err := ReadToken(c, args, 1)
+			if err != nil {
+				return err
+			}
+			if what := DescribeGrantToken(token); what != "" {
+				return cli.UsageError("this is "+what, "")
+			}
+			req.Token = wire.SecretOf(token)
+		}
+		note := c.Progress()
+		out, err := j.Status(ctx, args[0], req, func(p wire.JWTStatusProgress) {
+			note(fmt.Sprintf("%s the audit logs: %d of %d records", cli.Printable(p.Pass), p.Read, p.Of), 0, 0)
+		})
+		if err == nil {
+			err = c.Print(out, statusTable(out))
+		}
+		if err != nil {
+			return err
+		}
+		return concludeStatus(c, args[0], out)
+	})
+}
+
+// concludeStatus names the next step, and returns the error that sets the exit code.
+func concludeStatus(c *cli.Env, issuer string, s wire.JWTStatus) error {
+	switch {
+	case s.Origin == wire.JWTOriginNeverIssued && s.Reason == wire.ReasonKeyCompromised:
+		c.Note("the key is marked as compromised already; make sure that verifiers have fetched the published keys since")
+		return cli.ErrLeaked
+	case s.Origin == wire.JWTOriginNeverIssued:
+		c.Note("hint: withdraw the key at once, which also ends the tokens that it signed here: signet issuer compromise " + cli.Printable(issuer+" -- "+s.KID))
+		return cli.ErrLeaked
+	case s.Origin == wire.JWTOriginIssued:
+		for _, e := range s.Events {
+			if e.Kind == wire.JWTEventIssued && !e.OtherToken {
+				c.Note(fmt.Sprintf("hint: get a receipt with: signet audit prove --node %s --seq %d", cli.Printable(e.Node), e.Seq))
+			}
+		}
+		return nil
+	case len(s.Doubts) == 1 && s.Doubts[0].Kind == wire.JWTDoubtSignature && s.State == wire.JWTStateInvalid:
+		return cli.ErrVerdict
+	}
+	return cli.ErrIncomplete
+}
+
+func statusTable(s wire.JWTStatus) func(io.Writer) error {
+	origin := map[string]string{wire.JWTOriginIssued: "issued here", wire.JWTOriginNeverIssued: "VALID SIGNATURE, NEVER ISSUED HERE: the key has leaked"}[s.Origin]
+	rows, label := []cli.Row{{"origin", cmp.Or(origin, s.Origin)}}, "but"
+	if origin == "" {
+		label = "because"
+	}
+	for _, d := range s.Doubts {
+		rows = append(rows, cli.Row{label, d.Message})
+	}
+	if rows = append(rows, cli.Row{"state", s.State}); s.Reason != "" {
+		rows = append(rows, cli.Row{"reason", string(s.Reason) + ": " + reasonText(s.Reason)})
+	}
+	if s.JTI != "" {
+		rows = append(rows, cli.Row{"jti", s.JTI})
+	}
+	if s.KID != "" {
+		rows = append(rows, cli.Row{"kid", fmt.Sprintf("%s (version %d)", s.KID, s.KeyVersion)})
+	}
+	if !s.IssuedAt.IsZero() {
+		rows = append(rows, cli.Row{"iat", s.IssuedAt})
+	}
+	if !s.ExpiresAt.IsZero() {
+		rows = append(rows, cli.Row{"exp", s.ExpiresAt})
+	}
+	events := []cli.Row{{}, {"TIME", "EVENT", "BY", "FROM", "OPERATION", "NODE", "SEQ", "NOTE"}}
+	for _, e := range s.Events {
+		events = append(events, cli.Row{e.Time, e.Kind, cmp.Or(e.Application, e.DisplayName), e.Remote, e.Operation, e.Node, e.Seq, eventNote(e)})
+	}
+	return func(w io.Writer) error {
+		err := cli.Columns(rows...)(w)
+		if err == nil && len(s.Events) > 0 {
+			err = cli.Columns(events...)(w)
+		}
+		if err == nil && s.Omitted > 0 {
+			err = cli.Line(fmt.Sprintf("and %d earlier events; see them with: signet audit search --jti JTI", s.Omitted))(w)
+		}
+		return err
+	}
+}
+
+func eventNote(e wire.JWTEvent) string {
+	var notes []string
+	if e.Reason != "" {
+		notes = append(notes, e.Reason)
+	}
+	if e.OtherToken {
+		notes = append(notes, "another token or form with this jti")
+	}
+	if e.Proof != wire.JWTProofTree {
+		notes = append(notes, cmp.Or(map[string]string{
+			wire.JWTProofReadBack: "hashed from disk", wire.JWTProofAdopted: "older than the hash tree", wire.JWTProofFailed: "DOES NOT MATCH THE HASH TREE",
+		}[e.Proof], "in no checkpoint"))
+	}
+	return strings.Join(notes, "; ")
+}

@@ -1,0 +1,177 @@
+package jwt
+
+import (
+	"crypto/elliptic"
+	"math/big"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// OperationStatus names the operation of Examine in audit records.
+const OperationStatus = "jwt/status"
+
+// Examined is what the replicated state knows about a token.
+type Examined struct {
+	Status  wire.JWTStatus       // its state, and what the token says
+	Hashes  []string             // all that a record may have for it; none for a bare jti
+	Version *keystate.KeyVersion // the version that made its signature; nil if none did, or that cannot be checked
+
+	// StateOf returns the state of the token with a jti, as far as the jti shows it.
+	StateOf func(jti string) string
+}
+
+// Examine checks a token or a jti without using it up, and calls trace within the audited request. It
+// requires update and sudo. Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, those of trace.
+func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*gate.Admission, *Examined) error) error {
+	op := node.Operation{Name: OperationStatus, Need: policy.Update | policy.Sudo, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
+	return s.useIssuer(c, op, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
+		e := &Examined{StateOf: func(jti string) string { return i.stateOfJTI(c, jti) }}
+		switch {
+		case (token == "") == (jti == ""):
+			return errs.Errorf(errs.BadRequest, "specify exactly one of 'token' and 'jti'")
+		case len(jti) > MaxRevokedName:
+			return errs.Errorf(errs.BadRequest, "'jti' must be at most %d bytes", MaxRevokedName)
+		case gate.LooksSecret(jti):
+			return errs.Errorf(errs.BadRequest, "'jti' looks like a token: send a token as 'token', and replace it if it was a credential")
+		case credential.IsGrantToken(token):
+			return errs.Errorf(errs.BadRequest, "this is a refresh token or a code, which has no signature to trace: send an access token")
+		case jti != "":
+			e.Status.JTI, e.Status.State = jti, e.StateOf(jti)
+		default:
+			w, err := s.newVerifier(c, i, u, &VerifyOptions{})
+			if err == nil {
+				err = w.examine(a, token, e)
+			}
+			if err != nil {
+				return err
+			}
+			a.Record.Input = e.Hashes[0]
+		}
+		if len(e.Status.JTI) <= MaxRevokedName { // a forger chooses it
+			a.Record.JTI = e.Status.JTI
+		}
+		a.Record.KID, a.Record.KeyVersion = e.Status.KID, e.Status.KeyVersion
+		return trace(a, e)
+	})
+}
+
+func (i *IssuerView) stateOfJTI(c *node.Call, jti string) string {
+	switch revoked, used := c.View.Issued(i.issued.Token(jti)); {
+	case revoked:
+		return wire.JWTStateRevoked
+	case used:
+		return wire.JWTStateUsed
+	}
+	return wire.JWTStateUnknown
+}
+
+// examine fills e for a token.
+func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
+	forms, signed, reason := []string{text}, text, jose.ReasonNone
+	if outer, err := jose.ParseEncrypted(text); err == nil {
+		if signed, reason, err = w.s.decryptJWE(w.c, a, w.issuer, outer); err != nil {
+			return err
+		}
+		if reason == jose.ReasonNone {
+			forms = append(forms, signed) // anybody may have encrypted it again
+		}
+	}
+	var t checkedToken
+	if reason == jose.ReasonNone {
+		var err error
+		if t, reason, err = w.examineSigned(signed, e); err != nil {
+			return err
+		}
+	}
+	if twin := twinOf(jose.Alg(w.issuer.Alg), t.token); twin != "" {
+		forms = append(forms, twin)
+	}
+	for _, form := range forms {
+		e.Hashes = append(e.Hashes, w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(form)), audit.LegacyHash(w.c.View.Cluster.AuditKey, []byte(form)))
+	}
+	if slices.Contains(e.Hashes, "") {
+		return errs.Sealed
+	}
+	switch {
+	case reason == jose.ReasonNone:
+		e.Status.State = wire.JWTStateActive
+	case reason == jose.ReasonExpired:
+		e.Status.State = wire.JWTStateExpired
+	case reason == jose.ReasonRevoked:
+		e.Status.State = wire.JWTStateRevoked
+	case reason == jose.ReasonReplayed:
+		e.Status.State = wire.JWTStateUsed
+	case reason == jose.ReasonUnknownKey && signed == "": // encrypted to a key that only its recipient has
+		e.Status.State = wire.JWTStateUnknown
+	default:
+		e.Status.State, e.Status.Reason = wire.JWTStateInvalid, wire.JWTReason(reason)
+		t.reason = reason
+		w.hintAtVerdict(text, &t)
+	}
+	return nil
+}
+
+// examineSigned returns the reason that verify would. Unlike verify, it also checks the signatures of
+// pending and suspended versions, whose keys can leak too, and raises no alarm for a compromised one.
+func (w *verifier) examineSigned(text string, e *Examined) (checkedToken, jose.Reason, error) {
+	t, reason, err := w.issuer.signed(w.use, text, func(v *keystate.KeyVersion) bool { return v.State != keystate.Destroyed })
+	if reason == jose.ReasonUnknownKey {
+		w.c.NoteMissing()
+	}
+	// A malformed token has a version only if its signature is valid, and its payload is at fault.
+	if err != nil || t.version == nil || reason != jose.ReasonNone && reason != jose.ReasonMalformed {
+		return t, reason, err
+	}
+	e.Version, e.Status.KID, e.Status.KeyVersion = t.version, t.kid(), t.number()
+	if t.claims != nil {
+		e.Status.JTI, e.Status.IssuedAt, e.Status.ExpiresAt = t.claims.JTI, timeOfDate(t.claims.IssuedAt), timeOfDate(t.claims.Expires)
+	}
+	switch {
+	case !t.version.State.Accepts() && t.version.State != keystate.Compromised:
+		reason = jose.ReasonUnknownKey
+	case reason == jose.ReasonNone && t.token.Header.KID == "":
+		reason, err = w.checkOtherImports(&t)
+	}
+	if err == nil && reason == jose.ReasonNone {
+		reason, err = w.checkClaims(&t)
+	}
+	return t, reason, err
+}
+
+// timeOfDate returns the zero time for no date, and no later one than JSON can hold.
+func timeOfDate(d jose.Date) time.Time {
+	const endOf9999 = 253402300799
+	if !d.Set() {
+		return time.Time{}
+	}
+	return time.Unix(min(d.Unix(), endOf9999), 0).UTC()
+}
+
+// twinOf returns the token with the ECDSA signature (r, n − s), which anybody can compute and which
+// is valid too, or "". The other algorithms have no such twin, and jose.Parse takes one encoding only.
+func twinOf(alg jose.Alg, t *jose.Token) string {
+	curve := map[jose.Alg]elliptic.Curve{jose.ES256: elliptic.P256(), jose.ES384: elliptic.P384(), jose.ES512: elliptic.P521()}[alg]
+	if curve == nil || t == nil {
+		return ""
+	}
+	n, twin := curve.Params().N, slices.Clone(t.Signature)
+	size := (n.BitLen() + 7) / 8
+	s := new(big.Int).SetBytes(twin[len(twin)/2:])
+	if len(twin) != 2*size || s.Cmp(n) >= 0 {
+		return ""
+	}
+	s.Sub(n, s).FillBytes(twin[size:])
+	return string(jose.AppendSignature(slices.Clone(t.SigningInput), twin))
+}
