@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
 )
 
 const (
@@ -54,7 +55,17 @@ func (p batchTester) meanwhile(recordType, method, path string, body fields) {
 	})
 }
 
-func (p batchTester) index() uint64 { return p.kms.Core.Replica.StateIndex() }
+func (p batchTester) index() uint64 { return writesOf(p.t, p.kms) }
+
+// writesOf counts the log entries of a node, apart from the checkpoints that it makes in the background.
+func writesOf(t testing.TB, k *kms.Service) uint64 {
+	t.Helper()
+	if _, err := k.Checkpoints.Checkpoint(t.Context()); err != nil { // so that the tree has begun
+		t.Fatal(err)
+	}
+	v := k.Core.Replica.View()
+	return v.Index - v.Trees.All()[0].Head.Number
+}
 
 func TestBatchTokenAsInVault(t *testing.T) {
 	t.Parallel()

@@ -38,10 +38,10 @@ func TestAWrappingTokenAloneWrapsAgainOnlyOnce(t *testing.T) {
 	t.Parallel()
 	w := wrapTester{t, newServer(t)}
 	r := w.want(200, `"sgw.`, unwrapRequest, w.wrapped().Info.Token, "60", "")
-	index := w.s.kms.Core.Replica.StateIndex()
+	index := writesOf(t, w.s.kms)
 	w.want(400, "needs a client token", unwrapRequest, r.Info.Token, "60", "")
 	w.want(400, "needs a client token", unwrapRequest, r.Info.Token, "60", r.inBody())
-	if w.s.kms.Core.Replica.StateIndex() != index {
+	if writesOf(t, w.s.kms) != index {
 		t.Error("a refused request wrote to the log")
 	}
 	r = w.want(200, `"sgw.`, unwrapRequest, w.token(rootToken, `{"policies":["none"],"no_default_policy":true}`), "60", r.inBody())

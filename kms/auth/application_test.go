@@ -57,7 +57,7 @@ func TestBlockedApplication(t *testing.T) {
 			t.Errorf("%s: %v", label, err)
 		}
 	}
-	before := n.Core.Replica.View().Index
+	before := n.LastChange()
 	if _, _, err := n.Login(id, secret); !errors.Is(err, errs.ApplicationBlocked) {
 		t.Errorf("login: %v", err)
 	}
@@ -67,7 +67,7 @@ func TestBlockedApplication(t *testing.T) {
 	if _, _, err := n.Login(id, "x"); !errors.Is(err, errs.InvalidCredentials) {
 		t.Errorf("the block was revealed to an unauthenticated client: %v", err)
 	}
-	if n.Core.Replica.View().Index != before {
+	if n.LastChange() != before {
 		t.Error("a refused request consumed a use")
 	}
 	if _, _, err := n.Auth.CreateToken(t.Context(), inFlight, auth.TokenRequest{}); !errors.Is(err, errs.ApplicationBlocked) {

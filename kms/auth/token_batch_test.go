@@ -66,9 +66,9 @@ func TestBatchTokenExpiresWithItselfOrItsParent(t *testing.T) {
 	if n.Authenticates(other) {
 		t.Error("an expired token is accepted")
 	}
-	index := n.Core.Replica.StateIndex()
+	index := n.LastChange()
 	n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke"), auth.TokenRef{Token: credential.TokenOf(other)}, false))
-	if n.Core.Replica.StateIndex() != index {
+	if n.LastChange() != index {
 		t.Error("revoking an expired token wrote a log entry")
 	}
 }

@@ -89,15 +89,15 @@ func TestRefusedCancelCommitsNothing(t *testing.T) {
 	token, _ := f.Token(auth.TokenRequest{Policies: []string{"p"}})
 	f.deal(wire.VerifyAll)
 	f.Ceremony.MarkSwitchInDoubt()
-	before := f.Core.Replica.View().Index
+	before := f.LastChange()
 	for _, c := range []*node.Call{f.as(token), f.holder()} {
 		f.wantError(f.Ceremony.CancelRekey(t.Context(), c, cancelOf("", "")), errs.PermissionDenied, "")
 	}
-	if got := f.Core.Replica.View().Index; got != before {
+	if got := f.LastChange(); got != before {
 		t.Errorf("refused requests moved the index from %d to %d", before, got)
 	}
 	f.Succeeds(f.Ceremony.CancelRekey(t.Context(), f.holder(), cancelOf(f.shares[0], "")))
-	if f.Core.Replica.View().Index == before {
+	if f.LastChange() == before {
 		t.Error("the cancel did not rule out the switch")
 	}
 }

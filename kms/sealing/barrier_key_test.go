@@ -82,9 +82,10 @@ func TestBarrierRotationKeepsOldDataReadable(t *testing.T) {
 			t.Fatal(err)
 		}
 		sealed[ref], refs, texts = text, append(refs, ref), append(texts, encrypt())
+		n.LastChange() // from here on, only a checkpoint can use the new key
 		before := keyStatus(n)
 		st := rotateKey(n)
-		if st.Term != before.Term+1 || st.Encryptions != 0 || st.InstallTime.Before(before.InstallTime) {
+		if st.Term != before.Term+1 || st.Encryptions > 1 || st.InstallTime.Before(before.InstallTime) {
 			t.Fatalf("rotation: %+v after %+v", st, before)
 		}
 		check("rotated")

@@ -72,9 +72,9 @@ func TestRefusedWrappingTokens(t *testing.T) {
 	_, _, err := n.Wrapping.Unwrap(t.Context(), unwrapCall(n), wrapping.Presented{Client: used})
 	n.Succeeds(err)
 	refuse := func(token credential.Token) *node.Call {
-		c, index := unwrapCall(n), n.Core.Replica.View().Index
-		if _, _, err := n.Wrapping.Unwrap(t.Context(), c, wrapping.Presented{Client: token}); !errors.Is(err, errs.TokenNotFound) || n.Core.Replica.View().Index != index {
-			t.Errorf("got %v, and the index moved by %d", err, n.Core.Replica.View().Index-index)
+		c, index := unwrapCall(n), n.LastChange()
+		if _, _, err := n.Wrapping.Unwrap(t.Context(), c, wrapping.Presented{Client: token}); !errors.Is(err, errs.TokenNotFound) || n.LastChange() != index {
+			t.Errorf("got %v, and the index moved by %d", err, n.LastChange()-index)
 		}
 		return c
 	}

@@ -25,7 +25,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	id := n.Role("role", wire.AppRoleRequest{Application: wire.StringOf("web"), TokenPolicies: []string{"more"}})
 	unlimited, info := n.SecretID("role", approle.SecretIDRequest{})
 	limited, limitedInfo := n.SecretID("role", approle.SecretIDRequest{Uses: kmstest.Ptr(int64(2))})
-	before := n.Core.Replica.View().Index
+	before := n.LastChange()
 	c := n.LoginCall("127.0.0.1")
 	if err := n.AppRole.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestAuthenticateApplication(t *testing.T) {
 		t.Error("the caller's ACL does not match its policies")
 	}
 	tokens := func() (count int) { _, _, count, _ = n.Core.Replica.View().Counts(); return count }
-	if n.Core.Replica.View().Index != before || n.Core.Replica.View().Application("web").State() != authstate.ApplicationRegistered {
+	if n.LastChange() != before || n.Core.Replica.View().Application("web").State() != authstate.ApplicationRegistered {
 		t.Error("something was written")
 	}
 	made := tokens()

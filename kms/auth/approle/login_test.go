@@ -99,7 +99,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		"a token": {id, n.Root, "secret_id"}, "swapped": {secret, id, "role_id"}, "oversized secret id": {id, strings.Repeat("x", 1<<20), "form"}, "oversized role id": {strings.Repeat("x", 1<<20), secret, "form"},
 		"wider than its role is now": {narrowed, wide, "token_bound_cidrs"},
 	} {
-		before := n.Core.Replica.View().Index
+		before := n.LastChange()
 		c1, c2 := n.LoginCall("127.0.0.1"), n.LoginCall("127.0.0.1")
 		token, _, err := n.AppRole.Login(t.Context(), c1, kmstest.Credentials(c.id, c.secret))
 		if !errors.Is(err, errs.InvalidCredentials) || !strings.HasPrefix(err.Error(), "invalid role or secret ID") || token.Reveal() != "" {
@@ -111,7 +111,7 @@ func TestRefusedLoginsLookTheSame(t *testing.T) {
 		if err := n.AppRole.AuthenticateApplication(c2, c.id, c.secret); !errors.Is(err, errs.InvalidCredentials) || err.Error() != "invalid role or secret ID" || c2.Caller.Policies != nil {
 			t.Errorf("%s, Basic: %v", label, err)
 		}
-		if n.Core.Replica.View().Index != before {
+		if n.LastChange() != before {
 			t.Errorf("%s: something was written", label)
 		}
 	}

@@ -21,11 +21,11 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 	var offset atomic.Int64
 	n.Core.Replica.ClockOffset = func() time.Duration { return time.Duration(offset.Load()) }
 	for _, off := range []time.Duration{time.Hour, -time.Hour, replica.MaxClockOffset + 1, -replica.MaxClockOffset - 1} {
-		before := n.Core.Replica.StateIndex()
+		before := n.LastChange()
 		offset.Store(int64(off))
 		_, err := n.Transit.RotateKey(t.Context(), n.RootCall("transit/keys/web/rotate"), ref)
-		if !errors.Is(err, errs.NoLeader) || n.Core.Replica.StateIndex() != before {
-			t.Errorf("off by %v: %v, state %d after %d", off, err, n.Core.Replica.StateIndex(), before)
+		if !errors.Is(err, errs.NoLeader) || n.LastChange() != before {
+			t.Errorf("off by %v: %v, state %d after %d", off, err, n.LastChange(), before)
 		}
 		if h := n.Sys.Health(); !h.Serving || !h.Standby || h.Reason != errs.NoLeader.Code() || h.Why == "" {
 			t.Errorf("off by %v: %+v", off, h)

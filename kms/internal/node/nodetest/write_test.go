@@ -43,11 +43,11 @@ func TestAWriteThatWaitedTooLongIsNotBegun(t *testing.T) {
 	n := kmstest.NewNode(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	before := n.Core.Replica.View().Index
+	before := n.LastChange()
 	if _, err := n.Core.Proposer.Propose(ctx, random.ProposalID(), &clusterstate.Tick{}); !errors.Is(err, errs.Busy) {
 		t.Fatalf("got %v", err)
 	}
-	if n.Core.Replica.View().Index != before {
+	if n.LastChange() != before {
 		t.Fatal("the canceled proposal was committed")
 	}
 }
