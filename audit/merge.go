@@ -62,6 +62,11 @@ func (m *merger) addSegments(dir string) error {
 	for _, s := range segments {
 		m.report.Files++
 		m.waiting = append(m.waiting, &part{kind: closedPart, path: dir, first: s.first})
+		if m.hashed != nil && s.has(plainSuffix) && s.has(gzipSuffix) { // a reader may take either
+			if err := m.addCopy(filepath.Join(dir, segmentName(s.first, gzipSuffix))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func VerifyHashed(dir string, copies []string, h Hashed) (*Report, error) {
 // has reports whether one tree proves all seqs from from to to.
 func (h *Hashed) has(from, to uint64) bool {
 	for _, s := range h.Seqs {
-		if s.From <= from && to <= s.To {
+		if s.From <= from && from <= to && to <= s.To {
 			return true
 		}
 	}
@@ -60,7 +60,8 @@ func (m *merger) scanHashed(p *part) bool {
 		default:
 			p.rec, why = jsonl.Parse(line[:len(line)-1])
 		}
-		if why == "" && (seq == 0 || p.next != 0 && seq != p.next) {
+		afterTree := p.kind != copiedPart && m.hashed.has(p.next, seq-1) && !m.hashed.has(seq, seq) // which reports its absent end
+		if why == "" && (seq == 0 || p.next != 0 && seq != p.next && !afterTree) {
 			why = fmt.Sprintf("its seq is %d", seq)
 		}
 		// Only a line between two of its own is sure to be noticed by a tree.

@@ -170,9 +170,3 @@ func issuing(records []wire.AuditRecord, jti string) choice {
 	}
 	return choice{}
 }
-
-// items returns the items of a chunk.
-func (f fields) items() (items []fields) {
-	_ = json.Unmarshal(f["hashes"], &items) // only chunks have any
-	return items
-}

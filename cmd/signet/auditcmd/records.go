@@ -38,6 +38,12 @@ func fieldsOf(r wire.AuditRecord) (fields, error) {
 	return f, nil
 }
 
+// items returns the items of a chunk.
+func (f fields) items() (items []fields) {
+	_ = json.Unmarshal(f["hashes"], &items) // only chunks have any
+	return items
+}
+
 // itemCodes returns the number of a chunk's items with each error code.
 func (f fields) itemCodes() map[string]int {
 	var items []struct {
@@ -166,9 +172,7 @@ func details(f fields, jti string) string {
 		add(f, "policies", "accessor")
 	}
 	if jti != "" {
-		var items []fields
-		_ = json.Unmarshal(f["hashes"], &items) // only chunks have any
-		for _, item := range items {
+		for _, item := range f.items() {
 			if item.text("jti") == jti {
 				add(item, "jti", "index", "code")
 			}

@@ -70,7 +70,7 @@ func compareTrees(dir string, copies []string, o verdict.Options, out *verdict.R
 		if err != nil {
 			return nil, false, fmt.Errorf("reading the hash tiles: %w", err)
 		}
-		t.finish(result, r)
+		t.finish(result, r.Listed, max(r.Last, previous))
 		out.Logs = append(out.Logs, t.Log)
 	}
 	if len(trees) == 0 {
@@ -212,12 +212,13 @@ func (t *tree) lastInPlace() uint64 {
 	return t.LastSeq()
 }
 
-// finish takes the result of the comparison, and tells the kinds of absent records apart.
-func (t *tree) finish(result *merkle.Result, r *audit.Report) {
-	for _, seqs := range r.Listed {
+// finish takes the result of the comparison, and tells the kinds of absent records apart: those that the
+// log lists as missing, and those after its last line.
+func (t *tree) finish(result *merkle.Result, listed []audit.Span, last uint64) {
+	for _, seqs := range listed {
 		result.Reclassify(wire.AuditSeqs(seqs), wire.AuditMissing)
 	}
-	result.Reclassify(wire.AuditSeqs{From: r.Last + 1, To: t.LastSeq()}, wire.AuditCut)
+	result.Reclassify(wire.AuditSeqs{From: last + 1, To: t.LastSeq()}, wire.AuditCut)
 	t.Done, t.Problems, t.Unhashed = true, result.Problems, result.Unhashed
 	for _, f := range t.Findings {
 		if f.Kind == wire.AuditMissing && t.Compared != nil && t.Compared.Has(f.From) && t.Compared.Has(f.To) &&
