@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/auditcmd/verdict"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -13,15 +14,11 @@ import (
 func problemsOf(n wire.AuditNode) (problems []string) {
 	if !n.Answered {
 		reason := map[string]string{
-			wire.AuditNodeSealed:      "it is sealed; unseal it",
-			wire.AuditNodeSilent:      "it is silent; check that it runs and can be reached",
-			wire.AuditNodeTooOld:      "its release is too old; upgrade it",
-			wire.AuditNodeRemoved:     "it was removed from the cluster; read its files, or use --skip-removed",
-			wire.AuditNodeReplaced:    "its log was replaced meanwhile; ask again",
-			wire.AuditNodeUnavailable: "it cannot record the question; check its disk",
-			wire.AuditNodeFailed:      "its search failed; see the server log of the node that you asked",
+			wire.AuditNodeRemoved:  "it was removed from the cluster; read its files, or use --skip-removed",
+			wire.AuditNodeReplaced: "its log was replaced meanwhile; ask again",
+			wire.AuditNodeFailed:   "its search failed; see the server log of the node that you asked",
 		}[n.Why]
-		problems = append(problems, fmt.Sprintf("node %s did not answer: %s", n.Node, cmp.Or(reason, n.Why)))
+		problems = append(problems, fmt.Sprintf("node %s did not answer: %s", n.Node, cmp.Or(reason, verdict.Why(n.Why))))
 	}
 	for _, g := range n.Gaps {
 		remedy := "look for them in a sink or a backup, and see docs/audit-search.md#is-anything-missing"

@@ -1,9 +1,14 @@
 package auditcmd
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
 	"fmt"
 	"strings"
 	"testing"
+
+	"filippo.io/torchwood"
+	"golang.org/x/mod/sumdb/note"
 
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
@@ -64,6 +69,34 @@ func TestReceiptInWords(t *testing.T) {
 			if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 				t.Errorf("want %q: %v\n%s", want, err, &out)
 			}
+		}
+	}
+}
+
+func TestClusterCheckpointsAgainstTheTrustFile(t *testing.T) {
+	t.Parallel()
+	private, public, _ := note.GenerateKey(rand.Reader, "o")
+	key, _ := note.NewSigner(private)
+	witness, _ := torchwood.NewCosignatureSigner("w", ed25519.NewKeyFromSeed(make([]byte, 32)))
+	for want, c := range map[string]struct {
+		quorum   string
+		compared int64
+		err      error
+	}{"whole up to seq 9": {"none", 9, nil}, "lacks the cosignatures": {"w", 9, cli.ErrIncomplete}, "not the one that": {"none", 8, cli.ErrVerdict}} {
+		l := new(verdict.Log)
+		l.Origin, l.State, l.Size, l.Done, l.Compared = "o", wire.AuditTreeActive, 9, true, &wire.AuditSeqs{From: 1, To: 9}
+		signed, _ := auditproof.SignCheckpoint(&l.AuditTree, key)
+		l.Checkpoint, l.Size = string(signed), c.compared
+		trust, err := auditproof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s\nquorum %s", public, witness.Verifier(), c.quorum))
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkSignature(l, trust)
+		r := &verdict.Report{Logs: []*verdict.Log{l}}
+		r.Judge(verdict.Options{}, true)
+		var out strings.Builder
+		if _ = r.Print(&out); r.Err() != c.err || !strings.Contains(out.String(), want) {
+			t.Errorf("got %v, want %v and %q\n%s", r.Err(), c.err, want, &out)
 		}
 	}
 }

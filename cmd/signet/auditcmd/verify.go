@@ -37,7 +37,7 @@ COPY is a plain or gzipped file that logrotate created or that was moved elsewhe
 Copies fill gaps. A seq that appears in two files must have the same line in both.
 
 Exits with 4 for any problem, finding or fork, and otherwise with 5 if something could
-not be checked, such as the log of a node that does not answer.`,
+not be checked, as when a node, or a witness that the trust file demands, does not answer.`,
 		Example: `  signet audit verify
   signet audit verify --trust trust.txt --since last-month.txt
   signet audit verify /var/lib/signet/audit --trust trust.txt
@@ -97,7 +97,7 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 	for _, answer := range v.Logs {
 		l := &verdict.Log{AuditVerdict: answer}
 		if r.Logs = append(r.Logs, l); o.Trust != nil {
-			checkSignature(c, l, o.Trust)
+			checkSignature(l, o.Trust)
 		}
 	}
 	findLostTrees(r.Logs)
@@ -116,8 +116,8 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 }
 
 // checkSignature checks that a key of the trust file has signed the head that the node compared with.
-// The node waits only seconds for its witnesses, so they need not have cosigned it.
-func checkSignature(c *cli.Env, l *verdict.Log, trust *auditproof.Trust) {
+// The node waits only seconds for its witnesses, so their silence is no fault.
+func checkSignature(l *verdict.Log, trust *auditproof.Trust) {
 	signed, err := trust.OpenCheckpoint([]byte(l.Checkpoint))
 	switch {
 	case signed == nil:
@@ -128,9 +128,7 @@ func checkSignature(c *cli.Env, l *verdict.Log, trust *auditproof.Trust) {
 		if l.Trusted, l.Cosigned = true, signed.Cosigned; len(l.Cosigned) > 0 {
 			l.CosignedTo = l.LastSeq()
 		}
-		if err != nil && l.Done && l.State == wire.AuditTreeActive {
-			c.Note(fmt.Sprintf("node %s: its new checkpoint does not yet have the cosignatures that the trust file demands", cli.Printable(l.NodeID)))
-		}
+		l.NoQuorum = err != nil && l.Done && l.State == wire.AuditTreeActive
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -105,6 +106,9 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 	}
 	for _, c := range l.Cosigned {
 		add("cosigned", "up to seq %d by %s at %s", l.CosignedTo, c.Witness, cli.Cell(c.Time))
+	}
+	if l.NoQuorum {
+		add("incomplete", "%s", Explain(auditproof.ErrQuorum))
 	}
 	for _, w := range l.Witnesses {
 		state := "has never cosigned"

@@ -36,6 +36,7 @@ type Log struct {
 	Trusted    bool                     `json:"trusted"` // a key of the trust file has signed the checkpoint
 	Cosigned   []auditproof.Cosignature `json:"cosigned,omitempty"`
 	CosignedTo uint64                   `json:"cosigned_to_seq,omitzero"`
+	NoQuorum   bool                     `json:"no_quorum,omitzero"` // the witnesses that the trust file demands have not cosigned it yet
 	Faults     []string                 `json:"faults,omitempty"`   // what is wrong apart from its records
 	Supplied   []uint64                 `json:"supplied,omitempty"` // numbers of the findings whose missing records are in copies
 }
@@ -72,7 +73,7 @@ func (r *Report) Judge(o Options, sound bool) {
 	for _, l := range r.Logs {
 		l.Verdict = l.judge()
 		r.negative = r.negative || l.Verdict == Contradicted || l.Verdict == Acknowledged && !o.AcceptAcknowledged
-		r.Incomplete = r.Incomplete || l.unanswered()
+		r.Incomplete = r.Incomplete || l.unanswered() || l.NoQuorum
 	}
 	for _, s := range r.Since {
 		r.negative = r.negative || s.Result == Fork || s.Result == Invalid
@@ -117,10 +118,15 @@ func (l *Log) unanswered() bool {
 }
 
 // unexplained reports whether no acknowledged finding accounts for p. The finding that ended a tree
-// accounts for everything after its start, since those seqs may have been used again.
+// accounts for everything after its start, since those seqs may have been used again, and for the
+// heads after its start, to which nothing leads.
 func (l *Log) unexplained(p wire.AuditProblem) bool {
 	return !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool {
-		ended := l.State == wire.AuditTreeEnded && f.To == l.LastSeq() && (f.From <= p.From || p.Kind == wire.AuditRewritten && f.From <= p.To)
+		failedBefore := slices.ContainsFunc(l.Earlier, func(h wire.AuditTreeHead) bool {
+			last := l.FirstSeq + uint64(h.Size) - 1
+			return p.From <= last && last < f.From
+		})
+		ended := l.State == wire.AuditTreeEnded && f.To == l.LastSeq() && (f.From <= p.From || p.Kind == wire.AuditRewritten && !failedBefore)
 		return f.Acknowledged != nil && (ended || f.Kind == p.Kind && f.From <= p.From && p.To <= f.To)
 	})
 }
