@@ -248,3 +248,14 @@ func FuzzTrustAndCheckpoints(f *testing.F) {
 		}
 	})
 }
+
+// About every second signature of a log begins like a valid timestamp.
+func TestALogDoesNotCosignItself(t *testing.T) {
+	t.Parallel()
+	for seed := range byte(16) {
+		l := newLog("a", seed)
+		if c := must(trustOf(l).OpenCheckpoint([]byte(l.Checkpoint))); len(c.Cosigned) > 0 {
+			t.Errorf("key %d: %v", seed, c.Cosigned)
+		}
+	}
+}

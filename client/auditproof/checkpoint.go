@@ -54,7 +54,7 @@ func (t *Trust) OpenCheckpoint(signed []byte) (*Checkpoint, error) {
 	}
 	c := &Checkpoint{Origin: origin, Tree: parsed.Tree}
 	for _, sig := range n.Sigs {
-		if at, err := torchwood.CosignatureTimestamp(sig); err == nil {
+		if at, err := torchwood.CosignatureTimestamp(sig); err == nil && sig.Name != origin {
 			c.Cosigned = append(c.Cosigned, Cosignature{sig.Name, time.Unix(at, 0).UTC()})
 		}
 	}
