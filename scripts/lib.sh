@@ -146,7 +146,7 @@ verdict() {
 # each_nested LABEL FUNCTION checks each nested module with a function, which runs in its directory
 # and gets its build flags. These modules hold dependencies that the release must not have.
 each_nested() {
-	local module modules=(scripts/tinkold scripts/interop.d/go api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
+	local module modules=(scripts/tinkold scripts/interop.d/go api/apitest/tlogjudges api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
 	# These take a minute to compile.
 	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(api/apitest/vaultsdk 'api/apitest/vaultsdk -tags=openbao')
 	for module in "${modules[@]}"; do
