@@ -64,6 +64,9 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if below, ok := strings.CutPrefix(path, "sys/audit-log/"); ok && method != "GET" {
 			body = auditLogBody(t, n, below)
 		}
+		if below, ok := strings.CutPrefix(path, "sys/audit-tiles/none/"); ok {
+			path = fmt.Sprintf("sys/audit-tiles/%s/%s", auditLogBody(t, n, "consistency")["tree"], below)
+		}
 		if own := prepareAppRoleRoute(t, n, path); own != nil {
 			body = own
 		}

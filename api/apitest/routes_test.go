@@ -141,5 +141,5 @@ func textOf(t *testing.T, e ast.Expr, texts map[string]string) string {
 // fill returns the route's path with its placeholders filled in. The arguments alternate between
 // placeholder and value, and override the default values.
 func (r tableRoute) fill(names ...string) string {
-	return strings.NewReplacer(append(names, "{mount}", "transit", "{hash}", "sha2-256", "{policy}", "default", "{prefix}", "auth/gone", "{role}", "ci", "{version}", "1", "{source}", "platform", "{bytes}", "16", "{issuer}", "acme", "{profile}", "access", "{client}", "shop")...).Replace(r.pattern)
+	return strings.NewReplacer(append(names, "{mount}", "transit", "{hash}", "sha2-256", "{policy}", "default", "{prefix}", "auth/gone", "{role}", "ci", "{version}", "1", "{source}", "platform", "{bytes}", "16", "{issuer}", "acme", "{profile}", "access", "{client}", "shop", "{tree}", "none", "{level}", "0", "{index}", "000.p/1")...).Replace(r.pattern)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/config"
@@ -28,6 +29,8 @@ type Node struct {
 	Dir   string
 	Share string
 	Root  string
+
+	Witnesses []witness.Witness // take effect at the next Open
 }
 
 // NewNode returns an initialized, unsealed node that is closed when the test ends.
@@ -55,7 +58,7 @@ func (n *Node) Open() {
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(n.Dir, "raft"), Dev: true},
 		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS},
-		Logger: hclog.NewNullLogger(), Version: "0.0.0-test",
+		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses,
 	})
 	if err != nil {
 		n.T.Fatal(err)
