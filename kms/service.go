@@ -92,7 +92,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)
 	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
-	s.Alarms = alarm.New(n, s.Checkpoints)
+	s.Alarms = alarm.New(n, s.Checkpoints, s.Cosign)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){

@@ -1,6 +1,7 @@
 package apitest_test
 
 import (
+	"crypto/ed25519"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/torchwood"
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/kms/alarm"
 	"github.com/signet-kms/signet/raftstore/raftmetrics"
 )
@@ -43,7 +46,10 @@ func TestMonitoring(t *testing.T) {
 	external := newExternalKMS(t)
 	token := writeFile(t, t.TempDir()+"/token", []byte(external.token))
 	tls, seal := apitest.TLS(certificate(t)), apitest.SealedBy(external.hclOf("unseal", fmt.Sprintf("token_file = %q", token)))
-	c := apitest.NewCluster(t, 1, tls, seal, apitest.AuditBlock(fmt.Sprintf(`sink "file" { path = %q }`, t.TempDir()+"/copy")))
+	signer, err := torchwood.NewCosignatureSigner("w.test", ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	must(t, err)
+	witness := fmt.Sprintf("witness \"w\" {\nurl = \"http://%s\"\nkey = %q\n}", daemon.AddressForTest(t), signer.Verifier())
+	c := apitest.NewCluster(t, 1, tls, seal, apitest.AuditBlock(fmt.Sprintf(`sink "file" { path = %q }`, t.TempDir()+"/copy")+"\n"+witness))
 	c.Join(c.Add("n2", tls, seal), true)
 	c.Settle()
 	leader, follower := c.Leader(), c.Followers()[0]

@@ -94,6 +94,12 @@ groups:
         annotations:
           summary: "The audit records of {{ $labels.instance }} get no checkpoint"
           runbook: docs/monitoring/alarms.md#audit_checkpoint_old
+      - alert: SignetAuditWitnessSilent
+        expr: signet_alarm_active{alarm="audit_witness_silent"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A witness does not cosign the audit log of {{ $labels.instance }}"
+          runbook: docs/monitoring/alarms.md#audit_witness_silent
       - alert: SignetDiskLow
         expr: signet_alarm_active{alarm="disk_low"} > 0
         labels: {severity: critical}

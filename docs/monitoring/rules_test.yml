@@ -33,6 +33,8 @@ tests:
       - {series: 'signet_audit_open_findings{job="signet",instance="b",alarm="audit_records_missing",node_id="n1"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="audit_checkpoint_old"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="audit_checkpoint_old"}', values: 0x60}
+      - {series: 'signet_alarm_active{job="signet",instance="a",alarm="audit_witness_silent"}', values: 0x19 1x40}
+      - {series: 'signet_alarm_active{job="signet",instance="b",alarm="audit_witness_silent"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="disk_low"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="disk_low"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="certificate_expiry"}', values: 0x19 1x40}
@@ -60,6 +62,7 @@ tests:
           - {labels: '{alertname="SignetAuditLogReplaced"}', value: 1}
           - {labels: '{alertname="SignetAuditRecordsMissing"}', value: 1}
           - {labels: '{alertname="SignetAuditCheckpointOld"}', value: 1}
+          - {labels: '{alertname="SignetAuditWitnessSilent"}', value: 1}
           - {labels: '{alertname="SignetDiskLow"}', value: 1}
           - {labels: '{alertname="SignetCertificateExpiry"}', value: 1}
           - {labels: '{alertname="SignetSealTokenExpiry"}', value: 1}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
@@ -104,5 +105,17 @@ func (s *Service) checkCheckpoints(found map[key]finding) {
 		s.stall = stall{time.Now(), head}
 	case s.stall.length() >= s.maxStall:
 		found[key{Alarm: checkpointOld}] = finding{true, map[string]string{"waiting_since": s.stall.since.UTC().Format(time.RFC3339)}}
+	}
+}
+
+// checkWitnesses adds the witnesses for which this node's checkpoints have waited too long.
+func (s *Service) checkWitnesses(found map[key]finding) {
+	witnesses := s.cosign.Current()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range witnesses {
+		if waited := clock.Now().Sub(w.Waiting); !w.Waiting.IsZero() && waited >= s.maxStall {
+			found[key{witnessSilent, w.Name}] = finding{true, map[string]string{"waiting_since": w.Waiting.Format(time.RFC3339), "reason": w.Error}}
+		}
 	}
 }

@@ -17,6 +17,7 @@ func (s *Service) conditions(now time.Time) map[key]finding {
 	found := map[key]finding{}
 	s.checkAuditLogs(found)
 	s.checkCheckpoints(found)
+	s.checkWitnesses(found)
 	disk := func(subject string, free int64) {
 		if least := s.options.MinFree; free < least+least/10 {
 			found[key{diskLow, subject}] = finding{free < least, map[string]string{

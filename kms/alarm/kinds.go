@@ -16,6 +16,7 @@ const (
 	auditReplaced  = "audit_log_replaced"
 	auditMissing   = "audit_records_missing"
 	checkpointOld  = "audit_checkpoint_old"
+	witnessSilent  = "audit_witness_silent"
 	diskLow        = "disk_low"
 	certificate    = "certificate_expiry"
 	sealToken      = "seal_token_expiry"
@@ -43,6 +44,7 @@ var kinds = [...]kind{
 	{auditReplaced, true, "the directory of an audit log was moved away or emptied"},
 	{auditMissing, true, "another program took records out of an audit log"},
 	{checkpointOld, true, "audit records get no checkpoint"},
+	{witnessSilent, true, "a witness does not cosign the audit log"},
 	{diskLow, true, "little disk space is left"},
 	{certificate, true, "the TLS certificate expires soon or has expired"},
 	{sealToken, true, "the token of a transit seal expires soon or has expired"},

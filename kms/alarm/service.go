@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/cosign"
 	"github.com/signet-kms/signet/kms/internal/config"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
@@ -27,6 +28,7 @@ const interval = 2 * time.Second
 type Service struct {
 	node        *node.Node
 	checkpoints *checkpoint.Service
+	cosign      *cosign.Service
 	options     Options
 	events      *events
 	networks    *networks
@@ -45,18 +47,18 @@ type Service struct {
 	baselines map[string]*baseline // subject of token_spike → its usual level
 	silent    int                  // members that did not answer in the last round
 	stall     stall
-	maxStall  time.Duration // raises audit_checkpoint_old
+	maxStall  time.Duration // raises audit_checkpoint_old and audit_witness_silent
 }
 
 // New starts observing the node's audit log. Call it before the replica serves peers.
-func New(n *node.Node, checkpoints *checkpoint.Service) *Service {
+func New(n *node.Node, checkpoints *checkpoint.Service, cosigner *cosign.Service) *Service {
 	o := n.Config.Alarms
 	o.AuthFailures, o.PolicyRefusals, o.TokensIssued = cmp.Or(o.AuthFailures, 100), cmp.Or(o.PolicyRefusals, 100), cmp.Or(o.TokensIssued, 1000)
 	o.RefreshReuses, o.SharedTurns = cmp.Or(o.RefreshReuses, 1), cmp.Or(o.SharedTurns, 8)
 	o.MinFree, o.LearnFor = cmp.Or(o.MinFree, 2<<30), cmp.Or(o.LearnFor, time.Hour)
 	now := clock.Now()
 	s := &Service{
-		node: n, checkpoints: checkpoints, maxStall: window, options: o, events: newEvents(now), networks: newNetworks(now), now: clock.Now, started: now,
+		node: n, checkpoints: checkpoints, cosign: cosigner, maxStall: window, options: o, events: newEvents(now), networks: newNetworks(now), now: clock.Now, started: now,
 		peers: map[string]*peer{}, sealWarning: map[string]time.Time{}, active: map[key]time.Time{}, raised: map[string]uint64{},
 		baselines: map[string]*baseline{subjectJWT: {peaks: peaks{}}, subjectService: {peaks: peaks{}}},
 	}
