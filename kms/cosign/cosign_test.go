@@ -168,6 +168,7 @@ func TestDamagedTilesAreNoFork(t *testing.T) {
 	}
 	n.outside[0].answer(unavailable)
 	tree := n.grow(300)
+	n.until("status 503")
 	n.Succeeds(os.WriteFile(n.file(tree.ID, "tile/0/000"), make([]byte, 8192), 0o600))
 	n.outside[0].answer(nil)
 	n.until("hash tiles are damaged or pruned")
