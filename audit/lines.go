@@ -1,16 +1,20 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
+	"syscall"
 	"time"
 )
 
 // Lines passes the lines of the segments that should hold seqs to visit, as they stand in the files:
 // unparsed, without their line breaks, and without regard to any index. seq is the number with which a
-// line begins, or 0. What cannot be decompressed is left out, as is a segment that is gone.
+// line begins, or 0. A line that is longer than any record is passed as nil. What cannot be decompressed
+// is left out, as is a segment that is gone or Unreadable.
 //
 // If paced is set, it yields to requests as Scan does. It returns the error of ctx, or an error if the
 // log cannot be read.
@@ -42,9 +46,6 @@ func (l *Log) Lines(ctx context.Context, seqs Span, paced bool, visit func(seq u
 			err = sleep(ctx, time.Duration(tries)*20*time.Millisecond)
 		} else {
 			next, after, tries = s.To+1, 0, 0
-			if s.From == v.end.segment {
-				after = s.To // it may be read again, once it has grown
-			}
 		}
 		if err != nil {
 			return readError(err)
@@ -59,11 +60,14 @@ func (l *Log) segmentLines(v *view, s Span, after uint64, pause func() error, vi
 	if s.From == v.end.segment {
 		name, size = fileName, v.end.size
 	}
+	if name != fileName && l.archive.dir.size(name) <= 0 {
+		name = segmentName(s.From, gzipSuffix)
+	}
 	f, err := l.archive.dir.openToRead(name)
-	if errors.Is(err, fs.ErrNotExist) && name != fileName {
+	if errors.Is(err, fs.ErrNotExist) && name != fileName { // it may just have been compressed
 		f, err = l.archive.dir.openToRead(segmentName(s.From, gzipSuffix))
 	}
-	if errors.Is(err, fs.ErrNotExist) {
+	if Unreadable(err) {
 		return 0, nil
 	} else if err != nil {
 		return 0, err
@@ -72,8 +76,13 @@ func (l *Log) segmentLines(v *view, s Span, after uint64, pause func() error, vi
 	r, err := uncompressed(io.LimitReader(f, size))
 	for lines, n := newScanner(r, 0), 0; err == nil; n++ {
 		var line []byte
-		if line, _, err = lines.readLine(); err != nil {
+		var length int64
+		// A closed segment is complete, so what follows its last line break is a line too.
+		if line, length, err = lines.readLine(); err != nil && (err != io.EOF || length == 0 || name == fileName) {
 			break
+		}
+		if length > int64(len(line)) {
+			line = nil // this is only its end, which may be a true record
 		}
 		seq := seqOf(line)
 		if n == 0 && seq != s.From { // the next segment may have taken the name
@@ -88,13 +97,20 @@ func (l *Log) segmentLines(v *view, s Span, after uint64, pause func() error, vi
 		}
 		if last = seq; after == 0 || seq > after {
 			after = 0
-			visit(seq, line[:len(line)-1])
+			visit(seq, bytes.TrimSuffix(line, []byte("\n")))
 		}
 	}
-	if isFileError(err) {
+	if isFileError(err) && !Unreadable(err) {
 		return last, err
 	}
 	return last, nil
+}
+
+// Unreadable reports whether an error comes from what stands at a file's path, such as nothing, a
+// directory, or a file of another user. Other errors come from the machine, and may pass.
+func Unreadable(err error) bool {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	return isFileError(err) && !slices.Contains([]syscall.Errno{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EIO, syscall.ESTALE}, errno)
 }
 
 // maxCutDistance is how many records after a gap RecordedMissing looks for the one that notes it.

@@ -72,6 +72,9 @@ func (a *archiver) newest(s segment) time.Time {
 // remove writes an audit record saying that s is pruned, then deletes s. If the disk is full, the
 // record is written after the deletion has freed some space. It returns errHeld if s must stay.
 func (a *archiver) remove(s segment, rule string) error {
+	if a.allow.Load() == nil && a.log.HasTree() {
+		return errHeld // nobody would announce it, as in an offline command
+	}
 	last, err := a.lastSeq(s)
 	if err != nil {
 		return err
@@ -124,12 +127,12 @@ func (a *archiver) heldBy(last uint64, short bool) string {
 // lastSeq returns the sequence number of a segment's last record. If the segment has no index file,
 // the number is derived from the start of the next segment.
 func (a *archiver) lastSeq(s segment) (uint64, error) {
-	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
-		return x.Last, nil
-	}
 	a.mu.Lock()
 	active := a.active
 	a.mu.Unlock()
+	if x, err := readIndex(a.dir.FS(), s.first); err == nil {
+		return min(x.Last, active-1), nil // a forged index must not excuse the loss of future records
+	}
 	all, err := a.list()
 	for _, other := range all {
 		if other.first > s.first {

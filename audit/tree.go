@@ -60,14 +60,25 @@ func (d *directory) applyTreeAccess() error {
 // process's own.
 func (l *Log) Found() uint64 { return l.found }
 
-// Sync makes all committed records survive a power failure, and returns Synced.
+// Sync makes the committed records survive a power failure, and returns the last seq that will.
 func (l *Log) Sync() uint64 {
-	l.journal.flush()
-	return l.Synced()
+	j := l.journal
+	committed := l.Committed() // Synced lags behind it after a rotation, until the next record
+	j.flush()
+	j.mu.Lock()
+	if j.dead {
+		committed = 0
+	}
+	j.mu.Unlock()
+	return max(committed, l.Synced())
 }
 
+// HasTree reports whether the directory has a hash tree.
+func (l *Log) HasTree() bool { return l.archive.dir.has(TreeDir) }
+
 // BeforePruning sets a function that is asked before a segment is pruned, given its last seq. If it
-// reports false, the segment is pruned only while less than 1 GiB is free.
+// reports false, the segment is pruned only while less than 1 GiB is free. Until it is set, a log that
+// HasTree prunes nothing.
 func (l *Log) BeforePruning(allow func(last uint64) bool) { l.archive.allow.Store(&allow) }
 
 // Prune has the pruning rules applied again soon, for segments that were held.

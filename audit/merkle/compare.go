@@ -39,6 +39,7 @@ type Comparison struct {
 
 	held   *line // waits for the next line, which shows whether its seq is credible
 	slot   line
+	before bool  // a record before c.from was seen
 	tile   int64 // number of the tile in leaves
 	leaves []byte
 
@@ -92,7 +93,12 @@ func (c *Comparison) Repair(earlier *Result) { c.repair = earlier }
 // Line takes the next line of the files, without its line break. seq is 0 if the line does not begin
 // like a record. Lines before and after the compared seqs may be given too.
 func (c *Comparison) Line(seq uint64, text []byte) {
-	if c.held == nil && seq < c.from {
+	if c.held == nil && seq < c.from && (seq != 0 || c.before) {
+		c.before = true
+		return
+	}
+	if c.next == c.from && seq != 0 && seq < c.from && c.held.seq == 0 {
+		c.held, c.before = nil, true // the line without a seq stood among earlier records
 		return
 	}
 	if c.held != nil {
@@ -104,7 +110,7 @@ func (c *Comparison) Line(seq uint64, text []byte) {
 
 // place decides which leaf a line stands for, given the seq of the line after it.
 func (c *Comparison) place(l line, following uint64) {
-	switch jumps := c.next <= following && following < l.seq; {
+	switch jumps := (following == 0 || c.next <= following) && following < l.seq; {
 	case c.next > c.last && (l.seq == 0 || l.seq > c.last):
 	case l.seq == c.next || l.seq > c.next && !jumps:
 		c.skipTo(l.seq)
@@ -247,10 +253,10 @@ func addProblem(problems []wire.AuditProblem, kind string, from, to uint64) []wi
 }
 
 // Finish ends the comparison. Seqs without a line are AuditRemoved, whatever excuse they may have.
-// The error is the first one from reading or writing tiles.
+// The error is the first one from reading or writing tiles. The result then stands as if they were absent.
 func (c *Comparison) Finish() (*Result, error) {
 	if c.held != nil {
-		c.place(*c.held, c.next+1)
+		c.place(*c.held, max(c.next, c.held.seq)+1)
 	}
 	c.skipTo(c.last + 1)
 	r := &c.result

@@ -219,11 +219,15 @@ func (s Store) Prune(from, to int64, keep []int64) error {
 		_, _ = f.Sync(), f.Close() // the records to rebuild this tile from are gone
 	}
 	for n := from / tileWidth; n < to/tileWidth; n++ {
+		name := path.Join(s.Dir, tileName(tlog.Tile{H: tileHeight, N: n}))
+		if n%1000 == 0 && !(Store{Root: s.Root, Dir: path.Dir(name)}).Exists() {
+			n += 999 // an earlier process has pruned the whole directory
+			continue
+		}
 		_, err := s.Root.Stat(path.Join(s.Dir, keepName(n)))
 		if err == nil || slices.ContainsFunc(keep, func(size int64) bool { return size/tileWidth == n }) {
 			continue
 		}
-		name := path.Join(s.Dir, tileName(tlog.Tile{H: tileHeight, N: n}))
 		if err := s.Root.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
