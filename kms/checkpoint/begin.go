@@ -5,12 +5,17 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 
+	"golang.org/x/mod/sumdb/note"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/merkle"
+	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -72,11 +77,15 @@ func (s *Service) edgeOf(ctx context.Context, v *replica.View, t *auditstate.Tre
 		var c *Check
 		if c, err = s.rebuild(ctx, v, t); err != nil {
 			return nil, nil, err
+		} else if c.tilesErr != nil {
+			return nil, nil, fmt.Errorf("rebuilding the hash tiles: %w", c.tilesErr)
 		}
 		if edge, err = store.Edge(t.Head.Tree()); errors.Is(err, merkle.ErrTiles) {
 			from := t.First
-			if len(c.Problems) > 0 {
-				from = c.Problems[0].From
+			for _, p := range c.Problems {
+				if p.Kind == wire.AuditRewritten {
+					from = p.From
+				}
 			}
 			return problem(wire.AuditRewritten, from)
 		}
@@ -117,7 +126,7 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 	begin.First, begin.Pruned = on.From, on.From-1
 	if earlier := s.Local(v); len(earlier) > 0 {
 		t := earlier[len(earlier)-1]
-		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(t.Pruned, on.From-1)
+		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(max(t.Pruned, s.statedPruned(v, t)), on.From-1)
 	}
 	begin.Adopted = on.To
 	if own := s.log.Leaves(0); len(own) > 0 {
@@ -127,6 +136,21 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 		begin.Adopted = 0
 	}
 	return begin, nil
+}
+
+// statedPruned returns how far a tree was pruned according to its signed statement on disk. After a
+// disaster restore, that is newer than the state.
+func (s *Service) statedPruned(v *replica.View, t *auditstate.Tree) uint64 {
+	key, err := keyring.NewLogKey(v.Cluster.AuditKey, origin(v.Cluster.ID, t.Node, t.ID))
+	if err != nil {
+		return 0
+	}
+	signed, _ := s.log.Tree(t.ID).ReadNote(auditproof.StatementFile) // without it, the next call fails
+	stated, err := auditproof.OpenStatement(signed, note.VerifierList(key.Verifier))
+	if err != nil {
+		return 0
+	}
+	return stated.Pruned
 }
 
 // nextTree plans the tree that follows t, and writes its first record. It takes no record from disk,

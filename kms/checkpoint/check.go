@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
@@ -43,7 +45,8 @@ type Check struct {
 	Problems []wire.AuditProblem
 	Unhashed []wire.AuditSeqs // records that stand in the place of placeholders
 
-	derived bool
+	derived  bool
+	tilesErr error // why tiles could not be read or repaired
 }
 
 // Check compares this node's files with one of its Local trees, repairs the tiles, and has the cluster
@@ -61,8 +64,15 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	if err != nil {
 		return nil, err
 	}
-	if fresh := unknown(t, c.Problems); len(fresh) > 0 {
+	if c.tilesErr != nil {
+		s.say.Warn("hash tiles of the audit log cannot be read or repaired", "tree", t.ID, "error", c.tilesErr)
+	}
+	if len(unknown(t, c.Problems)) > 0 {
 		// A finding is permanent, so rule out that logrotate or pruning moved a file under the reader.
+		// The state must be the leader's too, since it says what was pruned.
+		if v, err = s.latest(ctx); err != nil {
+			return c, err
+		}
 		again, err := s.compare(ctx, v, t, o)
 		if err != nil {
 			return nil, err
@@ -83,6 +93,35 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	return c, nil
 }
 
+// Repair rebuilds the tiles of a Local tree, unless the last comparison showed that it cannot. That may
+// take longer than a request, so it goes on in the background, once for all callers. Error: errs.Busy.
+func (s *Service) Repair(ctx context.Context, t *auditstate.Tree) error {
+	if c := s.LastCheck(t.ID); c != nil && !c.derived {
+		return nil
+	}
+	s.mu.Lock()
+	done := s.repairs[t.ID]
+	if done == nil {
+		done = make(chan struct{})
+		s.repairs[t.ID] = done
+		go func() {
+			_, _ = s.Check(s.node.Running, t, Options{Paced: true}) // callers see the outcome in the tiles
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			delete(s.repairs, t.ID)
+			close(done)
+		}()
+	}
+	s.mu.Unlock()
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+	case <-time.After(repairWait):
+	}
+	return errBusy
+}
+
 // LastCheck returns the last comparison of a whole tree in this process, or nil.
 func (s *Service) LastCheck(id string) *Check {
 	s.mu.Lock()
@@ -91,13 +130,17 @@ func (s *Service) LastCheck(id string) *Check {
 }
 
 // unknown returns the problems that no finding explains. The finding that ended a tree explains
-// everything after its start.
+// everything after its start, and that nothing leads to the heads after its start.
 func unknown(t *auditstate.Tree, problems []wire.AuditProblem) (fresh []auditstate.Problem) {
 	for _, p := range problems {
 		problem := auditstate.Problem{Kind: p.Kind, Seqs: auditstate.Seqs(p.AuditSeqs)}
 		explained := t.Ended && slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
 			seqs := f.Problem.Seqs
-			return seqs.To == t.Last() && (seqs.From <= p.From || p.Kind == wire.AuditRewritten && seqs.From <= p.To)
+			failedBefore := slices.ContainsFunc(t.Earlier, func(h auditstate.Head) bool {
+				last := t.First + uint64(h.Size) - 1
+				return p.From <= last && last < seqs.From
+			})
+			return seqs.To == t.Last() && (seqs.From <= p.From || p.Kind == wire.AuditRewritten && !failedBefore)
 		})
 		if !explained && !t.Knows(problem) {
 			fresh = append(fresh, problem)
@@ -130,6 +173,7 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 	}
 	for {
 		from := max(o.From, s.pruned(current)+1)
+		var tilesErr error
 		pass := func(repair *merkle.Result) (*merkle.Comparison, *merkle.Result, error) {
 			c := s.log.Tree(t.ID).Compare(t.First, from, heads)
 			c.Repair(repair)
@@ -142,6 +186,10 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 				return nil, nil, err
 			}
 			r, err := c.Finish()
+			// Whoever changes a record must not get away by blocking a tile, or by filling the disk.
+			if tilesErr = cmp.Or(tilesErr, err); r.Derived || repair != nil || audit.Unreadable(err) {
+				err = nil
+			}
 			return c, r, err
 		}
 		c, r, err := pass(nil)
@@ -156,16 +204,15 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 				return nil, err
 			}
 		}
-		if err := s.excuse(ctx, r, max(current.Pruned, s.pruning.Load())); err != nil {
+		if err := s.markMissing(ctx, r); err != nil {
 			return nil, err
 		}
-		return &Check{Tree: t, Time: clock.Now(), Seqs: c.Seqs(), Problems: r.Problems, Unhashed: r.Unhashed, derived: r.Derived}, nil
+		return &Check{Tree: t, Time: clock.Now(), Seqs: c.Seqs(), Problems: r.Problems, Unhashed: r.Unhashed, derived: r.Derived, tilesErr: tilesErr}, nil
 	}
 }
 
-// excuse sorts out the removed records that were pruned, and those that the log lists as missing.
-func (s *Service) excuse(ctx context.Context, r *merkle.Result, pruned uint64) error {
-	r.Reclassify(wire.AuditSeqs{From: 1, To: pruned}, "")
+// markMissing sorts out the removed records that the log lists as missing.
+func (s *Service) markMissing(ctx context.Context, r *merkle.Result) error {
 	var gaps audit.Span
 	for _, p := range r.Problems {
 		if p.Kind == wire.AuditRemoved {
@@ -181,7 +228,10 @@ func (s *Service) excuse(ctx context.Context, r *merkle.Result, pruned uint64) e
 	for _, seqs := range missing {
 		r.Reclassify(wire.AuditSeqs(seqs), wire.AuditMissing)
 	}
-	return err
+	if err != nil && ctx.Err() == nil { // a file that stops the search must not stop the finding
+		s.say.Warn("the audit log could not be searched for notes of missing records", "error", err)
+	}
+	return ctx.Err()
 }
 
 // RunChecks compares the files with the trees after each unseal, when the log notices a loss, and
@@ -203,7 +253,7 @@ func (s *Service) RunChecks(ctx context.Context) {
 		switch err := s.checkAll(ctx); {
 		case err == nil:
 			last, due = now, time.Now().Add(min(max(restFactor*time.Since(began), minRest), maxRest))
-		case errors.Is(err, errBusy):
+		case errors.Is(err, errBusy) || errors.Is(err, errs.Sealed) || errors.Is(err, errs.NoLease):
 		case ctx.Err() == nil:
 			s.say.Warn("the audit log could not be compared with its checkpoint; trying again", "error", err)
 			last, due = now, time.Now().Add(max(time.Minute, time.Since(began)))
@@ -211,23 +261,27 @@ func (s *Service) RunChecks(ctx context.Context) {
 	}
 }
 
+// checkAll goes on if the checkpoint fails: the cluster's last head is as binding as a new one.
 func (s *Service) checkAll(ctx context.Context) error {
-	if !s.Waiting().IsZero() {
-		return errBusy
+	if _, err := s.latest(ctx); err != nil {
+		return err
 	}
 	want := s.log.Committed()
-	t, err := s.Checkpoint(ctx)
-	if err != nil || t.Last() < want {
+	if t, err := s.Checkpoint(ctx); err == nil && t.Last() < want {
+		return errBusy
+	}
+	v, err := s.latest(ctx)
+	if err != nil {
+		return err
+	}
+	t := s.current(v)
+	if t == nil {
 		return errBusy
 	}
 	if t.Head.Size > 2*recentRecords {
 		if _, err := s.Check(ctx, t, Options{From: t.Last() - recentRecords, Paced: true}); err != nil {
 			return err
 		}
-	}
-	v, err := s.view()
-	if err != nil {
-		return errBusy
 	}
 	for _, t := range slices.Backward(s.Local(v)) {
 		if _, err := s.Check(ctx, t, Options{Paced: true}); err != nil {

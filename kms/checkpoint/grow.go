@@ -3,11 +3,13 @@ package checkpoint
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/merkle"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/auditstate"
@@ -18,6 +20,9 @@ var errBusy = errs.Errorf(errs.Busy, "the hash tree of the audit log is catching
 // step makes one checkpoint. It keeps nothing of the tree in memory: every step starts from the head
 // that the cluster holds, so the first one after a crash is like any other.
 func (s *Service) step(ctx context.Context) (*auditstate.Tree, error) {
+	if _, err := s.view(); err != nil {
+		return nil, err
+	}
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
@@ -131,7 +136,11 @@ func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
 	if current.Pruned == 0 {
 		return
 	}
-	gone := s.pruned(current)
+	on, err := s.log.Extent()
+	if err != nil {
+		return
+	}
+	gone := min(current.Pruned, on.From-1)
 	for _, t := range s.Local(v) {
 		if gone < t.First {
 			continue
@@ -154,23 +163,30 @@ func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
 	}
 }
 
-// pruned returns the highest seq that was announced as pruned and is gone, or 0 if that is unknown.
+// pruned returns the highest seq that may be gone.
 func (s *Service) pruned(current *auditstate.Tree) uint64 {
-	on, err := s.log.Extent()
-	if err != nil {
-		return 0
-	}
-	return min(max(current.Pruned, s.pruning.Load()), on.From-1)
+	return max(current.Pruned, s.pruning.Load())
 }
 
 // Local returns the trees whose files this node should have, oldest first: its current one, and
-// earlier ones of the same audit directory.
+// earlier ones of the same audit directory. The state decides that where it can, so that deleting a
+// tree's directory does not end its checks.
 func (s *Service) Local(v *replica.View) (trees []*auditstate.Tree) {
 	current := s.current(v)
-	for _, t := range v.Trees.OfNode(s.self.NodeID) {
-		if t == current || s.log.Tree(t.ID).Exists() {
-			trees = append(trees, t)
+	var next *auditstate.Tree
+	for _, t := range slices.Backward(v.Trees.OfNode(s.self.NodeID)) {
+		if t == current || next != nil && sameDirectory(t, next) || s.log.Tree(t.ID).Exists() {
+			trees, next = append(trees, t), t
 		}
 	}
+	slices.Reverse(trees)
 	return trees
+}
+
+// sameDirectory reports whether next began in the audit directory of t.
+func sameDirectory(t, next *auditstate.Tree) bool {
+	if next.Previous == "" { // a new incarnation: see firstTree
+		return !t.Ended && next.First == t.Last()+1 && next.Pruned < t.Last()
+	}
+	return next.Previous == t.ID && !slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool { return f.Problem.Kind == wire.AuditReplaced })
 }

@@ -24,7 +24,9 @@ const (
 	period      = 10 * time.Second       // between checkpoints while the log grows
 	poll        = 250 * time.Millisecond // how soon an unseal is noticed, and the pause between steps of catching up
 	retry       = time.Second            // after a checkpoint has failed
+	maxRetry    = time.Minute            // after one that took long to fail
 	finalWait   = 2 * time.Second        // for the checkpoint before a seal, a stop or pruning
+	repairWait  = 5 * time.Second        // for tiles that a request needs
 	maxReadBack = 100_000                // records that one checkpoint reads from disk
 )
 
@@ -51,14 +53,15 @@ type Service struct {
 	waiting atomic.Int64  // since when records have been without a checkpoint, in Unix nanoseconds; 0 if none are
 
 	mu      sync.Mutex
-	checked map[string]*Check // tree's id → its last full comparison in this process
+	checked map[string]*Check        // tree's id → its last full comparison in this process
+	repairs map[string]chan struct{} // tree's id → closed when its running Repair ends
 }
 
 // New returns the service, and makes pruning wait for it.
 func New(n *node.Node) *Service {
 	s := &Service{
 		node: n, log: n.Audit, say: n.Log.Named("checkpoint"), self: n.Store.Identity(),
-		turn: make(chan struct{}, 1), tilesFrom: map[string]int64{}, checked: map[string]*Check{},
+		turn: make(chan struct{}, 1), tilesFrom: map[string]int64{}, checked: map[string]*Check{}, repairs: map[string]chan struct{}{},
 	}
 	n.Audit.BeforePruning(s.announcePruning)
 	n.BeforeSeal = s.Final
@@ -73,13 +76,14 @@ func (s *Service) Run(ctx context.Context) {
 	for ; ctx.Err() == nil; clock.Sleep(ctx, poll) {
 		now := s.node.Replica.ServingPeriod.Load()
 		if now != serving {
-			serving, due = now, time.Time{}
+			serving, due, logged = now, time.Time{}, ""
+			s.waiting.Store(0)
 		}
 		if serving == 0 || time.Now().Before(due) {
 			continue
 		}
 		s.waiting.CompareAndSwap(0, clock.Now().UnixNano())
-		want := s.log.Committed()
+		want, began := s.log.Committed(), time.Now()
 		t, err := s.step(ctx)
 		switch {
 		case errors.Is(err, errs.ClusterLevel):
@@ -87,10 +91,12 @@ func (s *Service) Run(ctx context.Context) {
 			s.waiting.Store(0)
 			due = time.Now().Add(retry)
 		case err != nil:
-			if err.Error() != logged && ctx.Err() == nil && !errors.Is(err, errs.Sealed) {
+			// An election or a seal passes, and the text of such errors differs each time.
+			if cause := "code " + errs.Code(err); cause != logged && ctx.Err() == nil && !errors.Is(err, errs.Sealed) && clock.Now().Sub(s.Waiting()) > period {
 				s.say.Warn("no checkpoint of the audit log could be made; trying again", "error", err)
+				logged = cause
 			}
-			logged, due = err.Error(), time.Now().Add(retry)
+			due = time.Now().Add(max(retry, min(time.Since(began), maxRetry)))
 		case t.Last() >= want:
 			s.waiting.Store(0)
 			logged, due = "", time.Now().Add(period)
@@ -127,10 +133,14 @@ func (s *Service) Begun() bool {
 	return err == nil && s.current(v) != nil
 }
 
-// Final makes the last checkpoint before a seal or a stop. It gives up after two seconds.
+// Final makes the last checkpoint before a seal or a stop. It gives up after two seconds, or at once
+// if there is no leader.
 func (s *Service) Final() {
 	ctx, cancel := context.WithTimeout(context.Background(), finalWait)
 	defer cancel()
+	if leader, _ := s.node.Store.Leader(); leader == "" {
+		cancel()
+	}
 	if _, err := s.Checkpoint(ctx); err != nil && !errors.Is(err, errs.Sealed) && !errors.Is(err, errs.ClusterLevel) {
 		s.say.Warn("the newest audit records have no checkpoint; the next unseal reads them back", "error", err)
 	}
@@ -140,13 +150,10 @@ func (s *Service) Final() {
 // need not know. If space is short they go regardless, and the next checkpoint of this process tells.
 func (s *Service) announcePruning(last uint64) bool {
 	s.pruning.Store(max(last, s.pruning.Load())) // only the archiver writes it
-	if members := s.node.Store.MemberList(); members == nil || members.Level < auditstate.Level {
-		return true
-	}
 	ctx, cancel := context.WithTimeout(s.node.Running, finalWait)
 	defer cancel()
 	t, err := s.step(ctx)
-	return err == nil && t.Pruned >= last
+	return err == nil && t.Pruned >= last || errors.Is(err, errs.ClusterLevel) || errors.Is(err, errs.Sealed) && !s.log.HasTree()
 }
 
 // view returns the state, if it has trees.

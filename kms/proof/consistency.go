@@ -60,6 +60,8 @@ func (s *Service) ownConsistency(ctx context.Context, req wire.AuditConsistencyR
 		return err
 	})
 	switch {
+	case errors.Is(err, errs.Busy):
+		return wire.AuditConsistency{Why: wire.AuditNodeUnavailable}, nil
 	case errors.Is(err, merkle.ErrTiles) && pruned:
 		return wire.AuditConsistency{Why: wire.AuditPruned}, nil
 	case errors.Is(err, merkle.ErrTiles):

@@ -27,7 +27,7 @@ import (
 type receiptAnswer struct {
 	Receipt      string `json:"receipt,omitempty"`
 	Absent       string `json:"absent,omitempty"`       // there is no such record, or no tree has it
-	Later        string `json:"later,omitempty"`        // no checkpoint has it yet
+	Later        string `json:"later,omitempty"`        // no checkpoint or tile has it yet
 	Contradicted string `json:"contradicted,omitempty"` // the files differ from the tree
 
 	Witnesses []wire.AuditWitness `json:"witnesses,omitempty"` // as of the receipt's checkpoint
@@ -81,6 +81,9 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	if seq > current.Last() {
 		return receiptAnswer{Later: fmt.Sprintf("is in no checkpoint yet: the tree has reached seq %d; try again", current.Last())}, nil
 	}
+	if seq <= current.Pruned {
+		return receiptAnswer{Absent: "is gone: " + audit.HolePruned}, nil
+	}
 	v, err := s.view()
 	if err != nil {
 		return out, err
@@ -95,7 +98,7 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	switch {
 	case err != nil:
 		return out, err
-	case e.Hole != nil && (seq <= current.Pruned || t == nil):
+	case e.Hole != nil && t == nil:
 		return receiptAnswer{Absent: "is gone: " + e.Hole.Cause}, nil
 	case e.Hole != nil && e.Hole.Cause == audit.HoleDamaged:
 		return receiptAnswer{Contradicted: "cannot be read"}, nil
@@ -118,6 +121,8 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 		return err
 	})
 	switch {
+	case errors.Is(err, errs.Busy):
+		return receiptAnswer{Later: "needs hash tiles that are being rebuilt; try again"}, nil
 	case errors.Is(err, merkle.ErrTiles):
 		return receiptAnswer{Contradicted: "cannot be proved, because the log and its tiles differ from the checkpoint"}, nil
 	case err != nil:
@@ -142,13 +147,13 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 }
 
 // withTiles runs read. If the tiles do not lead to the tree's head and repair is set, it has them rebuilt,
-// and runs read again.
+// and runs read again. If that takes long, the error is errs.Busy.
 func (s *Service) withTiles(ctx context.Context, t *auditstate.Tree, repair bool, read func(merkle.Store) error) error {
 	store := s.node.Audit.Tree(t.ID)
 	if err := read(store); !errors.Is(err, merkle.ErrTiles) || !repair {
 		return err
 	}
-	if c, err := s.checkpoints.Check(ctx, t, checkpoint.Options{}); c == nil {
+	if err := s.checkpoints.Repair(ctx, t); err != nil {
 		return err
 	}
 	return read(store)

@@ -31,6 +31,7 @@ type Node struct {
 	Root  string
 
 	Witnesses []witness.Witness // take effect at the next Open
+	KeepSize  int64             // of the audit log; likewise
 }
 
 // NewNode returns an initialized, unsealed node that is closed when the test ends.
@@ -57,7 +58,7 @@ func (n *Node) Open() {
 	n.T.Helper()
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(n.Dir, "raft"), Dev: true},
-		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS},
+		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS, KeepSize: n.KeepSize},
 		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses,
 	})
 	if err != nil {

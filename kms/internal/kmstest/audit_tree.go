@@ -1,0 +1,82 @@
+package kmstest
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/kms/state/auditstate"
+)
+
+// AuditPath returns the path of a file in the audit directory.
+func (n *Node) AuditPath(names ...string) string {
+	return filepath.Join(n.Dir, "audit", filepath.Join(names...))
+}
+
+// AddRecords appends records to the audit log, and returns the seq of the last.
+func (n *Node) AddRecords(count int) (last uint64) {
+	n.T.Helper()
+	for range count {
+		r := &audit.Record{Type: audit.TypeNode, Operation: "filler", Outcome: audit.OutcomeOK}
+		n.Succeeds(n.Core.Audit.Append(r))
+		last = r.Seq
+	}
+	return last
+}
+
+// ChangeRecord changes, in place, a byte of a record that AddRecords wrote to the active segment.
+func (n *Node) ChangeRecord(seq uint64) {
+	n.T.Helper()
+	log := n.AuditLog()
+	at := bytes.Index(log, fmt.Appendf(nil, `{"seq":%d,`, seq))
+	f, err := os.OpenFile(n.AuditPath("audit.log"), os.O_WRONLY, 0)
+	n.Succeeds(err)
+	_, err = f.WriteAt([]byte("k"), int64(at+bytes.Index(log[at:], []byte("filler"))))
+	n.Succeeds(err)
+	n.Succeeds(f.Close())
+}
+
+// RotateAuditLog begins a segment, and returns its first seq.
+func (n *Node) RotateAuditLog() uint64 {
+	n.T.Helper()
+	first, err := n.Core.Audit.Rotate(audit.ReasonSignal)
+	n.Succeeds(err)
+	return first
+}
+
+// PruneAuditLog has all records so far pruned, and their tiles. It restarts the node twice.
+func (n *Node) PruneAuditLog() {
+	n.T.Helper()
+	first := n.RotateAuditLog()
+	n.KeepSize = 1
+	n.Restart()
+	n.Eventually("pruning", func() bool {
+		on, err := n.Core.Audit.Extent()
+		return err == nil && on.From == first
+	})
+	n.KeepSize = 0
+	n.Restart()
+	n.Checkpoint()
+}
+
+// Checkpoint makes a checkpoint of the audit log, and returns its tree.
+func (n *Node) Checkpoint() *auditstate.Tree {
+	n.T.Helper()
+	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(n.T.Context(), auditstate.Level))
+	t, err := n.Checkpoints.Checkpoint(n.T.Context())
+	n.Succeeds(err)
+	return t
+}
+
+// Eventually stops the test unless done reports true within two minutes.
+func (n *Node) Eventually(what string, done func() bool) {
+	n.T.Helper()
+	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			n.T.Fatalf("never happened: %s", what)
+		}
+	}
+}
