@@ -21,23 +21,39 @@ import (
 
 // The node is killed repeatedly while several clients write and sign. Every acknowledged write must
 // survive, with the same public keys. In-flight writes must be atomic. Every returned signature
-// must have an audit record.
+// must have an audit record. Checkpoints are made all the while, and the log must not contradict any.
 func TestKillLosesNothingThatWasAcknowledged(t *testing.T) {
 	t.Parallel()
-	rounds := 6
+	for _, durability := range []string{"sync", "os"} {
+		t.Run(durability, func(t *testing.T) {
+			t.Parallel()
+			killRepeatedly(t, apitest.New(t, apitest.Durability(durability)))
+		})
+	}
+}
+
+func killRepeatedly(t *testing.T, n *apitest.Node) {
+	rounds := 3
 	if long() {
 		rounds = 50
 	} else if testing.Short() {
 		rounds = 2
 	}
-	n := apitest.New(t)
 	done := map[string]int{} // operation name → number of acknowledged requests
 	for round := range rounds {
+		var checkpoints sync.WaitGroup
+		checkpoints.Go(func() {
+			for err := error(nil); err == nil; {
+				_, err = n.Send("POST", "sys/audit-log/checkpoint", n.Root(), nil)
+			}
+		})
 		interrupt(t, n, round, done, func() {
 			n.Kill()
+			checkpoints.Wait()
 			n.Start()
 		})
 	}
+	wantLogsWhole(t, n, 1)
 	t.Logf("acknowledged in %d rounds: %v", rounds, done)
 	for _, kind := range []string{"create", "rotate", "config", "policy", "token", "revoke", "sign", "encrypt"} {
 		if done[kind] == 0 {

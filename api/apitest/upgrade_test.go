@@ -51,6 +51,11 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 	c.Nodes[0].Restart() // replays a log with entries of both builds
 	c.Unseal(c.Nodes[0])
 	c.Settle()
+	for _, l := range wantLogsWhole(t, c.Nodes[1], 3) {
+		if l.FirstSeq != 1 || l.Adopted == 0 {
+			t.Errorf("%s has not adopted the records of the release: %+v", l.NodeID, l.AuditTree)
+		}
+	}
 	sameDigest(t, c)
 }
 

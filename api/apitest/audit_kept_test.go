@@ -1,0 +1,68 @@
+package apitest_test
+
+import (
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// A node that comes back with an empty data directory goes on checking the records of its former tree.
+func TestAReplacedNodeKeepsItsAuditDirectory(t *testing.T) {
+	skipIfShort(t, needsCluster)
+	t.Parallel()
+	c := apitest.NewCluster(t, 3)
+	leader, n := c.Leader(), c.Followers()[0]
+	former := activeLog(t, n)
+	n.Kill()
+	wantStatus(t, leader.DoRetrying("POST", "sys/storage/raft/remove-peer", leader.Root(), serverID(n.ID())), 204)
+	must(t, os.RemoveAll(n.DataDir()))
+	c.Join(n, false)
+	c.Settle()
+	wantLogsWhole(t, leader, 4)
+	must(t, os.RemoveAll(filepath.Join(n.AuditDir(), audit.TreeDir, former.ID)))
+	for _, l := range wantLogsWhole(t, leader, 4) {
+		if l.ID == former.ID && (l.State != wire.AuditTreeRemoved || l.Compared == nil || l.Compared.To < former.LastSeq()) {
+			t.Errorf("the former tree: %+v", l)
+		}
+	}
+}
+
+// The backup does not know what was pruned after it.
+func TestADisasterRestoreKeepsAPrunedAuditDirectory(t *testing.T) {
+	skipIfShort(t, needsProcesses)
+	t.Parallel()
+	c := apitest.NewCluster(t, 1, apitest.AuditBlock(`keep_size = "1MiB"`, `rotate_size = "512KiB"`))
+	n := c.Nodes[0]
+	activeLog(t, n)
+	backup := writeFile(t, filepath.Join(t.TempDir(), "b.snapshot"), save(t, n))
+	n.Stop()
+	log, err := audit.Open(audit.Options{Dir: n.AuditDir(), Node: n.ID(), Durability: audit.DurabilityOS, RotateSize: 512 << 10})
+	must(t, err)
+	for range 8000 {
+		r := &audit.Record{Type: audit.TypeNode, Operation: "filler", Outcome: audit.OutcomeOK}
+		for range 10 {
+			r.Detail += rand.Text()
+		}
+		must(t, log.Append(r))
+	}
+	must(t, log.Close())
+	n.Start()
+	n.Unseal()
+	eventually(t, "the node prunes", func() bool {
+		oldest, _ := filepath.Glob(filepath.Join(n.AuditDir(), "audit-00000000000000000001.*"))
+		return len(oldest) == 0
+	})
+	wantLogsWhole(t, n, 1)
+	n.Stop()
+	back := c.Add(n.ID(), apitest.AuditDir(n.AuditDir()))
+	back.RestoreFrom(n, backup, "--accept-resurrection")
+	wantLogsWhole(t, back, 2)
+	discardAuditLog(t, back)
+	n.Forget()
+	n.NoteOfflineCommand() // for the start of back
+}
