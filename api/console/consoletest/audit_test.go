@@ -38,11 +38,18 @@ func (p *page) auditSave(format, name string) (content string, args []string) {
 	p.Click("Save as " + format)
 	p.Await(" as " + name + ".")
 	args = strings.Fields(p.Eval(`document.querySelector("dialog .command code").textContent`))[1:]
+	content = downloaded(p.t, filepath.Join(dir, name))
+	p.Press("Escape")
+	return content, args
+}
+
+// downloaded waits for the browser to save a file, and returns its content.
+func downloaded(t testing.TB, file string) string {
+	t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		if text, err := os.ReadFile(filepath.Join(dir, name)); err == nil && len(text) > 0 || time.Now().After(end) {
-			must(p.t, err)
-			p.Press("Escape")
-			return string(text), args
+		if text, err := os.ReadFile(file); err == nil && len(text) > 0 || time.Now().After(end) {
+			must(t, err)
+			return string(text)
 		}
 	}
 }
@@ -109,7 +116,7 @@ func TestAuditOfThreeNodes(t *testing.T) {
 	p.visit("#/audit?key=web&kind=use")
 	p.auditShows("At least 2 callers used web", "2 of 3 nodes answered", "This answer is incomplete. Node "+stopped.ID()+" did not answer", "token-shop 4 ok")
 	p.Press("j", "Enter")
-	p.Await("No proof in this release")
+	p.Await("Save a receipt")
 	p.check("audit")
 	p.auditSave("JSONL", "audit-incomplete.jsonl")
 	p.auditSearch("who:nobody")
@@ -164,7 +171,7 @@ func TestAuditExplorer(t *testing.T) {
 	p.auditShows("41 rows.", "signed with web")
 	p.Until(`document.querySelectorAll("tbody tr")[20].matches(".open")`)
 	p.Reload()
-	p.auditShows("41 rows.", "No proof in this release")
+	p.auditShows("41 rows.", "Save a receipt")
 
 	// Other tabs of the session may have used up the token's limit for a moment.
 	p.Eval(`window.plainFetch = fetch, window.fetch = (url, options) => !url.includes("sys/audit/count") ? plainFetch(url, options)

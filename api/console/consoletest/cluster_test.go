@@ -90,7 +90,7 @@ func TestClusterScreenShowsBackupsAlarmsAndCeremonies(t *testing.T) {
 	p = logIn(t, n, n.Allow("monitoring", "sys/metrics", "read"), "#/cluster")
 	p.Await("Alarm disk_low is raised", "Not checked: nodes, backups, alarms, restored keys", "Needs read on sys/storage/raft/configuration", "Needs update on sys/seal", "Only this node is known")
 	for _, request := range p.Requests() {
-		if strings.Contains(request, "/sys/storage/") || strings.Contains(request, "/sys/audit/") {
+		if strings.Contains(request, "/sys/storage/") || strings.Contains(request, "/sys/audit") {
 			t.Errorf("the page sent %s", request)
 		}
 	}

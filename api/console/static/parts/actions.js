@@ -3,7 +3,7 @@ import { post, useAction, useLoad } from "./api.js";
 import { Button, CopyButton, Dialog, Notice } from "./controls.js";
 import { html } from "./html.js";
 import { href } from "./route.js";
-import { Text } from "./text.js";
+import { Text, capital } from "./text.js";
 
 const Why = ({ params }) => html`<a href=${href("access", params)}>Why was it denied?</a>`;
 const capabilities = { GET: "read", LIST: "list", DELETE: "delete" };
@@ -15,7 +15,7 @@ export function Problem({ error }) {
   const denied = code === "permission_denied";
   return html`
     <${Notice} tone=${denied ? "warn" : "bad"}>
-      <${Text} value=${message.replace(/^./, (c) => c.toUpperCase()).replace(/\.?$/, ".")} fold=${1000} />${" "}
+      <${Text} value=${capital(message).replace(/\.?$/, ".")} fold=${1000} />${" "}
       ${denied ? html`<code><${Text} value=${path} /></code>${" "}<${Why} params=${{ path, capability: capabilities[method] ?? "update", token: "self" }} />`
         : requestID && html`<span class="small muted">Code <code>${code}</code>, request <code>${requestID}</code></span>`}
     <//>`;
@@ -30,15 +30,16 @@ export function Loaded({ from: { data, error }, children }) {
 /**
  * Asks once for the caller's capabilities on a screen's paths. Returns lacks(path, ...needed), which gives
  * { path, capability } for the first missing one. It gives nothing while the answer is unknown, because
- * the node decides anyway.
+ * the node decides anyway. A read that must not be denied waits for lacks.known.
  */
 export function useRights(paths) {
-  const { data } = useLoad(paths.length && ((signal) => post("sys/capabilities-self", { paths }, signal)), paths, { once: true });
-  return (path, ...needed) => {
+  const { data, error } = useLoad(paths.length && ((signal) => post("sys/capabilities-self", { paths }, signal)), paths, { once: true });
+  const lacks = (path, ...needed) => {
     const held = data?.[path];
     const capability = held && !held.includes("root") && needed.find((need) => !held.includes(need));
     return capability ? { path, capability } : undefined;
   };
+  return Object.assign(lacks, { known: !!(data || error) });
 }
 
 /** A button that stays visible, with the reason, if `lacks` (from useRights) is set. */

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from "./html.js";
 import { queryOf } from "./route.js";
 import { store, stored } from "./storage.js";
-import { setNodeTime } from "./time.js";
+import { now, setNodeTime } from "./time.js";
 
 /** A refusal or failure. `code` is one of docs/errors.md, or "unreachable" if no node answered. */
 export class ApiError extends Error {
@@ -57,6 +57,20 @@ export const get = async (path, query, signal) => (await request("GET", path, { 
 export const list = async (path, query, signal) => (await request("LIST", path, { query, signal })).data;
 export const post = async (path, body = {}, signal) => (await request("POST", path, { body, signal })).data;
 
+/**
+ * Posts `body`, and again with the answer's id until it is done. Returns the last answer, with its time in `at`.
+ * The pauses grow, because each request is an audit record; a node forgets the id after a minute.
+ */
+export async function postUntilDone(path, body, signal, onProgress) {
+  for (let id, pause = 0; ; pause = Math.min(pause + 1000, refreshPeriod)) {
+    const answer = await post(path, { ...body, id }, signal);
+    if (answer.done) return { ...answer, at: now() };
+    onProgress(answer);
+    id = answer.id;
+    await new Promise((resume) => setTimeout(resume, pause));
+  }
+}
+
 /** Returns sys/health, whatever the node's state, and sets the console's clock by it. */
 export async function health(signal) {
   const body = await request("GET", "sys/health", { signal, token: "" }).catch((error) => error.json?.server_time_utc ? error.json : Promise.reject(error));
@@ -67,11 +81,11 @@ export async function health(signal) {
 const refreshPeriod = 10_000; // no faster, because each read is an audit record
 
 /**
- * Calls load(signal) when `deps` change and, unless `once` is set, every ten seconds while the tab is
- * visible. Returns { data, error, reload }; both are undefined at first. A failed refresh keeps the old
+ * Calls load(signal) when `deps` change and, unless `once` is set, every `period` milliseconds while the
+ * tab is visible. Returns { data, error, reload }; both are undefined at first. A failed refresh keeps the old
  * data beside its error. With a falsy `load`, nothing is loaded.
  */
-export function useLoad(load, deps, { once } = {}) {
+export function useLoad(load, deps, { once, period = refreshPeriod } = {}) {
   const key = JSON.stringify([!load, deps]);
   const [result, setResult] = useState({});
   const [round, setRound] = useState(0);
@@ -88,7 +102,7 @@ export function useLoad(load, deps, { once } = {}) {
       setResult((old) => ({ key, data: old.key === key ? old.data : undefined, ...next }));
       if (next.error && !(next.error instanceof ApiError)) reportError(next.error);
       // Repeating a denied request would only fill the log and raise an alarm.
-      if (!once && next.error?.status !== 403) timer = setTimeout(() => (due = true, runIfVisible()), refreshPeriod);
+      if (!once && next.error?.status !== 403) timer = setTimeout(() => (due = true, runIfVisible()), period);
     };
     const runIfVisible = () => due && !document.hidden && run();
     document.addEventListener("visibilitychange", runIfVisible, { signal: stop.signal });

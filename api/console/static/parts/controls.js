@@ -60,6 +60,13 @@ export async function copy(text) {
   }
 }
 
+/** Has the browser save the parts as one file. */
+export function download(name, parts) {
+  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(new Blob(parts)), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
 export function CopyButton({ text, children = "Copy", ...rest }) {
   const [result, setResult] = useState("");
   useEffect(() => {

@@ -33,5 +33,7 @@ export const number = (n) => Number.isSafeInteger(n) ? String(n).replace(/\B(?=(
 /** count(2, "key") is "2 keys". */
 export const count = (n, one, many = one + "s") => `${number(n)} ${n === 1 ? one : many}`;
 
+export const capital = (text) => text.replace(/^./, (c) => c.toUpperCase());
+
 /** Joins words as in "a, b and c". */
 export const listOf = (words) => words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;

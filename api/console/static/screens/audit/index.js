@@ -6,8 +6,11 @@ import { html, useEffect, useMemo, useRef, useState } from "../../parts/html.js"
 import { go, href } from "../../parts/route.js";
 import { Text, count, number } from "../../parts/text.js";
 import { dateTime, duration, now } from "../../parts/time.js";
+import { Logs } from "./logs.js";
 import { Pick, Search, chipsOf, commandFor, isSecret, periodForms, periodOf, periodText, queryFor, questionOf, secretRefusal, timeOf, withFilter } from "./question.js";
+import { Proof } from "./receipt.js";
 import { Detail, Records, Save, Sentences, idOf, lacksOf, recordsOf, usePages } from "./records.js";
+import { logPaths, useLogs } from "./trees.js";
 
 const outcomes = { ok: "ok", refused: "refused", failed: "failed or unknown" };
 const emptyTally = () => ({ ok: 0, refused: 0, failed: 0, all: 0 });
@@ -155,11 +158,12 @@ function Coverage({ pages }) {
   return asked > 0 && html`<${Tag} tone=${missing ? "warn" : ""}>${asked - missing} of ${count(asked, "node")} answered<//>`;
 }
 
-export default function Audit({ params }) {
+export default function Audit({ params, node }) {
   const q = questionOf(params), time = timeOf(q), by = Object.hasOwn(groupings, q.by) ? q.by : "who";
   const [round, setRound] = useState(0);
   const [format, setFormat] = useState("");
-  const lacks = useRights(["sys/audit/search", "sys/audit-hash"]);
+  const lacks = useRights(["sys/audit/search", "sys/audit-hash", ...Object.values(logPaths)]);
+  const logs = useLogs(node, lacks);
   const hasSecret = [...params.values()].some(isSecret);
   useEffect(() => void (hasSecret && go("audit", q, { replace: true })), [hasSecret]);
 
@@ -202,6 +206,7 @@ export default function Audit({ params }) {
         <${Action} lacks=${name === "JSONL" && lacks("sys/audit/search", "read", "sudo")}
           disabled=${!query || !!refusal} onClick=${() => setFormat(name)}>Save as ${name}<//>`)}
     <//>
+    <${Logs} folded source=${logs} node=${node} lacks=${lacks} />
     <${Search} q=${q} ask=${ask} lacks=${lacks} />
     ${!query ? html`<${Notice} tone="bad">This is no period. ${periodForms}<//>` : refusal ? html`
       ${refusal.status === 403 && html`<p class="lead">Your token may not search the audit log. It needs read and sudo on sys/audit/*.</p>`}
@@ -227,8 +232,10 @@ export default function Audit({ params }) {
           <//>` : html`
           <${Records} ...${shared} title="Records, newest first" fold empty=${empty}
             tools=${html`<${CopyButton} kind="small" text=${commandFor("search", query)}>Copy as command<//>`} />`}
-        ${record ? html`<${Detail} record=${record} aroundLink=${link({ around: q.record })} onPick=${onPick} onClose=${() => go("audit", { ...q, record: "" })} />`
-          : html`<${Problem} error=${single.error} />`}
+        ${record ? html`
+          <${Detail} record=${record} aroundLink=${link({ around: q.record })} onPick=${onPick} onClose=${() => go("audit", { ...q, record: "" })}>
+            <${Proof} key=${q.record} record=${record} logs=${logs} health=${node.data} lacks=${lacks} />
+          <//>` : html`<${Problem} error=${single.error} />`}
       </div>`}
     ${format && html`<${Save} format=${format} query=${query} onClose=${() => setFormat("")} />`}`;
 }

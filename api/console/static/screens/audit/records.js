@@ -1,12 +1,13 @@
 // Reads the pages of an answer, and shows its records as sentences, as fields, and as a file.
 import { Command, Problem } from "../../parts/actions.js";
 import { request, useLoad } from "../../parts/api.js";
-import { Box, Button, CopyButton, Dialog, Notice, Segments, Tag } from "../../parts/controls.js";
+import { Box, Button, CopyButton, Dialog, Notice, Segments, Tag, download } from "../../parts/controls.js";
 import { html, useEffect, useMemo, useRef, useState } from "../../parts/html.js";
 import { href } from "../../parts/route.js";
 import { Text, count, number, visible } from "../../parts/text.js";
 import { dateTime } from "../../parts/time.js";
 import { Pick, commandFor } from "./question.js";
+import { alarmTexts } from "./trees.js";
 
 /** Reads one page. It waits its turn, because other tabs and abandoned requests share the token's limit. */
 async function readPage(verb, query, signal) {
@@ -92,12 +93,22 @@ const callerOf = (r) => r.application ?? r.display_name ?? r.accessor;
 const phrases = new Map(Object.entries({
   "transit/sign": "sign with", "transit/verify": "check a signature with", "transit/hmac": "compute an HMAC with", "transit/encrypt": "encrypt with",
   "transit/decrypt": "decrypt with", "jwt/sign": "issue a JWT by", "jwt/verify": "check a JWT of", "jwt/revoke": "revoke JWTs of", "jwt/rotate": "rotate",
-  "audit/question": "search this log", "alarm/raised": "raise the alarm",
+  "audit/question": "search this log", "alarm/raised": "raise the alarm", "alarm/cleared": "clear the alarm",
+  "jwt/status": "look up the history of a JWT of", "auth/token/revoke-prefix": "revoke all tokens of", "audit/tree": "begin a new hash tree after",
+  "sys/audit-log/trees": "list the logs' hash trees at", "sys/audit-log/checkpoint": "fetch new checkpoints at", "sys/audit-log/receipt": "fetch a receipt for",
+  "sys/audit-log/verify": "run a verification of the logs at", "sys/audit-log/consistency": "fetch a consistency proof at", "sys/audit-log/acknowledge": "acknowledge",
+}));
+// Operation → its object, if the record's fields say more than its path.
+const objects = new Map(Object.entries({
+  "auth/token/revoke-prefix": (f) => f.prefix,
+  "audit/tree": (f) => f.previous_origin,
+  "sys/audit-log/receipt": (f) => f.of_seq && `record ${f.of_seq} of node ${f.of_node}`,
+  "sys/audit-log/acknowledge": (f) => f.findings && `${f.findings.includes(" ") ? "findings" : "finding"} ${f.findings.replaceAll(" ", ", ")}`,
 }));
 const nouns = new Map(Object.entries({
   keys: "key", issuers: "issuer", profiles: "a profile of", policy: "a policy at", applications: "an application at", role: "a role at", token: "a token at",
 }));
-const irregular = { read: "read", write: "wrote", log: "logged" };
+const irregular = { read: "read", write: "wrote", log: "logged", run: "ran", begin: "began" };
 
 function phraseOf(r) {
   if (/^auth\/[^/]+\/login$/.test(r.operation)) return "log in at";
@@ -114,7 +125,7 @@ function sentenceOf(r) {
   const more = r.fields ?? {}, known = phraseOf(r);
   const name = r.issuer ? [r.issuer, r.profile].filter(Boolean).join("/") : r.key;
   const byName = known && name && /^(transit|jwt)\//.test(r.path); // on another mount, the path says more
-  const object = (byName ? name : r.path ?? name ?? more.alarm) ?? "";
+  const object = objects.get(r.operation)?.(more) ?? (byName ? name : r.path ?? name ?? more.alarm) ?? "";
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
     const why = codes.length ? `${count(codes.length, "item")} refused: ${[...new Set(codes)].join(", ")}` : "";
@@ -127,10 +138,11 @@ function sentenceOf(r) {
   const past = phrase.replace(/^[\w-]+/, (verb) => irregular[verb] ?? verb.replace(/e?$/, "ed"));
   // The request succeeded, but "ok" would read as if the JWT had been accepted.
   const rejected = r.outcome === "ok" && /^jwt\/(verify|decrypt|authorize|introspect)$/.test(r.operation) && more.reason;
+  const leaked = r.operation === "jwt/status" && more.origin === "never_issued" && "never issued here";
   return {
     did: more.dry_run ? `made a dry run to ${phrase}` : done && !rejected ? past : `asked to ${phrase}`,
     object: object + (r.items ? `, ${count(r.items, "item")}` : ""),
-    outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || r.code,
+    outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || leaked || r.code,
   };
 }
 
@@ -201,7 +213,7 @@ function valuesOf(value, label = "") {
 }
 
 /** Takes the focus when it opens. Esc, j and k return it to the record's row. */
-export function Detail({ record, aroundLink, onPick, onClose }) {
+export function Detail({ record, aroundLink, onPick, onClose, children }) {
   const [view, setView] = useState("fields");
   const element = useRef();
   useEffect(() => element.current.focus(), [idOf(record)]);
@@ -213,7 +225,9 @@ export function Detail({ record, aroundLink, onPick, onClose }) {
       <${Box} title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${close}>Close<//>`}>
         <div class="pad stack">
           <p><${Caller} r=${r} /> ${did} <${Text} value=${object} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
+          ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`<p>${alarmTexts.get(r.fields.alarm)}</p>`}
           <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
+          ${children}
           <div class="row">
             <a class="button small" href=${aroundLink}>Around it</a>
             ${r.outcome === "refused" && !isEmptyList(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
@@ -225,7 +239,6 @@ export function Detail({ record, aroundLink, onPick, onClose }) {
                 <dt><${Text} value=${label} /></dt>
                 <dd><code><${Text} value=${value} /></code>${filter && html`<${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
             </dl>`}
-          <p class="notice small"><b>No proof in this release.</b> The log has no hash tree, so nothing shows that this record is unchanged.</p>
         </div>
       <//>
     </div>`;
@@ -259,12 +272,9 @@ async function save(format, query, signal, onProgress) {
   } while (after && saved < maxRecords);
   if (after) lacks.add(`The file has only the newest ${number(maxRecords)} records. The command has no limit.`);
   // The name goes along with the file, and this dialog does not.
-  const link = Object.assign(document.createElement("a"), {
-    href: URL.createObjectURL(new Blob(parts)), download: `audit${lacks.size ? "-incomplete" : ""}.${format.toLowerCase()}`,
-  });
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-  return { name: link.download, lacks: [...lacks] };
+  const name = `audit${lacks.size ? "-incomplete" : ""}.${format.toLowerCase()}`;
+  download(name, parts);
+  return { name, lacks: [...lacks] };
 }
 
 export function Save({ format, query, onClose }) {

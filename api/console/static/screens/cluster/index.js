@@ -6,6 +6,7 @@ import { Heading } from "../../parts/frame.js";
 import { html, useRef, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
 import { count, listOf, Text } from "../../parts/text.js";
+import { Logs } from "../audit/logs.js";
 import { atThisNode, useCluster, useSealStatus } from "./load.js";
 import { needsOf, NOTE, tolerance } from "./needs.js";
 import { Backups, Balancer, Nodes } from "./panels.js";
@@ -48,7 +49,7 @@ const guides = {
 export default function Cluster({ node }) {
   const health = node.data ?? {}, id = health.node_id ?? "this node";
   const serves = !node.error && !health.reason;
-  const { lacks, sources } = useCluster(serves);
+  const { lacks, logs, sources } = useCluster(node, serves);
   const seal = useSealStatus();
   const [dialog, setDialog] = useState();
   const close = () => setDialog();
@@ -87,6 +88,7 @@ export default function Cluster({ node }) {
         </p>`}
     </section>
     <${Nodes} source=${sources.nodes} lastSeen=${lastSeen.current} here=${id} serves=${serves} />
+    <${Logs} source=${logs} node=${node} lacks=${lacks} />
     <div class="cluster-halves">
       <${Backups} source=${sources.backups} serves=${serves} tools=${guide("Save or restore")} />
       <${Balancer} partial=${!servers} servers=${servers ?? [{ node_id: id, reachable: !node.error, serving: serves, leader: !health.standby }]} />

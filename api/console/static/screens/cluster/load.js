@@ -1,9 +1,10 @@
 // The requests of the Cluster screen.
-import { command } from "../../parts/actions.js";
-import { ApiError, get, post, request, useLoad } from "../../parts/api.js";
+import { command, useRights } from "../../parts/actions.js";
+import { ApiError, get, request, useLoad } from "../../parts/api.js";
 import { useRef } from "../../parts/html.js";
 import { stored } from "../../parts/storage.js";
 import { now } from "../../parts/time.js";
+import { beforeTrees, logPaths, useLogs } from "../audit/trees.js";
 
 // A search reads the logs of all nodes, so each one after the first covers only the last minutes.
 // Without the type it would also find mistaken requests to a path below alarm/.
@@ -30,7 +31,7 @@ const sources = {
   rekey: { path: "sys/rotate/root/init", sudo: true, slow: true },
   "generate-root": { path: "sys/generate-root-token/attempt", sudo: true, slow: true },
 };
-const paths = [...Object.values(sources).map((source) => source.path), "sys/seal"];
+const paths = [...Object.values(sources).map((source) => source.path), "sys/seal", ...Object.values(logPaths)];
 
 /** Returns a command for the node that serves this page. */
 export const atThisNode = (words) => `${command`SIGNET_ADDR=${new URL("..", location).href.slice(0, -1)}`} signet ${words}`;
@@ -41,13 +42,9 @@ export const useSealStatus = () => useLoad((signal) => request("GET", "sys/seal-
  * Returns lacks, as useRights does, and for each source the result of useLoad with its own `lacks`. Every
  * log-in lands here, so the reads wait for the capabilities: denied ones would count toward an alarm.
  */
-export function useCluster(serves) {
-  const rights = useLoad(serves && ((signal) => post("sys/capabilities-self", { paths }, signal)), [], { once: true });
-  const lacks = (path, ...needed) => {
-    const held = rights.data?.[path];
-    const capability = held && !held.includes("root") && needed.find((need) => !held.includes(need));
-    return capability ? { path, capability } : undefined;
-  };
+export function useCluster(node, serves) {
+  const lacks = useRights(serves ? paths : []);
+  const logs = useLogs(node, lacks);
   const results = Object.entries(sources).map(([name, { path, sudo, slow, read }]) => {
     const missing = lacks(path, "read", sudo ? "sudo" : "read");
     const last = useRef({ at: 0 });
@@ -56,7 +53,8 @@ export function useCluster(serves) {
       if (!slow || at - last.current.at > 60_000) last.current = { at, data: await (read ? read(path, signal, last.current) : get(path, {}, signal)) };
       return last.current.data;
     };
-    return [name, { ...useLoad((rights.data || rights.error) && !missing && load, []), lacks: missing }];
+    return [name, { ...useLoad(lacks.known && !missing && load, []), lacks: missing }];
   });
-  return { lacks, sources: Object.fromEntries(results) };
+  if (!beforeTrees(node.data)) results.push(["audit logs", logs]);
+  return { lacks, logs, sources: Object.fromEntries(results) };
 }

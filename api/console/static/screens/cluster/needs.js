@@ -1,8 +1,9 @@
 // Decides what needs a person. A need is { urgency, title, text } with an optional node id, command and link.
 import { command } from "../../parts/actions.js";
 import { href } from "../../parts/route.js";
-import { count, listOf } from "../../parts/text.js";
+import { capital, count, listOf } from "../../parts/text.js";
 import { relative } from "../../parts/time.js";
+import { alarmOf, alarmTexts, findingAlarms, isCheckpointOld, openFindings, problemText, silentWitnesses } from "../audit/trees.js";
 import { atThisNode } from "./load.js";
 
 export const [NOW, SOON, NOTE] = [0, 1, 2];
@@ -78,8 +79,28 @@ function* ofBackups({ status, leader, failures, current_at, too_large }) {
   if (too_large) yield need(NOTE, "The last backup is too large for a running cluster.", "It can be restored only into an empty data directory.");
 }
 
-// Records come newest first, so the first of each node and subject is its present state.
-function* ofAlarms(records, raisedHere, here) {
+// Each of these needs names the alarm that it stands for.
+function* ofLogs({ logs = [], at }) {
+  const needOf = (urgency, alarm, title, text, more) => need(urgency, title, `${text} ${alarmTexts.get(alarm)}`, { alarm, ...more });
+  for (const id of new Set(logs.map((log) => log.node_id))) {
+    const own = logs.filter((log) => log.node_id === id), open = own.flatMap(openFindings);
+    if (open.length) {
+      const gravest = open.toSorted((a, b) => findingAlarms.indexOf(alarmOf(a)) - findingAlarms.indexOf(alarmOf(b)))[0];
+      yield needOf(NOW, alarmOf(gravest), `The audit log of ${id} has ${count(open.length, "open finding")}.`, `${capital(problemText(gravest))}.`,
+        { node: own.some((log) => log.state === "active") ? id : undefined, command: "signet audit verify" });
+    }
+    for (const log of own.filter((log) => log.state === "active")) {
+      if (isCheckpointOld(log, at)) yield needOf(SOON, "audit_checkpoint_old", `The checkpoint of ${id} is overdue.`, `The last was made ${relative(log.time)}.`, { node: id });
+      for (const w of silentWitnesses(log, at)) {
+        yield needOf(SOON, "audit_witness_silent", `The witness ${w.name} of ${id} is silent.`, `A checkpoint was first offered ${relative(w.waiting)}.`, { node: id });
+      }
+    }
+  }
+}
+
+// Records come newest first, so the first of each node and subject is its present state. The raised
+// alarms in `told` are left out.
+function* ofAlarms(records, raisedHere, here, told) {
   const seen = new Set(), alarms = new Map();
   const add = (raised, alarm, place, detail) => {
     const title = `Alarm ${alarm} ${raised ? "is raised" : "has cleared"}.`;
@@ -94,8 +115,11 @@ function* ofAlarms(records, raisedHere, here) {
   }
   for (const alarm of raisedHere) if (!alarms.has(`Alarm ${alarm} is raised.`)) add(true, alarm, here);
   for (const [title, { raised, alarm, detail, places }] of alarms) {
-    yield need(raised ? SOON : NOTE, title, `On ${listOf(places)}${detail ? ": " + detail : ""}. docs/monitoring/alarms.md#${alarm} says what to do.`,
-      { link: { text: "Show the records", href: href("audit", { operation: "alarm/raised", time: "30d" }) } });
+    if (raised && told.includes(alarm)) continue;
+    const finding = raised && findingAlarms.includes(alarm);
+    const advice = raised && alarmTexts.get(alarm) || `docs/monitoring/alarms.md#${alarm} says what to do.`;
+    yield need(finding ? NOW : raised ? SOON : NOTE, title, `On ${listOf(places)}${detail ? ": " + detail : ""}. ${advice}`,
+      { link: { text: "Show the records", href: href("audit", { operation: "alarm/raised", time: "30d" }) }, command: finding && "signet audit verify" });
   }
 }
 
@@ -115,9 +139,11 @@ function* ofThisNode({ node_id: id, reason, why }, seal) {
 
 /** `data` has the answer of each source that gave one. The most urgent need comes first. */
 export function needsOf(health, seal, data) {
+  // The list of findings is whole, and knows of an acknowledgement before the alarm's records do.
+  const ofTrees = [...ofLogs(data["audit logs"] ?? {})], told = [...ofTrees.map((n) => n.alarm), ...data["audit logs"] ? findingAlarms : []];
   const needs = [
     ...ofThisNode(health, seal), ...ofServers(data.nodes?.config.servers ?? [], seal), ...ofBackups(data.backups ?? {}),
-    ...ofAlarms(data.alarms?.records ?? [], data["alarm metrics"] ?? [], health.node_id),
+    ...ofTrees, ...ofAlarms(data.alarms?.records ?? [], data["alarm metrics"] ?? [], health.node_id, told),
   ];
   const keys = data["restored keys"]?.keys;
   if (keys?.length) {

@@ -9,6 +9,7 @@ import { handOver } from "../../parts/storage.js";
 import { Text } from "../../parts/text.js";
 import { now, useNow } from "../../parts/time.js";
 import { Workbench } from "../tokens/workbench.js";
+import { History, leakVerdict, useHistory } from "./history.js";
 import { Issue } from "./issue.js";
 import { NameField, flags, nameIn, useIssuer } from "./names.js";
 import { Revoke } from "./revoke.js";
@@ -70,9 +71,11 @@ function Panels({ token, header, claims, encrypted, params, whole, onVerdict, on
   const { data: answer, error } = useLoad(current && ((signal) => ask(question, signal)), [asked], { once: true });
   useCommands([token && { label: `${label} with the server`, key: "v", run: askNow }]);
 
+  const history = useHistory(issuer, token);
   const content = encrypted ? answer?.data.claims : claims;
   const outdated = useNow() > Math.max(answer?.data.claims?.exp * 1000, answer?.at + 5000); // the server accepts within a leeway
   const verdict = !token ? undefined
+    : history.data?.origin === "never_issued" ? leakVerdict
     : error ? undecided("Not checked: the server gave no verdict.", sentence(error.message))
     : outdated ? undecided("This token has expired since the server accepted it.", `Press “${label}” to ask again.`)
     : answer ? verdictOf(answer, issuer)
@@ -95,15 +98,16 @@ function Panels({ token, header, claims, encrypted, params, whole, onVerdict, on
       <//>
       ${answer && encrypted && answer.data.active && html`<${Decrypted} text=${answer.text} />`}
       ${token && issuer && html`
+        <${History} issuer=${issuer} history=${history} lacks=${lacks(`jwt/status/${issuer}`, "update", "sudo")} />
         <${Revoke} key=${token + issuer} issuer=${issuer} token=${!encrypted && token} claims=${content} lacks=${lacks(`jwt/revoke/${issuer}`, "update")}
-          onRevoked=${askNow} verified=${hasPassed(answer?.data, "signature")} />`}
+          onRevoked=${() => (askNow(), history.data?.origin === "never_issued" || history.forget())} verified=${hasPassed(answer?.data, "signature")} />`}
       <${Issue} issuer=${issuer} profile=${profile} profiles=${profiles} onProfile=${setProfile} lacks=${lacks(`jwt/sign/${issuer}/${profile}`, "update")}
         onIssued=${(issued) => (setIssuer(issuer, issued), onIssued(issued))} />
     </div>`;
 }
 
 const pathsOf = ({ issuer, profile }) =>
-  issuer ? [...["verify", "decrypt", "revoke"].map((verb) => `jwt/${verb}/${issuer}`), ...profile ? [`jwt/sign/${issuer}/${profile}`] : []] : [];
+  issuer ? [...["verify", "decrypt", "status", "revoke"].map((verb) => `jwt/${verb}/${issuer}`), ...profile ? [`jwt/sign/${issuer}/${profile}`] : []] : [];
 
 // The claims come from the response's text, because JSON.parse would round large numbers.
 function Decrypted({ text }) {

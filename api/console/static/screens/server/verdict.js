@@ -1,7 +1,7 @@
 // Words the response of jwt/verify or jwt/decrypt as the workbench's verdict.
+import { capital } from "../../parts/text.js";
 import { timeOfDay } from "../../parts/time.js";
 
-const capital = (text) => text.replace(/^./, (c) => c.toUpperCase());
 export const sentence = (text) => capital(text) + ".";
 
 export const undecided = (title, text = "") => ({ tone: "unknown", title, text, checks: [] });
