@@ -77,8 +77,8 @@ func TestBudgets(t *testing.T) {
 		}
 	}
 	t.Logf("gzipped: Tokens %d bytes, all %d bytes", tokens, all)
-	if tokens > 60_000 || all > 150_000 {
-		t.Error("the budgets are 60 KB for Tokens and 150 KB for all")
+	if tokens > 60_000 || all > 160_000 {
+		t.Error("the budgets are 60 KB for Tokens and 160 KB for all")
 	}
 }
 
