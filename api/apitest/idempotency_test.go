@@ -209,7 +209,7 @@ func writeRoutes(t *testing.T) []tableRoute {
 		// TestThereIsOneWrappingKey covers it.
 		case r.pattern == "{mount}/wrapping_key":
 			return true
-		case strings.HasPrefix(r.pattern, "sys/audit-tiles/"): // reads that wait for another node
+		case strings.HasPrefix(r.pattern, "sys/audit-tiles/"), r.pattern == "jwt/status/{issuer}": // reads that wait for another node
 			return true
 		case strings.HasPrefix(r.pattern, "sys/audit-log/"): // the others are reads that wait for all nodes
 			return r.pattern != "sys/audit-log/acknowledge"

@@ -116,7 +116,7 @@ func (s *Service) pass(ctx context.Context, q question, out *wire.JWTStatus) (*r
 		}
 		out.Doubts, out.Omitted = append(out.Doubts, a.Value.Doubts...), out.Omitted+a.Value.Omitted
 		for _, f := range a.Value.Found {
-			if !slices.Contains(out.Events, f.JWTEvent) {
+			if q.Window == nil || !slices.Contains(out.Events, f.JWTEvent) { // a comparison may pass a line twice
 				out.Events = append(out.Events, f.JWTEvent)
 			}
 			if out.JTI == "" && isIssuance(f.JWTEvent) && f.Proof == wire.JWTProofTree {

@@ -112,7 +112,7 @@ func (r *reading) verifyTree(ctx context.Context, t *auditstate.Tree, seqs wire.
 
 const fromDisk = "hashed from disk after a restart, so a change while the node was down would not show"
 
-// checkStops doubts each unclean stop of a process that did not sync every record.
+// checkStops notes each unclean stop. It prevents "never issued" unless the process synced every record.
 func (r *reading) checkStops(ctx context.Context, crashes []crash) error {
 	for _, c := range crashes {
 		if c.durability == "" {
@@ -123,6 +123,7 @@ func (r *reading) checkStops(ctx context.Context, crashes []crash) error {
 		}
 		switch audit.Durability(c.durability) {
 		case audit.DurabilitySync:
+			r.doubt(wire.JWTDoubtReadBack, c.seq, c.seq, "it started after an unclean stop, so records that were cut off while it was down would not show")
 		case "":
 			r.doubt(wire.JWTDoubtUncleanStop, c.seq, c.seq, "it started after an unclean stop, and no record shows whether it had synced the last ones")
 		default:
@@ -194,7 +195,11 @@ func (l *lineReader) visit(seq uint64, line []byte) {
 		case opStop:
 			l.stopped = true
 		case opOpen:
-			if !l.stopped && l.durability != string(audit.DurabilitySync) && len(l.crashes) < maxDoubts {
+			room := maxDoubts
+			if l.durability != string(audit.DurabilitySync) { // harmless ones must not push it out
+				room *= 2
+			}
+			if !l.stopped && len(l.crashes) < room {
 				l.crashes = append(l.crashes, crash{seq, l.durability})
 			}
 			l.stopped, l.durability = false, strings.Clone(record.Fields["durability"])

@@ -41,15 +41,14 @@ func TestEveryIssuedTokenIsFound(t *testing.T) {
 	first.Must("transit/keys/box", object{"type": "aes256-gcm96"})
 	first.Must("jwt/issuers/acme/profiles/own", object{"audience": []string{"api"}, "encrypt": object{"transit_key": "box", "alg": "dir", "enc": "A256GCM"}})
 	first.Must("jwt/issuers/acme/profiles/outside", encryptingTo(outside))
-	for _, name := range []string{"shop", "billing"} {
-		first.Must("identity/applications/"+name, nil)
-	}
+	first.Must("identity/applications/shop", nil)
 	first.Must("jwt/issuers/acme/clients/shop", object{
 		"grant_types": []string{"authorization_code", "refresh_token"}, "profiles": []string{"access"}, "redirect_uris": []string{"https://shop.example/cb"},
 		"token_endpoint_auth_method": "none", "dpop_bound_access_tokens": false,
 	})
-	first.Policy("billing", `path "jwt/token/acme" { capabilities = ["update"] }`)
-	first.Must("auth/approle/role/billing", object{"application": "billing", "token_policies": "billing"})
+	first.Policy("billing", `path "jwt/sign/acme/access" { capabilities = ["update"] }`)
+	first.Must("identity/applications/billing", object{"policies": []string{"billing"}})
+	first.Must("auth/approle/role/billing", object{"application": "billing"})
 	first.Must("jwt/issuers/acme/clients/billing", object{"grant_types": []string{"client_credentials"}, "profiles": []string{"access"}, "token_endpoint_auth_method": "client_secret_post"})
 	secret := first.Must("auth/approle/role/billing/secret-id", nil).Text("data", "secret_id")
 	c.Settle()

@@ -28,7 +28,10 @@ func TestUnknownForABareJTIAndAnImportedKey(t *testing.T) {
 	must(t, err)
 	wrapped, err := n.Client(n.Root()).JWT().Wrap(t.Context(), der)
 	must(t, err)
-	n.Must("jwt/issuers/old", object{"issuer": "https://old.example", "alg": "ES256", "import": object{"ciphertext": wrapped.Ciphertext}})
+	_, err = n.Client(n.Root()).JWT().WriteIssuer(t.Context(), "old", wire.IssuerRequest{
+		Issuer: wire.StringOf("https://old.example"), Alg: wire.StringOf("ES256"), Import: &wire.IssuerImport{Ciphertext: wrapped.Ciphertext},
+	})
+	must(t, err)
 	n.Must("jwt/issuers/old/profiles/access", object{"audience": []string{"api"}})
 	genuine := issue(t, n, "old", "access")
 	want(t, n, "old", genuine, issued)
@@ -91,7 +94,7 @@ func TestUnknownAfterAnUncleanStop(t *testing.T) {
 			n.Kill()
 			restart(c, n)
 			if origin == never {
-				want(t, n, "later", forged, never)
+				want(t, n, "later", forged, never, wire.JWTDoubtReadBack)
 				return
 			}
 			want(t, n, "later", forged, unknown, wire.JWTDoubtUncleanStop)
