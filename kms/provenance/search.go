@@ -205,7 +205,7 @@ func (r *reading) proveLine(ctx context.Context, l leaf) (string, error) {
 			proof = wire.JWTProofFailed
 		case l.seq <= t.Adopted:
 			return wire.JWTProofAdopted, nil
-		case slices.ContainsFunc(t.ReadBack, func(s auditstate.Seqs) bool { return wire.AuditSeqs(s).Has(l.seq) }):
+		case isReadBack(t, l.seq):
 			return wire.JWTProofReadBack, nil
 		case l.seq <= t.Pruned: // the tree forgets which pruned records were read back, and this one may have been put back
 			return wire.JWTProofNone, nil

@@ -2,6 +2,7 @@ package provenance
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/signet-kms/signet/kms/state/auditstate"
@@ -39,9 +40,13 @@ func (w window) seqs(t *auditstate.Tree) (from, to uint64, open bool) {
 		switch last := t.First + uint64(h.Size) - 1; {
 		case h.Time < w.From:
 			from = max(from, last+1)
-		case h.Time > w.To && last >= t.Adopted:
+		case h.Time > w.To && last > t.Adopted && !isReadBack(t, last): // a tree that is catching up lags behind the log
 			return from, last, false
 		}
 	}
 	return from, t.Last(), true
+}
+
+func isReadBack(t *auditstate.Tree, seq uint64) bool {
+	return slices.ContainsFunc(t.ReadBack, func(s auditstate.Seqs) bool { return s.From <= seq && seq <= s.To })
 }

@@ -12,8 +12,8 @@ func TestWindowSeqs(t *testing.T) {
 	t.Parallel()
 	hour := func(n int64) int64 { return n * int64(time.Hour) }
 	tree := auditstate.Tree{Began: hour(10), First: 101, Adopted: 120, Head: auditstate.Head{Size: 90, Time: hour(50)}, Earlier: []auditstate.Head{
-		{Size: 10, Time: hour(11)}, {Size: 30, Time: hour(20)}, {Size: 50, Time: hour(30)}, {Size: 70, Time: hour(40)},
-	}}
+		{Size: 10, Time: hour(11)}, {Size: 30, Time: hour(20)}, {Size: 50, Time: hour(30)}, {Size: 70, Time: hour(40)}, {Size: 80, Time: hour(48)},
+	}, ReadBack: []auditstate.Seqs{{From: 175, To: 185}}}
 	for name, c := range map[string]struct {
 		created, iat int64 // hours; iat 0 is none
 		from, to     uint64
@@ -23,6 +23,7 @@ func TestWindowSeqs(t *testing.T) {
 		"a head within the margin":   {1, 31, 131, 170, false},
 		"a head at the key's birth":  {30, 35, 151, 170, false},
 		"a head with the key's time": {30, 30, 131, 170, false},
+		"before a backlog":           {1, 42, 171, 190, false},
 		"no iat":                     {21, 0, 131, 190, true},
 		"before the tree":            {1, 2, 1, 130, false},
 		"during the adoption":        {1, 15, 121, 130, false},
