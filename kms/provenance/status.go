@@ -195,6 +195,7 @@ func clusterDoubts(v *replica.View, members []raftstore.Member, version *keystat
 	// The cluster that made the backup may still be signing, so no iat rules this out.
 	if r := v.DisasterRecovery; r != nil && version.Created <= r.Time {
 		add(wire.JWTDoubtRebuild, "its key is older than the rebuild at %s, and the former nodes cannot be asked", format(r.Time))
+		return doubts
 	}
 	// A new cluster begins its first tree with its first unseal, a moment after which a script may have made the key.
 	if began := treesBegan(v); w.From <= began && began-v.Cluster.Created > int64(time.Minute) {
