@@ -184,6 +184,9 @@ func (w *everyWrite) under(leader *apitest.Node) {
 		if route.pattern == "sys/migrate-seal" {
 			continue // these nodes have no second seal to migrate to
 		}
+		if route.pattern == "sys/audit-log/acknowledge" {
+			continue // it needs a finding, and an upgrade must cause none
+		}
 		// These requests cannot be prepared below level 6; see wrappingDuringUpgrade and mountsDuringUpgrade.
 		if !w.hasMounts && regexp.MustCompile(`^sys/(wrapping/|mounts/|auth/|remount|deleted-mounts/)|/set-certificate$`).MatchString(route.pattern) {
 			continue
