@@ -21,3 +21,21 @@ func TestLoginsOfEveryMethodAreLogins(t *testing.T) {
 		}
 	}
 }
+
+// Proving the log changes nothing, although its requests are POSTs.
+func TestKindsOfProofs(t *testing.T) {
+	t.Parallel()
+	for r, want := range map[*audit.Record]string{
+		{Type: audit.TypeRequest, Method: "GET", Operation: "sys/audit-log/trees"}:        KindRead,
+		{Type: audit.TypeRequest, Method: "POST", Operation: "sys/audit-log/checkpoint"}:  KindRead,
+		{Type: audit.TypeRequest, Method: "POST", Operation: "sys/audit-log/verify"}:      KindRead,
+		{Type: audit.TypeRequest, Method: "POST", Operation: "sys/audit-log/consistency"}: KindRead,
+		{Type: audit.TypeRequest, Method: "POST", Operation: "sys/audit-log/receipt"}:     KindRead,
+		{Type: audit.TypeIntent, Method: "POST", Operation: "sys/audit-log/acknowledge"}:  KindChange,
+		{Type: audit.TypeNode, Operation: "audit/tree"}:                                   KindNode,
+	} {
+		if got := kindOf(r); got != want {
+			t.Errorf("%s is a %s, want %s", r.Operation, got, want)
+		}
+	}
+}

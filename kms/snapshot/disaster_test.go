@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -59,5 +60,41 @@ func TestABackupThatChangesWhileItIsRead(t *testing.T) {
 	}
 	if err := prepare(second); !errors.Is(err, errs.BadSnapshot) {
 		t.Errorf("another file of the same state: %v", err)
+	}
+}
+
+// Saving tombstones writes an audit record, so a checkpoint may follow before the backup is saved.
+func TestTombstonesAreNoOlderForACheckpoint(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.LastChange()
+	saved, err := n.Snapshot.Tombstones(t.Context(), n.RootCall("sys/storage/raft/tombstones"))
+	n.Succeeds(err)
+	var tombstones bytes.Buffer
+	n.Succeeds(saved.Write(&tombstones))
+	restore := func() error {
+		_, err := n.Checkpoints.Checkpoint(t.Context())
+		n.Succeeds(err)
+		b, err := snapshot.NewBackup(n.Snapshot)
+		n.Succeeds(err)
+		var backup bytes.Buffer
+		n.Succeeds(b.Write(&backup))
+		r, err := snapshot.NewDisasterRestore(n.Core.Config, bytes.NewReader(backup.Bytes()), nil)
+		n.Succeeds(err)
+		if _, err := r.ReadTombstones(bytes.NewReader(tombstones.Bytes())); err != nil {
+			return err
+		}
+		_, _, err = r.SubmitShare(n.Share)
+		n.Succeeds(err)
+		_, err = r.Prepare(false)
+		return err
+	}
+	n.Succeeds(restore())
+	n.Key("web", "ed25519")
+	for _, step := range []func(){func() {}, n.Restart} { // after a new epoch, the refusal needs no shares
+		step()
+		if err := restore(); !errors.Is(err, errs.BadSnapshot) || !strings.Contains(err.Error(), "use newer tombstones") {
+			t.Errorf("tombstones from before a change: %v", err)
+		}
 	}
 }

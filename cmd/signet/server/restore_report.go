@@ -112,6 +112,9 @@ func restoreTable(r *restoreReport) func(io.Writer) error {
 		rows = append(rows, cli.Row{"opened", fmt.Sprintf("NO: %d good shares of the %d needed, %d refused", len(r.Given), s.Threshold, r.refused)})
 	}
 	switch {
+	case r.Tombstones != nil && r.Tombstones.Index < r.Backup.Index:
+		t := r.Tombstones
+		rows = append(rows, cli.Row{"tombstones", fmt.Sprintf("state as of %s, index %d: before the backup, so a restore takes them only if nothing changed in between; later changes are unknown", t.Time.Format(time.RFC3339), t.Index)})
 	case r.Tombstones != nil:
 		t := r.Tombstones
 		rows = append(rows, cli.Row{"tombstones", fmt.Sprintf("state as of %s, index %d: its last change is %s after that of the backup; later changes are unknown", t.Time.Format(time.RFC3339), t.Index, t.After)})
