@@ -55,6 +55,7 @@ func (m *merger) scanHashed(p *part) bool {
 		switch {
 		case size > MaxRecord:
 			why = "the line is longer than a record can be"
+			seq, line = 0, []byte("\n") // this may be only its end, and that a true record
 		case m.hashed.has(seq, seq) && !isNodeRecord(line):
 			p.rec.Seq, p.rec.Type = seq, ""
 		default:

@@ -15,6 +15,7 @@ import (
 	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -75,6 +76,7 @@ func TestTamperingIsNamedBySeq(t *testing.T) {
 			"malformed":   {seq, []string{"x" + signature(seq)}, "seq %d: changed"},
 			"higher seq":  {seq, []string{signature(850)[:20] + "x"}, "seq %d: changed"},
 			"too long":    {seq, []string{strings.Repeat("x", 200_000)}, "seq %d: changed"},
+			"long prefix": {seq, []string{fmt.Sprintf("%-*s", 2*audit.MaxRecord, forged(seq)) + signature(seq)}, "seq %d: changed"}, // fills the reader's buffer
 			"removed":     {seq, nil, "seq %d: removed"},
 			"swapped":     {seq + 1, []string{signature(seq + 1), signature(seq)}, fmt.Sprintf("seqs? (%%d|%d)[-0-9]*: out of order", seq+1)},
 			"there twice": {seq, []string{signature(seq), signature(seq)}, "seq %d: out of order, or there twice"},
