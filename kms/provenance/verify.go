@@ -78,6 +78,10 @@ func (r *reading) verifyTree(ctx context.Context, t *auditstate.Tree, seqs wire.
 	if contradicted {
 		return nil
 	}
+	if !slices.Contains(r.trees, t) { // today's files have other records under these seqs
+		within(wire.JWTDoubtUncovered, seqs, "their audit directory was moved away or emptied")
+		return nil
+	}
 	lines := &lineReader{seqs: seqs, next: seqs.From, note: r.note}
 	for _, hash := range r.q.Hashes {
 		lines.hashes = append(lines.hashes, []byte(strings.TrimPrefix(hash, audit.HashPrefix)))
