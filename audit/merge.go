@@ -77,7 +77,7 @@ func (m *merger) addCopy(path string) error {
 		return err
 	}
 	if info.IsDir() {
-		return fmt.Errorf("%s is a directory; name the files in it", path)
+		return fmt.Errorf("%s is a directory; verify it by itself, or name those of its files that fill gaps", path)
 	}
 	p := &part{kind: copiedPart, path: path}
 	ok, err := m.open(p)
@@ -171,7 +171,8 @@ func (m *merger) forEachRecord(fn func(line []byte, rec *Parsed) error) error {
 				return false
 			}
 			if !bytes.Equal(p.line, line) {
-				return !m.drop(p, fmt.Errorf("seq %d differs from the one in %s", seq, lowest.path))
+				m.report.Damage = append(m.report.Damage, &DifferenceError{seq, lowest.path, p.path})
+				return !m.drop(p, nil)
 			}
 			return !m.advance(p)
 		})

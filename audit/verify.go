@@ -29,6 +29,19 @@ type Gap struct {
 	Recorded bool // true if the log itself notes that another program removed these records
 }
 
+// DifferenceError means that two files have different lines for one seq. It does not tell which is true.
+type DifferenceError struct {
+	Seq         uint64
+	Used, Other string // paths; Other is read no further
+}
+
+func (e *DifferenceError) Error() string {
+	return fmt.Sprintf("seq %d differs between %s and %s", e.Seq, e.Used, e.Other)
+}
+
+// Unwrap returns ErrCorrupt.
+func (e *DifferenceError) Unwrap() error { return ErrCorrupt }
+
 // Err is nil for a log without damage or gaps, and otherwise wraps ErrCorrupt.
 func (r *Report) Err() error {
 	errs := slices.Clone(r.Damage)

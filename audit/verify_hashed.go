@@ -63,7 +63,9 @@ func (m *merger) scanHashed(p *part) bool {
 		}
 		afterTree := p.kind != copiedPart && m.hashed.has(p.next, seq-1) && !m.hashed.has(seq, seq) // which reports its absent end
 		if why == "" && (seq == 0 || p.next != 0 && seq != p.next && !afterTree) {
-			why = fmt.Sprintf("its seq is %d", seq)
+			if why = fmt.Sprintf("its seq is %d", seq); p.kind != copiedPart && seq > m.report.Last {
+				m.report.Records++ // such as the one after a removed line
+			}
 		}
 		// Only a line between two of its own is sure to be noticed by a tree.
 		if why != "" && (p.kind == copiedPart || !m.hashed.has(p.next-1, p.next)) {

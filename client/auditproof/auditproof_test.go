@@ -171,6 +171,8 @@ func TestSavedFilesAreReadBack(t *testing.T) {
 		"trimmed":    strings.TrimSpace,
 		"CRLF, BOM":  func(s string) string { return "\ufeff\r\n" + strings.ReplaceAll(s, "\n", "\r\n") },
 		"UTF-16":     wide,
+		"ASCII":      func(s string) string { return strings.ReplaceAll(s, "—", "???") },
+		"hyphen":     func(s string) string { return strings.ReplaceAll(s, "—", "-") },
 		"PowerShell": func(s string) string { return wide(strings.ReplaceAll(s, "—", "ΓÇö")) },
 	} {
 		saved := func(text []byte) []byte { return []byte(save(string(text))) }
@@ -206,6 +208,8 @@ func TestBadFilesAreRefusedWithoutQuotes(t *testing.T) {
 		_, err := ParseTrust([]byte(text))
 		check(err, want)
 	}
+	_, err := must(ParseTrust(FormatTrust(listOf(l)))).OpenReceipt(append(l.receipt(1), l.receipt(2)...))
+	check(err, "has 2 receipts")
 	unsigned, _, _ := strings.Cut(l.Checkpoint, "—")
 	for text, want := range map[string]string{"": "no signed", "secret": "no signed", unsigned: "no signed", l.Checkpoint + "\nsecret": "number 1"} {
 		_, err := ParseCheckpoints([]byte(text))

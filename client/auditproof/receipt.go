@@ -45,6 +45,9 @@ func (t *Trust) OpenReceipt(saved []byte) (*Receipt, error) {
 	if err != nil {
 		return nil, err
 	}
+	if n := strings.Count(text, "c2sp.org/tlog-proof@"); n > 1 {
+		return nil, fmt.Errorf("the file has %d receipts, and none was checked; save each in a file of its own", n)
+	}
 	extra, err := torchwood.ProofExtraData([]byte(text))
 	if err != nil {
 		return nil, fmt.Errorf("it is no receipt, as 'signet audit prove' prints one: %w", err)

@@ -3,6 +3,7 @@ package auditproof
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"filippo.io/torchwood"
@@ -15,13 +16,16 @@ import (
 // signaturePrefix begins each signature line of a note (c2sp.org/signed-note).
 const signaturePrefix = "— "
 
+// garbledDash matches what another character set makes of signaturePrefix, such as "ΓÇö ", "??? " or "- ".
+// No signature covers the dash.
+var garbledDash = regexp.MustCompile(`(?m)^[^\w\s#]{1,3} `)
+
 // plain undoes what editors and shells do to a text file: another encoding, CRLF, blank lines before
-// and after, and the dash of a signature as PowerShell reads it in the code pages 437, 850 and 1252.
+// and after, and a garbled dash.
 func plain(saved []byte) (string, error) {
 	text, err := savedtext.Decode(saved)
-	const dash = "\n" + signaturePrefix
 	lines := strings.ReplaceAll(string(text), "\r\n", "\n")
-	return strings.TrimSpace(strings.NewReplacer("\nΓÇö ", dash, "\nÔÇö ", dash, "\nâ€” ", dash).Replace(lines)) + "\n", err
+	return strings.TrimSpace(garbledDash.ReplaceAllString(lines, signaturePrefix)) + "\n", err
 }
 
 // SavedCheckpoint is a checkpoint from a file. [Trust.OpenCheckpoint] verifies Signed.

@@ -3,6 +3,7 @@ package auditproof
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -73,6 +74,9 @@ func ParseTrust(saved []byte) (*Trust, error) {
 	}
 	return t, nil
 }
+
+// Origins returns the origins of the logs that have a key, sorted.
+func (t *Trust) Origins() []string { return slices.Sorted(maps.Keys(t.logs)) }
 
 // Policy returns what a checkpoint of one log must satisfy. A policy with several logs would demand
 // the signatures of all. Error: ErrUnknownLog.

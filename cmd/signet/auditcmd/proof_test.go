@@ -4,8 +4,10 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/note"
@@ -137,6 +139,27 @@ func TestClusterVerdicts(t *testing.T) {
 		var out strings.Builder
 		if _ = r.Print(&out); r.Err() != c.err || r.Valid != (c.err == nil) || r.Logs[0].Verdict == verdict.Whole || !strings.Contains(out.String(), want) {
 			t.Errorf("got %v, want %v and %q\n%s", r.Err(), c.err, want, &out)
+		}
+	}
+}
+
+func TestTreesThatASavedFileLacks(t *testing.T) {
+	t.Parallel()
+	log := func(node string, began int64) *verdict.Log {
+		l := new(verdict.Log)
+		l.Origin, l.Began, l.Size, l.Time, l.Done = "signet/c/"+node+"/a", time.Unix(began, 0), 9, time.Unix(90, 0), true
+		l.Earlier = []wire.AuditTreeHead{{Size: 5, Time: time.Unix(20, 0)}, {Size: 7, Time: time.Unix(50, 0)}}
+		return l
+	}
+	saved := auditproof.SavedCheckpoint{Origin: "signet/c/n1/a"}
+	saved.N = 5
+	for began, want := range map[int64]string{30: "(?s)unknown +node n2.*result: incomplete", 60: "(?s)new +node n2.*result: passed"} {
+		r := &verdict.Report{Logs: []*verdict.Log{log("n1", 0), log("n2", began)}}
+		r.Since = verdict.Unsaved(r.Logs, []auditproof.SavedCheckpoint{saved})
+		r.Judge(verdict.Options{}, true)
+		var out strings.Builder
+		if _ = r.Print(&out); len(r.Since) != 1 || !regexp.MustCompile(want).MatchString(out.String()) {
+			t.Errorf("want %q\n%s", want, &out)
 		}
 	}
 }

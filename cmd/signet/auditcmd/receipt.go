@@ -96,9 +96,6 @@ func describeReceipt(r *auditproof.Receipt) ([]cli.Row, error) {
 	for _, c := range r.Cosigned {
 		add("cosigned", fmt.Sprintf("by %s at %s", c.Witness, cli.Cell(c.Time)))
 	}
-	if len(r.Cosigned) == 0 {
-		add("cosigned", "by no witness of the trust file")
-	}
 	return rows, nil
 }
 

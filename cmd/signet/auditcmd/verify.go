@@ -35,6 +35,7 @@ a directory that is in use, copy tree/ and position first, and the records last.
 
 COPY is a plain or gzipped file that logrotate created or that was moved elsewhere.
 Copies fill gaps. A seq that appears in two files must have the same line in both.
+Verify a backup of the directory by itself, not as a COPY.
 
 Exits with 4 for any problem, finding or fork, and otherwise with 5 if something could
 not be checked, as when a node, or a witness that the trust file demands, does not answer.`,
@@ -108,9 +109,13 @@ func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
 		}
 		r.Since = append(r.Since, s)
 	}
+	r.Since = append(r.Since, verdict.Unsaved(r.Logs, o.Since)...)
 	r.Judge(o, true)
 	if err := c.Print(r, r.Print); err != nil {
 		return err
+	}
+	for _, hint := range r.Hints(o) {
+		c.Note(hint)
 	}
 	return r.Err()
 }

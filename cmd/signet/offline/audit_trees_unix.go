@@ -80,6 +80,7 @@ func compareTrees(dir string, copies []string, o verdict.Options, out *verdict.R
 	if out.Since, err = continued(trees, o); err != nil {
 		return nil, false, err
 	}
+	out.Since = append(out.Since, verdict.Unsaved(out.Logs, o.Since)...)
 	now, _, err := openTrees(root, o.Trust)
 	return r, len(now) > 0 && now[len(now)-1].Pruned != h.Pruned, err
 }
@@ -248,9 +249,6 @@ func continued(trees []*tree, o verdict.Options) (all []verdict.Since, err error
 			all = append(all, verdict.About(saved, verdict.Fork, "this tree is not in the directory, which is an older copy, was rolled back, or has replaced the node's earlier one"))
 		}
 	}
-	if len(all) == 0 && len(o.Since) > 0 {
-		all = append(all, verdict.Since{Origin: newest, Result: verdict.Unknown, Detail: "the file has no checkpoint of this node: it is another cluster's, or older than the node"})
-	}
 	return all, nil
 }
 
@@ -267,4 +265,27 @@ func (t *tree) prove(size int64) (out wire.AuditConsistency, err error) {
 		out.Proof = append(out.Proof, h[:])
 	}
 	return out, err
+}
+
+// absentTrees returns the origins that the trust file has for the nodes of logs, and that logs lack.
+func absentTrees(logs []*verdict.Log, trust *auditproof.Trust) []string {
+	return slices.DeleteFunc(trust.Origins(), func(origin string) bool {
+		return !slices.ContainsFunc(logs, func(l *verdict.Log) bool { return sameNode(l.Origin, origin) }) ||
+			slices.ContainsFunc(logs, func(l *verdict.Log) bool { return l.Origin == origin })
+	})
+}
+
+// whichIsTrue says what the trees tell about two lines with one seq. They have seen only the one that was used.
+func whichIsTrue(d *audit.DifferenceError, logs []*verdict.Log) string {
+	for _, l := range slices.Backward(logs) {
+		if l.Compared == nil || !l.Compared.Has(d.Seq) || slices.ContainsFunc(l.Unhashed, func(s wire.AuditSeqs) bool { return s.Has(d.Seq) }) {
+			continue
+		}
+		if i := slices.IndexFunc(l.Problems, func(p wire.AuditProblem) bool { return p.Has(d.Seq) }); i < 0 {
+			return "the line in the first matches the tree"
+		} else if l.Problems[i].Kind == wire.AuditChanged {
+			return "the line in the first does not match the tree, and the other was not compared"
+		}
+	}
+	return "either may be the true one"
 }

@@ -90,7 +90,7 @@ func TestTamperingIsNamedBySeq(t *testing.T) {
 }
 
 func TestVerifyDirectory(t *testing.T) {
-	const whole = "^valid +yes\n^node n1: whole up to seq 890$\n!problem"
+	const whole = "^valid +yes\n^node n1: whole up to seq 890$\n^result: passed$\n!problem|warning"
 	negative := cli.ErrVerdict
 	forgePruning := func(d *auditDir) {
 		d.remove(zipped)
@@ -102,7 +102,7 @@ func TestVerifyDirectory(t *testing.T) {
 	}
 	runAuditCases(t, map[string]auditCase{
 		"untouched":     {func(*auditDir) {}, nil, whole + "\n^records +900, seq 1 to 900\nnot covered seqs 891-900: after the checkpoint"},
-		"without trust": {func(d *auditDir) { forgePruning(d); d.Trust = nil }, nil, "^tree +not checked against a key\n!whole"},
+		"without trust": {func(d *auditDir) { forgePruning(d); d.Trust = nil }, nil, "^tree +not checked against a key\nwarning: without --trust\n!whole|result"},
 		"no tiles":      {func(d *auditDir) { d.remove("tree/a/tile") }, nil, whole},
 		"adopted, read back": {func(d *auditDir) {
 			d.a.Adopted, d.a.ReadBack = 10, []wire.AuditSeqs{{From: 20, To: 25}}
@@ -112,6 +112,7 @@ func TestVerifyDirectory(t *testing.T) {
 		"cut end":            {func(d *auditDir) { d.replace(881, 900) }, negative, "seqs 881-890: cut off\ncopy audit.log and the newest segments once more"},
 		"last leaf removed":  {func(d *auditDir) { d.replace(890, 890) }, negative, "seq 890: removed\n!^missing"},
 		"removed before end": {func(d *auditDir) { d.replace(889, 900, signature(890)) }, negative, "seq 889: removed\n!cut off"},
+		"one removed":        {func(d *auditDir) { d.replace(400, 400) }, negative, "^records +899,\n^result: FAILED for node n1$\nWhen something is found"},
 		"segment removed":    {func(d *auditDir) { d.remove(closed) }, negative, "seqs 301-600: removed"},
 		"gzip cut":           {func(d *auditDir) { d.check(os.Truncate(d.path(zipped), 500)) }, negative, "^damaged .*gz\n-300: removed"},
 		"line before all":    {func(d *auditDir) { d.replace(1, 1, "x", signature(1)) }, negative, "^damaged .*line 1 "},
@@ -121,14 +122,14 @@ func TestVerifyDirectory(t *testing.T) {
 		"forged twin": {func(d *auditDir) {
 			d.replace(100, 100, forged(100))
 			d.write(strings.TrimSuffix(zipped, ".gz"), d.lines[1:301])
-		}, negative, "seq 100 differs"},
+		}, negative, "^conflict +seq 100 differs between .*first matches the tree\n!damaged"},
 		"rewritten with its tiles": {func(d *auditDir) {
 			d.a.Earlier = []wire.AuditTreeHead{d.head(1, 350), d.head(1, 450)}
 			d.publish(d.a)
 			d.replace(400, 400, forged(400))
 			d.lines[400] = forged(400)
 			d.writeTiles("a", 1, 890)
-		}, negative, "seqs 351-\\d+: at least one record was changed\ncopy has all of tree/"},
+		}, negative, "seqs 351-\\d+: at least one record was changed\nnot all were copied"},
 
 		"pruned":              {(*auditDir).prune, nil, whole + "\n^  pruned +up to seq 300"},
 		"pruned, and more":    {func(d *auditDir) { d.prune(); d.remove(closed) }, negative, "seqs 301-600: removed"},
@@ -155,7 +156,13 @@ func TestVerifyDirectory(t *testing.T) {
 		}, negative, "invalid signature"},
 		"old trust file":       {func(d *auditDir) { old := d.Trust; d.grow("n1", "b", 891, 900); d.Trust = old }, negative, "tree/b: .*no key.*signet audit trust"},
 		"earlier tree removed": {func(d *auditDir) { d.grow("n1", "b", 891, 900); d.remove("tree/a") }, negative, "seqs 1-890 came before this tree\n!whole"},
-		"newer checkpoint":     {func(d *auditDir) { d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(895)))) }, nil, "whole up to seq 895"},
+		"old backup": {func(d *auditDir) {
+			d.grow("n1", "b", 891, 900)
+			d.grow("n2", "x", 1, 5)
+			d.remove("tree/b")
+			d.remove("tree/x")
+		}, nil, "another tree of this node.*n1/b\n!n2/x|not checked: .*n1/a"},
+		"newer checkpoint": {func(d *auditDir) { d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(895)))) }, nil, "whole up to seq 895"},
 		"checkpoint of another history": {func(d *auditDir) {
 			d.lines[5] = forged(5)
 			d.check(d.store("a").WriteNote("checkpoint", checkpointOf(d.at(890))))
@@ -168,7 +175,7 @@ func TestVerifyDirectory(t *testing.T) {
 			d.check(d.store("a").WriteNote("checkpoint", must(note.Sign(&note.Note{Text: text + "\n"}, key, witness))))
 		}, nil, whole + "\ncosigned +up to seq 880 by w.example"},
 
-		"missing":        {(*auditDir).loseSegment, negative, "problem +seqs 301-600: missing\nname them after the directory"},
+		"missing":        {(*auditDir).loseSegment, negative, "finding 1 +seqs 301-600: missing.*still so\n!problem\nname them after the directory"},
 		"partly in copy": {func(d *auditDir) { d.loseSegment(); d.addCopy("audit.log.1", d.lines[200:500]) }, negative, "problem +seqs 500-600: missing"},
 		"in copies": {func(d *auditDir) {
 			d.loseSegment()
@@ -179,10 +186,11 @@ func TestVerifyDirectory(t *testing.T) {
 			d.loseSegment()
 			d.addCopy("audit.log.1", slices.Concat(d.lines[301:400], []string{forged(400)}, d.lines[401:601]))
 		}, negative, "problem +seq 400: changed"},
+		"true copy":               {func(d *auditDir) { d.replace(400, 400, forged(400)); d.addCopy("true", []string{signature(400)}) }, negative, "^conflict .*first does not match\n!damaged|corrupt"},
 		"a copy hides no removal": {func(d *auditDir) { d.replace(400, 400); d.addCopy("all", d.lines[1:]) }, negative, "seq 400: removed\n!problem.*\\n.*problem"},
 
 		"finding":      {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, ""); d.AcceptAcknowledged = true }, negative, "finding 1 +seq 5: changed.*not acknowledged\n!whole"},
-		"acknowledged": {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, "a test") }, negative, "acknowledged by alice at .*: a test"},
+		"acknowledged": {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, "a test") }, negative, "acknowledged by alice at .*: a test\nadd --accept-acknowledged"},
 		"accepted": {func(d *auditDir) {
 			d.replace(5, 5)
 			d.find(wire.AuditRemoved, 5, 5, "a test")
@@ -193,7 +201,7 @@ func TestVerifyDirectory(t *testing.T) {
 			d.find(wire.AuditRemoved, 5, 5, "a test")
 			d.AcceptAcknowledged = true
 		}, negative, "seqs 5-6: removed"},
-		"ended":          {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\nnot covered seqs 801-804\nwhole up to seq 900, apart from"},
+		"ended":          {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\n!not all were copied\n^result: passed, apart from\nnot covered seqs 801-804\nwhole up to seq 900, apart from"},
 		"no predecessor": {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/a") }, negative, "it follows the tree a\n!whole"},
 		"no successor":   {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/b"); d.AcceptAcknowledged = true }, negative, "the one that follows it is not"},
 	})
@@ -214,7 +222,7 @@ func TestVerifyDirectorySince(t *testing.T) {
 		"same size":          {func(d *auditDir) { d.lines[5] = forged(5); d.save(d.at(890)) }, negative, "^fork "},
 		"later tree is gone": {func(d *auditDir) { d.save(d.a, elsewhere(d, "n1", "b")) }, negative, "^fork .*tree b: this tree is not in"},
 		"only another tree":  {func(d *auditDir) { d.save(elsewhere(d, "n1", "b")) }, negative, "^fork "},
-		"only another node":  {func(d *auditDir) { d.save(elsewhere(d, "n2", "x")) }, incomplete, "no checkpoint of this node"},
+		"only another node":  {func(d *auditDir) { d.save(elsewhere(d, "n2", "x")) }, incomplete, "no checkpoint of this tree"},
 		"pruned":             {func(d *auditDir) { d.save(d.at(100)); d.prune() }, incomplete, "^pruned +node n1\n!fork"},
 		"no tiles":           {func(d *auditDir) { d.save(d.at(100)); d.remove("tree/a/tile") }, incomplete, "^unknown .*tiles are missing\n!fork"},
 		"ended":              {func(d *auditDir) { d.save(d.at(850)); d.cutAndGoOn() }, negative, "where the tree ended\nfinding 1 +seqs 801-890: cut"},

@@ -3,6 +3,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,8 @@ import (
 // auditVerdict is the result of signet audit verify.
 type auditVerdict struct {
 	verdict.Report
-	TreeChecked bool `json:"tree_checked"` // false without --trust
+	TreeChecked bool     `json:"tree_checked"`           // false without --trust
+	AbsentTrees []string `json:"absent_trees,omitempty"` // origins that the trust file has for this node, and the directory lacks
 
 	Files    int        `json:"files"`
 	Records  uint64     `json:"records"`
@@ -86,7 +88,11 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 	}
 	for _, damage := range r.Damage {
 		v.Damage = append(v.Damage, damage.Error())
-		rows = append(rows, cli.Row{"damaged", damage.Error()})
+		if d, ok := errors.AsType[*audit.DifferenceError](damage); ok {
+			rows = append(rows, cli.Row{"conflict", d.Error() + "; " + whichIsTrue(d, trees.Logs)})
+		} else {
+			rows = append(rows, cli.Row{"damaged", damage.Error()})
+		}
 	}
 	for i, gap := range r.Missing {
 		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})
@@ -99,15 +105,19 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 		rows = append(rows, cli.Row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
 	}
 	if o.Trust == nil {
-		rows = append(rows, cli.Row{"tree", "not checked against a key, so a record that was replaced by a well-formed one passes; add --trust FILE"})
+		c.Note("warning: without --trust FILE this does not check for tampering: a record that was replaced by a well-formed one passes")
+		return cmp.Or(c.Print(v, cli.Columns(append(rows, cli.Row{"tree", "not checked against a key"})...)), trees.Err())
 	}
+	v.AbsentTrees = absentTrees(trees.Logs, o.Trust)
 	if err := c.Print(v, func(w io.Writer) error { return errors.Join(cli.Columns(rows...)(w), trees.Print(w)) }); err != nil {
 		return err
 	}
-	if o.Trust != nil {
-		for _, hint := range copyHints(r, trees.Logs) {
-			c.Note(hint)
-		}
+	for _, origin := range v.AbsentTrees {
+		c.Note("warning: the trust file has another tree of this node, whose records were not checked: " + cli.Printable(origin) +
+			"; an old backup lacks later trees, but a copy made today should have the newest")
+	}
+	for _, hint := range append(copyHints(r, trees.Logs), trees.Hints(o)...) {
+		c.Note(hint)
 	}
 	return trees.Err()
 }
@@ -139,8 +149,10 @@ func copyHints(r *audit.Report, logs []*verdict.Log) (hints []string) {
 	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditMissing, l) }) {
 		hints = append(hints, "logrotate's copies may have the missing records: name them after the directory")
 	}
-	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditRewritten, l) }) {
-		hints = append(hints, "the hash tiles could not name the records: check that the copy has all of tree/")
+	if slices.ContainsFunc(logs, func(l *verdict.Log) bool {
+		return has(wire.AuditRewritten, l) && !l.HasFinding(wire.AuditRewritten) && !l.HasFinding(wire.AuditCut) // else the node's own tiles are no better
+	}) {
+		hints = append(hints, "only a range can be named, because the hashes in tree/ were changed too, or not all were copied")
 	}
 	return hints
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
@@ -31,7 +32,7 @@ const NoTree = "it has no hash tree yet; unseal it, and it begins one"
 // NodeOf returns the node in an origin, which is signet/CLUSTER/NODE/TREE.
 func NodeOf(origin string) string { return path.Base(path.Dir(origin)) }
 
-// Print writes a paragraph for each log, and then what belongs to none.
+// Print writes a paragraph for each log, then what belongs to none, and a line that sums up.
 func (r *Report) Print(w io.Writer) error {
 	var text []byte
 	line := func(indent, label, what string) {
@@ -50,8 +51,45 @@ func (r *Report) Print(w io.Writer) error {
 	for _, fault := range r.Faults {
 		line("", "fault", fault)
 	}
-	_, err := w.Write(text)
+	_, err := w.Write(fmt.Appendf(text, "result: %s\n", cli.Printable(r.summary())))
 	return err
+}
+
+func (r *Report) summary() string {
+	var failed []string
+	for _, l := range r.Logs {
+		if l.Verdict == Contradicted {
+			failed = append(failed, "node "+l.NodeID)
+		}
+	}
+	for _, s := range r.Since {
+		if s.Result == Fork || s.Result == Invalid {
+			failed = append(failed, "node "+NodeOf(s.Origin))
+		}
+	}
+	switch slices.Sort(failed); {
+	case len(failed) > 0:
+		return "FAILED for " + strings.Join(slices.Compact(failed), ", ")
+	case r.negative:
+		return "FAILED, for the reasons above"
+	case r.Incomplete:
+		return "incomplete, since not everything could be checked"
+	case slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Acknowledged }):
+		return "passed, apart from acknowledged findings"
+	}
+	return "passed"
+}
+
+// Hints returns the next steps after a negative result.
+func (r *Report) Hints(o Options) []string {
+	switch {
+	case slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Contradicted && len(l.Problems)+len(l.Findings) > 0 }),
+		slices.ContainsFunc(r.Since, func(s Since) bool { return s.Result == Fork }):
+		return []string{"keep a copy of that node's audit directory, and find out who could write to it; see \"When something is found\" in docs/audit-proof.md"}
+	case !o.AcceptAcknowledged && slices.ContainsFunc(r.Logs, func(l *Log) bool { return l.Verdict == Acknowledged }):
+		return []string{"acknowledged findings count too, unless you add --accept-acknowledged"}
+	}
+	return nil
 }
 
 func (l *Log) headline() string {
@@ -78,7 +116,9 @@ func (l *Log) headline() string {
 
 func (l *Log) details(add func(label, format string, args ...any)) {
 	for _, p := range l.Problems {
-		add("problem", "%s", p)
+		if !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool { return f.AuditProblem == p }) {
+			add("problem", "%s", p)
+		}
 	}
 	for _, fault := range l.Faults {
 		add("fault", "%s", fault)
@@ -90,6 +130,9 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 		}
 		if slices.Contains(l.Supplied, f.Number) {
 			state = "these files have the records; " + state
+		}
+		if slices.Contains(l.Problems, f.AuditProblem) {
+			state = "still so; " + state
 		}
 		if f.Detail != "" {
 			state = f.Detail + "; " + state

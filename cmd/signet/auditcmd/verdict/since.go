@@ -3,6 +3,8 @@ package verdict
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
@@ -19,6 +21,7 @@ type Since struct {
 // Values of Since.Result.
 const (
 	Continued = "continued"
+	New       = "new" // the tree began after the file was saved
 	Fork      = "fork"
 	Pruned    = "pruned"  // the hashes for a proof were pruned
 	Unknown   = "unknown" // there is no proof for another reason
@@ -60,4 +63,35 @@ func (l *Log) Continues(saved auditproof.SavedCheckpoint, keys *auditproof.Trust
 		return About(saved, Continued, "from seq %d to seq %d, where the tree ended; see its finding", last, l.LastSeq()), nil
 	}
 	return About(saved, Continued, "from seq %d to seq %d", last, l.LastSeq()), nil
+}
+
+// Unsaved returns a result for each log that a file of checkpoints lacks. Such a file has no date, but
+// it is older than every head that has outgrown one of its checkpoints.
+func Unsaved(logs []*Log, saved []auditproof.SavedCheckpoint) (all []Since) {
+	var outgrown []time.Time
+	var lacking []*Log
+	for _, l := range logs {
+		size := int64(-1)
+		for _, s := range saved {
+			if s.Origin == l.Origin {
+				size = max(size, s.N)
+			}
+		}
+		if size < 0 && len(saved) > 0 {
+			lacking = append(lacking, l)
+		}
+		for _, h := range append(slices.Clip(l.Earlier), l.AuditTreeHead) {
+			if 0 <= size && size < h.Size {
+				outgrown = append(outgrown, h.Time)
+			}
+		}
+	}
+	for _, l := range lacking {
+		s := Since{Origin: l.Origin, Result: Unknown, Detail: "not compared: the file has no checkpoint of this tree; it is incomplete, another cluster's, or older than the tree"}
+		if slices.ContainsFunc(outgrown, l.Began.After) {
+			s.Result, s.Detail = New, "not compared: this tree began after the file was saved"
+		}
+		all = append(all, s)
+	}
+	return all
 }
