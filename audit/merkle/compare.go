@@ -3,7 +3,10 @@ package merkle
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"hash"
 	"slices"
 
 	"golang.org/x/mod/sumdb/tlog"
@@ -11,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// maxProblems bounds the problems of one comparison. Later ones widen the last of their kind.
+// maxProblems bounds each list of problems of a comparison. Later ones widen the last of their kind.
 const maxProblems = 100
 
 // Result is what a Comparison found.
@@ -33,15 +36,21 @@ type Comparison struct {
 	heads       []tlog.Tree // those still ahead
 	matched     uint64      // seq of the last leaf of the head before
 
-	lines, tiles *Edge               // tiles is nil while it would equal lines
-	differing    []wire.AuditProblem // lines since the head before that are not the tiles' leaves
+	lines, tiles *Edge // tiles is nil while it would equal lines
 	repair       *Result
 
-	held   *line // waits for the next line, which shows whether its seq is credible
-	slot   line
-	before bool  // a record before c.from was seen
-	tile   int64 // number of the tile in leaves
-	leaves []byte
+	// A digest depends only on its lines, not on the heads among them, since those are thinned out.
+	changed   []wire.AuditProblem // up to the head before
+	differing []wire.AuditProblem // changed, and the later lines that are not the tiles' leaves
+	rewritten []wire.AuditProblem
+	unmatched hash.Hash // of the lines since the last head that was reached
+
+	held    *line // waits for the next line, which shows whether its seq is credible
+	slot    line
+	scratch tlog.Hash // keeps the hash of a line off the heap
+	before  bool      // a record before c.from was seen
+	tile    int64     // number of the tile in leaves
+	leaves  []byte
 
 	result Result
 	err    error
@@ -59,7 +68,7 @@ func (s Store) Compare(first, from uint64, heads []tlog.Tree) *Comparison {
 	for len(heads) > 0 && uint64(heads[0].N) <= from-first {
 		heads = heads[1:]
 	}
-	c := &Comparison{store: s, first: first, from: from, next: from, last: from - 1, heads: heads, matched: from - 1, tile: -1}
+	c := &Comparison{store: s, first: first, from: from, next: from, last: from - 1, heads: heads, matched: from - 1, tile: -1, unmatched: sha256.New()}
 	if c.result.Derived = true; len(heads) > 0 {
 		c.last = first + uint64(heads[len(heads)-1].N) - 1
 		c.restart(int64(from - first))
@@ -122,7 +131,7 @@ func (c *Comparison) place(l line, following uint64) {
 	case following == c.next+1 && c.next <= c.last:
 		c.add(&l.hash) // its seq is what was changed
 	default:
-		c.note(wire.AuditInserted, min(c.next, c.last), min(c.next, c.last))
+		c.result.Problems = addLine(c.result.Problems, wire.AuditInserted, min(c.next, c.last), l.hash)
 	}
 }
 
@@ -166,6 +175,9 @@ func (c *Comparison) add(found *tlog.Hash) {
 	c.next++
 	leaf, stored := c.stored(seq)
 	own := leaf
+	if found != nil {
+		c.unmatched.Write(append(c.scratch[:0], found[:]...))
+	}
 	switch {
 	case found == nil && !stored:
 		leaf = tlog.RecordHash(Placeholder(seq))
@@ -177,7 +189,7 @@ func (c *Comparison) add(found *tlog.Hash) {
 		c.result.Unhashed = wire.AddAuditSeqs(c.result.Unhashed, seq, seq)
 	case c.repair == nil || !slices.ContainsFunc(c.repair.Problems, func(p wire.AuditProblem) bool { return p.Has(seq) }):
 		own = *found
-		if c.differing = addProblem(c.differing, wire.AuditChanged, seq, seq); c.tiles == nil && c.lines != nil {
+		if c.differing = addLine(c.differing, wire.AuditChanged, seq, *found); c.tiles == nil && c.lines != nil {
 			c.tiles = c.lines.clone()
 		}
 	}
@@ -189,7 +201,7 @@ func (c *Comparison) add(found *tlog.Hash) {
 	}
 	if uint64(c.heads[0].N) == c.next-c.first {
 		c.judge(c.heads[0])
-		c.heads, c.matched, c.differing = c.heads[1:], seq, nil
+		c.heads, c.matched, c.differing = c.heads[1:], seq, slices.Clone(c.changed)
 	}
 }
 
@@ -217,17 +229,16 @@ func (c *Comparison) judge(head tlog.Tree) {
 	case c.lines != nil && c.lines.Tree() == head:
 		c.result.Stale = c.result.Stale || c.tiles != nil
 	case c.tiles != nil && c.tiles.Tree() == head:
-		c.lines = c.tiles
-		for _, p := range c.differing {
-			c.note(p.Kind, p.From, p.To)
-		}
+		c.lines, c.changed = c.tiles, c.differing
 	default:
 		c.result.Derived = false
-		c.note(wire.AuditRewritten, c.matched+1, c.next-1)
+		c.rewritten = addProblem(c.rewritten, wire.AuditRewritten, c.matched+1, c.next-1)
+		c.rewritten[len(c.rewritten)-1].Digest = hex.EncodeToString(c.unmatched.Sum(nil))
 		c.restart(head.N)
 		return
 	}
 	c.tiles = nil
+	c.unmatched.Reset()
 	for _, t := range partialTiles(head.N) {
 		_ = c.checkTile(t, c.lines.tiles[t.L])
 	}
@@ -235,6 +246,23 @@ func (c *Comparison) judge(head tlog.Tree) {
 
 func (c *Comparison) note(kind string, from, to uint64) {
 	c.result.Problems = addProblem(c.result.Problems, kind, from, to)
+}
+
+// addLine is addProblem for a line that the node did not write. It extends the problem's digest.
+func addLine(problems []wire.AuditProblem, kind string, seq uint64, line tlog.Hash) []wire.AuditProblem {
+	problems = addProblem(problems, kind, seq, seq)
+	for i, p := range slices.Backward(problems) {
+		if p.Kind == kind {
+			problems[i].Digest = hex.EncodeToString(new(sha256.Sum256(append([]byte(p.Digest), line[:]...)))[:])
+			break
+		}
+	}
+	return problems
+}
+
+// Changed returns the problem that a Comparison finds if only this line was changed.
+func Changed(seq uint64, line []byte) wire.AuditProblem {
+	return addLine(nil, wire.AuditChanged, seq, tlog.RecordHash(line))[0]
 }
 
 // addProblem appends a problem, or widens the last of its kind if that adjoins it or the list is full.
@@ -265,6 +293,7 @@ func (c *Comparison) Finish() (*Result, error) {
 			r.Reclassify(p.AuditSeqs, "")
 		}
 	}
+	r.Problems = slices.Concat(r.Problems, c.changed, c.rewritten)
 	slices.SortStableFunc(r.Problems, func(a, b wire.AuditProblem) int { return cmp.Compare(a.From, b.From) })
 	return r, c.err
 }

@@ -147,7 +147,11 @@ func TestComparisonNamesTheSeqs(t *testing.T) {
 			t.Parallel()
 			l := newTestLog(t, 300, 600, 900, 1000)
 			c.tamper(t, l)
-			if r := l.compare(t, 0, nil); !reflect.DeepEqual(r.Problems, c.want) || r.Stale && r.Derived {
+			r := l.compare(t, 0, nil)
+			for i := range r.Problems {
+				r.Problems[i].Digest = ""
+			}
+			if !reflect.DeepEqual(r.Problems, c.want) || r.Stale && r.Derived {
 				t.Errorf("got %+v, want %v", r, c.want)
 			}
 		})
@@ -215,5 +219,33 @@ func TestProblemsAreBounded(t *testing.T) {
 	}
 	if p := l.compare(t, 0, nil).Problems; len(p) != maxProblems || p[maxProblems-1].To != firstSeq+998 {
 		t.Errorf("%d problems, the last %v", len(p), p[len(p)-1])
+	}
+}
+
+func TestADigestFollowsTheLinesAndNotTheHeads(t *testing.T) {
+	t.Parallel()
+	for kind, forge := range map[string]func(*testing.T, *testLog){
+		wire.AuditChanged:   func(*testing.T, *testLog) {},
+		wire.AuditRewritten: func(t *testing.T, l *testLog) { l.retile(t) },
+		wire.AuditInserted:  nil,
+	} {
+		l := newTestLog(t, 100, 300, 600)
+		if forge == nil {
+			l.lines = slices.Insert(l.lines, 299, nil, nil)
+		}
+		change := func(lines ...int) wire.AuditProblem {
+			for _, i := range lines {
+				l.lines[i] = append(l.lines[i], ' ')
+			}
+			if forge != nil {
+				forge(t, l)
+			}
+			return l.compare(t, 0, nil).Problems[0]
+		}
+		first := change(299, 300)
+		l.heads = slices.Delete(l.heads, 1, 2)
+		if same, other := change(), change(299); first.Kind != kind || same != first || other.Digest == first.Digest {
+			t.Errorf("%s: %#v, with fewer heads %#v, with another line %#v", kind, first, same, other)
+		}
 	}
 }

@@ -77,6 +77,9 @@ func AddAuditSeqs(ranges []AuditSeqs, from, to uint64) []AuditSeqs {
 type AuditProblem struct {
 	Kind string `json:"kind"`
 	AuditSeqs
+	// Digest stands for the lines that are there now, if they are changed, rewritten or inserted. It
+	// tells one forgery from another.
+	Digest string `json:"digest,omitempty"`
 }
 
 // Kinds of an AuditProblem.
@@ -118,6 +121,13 @@ type AuditFinding struct {
 	AuditProblem
 	Detail       string                `json:"detail,omitempty"`
 	Acknowledged *AuditAcknowledgement `json:"acknowledged,omitempty"`
+}
+
+// Explains reports whether f accounts for p, which a comparison of the given seqs has found: p lies within
+// f, and has the same lines. These cannot be compared if the comparison had only a part of f.
+func (f AuditFinding) Explains(p AuditProblem, compared AuditSeqs) bool {
+	same := f.Digest == "" || f.Digest == p.Digest || f.From < compared.From || compared.To < f.To
+	return f.Has(p.From) && f.Has(p.To) && (f.Kind == p.Kind && same || f.Kind == AuditReplaced)
 }
 
 // AuditAcknowledgement ends the alarm of a finding.

@@ -208,6 +208,7 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 		if p.answer == nil {
 			continue
 		}
+		texts = p.addForgeries(texts)
 		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
 		if p.answer.Rules < matchRules && f.differsWithoutRules(p.answer) {
 			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by caller, kind, outcome and key version "+

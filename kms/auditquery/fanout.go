@@ -32,6 +32,7 @@ type part struct {
 	*position
 	answer *answer // nil if the node was not asked or did not answer
 	used   int     // number of the answer's hits that are on the page
+	forged []forgery
 }
 
 // newFanout selects the members to ask and finds their positions.
@@ -52,6 +53,7 @@ func (s *Service) newFanout(c *node.Call, q *query) (*fanout, error) {
 		if wanted && !slices.Contains(q.notNodes, m.NodeID) {
 			f.parts = append(f.parts, &part{id: m.NodeID, position: f.positionOf(m)})
 			f.checkMember(m)
+			f.checkFindings(f.parts[len(f.parts)-1])
 		}
 	}
 	for _, id := range slices.Concat(q.nodes, q.notNodes) {

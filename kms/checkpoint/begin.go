@@ -71,6 +71,9 @@ func (s *Service) edgeOf(ctx context.Context, v *replica.View, t *auditstate.Tre
 	}
 	if found := s.log.Found(); s.resumed != t.ID && found < t.Last() {
 		return problem(wire.AuditCut, found+1)
+	} else if s.resumed != t.ID && found > max(t.Last(), t.Adopted)+maxUnhashed { // each would get a leaf, if only a placeholder
+		detail := fmt.Sprintf("the log claims more than %d records after its last checkpoint", maxUnhashed)
+		return nil, &auditstate.Problem{Kind: wire.AuditRemoved, Seqs: auditstate.Seqs{From: t.Last() + 1, To: found}, Detail: detail}, nil
 	}
 	edge, err := store.Edge(t.Head.Tree())
 	if errors.Is(err, merkle.ErrTiles) {
@@ -81,13 +84,12 @@ func (s *Service) edgeOf(ctx context.Context, v *replica.View, t *auditstate.Tre
 			return nil, nil, fmt.Errorf("rebuilding the hash tiles: %w", c.tilesErr)
 		}
 		if edge, err = store.Edge(t.Head.Tree()); errors.Is(err, merkle.ErrTiles) {
-			from := t.First
-			for _, p := range c.Problems {
-				if p.Kind == wire.AuditRewritten {
-					from = p.From
+			for _, p := range slices.Backward(c.Problems) {
+				if p.Kind == wire.AuditRewritten && !gone {
+					return nil, new(storeProblem(p)), nil
 				}
 			}
-			return problem(wire.AuditRewritten, from)
+			return problem(wire.AuditRewritten, t.First)
 		}
 	}
 	if err == nil {
@@ -126,7 +128,7 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 	begin.First, begin.Pruned = on.From, on.From-1
 	if earlier := s.Local(v); len(earlier) > 0 {
 		t := earlier[len(earlier)-1]
-		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(max(t.Pruned, s.statedPruned(v, t)), on.From-1)
+		begin.First, begin.Pruned = max(on.From, min(t.Last(), s.log.Found())+1), min(max(t.Pruned, s.stated(v, t).Pruned), on.From-1)
 	}
 	begin.Adopted = on.To
 	if own := s.log.Leaves(0); len(own) > 0 {
@@ -138,19 +140,19 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 	return begin, nil
 }
 
-// statedPruned returns how far a tree was pruned according to its signed statement on disk. After a
-// disaster restore, that is newer than the state.
-func (s *Service) statedPruned(v *replica.View, t *auditstate.Tree) uint64 {
+// stated returns the signed statement on disk about t, or an empty one. After a disaster restore it is
+// newer than the state, and in a directory that was put back it is older.
+func (s *Service) stated(v *replica.View, t *auditstate.Tree) *wire.AuditTree {
 	key, err := keyring.NewLogKey(v.Cluster.AuditKey, origin(v.Cluster.ID, t.Node, t.ID))
 	if err != nil {
-		return 0
+		return new(wire.AuditTree)
 	}
 	signed, _ := s.log.Tree(t.ID).ReadNote(auditproof.StatementFile) // without it, the next call fails
 	stated, err := auditproof.OpenStatement(signed, note.VerifierList(key.Verifier))
 	if err != nil {
-		return 0
+		return new(wire.AuditTree)
 	}
-	return stated.Pruned
+	return stated
 }
 
 // nextTree plans the tree that follows t, and writes its first record. It takes no record from disk,
@@ -173,5 +175,8 @@ func (s *Service) nextTree(v *replica.View, t *auditstate.Tree, problem *auditst
 	}
 	s.say.Error("the audit log contradicts its checkpoint, so a new hash tree begins; see signet audit verify", "tree", t.ID, "finding", first.Detail)
 	begin.First, begin.Pruned, begin.Previous, begin.Finding = first.Seq, min(t.Pruned, on.From-1), t.ID, problem
+	if problem.Kind == wire.AuditCut {
+		begin.Kept = s.headBefore(v, t, problem.Seqs.From)
+	}
 	return begin, nil
 }

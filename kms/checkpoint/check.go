@@ -67,7 +67,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	if c.tilesErr != nil {
 		s.say.Warn("hash tiles of the audit log cannot be read or repaired", "tree", t.ID, "error", c.tilesErr)
 	}
-	if len(unknown(t, c.Problems)) > 0 {
+	if len(unknown(t, c.Seqs, c.Problems...)) > 0 {
 		// A finding is permanent, so rule out that logrotate or pruning moved a file under the reader.
 		// The state must be the leader's too, since it says what was pruned.
 		if v, err = s.latest(ctx); err != nil {
@@ -81,7 +81,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 			return !slices.ContainsFunc(c.Problems, func(q wire.AuditProblem) bool { return p.From <= q.To && q.From <= p.To })
 		})
 		c = again
-		if err := s.Report(ctx, t, unknown(t, c.Problems)...); err != nil {
+		if err := s.Report(ctx, t, unknown(t, c.Seqs, c.Problems...)...); err != nil {
 			return c, err
 		}
 	}
@@ -129,24 +129,22 @@ func (s *Service) LastCheck(id string) *Check {
 	return s.checked[id]
 }
 
-// unknown returns the problems that no finding explains. The finding that ended a tree explains
-// everything after its start, and that nothing leads to the heads after its start.
-func unknown(t *auditstate.Tree, problems []wire.AuditProblem) (fresh []auditstate.Problem) {
+// unknown returns the problems that no finding explains, of a comparison of the given seqs.
+func unknown(t *auditstate.Tree, compared wire.AuditSeqs, problems ...wire.AuditProblem) (fresh []auditstate.Problem) {
 	for _, p := range problems {
-		problem := auditstate.Problem{Kind: p.Kind, Seqs: auditstate.Seqs(p.AuditSeqs)}
-		explained := t.Ended && slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
-			seqs := f.Problem.Seqs
-			failedBefore := slices.ContainsFunc(t.Earlier, func(h auditstate.Head) bool {
-				last := t.First + uint64(h.Size) - 1
-				return p.From <= last && last < seqs.From
-			})
-			return seqs.To == t.Last() && (seqs.From <= p.From || p.Kind == wire.AuditRewritten && !failedBefore)
-		})
-		if !explained && !t.Knows(problem) {
-			fresh = append(fresh, problem)
+		if !slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
+			return wire.AuditFinding{AuditProblem: describeProblem(f.Problem)}.Explains(p, compared)
+		}) {
+			fresh = append(fresh, storeProblem(p))
 		}
 	}
 	return fresh
+}
+
+// ReportChanged is Report for one line that is not its leaf.
+func (s *Service) ReportChanged(ctx context.Context, t *auditstate.Tree, seq uint64, line []byte) error {
+	p := merkle.Changed(seq, line)
+	return s.Report(ctx, t, unknown(t, p.AuditSeqs, p)...)
 }
 
 // Report has the cluster record findings against a tree, unless it has them.
@@ -167,7 +165,7 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 	if current == nil {
 		current = t
 	}
-	heads := auditproof.Heads(Describe(v.State, t))
+	heads := auditproof.Heads(Describe(v.State, InPlace(t)))
 	for o.To != 0 && len(heads) > 1 && t.First+uint64(heads[len(heads)-2].N) > o.To {
 		heads = heads[:len(heads)-1]
 	}
@@ -206,6 +204,10 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 		}
 		if err := s.markMissing(ctx, r); err != nil {
 			return nil, err
+		}
+		dropDriftingDigests(v, t, r.Problems)
+		if cut := cutOf(t); cut != nil && cut.Seqs.To >= from {
+			r.Problems = append(r.Problems, describeProblem(*cut))
 		}
 		return &Check{Tree: t, Time: clock.Now(), Seqs: c.Seqs(), Problems: r.Problems, Unhashed: r.Unhashed, derived: r.Derived, tilesErr: tilesErr}, nil
 	}

@@ -3,9 +3,11 @@ package checkpoint_test
 import (
 	"bytes"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/audit"
@@ -199,4 +201,61 @@ func TestAPrunedSegmentMayBePutBack(t *testing.T) {
 	n.PruneAuditLog()
 	n.Succeeds(os.WriteFile(n.AuditPath("audit-00000000000000000001.log"), archived, 0o600))
 	wantFindings(n)
+}
+
+func TestAFindingExplainsOnlyItsOwnForgery(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Checkpoint()
+	seq := n.AddRecords(2)
+	n.ChangeRecord(seq - 1)
+	n.ChangeRecord(seq)
+	changed := fmt.Sprintf("changed seqs %d-%d", seq-1, seq)
+	n.Checkpoint()
+	wantFindings(n, changed)
+	n.AddRecords(1)
+	_, err := n.Checkpoints.Check(t.Context(), n.Checkpoint(), checkpoint.Options{From: seq}) // as after pruning
+	n.Succeeds(err)
+	wantFindings(n, changed)
+	n.Succeeds(os.WriteFile(n.AuditPath("audit.log"), bytes.Replace(n.AuditLog(), []byte("killer"), []byte("miller"), 1), 0o600))
+	wantFindings(n, changed, changed)
+}
+
+func TestAForgedPositionEndsTheTree(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	ended := n.Checkpoint().ID
+	n.Succeeds(n.Close())
+	position := fmt.Appendf(nil, "segment=1 offset=0 seq=%d numbered=%[1]d", int64(1)<<40)
+	position = fmt.Appendf(position, " crc=%d", crc32.ChecksumIEEE(position))
+	n.Succeeds(os.WriteFile(n.AuditPath("position"), fmt.Appendf(nil, "%-159s\n", position), 0o600))
+	n.Open()
+	n.Unseal()
+	if next := n.Checkpoint(); next.Previous != ended || next.First <= 1<<40 {
+		t.Fatalf("the next tree: %+v", next)
+	}
+	if got := check(n); len(got) != 1 || !strings.HasPrefix(got[0], wire.AuditRemoved) {
+		t.Errorf("findings %q", got)
+	}
+}
+
+func TestSeqsThatAreUsedAgainMakeNoFindingAfterFinding(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Checkpoint()
+	first := n.AddRecords(1)
+	second := n.AddRecords(100)
+	ended := n.Checkpoint().ID
+	for _, cut := range []uint64{second, first} {
+		n.Succeeds(n.Close())
+		if cutAt(n, cut); cut == first {
+			n.Succeeds(os.RemoveAll(n.AuditPath(audit.TreeDir, ended)))
+		}
+		n.Open()
+		n.Unseal()
+		n.Checkpoint()
+	}
+	before := check(n)
+	n.AddRecords(5)
+	wantFindings(n, before...)
 }

@@ -28,6 +28,7 @@ const (
 	finalWait   = 2 * time.Second        // for the checkpoint before a seal, a stop or pruning
 	repairWait  = 5 * time.Second        // for tiles that a request needs
 	maxReadBack = 100_000                // records that one checkpoint reads from disk
+	maxUnhashed = 10_000_000             // seqs after the last checkpoint of an earlier process; their tiles take 320 MB
 )
 
 // Service keeps the tree of this node's audit log. It is safe for concurrent use.

@@ -41,7 +41,11 @@ func Describe(st *state.State, t *auditstate.Tree) *wire.AuditTree {
 }
 
 func describeProblem(p auditstate.Problem) wire.AuditProblem {
-	return wire.AuditProblem{Kind: p.Kind, AuditSeqs: wire.AuditSeqs(p.Seqs)}
+	return wire.AuditProblem{Kind: p.Kind, AuditSeqs: wire.AuditSeqs(p.Seqs), Digest: p.Digest}
+}
+
+func storeProblem(p wire.AuditProblem) auditstate.Problem {
+	return auditstate.Problem{Kind: p.Kind, Seqs: auditstate.Seqs(p.AuditSeqs), Digest: p.Digest}
 }
 
 // Signed is what the key of a log vouches for.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/audit/merkle"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -52,7 +53,7 @@ func (s *Service) ownConsistency(ctx context.Context, req wire.AuditConsistencyR
 	}
 	var proof tlog.TreeProof
 	pruned := t.First+uint64(req.From)-1 <= local[len(local)-1].Pruned
-	err = s.withTiles(ctx, t, !pruned, func(store merkle.Store) error {
+	err = s.withTiles(ctx, t, !pruned && checkpoint.InPlace(t) == t, func(store merkle.Store) error {
 		_, root, err := store.ProveTree(t.Head.Tree(), req.To)
 		if err == nil {
 			proof, _, err = store.ProveTree(tlog.Tree{N: req.To, Hash: root}, req.From)

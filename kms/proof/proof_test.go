@@ -211,3 +211,63 @@ func TestVerificationsAreBounded(t *testing.T) {
 	n.Checkpoint()
 	n.Eventually("a verification is refused", func() bool { return verify(n).Logs[0].Why != "" })
 }
+
+func TestAnOlderDirectoryIsOneFindingAndHidesNoOther(t *testing.T) {
+	t.Parallel()
+	n, older := kmstest.NewNode(t), t.TempDir()
+	proved := n.AddRecords(3)
+	n.Checkpoint()
+	n.Succeeds(n.Sealing.Seal(n.RootCall("sys/seal")))
+	unproved := n.AddRecords(1)
+	n.Succeeds(n.Close())
+	n.Succeeds(os.CopyFS(older, os.DirFS(n.AuditPath())))
+	n.Open()
+	n.Unseal()
+	for range 40 { // until the state has forgotten the heads of the copy
+		n.AddRecords(1)
+		n.Checkpoint()
+	}
+	n.Succeeds(n.Close())
+	n.Succeeds(os.RemoveAll(n.AuditPath()))
+	n.Succeeds(os.CopyFS(n.AuditPath(), os.DirFS(older)))
+	n.Open()
+	n.Unseal()
+	logs := verify(n).Logs
+	if l := logs[0]; len(l.Findings) != 1 || len(l.Problems) != 1 || l.Problems[0].Kind != wire.AuditCut || l.Compared == nil || !l.Compared.Has(proved) ||
+		len(logs[1].Uncovered) != 1 || !logs[1].Uncovered[0].Has(unproved) {
+		t.Fatalf("%+v", logs)
+	}
+	r, err := receipt(n, proved)
+	n.Succeeds(err)
+	trust, err := auditproof.ParseTrust(auditproof.FormatTrust(wire.AuditLogs{Logs: []wire.AuditLog{logs[0].AuditLog}}))
+	n.Succeeds(err)
+	_, err = trust.OpenReceipt([]byte(r.Receipt))
+	n.Succeeds(err)
+	_, err = receipt(n, unproved)
+	wantRefusal(t, err, errs.NotFound, "is in no hash tree")
+
+	n.ChangeRecord(proved)
+	if f := verify(n).Logs[0].Findings; len(f) != 2 || f[1].Kind != wire.AuditChanged || !f[1].Has(proved) {
+		t.Errorf("after a change: %v", f)
+	}
+}
+
+func TestASearchDoesNotShowAForgeryAsFact(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Checkpoint()
+	n.ChangeRecord(n.AddRecords(2))
+	want := func(query string, caveats int) {
+		t.Helper()
+		out, err := n.AuditQuery.Search(t.Context(), n.RootCall("sys/audit/search"), query)
+		if err != nil || len(out.Caveats) != caveats || out.Incomplete != (caveats > 0) || caveats > 0 && !strings.Contains(out.Caveats[0], "finding 1") {
+			t.Errorf("%s: %v, %+v", query, err, out.AuditCoverage)
+		}
+	}
+	verify(n)
+	want("operation=killer*", 1)
+	want("operation=filler*", 1)
+	n.Succeeds(n.Proof.Acknowledge(t.Context(), n.RootCall("sys/audit-log/acknowledge"), wire.AuditAcknowledgeRequest{Findings: []uint64{1}, Reason: "a drill"}))
+	want("operation=killer*", 1)
+	want("operation=filler*", 0)
+}

@@ -90,7 +90,7 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	}
 	var t *auditstate.Tree
 	for _, local := range s.checkpoints.Local(v) {
-		if local.First <= seq && seq <= lastInPlace(local) {
+		if local.First <= seq && seq <= checkpoint.InPlace(local).Last() {
 			t = local
 		}
 	}
@@ -105,7 +105,7 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 	case e.Hole != nil:
 		return receiptAnswer{Contradicted: "is in no file, and was not pruned"}, nil
 	case t == nil:
-		return receiptAnswer{Absent: "is in no hash tree: it was written between the end of one and the start of the next"}, nil
+		return receiptAnswer{Absent: "is in no hash tree: it lies between the last usable checkpoint of one and the start of the next"}, nil
 	}
 	return s.receipt(ctx, t, seq, bytes.Clone(e.Line))
 }
@@ -113,9 +113,14 @@ func (s *Service) ownReceipt(ctx context.Context, seq uint64) (out receiptAnswer
 func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, line []byte) (out receiptAnswer, err error) {
 	cosigned := s.cosign.Await(ctx, t)[0]
 	t = cosigned.Tree
+	index := int64(seq - t.First)
+	if part := checkpoint.InPlace(t); part != t {
+		if _, _, err := s.node.Audit.Tree(t.ID).ProveRecord(t.Head.Tree(), index); err != nil { // the tiles were cut too
+			t, cosigned = part, cosign.Cosigned{}
+		}
+	}
 	var proof tlog.RecordProof
 	var leaf tlog.Hash
-	index := int64(seq - t.First)
 	err = s.withTiles(ctx, t, true, func(store merkle.Store) (err error) {
 		proof, leaf, err = store.ProveRecord(t.Head.Tree(), index)
 		return err
@@ -130,8 +135,7 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	case leaf == tlog.RecordHash(merkle.Placeholder(seq)):
 		return receiptAnswer{Absent: "was lost before it was hashed, so nothing proves the line that stands there now"}, nil
 	case leaf != tlog.RecordHash(line):
-		changed := auditstate.Problem{Kind: wire.AuditChanged, Seqs: auditstate.Seqs{From: seq, To: seq}}
-		_ = s.checkpoints.Report(ctx, t, changed) // if that fails, the next comparison finds it again
+		_ = s.checkpoints.ReportChanged(ctx, t, seq, line) // if that fails, the next comparison finds it again
 		return receiptAnswer{Contradicted: "was changed since it was hashed"}, nil
 	}
 	v, err := s.view()

@@ -14,7 +14,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
 const (
@@ -160,7 +159,7 @@ func (s *Service) verify(ctx context.Context, job *verification) error {
 		if covered+1 < t.First {
 			verdicts[i].Uncovered = []wire.AuditSeqs{{From: covered + 1, To: t.First - 1}}
 		}
-		covered = max(on.From-1, lastInPlace(t))
+		covered = max(on.From-1, checkpoint.InPlace(t).Last())
 	}
 	job.update(func() { job.verdicts = verdicts })
 	for i, t := range trees {
@@ -168,16 +167,6 @@ func (s *Service) verify(ctx context.Context, job *verification) error {
 		job.update(func() { finish(&verdicts[i], c, err) })
 	}
 	return nil
-}
-
-// lastInPlace returns the last seq of a tree that was not used again after the log was cut.
-func lastInPlace(t *auditstate.Tree) uint64 {
-	for _, f := range t.Findings {
-		if f.Problem.Kind == wire.AuditCut {
-			return f.Problem.Seqs.From - 1
-		}
-	}
-	return t.Last()
 }
 
 func finish(v *wire.AuditVerdict, c *checkpoint.Check, err error) {

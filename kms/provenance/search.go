@@ -193,8 +193,8 @@ func (r *reading) prove(ctx context.Context, lines ...leaf) (string, error) {
 
 func (r *reading) proveLine(ctx context.Context, l leaf) (string, error) {
 	proof := wire.JWTProofNone
-	for _, t := range r.trees { // two have the same seqs if the log was cut
-		if l.seq < t.First || l.seq > t.Last() {
+	for _, t := range r.trees { // two may have the same seqs
+		if t = checkpoint.InPlace(t); l.seq < t.First || l.seq > t.Last() {
 			continue
 		}
 		hash, err := r.leafAt(ctx, t, l.seq)

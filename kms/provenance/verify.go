@@ -82,6 +82,9 @@ func (r *reading) verifyTree(ctx context.Context, t *auditstate.Tree, seqs wire.
 		within(wire.JWTDoubtUncovered, seqs, "their audit directory was moved away or emptied")
 		return nil
 	}
+	if within(wire.JWTDoubtUncovered, wire.AuditSeqs{From: checkpoint.InPlace(t).Last() + 1, To: t.Last()}, "the log was cut, and no checkpoint that is left covers them") {
+		return nil
+	}
 	lines := &lineReader{seqs: seqs, next: seqs.From, note: r.note}
 	for _, hash := range r.q.Hashes {
 		lines.hashes = append(lines.hashes, []byte(strings.TrimPrefix(hash, audit.HashPrefix)))

@@ -38,6 +38,7 @@ func (w window) seqs(t *auditstate.Tree) (from, to uint64, open bool) {
 	}
 	for _, h := range append(t.Earlier[:len(t.Earlier):len(t.Earlier)], t.Head) {
 		switch last := t.First + uint64(h.Size) - 1; {
+		case t.Ended && h.Number == 0 && h.Size > 0: // added after a cut, so its time is not that of its last record
 		case h.Time < w.From:
 			from = max(from, last+1)
 		case h.Time > w.To && last > t.Adopted && !isReadBack(t, last): // a tree that is catching up lags behind the log

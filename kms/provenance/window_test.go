@@ -39,3 +39,12 @@ func TestWindowSeqs(t *testing.T) {
 		}
 	}
 }
+
+// The records between such a head and the next may be of any time up to the next's.
+func TestTheHeadBeforeACutEndsNoWindow(t *testing.T) {
+	t.Parallel()
+	tree := &auditstate.Tree{Ended: true, First: 1, Earlier: []auditstate.Head{{Size: 7, Time: 100}}, Head: auditstate.Head{Number: 1, Size: 43, Time: 100}}
+	if from, to, _ := (window{10, 20}).seqs(tree); from != 1 || to != 43 {
+		t.Errorf("seqs %d-%d", from, to)
+	}
+}

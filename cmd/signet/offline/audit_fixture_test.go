@@ -183,6 +183,7 @@ func (d *auditDir) prune() {
 
 // cutAndGoOn ends tree a, because the log was cut after seq 800. Tree b begins at seq 805.
 func (d *auditDir) cutAndGoOn() *wire.AuditTree {
+	d.a.Earlier = append(d.a.Earlier, d.head(1, 800))
 	d.find(wire.AuditCut, 801, 890, "restored the disk")
 	for seq := 801; seq <= 900; seq++ {
 		d.lines[seq] = forged(seq)

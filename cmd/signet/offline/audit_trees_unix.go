@@ -160,6 +160,9 @@ func openTree(store merkle.Store, trust *auditproof.Trust) (*tree, error) {
 	case t.heads[i] != checkpoint.Tree:
 		t.Faults = append(t.Faults, "its statement and its checkpoint are of two different histories")
 	}
+	if cut := t.cut(); cut != nil {
+		t.heads = slices.DeleteFunc(t.heads, func(h tlog.Tree) bool { return t.FirstSeq+uint64(h.N) > cut.From })
+	}
 	return t, nil
 }
 
@@ -203,14 +206,22 @@ func link(trees []*tree) {
 	}
 }
 
-// lastInPlace returns the last seq of a tree that was not used again after the log was cut.
-func (t *tree) lastInPlace() uint64 {
+// cut returns the cut that ended a tree, or nil. Its seqs were used again, so they are not compared.
+func (t *tree) cut() *wire.AuditProblem {
 	for _, f := range t.Findings {
 		if f.Kind == wire.AuditCut {
-			return f.From - 1
+			return &f.AuditProblem
 		}
 	}
-	return t.LastSeq()
+	return nil
+}
+
+// lastInPlace returns the last seq that a tree can prove.
+func (t *tree) lastInPlace() uint64 {
+	if len(t.heads) == 0 {
+		return t.FirstSeq - 1
+	}
+	return t.FirstSeq + uint64(t.heads[len(t.heads)-1].N) - 1
 }
 
 // finish takes the result of the comparison, and tells the kinds of absent records apart: those that the
@@ -221,6 +232,9 @@ func (t *tree) finish(result *merkle.Result, listed []audit.Span, last uint64) {
 	}
 	result.Reclassify(wire.AuditSeqs{From: last + 1, To: t.LastSeq()}, wire.AuditCut)
 	t.Done, t.Problems, t.Unhashed = true, result.Problems, result.Unhashed
+	if cut := t.cut(); cut != nil && cut.To > t.Pruned {
+		t.Problems = append(t.Problems, *cut)
+	}
 	for _, f := range t.Findings {
 		if f.Kind == wire.AuditMissing && t.Compared != nil && t.Compared.Has(f.From) && t.Compared.Has(f.To) &&
 			!slices.ContainsFunc(t.Problems, func(p wire.AuditProblem) bool { return p.From <= f.To && f.From <= p.To }) {

@@ -201,7 +201,20 @@ func TestVerifyDirectory(t *testing.T) {
 			d.find(wire.AuditRemoved, 5, 5, "a test")
 			d.AcceptAcknowledged = true
 		}, negative, "seqs 5-6: removed"},
-		"ended":          {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\n!not all were copied\n^result: passed, apart from\nnot covered seqs 801-804\nwhole up to seq 900, apart from"},
+		"ended": {func(d *auditDir) { d.cutAndGoOn(); d.AcceptAcknowledged = true }, nil, `/a \(ended\)` + "\n!not all were copied\n^result: passed, apart from\nnot covered seqs 801-804\nwhole up to seq 900, apart from"},
+		"a change before an acknowledged cut": {func(d *auditDir) {
+			d.cutAndGoOn()
+			d.remove("tree/a/tile/0/003")
+			d.replace(5, 5, forged(5))
+			d.AcceptAcknowledged = true
+		}, negative, "problem +seq 5: changed\n!problem.*removed"},
+		"another forgery than was acknowledged": {func(d *auditDir) {
+			d.replace(5, 5, forged(5))
+			d.find(wire.AuditChanged, 5, 5, "a test")
+			d.a.Findings[0].Digest = "of another line"
+			d.publish(d.a)
+			d.AcceptAcknowledged = true
+		}, negative, "problem +seq 5: changed"},
 		"no predecessor": {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/a") }, negative, "it follows the tree a\n!whole"},
 		"no successor":   {func(d *auditDir) { d.cutAndGoOn(); d.remove("tree/b"); d.AcceptAcknowledged = true }, negative, "the one that follows it is not"},
 	})

@@ -1,6 +1,7 @@
 package auditstate
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"math/bits"
 	"slices"
@@ -21,10 +22,12 @@ type BeginTree struct {
 	Pruned      uint64   `codec:"x,omitempty"`
 	Previous    string   `codec:"p,omitempty"` // id of the node's current tree, if it has one
 	Finding     *Problem `codec:"g,omitempty"` // against that tree
+	Kept        *Head    `codec:"h,omitempty"` // becomes an earlier head of that tree: the last one before a cut
 }
 
 func (c *BeginTree) Validate() error {
-	if c.ID == "" || c.Node == "" || c.First == 0 || c.Pruned >= c.First || (c.Previous == "") != (c.Finding == nil) || c.Previous != "" && c.Adopted != 0 {
+	if c.ID == "" || c.Node == "" || c.First == 0 || c.Pruned >= c.First || (c.Previous == "") != (c.Finding == nil) || c.Previous != "" && c.Adopted != 0 ||
+		c.Kept != nil && (c.Previous == "" || c.Kept.Size < 1 || len(c.Kept.Root) != tlog.HashSize) {
 		return stateerr.Corruptf("the start of an audit tree is malformed")
 	}
 	if c.Finding != nil {
@@ -41,6 +44,11 @@ func (c *BeginTree) Apply(tx *Txn) error {
 	if current != nil {
 		ended := *current
 		ended.Ended = true
+		if h := c.Kept; h != nil && h.Size < ended.Head.Size {
+			if i, has := slices.BinarySearchFunc(ended.Earlier, h.Size, func(e Head, size int64) int { return cmp.Compare(e.Size, size) }); !has {
+				ended.Earlier = slices.Insert(slices.Clone(ended.Earlier), i, *h)
+			}
+		}
 		tx.addFinding(&ended, *c.Finding)
 	}
 	empty := sha256.Sum256(nil) // RFC 6962, section 2.1

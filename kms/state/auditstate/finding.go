@@ -17,10 +17,11 @@ type Problem struct {
 	Kind   string `codec:"k"`
 	Seqs   Seqs   `codec:"s"`
 	Detail string `codec:"d,omitempty"`
+	Digest string `codec:"h,omitempty"` // see wire.AuditProblem
 }
 
 func (p *Problem) validate() error {
-	if p.Kind == "" || len(p.Kind)+len(p.Detail) > MaxText || p.Seqs.From > p.Seqs.To {
+	if p.Kind == "" || len(p.Kind)+len(p.Detail)+len(p.Digest) > MaxText || p.Seqs.From > p.Seqs.To {
 		return stateerr.Corruptf("a finding against an audit log is malformed")
 	}
 	return nil
@@ -41,10 +42,11 @@ type Acknowledgement struct {
 	Reason string `codec:"r"`
 }
 
-// Knows reports whether a finding of the same kind includes the seqs of p.
+// Knows reports whether a finding of the same kind includes the seqs of p, and has its digest or none.
 func (t *Tree) Knows(p Problem) bool {
 	return slices.ContainsFunc(t.Findings, func(f Finding) bool {
-		return f.Problem.Kind == p.Kind && f.Problem.Seqs.From <= p.Seqs.From && p.Seqs.To <= f.Problem.Seqs.To
+		return f.Problem.Kind == p.Kind && f.Problem.Seqs.From <= p.Seqs.From && p.Seqs.To <= f.Problem.Seqs.To &&
+			(f.Problem.Digest == "" || f.Problem.Digest == p.Digest)
 	})
 }
 
@@ -70,6 +72,7 @@ func (tx *Txn) addFinding(t *Tree, p Problem) {
 	for i, f := range slices.Backward(t.Findings) {
 		if len(t.Findings) >= maxFindings && f.Problem.Kind == p.Kind {
 			p.Seqs = Seqs{min(p.Seqs.From, f.Problem.Seqs.From), max(p.Seqs.To, f.Problem.Seqs.To)}
+			p.Digest = "" // none stands for both
 			t.Findings[i] = Finding{Number: f.Number, Time: tx.Time, Problem: p}
 			return
 		}

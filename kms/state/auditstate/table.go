@@ -49,7 +49,7 @@ func (t *Tree) AdoptionLeft() int {
 
 // Head is an accepted checkpoint.
 type Head struct {
-	Number uint64 `codec:"n,omitempty"` // counts the heads of a tree; 0 for the empty tree
+	Number uint64 `codec:"n,omitempty"` // counts the heads of a tree; 0 for the empty tree, and for BeginTree.Kept
 	Size   int64  `codec:"s,omitempty"`
 	Root   []byte `codec:"r"`
 	Time   int64  `codec:"t"`

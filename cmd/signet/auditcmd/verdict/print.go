@@ -168,7 +168,7 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 	pruned := min(l.Pruned, l.LastSeq())
 	if l.Compared != nil && l.Compared.From > l.FirstSeq {
 		pruned = max(pruned, l.Compared.From-1)
-	} else if l.Done && l.Compared == nil && l.Size > 0 {
+	} else if l.Done && l.Compared == nil && l.Size > 0 && !l.HasFinding(wire.AuditCut) {
 		pruned = l.LastSeq()
 	}
 	if pruned > 0 {

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -117,18 +118,10 @@ func (l *Log) unanswered() bool {
 	return !l.Done && !gone
 }
 
-// unexplained reports whether no acknowledged finding accounts for p. The finding that ended a tree
-// accounts for everything after its start, since those seqs may have been used again, and for the
-// heads after its start, to which nothing leads.
+// unexplained reports whether no acknowledged finding accounts for p.
 func (l *Log) unexplained(p wire.AuditProblem) bool {
-	return !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool {
-		failedBefore := slices.ContainsFunc(l.Earlier, func(h wire.AuditTreeHead) bool {
-			last := l.FirstSeq + uint64(h.Size) - 1
-			return p.From <= last && last < f.From
-		})
-		ended := l.State == wire.AuditTreeEnded && f.To == l.LastSeq() && (f.From <= p.From || p.Kind == wire.AuditRewritten && !failedBefore)
-		return f.Acknowledged != nil && (ended || f.Kind == p.Kind && f.From <= p.From && p.To <= f.To)
-	})
+	compared := cmp.Or(l.Compared, new(wire.AuditSeqs))
+	return !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool { return f.Acknowledged != nil && f.Explains(p, *compared) })
 }
 
 // HasFinding reports whether the log has a finding of a kind.
