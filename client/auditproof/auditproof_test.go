@@ -186,7 +186,7 @@ func TestSavedFilesAreReadBack(t *testing.T) {
 		want := []SavedCheckpoint{{"a", TreeOf(a.AuditTreeHead), []byte(a.Checkpoint)}, {"b", TreeOf(b.AuditTreeHead), []byte(b.Checkpoint)}}
 		for _, file := range [][]byte{FormatCheckpoints(listOf(a, b)), []byte(a.Checkpoint + b.Checkpoint)} {
 			if got, err := ParseCheckpoints(saved(file)); !reflect.DeepEqual(got, want) {
-				t.Errorf("%s: %q, %v", name, got, err)
+				t.Errorf("%s: %v, %v", name, got, err)
 			}
 		}
 	}

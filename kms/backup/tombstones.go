@@ -217,7 +217,7 @@ func (l *lines) next(limit int) ([]byte, error) {
 		l.buf = append(l.buf, part...)
 		switch {
 		case len(l.buf) > limit+1:
-			return nil, tombstonesError(fmt.Sprintf("a line is too long: the limit is %d bytes", limit))
+			return nil, tombstonesError("a line is too long: the limit is %d bytes", limit)
 		case err == nil:
 			return l.buf[:len(l.buf)-1], nil
 		case errors.Is(err, bufio.ErrBufferFull):
