@@ -2,6 +2,7 @@ package auth
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 
 	"github.com/signet-kms/signet/kms/errs"
@@ -28,6 +29,9 @@ func warnOfPolicies(c *node.Call, to *[]string, names []string) {
 	errs.WarnMissing(to, "policy", missing, "grants nothing until it is written")
 }
 
+// longWord matches what may be a share that has lost a character, which Scrub does not recognize.
+var longWord = regexp.MustCompile(`[A-Za-z0-9+]{48,}`)
+
 // WarnOfRules warns about policy rules that would silently do nothing. The callback returns the warning
 // for such a rule, with %q in place of its path, and otherwise "". Pass &c.Warnings as the
 // destination, or &c.MinorWarnings if the response has no body.
@@ -39,7 +43,7 @@ func WarnOfRules(to *[]string, text string, flaw func(path string, granted polic
 	var warnings []string
 	for _, path := range p.Paths() {
 		if why := flaw(path, p.Granted(path)); why != "" {
-			warnings = append(warnings, fmt.Sprintf(why, gate.Scrub(path)))
+			warnings = append(warnings, fmt.Sprintf(why, longWord.ReplaceAllString(gate.Scrub(path), "[redacted]")))
 		}
 	}
 	*to = append(*to, warnings[:min(len(warnings), errs.MaxNamed)]...)
