@@ -22,7 +22,8 @@ func TestFullDiskRefusesAndResumes(t *testing.T) {
 	if !s.Leading() || s.Err() != nil {
 		t.Errorf("a full disk stopped the node: %v", s.Err())
 	}
-	if err := os.Remove(filler); err != nil {
+	// Removing it frees nothing while the child process of a parallel test has inherited it.
+	if err := os.Truncate(filler, 0); err != nil {
 		t.Fatal(err)
 	}
 	propose(t, s, "after")

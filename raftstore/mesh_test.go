@@ -72,6 +72,8 @@ func newMeshWith(t *testing.T, n int, o Options) *mesh {
 	must(t, first.Bootstrap(testContext(t)))
 	for i := 1; i < n; i++ {
 		c.join(i)
+		// The leader would step down if it had not heard from a new voter within its lease.
+		waitFor(t, "the replica answers the leader", func() bool { return !c.stores[i].LastContact().IsZero() })
 		must(t, first.Promote(testContext(t), fmt.Sprint("node", i)))
 	}
 	return c
