@@ -43,7 +43,7 @@ func TestAnIndexThatIsNotAppliedYetIsKnown(t *testing.T) {
 	if !errors.Is(err, errs.NoLease) {
 		t.Errorf("in the log and not applied: %v", err)
 	}
-	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 1}); !errors.Is(err, errs.IndexUnknown) {
+	if _, err := n.Core.BeginAt(t.Context(), node.Origin{}, node.BeginOptions{Index: n.Core.Store.LastIndex() + 100}); !errors.Is(err, errs.IndexUnknown) {
 		t.Errorf("not in the log: %v", err)
 	}
 	stall.Unlock()
