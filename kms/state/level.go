@@ -22,7 +22,8 @@ import (
 //	7  commands carry their mount, client or issuer as a Basis; sessions end with an orphaning revocation;
 //	   lost keys; shares of wrapped responses; rate limits that count items
 //	8  revoking tokens by the path that issued them; hash trees over the audit logs
-const Level uint64 = 8
+//	9  the auth methods jwt, oidc, kubernetes and cert; standing join tokens
+const Level uint64 = 9
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1

@@ -31,6 +31,10 @@ func SetIfPresent[T any](to *T, from *T) {
 // transit engine.
 const VaultLevel uint64 = 6
 
+// PlatformLevel is the feature level that introduced the auth methods for outside identities, and
+// standing join tokens.
+const PlatformLevel uint64 = 9
+
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 
