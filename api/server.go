@@ -35,6 +35,8 @@ type Config struct {
 	// NoLocalCeremonies makes callers on the node's own machine need a token for ceremonies, like all
 	// others. It is for a node behind a proxy on that machine.
 	NoLocalCeremonies bool
+	// Proxies says which peers may name a client's address and certificate.
+	Proxies Proxies
 	// Console serves /ui. If it is nil, the node has no console and opens no sessions.
 	Console http.Handler
 	// Listener is the address that the listener is bound to. Its IP address may be unspecified or zero.
@@ -129,6 +131,9 @@ type request struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic()
 	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r), Remote: remoteIP(r)}}
+	if r.TLS != nil {
+		rq.origin.Certificates = r.TLS.PeerCertificates
+	}
 	defer rq.drain()
 	h := w.Header()
 	h["Content-Type"], h["Cache-Control"] = jsonType, noStore

@@ -78,6 +78,8 @@ type listenerConfig struct {
 
 	MaxConnections int `hcl:"max_connections,optional"`
 	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // connection limit per IPv4 address or IPv6 /64
+
+	Clients clientsConfig `hcl:",remain"`
 }
 
 const defaultListen = "127.0.0.1:8200"
@@ -178,7 +180,7 @@ func (c *serverConfig) expandHome() {
 		paths = append(paths, &c.Audit.Path)
 	}
 	for i := range c.Listeners {
-		paths = append(paths, &c.Listeners[i].TLSCertFile, &c.Listeners[i].TLSKeyFile)
+		paths = append(paths, &c.Listeners[i].TLSCertFile, &c.Listeners[i].TLSKeyFile, &c.Listeners[i].Clients.CAFile)
 	}
 	if c.Snapshots != nil {
 		paths = append(paths, &c.Snapshots.Directory)
@@ -273,7 +275,7 @@ func (c *serverConfig) checkListener() error {
 	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):
 		found = append(found, fieldErrorf("listener", "tls_cert_file and tls_key_file are needed; tls_disable = true is only allowed on loopback"))
 	}
-	return errors.Join(append(found, l.checkConnections())...)
+	return errors.Join(append(found, l.checkConnections(), c.listener.completeClients())...)
 }
 
 func isLoopback(address string) bool {

@@ -114,8 +114,6 @@ func insteadOf(block, name string) string {
 		{"seal.disabled", "to leave a seal, see docs/auto-unseal.md"},
 		{"*.tls_skip_verify", "certificates are always verified; name the CA's file instead"},
 		{"listener.tls_m??_version listener.tls_cipher_suites listener.tls_prefer_*", "the listener offers TLS 1.2 and 1.3 with Go's cipher suites" + remove},
-		{"listener.tls_client_ca_file listener.tls_require_* listener.tls_disable_client_certs", "the listener asks for no client certificates" + remove},
-		{"listener.x_forwarded_for_* listener.proxy_protocol_*", "the client's address is always that of the connection" + remove},
 		{"raft.autopilot*", "set it in the running cluster, with signet operator raft autopilot"},
 		{"retry_join.auto_join*", "nodes are not discovered; write one retry_join block with leader_api_addr for each"},
 		{"retry_join.leader_ca_cert", "put the certificate into a file, and write leader_ca_cert_file"},

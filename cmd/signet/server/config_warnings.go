@@ -79,6 +79,7 @@ func (c *serverConfig) withoutEffect() error {
 		}
 	}
 	l := c.listener
+	found = append(found, l.clientWarnings())
 	add(l.TLSDisable && l.TLSCertFile+l.TLSKeyFile != "", "tls_disable", "the listener serves plaintext, so tls_cert_file and tls_key_file have no effect")
 	if u, err := url.Parse(c.APIAddr); err == nil && u.Host != "" {
 		add(net.ParseIP(u.Hostname()).IsUnspecified(), "api_addr", "nobody can reach a wildcard address; write the one that clients and other nodes use")

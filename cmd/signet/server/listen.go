@@ -31,6 +31,7 @@ func (c *serverConfig) listen() (net.Listener, error) {
 	if !c.listener.TLSDisable {
 		// Allow TLS 1.2 for old clients. Go prefers 1.3.
 		config = &tls.Config{GetCertificate: c.cert.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+		config.ClientAuth = c.listener.Clients.clientAuth()
 	}
 	tcp, err := net.Listen("tcp", c.listener.Address)
 	if err != nil {

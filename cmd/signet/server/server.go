@@ -156,6 +156,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		Service: service, Logger: logger, LoopbackOnly: cfg.dev, PublicMetrics: cfg.PublicMetrics, BuildDate: buildinfo.Date(),
 		OpenCeremonies: cfg.OpenCeremonies, NoLocalCeremonies: cfg.LocalCeremonies != nil && !*cfg.LocalCeremonies, Listener: listener.Addr().(*net.TCPAddr).AddrPort(),
 		RefusedConnections: cfg.refused.Load, Admit: cfg.admitter(), CertificateExpiry: cfg.certificateExpiry(), Console: cfg.console(),
+		Proxies: cfg.listener.Clients.proxies,
 	})
 	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/x509"
 	"net/netip"
 	"strings"
 	"time"
@@ -26,7 +27,9 @@ type Origin struct {
 	RequestID string
 	Method    string // HTTP method
 	Path      string // cleaned request path without /v1/, as matched by policies
-	Remote    string // the peer's IP address
+	Remote    string // the client's IP address
+
+	Certificates []*x509.Certificate // the client's TLS chain, leaf first; not verified
 
 	WrapTTL time.Duration // lifetime of the wrapping token that the client asks for, in whole seconds; 0 if none
 }
