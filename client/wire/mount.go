@@ -53,7 +53,7 @@ type MountTune struct {
 
 // EnableMountRequest is the body of POST sys/mounts/:path and sys/auth/:path.
 type EnableMountRequest struct {
-	Type        String        `json:"type,omitzero"` // "transit" for an engine, "approle" for an auth method
+	Type        String        `json:"type,omitzero"` // "transit" for an engine, "approle", "jwt", "oidc", "kubernetes" or "cert" for an auth method
 	Description String        `json:"description,omitzero"`
 	Config      MountSettings `json:"config,omitzero"`
 
