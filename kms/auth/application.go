@@ -46,7 +46,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		next := authstate.Application{Name: name}
 		if old != nil {
 			next = *old
-			c.Overwrites(describeApplication(c, old, c.View.AppRolesOf(name)))
+			c.Overwrites(describeApplication(c, old, c.View.RolesOf(name)))
 		}
 		if err := applyApplication(&req, &next); err != nil {
 			return nil, err
@@ -164,7 +164,7 @@ func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationDa
 		if a == nil {
 			return errs.NotFound
 		}
-		out = describeApplication(c, a, c.View.AppRolesOf(name))
+		out = describeApplication(c, a, c.View.RolesOf(name))
 		return nil
 	})
 	return out, err

@@ -87,7 +87,7 @@ func (s *Service) RenewSession(ctx context.Context, c *node.Call) (*wire.Console
 		if !c.Token.IsSession() {
 			return nil, errNoSession
 		}
-		return s.renewal(c, c.Token, 0)
+		return s.renewal(ctx, c, c.Token, 0)
 	})
 	if err != nil {
 		return nil, err

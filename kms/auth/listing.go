@@ -23,7 +23,7 @@ func ApplicationListing() node.Listing {
 		},
 		Describe: func(c *node.Call, name string) any {
 			if roles == nil {
-				roles = c.View.AppRolesByApplication()
+				roles = c.View.RolesByApplication()
 			}
 			return describeApplication(c, c.View.Application(name), roles[name])
 		},

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -26,10 +27,12 @@ import (
 
 // Login describes credentials that a method has verified.
 type Login struct {
-	Role   Role              // credentials may narrow its TokenCIDRs
-	Meta   map[string]string // the token's metadata; profiles force it into JWTs, so the client must not choose it
-	Fields map[string]string // further fields of the audit records; no secrets
-	Spends bool              // the login uses the credentials up, so it is a write even for a batch token
+	Role        Role              // credentials may narrow its TokenCIDRs
+	Meta        map[string]string // the token's metadata; profiles force it into JWTs, so the client must not choose it
+	Fields      map[string]string // further fields of the audit records; no secrets
+	DisplayName string            // the token's; "" for LoginDisplayName
+	Proof       []byte            // see authstate.Token.Proof
+	Spends      bool              // the login uses the credentials up, so it is a write even for a batch token
 
 	// Command returns the command that checks the login again in the state machine, activates the
 	// application, and stores t unless it is a batch token.
@@ -81,6 +84,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	if l.Role.rules().YieldsBatch(m) {
 		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
 	} else {
+		record.Proof = l.Proof
 		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
 		err = s.commit(ctx, c, l, rec, l.Command(record, false))
 	}
@@ -186,8 +190,8 @@ func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token)
 	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
 	c.Warnings = append(c.Warnings, warnings...)
 	t := authstate.Token{
-		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.rules().LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
-		DisplayName: loginDisplayName(m), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
+		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c), Meta: map[string]string{},
+		DisplayName: cmp.Or(l.DisplayName, LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}
 	maps.Copy(t.Meta, l.Meta)
@@ -195,7 +199,7 @@ func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token)
 	return t
 }
 
-// loginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
-func loginDisplayName(m *mounts.Mount) string {
+// LoginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
+func LoginDisplayName(m *mounts.Mount) string {
 	return strings.ReplaceAll(strings.TrimPrefix(m.Name(), "auth/"), "/", "-")
 }

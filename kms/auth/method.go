@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -26,6 +27,13 @@ type Method interface {
 	// Role returns the role with the given name at the mount m, or nil, and the basis of its stored
 	// record. A renewal follows the limits that the role has now.
 	Role(c *node.Call, m *mounts.Mount, name string) (*Role, stored.Basis)
+}
+
+// Renewer is a [Method] whose credentials can be withdrawn elsewhere, so that each renewal checks them again.
+type Renewer interface {
+	// CheckRenewal returns errs.TokenNotRenewable if the credential in t.Proof would no longer log in to t's
+	// role, which exists at m. It runs after the policy check, and may ask another server.
+	CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Mount, t *authstate.Token) error
 }
 
 // Register lets operators enable a method. Call it before the node serves requests.
@@ -56,8 +64,8 @@ func (s *Service) Mount(c *node.Call, method Method, path string) (*mounts.Mount
 		c.UsesMount(m)
 		return m, nil
 	}
-	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method is enabled at %s/, and %s is the only type that can be",
-		gate.ScrubPath(path), strings.Join(s.Types(), " or "))
+	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method with this endpoint is enabled at %s/; the types are %s",
+		gate.ScrubPath(path), strings.Join(s.Types(), ", "))
 }
 
 // LongestTTL returns the limit that an auth method sets on the lifetime of its tokens.

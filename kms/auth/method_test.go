@@ -126,7 +126,7 @@ func TestMethodServesOnlyMountsOfItsType(t *testing.T) {
 	if _, _, _, err := g.login("auth/approle", "web"); !errors.Is(err, errs.NoMount) {
 		t.Errorf("at AppRole's mount: %v", err)
 	}
-	if _, err := n.AppRole.ReadRole(n.Call(n.Root, "GET", "auth/lobby/role/web"), "web"); !errors.Is(err, errs.NoMount) || !strings.Contains(err.Error(), "approle or guest") {
+	if _, err := n.AppRole.ReadRole(n.Call(n.Root, "GET", "auth/lobby/role/web"), "web"); !errors.Is(err, errs.NoMount) || !strings.Contains(err.Error(), "guest") {
 		t.Errorf("AppRole at the other mount: %v", err)
 	}
 }

@@ -120,6 +120,11 @@ func (r *Role) checkBatch(c *node.Call) error {
 	return nil
 }
 
+// LoginPolicies returns the sorted policies of the role's tokens, including its application's.
+func (r *Role) LoginPolicies(c *node.Call) []string {
+	return r.rules().LoginPolicies(c.View.Application(r.Application))
+}
+
 // rules returns the record with which the state machine decides a login's policies and type of token.
 func (r *Role) rules() *authstate.AppRole {
 	return &authstate.AppRole{Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType}

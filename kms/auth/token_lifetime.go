@@ -76,7 +76,7 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 		if t.IsSession() && t.ID() == c.Token.ID() && !c.Caller.MayRenewSession() {
 			return nil, errs.Errorf(errs.PermissionDenied, "permission denied: a rule denies console sessions, so this one cannot renew itself")
 		}
-		return s.renewal(c, t, increment)
+		return s.renewal(ctx, c, t, increment)
 	})
 	if err != nil {
 		return TokenInfo{}, err
@@ -88,7 +88,7 @@ func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, in
 	return describe(c, t), nil
 }
 
-func (s *Service) renewal(c *node.Call, t *authstate.Token, increment time.Duration) (state.Command, error) {
+func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token, increment time.Duration) (state.Command, error) {
 	switch {
 	case t.Batch() != nil:
 		return nil, errBatchRenewed
@@ -121,6 +121,11 @@ func (s *Service) renewal(c *node.Call, t *authstate.Token, increment time.Durat
 	ttl, warnings := grantTTL(limits.mount, clock.Seconds(limits.maxTTL), increment, clock.Seconds(limits.period), clock.Seconds(t.ExplicitMax), time.Duration(now-t.Created))
 	if ttl <= 0 {
 		return nil, errs.Errorf(errs.TokenNotRenewable, "past the max TTL, cannot renew: the token is %s old, which is more than its role or auth method allows now; get a new token", time.Duration(now-t.Created).Round(time.Second))
+	}
+	if method, ok := s.methods[limits.mount.Type].(Renewer); ok {
+		if err := method.CheckRenewal(ctx, c, limits.mount, t); err != nil {
+			return nil, err
+		}
 	}
 	c.Warnings = append(c.Warnings, warnings...)
 	if asked != 0 {

@@ -75,7 +75,7 @@ func TestLateRenewalRespectsMaxTTL(t *testing.T) {
 		end := record.Created + int64(c.limit)
 		for _, before := range []time.Duration{time.Second + 1, time.Second, time.Second - 1, time.Millisecond, 1} {
 			call := &node.Call{View: &replica.View{State: stateAt(end - int64(before))}, Token: record}
-			cmd, err := auth.Renewal(n.Auth, call, record, 1000*time.Hour)
+			cmd, err := auth.Renewal(n.Auth, t.Context(), call, record, 1000*time.Hour)
 			if err != nil {
 				t.Fatalf("%s, %s before: %v", c.name, before, err)
 			}
@@ -85,7 +85,7 @@ func TestLateRenewalRespectsMaxTTL(t *testing.T) {
 		}
 		for _, after := range []time.Duration{0, 1, time.Second, 90 * day} {
 			call := &node.Call{View: &replica.View{State: stateAt(end + int64(after))}, Token: record}
-			if cmd, err := auth.Renewal(n.Auth, call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
+			if cmd, err := auth.Renewal(n.Auth, t.Context(), call, record, time.Hour); !errors.Is(err, errs.TokenNotRenewable) {
 				t.Errorf("%s, %s after its end: %+v, %v", c.name, after, cmd, err)
 			}
 		}
@@ -183,7 +183,7 @@ func TestARenewalWhileItsRoleIsNarrowed(t *testing.T) {
 	c := n.Call(token, "POST", "auth/token/renew-self")
 	before := c.Token
 	_, err = n.Core.Write(t.Context(), c, node.Operation{Name: "test", Need: policy.Update}, func(*gate.Admission) (state.Command, error) {
-		cmd, err := auth.Renewal(n.Auth, c, before, time.Hour)
+		cmd, err := auth.Renewal(n.Auth, t.Context(), c, before, time.Hour)
 		n.Role("role", wire.AppRoleRequest{TokenMaxTTL: wire.DurationOf(time.Minute)})
 		return cmd, err
 	})

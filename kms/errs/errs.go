@@ -92,6 +92,8 @@ var (
 	TokenNotRenewable = New(http.StatusBadRequest, wire.TokenNotRenewable, "token is not renewable")
 
 	InvalidCredentials = New(http.StatusBadRequest, wire.InvalidCredentials, "invalid role or secret ID")
+	LoginRefused       = New(http.StatusBadRequest, wire.InvalidCredentials, "invalid credentials")
+	LoginDenied        = New(http.StatusForbidden, wire.InvalidCredentials, "permission denied")
 	ApplicationBlocked = New(http.StatusForbidden, wire.ApplicationBlocked, "the application is blocked")
 
 	IndexUnknown    = New(http.StatusPreconditionFailed, wire.IndexUnknown, "the cluster has not reached the requested index: it belongs to a lost history or to another cluster")

@@ -85,7 +85,7 @@ func applyTokenType(a *gate.Admission, m *mounts.Mount, typ wire.String) error {
 		m.TokenType = ""
 		return nil
 	case !isMethod(m):
-		return errs.Errorf(errs.BadRequest, "token_type can be set only for AppRole mounts; for tokens, set it on a token role")
+		return errs.Errorf(errs.BadRequest, "token_type can be set only for auth methods with a login; for tokens, set it on a token role")
 	case !slices.Contains([]string{authstate.DefaultBatch, authstate.ServiceType, authstate.BatchType}, typ.Value):
 		return errs.Errorf(errs.BadRequest, "token_type must be default-service, default-batch, service or batch")
 	}

@@ -108,6 +108,10 @@ const (
 	KindCheckpoint          Kind = 82
 	KindAddFindings         Kind = 83
 	KindAcknowledge         Kind = 84
+	KindPutExternalConfig   Kind = 85
+	KindPutExternalRole     Kind = 86
+	KindDeleteExternalRole  Kind = 87
+	KindLoginExternal       Kind = 88
 )
 
 // kindInfo describes one kind of command.
@@ -201,6 +205,10 @@ var kinds = [...]kindInfo{
 	KindCheckpoint:          {empty[auditstate.Checkpoint], auditstate.Level, noBarrier},
 	KindAddFindings:         {empty[auditstate.AddFindings], auditstate.Level, noBarrier},
 	KindAcknowledge:         {empty[auditstate.Acknowledge], auditstate.Level, noBarrier},
+	KindPutExternalConfig:   {empty[authstate.PutExternalConfig], stored.PlatformLevel, withBarrier},
+	KindPutExternalRole:     {empty[authstate.PutExternalRole], stored.PlatformLevel, withBarrier},
+	KindDeleteExternalRole:  {empty[authstate.DeleteExternalRole], stored.PlatformLevel, withBarrier},
+	KindLoginExternal:       {empty[authstate.LoginExternal], stored.PlatformLevel, noBarrier},
 }
 
 // kindByType is the inverse of kinds.

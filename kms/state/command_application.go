@@ -15,7 +15,7 @@ type DeleteApplication struct {
 }
 
 func (c *DeleteApplication) Apply(tx *txn) error {
-	if len(tx.next.AppRolesOf(c.Name)) != 0 {
+	if len(tx.next.RolesOf(c.Name)) != 0 {
 		return stateerr.ErrApplicationInUse
 	}
 	if tx.grants.HasClient(c.Name) {

@@ -77,6 +77,13 @@ func (c *PutMount) Validate() error {
 	return c.Basis.Validate()
 }
 
+func (c *PutMount) MinLevel() uint64 {
+	return stored.LevelIf(c.Mount.IsExternal(), stored.PlatformLevel)
+}
+
+// Downgrade changes nothing, so an external method is refused until every member knows it.
+func (c *PutMount) Downgrade(uint64) Command { return c }
+
 func (c *PutMount) Apply(tx *txn) error {
 	m, old := c.Mount, tx.next.mounts.Find(c.Mount.UUID)
 	switch err := stored.CheckBasis(c.Basis, old); {
@@ -200,6 +207,7 @@ func deleteMount(tx *txn, old *mounts.Mount, grace int64) {
 	for _, name := range s.AppRoleNames(&m) {
 		tx.auth.RemoveRole(m.RoleName(name))
 	}
+	tx.auth.RemoveExternal(&m)
 }
 
 // MountCheckLevel is the feature level that introduced Numbered.Mount.

@@ -72,6 +72,8 @@ func formatLevel(format int) uint64 {
 		return stored.VaultLevel
 	case format == 8:
 		return auditstate.Level
+	case format == 9:
+		return stored.PlatformLevel
 	}
 	return Level // a newer format can only have been introduced by this build
 }
@@ -87,6 +89,8 @@ func formatAt(level uint64) int {
 		return 6
 	case level < auditstate.Level:
 		return 7
+	case level < stored.PlatformLevel:
+		return 8
 	}
 	return snapshotFormat
 }

@@ -20,9 +20,9 @@ import (
 // records. Format 3 added issuers, profiles, applications and their credentials, revocations and
 // wrapping keys. Format 4 added membership, join tokens, the seal revision and restores. Format 5
 // is written from feature level 2; see formatAt. Format 6 added clients and grants, format 7
-// wrapped responses, and format 8 the audit logs' trees.
+// wrapped responses, format 8 the audit logs' trees, and format 9 the external auth methods.
 const (
-	snapshotFormat = 8
+	snapshotFormat = 9
 	oldestSnapshot = 1
 )
 
@@ -62,6 +62,9 @@ type header struct {
 	Grants       int `codec:"N,omitempty"`
 	Wrapped      int `codec:"w,omitempty"`
 	Trees        int `codec:"H,omitempty"`
+
+	ExternalRoles   int `codec:"X,omitempty"`
+	ExternalConfigs int `codec:"E,omitempty"`
 
 	Quiet auditstate.Quiet `codec:"Q,omitempty"`
 
@@ -104,6 +107,8 @@ func (tx *txn) sections(h *header, run Runner) []section {
 		{&h.Grants, tx.grants.GrantSection()},
 		{&h.Wrapped, tx.wrapped.Section()},
 		{&h.Trees, tx.trees.Section()},
+		{&h.ExternalRoles, tx.auth.ExternalRoleSection()},
+		{&h.ExternalConfigs, tx.auth.ExternalConfigSection()},
 	}
 }
 

@@ -79,6 +79,7 @@ type Call struct {
 	conditions []condition            // extra checks registered with Require
 
 	Overwritten any // see Overwrites
+	Kept        any // passed on to the next attempt at the same request, for the result of a step that cannot be repeated
 
 	// SkipsBarrier is set by a write with nothing to change, if no earlier write can have made its change.
 	SkipsBarrier bool

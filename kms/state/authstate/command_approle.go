@@ -59,13 +59,20 @@ type DeleteAppRole struct {
 
 func (c *DeleteAppRole) Apply(tx *Txn) error {
 	existed := tx.RemoveRole(c.Name)
-	if m := mountOfRole(tx, c.Name); existed && m != nil && tx.AtLevel(2) {
-		path := m.LoginPath()
-		_, name := mounts.CutRoleName(c.Name)
-		tx.endRenewals(func(t *Token) bool { return t.Path == path && t.Meta[LoginRole] == name })
+	if existed && tx.AtLevel(2) {
+		tx.endRenewalsOfRole(c.Name)
 	}
 	tx.Result = existed
 	return nil
+}
+
+// endRenewalsOfRole makes the tokens of a login role non-renewable. It takes the role's stored name.
+func (tx *Txn) endRenewalsOfRole(role string) {
+	if m := mountOfRole(tx, role); m != nil {
+		path := m.LoginPath()
+		_, name := mounts.CutRoleName(role)
+		tx.endRenewals(func(t *Token) bool { return t.Path == path && t.Meta[LoginRole] == name })
+	}
 }
 
 // mountOfRole returns the mount of the role with the given stored name, or nil if it is deleted.

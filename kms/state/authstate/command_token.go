@@ -23,12 +23,12 @@ func (c *CreateToken) OnceResult() (accessor string, token []byte) { return c.To
 
 func (c *CreateToken) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
 
-// RenewToken changes a token's expiry. If the token came from an AppRole login, the command's Basis
+// RenewToken changes a token's expiry. If the token came from a login, the command's Basis
 // is a hash of that role, which determines the renewal period. Result: *Token.
 type RenewToken struct {
 	Hash   []byte `codec:"h"`
 	Expire int64  `codec:"e"`           // new expiry in Unix nanoseconds
-	Role   string `codec:"r,omitempty"` // name of the token's AppRole; "" unless the token came from a login
+	Role   string `codec:"r,omitempty"` // stored name of the token's role; "" unless the token came from a login
 	stored.Basis
 }
 
@@ -40,8 +40,7 @@ func (c *RenewToken) Apply(tx *Txn) error {
 	if !old.Renewable && tx.AtLevel(2) {
 		return stateerr.ErrStale // the token was renewable when the request checked it, but deleting its role has changed that
 	}
-	role, _ := tx.approles.Get([]byte(c.Role))
-	if err := stored.CheckBasis(c.Basis, role); err != nil {
+	if err := tx.checkRoleBasis(c.Role, c.Basis); err != nil {
 		return err
 	}
 	t := *old
@@ -54,6 +53,14 @@ func (c *RenewToken) Apply(tx *Txn) error {
 	tx.tokens.Insert(t.Hash, &t)
 	tx.Result = &t
 	return nil
+}
+
+// checkRoleBasis is stored.CheckBasis for the login role of any method.
+func (tx *Txn) checkRoleBasis(role string, b stored.Basis) error {
+	if r := tx.ExternalRole(role); r != nil {
+		return stored.CheckBasis(b, r)
+	}
+	return stored.CheckBasis(b, tx.AppRole(role))
 }
 
 func (c *RenewToken) OnceResult() (accessor string, token []byte) { return "", c.Hash }
@@ -193,7 +200,8 @@ func (tx *Txn) roleDeleted(t *Token) bool {
 	case t.FromLogin():
 		m := t.LoginMount(*tx.Mounts)
 		if exists = m != nil; exists {
-			_, exists = tx.approles.Get([]byte(m.RoleName(t.Meta[LoginRole])))
+			role := m.RoleName(t.Meta[LoginRole])
+			exists = tx.AppRole(role) != nil || tx.ExternalRole(role) != nil
 		}
 	case t.Role != "":
 		_, exists = tx.roles.Get([]byte(t.Role))

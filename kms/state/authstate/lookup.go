@@ -140,14 +140,23 @@ func (s *Table) AppRoleNames(m *mounts.Mount) []string {
 	return names
 }
 
-// AppRolesOf returns the sorted names of an application's roles.
-func (s *Table) AppRolesOf(application string) (names []string) {
-	for _, r := range s.AppRoleTree.Values(nil) {
-		if r.Application == application {
-			names = append(names, r.Name)
+// RolesOf returns the stored names of an application's roles, at all auth methods.
+func (s *Table) RolesOf(application string) (names []string) {
+	s.eachRole(func(role, of string) {
+		if of == application {
+			names = append(names, role)
 		}
-	}
+	})
 	return names
+}
+
+func (s *Table) eachRole(fn func(role, application string)) {
+	for _, r := range s.AppRoleTree.Values(nil) {
+		fn(r.Name, r.Application)
+	}
+	for _, r := range s.ExternalRoleTree.Values(nil) {
+		fn(r.Name, r.Application)
+	}
 }
 
 // SecretID returns the role's secret ID with the given hash, or nil. Expiry is not checked.
@@ -210,13 +219,13 @@ func hashBefore(after string) []byte {
 	return nil
 }
 
-// AppRolesByApplication returns AppRolesOf for all applications, at the cost of one call of it.
-func (s *Table) AppRolesByApplication() map[string][]string {
+// RolesByApplication returns RolesOf for all applications, at the cost of one call of it.
+func (s *Table) RolesByApplication() map[string][]string {
 	roles := map[string][]string{}
-	for _, r := range s.AppRoleTree.Values(nil) {
-		if r.Application != "" {
-			roles[r.Application] = append(roles[r.Application], r.Name)
+	s.eachRole(func(role, application string) {
+		if application != "" {
+			roles[application] = append(roles[application], role)
 		}
-	}
+	})
 	return roles
 }

@@ -20,6 +20,7 @@ func (tx *Txn) Merge(backup Backup, caller []byte, report *clusterstate.Report) 
 	m.mergeDefinitions()
 	m.mergeApplications()
 	m.mergeAppRoles()
+	m.mergeExternal()
 	m.mergeSecretIDs()
 	m.mergeTokens(caller)
 }
@@ -208,9 +209,11 @@ func (tx *Txn) BlockApplications(t *tombstone.Set, report *clusterstate.Disaster
 // lostBlock is the block reason for an application that the tombstones list as blocked but the backup lacks.
 const lostBlock = "made and blocked after the backup that was restored; its settings are lost"
 
-// DropCredentials removes all tokens and secret IDs for a disaster-recovery restore, and makes every role require a secret ID.
+// DropCredentials removes all tokens and secret IDs for a disaster-recovery restore. It makes every AppRole
+// require a secret ID, and closes the other roles.
 func (tx *Txn) DropCredentials(report *clusterstate.DisasterReport) {
 	report.Tokens, report.SecretIDs = tx.tokens.Len(), tx.secretIDs.Len()
+	tx.closeExternalRoles(report)
 	empty := NewTable()
 	tx.TokenTree, tx.AccessorIndex, tx.ChildIndex, tx.TokenExpiryIndex = empty.TokenTree, empty.AccessorIndex, empty.ChildIndex, empty.TokenExpiryIndex
 	tx.SecretIDTree, tx.SecretExpiryIndex = empty.SecretIDTree, empty.SecretExpiryIndex

@@ -55,6 +55,16 @@ func (tx *Txn) SecretIDSection() stored.Section {
 	})
 }
 
+// ExternalRoleSection returns the external methods' roles of a snapshot.
+func (tx *Txn) ExternalRoleSection() stored.Section {
+	return stored.Records(tx.externalRoles, func(r *ExternalRole) []byte { return []byte(r.Name) }, nil)
+}
+
+// ExternalConfigSection returns the external methods' settings of a snapshot.
+func (tx *Txn) ExternalConfigSection() stored.Section {
+	return stored.Records(tx.externalConfigs, func(c *ExternalConfig) []byte { return []byte(c.Mount) }, nil)
+}
+
 // TokenSection returns the tokens of a snapshot in the given format. For run, see readTokens.
 func (tx *Txn) TokenSection(format int, run func(...func())) stored.Section {
 	read := func(dec *codec.Decoder, count int) error { return tx.readTokens(dec, format, count, run) }

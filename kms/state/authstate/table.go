@@ -22,6 +22,9 @@ type Table struct {
 	RoleIDIndex       *btree.Tree[string]       // role id → stored name of the role
 	SecretIDTree      *btree.Tree[*SecretID]    // (role name, secret ID hash) → secret ID
 	SecretExpiryIndex *btree.Tree[struct{}]     // secret IDs, ordered by expiry time
+
+	ExternalRoleTree   *btree.Tree[*ExternalRole]   // stored name → role
+	ExternalConfigTree *btree.Tree[*ExternalConfig] // UUID of a mount → its settings
 }
 
 // NewTable returns an empty table.
@@ -30,6 +33,7 @@ func NewTable() Table {
 		btree.New[*Policy](), btree.New[*TokenRole](), btree.New[*Quota](),
 		btree.New[*Token](), btree.New[[]byte](), btree.New[struct{}](), btree.New[struct{}](),
 		btree.New[*Application](), btree.New[*AppRole](), btree.New[string](), btree.New[*SecretID](), btree.New[struct{}](),
+		btree.New[*ExternalRole](), btree.New[*ExternalConfig](),
 	}
 }
 
@@ -53,6 +57,9 @@ type Txn struct {
 	roleIDs        *btree.Txn[string]
 	secretIDs      *btree.Txn[*SecretID]
 	secretExpiries *btree.Txn[struct{}]
+
+	externalRoles   *btree.Txn[*ExternalRole]
+	externalConfigs *btree.Txn[*ExternalConfig]
 }
 
 // Edit returns a Txn that changes s as part of b.
@@ -62,6 +69,7 @@ func (s *Table) Edit(b *btree.Batch, cluster *clusterstate.Txn, m *mounts.Table)
 		btree.Edit(b, &s.PolicyTree), btree.Edit(b, &s.TokenRoleTree), btree.Edit(b, &s.QuotaTree),
 		btree.Edit(b, &s.TokenTree), btree.Edit(b, &s.AccessorIndex), btree.Edit(b, &s.ChildIndex), btree.Edit(b, &s.TokenExpiryIndex),
 		btree.Edit(b, &s.ApplicationTree), btree.Edit(b, &s.AppRoleTree), btree.Edit(b, &s.RoleIDIndex), btree.Edit(b, &s.SecretIDTree), btree.Edit(b, &s.SecretExpiryIndex),
+		btree.Edit(b, &s.ExternalRoleTree), btree.Edit(b, &s.ExternalConfigTree),
 	}
 }
 
@@ -97,6 +105,10 @@ func (*DeleteSecretID) IsCommand()      {}
 func (*LoginAppRole) IsCommand()        {}
 func (*UseSecretID) IsCommand()         {}
 func (*LoginBatch) IsCommand()          {}
+func (*PutExternalConfig) IsCommand()   {}
+func (*PutExternalRole) IsCommand()     {}
+func (*DeleteExternalRole) IsCommand()  {}
+func (*LoginExternal) IsCommand()       {}
 func (*CreateToken) IsCommand()         {}
 func (*RenewToken) IsCommand()          {}
 func (*UseToken) IsCommand()            {}

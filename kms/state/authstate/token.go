@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/hex"
 	"strings"
+
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Token describes an auth token. Only the token's hash is stored.
@@ -27,6 +29,8 @@ type Token struct {
 	Role        string   `codec:"k,omitempty"` // token role that the token was created with, if any
 	BoundCIDRs  []string `codec:"s,omitempty"` // allowed client addresses; empty allows all
 	Application string   `codec:"i,omitempty"` // application that owns the token, if any
+
+	Proof stored.Secret `codec:"P,omitempty"` // the part of a login's credential that each renewal checks again
 
 	policySet string // Policies joined by zero bytes; set by Derive
 	id        string // Hash in hex; set by Derive

@@ -19,7 +19,8 @@ const tokensPerPage = 256
 
 const (
 	flagRenewable = 1 << iota
-	knownFlags    = flagRenewable
+	flagProof     // from format 9: Token.Proof ends the token
+	knownFlags    = flagRenewable | flagProof
 )
 
 // tokenPageWriter encodes a page of tokens. The zero value is an empty page.
@@ -86,10 +87,16 @@ func (w *tokenPageWriter) Add(t *Token) {
 	if t.Renewable {
 		flags |= flagRenewable
 	}
+	if len(t.Proof) != 0 {
+		flags |= flagProof
+	}
 	w.buf = append(w.buf, flags)
 	w.text(t.Role)
 	w.list(t.BoundCIDRs)
 	w.text(t.Application)
+	if len(t.Proof) != 0 {
+		w.text(string(t.Proof))
+	}
 }
 
 // Bytes returns the encoded page. It is valid until Reset.
@@ -194,11 +201,16 @@ func (r *pageReader) token() *Token {
 		r.bad = true
 		return nil
 	}
-	t.Renewable = r.buf[0]&flagRenewable != 0
+	flags := r.buf[0]
+	t.Renewable = flags&flagRenewable != 0
 	r.buf = r.buf[1:]
 	t.Role, t.BoundCIDRs = r.text(), r.list()
 	if r.format > 2 {
 		t.Application = r.text()
+	}
+	if flags&flagProof != 0 {
+		t.Proof = []byte(r.text())
+		r.bad = r.bad || len(t.Proof) == 0 || r.format < 9
 	}
 	if r.bad || len(t.Hash) != 32 {
 		r.bad = true

@@ -6,6 +6,7 @@ import "time"
 type Report struct {
 	Keys, Versions, Issuers, Profiles, Clients, Grants, Policies, TokenRoles, Quotas Change
 	Applications, AppRoles, SecretIDs, Tokens, JoinTokens, Revocations, Settings     Change
+	LoginRoles                                                                       Change // roles of the external auth methods
 }
 
 // Changes lists the record types that the restore affected.
@@ -27,6 +28,7 @@ func (r *Report) Changes() (out []Change) {
 	add("quotas", r.Quotas)
 	add("applications", r.Applications)
 	add("approles", r.AppRoles)
+	add("login_roles", r.LoginRoles)
 	add("secret_ids", r.SecretIDs)
 	add("tokens", r.Tokens)
 	add("join_tokens", r.JoinTokens)
@@ -99,6 +101,7 @@ type DisasterReport struct {
 	Families   int `json:"refresh_tokens_revoked"` // refresh token families ended
 	JoinTokens int `json:"join_tokens_revoked"`    // node join tokens revoked
 	Roles      int `json:"roles_closed"`           // roles that now require a secret ID
+	LoginRoles int `json:"login_roles_closed"`     // roles of external methods, which admit nobody until they are written again
 
 	Destroyed        int      `json:"keys_kept_destroyed"` // keys destroyed by the tombstones
 	DestroyedKeys    []string `json:"keys_kept_destroyed_names"`

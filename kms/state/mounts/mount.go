@@ -10,6 +10,11 @@ const (
 	TransitMount = "transit"
 	AppRoleMount = "approle"
 	TokenMount   = "token"
+
+	JWTMount        = "jwt"
+	OIDCMount       = "oidc"
+	KubernetesMount = "kubernetes"
+	CertMount       = "cert"
 )
 
 // Mount is a transit engine or an auth method. The fields after Grace need feature level 6.
@@ -56,6 +61,11 @@ func (m *Mount) GracePeriod() time.Duration {
 
 // IsBuiltIn reports whether the mount exists without an operator having enabled or moved it.
 func (m *Mount) IsBuiltIn() bool { return m.Enabled == 0 }
+
+// IsExternal reports whether m is an auth method for identities that somebody else vouches for.
+func (m *Mount) IsExternal() bool {
+	return m.Type == JWTMount || m.Type == OIDCMount || m.Type == KubernetesMount || m.Type == CertMount
+}
 
 // Name returns the mount's path without the trailing slash.
 func (m *Mount) Name() string { return strings.TrimSuffix(m.Path, "/") }

@@ -47,6 +47,9 @@ var olderNames = []struct{ name, older string }{
 	{"secret_id_bound_cidrs", "bound_cidr_list"},
 	{"token_bound_cidrs", "bound_cidrs"},
 	{"token_explicit_max_ttl", "explicit_max_ttl"},
+	{"token_max_ttl", "max_ttl"},
+	{"token_num_uses", "num_uses"},
+	{"token_ttl", "ttl"},
 	{"token_period", "period"},
 	{"token_policies", "policies"},
 }

@@ -1,0 +1,104 @@
+package external
+
+import (
+	"context"
+	"strings"
+	"unicode"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+)
+
+// Login exchanges the credential that verify accepts for a token. A refusal's audit record has the
+// fields "cause", which is the rule, and "detail". [auth.Service.Login] lists the other errors.
+func (x *Method) Login(ctx context.Context, c *node.Call, rest string, verify Verify) (credential.Token, auth.TokenInfo, error) {
+	return x.auth.Login(ctx, c, x, mountPath(c, rest), func(m *mounts.Mount) (*auth.Login, error) {
+		a := &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m)}
+		if id := a.run(verify); id != nil {
+			return a.login(id), nil
+		}
+		c.RefusalFields = map[string]string{"mount": m.Name(), "cause": a.failed.Rule, "detail": a.failed.Detail}
+		if a.Role != nil {
+			c.RefusalFields["role"], c.RefusedApplication = c.View.Mounts().RoleLabel(a.Role.Name), a.Role.Application
+		}
+		return nil, a.refusal
+	})
+}
+
+// maxName limits the part of a display name that a credential supplies, in bytes.
+const maxName = 256
+
+// displayName returns the name of id's tokens, which is in every audit record that they cause.
+func displayName(m *mounts.Mount, id *Identity) string {
+	printable := strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, gate.Scrub(id.Name))
+	return auth.LoginDisplayName(m) + "-" + shorten(printable, maxName)
+}
+
+// login describes a successful attempt to package auth.
+func (a *Attempt) login(id *Identity) *auth.Login {
+	role := a.Role
+	return &auth.Login{
+		Role: tokenSettings(role), Meta: id.Meta, DisplayName: displayName(a.Mount, id), Proof: id.Proof,
+		Fields: map[string]string{"mount": a.Mount.Name()},
+		Command: func(t authstate.Token, batch bool) state.Command {
+			return &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
+		},
+		Unchanged: func(latest *state.State) error {
+			if latest.ExternalRole(role.Name) != role || latest.ExternalConfig(a.Mount) != a.Config {
+				return errs.ChangedMeanwhile("role", role.ShortName())
+			}
+			return nil
+		},
+	}
+}
+
+// Explain reports what a login with the credential of verify would do, and issues nothing. The caller
+// needs the update capability on the path "explain" of the mount. The result shows the role's rules,
+// so it also needs read on the role.
+func (x *Method) Explain(c *node.Call, verify Verify) (out *wire.LoginExplanation, err error) {
+	err = x.node.Read(c, x.operation("explain", policy.Update), func(admission *gate.Admission) error {
+		m, err := x.Mount(c, "explain")
+		if err != nil {
+			return err
+		}
+		admission.Note("mount", m.Name())
+		a := &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m), Explain: true}
+		id := a.run(verify)
+		out = &wire.LoginExplanation{}
+		if r := a.Role; r != nil {
+			out.Role = r.ShortName()
+			noteRole(admission, m, out.Role)
+			if !x.MayReadRole(c, m, r) {
+				return errs.Errorf(errs.PermissionDenied, "permission denied: an explanation shows the role's rules, so it needs read on %s%s/ROLE", m.Path, x.roles)
+			}
+			if r.Application != "" && access.CheckApplication(c.View, r.Application) != nil {
+				a.Fail("application", errs.ApplicationBlocked, "the application %q is blocked", r.Application)
+			}
+		}
+		if out.Checks, out.Accepted = a.checks, !a.Failed(); out.Accepted {
+			settings := tokenSettings(a.Role)
+			out.DisplayName, out.Policies, out.Metadata = displayName(m, id), settings.LoginPolicies(c), id.Meta
+		}
+		return nil
+	})
+	return out, err
+}
+
+// MayReadRole reports whether the caller may see a role's rules.
+func (x *Method) MayReadRole(c *node.Call, m *mounts.Mount, r *authstate.ExternalRole) bool {
+	return c.Caller.Allow(m.Path+x.roles+"/"+r.ShortName(), policy.Read)
+}

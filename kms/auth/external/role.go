@@ -1,0 +1,141 @@
+package external
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// findRole returns the mount that the call's path names, and its role or nil. Error: errs.NoMount.
+func (x *Method) findRole(c *node.Call, name string) (*mounts.Mount, *authstate.ExternalRole, error) {
+	m, err := x.Mount(c, x.roles+"/"+name)
+	if err != nil {
+		return nil, nil, err
+	}
+	return m, c.View.ExternalRole(m.RoleName(name)), nil
+}
+
+// ReadRole returns a role, which must not be modified. The caller needs the read capability. Error: errs.NotFound.
+func (x *Method) ReadRole(c *node.Call, name string) (role *authstate.ExternalRole, err error) {
+	err = x.node.Read(c, x.operation("role/read", policy.Read), func(a *gate.Admission) (err error) {
+		var m *mounts.Mount
+		if m, role, err = x.findRole(c, name); err != nil {
+			return err
+		}
+		noteRole(a, m, name)
+		if role == nil {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return role, err
+}
+
+// ListRoles returns the names of the roles in sorted order, or errs.NotFound if there are none. The
+// caller needs the list capability.
+func (x *Method) ListRoles(c *node.Call) (names []string, err error) {
+	err = x.node.Read(c, x.operation("role/list", policy.List), func(a *gate.Admission) error {
+		m, err := x.Mount(c, x.roles)
+		if err != nil {
+			return err
+		}
+		a.Note("mount", m.Name())
+		for _, r := range c.View.ExternalRoles(m) {
+			names = append(names, r.ShortName())
+		}
+		if len(names) == 0 {
+			return errs.NotFound
+		}
+		return nil
+	})
+	return names, err
+}
+
+// WriteRole creates or updates a role, and reopens one that a restore closed. It applies the token
+// settings, and change applies the method's rule. change gets a shallow copy, whose rule is nil for a new
+// role, so it must replace the rule. The caller needs the create capability for a new role and update
+// for an existing one, and can then obtain every policy except root.
+func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req wire.TokenSettings, change func(*gate.Admission, *mounts.Mount, *authstate.ExternalRole) error) error {
+	op := x.operation("role/write", 0)
+	unlock, err := x.node.LockToWrite(ctx, c, op.Name, c.Path, policy.Update, policy.Create)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	field.ResolveOlderNames(c, &req)
+	m, old, noMount := x.findRole(c, name)
+	op.Need = field.WriteCapability(c, old != nil)
+	_, err = x.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		if noMount != nil || gate.LooksSecret(name) {
+			return nil, errs.First(noMount, field.ErrSecretName)
+		}
+		noteRole(a, m, name)
+		r := authstate.ExternalRole{Name: m.RoleName(name)}
+		if old != nil {
+			r = *old
+			r.Closed = false
+		}
+		if err := change(a, m, &r); err != nil {
+			return nil, err
+		}
+		auth.WarnOfFractions(&c.MinorWarnings, &req)
+		t := tokenSettings(&r)
+		err := x.auth.ChangeRole(ctx, c, a, m, &t, auth.RoleRequest{
+			Application: req.Application, Policies: req.TokenPolicies, NoDefault: req.TokenNoDefaultPolicy, TokenType: req.TokenType, TokenCIDRs: req.TokenBoundCIDRs,
+			Uses: req.TokenNumUses, TTL: req.TokenTTL, MaxTTL: req.TokenMaxTTL, ExplicitMax: req.TokenExplicitMaxTTL, Period: req.TokenPeriod,
+		})
+		r.Application, r.Policies, r.NoDefault, r.TokenType, r.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
+		r.Uses, r.TTL, r.MaxTTL, r.ExplicitMax, r.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
+		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old)}, err
+	})
+	return err
+}
+
+// DeleteRole removes a role. A missing role is not an error. Its tokens stay valid until they expire,
+// but cannot be renewed. The caller needs the delete capability.
+func (x *Method) DeleteRole(ctx context.Context, c *node.Call, name string) error {
+	_, err := x.node.Write(ctx, c, x.operation("role/delete", policy.Delete), func(a *gate.Admission) (state.Command, error) {
+		m, r, err := x.findRole(c, name)
+		if err != nil {
+			return nil, err
+		}
+		noteRole(a, m, name)
+		c.WarnIfGone(r == nil, "role")
+		return &authstate.DeleteExternalRole{Name: m.RoleName(name)}, nil
+	})
+	return err
+}
+
+func noteRole(a *gate.Admission, m *mounts.Mount, name string) {
+	a.Note("mount", m.Name())
+	a.Note("role", name)
+}
+
+// tokenSettings returns the part of a role that package auth knows.
+func tokenSettings(r *authstate.ExternalRole) auth.Role {
+	return auth.Role{
+		Name: r.Name, Application: r.Application, Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType, TokenCIDRs: r.TokenCIDRs,
+		Uses: r.Uses, TTL: r.TTL, MaxTTL: r.MaxTTL, ExplicitMax: r.ExplicitMax, Period: r.Period,
+	}
+}
+
+// Describe returns the part of a role's response data that all methods share.
+func Describe(r *authstate.ExternalRole) wire.TokenSettingsData {
+	return wire.TokenSettingsData{
+		Application: r.Application, Closed: r.Closed, TokenType: cmp.Or(r.TokenType, "default"),
+		TokenExplicitMaxTTL: r.ExplicitMax, TokenNoDefaultPolicy: r.NoDefault,
+		TokenTTL: r.TTL, TokenMaxTTL: r.MaxTTL, TokenPolicies: r.Policies, TokenBoundCIDRs: r.TokenCIDRs, TokenNumUses: r.Uses, TokenPeriod: r.Period,
+		TTL: r.TTL, MaxTTL: r.MaxTTL, Policies: r.Policies, BoundCIDRs: r.TokenCIDRs, NumUses: r.Uses, Period: r.Period,
+	}
+}

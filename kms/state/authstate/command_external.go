@@ -1,0 +1,111 @@
+package authstate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// PutExternalConfig replaces the settings of an external method's mount. Its Basis is the old settings. Result: nil.
+type PutExternalConfig struct {
+	Config ExternalConfig `codec:"c"`
+	stored.Basis
+}
+
+func (c *PutExternalConfig) Apply(tx *Txn) error {
+	config, m := c.Config, tx.Mounts.Live(c.Config.Mount)
+	if m == nil || !m.IsExternal() {
+		return stateerr.ErrMountMissing
+	}
+	if err := stored.CheckBasis(c.Basis, tx.ExternalConfig(m)); err != nil {
+		return err
+	}
+	config.Index = tx.Index
+	tx.externalConfigs.Insert([]byte(m.UUID), &config)
+	return nil
+}
+
+// PutExternalRole writes a role of an external method. Its Basis is the old role. Result: nil.
+type PutExternalRole struct {
+	Role ExternalRole `codec:"r"`
+	stored.Basis
+}
+
+func (c *PutExternalRole) Apply(tx *Txn) error {
+	r := c.Role
+	if m := mountOfRole(tx, r.Name); m == nil || !m.IsExternal() {
+		return stateerr.ErrMountMissing
+	}
+	if err := stored.CheckBasis(c.Basis, tx.ExternalRole(r.Name)); err != nil {
+		return err
+	}
+	if r.Application != "" && tx.Application(r.Application) == nil {
+		return stateerr.ErrApplicationMissing
+	}
+	r.Index = tx.Index
+	tx.externalRoles.Insert([]byte(r.Name), &r)
+	return nil
+}
+
+// DeleteExternalRole removes a role of an external method. A missing role is not an error. Its tokens stay
+// valid, but cannot be renewed. Result: nil.
+type DeleteExternalRole struct {
+	Name string `codec:"n"`
+}
+
+func (c *DeleteExternalRole) Apply(tx *Txn) error {
+	if _, existed := tx.externalRoles.Delete([]byte(c.Name)); existed {
+		tx.endRenewalsOfRole(c.Name)
+	}
+	return nil
+}
+
+// LoginExternal finishes a login at an external method: it stores the token and activates the application.
+// The state machine cannot verify the credential. It returns ErrStale unless the role and the mount's
+// settings are still those under which the proposer did. Result: nil.
+type LoginExternal struct {
+	Role        string `codec:"r"`
+	RoleIndex   uint64 `codec:"i"`
+	ConfigIndex uint64 `codec:"c,omitempty"`
+	Token       Token  `codec:"t"`
+	Batch       bool   `codec:"b,omitempty"` // Token describes a batch token, and is not stored
+}
+
+func (c *LoginExternal) Apply(tx *Txn) error {
+	r, m := tx.ExternalRole(c.Role), mountOfRole(tx, c.Role)
+	if r == nil || r.Closed || r.Index != c.RoleIndex || m == nil || m.LoginPath() != c.Token.Path || tx.ExternalConfig(m).Revision() != c.ConfigIndex {
+		return stateerr.ErrStale
+	}
+	a := tx.Application(r.Application)
+	if a != nil && a.Blocked != 0 {
+		return stateerr.ErrApplicationBlocked
+	}
+	if !slices.Equal(c.Token.Policies, (&AppRole{Policies: r.Policies, NoDefault: r.NoDefault}).LoginPolicies(a)) {
+		return stateerr.ErrStale // the application's policies have changed
+	}
+	if !c.Batch {
+		if err := tx.InsertToken(c.Token); err != nil {
+			return err
+		}
+	}
+	tx.finishLogin(a, nil)
+	return nil
+}
+
+func (c *PutExternalRole) Validate() error {
+	if !strings.Contains(c.Role.Name, "/") {
+		return stateerr.Corruptf("role lacks a mount")
+	}
+	return c.Basis.Validate()
+}
+
+// RemoveExternal removes the roles and the settings of an external method's mount.
+func (tx *Txn) RemoveExternal(m *mounts.Mount) {
+	for _, r := range tx.ExternalRoles(m) {
+		tx.externalRoles.Delete([]byte(r.Name))
+	}
+	tx.externalConfigs.Delete([]byte(m.UUID))
+}

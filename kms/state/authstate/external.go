@@ -1,0 +1,150 @@
+package authstate
+
+import (
+	"strings"
+
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// An external method accepts an identity that somebody else vouches for: a JWT, a service account or a
+// certificate. All of them share these records, and the commands in command_external.go.
+
+// ExternalRole says whom an external method admits, and with what token. It has the rule of its mount's type.
+type ExternalRole struct {
+	Name   string `codec:"n"`           // see mounts.Mount.RoleName
+	Index  uint64 `codec:"i,omitempty"` // log index of the latest write
+	Closed bool   `codec:"c,omitempty"` // a restore brought the role back; it admits nobody until it is written
+
+	// The settings of the tokens, as in AppRole.
+	Application string   `codec:"a,omitempty"`
+	Policies    []string `codec:"p,omitempty"`
+	NoDefault   bool     `codec:"f,omitempty"`
+	TTL         int64    `codec:"t,omitempty"`
+	MaxTTL      int64    `codec:"l,omitempty"`
+	ExplicitMax int64    `codec:"x,omitempty"`
+	Period      int64    `codec:"q,omitempty"`
+	Uses        int64    `codec:"u,omitempty"`
+	TokenCIDRs  []string `codec:"k,omitempty"`
+	TokenType   string   `codec:"y,omitempty"`
+
+	JWT        *JWTRule        `codec:"J,omitempty"`
+	Kubernetes *KubernetesRule `codec:"K,omitempty"`
+	Cert       *CertRule       `codec:"C,omitempty"`
+}
+
+// JWTRule admits JWTs and ID tokens by their claims. Times are in seconds.
+type JWTRule struct {
+	OIDC             bool              `codec:"o,omitempty"` // people log in through the provider, and no JWT is accepted from a client
+	UserClaim        string            `codec:"u"`
+	UserClaimPointer bool              `codec:"p,omitempty"`
+	Audiences        []string          `codec:"a,omitempty"`
+	Subject          string            `codec:"s,omitempty"`
+	Claims           []byte            `codec:"c,omitempty"` // bound_claims, as a JSON object
+	Glob             bool              `codec:"g,omitempty"`
+	Mappings         map[string]string `codec:"m,omitempty"` // claim → key of the token's metadata
+	GroupsClaim      string            `codec:"G,omitempty"`
+	ClockSkew        int64             `codec:"k,omitempty"`
+	ExpirationLeeway int64             `codec:"e,omitempty"`
+	NotBeforeLeeway  int64             `codec:"n,omitempty"`
+	RedirectURIs     []string          `codec:"r,omitempty"`
+	Scopes           []string          `codec:"S,omitempty"`
+	MaxAge           int64             `codec:"x,omitempty"`
+}
+
+// KubernetesRule admits service accounts.
+type KubernetesRule struct {
+	Names             []string `codec:"n,omitempty"`
+	Namespaces        []string `codec:"s,omitempty"`
+	NamespaceSelector string   `codec:"l,omitempty"`
+	Audience          string   `codec:"a,omitempty"`
+	AliasNameSource   string   `codec:"i,omitempty"`
+}
+
+// CertRule admits client certificates.
+type CertRule struct {
+	Certificate         string   `codec:"c"` // PEM
+	DisplayName         string   `codec:"d,omitempty"`
+	Names               []string `codec:"n,omitempty"`
+	CommonNames         []string `codec:"m,omitempty"`
+	DNSNames            []string `codec:"s,omitempty"`
+	Emails              []string `codec:"e,omitempty"`
+	URIs                []string `codec:"u,omitempty"`
+	OrganizationalUnits []string `codec:"t,omitempty"`
+	Organizations       []string `codec:"o,omitempty"`
+	MetadataExtensions  []string `codec:"x,omitempty"`
+	RequiredExtensions  []string `codec:"r,omitempty"`
+}
+
+// ExternalConfig holds the settings of an external method's mount. It has the part of that mount's type.
+type ExternalConfig struct {
+	Mount string `codec:"m"`           // UUID
+	Index uint64 `codec:"i,omitempty"` // log index of the latest write
+
+	JWT        *JWTConfig        `codec:"J,omitempty"`
+	Kubernetes *KubernetesConfig `codec:"K,omitempty"`
+	Cert       *CertConfig       `codec:"C,omitempty"`
+}
+
+// JWTConfig names an issuer and the source of its keys.
+type JWTConfig struct {
+	Issuer       string        `codec:"i,omitempty"` // bound_issuer as it was written
+	DiscoveryURL string        `codec:"d,omitempty"`
+	DiscoveryCA  string        `codec:"c,omitempty"` // PEM
+	JWKS         []JWKSSource  `codec:"j,omitempty"`
+	Pairs        bool          `codec:"p,omitempty"` // JWKS was written as jwks_pairs
+	Keys         []string      `codec:"k,omitempty"` // public keys as they were written
+	Algs         []string      `codec:"a,omitempty"`
+	DefaultRole  string        `codec:"r,omitempty"`
+	ClientID     string        `codec:"I,omitempty"`
+	ClientSecret stored.Secret `codec:"S,omitempty"`
+
+	NoNamespaceInState bool `codec:"n,omitempty"` // has no effect; Terraform reads it back
+}
+
+// JWKSSource is the URL of a JWK Set.
+type JWKSSource struct {
+	URL string `codec:"u"`
+	CA  string `codec:"c,omitempty"` // PEM
+}
+
+// KubernetesConfig names the API server that reviews tokens.
+type KubernetesConfig struct {
+	Host        string        `codec:"h"`
+	CA          string        `codec:"c,omitempty"` // PEM
+	Reviewer    stored.Secret `codec:"r,omitempty"` // bearer token for TokenReview
+	Keys        []string      `codec:"k,omitempty"` // PEM
+	Issuer      string        `codec:"i,omitempty"`
+	CheckIssuer bool          `codec:"v,omitempty"`
+	NoLocal     bool          `codec:"l,omitempty"` // the CA and the token of the server's own Pod are not used
+}
+
+// CertConfig holds what the roles of a cert mount share.
+type CertConfig struct {
+	NoBinding bool              `codec:"b,omitempty"`
+	CRLs      map[string][]byte `codec:"r,omitempty"` // name → DER
+}
+
+// ExternalRole returns the role with the given stored name, or nil.
+func (s *Table) ExternalRole(name string) *ExternalRole { return s.ExternalRoleTree.At([]byte(name)) }
+
+// ExternalRoles returns a mount's roles in the order of their names.
+func (s *Table) ExternalRoles(m *mounts.Mount) []*ExternalRole {
+	return s.ExternalRoleTree.Values([]byte(m.UUID + "/"))
+}
+
+// ExternalConfig returns a mount's settings, or nil if none were written.
+func (s *Table) ExternalConfig(m *mounts.Mount) *ExternalConfig {
+	return s.ExternalConfigTree.At([]byte(m.UUID))
+}
+
+// ShortName returns the role's name within its mount.
+func (r *ExternalRole) ShortName() string { return r.Name[strings.IndexByte(r.Name, '/')+1:] }
+
+// Revision returns Index, or 0 if c is nil.
+func (c *ExternalConfig) Revision() uint64 {
+	if c == nil {
+		return 0
+	}
+	return c.Index
+}
