@@ -41,10 +41,11 @@ func kindOf(r *audit.Record) string {
 		"sys/audit-log/checkpoint", "sys/audit-log/verify", "sys/audit-log/consistency", "sys/audit-log/receipt", "jwt/status":
 		return KindRead
 	default:
-		if mountpath.IsLogin(operation) {
+		atMethod := strings.HasPrefix(operation, "auth/") && r.Type == audit.TypeRequest
+		if mountpath.IsLogin(operation) || atMethod && (strings.HasSuffix(operation, "/oidc/auth_url") || strings.HasSuffix(operation, "/oidc/callback")) {
 			return KindLogin
 		}
-		if strings.HasPrefix(operation, "sys/capabilities") || strings.HasPrefix(operation, "auth/token/lookup") || r.Fields["dry_run"] == "true" {
+		if atMethod && strings.Count(operation, "/") == 2 && strings.HasSuffix(operation, "/explain") || strings.HasPrefix(operation, "sys/capabilities") || strings.HasPrefix(operation, "auth/token/lookup") || r.Fields["dry_run"] == "true" {
 			return KindRead
 		}
 	}

@@ -38,12 +38,13 @@ func rolesOf(c *node.Call, name string) (labels []string) {
 	table := c.View.Mounts()
 	stored := []string{table.RoleOfLabel(name)}
 	for _, m := range table.All() {
-		if m.Type == mounts.AppRoleMount && !strings.Contains(name, "/") {
-			stored = append(stored, m.RoleName(name))
+		short := strings.TrimPrefix(strings.TrimPrefix(name, "auth/"), strings.TrimPrefix(m.Path, "auth/"))
+		if (m.Type == mounts.AppRoleMount || m.IsExternal()) && !strings.Contains(short, "/") {
+			stored = append(stored, m.RoleName(short))
 		}
 	}
 	for _, role := range stored {
-		if c.View.AppRole(role) != nil && !slices.Contains(labels, table.RoleLabel(role)) {
+		if (c.View.AppRole(role) != nil || c.View.ExternalRole(role) != nil) && !slices.Contains(labels, table.RoleLabel(role)) {
 			labels = append(labels, table.RoleLabel(role))
 		}
 	}
@@ -131,7 +132,7 @@ func pathAsOperation(c *node.Call, operation string) string {
 		return fmt.Sprintf("key=%s and operation=%s*", name, r.OperationName())
 	}
 	// Operations begin with the type of their mount, which may also be its path.
-	if m := c.View.Mounts().Covering(r.Path); m != nil && (m.Type == mounts.TransitMount || m.Type == mounts.AppRoleMount) && strings.TrimPrefix(m.Name(), "auth/") != m.Type {
+	if m := c.View.Mounts().Covering(r.Path); m != nil && m.Type != mounts.TokenMount && strings.TrimPrefix(m.Name(), "auth/") != m.Type {
 		return "mount=" + m.Name()
 	}
 	return ""

@@ -80,6 +80,10 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	record := loginToken(c, m, l, token)
 	warnOfPolicies(c, &c.Warnings, record.Policies)
 	rec := l.record(c, "auth/"+m.Type+"/login")
+	if m.IsExternal() {
+		rec.DisplayName = record.DisplayName
+		gate.NoteIdentity(rec, record.Meta)
+	}
 	issued := &record
 	if l.Role.rules().YieldsBatch(m) {
 		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)

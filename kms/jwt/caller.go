@@ -16,8 +16,8 @@ func callerFacts(c *node.Call, i *IssuerView) *profile.Facts {
 	f := applicationFacts(c, i, c.Caller.Application)
 	token := callerToken(c)
 	if token.FromLogin() {
-		// Token metadata can end up in JWT claims that the caller must not control. Only an AppRole
-		// login token has trustworthy metadata, which comes from the role and the secret id. The
+		// Token metadata can end up in JWT claims that the caller must not control. Only a
+		// login's token has trustworthy metadata, which comes from its role and its credential. The
 		// creator of any other token can choose its metadata freely.
 		f.TokenMetadata = token.Meta
 	}

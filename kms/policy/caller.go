@@ -11,6 +11,8 @@ type Caller struct {
 	Accessor string
 	// DisplayName is the readable name the token was created with.
 	DisplayName string
+	// Identity is the metadata of the external login from which the token descends, or nil. The audit log shows it.
+	Identity map[string]string
 	// Application names the application the token belongs to, or is empty.
 	Application string
 	// Policies are the canonical names of the token's policies.

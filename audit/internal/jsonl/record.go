@@ -117,7 +117,7 @@ func atTransit(path string) string {
 	return path
 }
 
-// Mount returns the path of the transit engine or AppRole method that the request went to, or that it
+// Mount returns the path of the transit engine or auth method that the request went to, or that it
 // changed. It returns "" for any other request.
 func (r *Record) Mount() string {
 	if mount, _, ok := mountpath.CutTransit(r.Path); ok {

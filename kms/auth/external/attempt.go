@@ -95,10 +95,10 @@ func (a *Attempt) run(verify Verify) *Identity {
 	if r := a.Role; r != nil && r.Closed {
 		a.Fail("closed", errs.LoginDenied, "a restore brought the role back; check it, and write it again to open it")
 	} else if r != nil && !a.Explain && len(r.TokenCIDRs) != 0 && !access.AddressIn(r.TokenCIDRs, a.Call.Remote) {
-		a.Fail("token_bound_cidrs", errs.LoginDenied, "the client's address is not in %s", strings.Join(r.TokenCIDRs, ", "))
+		a.Fail("address", errs.LoginDenied, "the client's address is not in token_bound_cidrs: %s", strings.Join(r.TokenCIDRs, ", "))
 	}
 	if id != nil && !a.Failed() {
-		if err := field.CheckMetadata(id.Meta); err != nil {
+		if err := checkMetadata(id.Meta); err != nil {
 			a.Fail("metadata", errs.Errorf(errs.LoginRefused, "%v", err), "%v", err)
 		}
 	}
@@ -106,6 +106,20 @@ func (a *Attempt) run(verify Verify) *Identity {
 		return nil
 	}
 	return id
+}
+
+// maxMetadata limits the keys and values of a login's metadata, in bytes. Every audit record of the token repeats them.
+const maxMetadata = 4 << 10
+
+func checkMetadata(meta map[string]string) error {
+	size := 0
+	for key, value := range meta {
+		size += len(key) + len(value)
+	}
+	if size > maxMetadata {
+		return fmt.Errorf("the token's metadata would have %d bytes, and the limit is %d: map fewer or shorter claims", size, maxMetadata)
+	}
+	return field.CheckMetadata(meta)
 }
 
 // shorten cuts s to at most the given number of bytes, and marks the cut.

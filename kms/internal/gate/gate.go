@@ -58,6 +58,7 @@ type Admission struct {
 	gate       *Gate
 	pass       *pass.Pass
 	further    map[Right]*pass.Pass // passes for Request.Further; nil if it was empty
+	identity   map[string]string    // Caller.Identity
 	started    time.Time
 	intent     bool
 	deferAudit bool
@@ -72,7 +73,7 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 		// The audit log is unwritable, so no result could be sent. Fail before any key is used.
 		return nil, err
 	}
-	a := &Admission{gate: g, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source}
+	a := &Admission{gate: g, identity: r.Caller.Identity, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source}
 	a.Record = audit.Record{
 		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
 		Accessor: r.Caller.Accessor, DisplayName: r.Caller.DisplayName, Application: r.Caller.Application,
@@ -80,7 +81,7 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 	}
 	if _, unmet := r.Caller.UnmetWrapping(r.Path, r.Need, r.WrapTTL); unmet || !r.Caller.Allow(r.Path, r.Need) {
 		a.Record.Outcome, a.Record.Code = audit.OutcomeRefused, "permission_denied"
-		scrub(&a.Record)
+		a.complete()
 		if err := a.append(); err != nil {
 			return nil, err
 		}
@@ -109,7 +110,7 @@ func (a *Admission) Pass() *pass.Pass { return a.pass }
 // Intent durably records that a write is about to be proposed. The write may then take effect, so
 // Close must always follow.
 func (a *Admission) Intent(proposal string) error {
-	scrub(&a.Record)
+	a.complete()
 	intent := a.Record
 	intent.Type, intent.Proposal = audit.TypeIntent, proposal
 	if err := a.gate.log.Append(&intent); err != nil {
@@ -129,7 +130,7 @@ func (a *Admission) Intent(proposal string) error {
 func (a *Admission) Close(outcome, code string) error {
 	a.Record.Outcome, a.Record.Code = outcome, code
 	a.Record.Duration = time.Since(a.started)
-	scrub(&a.Record)
+	a.complete()
 	if !a.intent && len(a.Chunks) == 0 {
 		return a.append()
 	}
@@ -148,6 +149,24 @@ func (a *Admission) Close(outcome, code string) error {
 		return fmt.Errorf("%w: %w", audit.ErrLost, err)
 	}
 	return err
+}
+
+// complete makes the record ready to be written. The identity comes last, since an operation may replace Fields.
+func (a *Admission) complete() {
+	NoteIdentity(&a.Record, a.identity)
+	scrub(&a.Record)
+}
+
+// NoteIdentity adds the metadata of an external login to a record, as the fields "metadata.KEY".
+func NoteIdentity(r *audit.Record, metadata map[string]string) {
+	if len(metadata) != 0 && r.Fields == nil {
+		r.Fields = make(map[string]string, len(metadata))
+	}
+	for key, value := range metadata {
+		if key != "role_name" { // each method has the role under a key of its own
+			r.Fields["metadata."+key] = value
+		}
+	}
 }
 
 // EnsureRecord makes the record durable even if the caller has proved no identity. It returns false if

@@ -150,9 +150,23 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Call
 
 func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Caller {
 	return policy.Caller{
-		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName,
+		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: identityOf(v, t),
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
 	}
+}
+
+// identityOf returns the metadata of t's oldest ancestor if that is a login at an external method. An
+// issuer vouched for that metadata, while the creator of a child chooses its own.
+func identityOf(v *replica.View, t *authstate.Token) map[string]string {
+	for t != nil && len(t.Parent) != 0 {
+		t = v.Token(t.Parent)
+	}
+	if t != nil {
+		if m := t.LoginMount(v.Mounts()); m != nil && m.IsExternal() {
+			return t.Meta
+		}
+	}
+	return nil
 }
 
 // Authority returns the hash of the token that must still exist when this call's command is
