@@ -150,6 +150,12 @@ func goldenCommands() map[string]Command {
 			ReadBack: []auditstate.Seqs{{From: 6, To: 6}}},
 		"add-findings": &auditstate.AddFindings{Tree: "log", Problems: []auditstate.Problem{{Kind: "changed", Seqs: auditstate.Seqs{From: 6, To: 7}, Detail: "d"}}},
 		"acknowledge":  &auditstate.Acknowledge{Numbers: []uint64{1, 2}, By: "root", Reason: "r"},
+
+		"put-external-config":  externalConfig("https://ci.example"),
+		"put-external-role":    externalRole("main", 60),
+		"delete-external-role": &authstate.DeleteExternalRole{Name: "ci/deploy"},
+		"login-external": &authstate.LoginExternal{Role: "ci/deploy", RoleIndex: 1, ConfigIndex: 2, Batch: true,
+			Token: authstate.Token{Hash: hash("t"), Accessor: "a", Proof: stored.Secret("p")}},
 	}
 }
 

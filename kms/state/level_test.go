@@ -76,6 +76,9 @@ func TestEveryCommandHasALevel(t *testing.T) {
 		if k >= KindRevokePath {
 			want = 8
 		}
+		if k >= KindPutExternalConfig {
+			want = stored.PlatformLevel
+		}
 		if got := LevelOf(c); got != want || got > Level {
 			t.Errorf("command kind %d needs level %d, want %d of at most %d", k, got, want, Level)
 		}

@@ -61,7 +61,7 @@ func TestCommandsThatNeedRevocationBarrier(t *testing.T) {
 		KindCreateSecretID: true, KindMigrateSeal: true, KindLoginAppRole: true, KindUseSecretID: true, KindCreateJoinToken: true,
 		KindPutWrappingKey: true, KindSetClusterLevel: true, KindSetAutopilot: true, KindStageRestore: true, KindAbortRestore: true,
 		KindConfigMount: true, KindResealKeys: true, KindAddConsent: true, KindTurnRefresh: true,
-		KindPutWrapped: true, KindTakeWrapped: true, KindLoginBatch: true,
+		KindPutWrapped: true, KindTakeWrapped: true, KindLoginBatch: true, KindLoginExternal: true,
 		KindBeginTree: true, KindCheckpoint: true, KindAddFindings: true, KindAcknowledge: true,
 	}
 	for k := KindGenesis; k < 1000; k++ {

@@ -45,6 +45,7 @@ func withEveryTree(t *testing.T) *State {
 		&PutMount{Mount: mounts.Mount{UUID: "u", Path: "other/", Type: mounts.TransitMount}, Basis: stored.BasedOn[mounts.Mount](nil)},
 		token("child", "root", m.now+day), approle("ci", "shop"), secretID("ci", "s", 0, m.now+day), putWrapped(m, "w", "owner", 1),
 		&auditstate.BeginTree{ID: "log", Node: "n1", First: 1},
+		enable("ci", "auth/ci/", mounts.JWTMount), externalConfig("a"), externalRole("main", 60),
 	} {
 		m.ok(c)
 	}
@@ -80,7 +81,8 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 	for r, names := range map[rule]string{
 		{true, true}: `mounts.byUUID mounts.byPath Grants.clients IssuerTable.IssuerTree IssuerTable.ProfileTree
 			KeyTable.KeyTree KeyTable.VersionTree KeyTable.TombstoneTree KeyTable.WrappingTree KeyTable.DeletedIndex
-			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex`,
+			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex
+			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree`,
 		{false, true}: `Grants.grants Grants.removals Trees.trees`,
 		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.ChildIndex AuthTable.TokenExpiryIndex
 			AuthTable.SecretIDTree AuthTable.SecretExpiryIndex Wrapped.entries Wrapped.expiries Wrapped.owned Wrapped.charged

@@ -1,0 +1,149 @@
+package state
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+func externalRole(subject string, ttl int64) *authstate.PutExternalRole {
+	return &authstate.PutExternalRole{Role: authstate.ExternalRole{Name: "ci/deploy", Application: "shop", TTL: ttl, JWT: &authstate.JWTRule{Subject: subject}}}
+}
+
+func externalConfig(issuer string) *authstate.PutExternalConfig {
+	return &authstate.PutExternalConfig{Config: authstate.ExternalConfig{Mount: "ci", JWT: &authstate.JWTConfig{Issuer: issuer}}}
+}
+
+// withExternalRole returns a machine with a jwt method at auth/ci, and its role deploy.
+func withExternalRole(t *testing.T) *machine {
+	m := raised(t)
+	for _, c := range []Command{enable("ci", "auth/ci/", mounts.JWTMount), application("shop"), externalConfig("a"), externalRole("main", 60)} {
+		m.ok(c)
+	}
+	return m
+}
+
+// externalLogin returns a login that was verified on the machine's current state.
+func (m *machine) externalLogin(name string) *authstate.LoginExternal {
+	return &authstate.LoginExternal{
+		Role: "ci/deploy", RoleIndex: m.s.ExternalRole("ci/deploy").Index, ConfigIndex: m.s.ExternalConfig(m.s.Mounts().Find("ci")).Revision(),
+		Token: authstate.Token{
+			Hash: hash(name), Accessor: "acc-" + name, Path: "auth/ci/login", Policies: []string{"default", "p"}, Application: "shop", Renewable: true,
+			Expire: m.now + day, Meta: map[string]string{authstate.LoginRole: "deploy"}, Proof: stored.Secret("proof of " + name),
+		},
+	}
+}
+
+// Invariant 7: the state machine cannot verify a JWT, so whatever decided the login must be unchanged.
+func TestExternalLoginNeedsWhatItWasVerifiedUnder(t *testing.T) {
+	t.Parallel()
+	narrowed := application("shop")
+	narrowed.Application.Policies = nil
+	for name, tc := range map[string]struct {
+		change func(*machine) []Command
+		want   error
+	}{
+		"role":        {func(*machine) []Command { return []Command{externalRole("other", 60)} }, stateerr.ErrStale},
+		"settings":    {func(*machine) []Command { return []Command{externalConfig("b")} }, stateerr.ErrStale},
+		"application": {func(*machine) []Command { return []Command{narrowed} }, stateerr.ErrStale},
+		"deleted":     {func(*machine) []Command { return []Command{&authstate.DeleteExternalRole{Name: "ci/deploy"}} }, stateerr.ErrStale},
+		"recreated": {func(*machine) []Command {
+			return []Command{&authstate.DeleteExternalRole{Name: "ci/deploy"}, externalRole("other", 60)}
+		}, stateerr.ErrStale},
+		"moved":    {func(m *machine) []Command { return []Command{&MoveMount{UUID: "ci", To: "auth/x/", Basis: m.basisOf("ci")}} }, stateerr.ErrStale},
+		"disabled": {func(m *machine) []Command { return []Command{&DeleteMount{UUID: "ci", Basis: m.basisOf("ci")}} }, stateerr.ErrStale},
+		"blocked":  {func(*machine) []Command { return []Command{&authstate.SetApplicationState{Name: "shop", Blocked: true}} }, stateerr.ErrApplicationBlocked},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := withExternalRole(t)
+			m.ok(m.externalLogin("early"))
+			late := m.externalLogin("late")
+			for _, c := range tc.change(m) {
+				m.ok(c)
+			}
+			m.refused(late, tc.want)
+		})
+	}
+}
+
+func TestExternalBatchLoginOnlyActivatesTheApplication(t *testing.T) {
+	t.Parallel()
+	m := withExternalRole(t)
+	login := m.externalLogin("t")
+	login.Batch = true
+	if m.ok(login); m.s.Token(hash("t")) != nil || m.s.Application("shop").Activated == 0 {
+		t.Errorf("token %v, application %+v", m.s.Token(hash("t")), m.s.Application("shop"))
+	}
+}
+
+func TestExternalRoleEndsAsAnAppRoleDoes(t *testing.T) {
+	t.Parallel()
+	m := withExternalRole(t)
+	m.ok(m.externalLogin("t"))
+	if got := reread(t, m.s).Token(hash("t")); string(got.Proof) != "proof of t" {
+		t.Error("a snapshot lost the token's proof")
+	}
+	m.refused(&DeleteApplication{Name: "shop"}, stateerr.ErrApplicationInUse)
+	renew := &authstate.RenewToken{Hash: hash("t"), Expire: m.now + 2*day, Role: "ci/deploy", Basis: stored.BasedOn(m.s.ExternalRole("ci/deploy"))}
+	m.ok(renew)
+	m.ok(externalRole("main", 30))
+	m.refused(renew, stateerr.ErrStale)
+
+	m.ok(&authstate.DeleteExternalRole{Name: "ci/deploy"})
+	if m.ok(externalRole("main", 60)); m.s.Token(hash("t")).Renewable {
+		t.Error("a new role of the same name renews the old one's token")
+	}
+	m.ok(&DeleteMount{UUID: "ci", Basis: m.basisOf("ci")})
+	if m.s.Token(hash("t")) != nil || m.s.ExternalRoleTree.Len()+m.s.ExternalConfigTree.Len() != 0 {
+		t.Error("disabling the mount left its token, role or settings")
+	}
+	m.refused(externalRole("main", 60), stateerr.ErrMountMissing)
+	m.refused(externalConfig("a"), stateerr.ErrMountMissing)
+}
+
+func TestExternalMountNeedsItsLevel(t *testing.T) {
+	t.Parallel()
+	for _, typ := range []string{mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount} {
+		if got := LevelOf(At(enable("ci", "auth/ci/", typ), stored.PlatformLevel-1)); got != stored.PlatformLevel {
+			t.Errorf("%s: level %d", typ, got)
+		}
+	}
+}
+
+// Invariant 11: an external role needs no secret of Signet's, so no restore may widen whom it admits.
+func TestRestoreAdmitsNobodyAgain(t *testing.T) {
+	t.Parallel()
+	m := withExternalRole(t)
+	backup := backupOf(t, m.s)
+	if _, report := Merge(m.s, backup, hash("root")); len(report.Changes()) != 0 {
+		t.Errorf("a backup of the same state changes %+v", report.Changes())
+	}
+
+	m.ok(externalRole("narrower", 30))
+	m.ok(externalConfig("b"))
+	merged, report := Merge(m.s, backup, hash("root"))
+	if r := merged.ExternalRole("ci/deploy"); r.JWT.Subject != "narrower" || r.TTL != 60 || r.Closed || merged.ExternalConfig(merged.Mounts().Find("ci")).JWT.Issuer != "b" {
+		t.Errorf("changed since the backup: %+v", r)
+	}
+	if !slices.Equal(report.LoginRoles.Withheld.First, []string{"ci/deploy"}) || !slices.Equal(report.Settings.Withheld.First, []string{"auth/ci/config"}) {
+		t.Errorf("report: %+v", report.Changes())
+	}
+	if again, _ := Merge(merged, backup, hash("root")); !reflect.DeepEqual(again.ExternalRole("ci/deploy"), merged.ExternalRole("ci/deploy")) {
+		t.Error("a second restore changes the role")
+	}
+
+	m.ok(&authstate.DeleteExternalRole{Name: "ci/deploy"})
+	merged, _ = Merge(m.s, backup, hash("root"))
+	rebuilt, rebuildReport := disasterRestore(t, backup, m.s)
+	if !merged.ExternalRole("ci/deploy").Closed || !rebuilt.ExternalRole("ci/deploy").Closed || rebuildReport.LoginRoles != 1 {
+		t.Error("a deleted role came back open")
+	}
+	m.s = merged
+	m.refused(m.externalLogin("t"), stateerr.ErrStale)
+}
