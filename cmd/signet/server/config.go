@@ -53,6 +53,7 @@ type serverConfig struct {
 	Raft            *raftConfig      `hcl:"raft,block"`
 	Snapshots       *snapshotsConfig `hcl:"snapshots,block"`
 	Alarms          *alarmsConfig    `hcl:"alarms,block"`
+	Outbound        *outboundConfig  `hcl:"outbound,block"`
 
 	file       string          // path of the configuration file; "" for a development node
 	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
@@ -303,6 +304,7 @@ func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 		ClusterName: c.ClusterName,
 		Snapshots:   c.schedule(),
 		Alarms:      c.alarmOptions(),
+		Loopback:    c.Outbound.allowsLoopback(),
 		Dev:         c.dev,
 		Joins:       !c.dev && c.Raft != nil && len(c.Raft.RetryJoin) > 0,
 		Seals:       c.wrappers,

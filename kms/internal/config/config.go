@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/ship"
 	"github.com/signet-kms/signet/audit/witness"
+	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -53,8 +54,12 @@ type Config struct {
 	ClusterName string // name given to the cluster at initialization; defaults to "signet"
 	Snapshots   BackupPlan
 	Alarms      Alarms
+	Loopback    bool // servers that are named through the API may be on loopback; see package outbound
 	Dev         bool // development mode: the caller of init may choose the root token
 	Joins       bool // if true, a new node waits to join a cluster and cannot be initialized
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
 }
+
+// Outbound returns the policy for connections to servers that are named through the API.
+func (c *Config) Outbound() outbound.Policy { return outbound.Policy{Loopback: c.Loopback, Dev: c.Dev} }

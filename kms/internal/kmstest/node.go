@@ -59,7 +59,7 @@ func (n *Node) Open() {
 	s, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(n.Dir, "raft"), Dev: true},
 		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS, KeepSize: n.KeepSize},
-		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses,
+		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses, Loopback: true,
 	})
 	if err != nil {
 		n.T.Fatal(err)

@@ -1,0 +1,145 @@
+package outbound
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// Limits of a [Client].
+const (
+	Timeout    = 5 * time.Second // for one request, from its wait for a connection to its last byte
+	MaxBody    = 256 << 10       // bytes of a response
+	MaxPending = 128             // requests that run or wait
+
+	maxConnections = 16 // to one host
+)
+
+// Errors of [Client.Do].
+var (
+	ErrBusy     = fmt.Errorf("%d requests are waiting for that server already", MaxPending)
+	ErrTimeout  = fmt.Errorf("no complete response within %v", Timeout)
+	ErrTooLarge = fmt.Errorf("the response has more than %d KiB", MaxBody>>10)
+	ErrRedirect = errors.New("the response is a redirect, which the node does not follow")
+)
+
+// Client sends requests to one party's servers. Keep it for as long as its settings last, since it holds
+// the connections and counts the pending requests. It is safe for concurrent use.
+type Client struct {
+	policy          Policy
+	direct, proxied *http.Transport
+	pending         atomic.Int32
+}
+
+// Response is a complete response.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   []byte
+}
+
+// New returns a client that trusts the certificates in caPEM, or the system's if that is empty. It fails
+// if caPEM holds anything else.
+func New(p Policy, caPEM string) (*Client, error) {
+	roots, err := parseRoots(caPEM)
+	if err != nil {
+		return nil, err
+	}
+	transport := func(dialer *net.Dialer) *http.Transport {
+		return &http.Transport{
+			DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{RootCAs: roots}, TLSHandshakeTimeout: Timeout,
+			MaxConnsPerHost: maxConnections, MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
+		}
+	}
+	// Control sees the very address that is dialled, so a name cannot resolve differently after the check.
+	judge := func(_, address string, _ syscall.RawConn) error {
+		to, err := netip.ParseAddrPort(address)
+		if err != nil {
+			return err
+		}
+		return p.CheckAddress(to.Addr())
+	}
+	c := &Client{policy: p, direct: transport(&net.Dialer{Timeout: Timeout, Control: judge}), proxied: transport(&net.Dialer{Timeout: Timeout})}
+	c.proxied.Proxy = http.ProxyFromEnvironment
+	return c, nil
+}
+
+// parseRoots returns nil for an empty text.
+func parseRoots(text string) (*x509.CertPool, error) {
+	if text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")); text == "" {
+		return nil, nil
+	}
+	roots, n := x509.NewCertPool(), 0
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		n++
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("PEM block %d is not a certificate", n)
+		}
+		roots.AddCert(cert)
+	}
+	if n == 0 || n != strings.Count(text, "-----BEGIN") {
+		return nil, errors.New("want the text of CA certificates in PEM, each whole and with its line breaks")
+	}
+	return roots, nil
+}
+
+// Do sends a request and reads the response, whose status may be any but a redirect. An error begins
+// with the host, and quotes nothing else of the request. It may describe the node's network, so it is
+// for operators and not for unauthenticated clients.
+func (c *Client) Do(req *http.Request) (*Response, error) {
+	if err := c.policy.CheckURL(req.URL.String()); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeoutCause(req.Context(), Timeout, ErrTimeout)
+	defer cancel()
+	resp, err := c.roundTrip(req.WithContext(ctx))
+	if err != nil {
+		if ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+		return nil, fmt.Errorf("%s: %w", req.URL.Host, err)
+	}
+	return resp, nil
+}
+
+func (c *Client) roundTrip(req *http.Request) (*Response, error) {
+	defer c.pending.Add(-1)
+	if c.pending.Add(1) > MaxPending {
+		return nil, ErrBusy
+	}
+	transport := c.direct
+	if proxy, err := c.proxied.Proxy(req); proxy != nil || err != nil {
+		transport = c.proxied
+	}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode/100 == 3 {
+		return nil, ErrRedirect
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, MaxBody+1))
+	if len(body) > MaxBody {
+		return nil, ErrTooLarge
+	}
+	return &Response{Status: resp.StatusCode, Header: resp.Header, Body: body}, err
+}
+
+// Close closes the idle connections, which would otherwise last 30 s. The client stays usable.
+func (c *Client) Close() {
+	c.direct.CloseIdleConnections()
+	c.proxied.CloseIdleConnections()
+}
