@@ -121,8 +121,8 @@ func TestRestoreAdmitsNobodyAgain(t *testing.T) {
 	t.Parallel()
 	m := withExternalRole(t)
 	backup := backupOf(t, m.s)
-	if _, report := Merge(m.s, backup, hash("root")); len(report.Changes()) != 0 {
-		t.Errorf("a backup of the same state changes %+v", report.Changes())
+	if _, report := Merge(m.s, backup, hash("root")); len(report) != 0 {
+		t.Errorf("a backup of the same state changes %+v", report)
 	}
 
 	m.ok(externalRole("narrower", 30))
@@ -131,8 +131,8 @@ func TestRestoreAdmitsNobodyAgain(t *testing.T) {
 	if r := merged.ExternalRole("ci/deploy"); r.JWT.Subject != "narrower" || r.TTL != 60 || r.Closed || merged.ExternalConfig(merged.Mounts().Find("ci")).JWT.Issuer != "b" {
 		t.Errorf("changed since the backup: %+v", r)
 	}
-	if !slices.Equal(report.LoginRoles.Withheld.First, []string{"ci/deploy"}) || !slices.Equal(report.Settings.Withheld.First, []string{"auth/ci/config"}) {
-		t.Errorf("report: %+v", report.Changes())
+	if len(report) != 2 || !slices.Equal(report[0].Withheld.First, []string{"ci/deploy"}) || !slices.Equal(report[1].Withheld.First, []string{"auth/ci/config"}) {
+		t.Errorf("report: %+v", report)
 	}
 	if again, _ := Merge(merged, backup, hash("root")); !reflect.DeepEqual(again.ExternalRole("ci/deploy"), merged.ExternalRole("ci/deploy")) {
 		t.Error("a second restore changes the role")

@@ -39,6 +39,7 @@ func allOperations() []operation {
 		{"RSA-2048 sign", 16, all, sign("rsa-2048")},
 		{"RSA-2048 sign, libcrypto build", 16, []kind{libcrypto, vault}, sign("rsa-2048")},
 		{"issue a JWT, ES256", 16, peers, issueJWT},
+		{"JWT login, batch token", 16, peers, loginWithJWT},
 		{"create a token (a write)", 16, peers, post("auth/token/create", tokenRequest, `"client_token":"`)},
 	}
 }
