@@ -84,16 +84,17 @@ func (c *Settings) readSecret() (string, error) {
 	return token, nil
 }
 
-// readCredential returns the one line of a private file. Its group may read it, as with a
-// Kubernetes secret under fsGroup.
+// readCredential returns the one line of a private file.
 func readCredential(path string) (string, error) {
-	switch info, err := os.Stat(path); {
-	case err != nil:
+	info, err := os.Stat(path)
+	if err != nil {
 		return "", withoutPath(err)
-	case !info.Mode().IsRegular() || info.Size() > 64<<10:
+	}
+	if !info.Mode().IsRegular() || info.Size() > 64<<10 {
 		return "", fmt.Errorf("%s is not a regular file of at most 64 KiB", path)
-	case info.Mode().Perm()&0o007 != 0:
-		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", path, info.Mode().Perm())
+	}
+	if err := savedtext.CheckPrivate(path, info); err != nil {
+		return "", err
 	}
 	raw, err := os.ReadFile(path)
 	if err == nil {

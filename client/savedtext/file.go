@@ -3,8 +3,10 @@ package savedtext
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 )
 
@@ -24,6 +26,16 @@ func ExpandHome(path string) string {
 		return path
 	}
 	return filepath.Join(home, rest)
+}
+
+// CheckPrivate returns an error if every user has access to a service's secret file. Its group may
+// have: a Kubernetes Secret belongs to root, and reaches the service through fsGroup. info must describe
+// the file, not a link to it. Windows has no such modes, so there every file passes.
+func CheckPrivate(path string, info os.FileInfo) error {
+	if mode := info.Mode().Perm(); mode&0o007 != 0 && runtime.GOOS != "windows" {
+		return fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it, or mount it with mode 0440", path, mode)
+	}
+	return nil
 }
 
 // errPEMAsPath takes the place of an error that would quote the path, and with it a private key.

@@ -41,8 +41,9 @@ func (t token) read() (string, error) {
 		return "", err
 	case !info.Mode().IsRegular():
 		return "", fmt.Errorf("%s is not a regular file", t.file)
-	case info.Mode().Perm()&0o077 != 0:
-		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", t.file, info.Mode().Perm())
+	}
+	if err := savedtext.CheckPrivate(t.file, info); err != nil {
+		return "", err
 	}
 	b, err := io.ReadAll(io.LimitReader(f, maxToken+1))
 	if err != nil {

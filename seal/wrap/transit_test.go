@@ -233,11 +233,11 @@ func TestTokenFile(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
-	write(e.token, 0o640)
+	write(e.token, 0o644)
 	if _, err := tr.Wrap(t.Context(), nil, nil); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Error(err)
 	}
-	write(e.token+"\n", 0o600) // the existing Transit must pick up the new token from the file
+	write(e.token+"\n", 0o440) // the existing Transit must pick up the new token from the file
 	if _, err := tr.Wrap(t.Context(), []byte("x"), nil); err != nil {
 		t.Error(err)
 	}

@@ -95,7 +95,7 @@ func IsFile(text string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// ReadSecretFile returns the join token in a file, which it reads like piped input. It fails if other users can access the file.
+// ReadSecretFile returns the join token in a file, which it reads like piped input. It fails if everybody can access the file.
 func ReadSecretFile(name string) (string, error) {
 	name = savedtext.ExpandHome(name)
 	info, err := os.Stat(name)
@@ -105,8 +105,8 @@ func ReadSecretFile(name string) (string, error) {
 	if !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a regular file", name)
 	}
-	if OpenToOthers(info) {
-		return "", fmt.Errorf("%s can be read by others (mode %04o); run chmod 600 on it", name, info.Mode().Perm())
+	if err := savedtext.CheckPrivate(name, info); err != nil {
+		return "", err
 	}
 	content, err := os.ReadFile(name)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/wrap"
@@ -113,9 +114,9 @@ func (c *serverConfig) newSeal(b *sealConfig) (seal.Wrapper, error) {
 }
 
 func (c *serverConfig) newTransit(b *sealConfig, timeout time.Duration) (seal.Wrapper, error) {
-	if b.Token != "" {
-		if info, err := os.Stat(c.file); err == nil && info.Mode().Perm()&0o077 != 0 {
-			return nil, blockFieldErrorf("seal", b.Kind, "token", "this file can be read by others (mode %04o); run chmod 600 on it, or use token_file", info.Mode().Perm())
+	if info, err := os.Stat(c.file); err == nil && b.Token != "" {
+		if err := savedtext.CheckPrivate("this file", info); err != nil {
+			return nil, blockFieldErrorf("seal", b.Kind, "token", "%w; or use token_file", err)
 		}
 	}
 	t, err := wrap.NewTransit(wrap.TransitConfig{

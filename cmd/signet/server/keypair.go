@@ -27,8 +27,10 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 			return nil, fieldErrorf(f[0], "want the name of a file, not its PEM text")
 		}
 	}
-	if info, err := os.Stat(keyFile); err == nil && info.Mode().Perm()&0o007 != 0 {
-		return nil, fieldErrorf("tls_key_file", "%s can be read by everybody (mode %04o); run chmod 600 on it", keyFile, info.Mode().Perm())
+	if info, err := os.Stat(keyFile); err == nil {
+		if err := savedtext.CheckPrivate(keyFile, info); err != nil {
+			return nil, fieldErrorf("tls_key_file", "%w", err)
+		}
 	}
 	var loaded tls.Config
 	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
