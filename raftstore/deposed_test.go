@@ -45,6 +45,7 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	old.logStore.file.Lock()
 	disk.storage, old.logStore.db = old.logStore.db, disk
 	old.logStore.file.Unlock()
+	old.transport.(*transport).absent.beginTransfer() // so that raft keeps reading for followers that are down
 	for _, s := range c.stores[1:] {
 		go s.Close()
 	}

@@ -225,6 +225,9 @@ func (s *Store) TransferLeadership(ctx context.Context, nodeID string) error {
 	if err != nil {
 		return err
 	}
+	if t, ok := s.transport.(*transport); ok {
+		t.absent.beginTransfer()
+	}
 	answer := make(chan error, 1)
 	go func() {
 		defer s.proposals.Done()

@@ -23,6 +23,7 @@ type transport struct {
 	incoming               chan raft.RPC
 	heartbeat              atomic.Pointer[func(raft.RPC)]
 	commits                commitNotifier
+	absent                 absentFollowers
 
 	closing chan struct{}
 	once    sync.Once
@@ -218,7 +219,26 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if r := t.store.raft.Load(); r == nil || r.CurrentTerm() != args.Term {
 		return errTermOver
 	}
-	return t.sendAppend(id, target, args, resp)
+	err := t.sendAppend(id, target, args, resp)
+	switch heartbeat := args.PrevLogEntry == 0 && len(args.Entries) == 0; {
+	case heartbeat && err == nil:
+		t.absent.answered(id)
+	case !heartbeat && err != nil:
+		t.awaitReturn(id, args.Term)
+	}
+	return err
+}
+
+// InstallSnapshot implements raft.Transport.
+func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
+	if err != nil {
+		if file, ok := data.(io.Closer); ok {
+			_ = file.Close() // an open file would outlive its deletion; raft's own Close is then without effect
+		}
+		t.awaitReturn(id, args.Term)
+	}
+	return err
 }
 
 // sendAppend sends a request with its commit index capped.
