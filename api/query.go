@@ -117,7 +117,6 @@ func (rq *request) unreadParameters() string {
 		switch on, err := wire.ParseBool(p.value); {
 		case p.read || slices.Contains(names, p.name):
 		case p.name == "detail" && err == nil && !on: // every list honours that
-		case p.value == "299" && strings.HasSuffix(p.name, "code"): // Vault's Go client sends it to sys/health for each state that Vault has
 		case !safeToEcho(p.name) || len(names) == maxIgnoredNames:
 			hidden = true
 		default:

@@ -3,11 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -114,54 +110,6 @@ func verifyShare(rq *request, in *wire.VerifyShareRequest) (*wire.VerifyShareDat
 
 func sealNode(rq *request, _ *nothing) (nothing, error) {
 	return nothing{}, rq.s.kms.Sealing.Seal(rq.call)
-}
-
-// health reports the node's state in the HTTP status: 200 for the leader, 429 for a serving
-// follower, 501 if uninitialized, and 503 if sealed, not serving or stopping. Load balancers can
-// override most of these with query parameters.
-func health(rq *request, _ *nothing) (bare[*wire.Health], error) {
-	rq.s.kms.Core.Count("sys/health")
-	followerOK := acceptsFollower(rq)
-	codes := map[string]int{"uninitcode": http.StatusNotImplemented, "sealedcode": http.StatusServiceUnavailable, "standbycode": http.StatusTooManyRequests, "activecode": http.StatusOK}
-	for _, name := range slices.Sorted(maps.Keys(codes)) {
-		if n, err := strconv.Atoi(strings.TrimSpace(rq.query().Get(name))); err == nil && n >= 200 && n <= 599 {
-			codes[name] = n
-		} else if rq.query().Has(name) {
-			rq.warned = append(rq.warned, name+" was ignored: it must be a status from 200 to 599")
-		}
-	}
-	h := rq.s.kms.Sys.Health()
-	switch {
-	case !h.Initialized:
-		rq.status = codes["uninitcode"]
-	case h.Sealed:
-		rq.status = codes["sealedcode"]
-	case h.Serving && rq.s.draining.Load():
-		rq.status, h.Reason, h.Why = http.StatusServiceUnavailable, string(reasonStopping), whyStopping
-	case !h.Serving:
-		rq.status = http.StatusServiceUnavailable
-	case h.Standby && !followerOK:
-		rq.status = codes["standbycode"]
-	default:
-		rq.status = codes["activecode"]
-	}
-	if !h.Serving || h.Reason == string(reasonStopping) { // the metrics count only these cases as failures
-		rq.outcome = wire.Code(h.Reason)
-	}
-	out := &wire.Health{
-		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
-		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
-		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
-	}
-	out.SealTokenTTL, out.SealWarning = rq.s.kms.Sealing.SealTokens()
-	return bare[*wire.Health]{out}, nil
-}
-
-// acceptsFollower reads ?standbyok and ?perfstandbyok. It refuses no value, because that would take every
-// node out of its balancer.
-func acceptsFollower(rq *request) bool {
-	standby := rq.query().switchedOn("standbyok", &rq.warned)
-	return rq.query().switchedOn("perfstandbyok", &rq.warned) || standby
 }
 
 func leader(rq *request, _ *nothing) (bare[wire.Leader], error) {

@@ -42,6 +42,7 @@ type Leases struct {
 	datedUntil int64 // latest timestamp that a node may have derived from an outdated reading of the leader's clock
 
 	leaderIndex atomic.Uint64          // the leader's state index as of the last renewal
+	resumeIndex atomic.Uint64          // the same, as of the renewal that ended the last time without a lease
 	clockError  atomic.Pointer[string] // the leader's message if it refused a lease because our clock is wrong; otherwise nil
 	lastClock   atomic.Pointer[leaderClock]
 }
@@ -241,6 +242,9 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	clock := &leaderClock{answer.Grant.Term, answer.Wall, asked, received}
 	l.compareClock(clock)
 	l.lastClock.Store(clock)
+	if l.cell.Valid(bootTime, ^uint64(0)) != nil {
+		l.resumeIndex.Store(answer.Index)
+	}
 	l.publish()
 	l.leaderIndex.Store(answer.Index)
 	return answer.Index, nil
@@ -257,6 +261,9 @@ func (l *Leases) ClockWrong() string {
 
 // LeaderIndex returns the leader's state index as of the last renewal.
 func (l *Leases) LeaderIndex() uint64 { return l.leaderIndex.Load() }
+
+// ResumeIndex returns the leader's state index at the time when this node got a lease after having none.
+func (l *Leases) ResumeIndex() uint64 { return l.resumeIndex.Load() }
 
 // callPeer is Store.CallPeer with a JSON request and response.
 func (l *Leases) callPeer(ctx context.Context, id, op string, in, out any) error {

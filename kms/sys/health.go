@@ -17,6 +17,7 @@ type Health struct {
 	Sealed      bool
 	Serving     bool
 	Standby     bool // true if the node serves requests but is a follower or has a wrong clock
+	Removed     bool // true if the node does not serve, and is no longer a member
 	Reason      string
 	Why         string
 	Now         time.Time
@@ -40,8 +41,12 @@ func (s *Service) Health() Health {
 		}
 	}
 	_, err := s.node.Begin(node.Origin{})
+	if err == nil {
+		err = s.replica.CheckCaughtUp()
+	}
 	h.Serving = err == nil
 	if err != nil {
+		h.Removed = s.replica.Excluded()
 		h.Reason, h.Why = errs.Code(err), err.Error()
 		if why := s.sealing.SealStatus().Waiting; h.Sealed && why != "" {
 			h.Why += ": " + why

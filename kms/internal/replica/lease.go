@@ -60,6 +60,20 @@ func (r *Replica) catchUpWithLease() bool {
 	return r.AwaitIndex(ctx, r.store.Leases().MinIndex()) == nil
 }
 
+// CheckCaughtUp returns errs.NoLease until the node has applied what it missed while it had no lease.
+// A lease demands only revocations, so the node signs before that, but a write would time out.
+func (r *Replica) CheckCaughtUp() error {
+	ctx, cancel := context.WithTimeout(context.Background(), lagTimeout)
+	defer cancel()
+	if index := r.store.Leases().ResumeIndex(); r.AwaitIndex(ctx, index) != nil {
+		return errs.Errorf(errs.NoLease, "this node is catching up with the leader: its state is at %d of %d", r.StateIndex(), index)
+	}
+	return nil
+}
+
+// Excluded reports whether this node knows that it was removed, or is refused by the other members.
+func (r *Replica) Excluded() bool { return r.removed() || r.refusedByPeers() }
+
 // WhyNotServing returns the error for a node that cannot serve: errs.Sealed, errs.NoLeader or
 // errs.NoLease. It assumes that the node is not serving, and never returns nil.
 func (r *Replica) WhyNotServing() error {
