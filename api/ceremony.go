@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -76,6 +77,8 @@ func (rq *request) authenticateHolder() error {
 	switch {
 	case errors.Is(err, errs.InvalidToken) && rq.s.cfg.NoLocalCeremonies:
 		return errCeremonyAlwaysNeedsToken
+	case errors.Is(err, errs.InvalidToken) && rq.s.throughProxy(rq.r):
+		return fmt.Errorf("%w; an address that the listener lists as a proxy's never counts as the node's own", errCeremonyNeedsToken)
 	case errors.Is(err, errs.InvalidToken):
 		return errCeremonyNeedsToken
 	case err != nil:
@@ -91,17 +94,17 @@ var relayHeaders = []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", 
 // atNode reports whether a request comes from a loopback address and shows no sign of a relay. A
 // listener on one particular IP address cannot be reached over loopback, so that address counts too.
 //
-// A proxy that leaves no trace cannot be told from an operator; see Config.NoLocalCeremonies.
+// A listed proxy never counts, whichever client it names. One that is not listed and leaves no trace
+// cannot be told from an operator; see Config.NoLocalCeremonies.
 func (s *Server) atNode(r *http.Request) bool {
-	from, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil }) {
+	if s.throughProxy(r) || slices.ContainsFunc(relayHeaders, func(name string) bool { return r.Header[name] != nil }) {
 		return false
 	}
 	if !r.ProtoAtLeast(1, 1) { // nginx relays in HTTP/1.0 unless told otherwise, and an operator's tools do not speak it
 		return false
 	}
-	addr := from.Addr().Unmap()
-	return (addr.IsLoopback() || addr == s.cfg.Listener.Addr().Unmap()) && s.addressedDirectly(r)
+	addr := peerOf(r)
+	return (addr.IsLoopback() || addr.IsValid() && addr == s.cfg.Listener.Addr().Unmap()) && s.addressedDirectly(r)
 }
 
 // addressedDirectly reports whether a request's Host names this listener. HAProxy and TCP proxies pass

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -33,7 +34,7 @@ type Config struct {
 	// paths from any address.
 	OpenCeremonies []string
 	// NoLocalCeremonies makes callers on the node's own machine need a token for ceremonies, like all
-	// others. It is for a node behind a proxy on that machine.
+	// others. It is for a node behind a proxy on that machine that is not listed.
 	NoLocalCeremonies bool
 	// Proxies says which peers may name a client's address and certificate.
 	Proxies Proxies
@@ -130,23 +131,21 @@ type request struct {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic()
-	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r), Remote: remoteIP(r)}}
-	if r.TLS != nil {
-		rq.origin.Certificates = r.TLS.PeerCertificates
-	}
+	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r)}}
+	unlocated := rq.locateClient()
 	defer rq.drain()
 	h := w.Header()
 	h["Content-Type"], h["Cache-Control"] = jsonType, noStore
 	if s.draining.Load() {
 		h.Set("Connection", "close") // over HTTP/2 this becomes a GOAWAY
 	}
-	if rq.isForConsole() {
+	if unlocated == nil && rq.isForConsole() {
 		s.cfg.Console.ServeHTTP(w, r)
 		return
 	}
-	err := s.normalize(rq)
+	err := cmp.Or(unlocated, s.normalize(rq))
 	if limited := s.limitSource(rq); limited != nil {
-		err = limited // takes precedence over an error from normalize
+		err = limited // takes precedence over the errors above
 	}
 	if err == nil {
 		err = rq.checkHealthOnly()
@@ -316,14 +315,6 @@ func newRequestID() string {
 	hex.Encode(out[24:36], b[10:16])
 	out[8], out[13], out[18], out[23] = '-', '-', '-', '-'
 	return string(out[:])
-}
-
-// remoteIP returns the peer's address. Headers such as X-Forwarded-For are not trusted.
-func remoteIP(r *http.Request) string {
-	if ap, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
-		return ap.Addr().Unmap().String()
-	}
-	return r.RemoteAddr
 }
 
 func loopbackHost(host string) bool {

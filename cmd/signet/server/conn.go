@@ -17,10 +17,12 @@ import (
 // the listener started.
 type limitedConn struct {
 	net.Conn
+	api.Connection
 	l        *limitedListener
 	source   netip.Prefix
+	shared   bool         // the source is a proxy, which speaks for many clients
+	header   *proxyHeader // nil without the PROXY protocol
 	accepted int64        // when the connection was accepted
-	reserved bool         // true if accepted over the connection limit; it then serves only health checks
 	idle     atomic.Int64 // when the connection became idle; 0 while it serves a request
 }
 
@@ -38,8 +40,8 @@ func (c *limitedConn) CloseWrite() error {
 	return nil
 }
 
-// trackConnections makes the HTTP server record when connections become idle. It also restricts
-// connections that were accepted over the limit to health checks. It returns web.
+// trackConnections makes the HTTP server record when connections become idle, log why the listener gave
+// one up, and tell the API what the listener knows of each. It returns web.
 func trackConnections(web *http.Server) *http.Server {
 	web.ConnState = func(conn net.Conn, state http.ConnState) {
 		c := asLimitedConn(conn)
@@ -49,11 +51,13 @@ func trackConnections(web *http.Server) *http.Server {
 			c.idle.Store(0)
 		case state == http.StateIdle:
 			c.idle.Store(c.l.now())
+		case state == http.StateClosed && c.header != nil && c.header.refusal != nil:
+			web.ErrorLog.Print(c.header.refusal)
 		}
 	}
 	web.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
-		if c := asLimitedConn(conn); c != nil && c.reserved {
-			return api.WithHealthOnly(ctx)
+		if c := asLimitedConn(conn); c != nil {
+			return api.WithConnection(ctx, &c.Connection)
 		}
 		return ctx
 	}

@@ -18,13 +18,15 @@ const defaultConnections = 4096
 //
 // A source may hold at most perSource connections. To keep room for new sources, it also may not
 // hold more connections than there are free slots. So a single source gets half of the total, and
-// two sources get a third each.
+// two sources get a third each. A listed proxy has no such limits. Its connection counts as
+// the client's once a PROXY header has named one.
 //
 // A new connection that exceeds a limit evicts the longest-idle connection. If none is idle, the
 // new connection goes into a small reserve that serves only health checks.
 type limitedListener struct {
 	net.Listener
 	limit, perSource int
+	proxies          proxyPeers
 	refused          *atomic.Uint64 // counts connections that exceeded a limit and were placed in the reserve
 	started          time.Time
 
@@ -62,12 +64,22 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &limitedConn{Conn: conn, l: l, source: sourceOf(conn.RemoteAddr()), accepted: l.now()}
+	c := &limitedConn{Conn: conn, l: l, accepted: l.now()}
 	c.idle.Store(c.accepted)
+	if l.proxies.protocol != nil {
+		c.header = new(proxyHeader)
+	}
+	peer := ipOf(conn.RemoteAddr())
+	l.admit(c, conn.RemoteAddr(), l.proxies.protocol.Contains(peer) || l.proxies.forwarding.Contains(peer))
+	return c, nil
+}
+
+// admit counts c, which is not registered, as a connection from the given address.
+func (l *limitedListener) admit(c *limitedConn, from net.Addr, shared bool) {
+	c.source, c.shared = sourceOf(from), shared
 	if evicted := l.register(c); evicted != nil {
 		_ = evicted.Close()
 	}
-	return c, nil
 }
 
 // register adds c to the open connections or to the reserve. If it evicts another connection to
@@ -75,9 +87,11 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 func (l *limitedListener) register(c *limitedConn) (evicted *limitedConn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	counted := c.HealthOnly // it was refused as its proxy's connection
+	c.HealthOnly = false
 	own, free := l.open.source[c.source]+1, l.limit-len(l.open.all)-1
 	switch {
-	case own > l.perSource || own > max(free, 1):
+	case !c.shared && (own > l.perSource || own > max(free, 1)):
 		evicted = l.open.longestIdle(c.source)
 	case free < 0:
 		evicted = l.open.longestIdle(l.open.largestSource())
@@ -90,9 +104,11 @@ func (l *limitedListener) register(c *limitedConn) (evicted *limitedConn) {
 		l.open.add(c)
 		return evicted
 	}
-	l.refused.Add(1)
-	c.reserved = true
-	if l.reserve.source[c.source] >= reservePerSource {
+	if !counted {
+		l.refused.Add(1)
+	}
+	c.HealthOnly = true
+	if !c.shared && l.reserve.source[c.source] >= reservePerSource {
 		evicted = l.reserve.oldest(c.source)
 	} else if len(l.reserve.all) >= reserveSize {
 		evicted = l.reserve.oldest(l.reserve.largestSource())
@@ -174,11 +190,10 @@ func (s *connections) oldest(source netip.Prefix) (found *limitedConn) {
 // sourceOf returns the prefix under which a peer is counted: its IPv4 address, or its IPv6 /64,
 // since one host can use a whole /64.
 func sourceOf(peer net.Addr) netip.Prefix {
-	ap, err := netip.ParseAddrPort(peer.String())
-	if err != nil {
+	addr := ipOf(peer)
+	if !addr.IsValid() {
 		return netip.Prefix{} // peers without an IP address share one source
 	}
-	addr := ap.Addr().Unmap().WithZone("")
 	bits := 64
 	if addr.Is4() {
 		bits = 32

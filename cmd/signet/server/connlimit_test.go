@@ -78,24 +78,24 @@ func TestTwoSourcesCannotExhaustConnections(t *testing.T) {
 	t.Parallel()
 	l, refused, dial := limited(t, 12, 6)
 	for i := range 9 {
-		if _, c := dial("127.0.0.2"); c.reserved != (i >= 6) {
-			t.Errorf("connection %d of the first source: reserved %v", i+1, c.reserved)
+		if _, c := dial("127.0.0.2"); c.HealthOnly != (i >= 6) {
+			t.Errorf("connection %d of the first source: reserved %v", i+1, c.HealthOnly)
 		}
 	}
 	for i := range 5 {
-		if _, c := dial("127.0.0.3"); c.reserved != (i >= 3) {
-			t.Errorf("connection %d of the second source: reserved %v", i+1, c.reserved)
+		if _, c := dial("127.0.0.3"); c.HealthOnly != (i >= 3) {
+			t.Errorf("connection %d of the second source: reserved %v", i+1, c.HealthOnly)
 		}
 	}
-	if _, c := dial("127.0.0.4"); c.reserved {
+	if _, c := dial("127.0.0.4"); c.HealthOnly {
 		t.Error("there is no room for a third source")
 	}
 	if refused.Load() != 5 {
 		t.Errorf("%d are counted as refused, want 5", refused.Load())
 	}
 	for i := range 5 { // five new sources connect: two fill the listener, and the rest go to the reserve
-		if _, c := dial("127.0.0." + string(rune('5'+min(i, 4)))); c.reserved != (i >= 2) {
-			t.Errorf("source %d of one connection: reserved %v", i+1, c.reserved)
+		if _, c := dial("127.0.0." + string(rune('5'+min(i, 4)))); c.HealthOnly != (i >= 2) {
+			t.Errorf("source %d of one connection: reserved %v", i+1, c.HealthOnly)
 		}
 	}
 	l.mu.Lock()
@@ -116,16 +116,16 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 		c.idle.Store(int64(100 - i)) // this is the time it became idle, so the last connection has been idle longest
 		clients = append(clients, client)
 	}
-	if _, c := dial("127.0.0.2"); c.reserved {
+	if _, c := dial("127.0.0.2"); c.HealthOnly {
 		t.Error("an idle connection of its own made no room")
 	}
 	isClosed(t, clients[3])
 	for i := 3; i < 7; i++ { // fill the listener
-		if _, c := dial("127.0.0." + string(rune('0'+i))); c.reserved {
+		if _, c := dial("127.0.0." + string(rune('0'+i))); c.HealthOnly {
 			t.Errorf("no room for source %d", i)
 		}
 	}
-	if _, c := dial("127.0.0.7"); c.reserved {
+	if _, c := dial("127.0.0.7"); c.HealthOnly {
 		t.Error("an idle connection of another source made no room")
 	}
 	isClosed(t, clients[2])
@@ -144,11 +144,11 @@ func TestHealthCheckReserveAlwaysAccepts(t *testing.T) {
 	_, _ = dial("127.0.0.2")
 	_, _ = dial("127.0.0.3")
 	monitor, c := dial("127.0.0.4")
-	if !c.reserved {
+	if !c.HealthOnly {
 		t.Fatal("there is room for a third")
 	}
 	for range 3 * reservePerSource {
-		if _, c := dial("127.0.0.2"); !c.reserved {
+		if _, c := dial("127.0.0.2"); !c.HealthOnly {
 			t.Fatal("there is room for more than two")
 		}
 	}

@@ -11,11 +11,14 @@ import (
 	"time"
 )
 
-// loadTLS loads the certificate if TLS is enabled. It runs before the data directory is created, so
+// loadTLS loads the certificate and the clients' CAs if TLS is enabled. It runs before the data directory is created, so
 // that a start with a bad certificate leaves nothing behind.
 func (c *serverConfig) loadTLS() error {
 	if l := c.listener; l.TLSDisable || l.TLSCertFile == "" || l.TLSKeyFile == "" { // checkListener refuses a missing file
 		return nil
+	}
+	if err := c.listener.Clients.loadCAs(); err != nil {
+		return c.withLine(err)
 	}
 	pair, err := readKeyPair(c.listener.TLSCertFile, c.listener.TLSKeyFile)
 	if err != nil {
@@ -31,13 +34,14 @@ func (c *serverConfig) listen() (net.Listener, error) {
 	if !c.listener.TLSDisable {
 		// Allow TLS 1.2 for old clients. Go prefers 1.3.
 		config = &tls.Config{GetCertificate: c.cert.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
-		config.ClientAuth = c.listener.Clients.clientAuth()
+		config.ClientAuth, config.ClientCAs = c.listener.Clients.clientAuth(), c.listener.Clients.cas
 	}
 	tcp, err := net.Listen("tcp", c.listener.Address)
 	if err != nil {
 		return nil, c.withLine(fieldErrorf("address", "%s", describeListenError(c.listener.Address, err)))
 	}
 	listener := newLimitedListener(tcp, c.listener.MaxConnections, c.listener.MaxPerSource, &c.refused)
+	listener.proxies = c.listener.Clients.peers
 	if config != nil {
 		return tls.NewListener(listener, config), nil
 	}
