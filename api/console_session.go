@@ -18,14 +18,27 @@ func (rq *request) isForConsole() bool {
 		(!rq.s.cfg.LoopbackOnly || loopbackHost(rq.r.Host)) && rq.checkHealthOnly() == nil
 }
 
+func listLogins(rq *request, _ *nothing) (*wire.ConsoleLogins, error) {
+	call, err := rq.begin(true)
+	if err != nil {
+		return nil, err
+	}
+	rq.call = call
+	return rq.s.kms.Mounts.ConsoleLogins(call)
+}
+
 func openSession(rq *request, _ *nothing) (*wire.ConsoleSession, error) {
+	own, err := rq.query().explicit("own_token")
 	if rq.s.cfg.Console == nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errNoConsole)
-		return nil, errNoConsole
+		err = errNoConsole
+	}
+	if err != nil {
+		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
+		return nil, err
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
-	token, session, err := rq.s.kms.Auth.OpenSession(ctx, rq.call)
+	token, session, err := rq.s.kms.Auth.OpenSession(ctx, rq.call, own)
 	if err == nil {
 		session.Session = wire.SecretOf(splitSessionToken(rq.w, rq.r, token.Reveal(), rq.call.View.Cluster.ID, auth.SessionMaxTTL))
 	}

@@ -115,6 +115,9 @@ func TestSessionsThatAreRefused(t *testing.T) {
 		runSteps(t, s, createdToken(t, s, body), mountStep{"POST", "sys/console/session", "", refusal.status, refusal.want})
 	}
 	runSteps(t, s, "", mountStep{"POST", "sys/console/session", "", 403, ""})
+	runSteps(t, s, rootToken,
+		mountStep{"POST", "sys/console/session?own_token=true", "", 400, "needs a token from a login by"},
+		mountStep{"POST", "sys/console/session?own_token=perhaps", "", 400, "must be true or false"})
 
 	token := createdToken(t, s, `{"policies":["nothing"],"no_default_policy":true,"ttl":"1h"}`)
 	var last *testSession

@@ -4,12 +4,15 @@ package api
 func (s *Server) consoleRoutes() []*route {
 	return []*route{
 		{"POST PUT", "sys/console/session", noBody, commit, token, signetAPI, "sys/console/session/open",
-			"Exchange the caller's token for a console session. Needs no policy, but a rule can deny it.",
+			"Exchange the caller's token for a console session. Needs no policy, but a rule can deny it. " +
+				"With ?own_token=true, the token of an external login ends with the session.",
 			handle(openSession)},
 		{"DELETE", "sys/console/session", noBody, commit, token, signetAPI, "sys/console/session/close",
 			"End the caller's console session.", handle(closeSession)},
 		{"POST PUT", "sys/console/session/renew", noBody, commit, token, signetAPI, "sys/console/session/renew",
 			"Restart the idle time of the caller's console session.", handle(renewSession)},
+		{"GET", "sys/console/logins", noBody, quick, public, signetAPI, "sys/console/logins",
+			"List the auth methods at which people can log in, if their listing_visibility is unauth.", handle(listLogins)},
 	}
 }
 

@@ -23,7 +23,7 @@ type Mount struct {
 }
 
 // MountConfig holds a mount's settings. TTLs are in seconds; 0 means the server default. Only the
-// TTLs and the token type of an auth method have an effect.
+// TTLs and the token type of an auth method have an effect, and the listing visibility of jwt and oidc.
 type MountConfig struct {
 	DefaultLeaseTTL int64 `json:"default_lease_ttl"`
 	MaxLeaseTTL     int64 `json:"max_lease_ttl"`

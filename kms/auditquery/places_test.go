@@ -27,7 +27,7 @@ func takePlaces(n *kmstest.Node, token string, follows bool) (leave func()) {
 func TestSessionSharesThePlacesOfItsToken(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	session, _, err := n.Auth.OpenSession(t.Context(), n.RootCall("sys/console/session"))
+	session, _, err := n.Auth.OpenSession(t.Context(), n.RootCall("sys/console/session"), false)
 	n.Succeeds(err)
 	leave := takePlaces(n, session.Reveal(), false)
 	_, err = n.AuditQuery.Search(t.Context(), searchCall(n, n.Root), "")

@@ -17,7 +17,7 @@ func TestConcurrentLoginsKeepTheLimitOnSessions(t *testing.T) {
 	var logins sync.WaitGroup
 	for range 200 {
 		c := n.Call(token, "POST", authstate.SessionPath)
-		logins.Go(func() { _, _, _ = n.Auth.OpenSession(t.Context(), c) })
+		logins.Go(func() { _, _, _ = n.Auth.OpenSession(t.Context(), c, false) })
 	}
 	logins.Wait()
 	if got := n.Core.Replica.View().Sessions(credential.TokenFrom(token).Hash(), 0); got != 32 {

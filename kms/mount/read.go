@@ -39,6 +39,22 @@ func (s *Service) List(c *node.Call, kind Kind) (wire.Mounts, error) {
 	return out, err
 }
 
+// ConsoleLogins lists the auth methods that have an OpenID client and whose operator has set
+// listing_visibility to unauth. It needs no token, and is only counted in the audit log.
+func (s *Service) ConsoleLogins(c *node.Call) (*wire.ConsoleLogins, error) {
+	s.node.Count("sys/console/logins")
+	out := &wire.ConsoleLogins{}
+	for _, m := range c.View.Mounts().All() {
+		config := c.View.ExternalConfig(m)
+		if m.Deleted == 0 && config != nil && config.JWT != nil && config.JWT.ClientID != "" && reportedOf(m).Config.ListingVisibility == "unauth" {
+			out.Methods = append(out.Methods, wire.ConsoleLogin{
+				Mount: strings.TrimPrefix(m.Name(), "auth/"), Description: m.Description, NeedsRole: config.JWT.DefaultRole == "",
+			})
+		}
+	}
+	return out, s.node.Confirm(c)
+}
+
 // Read describes a mount. It requires the read capability. Error: errs.NoMount.
 func (s *Service) Read(c *node.Call, r Ref) (out wire.Mount, err error) {
 	err = s.node.Read(c, node.Operation{Name: "sys/mounts", Need: policy.Read}, func(*gate.Admission) error {

@@ -134,7 +134,7 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	case "":
 	case "hidden", "unauth":
 		out.Config.ListingVisibility = v
-		note("listing_visibility", v != "hidden")
+		note("listing_visibility", v != "hidden" && m.Type != mounts.JWTMount && m.Type != mounts.OIDCMount) // see ConsoleLogins
 	default:
 		return errs.Errorf(errs.BadRequest, "listing_visibility must be hidden or unauth")
 	}

@@ -39,3 +39,34 @@ func TestSessionEndsWithAnOrphaningRevocation(t *testing.T) {
 		}
 	}
 }
+
+// A session that owns its token takes it along, with its other children, however the session ends.
+func TestSessionEndsTheTokenThatItOwns(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*machine){
+		"revoked": func(m *machine) { m.ok(&authstate.RevokeToken{Hash: hash("session")}) },
+		"expired": func(m *machine) { m.now += 2 * minute; m.ok(&clusterstate.Tick{}) },
+	} {
+		for _, owns := range []bool{false, true} {
+			m := newMachine(t)
+			session := token("session", "login", m.now+minute)
+			session.Token.Path = authstate.SessionPath
+			if owns {
+				session.Token.Meta = map[string]string{authstate.SessionOwns: "true"}
+			}
+			// The creator of a token chooses its metadata, which must not give it this power.
+			forged := token("forged", "admin", m.now+minute)
+			forged.Token.Meta = session.Token.Meta
+			for _, c := range []*authstate.CreateToken{token("login", "", 0), token("sibling", "login", 0), session, token("admin", "", 0), forged} {
+				m.ok(c)
+			}
+			m.ok(&authstate.RevokeToken{Hash: hash("forged")})
+			end(m)
+			for token, kept := range map[string]bool{"session": false, "login": !owns, "sibling": !owns, "admin": true} {
+				if got := m.s.Token(hash(token)) != nil; got != kept {
+					t.Errorf("%s, owns %t: %s is kept: %t", name, owns, token, got)
+				}
+			}
+		}
+	}
+}

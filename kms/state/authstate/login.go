@@ -39,6 +39,10 @@ const SessionPath = "sys/console/session"
 // SessionParent is the key in a session's Token.Meta that has the accessor of the token that opened it.
 const SessionParent = "session_of"
 
+// SessionOwns is a key in a session's Token.Meta. If it is present, the token that opened the session is
+// removed with it. Only sessions of external logins have it, so every node knows it.
+const SessionOwns = "session_owns_token"
+
 // IsSession reports whether t is a console session.
 func (t *Token) IsSession() bool { return t.Path == SessionPath }
 

@@ -51,7 +51,8 @@ func (tx *Txn) childrenOf(hash []byte) [][]byte {
 }
 
 // removeTree removes a token and its descendants and returns how many it removed. It uses a work
-// list because recursion could overflow the stack on a chain of a million tokens.
+// list because recursion could overflow the stack on a chain of a million tokens. A console session
+// also takes the token that it owns; see SessionOwns.
 func (tx *Txn) removeTree(hash []byte) int {
 	removed := 0
 	for todo := [][]byte{append([]byte(nil), hash...)}; len(todo) > 0; {
@@ -68,6 +69,9 @@ func (tx *Txn) removeTree(hash []byte) int {
 		}
 		if len(t.Parent) != 0 {
 			tx.children.Delete(childPath(t.Parent, h))
+			if t.IsSession() && t.Meta[SessionOwns] != "" {
+				todo = append(todo, t.Parent)
+			}
 		}
 	}
 	return removed

@@ -61,7 +61,7 @@ func TestWriteOfAnEndedSessionIsRefused(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{})
-	session, _, err := n.Auth.OpenSession(t.Context(), n.Call(token, "POST", authstate.SessionPath))
+	session, _, err := n.Auth.OpenSession(t.Context(), n.Call(token, "POST", authstate.SessionPath), false)
 	n.Succeeds(err)
 	err = slowWrite(n, n.Call(session.Reveal(), "POST", "sys/policies/acl/late"), state.Level, func() {
 		n.Succeeds(n.Auth.RevokeToken(t.Context(), n.RootCall("auth/token/revoke-orphan"), auth.TokenRef{Token: credential.TokenFrom(token)}, true))
