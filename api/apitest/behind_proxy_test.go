@@ -1,0 +1,178 @@
+package apitest_test
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/audit"
+)
+
+// The proxies run on the node's machine and connect from proxyIP, as docs/proxy.md advises.
+const proxyIP, clientIP, otherClientIP, claimedIP = "127.0.0.2", "127.0.0.3", "127.0.0.4", "192.0.2.1"
+
+// proxyRecipe returns the first code block in a language after a heading of docs/proxy.md.
+func proxyRecipe(t *testing.T, heading, language string) string {
+	t.Helper()
+	block := regexp.MustCompile("(?s)# " + heading + "\n.*?\n```" + language + "\n(.*?\n)```\n").FindSubmatch(readFile(t, "../../docs/proxy.md"))
+	if block == nil {
+		t.Fatalf("docs/proxy.md has no %s block under %q", language, heading)
+	}
+	return string(block[1])
+}
+
+// proxiedNode is a node with the listener settings of docs/proxy.md.
+type proxiedNode struct {
+	*apitest.Node
+	ca, public string // files: the node's CA, and the proxy's certificate with its key
+}
+
+func newProxiedNode(t *testing.T, settings string) *proxiedNode {
+	ca, cert, key := privateCA(t)
+	n := apitest.New(t, apitest.TLS(cert, key), apitest.Durability("os"), apitest.Sealed())
+	const listener = "listener \"tcp\" {\n"
+	writeFile(t, n.ConfigFile(), bytes.Replace(readFile(t, n.ConfigFile()), []byte(listener), []byte(listener+strings.ReplaceAll(settings, "10.0.0.5", proxyIP)), 1))
+	n.Restart()
+	n.Unseal()
+	return &proxiedNode{n, ca, writeFile(t, filepath.Join(t.TempDir(), "public.pem"), slices.Concat(readFile(t, cert), readFile(t, key)))}
+}
+
+// start runs a recipe, and returns the proxy's address.
+func (n *proxiedNode) start(t *testing.T, program, recipe string) string {
+	t.Helper()
+	binary, x, dir := tool(t, program), &gatewayFixture{t: t, listen: daemon.AddressForTest(t)}, t.TempDir()
+	recipe = strings.NewReplacer("10.0.0.5:443", x.listen, "node1.example:8200", n.Address(), "/etc/proxy/signet-ca.pem", n.ca, "/etc/proxy/public.pem", n.public,
+		"proxy_pass ", "proxy_bind "+proxyIP+"; proxy_pass ", "default-server ", "default-server source "+proxyIP+" ").Replace(recipe)
+	switch {
+	case program == "haproxy":
+		stats := daemon.AddressForTest(t)
+		x.run(exec.Command(binary, "-db", "-f", writeFile(t, filepath.Join(dir, "haproxy.cfg"), []byte("global\n stats socket ipv4@"+stats+"\n"+recipe))))
+		eventually(t, "HAProxy's health check passes", func() bool {
+			conn, err := net.Dial("tcp", stats)
+			if err != nil {
+				return false
+			}
+			defer conn.Close()
+			_, _ = io.WriteString(conn, "show stat\n")
+			table, _ := io.ReadAll(conn)
+			return bytes.Contains(table, []byte(",L7OK,200,")) && !bytes.Contains(table, []byte(",DOWN"))
+		})
+	case strings.Contains(recipe, "stream {}"):
+		const module = "/usr/lib/nginx/modules/ngx_stream_module.so"
+		if _, err := os.Stat(module); err != nil {
+			t.Skip("nginx lacks its stream module: ", err)
+		}
+		conf := fmt.Appendf(nil, "load_module %s;\npid nginx.pid;\nerror_log stderr;\nevents {}\nstream {\n%s}\n", module, recipe)
+		x.run(exec.Command(binary, "-p", dir, "-c", writeFile(t, filepath.Join(dir, "nginx.conf"), conf), "-e", "stderr", "-g", "daemon off; master_process off;"))
+	default:
+		x.runNginx(dir, []byte(recipe))
+	}
+	return x.listen
+}
+
+// proxyCaller sends each request on a new connection from one loopback address to another.
+type proxyCaller struct {
+	t        *testing.T
+	n        *proxiedNode
+	from, to string
+	preamble string // sent before the TLS handshake
+	cert     []tls.Certificate
+}
+
+func (c proxyCaller) do(method, path, token string, headers ...string) apitest.Reply {
+	c.t.Helper()
+	raw, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(c.from)}}).Dial("tcp", c.to)
+	must(c.t, err)
+	defer raw.Close()
+	_, err = io.WriteString(raw, c.preamble)
+	must(c.t, err)
+	config := c.n.Transport().TLSClientConfig
+	config.ServerName, config.Certificates = "signet.example", c.cert
+	conn := tls.Client(raw, config)
+	lines := append([]string{method + " /v1/" + path + " HTTP/1.1", "Host: " + c.n.Address(), "Connection: close", "Content-Length: 0", "X-Vault-Token: " + token}, headers...)
+	_, err = io.WriteString(conn, strings.Join(lines, "\r\n")+"\r\n\r\n")
+	must(c.t, err)
+	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	must(c.t, err)
+	body, err := io.ReadAll(resp.Body)
+	must(c.t, err, resp.Body.Close())
+	return apitest.Reply{Status: resp.StatusCode, Header: resp.Header, Body: body}
+}
+
+// wantRecorded checks that the audit records of a request name the caller's own address.
+func (c proxyCaller) wantRecorded(headers ...string) {
+	c.t.Helper()
+	found := records(c.t, c.n.Node, ofRequest(wantStatus(c.t, c.do("POST", "auth/token/create", c.n.Root(), headers...), 200)))
+	if len(found) == 0 || slices.ContainsFunc(found, func(r audit.Parsed) bool { return r.Remote != c.from }) {
+		c.t.Errorf("from %s with %q: the records are %+v", c.from, headers, found)
+	}
+}
+
+func TestDocumentedProxies(t *testing.T) {
+	skipIfShort(t, needsProcesses)
+	t.Parallel()
+	l, err := net.Listen("tcp", proxyIP+":0")
+	if err != nil {
+		t.Skip("this system has one loopback address only: ", err)
+	}
+	must(t, l.Close())
+	for heading, forgedPreamble := range map[string]string{
+		"Passing TLS through":     "PROXY TCP4 " + claimedIP + " 127.0.0.1 5 443\r\n",
+		"Ending TLS at the proxy": "",
+	} {
+		t.Run(heading, func(t *testing.T) {
+			t.Parallel()
+			n := newProxiedNode(t, proxyRecipe(t, heading, "hcl"))
+			forged := []string{"X-Forwarded-For: 127.0.0.1", "X-Forwarded-For: garbage, " + claimedIP}
+			boundTo := func(ip string) string {
+				wantStatus(t, n.Post("auth/token/roles/"+ip, n.Root(), object{"token_bound_cidrs": ip}), 204)
+				return n.Must("auth/token/create/"+ip, object{"policies": "default"}).Text("auth", "client_token")
+			}
+			ofClient, ofProxy, ofClaimed := boundTo(clientIP), boundTo(proxyIP), boundTo(claimedIP)
+
+			direct := proxyCaller{t: t, n: n, from: clientIP, to: n.Address()}
+			wantStatus(t, direct.do("GET", "sys/generate-root/attempt", ""), 200)
+			direct.preamble = forgedPreamble
+			direct.wantRecorded(forged...)
+			wantStatus(t, direct.do("GET", "auth/token/lookup-self", ofClaimed, forged...), 403)
+
+			for _, program := range []string{"nginx", "haproxy"} {
+				t.Run(program, func(t *testing.T) {
+					client := proxyCaller{t: t, n: n, from: clientIP, to: n.start(t, program, proxyRecipe(t, heading, program))}
+					other, local := client, client
+					other.from, local.from = otherClientIP, "127.0.0.1"
+
+					client.wantRecorded()
+					other.wantRecorded(forged...)
+
+					wantStatus(t, client.do("GET", "auth/token/lookup-self", ofClient), 200)
+					wantStatus(t, other.do("GET", "auth/token/lookup-self", ofClient, "X-Forwarded-For: "+clientIP), 403)
+					wantStatus(t, client.do("GET", "auth/token/lookup-self", ofProxy), 403)
+
+					wantStatus(t, n.Post("sys/quotas/rate-limit/"+program, n.Root(), object{"path": "transit/keys/" + program, "rate": 1, "interval": "1h"}), 204)
+					wantStatus(t, client.do("GET", "transit/keys/"+program, n.Root()), 404)
+					wantStatus(t, client.do("GET", "transit/keys/"+program, n.Root(), forged...), 429)
+					wantStatus(t, other.do("GET", "transit/keys/"+program, n.Root()), 404)
+
+					wantText(t, wantStatus(t, local.do("GET", "sys/generate-root/attempt", ""), 403), "never counts as the node's own")
+				})
+			}
+			if log := n.Log(); strings.Contains(log, "PROXY") || strings.Contains(log, "check the configuration") {
+				t.Errorf("the node complains:\n%s", log)
+			}
+		})
+	}
+}
