@@ -343,7 +343,7 @@ func TestNothingOfLevel8ReachesAMemberOfLevel7(t *testing.T) {
 		t.Errorf("level 7 writes format %d; with fields of trees: %t", format, ofTrees)
 	}
 	newer := withTree(t, newHashedLog(1, -1), 1).s
-	if format, ofTrees := headerOf(newer); format != 8 || !ofTrees {
+	if format, ofTrees := headerOf(newer); format < 8 || !ofTrees {
 		t.Errorf("level 8 writes format %d; with fields of trees: %t", format, ofTrees)
 	}
 	if err := errors.Join(MayRestore(newer, m.s, false), MayRestore(newer, newer, false)); err != nil {

@@ -55,9 +55,13 @@ func TestExternalLoginNeedsWhatItWasVerifiedUnder(t *testing.T) {
 		"recreated": {func(*machine) []Command {
 			return []Command{&authstate.DeleteExternalRole{Name: "ci/deploy"}, externalRole("other", 60)}
 		}, stateerr.ErrStale},
-		"moved":    {func(m *machine) []Command { return []Command{&MoveMount{UUID: "ci", To: "auth/x/", Basis: m.basisOf("ci")}} }, stateerr.ErrStale},
+		"moved": {func(m *machine) []Command {
+			return []Command{&MoveMount{UUID: "ci", To: "auth/x/", Basis: m.basisOf("ci")}}
+		}, stateerr.ErrStale},
 		"disabled": {func(m *machine) []Command { return []Command{&DeleteMount{UUID: "ci", Basis: m.basisOf("ci")}} }, stateerr.ErrStale},
-		"blocked":  {func(*machine) []Command { return []Command{&authstate.SetApplicationState{Name: "shop", Blocked: true}} }, stateerr.ErrApplicationBlocked},
+		"blocked": {func(*machine) []Command {
+			return []Command{&authstate.SetApplicationState{Name: "shop", Blocked: true}}
+		}, stateerr.ErrApplicationBlocked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
