@@ -3,6 +3,7 @@ package daemon
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -26,6 +27,11 @@ func NewClient(url, token string) *Client {
 		Timeout:   5 * time.Minute,
 		Transport: &http.Transport{MaxConnsPerHost: 64, MaxIdleConnsPerHost: 64, DisableCompression: true, IdleConnTimeout: 30 * time.Second},
 	}}
+}
+
+// UseTLS sets the roots and the client certificate. Call it before the first request.
+func (c *Client) UseTLS(config *tls.Config) {
+	c.http.Transport.(*http.Transport).TLSClientConfig = config
 }
 
 // CloseIdle closes idle connections. An open connection that never carried a request delays a

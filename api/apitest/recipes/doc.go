@@ -1,5 +1,5 @@
 // Package recipes follows the documentation of Vault's clients, step by step, on a development
-// server. It contains only tests, and from Signet imports only api/apitest/daemon.
+// server. It contains only tests, and from Signet imports only the packages that start servers.
 //
 // The cheap recipes are ordinary tests: hvac, node-vault, and the requests of SPIRE, SOPS and
 // vault-rails as their sources make them. The recipes for the programs vault, terraform, sops and

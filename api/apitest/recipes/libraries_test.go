@@ -23,13 +23,18 @@ func libraryFiles(t *testing.T) string {
 func TestHvac(t *testing.T) {
 	t.Parallel()
 	r := report(t, "hvac", "-")
-	dir := libraryFiles(t)
+	dir, python := libraryFiles(t), needHvac(t)
+	r.version = start(t).run(dir, nil, python, "-I", "-W", "ignore", "use_hvac.py")
+}
+
+// needHvac returns the path of a Python with hvac, or skips the test.
+func needHvac(t *testing.T) string {
 	// Another python3 in PATH may not see Debian's packages.
 	python := program(t, "/usr/bin/python3")
 	if exec.Command(python, "-I", "-c", "import importlib.metadata as m; m.version('hvac')").Run() != nil {
 		t.Skip("python3-hvac is not installed")
 	}
-	r.version = start(t).run(dir, nil, python, "-I", "-W", "ignore", "use_hvac.py")
+	return python
 }
 
 func TestNodeVault(t *testing.T) {

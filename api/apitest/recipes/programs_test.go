@@ -120,21 +120,27 @@ func TestAutoUnseal(t *testing.T) {
 	start(t).script("auto-unseal", "FREE_ADDRESS="+daemon.AddressForTest(t))
 }
 
-// SIGNET_TERRAFORM_PLUGINS is a directory for "terraform init -plugin-dir" with the provider in it.
 func TestTerraform(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"mount", "transit", "key-sizes", "auth", "approle", "wrapped"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := report(t, "terraform", "-")
-			r.version = needPrograms(t, "terraform")
-			plugins := os.Getenv("SIGNET_TERRAFORM_PLUGINS")
-			versions, _ := os.ReadDir(filepath.Join(plugins, "registry.terraform.io", "hashicorp", "vault"))
-			if len(versions) != 1 {
-				t.Skip("SIGNET_TERRAFORM_PLUGINS must hold exactly one version of the provider hashicorp/vault")
-			}
-			r.version += ", provider " + versions[0].Name()
-			start(t).script("terraform-"+name, "TERRAFORM_PLUGINS="+plugins)
+			plugins := needTerraform(t)
+			start(t).script("terraform-"+name, plugins)
 		})
 	}
+}
+
+// needTerraform reports the test as Terraform's, or skips it. It returns the variable that a script needs.
+// SIGNET_TERRAFORM_PLUGINS is a directory for "terraform init -plugin-dir" with the provider in it.
+func needTerraform(t *testing.T) string {
+	r := report(t, "terraform", "-")
+	r.version = needPrograms(t, "terraform")
+	plugins := os.Getenv("SIGNET_TERRAFORM_PLUGINS")
+	versions, _ := os.ReadDir(filepath.Join(plugins, "registry.terraform.io", "hashicorp", "vault"))
+	if len(versions) != 1 {
+		t.Skip("SIGNET_TERRAFORM_PLUGINS must hold exactly one version of the provider hashicorp/vault")
+	}
+	r.version += ", provider " + versions[0].Name()
+	return "TERRAFORM_PLUGINS=" + plugins
 }

@@ -41,11 +41,11 @@ func start(t *testing.T) server {
 }
 
 // startVault runs a real Vault, with the same root token as every other server here.
-func startVault(t *testing.T) server {
+func startVault(t *testing.T, flags ...string) server {
 	t.Helper()
 	address := daemon.AddressForTest(t)
 	var log daemon.Log
-	cmd := exec.Command(program(t, "vault"), "server", "-dev", "-dev-no-store-token", "-dev-root-token-id="+rootToken, "-dev-listen-address="+address)
+	cmd := exec.Command(program(t, "vault"), append([]string{"server", "-dev", "-dev-no-store-token", "-dev-root-token-id=" + rootToken, "-dev-listen-address=" + address}, flags...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = environment(t.TempDir()), &log, &log
 	daemon.SignalOnParentExit(cmd, syscall.SIGKILL)
 	must(t, cmd.Start())
