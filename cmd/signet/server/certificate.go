@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"sync"
@@ -13,9 +14,9 @@ import (
 )
 
 const (
-	// certificateCheckInterval is how often the certificate's validity dates are checked. Polling
-	// is needed because a timer set for the expiry would miss clock changes and system sleep.
-	certificateCheckInterval = 15 * time.Second
+	// certificateCheckInterval is how often the certificate's files and validity dates are checked.
+	// A timer set for the expiry would miss clock changes and system sleep.
+	certificateCheckInterval = 5 * time.Second
 	// Expiry warnings begin when a quarter of the certificate's lifetime is left, but at most
 	// longestExpiryNotice before it expires. Automatic renewal usually happens earlier, with a
 	// third of the lifetime left, and so causes no warning.
@@ -32,7 +33,9 @@ type servedCertificate struct {
 	current atomic.Pointer[keyPair] // the certificate being served; nil without TLS
 
 	mu      sync.Mutex
-	pending *keyPair                            // a reloaded certificate that was outside its validity period; installed if it becomes valid
+	named   pairFiles                           // the files named at the last SIGHUP, even if they were refused; if zero, those being served
+	seen    pairStamp                           // their state at the last check
+	refusal string                              // why they are not served, as last logged
 	warned  map[*x509.Certificate]expiryWarning // certificate in the current chain → last warning
 }
 
@@ -46,28 +49,56 @@ func (s *servedCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) 
 	return s.current.Load().tls, nil
 }
 
-// replace starts serving a new certificate to new connections.
-//
-// If the certificate is rejected because of its validity dates, replace returns an error but
-// remembers the certificate. The periodic check installs it once it becomes valid. This saves a
-// second reload when the CA's clock is slightly ahead.
-func (s *servedCertificate) replace(logger hclog.Logger, p *keyPair, now time.Time) error {
+// replace starts serving the certificate in files to new connections. If it is refused, the periodic
+// check tries again. This saves a second reload when the CA's clock is slightly ahead.
+func (s *servedCertificate) replace(logger hclog.Logger, files pairFiles, now time.Time) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.named = files
+	p, err := readKeyPair(files.certFile, files.keyFile)
+	if err == nil {
+		err = s.serve(logger, p, now)
+	}
+	if err != nil {
+		s.refusal = err.Error() // the caller logs it
+	}
+	s.warn(logger, now)
+	return err
+}
+
+// serve makes p the current certificate, unless its dates are worse. The caller holds mu.
+func (s *servedCertificate) serve(logger hclog.Logger, p *keyPair, now time.Time) error {
 	if err := p.mayReplace(s.current.Load(), now); err != nil {
-		s.pending = p
 		return err
 	}
-	s.serve(logger, p)
-	s.warn(logger, now)
+	s.current.Store(p)
+	s.refusal, s.warned = "", nil
+	logger.Info("serving the TLS certificate", "file", p.certFile, "not_after", p.expiry().Format(time.RFC3339))
 	return nil
 }
 
-// serve makes p the current certificate. The caller holds mu.
-func (s *servedCertificate) serve(logger hclog.Logger, p *keyPair) {
-	s.current.Store(p)
-	s.pending, s.warned = nil, nil
-	logger.Info("serving the TLS certificate", "file", p.certFile, "not_after", p.expiry().Format(time.RFC3339))
+// reloadIfChanged serves files that have changed, once they have been at rest since the last check:
+// a leaf loads even while its intermediates are still to be appended. The caller holds mu.
+func (s *servedCertificate) reloadIfChanged(logger hclog.Logger, now time.Time) {
+	old := s.current.Load()
+	files, before := cmp.Or(s.named, old.pairFiles), s.seen
+	if s.seen = files.stamp(); s.seen != before || s.seen == old.loaded || s.seen.special {
+		return
+	}
+	p, err := readKeyPair(files.certFile, files.keyFile)
+	if err == nil {
+		err = p.checkWhole()
+	}
+	if files.stamp() != s.seen {
+		return
+	}
+	if err == nil {
+		err = s.serve(logger, p, now)
+	}
+	if err != nil && err.Error() != s.refusal {
+		s.refusal = err.Error()
+		logger.Error("could not reload the certificate; the one in use stays", "error", err)
+	}
 }
 
 // watch checks the certificate at once, and then at each interval until stop is called.
@@ -93,9 +124,7 @@ func (s *servedCertificate) watch(logger hclog.Logger, now func() time.Time, int
 func (s *servedCertificate) check(logger hclog.Logger, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.pending; p != nil && checkDates(now, p.chain[0]) == nil && p.mayReplace(s.current.Load(), now) == nil {
-		s.serve(logger, p)
-	}
+	s.reloadIfChanged(logger, now)
 	s.warn(logger, now)
 }
 
@@ -107,10 +136,10 @@ func (s *servedCertificate) warn(logger hclog.Logger, now time.Time) {
 	}
 	p := s.current.Load()
 	for _, cert := range p.chain {
-		level, text, repeat := hclog.Warn, "the TLS certificate expires soon; renew it and send SIGHUP", time.Hour
+		level, text, repeat := hclog.Warn, "the TLS certificate expires soon; replace its files", time.Hour
 		switch left := cert.NotAfter.Sub(now); {
 		case left < 0:
-			level, text = hclog.Error, "the TLS certificate has expired; renew it and send SIGHUP"
+			level, text = hclog.Error, "the TLS certificate has expired; replace its files"
 		case now.Before(cert.NotBefore):
 			text = "the TLS certificate is not valid yet; check this machine's clock"
 		case left > expiryNotice(cert):

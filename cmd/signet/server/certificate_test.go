@@ -3,6 +3,7 @@
 package server
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -11,8 +12,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -161,12 +164,58 @@ func TestNotYetValidCertificateIsServedOnceValid(t *testing.T) {
 	var s servedCertificate
 	s.current.Store(writeKeyPair(t, 0, 90*oneDay))
 	early, logger := writeKeyPair(t, oneDay, 180*oneDay), hclog.NewNullLogger()
-	err := s.replace(logger, early, time.Now())
+	err := s.replace(logger, early.pairFiles, time.Now())
 	var days atomic.Int32
 	defer s.watch(logger, func() time.Time { return time.Now().AddDate(0, 0, int(days.Load())) }, time.Millisecond)()
-	if err == nil || s.current.Load() == early {
+	if err == nil || s.current.Load().chain[0].Equal(early.chain[0]) {
 		t.Fatal("it is served before its time")
 	}
 	days.Store(15)
-	pollUntil(t, "it is served", func() bool { return s.current.Load() == early })
+	pollUntil(t, "it is served", func() bool { return s.current.Load().chain[0].Equal(early.chain[0]) })
+}
+
+// The files are links into a directory that is replaced, as in a Secret volume, or are written in place.
+func TestChangedCertificateIsServedOnceWhole(t *testing.T) {
+	t.Parallel()
+	intermediate := writeKeyPair(t, -oneDay, 900*oneDay)
+	first, second, third := writeKeyPair(t, -oneDay, 90*oneDay), writeKeyPair(t, -oneDay, 90*oneDay), writeKeyPair(t, -oneDay, 90*oneDay, intermediate)
+	volume := t.TempDir()
+	data, cert, key := filepath.Join(volume, "..data"), filepath.Join(volume, "tls.crt"), filepath.Join(volume, "tls.key")
+	mount := func(p *keyPair) error {
+		return errors.Join(os.Chmod(p.keyFile, 0o440), os.Symlink(filepath.Dir(p.certFile), data+"_tmp"), os.Rename(data+"_tmp", data))
+	}
+	noErrors(t, mount(first), os.Symlink("..data/tls.crt", cert), os.Symlink("..data/tls.key", key))
+	loaded, err := readKeyPair(cert, key)
+	chain, readErr := os.ReadFile(third.certFile)
+	noErrors(t, err, readErr)
+	var s servedCertificate
+	s.current.Store(loaded)
+	write := func(text []byte) func() error { return func() error { return os.WriteFile(cert, text, 0o600) } }
+	for i, step := range []struct {
+		change func() error
+		checks int
+		served *keyPair
+		logged string
+	}{
+		{func() error { return nil }, 3, first, ""},
+		{func() error { return mount(second) }, 3, second, "serving the TLS certificate"},
+		{write(nil), 3, second, "the one in use stays"},
+		{write(chain), 3, second, "does not match"},
+		{func() error { return os.Remove(second.keyFile) }, 3, second, "no such file"},
+		{func() error { return os.Rename(third.keyFile, second.keyFile) }, 1, second, ""},
+		{write(chain[:bytes.LastIndex(chain, []byte("-----BEGIN"))]), 1, second, ""},
+		{write(chain[:len(chain)-100]), 3, second, "incomplete certificate"},
+		{write(chain), 3, third, "serving the TLS certificate"},
+		{func() error { return errors.Join(os.Remove(key), syscall.Mkfifo(key, 0o600)) }, 3, third, ""},
+	} {
+		noErrors(t, step.change())
+		logger, log := recordingLogger()
+		for range step.checks {
+			s.check(logger, time.Now())
+		}
+		right := slices.EqualFunc(s.current.Load().chain, step.served.chain, (*x509.Certificate).Equal)
+		if !right || !strings.Contains(log.String(), step.logged) || strings.Count(log.String(), "\n") != min(1, len(step.logged)) {
+			t.Errorf("step %d: serves the right chain: %t, log: %s", i, right, log)
+		}
+	}
 }

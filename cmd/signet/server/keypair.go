@@ -3,6 +3,7 @@
 package server
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"os"
@@ -10,14 +11,41 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/signet-kms/signet/client/savedtext"
 )
 
 // keyPair is the listener's certificate chain and private key. It is immutable.
 type keyPair struct {
-	tls               *tls.Certificate
-	chain             []*x509.Certificate // parsed certificates, leaf first
-	certFile, keyFile string
+	tls   *tls.Certificate
+	chain []*x509.Certificate // parsed certificates, leaf first
+	pairFiles
+	loaded pairStamp // the state of the files just before they were read
+}
+
+type pairFiles struct{ certFile, keyFile string }
+
+// pairStamp changes when either file is written, replaced, or given another mode or owner.
+type pairStamp struct {
+	files [2]struct {
+		inode   uint64
+		size    int64
+		changed unix.Timespec
+	}
+	special bool // one is a pipe or a device, and a second read might block
+}
+
+// stamp follows links, which is how Kubernetes and certbot replace the files.
+func (f pairFiles) stamp() (s pairStamp) {
+	for i, name := range []string{f.certFile, f.keyFile} {
+		var info unix.Stat_t
+		if unix.Stat(name, &info) == nil {
+			s.files[i].inode, s.files[i].size, s.files[i].changed = info.Ino, info.Size, info.Ctim
+			s.special = s.special || info.Mode&unix.S_IFMT != unix.S_IFREG
+		}
+	}
+	return s
 }
 
 // readKeyPair reads a certificate and its key. It rejects a world-readable key file.
@@ -32,11 +60,13 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 			return nil, fieldErrorf("tls_key_file", "%w", err)
 		}
 	}
+	p := &keyPair{pairFiles: pairFiles{certFile, keyFile}}
+	p.loaded = p.stamp()
 	var loaded tls.Config
 	if err := savedtext.AddKeyPair(&loaded, certFile, keyFile); err != nil {
 		return nil, fieldErrorf("tls_cert_file", "%s with tls_key_file %s: %v", certFile, keyFile, err)
 	}
-	p := &keyPair{tls: &loaded.Certificates[0], certFile: certFile, keyFile: keyFile}
+	p.tls = &loaded.Certificates[0]
 	for _, der := range p.tls.Certificate {
 		// crypto/tls has already parsed the leaf. Tolerate other certificates that Go cannot
 		// parse, since clients may accept them.
@@ -45,6 +75,16 @@ func readKeyPair(certFile, keyFile string) (*keyPair, error) {
 		}
 	}
 	return p, nil
+}
+
+// checkWhole returns an error if the certificate file is cut off within a certificate. crypto/tls
+// would serve the chain without it.
+func (p *keyPair) checkWhole() error {
+	text, err := savedtext.ReadPEM(p.certFile)
+	if err == nil && bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----")) > len(p.tls.Certificate) {
+		return fieldErrorf("tls_cert_file", "%s has an incomplete certificate", p.certFile)
+	}
+	return err
 }
 
 // expiry returns the earliest NotAfter in the chain.

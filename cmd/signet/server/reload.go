@@ -87,9 +87,5 @@ func (c *serverConfig) reloadCertificate(logger hclog.Logger, l listenerConfig) 
 	if l.TLSCertFile == "" || l.TLSKeyFile == "" {
 		l.TLSCertFile, l.TLSKeyFile = old.certFile, old.keyFile
 	}
-	pair, err := readKeyPair(l.TLSCertFile, l.TLSKeyFile)
-	if err != nil {
-		return err
-	}
-	return c.cert.replace(logger, pair, clock.Now())
+	return c.cert.replace(logger, pairFiles{l.TLSCertFile, l.TLSKeyFile}, clock.Now())
 }
