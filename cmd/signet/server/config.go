@@ -19,7 +19,6 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/gohcl"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
@@ -56,7 +55,8 @@ type serverConfig struct {
 	Outbound        *outboundConfig  `hcl:"outbound,block"`
 
 	file       string          // path of the configuration file; "" for a development node
-	body       *hclsyntax.Body // parsed file; nil if it is not valid HCL
+	body       *hclsyntax.Body // parsed file; nil if it does not parse
+	variables  variables       // the environment variables that the file uses
 	incomplete bool            // whether some fields could not be decoded
 	warnings   []error         // settings without effect, or with another one than they seem to have
 	dev        bool
@@ -71,11 +71,12 @@ type serverConfig struct {
 }
 
 type listenerConfig struct {
-	Kind        string `hcl:"kind,label"`
-	Address     string `hcl:"address,optional"`
-	TLSCertFile string `hcl:"tls_cert_file,optional"`
-	TLSKeyFile  string `hcl:"tls_key_file,optional"`
-	TLSDisable  bool   `hcl:"tls_disable,optional"`
+	Kind           string `hcl:"kind,label"`
+	Address        string `hcl:"address,optional"`
+	ClusterAddress string `hcl:"cluster_address,optional"`
+	TLSCertFile    string `hcl:"tls_cert_file,optional"`
+	TLSKeyFile     string `hcl:"tls_key_file,optional"`
+	TLSDisable     bool   `hcl:"tls_disable,optional"`
 
 	MaxConnections int `hcl:"max_connections,optional"`
 	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // connection limit per IPv4 address or IPv6 /64
@@ -117,15 +118,15 @@ func (c *serverConfig) read() error {
 	if !bytes.Contains(text, []byte("\n")) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // convert classic Mac OS line endings
 	}
-	file, found := hclsyntax.ParseConfig(text, c.file, hcl.InitialPos)
+	body, found := parseConfig(text, c.file)
 	if found.HasErrors() {
 		// Report only the first syntax error. Later ones are often caused by it.
-		return cmp.Or(otherFormat(c.file, text), slices.MinFunc(c.syntaxErrors(text, found), byLine))
+		return cmp.Or(otherFormat(c.file), slices.MinFunc(c.syntaxErrors(text, found), byLine))
 	}
-	c.body, _ = file.Body.(*hclsyntax.Body)
+	c.body, c.variables = body, expandVariables(body)
 	readValuesAlike(c.body, reflect.TypeOf(c))
 	var syntax []error
-	if found := gohcl.DecodeBody(file.Body, nil, c); found.HasErrors() {
+	if found := gohcl.DecodeBody(body, nil, c); found.HasErrors() {
 		syntax, c.incomplete = c.syntaxErrors(text, found), true
 	}
 	c.warnOfValues(text)
@@ -204,8 +205,8 @@ func (c *serverConfig) expandHome() {
 	}
 }
 
-// checkCluster rejects a cluster_addr that peers could not reach, and retry_join without a
-// cluster_addr.
+// checkCluster rejects a cluster_addr that peers could not reach, and cluster_address or retry_join
+// without a cluster_addr.
 func (c *serverConfig) checkCluster() error {
 	var joins []retryJoinConfig
 	if c.Raft != nil {
@@ -215,6 +216,9 @@ func (c *serverConfig) checkCluster() error {
 		if len(joins) > 0 {
 			return fieldErrorf("retry_join", "a node that joins others needs a cluster_addr")
 		}
+		if c.listener.ClusterAddress != "" {
+			return fieldErrorf("cluster_address", "is where the cluster port listens; also write cluster_addr at the top level, the URL at which other nodes reach it")
+		}
 		return nil
 	}
 	var found []error
@@ -222,6 +226,12 @@ func (c *serverConfig) checkCluster() error {
 		found = append(found, fieldErrorf("cluster_addr", "the cluster port requires TLS: write https://"))
 	} else if err := raftstore.CheckAddress(c.clusterPort()); err != nil && members.CheckAPIAddress(c.ClusterAddr) == nil {
 		found = append(found, fieldErrorf("cluster_addr", "%w", err))
+	}
+	if address := c.listener.ClusterAddress; address != "" {
+		_, port, _ := net.SplitHostPort(address)
+		if n, err := net.LookupPort("tcp", port); err != nil || n == 0 {
+			found = append(found, fieldErrorf("cluster_address", "%q is not host:port, such as 0.0.0.0:8201", address))
+		}
 	}
 	for _, at := range joins {
 		found = append(found, checkURL("leader_api_addr", at.LeaderAPIAddr))
@@ -239,6 +249,11 @@ func (c *serverConfig) clusterPort() string {
 		return ""
 	}
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "8201"))
+}
+
+// clusterListen returns the host:port on which the cluster port listens, or "" if there is none.
+func (c *serverConfig) clusterListen() string {
+	return cmp.Or(c.listener.ClusterAddress, c.clusterPort())
 }
 
 // checkURL rejects a URL that peers could not use to reach a node.
@@ -294,7 +309,7 @@ func isLoopback(address string) bool {
 // serviceConfig returns the configuration for kms.Open.
 func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 	return kms.Config{
-		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterPort(), Logger: logger.Named("raftstore"), Now: clock.Now},
+		Store:       raftstore.Options{Dir: filepath.Join(c.DataDir, "raft"), NodeID: c.NodeID, Address: c.clusterPort(), Listen: c.clusterListen(), Logger: logger.Named("raftstore"), Now: clock.Now},
 		Audit:       c.Audit.options(logger),
 		AuditSinks:  c.Audit.sinks,
 		Witnesses:   c.Audit.witnesses,

@@ -25,8 +25,8 @@ func (c *serverConfig) checkAddresses(excused func(bindErr error) bool) error {
 		if err == nil || excused(err) {
 			return addr, nil
 		}
-		if field == "cluster_addr" && errors.Is(err, syscall.EADDRNOTAVAIL) {
-			return nil, fieldErrorf(field, "%s is not an address of this machine; the node listens there, so choose one of its own that the other nodes can reach", address)
+		if field == "cluster_addr" && (errors.Is(err, syscall.EADDRNOTAVAIL) || errors.As(err, new(*net.DNSError))) {
+			return nil, fieldErrorf(field, `%s is not an address of this machine, or does not resolve; choose one of its own, or keep it for the other nodes and write cluster_address = "0.0.0.0:8201" in the listener`, address)
 		}
 		return nil, fieldErrorf(field, "%s", describeListenError(address, err))
 	}
@@ -34,9 +34,14 @@ func (c *serverConfig) checkAddresses(excused func(bindErr error) bool) error {
 	if wrong, ok := errors.AsType[*fieldError](apiErr); ok {
 		wrong.block = [2]string{"listener", c.listener.Kind} // seals and sinks have an address too
 	}
-	cluster, clusterErr := try("cluster_addr", c.clusterPort())
-	if api != nil && cluster != nil && api.Port != 0 && api.Port == cluster.Port && (api.IP == nil || api.IP.IsUnspecified() || api.IP.Equal(cluster.IP)) {
-		clusterErr = fieldErrorf("cluster_addr", "port %d is the listener's; the cluster needs a port of its own, such as 8201", api.Port)
+	field := "cluster_addr"
+	if c.listener.ClusterAddress != "" {
+		field = "cluster_address"
+	}
+	cluster, clusterErr := try(field, c.clusterListen())
+	everywhere := func(a *net.TCPAddr) bool { return a.IP == nil || a.IP.IsUnspecified() }
+	if api != nil && cluster != nil && api.Port != 0 && api.Port == cluster.Port && (everywhere(api) || everywhere(cluster) || api.IP.Equal(cluster.IP)) {
+		clusterErr = fieldErrorf(field, "port %d is the listener's; the cluster needs a port of its own, such as 8201", api.Port)
 	}
 	return errors.Join(apiErr, clusterErr)
 }

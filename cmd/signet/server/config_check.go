@@ -37,7 +37,7 @@ func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
 		found = c.collectErrors(flattenErrors(found), errors.Join(c.refuseDevData(), c.checkCertificate(), c.checkMachine(closedToUser(c.storeDir())), c.checkLaterFiles()))
 		c.warn(c.checkOwner("signet server"))
 	}
-	c.warn(ignoredVariables(false))
+	c.warn(c.ignoredVariables())
 	for _, warning := range c.warnings {
 		fmt.Fprintf(stderr, "signet: warning: %s\n", cli.Printable(warning.Error()))
 	}

@@ -50,18 +50,18 @@ func (e *lineError) Error() string {
 
 func (e *lineError) Unwrap() error { return e.err }
 
-// withLine adds the file and line to a fieldError.
+// withLine adds the file and line to a fieldError, and hides the values of variables.
 func (c *serverConfig) withLine(err error) error {
 	var wrong *fieldError
 	var done *lineError
 	if c.file == "" || !errors.As(err, &wrong) || errors.As(err, &done) {
-		return err
+		return c.variables.hideIn(err)
 	}
 	line := 0
 	if c.body != nil {
 		line = lineIn(c.body, wrong.field, wrong.block, wrong.block[0] == "")
 	}
-	return &lineError{c.file, line, err}
+	return c.variables.hideIn(&lineError{c.file, line, err})
 }
 
 // lineIn returns the first line that defines the named attribute or block, or 0 if there is none.

@@ -99,7 +99,6 @@ func insteadOf(block, name string) string {
 		{".path raft.path", "write data_dir at the top level"},
 		{"*.disable_mlock", "Signet locks its memory if it may, and otherwise logs a warning" + remove},
 		{"*.telemetry *.unauthenticated_metrics_access", "Prometheus metrics are always at /v1/sys/metrics, and unauthenticated_metrics = true at the top level serves them without a token" + remove},
-		{"*.cluster_address", "write cluster_addr at the top level, as a URL; the node listens there too"},
 		{".redirect_addr .api_address .advertise_addr", "write api_addr"},
 		{".enable_ui .disable_ui", "write ui = true or ui = false"},
 		{".disable_clustering", "a node without cluster_addr runs alone" + remove},

@@ -114,9 +114,9 @@ func (c *serverConfig) newSeal(b *sealConfig) (seal.Wrapper, error) {
 }
 
 func (c *serverConfig) newTransit(b *sealConfig, timeout time.Duration) (seal.Wrapper, error) {
-	if info, err := os.Stat(c.file); err == nil && b.Token != "" {
+	if info, err := os.Stat(c.file); err == nil && b.Token != "" && !c.variables.holds(b.Token) {
 		if err := savedtext.CheckPrivate("this file", info); err != nil {
-			return nil, blockFieldErrorf("seal", b.Kind, "token", "%w; or use token_file", err)
+			return nil, blockFieldErrorf("seal", b.Kind, "token", "%w; or use token_file, or ${NAME} for a token in the environment", err)
 		}
 	}
 	t, err := wrap.NewTransit(wrap.TransitConfig{

@@ -21,21 +21,22 @@ import (
 )
 
 // otherFormat returns an error if a file that does not parse is in another language.
-func otherFormat(file string, text []byte) error {
+func otherFormat(file string) error {
 	format := map[string]string{".yaml": "YAML", ".yml": "YAML", ".toml": "TOML"}[filepath.Ext(file)]
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		format = "JSON"
-	}
 	if format == "" {
 		return nil
 	}
-	return &lineError{file, 0, fmt.Errorf(`%s is not read; write the configuration in HCL, with lines such as data_dir = "/var/lib/signet"`, format)}
+	return &lineError{file, 0, fmt.Errorf(`%s is not read; write the configuration in JSON, or in HCL with lines such as data_dir = "/var/lib/signet"`, format)}
 }
 
-const notExpanded = "environment variables and templates are not expanded; write the value itself, or generate the file before the start"
+const notExpanded = `this is not expanded; write an environment variable in a quoted string, as "${NAME}", without a default or a function`
 
-// placeholder matches what a shell, a template or Vault would replace.
-var placeholder = regexp.MustCompile(`\$[{(A-Z_]|\{\{|\benv\(|^(env|file|string)://`)
+var (
+	// placeholder matches what a shell, a template or Vault would replace.
+	placeholder = regexp.MustCompile(`\$[{(A-Z_]|\{\{|\benv\(|^(env|file|string)://`)
+	// goodString matches a quoted string with no placeholder but ${NAME}.
+	goodString = regexp.MustCompile(`"(?:[^"$\{]|\$\{\w+\})*"`)
+)
 
 // syntaxErrors converts HCL's diagnostics for text to errors with a file and line.
 func (c *serverConfig) syntaxErrors(text []byte, all hcl.Diagnostics) (out []error) {
@@ -52,17 +53,18 @@ func (c *serverConfig) syntaxErrors(text []byte, all hcl.Diagnostics) (out []err
 		case odd[line] != "":
 			message = odd[line]
 		case unknown:
-			advice, wanted := c.explainName(string(d.Subject.SliceBytes(text)), d.Subject.Start, detail)
+			advice, wanted := c.explainName(strings.Trim(string(d.Subject.SliceBytes(text)), `"`), d.Subject.Start, detail)
 			if !wanted {
 				continue
 			}
 			message += advice
-		case line <= len(lines) && placeholder.Match(lines[line-1]) && (c.body == nil || strings.HasSuffix(d.Summary, "not allowed")):
+		case line <= len(lines) && placeholder.Match(goodString.ReplaceAll(lines[line-1], nil)) && (c.body == nil || strings.HasSuffix(d.Summary, "not allowed")):
 			message = notExpanded
 		default:
 			message += cmp.Or(map[string]string{
 				"Missing newline after argument": `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`,
 				"Variables not allowed":          `a string needs quotes, such as "n1"; true and false are lower case`,
+				"Invalid JSON keyword":           `a string needs quotes; true, false and null are lower case`, // HCL's text would quote it
 				"Missing kind for listener":      `write listener "tcp" {`,
 				"Missing kind for seal":          `write its type, as in seal "transit" {`,
 				"Missing kind for sink":          `write its type, as in sink "syslog" {`,

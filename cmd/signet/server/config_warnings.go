@@ -110,19 +110,20 @@ func (c *serverConfig) withoutEffect() error {
 }
 
 // ignoredVariables returns a warning for each environment variable that would configure Vault's server.
-func ignoredVariables(dev bool) error {
+// It leaves out those that the file uses.
+func (c *serverConfig) ignoredVariables() error {
 	instead := [][2]string{
 		{"API_ADDR", "api_addr"}, {"CLUSTER_ADDR", "cluster_addr"}, {"RAFT_NODE_ID", "node_id"}, {"RAFT_PATH", "data_dir"}, {"LOG_LEVEL", "log_level"},
 		{"LOG_FORMAT", "log_format"}, {"UI", "ui"}, {"SEAL_TYPE", "a seal block"}, {"LOCAL_CONFIG", "its settings"},
 	}
 	where := " in the configuration file"
-	if dev {
+	if c.dev {
 		instead, where = [][2]string{{"DEV_ROOT_TOKEN_ID", "--dev-root-token"}, {"DEV_LISTEN_ADDRESS", "--listen"}}, ""
 	}
 	var found []error
 	for _, row := range instead {
 		for _, name := range []string{"VAULT_" + row[0], "SIGNET_" + row[0]} {
-			if os.Getenv(name) != "" {
+			if os.Getenv(name) != "" && c.variables[name] == "" {
 				found = append(found, fmt.Errorf("%s is not read; use %s", name, row[1]+where))
 			}
 		}

@@ -80,7 +80,8 @@ seal it unseals automatically.
 --dev runs a single node for experiments: plain HTTP on loopback, already initialized
 and unsealed. Without --data-dir, its data is deleted on exit.
 
-SIGHUP rotates the audit log, and reloads the TLS certificate and the log level.
+The TLS certificate is reloaded when its files change. SIGHUP reloads it at once,
+rotates the audit log, and reloads the log level.
 Once listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
 		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -96,7 +97,7 @@ Once listening, the node prints one line on stdout: signet ready addr=… sealed
 			return runServer(cmd.Context(), f, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
-	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL)")
+	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL or JSON)")
 	cmd.Flags().BoolVar(&f.check, "check", false, "validate the configuration and the files, ports and directories it names, and exit")
 	cmd.Flags().BoolVar(&f.dev, "dev", false, "development node: loopback, plaintext, unsealed at once")
 	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "", "root token of a development node (default: a random one, printed)")
@@ -128,7 +129,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 	}
 	logRSA(logger)
 	cfg.warnAboutDataDir(logger)
-	cfg.warn(ignoredVariables(cfg.dev))
+	cfg.warn(cfg.ignoredVariables())
 	for _, warning := range cfg.warnings {
 		logger.Warn("check the configuration", "what", warning)
 	}
