@@ -13,7 +13,7 @@ import (
 
 func initStatus(rq *request, _ *nothing) (bare[wire.InitStatus], error) {
 	rq.s.kms.Core.Count("sys/init")
-	return bare[wire.InitStatus]{wire.InitStatus{Initialized: rq.s.kms.Core.Replica.Initialized()}}, nil
+	return bare[wire.InitStatus]{rq.s.kms.Sealing.InitStatus()}, nil
 }
 
 func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], error) {
@@ -23,6 +23,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
+	asked.AtNode = rq.s.atNode(rq.r)
 	client, release := ignoringHalfClose(rq.r, halfCloseWindow)
 	defer release()
 	ctx, cancel := rq.wrappingContext(client)
@@ -50,7 +51,7 @@ func initRequest(in *wire.InitRequest) (sealing.InitRequest, error) {
 	case given(recovery):
 		asked = recovery
 	}
-	asked.RootTokenPGPKey = in.RootTokenPGPKey
+	asked.RootTokenPGPKey, asked.JoinNodes = in.RootTokenPGPKey, in.JoinNodes
 	return asked, nil
 }
 

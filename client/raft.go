@@ -20,6 +20,12 @@ func (r Raft) CreateJoinToken(ctx context.Context, req wire.JoinTokenRequest) (w
 	return fetch[wire.JoinTokenData](ctx, r.c, call{method: http.MethodPost, path: raftPath + "join-token", mutates: true, body: req})
 }
 
+// CreateStandingJoinToken creates a token with which each of the listed nodes joins, and replaces
+// its silent predecessor after the loss of its disk. It is shown only once.
+func (r Raft) CreateStandingJoinToken(ctx context.Context, req wire.StandingJoinTokenRequest) (wire.StandingJoinTokenData, error) {
+	return fetch[wire.StandingJoinTokenData](ctx, r.c, call{method: http.MethodPost, path: raftPath + "standing-join-token", mutates: true, body: req})
+}
+
 // Join tells a node to join the cluster that issued the join token in req. The call goes to the
 // first configured address, and that node must have no data. No auth token is needed.
 func (r Raft) Join(ctx context.Context, req wire.JoinRequest) error {

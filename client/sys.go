@@ -19,9 +19,15 @@ func (c *Client) Sys() Sys { return Sys{c} }
 
 // InitStatus reports whether the server is initialized. It needs no token.
 func (s Sys) InitStatus(ctx context.Context) (bool, error) {
+	out, err := s.InitProgress(ctx)
+	return out.Initialized, err
+}
+
+// InitProgress is like [Sys.InitStatus], but also shows an init that has not finished.
+func (s Sys) InitProgress(ctx context.Context) (wire.InitStatus, error) {
 	var out wire.InitStatus
 	err := s.c.do(ctx, call{method: http.MethodGet, path: "sys/init", noToken: true, pinned: true}, &out)
-	return out.Initialized, err
+	return out, err
 }
 
 // Init initializes the server and returns the shares and root token, which cannot be retrieved
@@ -34,7 +40,8 @@ func (s Sys) Init(ctx context.Context, shares, threshold int) (*wire.InitRespons
 }
 
 // InitWith is like [Sys.Init], but takes the whole request, which can name PGP keys for the shares
-// and the root token.
+// and the root token, and nodes for a standing join token. A server that is too old for those
+// ignores them, and returns no join token.
 func (s Sys) InitWith(ctx context.Context, req wire.InitRequest) (*wire.InitResponse, error) {
 	cl := call{method: http.MethodPut, path: "sys/init", noToken: true, pinned: true, mutates: true, body: req}
 	out := new(wire.InitResponse)

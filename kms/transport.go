@@ -11,6 +11,7 @@ import (
 type (
 	Config       = config.Config
 	BackupPlan   = config.BackupPlan
+	Peer         = config.Peer
 	Call         = node.Call
 	BeginOptions = node.BeginOptions
 	Origin       = node.Origin

@@ -33,6 +33,12 @@ type Member struct {
 	// Rejoined is when the node took the place of a removed one with its id, in Unix nanoseconds, or 0.
 	// It needs feature level 7.
 	Rejoined int64 `json:"rejoined,omitempty"`
+	// RejoinIndex is a log index after that removal, or 0. The node starts no election with a shorter log.
+	// It needs feature level 9.
+	RejoinIndex uint64 `json:"rejoin_index,omitempty"`
+	// Awaited marks a node that was removed only for its silence, and whose successor a standing join token
+	// admits. It needs feature level 9.
+	Awaited bool `json:"awaited,omitempty"`
 }
 
 // MemberList is the cluster's member list. It is committed to the log and also stored in a file,

@@ -201,6 +201,7 @@ func (r *Recovery) nextMemberList(dead []string, voters int) *MemberList {
 	changed := false
 	for i := range next.Members {
 		m := &next.Members[i]
+		m.RejoinIndex = 0 // the entries that a survivor waits for may be lost, and the recovery sets the voters
 		switch {
 		case slices.Contains(dead, m.NodeID) && !m.Removed:
 			m.Removed, changed = true, true

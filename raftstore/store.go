@@ -187,6 +187,13 @@ func (s *Store) start() error {
 	}
 	conf.HeartbeatTimeout += time.Millisecond
 	conf.ElectionTimeout += time.Millisecond
+	rejoin, err := s.missingRejoinIndex()
+	if err != nil {
+		return err
+	}
+	if rejoin != 0 {
+		conf.HeartbeatTimeout, conf.ElectionTimeout = noElection, noElection
+	}
 
 	// Cache recent entries: the leader reads each entry once per follower, and a follower reads it
 	// once to apply it.
@@ -226,7 +233,9 @@ func (s *Store) start() error {
 	if s.Err() != nil { // a fatal error occurred during startup, too early for s.fail to stop raft
 		n.shutdown()
 	}
-	if err := s.electIfSoleVoter(r, timings); err != nil {
+	if rejoin != 0 {
+		s.background.Go(func() { s.allowElectionsAt(r, rejoin, timings.HeartbeatTimeout) })
+	} else if err := s.electIfSoleVoter(r, timings); err != nil {
 		return err
 	}
 	s.pacer.update()

@@ -110,6 +110,7 @@ func Labelled(text, suffix string) []string {
 		case secret == "" || strings.ContainsAny(secret, " \t"):
 		case name == "":
 			out = append(out, secret)
+		case suffix == "token" && strings.HasSuffix(letters(name), "jointoken"): // init prints one beside the root token
 		case strings.HasSuffix(letters(name), letters(suffix)):
 			out, labelled = append(out, secret), true
 		}

@@ -18,6 +18,23 @@ type JoinTokenData struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
+// StandingJoinTokenRequest is the body of POST sys/storage/raft/standing-join-token. It requires
+// update and sudo.
+type StandingJoinTokenRequest struct {
+	NodeIDs  StringList `json:"node_ids"`           // the nodes that may join, and replace a silent member with their id
+	NonVoter Bool       `json:"non_voter,omitzero"` // if true, new nodes join as replicas; a replacement keeps its predecessor's role
+	TTL      Duration   `json:"ttl,omitzero"`       // lifetime of the join token: one minute to ten years; by default it does not expire
+}
+
+// StandingJoinTokenData is the response data for a [StandingJoinTokenRequest].
+type StandingJoinTokenData struct {
+	JoinToken Secret    `json:"join_token"` // the secret token, which cannot be read again later
+	ID        string    `json:"id"`
+	NodeIDs   []string  `json:"node_ids"`
+	NonVoter  bool      `json:"non_voter"`
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // absent if the token does not expire
+}
+
 // JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. No
 // auth token is needed. The fields follow Vault's, but a request that sets LeaderClientCert,
 // LeaderClientKey or AutoJoin is rejected.
@@ -152,10 +169,11 @@ type JoinTokenList struct {
 
 // JoinTokenInfo describes one join token.
 type JoinTokenInfo struct {
-	NodeID    string    `json:"node_id"`
+	NodeID    string    `json:"node_id"`           // empty for a standing token
+	NodeIDs   *[]string `json:"node_ids,omitzero"` // the nodes that a standing token still admits; nil for a single-use token
 	NonVoter  bool      `json:"non_voter"`
 	CreatedAt time.Time `json:"created_at"`
-	ExpiresAt time.Time `json:"expires_at"`
-	CreatedBy string    `json:"created_by"`       // display name of the auth token that created this join token
-	UsedBy    string    `json:"used_by,omitzero"` // data directory ID (incarnation) of the node that used this join token
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // absent if the token does not expire
+	CreatedBy string    `json:"created_by"`          // display name of the auth token that created this join token
+	UsedBy    string    `json:"used_by,omitzero"`    // data directory ID (incarnation) of the node that used this join token
 }

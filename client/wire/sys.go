@@ -5,6 +5,9 @@ import "time"
 // InitStatus is the response to GET sys/init, which needs no token. It has no envelope.
 type InitStatus struct {
 	Initialized bool `json:"initialized"`
+	// Attempt is set while an init has begun on this node and not finished. Nodes compare it before
+	// an init, so that two at once cannot make two clusters.
+	Attempt string `json:"init_attempt,omitzero"`
 }
 
 // InitRequest is the body of PUT sys/init. It needs no token. Use the Recovery fields with
@@ -19,6 +22,7 @@ type InitRequest struct {
 	RecoveryThreshold Int        `json:"recovery_threshold,omitzero"`
 	RecoveryPGPKeys   StringList `json:"recovery_pgp_keys,omitzero"`
 	RootTokenPGPKey   string     `json:"root_token_pgp_key,omitzero"`
+	JoinNodes         StringList `json:"join_nodes,omitzero"` // ids of all nodes, this one too, for which to create a standing join token
 }
 
 // InitResponse is the response to PUT sys/init. It has no envelope. These secrets are never shown
@@ -31,6 +35,7 @@ type InitResponse struct {
 	RecoveryKeys       []Secret `json:"recovery_keys,omitzero"`
 	RecoveryKeysBase64 []Secret `json:"recovery_keys_base64,omitzero"`
 	RootToken          Secret   `json:"root_token"`
+	JoinToken          Secret   `json:"join_token,omitzero"` // the standing join token for join_nodes; never encrypted to a PGP key
 }
 
 // SealStatus is the response to GET sys/seal-status and PUT sys/unseal, which need no token. It has

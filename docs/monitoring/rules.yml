@@ -68,6 +68,12 @@ groups:
         annotations:
           summary: "A wrapping token was presented after its one use"
           runbook: docs/monitoring/alarms.md#wrapping_reuse
+      - alert: SignetNodeReplaced
+        expr: sum by (job, alarm) (signet_alarm_active{alarm="node_replaced"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A node with other data took the place of a silent member"
+          runbook: docs/monitoring/alarms.md#node_replaced
       - alert: SignetAuditTampered
         expr: max by (job, alarm, node_id) (signet_audit_open_findings{alarm="audit_tampered"}) > 0
         labels: {severity: critical}

@@ -94,7 +94,7 @@ func (s *Service) threshold(k key) int64 {
 		return s.options.PolicyRefusals
 	case refreshReuse:
 		return s.options.RefreshReuses
-	case newNetwork, compromisedKey, wrongAddress, wrongAudience, refreshShared, wrappingReuse:
+	case newNetwork, compromisedKey, wrongAddress, wrongAudience, refreshShared, wrappingReuse, nodeReplaced:
 		return 1
 	case tokenSpike:
 		if b := s.baselines[k.Subject]; b != nil {

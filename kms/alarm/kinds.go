@@ -12,6 +12,7 @@ const (
 	refreshReuse   = "refresh_reuse"
 	refreshShared  = "refresh_shared"
 	wrappingReuse  = "wrapping_reuse"
+	nodeReplaced   = "node_replaced"
 	auditTampered  = "audit_tampered"
 	auditReplaced  = "audit_log_replaced"
 	auditMissing   = "audit_records_missing"
@@ -40,6 +41,7 @@ var kinds = [...]kind{
 	{refreshReuse, false, "a refresh token or an authorization code was used again"},
 	{refreshShared, false, "two holders keep refreshing the same login"},
 	{wrappingReuse, false, "a wrapping token was presented after its one use"},
+	{nodeReplaced, false, "a node with other data took the place of a silent member"},
 	{auditTampered, true, "an audit log contradicts its checkpoint"},
 	{auditReplaced, true, "the directory of an audit log was moved away or emptied"},
 	{auditMissing, true, "another program took records out of an audit log"},

@@ -59,6 +59,10 @@ func (s *Service) observe(r *audit.Record) {
 		}
 	}
 	switch r.Operation {
+	case "sys/storage/raft/admit":
+		if r.Outcome == audit.OutcomeOK && r.Fields["replaces"] != "" {
+			count(nodeReplaced, r.Fields["node_id"], 1)
+		}
 	case "jwt/sign":
 		if r.Outcome == audit.OutcomeOK && r.Items == 0 {
 			count(tokenSpike, subjectJWT, 1)

@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -43,7 +44,8 @@ type AdmitResponse struct {
 
 // Admit adds a node with a valid join token to the cluster. Every node starts as a non-voting
 // replica. If the token is for a voter, the node is promoted once it has caught up. A follower
-// relays the request to the leader.
+// relays the request to the leader. With a standing token, a silent member with the node's id is
+// removed first.
 //
 // Errors: errs.InvalidCredentials for any invalid join token, errs.ClusterLevel if the node's build
 // is too old, errs.BadRequest, errs.Sealed, errs.NoLeader, errs.NoLease.
@@ -124,7 +126,12 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
-	c.Caller = policy.Caller{Root: true, DisplayName: "join-token-" + t.ID}
+	if old := s.activeMember(req.NodeID); t.Standing() && old != nil && old.Incarnation != req.Incarnation {
+		if err := s.removePredecessor(ctx, o, t, old); err != nil {
+			return nil, err
+		}
+	}
+	c.Caller = joinCaller(t)
 	var next *raftstore.MemberList
 	_, err = s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/admit", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("node_id", req.NodeID)
@@ -133,22 +140,22 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 		if err != nil {
 			return nil, err
 		}
-		if req.Level < membership.Level { // checked inside the write, because the cluster's feature level can rise during the join
-			return nil, errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", membership.Level, req.NodeID, req.Level)
+		if err := checkBuildLevel(membership, req); err != nil { // again, because the cluster's feature level can rise during the join
+			return nil, err
 		}
-		m := raftstore.Member{
-			NodeID: req.NodeID, Incarnation: req.Incarnation, TLSKey: spki, Address: req.Address, APIAddress: req.APIAddress, Suffrage: t.Suffrage,
+		m, err := s.newMember(membership, t, req, spki)
+		if err != nil {
+			return nil, err
 		}
-		if old := membership.Member(req.NodeID); old != nil && !old.Removed {
-			m.Suffrage = old.Suffrage // a repeated join must not undo a promotion or demotion
-		} else if m.Suffrage == raftstore.Voter {
-			if err := checkVoterLimit(membership, req.NodeID); err != nil {
-				return nil, err
+		change := clusterstate.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation}
+		if t.Standing() {
+			change.Node = req.NodeID
+			if old := membership.Member(req.NodeID); old != nil && old.Awaited {
+				a.Note("replaces", old.Incarnation)
 			}
 		}
-		m.Rejoined = rejoined(membership, req.NodeID, clock.Now().UnixNano())
 		next = membership.With(m)
-		return s.membershipCommand(next, clusterstate.SetMembership{JoinToken: t.ID, Incarnation: req.Incarnation})
+		return s.membershipCommand(next, change)
 	})
 	if err != nil {
 		return nil, err
@@ -169,6 +176,47 @@ func (s *Service) admitAsLeader(ctx context.Context, o node.Origin, req *AdmitRe
 	out := &AdmitResponse{Certificate: cert, Roster: body}
 	out.Proof = out.proof(t.Hash, req)
 	return out, err
+}
+
+// joinCaller names the holder of a join token in audit records.
+func joinCaller(t *clusterstate.JoinToken) policy.Caller {
+	return policy.Caller{Root: true, DisplayName: "join-token-" + t.ID}
+}
+
+func checkBuildLevel(list *raftstore.MemberList, req *AdmitRequest) error {
+	if req.Level >= list.Level {
+		return nil
+	}
+	return errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", list.Level, req.NodeID, req.Level)
+}
+
+func errOtherData(nodeID string) error {
+	return fmt.Errorf("%w: node %s is a member already, with other data; remove it first, or choose another id", errs.BadRequest, nodeID)
+}
+
+// newMember returns the entry of a node that is admitted now.
+func (s *Service) newMember(list *raftstore.MemberList, t *clusterstate.JoinToken, req *AdmitRequest, spki []byte) (raftstore.Member, error) {
+	m := raftstore.Member{
+		NodeID: req.NodeID, Incarnation: req.Incarnation, TLSKey: spki, Address: req.Address, APIAddress: req.APIAddress, Suffrage: t.Suffrage,
+		Rejoined: rejoined(list, req.NodeID, clock.Now().UnixNano()),
+	}
+	switch old := list.Member(req.NodeID); {
+	case old == nil:
+	case !old.Removed && old.Incarnation != req.Incarnation: // another node with this id has just joined
+		return m, errOtherData(req.NodeID)
+	case !old.Removed: // a repeated join must not undo a promotion or demotion
+		m.Suffrage, m.RejoinIndex = old.Suffrage, old.RejoinIndex
+		return m, nil
+	case list.Level >= stored.PlatformLevel:
+		m.RejoinIndex = s.store.Indexes().Applied
+		if old.Awaited && t.Standing() { // nor must a replacement
+			m.Suffrage = old.Suffrage
+		}
+	}
+	if m.Suffrage == raftstore.Voter {
+		return m, checkVoterLimit(list, req.NodeID)
+	}
+	return m, nil
 }
 
 // rejoinedLevel is the feature level from which a member list may have Member.Rejoined.
@@ -201,7 +249,7 @@ func (s *Service) addReplica(ctx context.Context, req *AdmitRequest) error {
 func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.JoinToken, []byte, error) {
 	refused := errs.Errorf(errs.InvalidCredentials, "the join token is not valid: unknown, expired, used, or for another node id")
 	t := c.View.JoinToken(req.TokenID)
-	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||
+	if t == nil || !hmac.Equal(req.Proof, req.proof(t.Hash)) || !t.Standing() && t.NodeID != req.NodeID || t.Expire <= max(clock.Now().UnixNano(), c.View.Time) ||
 		t.Used != "" && t.Used != req.Incarnation {
 		return nil, nil, refused
 	}
@@ -213,13 +261,17 @@ func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.Joi
 		return nil, nil, err
 	}
 	switch m := membership.Member(req.NodeID); {
+	case t.Standing():
+		if err := checkStanding(t, req, m); err != nil {
+			return nil, nil, err
+		}
 	case t.Used != "" && (m == nil || m.Removed || m.Incarnation != t.Used):
 		return nil, nil, refused // the member that used this token was removed or replaced
 	case m == nil:
 	case m.Removed && m.Incarnation == req.Incarnation:
 		return nil, nil, refused // the same incarnation means the removed node's old data, which even a new token cannot readmit
 	case !m.Removed && m.Incarnation != req.Incarnation:
-		return nil, nil, fmt.Errorf("%w: node %s is a member already, with other data; remove it first, or choose another id", errs.BadRequest, req.NodeID)
+		return nil, nil, errOtherData(req.NodeID)
 	}
 	if err := raftstore.CheckAddress(req.Address); err != nil {
 		return nil, nil, fmt.Errorf("%w: cluster_addr: %w", errs.BadRequest, err)
@@ -233,8 +285,8 @@ func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.Joi
 	}
 	// A node that missed the response retries with the same key. A different key indicates an
 	// impostor who saw the original request.
-	if m := membership.Member(req.NodeID); m != nil && !m.Removed && !bytes.Equal(m.TLSKey, spki) {
+	if m := membership.Member(req.NodeID); m != nil && m.Incarnation == req.Incarnation && !bytes.Equal(m.TLSKey, spki) {
 		return nil, nil, refused
 	}
-	return t, spki, nil
+	return t, spki, checkBuildLevel(membership, req)
 }

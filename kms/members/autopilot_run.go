@@ -2,7 +2,6 @@ package members
 
 import (
 	"context"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"sync/atomic"
@@ -11,10 +10,8 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
-	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -126,24 +123,13 @@ func (p *autopilot) removeDead(ctx context.Context, m *memberHealth) error {
 	if err != nil {
 		return err
 	}
-	a, err := p.node.Admit(c, node.Operation{Name: "sys/storage/raft/remove-peer", Need: policy.Update | policy.Sudo})
-	if err != nil {
-		return err
-	}
 	silent := m.LastContact.Round(time.Second)
-	a.Note("node_id", m.NodeID)
-	a.Note("reason", fmt.Sprintf("it did not answer for %v", silent))
-	id := random.ProposalID()
-	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, replica.WriteTimeout)
 	defer cancel()
 	// Pass minVoters so that min_quorum is checked again: another node may have been removed since
 	// the poll.
-	_, err = p.service.changeAsLeader(ctx, &memberChange{Kind: memberRemove, NodeID: m.NodeID, Proposal: id, minVoters: int(c.View.AutopilotNow().MinQuorum)})
-	err = translate.Error(err)
-	_ = p.node.Record(a, err) // ignore an audit error: the removal cannot be undone, and the write is retried later
+	change := &memberChange{NodeID: m.NodeID, silent: m.Incarnation, minVoters: int(c.View.AutopilotNow().MinQuorum)}
+	err = p.service.removeSilent(ctx, c, change, fmt.Sprintf("it did not answer for %v", silent))
 	if err != nil {
 		p.node.Log.Warn("could not remove a dead node, trying again in a while", "node", m.NodeID, "silent_for", silent, "error", err)
 	} else {

@@ -116,6 +116,9 @@ func (s *Service) checkCaller(m *memberChange) error {
 	if v == nil {
 		return errs.Sealed
 	}
+	if m.joinToken != "" && v.JoinToken(m.joinToken) == nil {
+		return stateerr.ErrJoinToken
+	}
 	// Check the token's expiry against the local clock too. The replicated state's timestamp
 	// advances only with writes, so it falls behind on an idle cluster.
 	if len(m.Caller) != 0 && !access.CallerAlive(v, m.Caller, max(clock.Now().UnixNano(), v.Time)) {
@@ -148,7 +151,11 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	if known == nil {
 		return machine.Applied{}, s.unknownMember(nodeID)
 	}
-	if known.Removed && !member {
+	if m.silent != "" && (known.Removed || known.Incarnation != m.silent) {
+		return machine.Applied{}, errs.Errorf(errs.Busy, "node %s has just been removed or replaced", nodeID)
+	}
+	// An operator may remove an awaited node once more, to keep its successor out.
+	if known.Removed && !member && !(known.Awaited && kind == memberRemove) {
 		return machine.Applied{}, fmt.Errorf("%w: no node %s in the cluster: it was removed before", errs.NotFound, stateerr.Quote(nodeID))
 	}
 	if votes && len(others) < m.minVoters {
@@ -171,7 +178,7 @@ func (s *Service) changeOnce(ctx context.Context, m *memberChange) (machine.Appl
 	next := *known
 	switch kind {
 	case memberRemove:
-		next.Removed = true
+		next.Removed, next.Awaited = true, m.silent != "" && s.awaited(nodeID)
 		err = s.store.Remove(ctx, nodeID)
 	case memberDemote:
 		next.Suffrage = raftstore.Replica

@@ -34,8 +34,10 @@ type memberChange struct {
 	Caller   []byte      `json:"caller"`           // hash of the token that authorized the change; it must still be valid on the leader
 	Rights   uint64      `json:"rights,omitempty"` // revision of the policies that allowed the change; 0 from older releases
 
-	minVoters int  // number of voters that must remain; 0 requires only a majority
-	begun     bool // true once raft's configuration has changed; the caller's authorization is then no longer rechecked
+	silent    string // incarnation of a member that is removed for its silence; "" if an operator asks
+	joinToken string // id of the standing token with which a successor asks for that removal, or ""
+	minVoters int    // number of voters that must remain; 0 requires only a majority
+	begun     bool   // true once raft's configuration has changed; the caller's authorization is then no longer rechecked
 }
 
 func newMemberChange(c *node.Call, kind, nodeID string) *memberChange {

@@ -1,11 +1,13 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +31,7 @@ const (
 	joinTokenTTL    = time.Hour
 	maxJoinTokenTTL = 24 * time.Hour
 	joinTokenPrefix = "sgj1" // token type and format version
+	memberIDRule    = "1 to 128 letters, digits, '.', '_' and '-'"
 )
 
 var (
@@ -40,60 +43,89 @@ var (
 // replica) and the cluster's CA. The caller needs the update and sudo capabilities on
 // sys/storage/raft/join-token. Error: errs.BadRequest.
 func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.JoinTokenRequest) (*wire.JoinTokenData, error) {
-	s.awaitCA(ctx)
-	var out *wire.JoinTokenData
-	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/storage/raft/join-token", Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
-		ttl := req.TTL.Value
-		if ttl == 0 {
-			ttl = joinTokenTTL
-		}
-		membership, err := s.machine.Membership()
-		switch {
-		case err != nil:
-			return nil, err
+	t, text, err := s.createJoinToken(ctx, c, "sys/storage/raft/join-token", func(membership *raftstore.MemberList, now time.Time) (t clusterstate.JoinToken, err error) {
+		ttl := cmp.Or(req.TTL.Value, joinTokenTTL)
+		switch m := membership.Member(req.NodeID); {
 		case !memberID.MatchString(req.NodeID):
-			return nil, fmt.Errorf("%w: node_id must be the id of the joining node: 1 to 128 letters, digits, '.', '_' and '-'", errs.BadRequest)
+			err = fmt.Errorf("%w: node_id must be the id of the joining node: %s", errs.BadRequest, memberIDRule)
 		case ttl < time.Minute || ttl > maxJoinTokenTTL:
-			return nil, fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
-		case s.cfg.Store.Listen == "": // this node has no cluster port
-			return nil, fmt.Errorf("%w: this cluster has no cluster port: set cluster_addr on its node and start it again", errs.BadRequest)
-		case len(membership.CA) == 0: // the leader has not created the cluster's CA yet; see ensureCA
-			return nil, errs.Errorf(errs.NoLeader, "the cluster port is being set up; try again shortly")
+			err = fmt.Errorf("%w: a join token's ttl must be a minute to a day, not %v", errs.BadRequest, ttl)
+		case s.cfg.Store.Listen == "":
+			err = errNoClusterPort
+		case m != nil && !m.Removed:
+			err = fmt.Errorf("%w: node %s is a member already; remove it first, or choose another id", errs.BadRequest, req.NodeID)
+		case !req.NonVoter.Value:
+			err = checkVoterLimit(membership, req.NodeID)
 		}
-		if m := membership.Member(req.NodeID); m != nil && !m.Removed {
-			return nil, fmt.Errorf("%w: node %s is a member already; remove it first, or choose another id", errs.BadRequest, req.NodeID)
-		}
-		if !req.NonVoter.Value {
-			if err := checkVoterLimit(membership, req.NodeID); err != nil {
-				return nil, err
-			}
-		}
-		pin, err := clusterca.SPKIHash(membership.CA)
-		if err != nil {
-			return nil, err
-		}
-		secret, id := random.Bytes(32), random.Text(12)
-		defer clear(secret)
-		now := clock.Now()
-		t := clusterstate.JoinToken{ID: id, Hash: joinHash(id, secret), NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Created: now.UnixNano(), Expire: now.Add(ttl).UnixNano(), Maker: c.Caller.DisplayName}
-		out = &wire.JoinTokenData{
-			JoinToken: wire.SecretOf(strings.Join([]string{joinTokenPrefix, id, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, ".")),
-			ID:        id, NodeID: req.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: now.Add(ttl).UTC(),
-		}
-		a.Note("node_id", req.NodeID)
-		a.Note("join_token", id)
-		return &clusterstate.CreateJoinToken{Token: t}, nil
+		return clusterstate.JoinToken{NodeID: req.NodeID, Suffrage: suffrageOf(req.NonVoter.Value), Expire: now.Add(ttl).UnixNano()}, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if out == nil || c.Replayed {
-		return nil, errs.Errorf(errs.IdempotencySpent, "this request was already carried out, and its join token is shown once: use a new idempotency key to get another")
+	return &wire.JoinTokenData{JoinToken: text, ID: t.ID, NodeID: t.NodeID, NonVoter: req.NonVoter.Value, ExpiresAt: expiryOf(t)}, nil
+}
+
+var errNoClusterPort = fmt.Errorf("%w: this cluster has no cluster port: set cluster_addr on its node and start it again", errs.BadRequest)
+
+// createJoinToken stores a token with the nodes, role and expiry that terms returns, and returns it with its text.
+func (s *Service) createJoinToken(ctx context.Context, c *node.Call, operation string, terms func(*raftstore.MemberList, time.Time) (clusterstate.JoinToken, error)) (t clusterstate.JoinToken, text wire.Secret, err error) {
+	s.awaitCA(ctx)
+	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update | policy.Sudo}, func(a *gate.Admission) (state.Command, error) {
+		membership, err := s.machine.Membership()
+		if err != nil {
+			return nil, err
+		}
+		now := clock.Now()
+		if t, err = terms(membership, now); err != nil {
+			return nil, err
+		}
+		if len(membership.CA) == 0 { // the leader has not created the cluster's CA yet; see ensureCA
+			return nil, errs.Errorf(errs.NoLeader, "the cluster port is being set up; try again shortly")
+		}
+		t.Created, t.Maker = now.UnixNano(), c.Caller.DisplayName
+		if text, err = mintJoinToken(&t, membership.CA); err != nil {
+			return nil, err
+		}
+		noteJoinToken(a, &t)
+		return &clusterstate.CreateJoinToken{Token: t}, nil
+	})
+	if err == nil && (t.ID == "" || c.Replayed) {
+		err = errs.Errorf(errs.IdempotencySpent, "this request was already carried out, and its join token is shown once: use a new idempotency key to get another")
 	}
-	if err := s.node.ConfirmSecret(c, "join token"); err != nil {
-		return nil, err
+	if err == nil {
+		err = s.node.ConfirmSecret(c, "join token")
 	}
-	return out, nil
+	return t, text, err
+}
+
+// mintJoinToken gives t an id and the hash of a new secret, and returns the token's text, which pins the given CA.
+func mintJoinToken(t *clusterstate.JoinToken, ca []byte) (wire.Secret, error) {
+	pin, err := clusterca.SPKIHash(ca)
+	if err != nil {
+		return wire.Secret{}, err
+	}
+	secret := random.Bytes(32)
+	defer clear(secret)
+	t.ID = random.Text(12)
+	t.Hash = joinHash(t.ID, secret)
+	return wire.SecretOf(strings.Join([]string{joinTokenPrefix, t.ID, base64.RawURLEncoding.EncodeToString(secret), base64.RawURLEncoding.EncodeToString(pin[:])}, ".")), nil
+}
+
+func noteJoinToken(a *gate.Admission, t *clusterstate.JoinToken) {
+	a.Note("join_token", t.ID)
+	if t.Standing() {
+		a.Note("node_ids", strings.Join(t.Nodes, ","))
+	} else {
+		a.Note("node_id", t.NodeID)
+	}
+}
+
+// expiryOf returns when t expires, or the zero time if it does not.
+func expiryOf(t clusterstate.JoinToken) time.Time {
+	if t.Expire == clusterstate.NoExpiry {
+		return time.Time{}
+	}
+	return time.Unix(0, t.Expire).UTC()
 }
 
 // awaitCA waits briefly for the cluster's CA, which the leader creates just after it starts
@@ -161,10 +193,14 @@ func (s *Service) JoinTokens(c *node.Call) (out wire.JoinTokenList, err error) {
 				continue
 			}
 			out.Keys = append(out.Keys, t.ID)
-			out.KeyInfo[t.ID] = wire.JoinTokenInfo{
+			info := wire.JoinTokenInfo{
 				NodeID: t.NodeID, NonVoter: t.Suffrage == raftstore.Replica, CreatedBy: t.Maker, UsedBy: t.Used,
-				CreatedAt: time.Unix(0, t.Created).UTC(), ExpiresAt: time.Unix(0, t.Expire).UTC(),
+				CreatedAt: time.Unix(0, t.Created).UTC(), ExpiresAt: expiryOf(t),
 			}
+			if t.Standing() {
+				info.NodeIDs = &t.Nodes
+			}
+			out.KeyInfo[t.ID] = info
 		}
 		if out.Keys == nil {
 			return errs.NotFound
@@ -184,7 +220,7 @@ func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) 
 		if t == nil {
 			return nil, missingJoinToken(c, id)
 		}
-		a.Note("node_id", t.NodeID)
+		noteJoinToken(a, t)
 		return &clusterstate.DeleteJoinToken{ID: id}, nil
 	})
 	return err
@@ -194,7 +230,7 @@ func (s *Service) DeleteJoinToken(ctx context.Context, c *node.Call, id string) 
 func missingJoinToken(c *node.Call, id string) error {
 	for _, t := range c.View.Membership.JoinTokens {
 		switch {
-		case t.NodeID == id:
+		case t.NodeID == id || slices.Contains(t.Nodes, id):
 			return fmt.Errorf("%w: no join token %s: that is the id of a node, whose join token has the id %s", errs.NotFound, stateerr.Quote(id), t.ID)
 		case strings.HasPrefix(id, joinTokenPrefix+"."+t.ID+"."):
 			return fmt.Errorf("%w: this is the join token itself: revoke it by its id, which is its second part", errs.NotFound)

@@ -33,7 +33,7 @@ func (s *Service) awaitSharesRecord(ctx context.Context, share string) error {
 	canJudge := func() bool {
 		record := s.machine.SharesRecord()
 		if record == nil {
-			return !s.cfg.Joins && !s.replica.Initialized()
+			return len(s.cfg.Peers) == 0 && !s.replica.Initialized()
 		}
 		_, err := record.Check(share)
 		return !errors.Is(err, seal.ErrShareNewer) || !s.replica.HasPeers() || s.replica.OwnStatus(false).Serving

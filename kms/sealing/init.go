@@ -1,9 +1,12 @@
 package sealing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/audit"
@@ -16,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/translate"
+	"github.com/signet-kms/signet/kms/members"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -37,6 +41,9 @@ type InitRequest struct {
 
 	PGPKeys         []string // if not empty, one OpenPGP public key for each share
 	RootTokenPGPKey string   // if not empty, the OpenPGP public key for the root token
+
+	JoinNodes []string // if not empty, the ids of the nodes for a standing join token
+	AtNode    bool     // the caller is on the node's own machine; required with retry_join
 }
 
 // InitResult holds the secrets of a new cluster. They are returned once and never stored.
@@ -51,7 +58,8 @@ type InitResult struct {
 // Init creates the cluster: the seal record, the shares, the first barrier key version, the default
 // policy and the root token. It writes a single log entry, so it is atomic across a crash. The node
 // stays sealed. If auto-unseal is configured, each seal wraps the root key before anything is
-// written, and the shares are recovery shares.
+// written, and the shares are recovery shares. A node with retry_join first makes sure that no
+// listed node has a cluster.
 //
 // Errors: errs.Initialized, errs.BadRequest, errs.AuditUnavailable, errs.OutcomeUnknown,
 // errs.SealUnavailable, and errs.Busy if ctx ended or the node stopped before the entry was
@@ -59,50 +67,60 @@ type InitResult struct {
 func (s *Service) Init(ctx context.Context, o node.Origin, req InitRequest) (*InitResult, error) {
 	s.node.Lifecycle.Lock()
 	defer s.node.Lifecycle.Unlock()
-	if err := s.replica.CheckInitialized(); !errors.Is(err, errs.NotInitialized) {
-		if err == nil {
-			err = errs.Initialized
-		}
-		s.node.Reject(o, nil, err)
-		return nil, err
-	}
-	if s.cfg.Joins {
-		err := fmt.Errorf("%w: this node is configured to join a cluster (retry_join); to initialize a new cluster, remove that setting and restart the node", errs.BadRequest)
-		s.node.Reject(o, nil, err)
-		return nil, err
-	}
-	if err := s.checkShareKind(req); err != nil {
-		s.node.Reject(o, nil, err)
-		return nil, err
-	}
 	if req.Shares == 0 && req.Threshold == 0 {
-		req.Shares, req.Threshold = 5, 3
+		req.Shares, req.Threshold, req.Recovery = 5, 3, len(s.cfg.Seals) > 0
 	}
-	if err := CheckSplit(req.fieldPrefix(), req.Shares, req.Threshold); err != nil {
-		s.node.Reject(o, nil, err)
-		return nil, err
+	to, joinToken, err := s.checkInit(req)
+	if err == nil {
+		attempt := random.Text(12)
+		s.initAttempt.Store(&attempt)
+		defer s.initAttempt.Store(nil)
+		err = s.checkPeers(ctx, attempt)
 	}
-	to, err := parseRecipients(req)
 	if err != nil {
 		s.node.Reject(o, nil, err)
 		return nil, err
 	}
 	rec := s.node.NewRecord(o, "sys/init")
 	rec.Type, rec.Fields = audit.TypeIntent, map[string]string{"shares": fmt.Sprint(req.Shares), "threshold": fmt.Sprint(req.Threshold)}
+	if joinToken != nil {
+		rec.Fields["node_ids"] = strings.Join(joinToken.Nodes, ",")
+	}
 	if err := s.audit.Append(rec); err != nil {
 		return nil, translate.Error(err)
 	}
-	result, err := s.makeCluster(ctx, o, req, to)
+	result, err := s.makeCluster(ctx, o, req, to, joinToken)
 	out := *rec
 	out.Type, out.Outcome, out.Code = audit.TypeOutcome, translate.Outcome(err), errs.Code(err)
+	if joinToken != nil && joinToken.ID != "" {
+		out.Fields = maps.Clone(rec.Fields)
+		out.Fields["join_token"] = joinToken.ID
+	}
 	s.audit.AppendLate(&out)
 	return result, err
+}
+
+// checkInit validates a request. It returns the request's PGP keys, and its join token or nil.
+func (s *Service) checkInit(req InitRequest) (to recipients, joinToken *clusterstate.JoinToken, err error) {
+	if err := s.replica.CheckInitialized(); !errors.Is(err, errs.NotInitialized) {
+		return to, nil, cmp.Or(err, error(errs.Initialized))
+	}
+	if len(s.cfg.Peers) > 0 && !req.AtNode {
+		return to, nil, errInitNotAtNode
+	}
+	if err := cmp.Or(s.checkShareKind(req), CheckSplit(req.fieldPrefix(), req.Shares, req.Threshold)); err != nil {
+		return to, nil, err
+	}
+	if to, err = parseRecipients(req); err == nil && len(req.JoinNodes) > 0 {
+		joinToken, err = s.members.FirstJoinToken(req.JoinNodes)
+	}
+	return to, joinToken, err
 }
 
 // checkShareKind requires recovery shares if auto-unseal is configured, and unseal shares if it is
 // not. The error text begins as Vault's does.
 func (s *Service) checkShareKind(req InitRequest) error {
-	if auto := len(s.cfg.Seals) > 0; req.Recovery == auto || req.Shares == 0 && req.Threshold == 0 {
+	if auto := len(s.cfg.Seals) > 0; req.Recovery == auto {
 		return nil
 	}
 	return errs.Errorf(errs.BadRequest, "parameters %[1]s_shares,%[1]s_threshold not applicable to seal type %[2]s: give %[3]s_shares and %[3]s_threshold instead",
@@ -117,7 +135,7 @@ func (req InitRequest) fieldPrefix() string {
 	return "secret"
 }
 
-func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest, to recipients) (*InitResult, error) {
+func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitRequest, to recipients, joinToken *clusterstate.JoinToken) (*InitResult, error) {
 	if s.cfg.Dev {
 		ctx = context.WithoutCancel(ctx) // a dev server keeps its own share, so init may finish without the client
 	}
@@ -146,17 +164,25 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 		}
 		root = credential.TokenOf(req.RootToken)
 	}
-	entry, err := s.genesisEntry(record, opened.Barrier(), &state.Genesis{
+	genesis := &state.Genesis{
 		Cluster: cluster, Level: machine.BuildLevel(),
 		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit", Description: "keys that sign and encrypt", Accessor: "transit_" + random.Text(8)},
 		Default: authstate.Policy{Name: "default", Text: policy.DefaultPolicy, Updated: now},
 		Root:    root.AsRoot(now),
-	}, now)
-	if err != nil {
-		return nil, err
 	}
 	made := &InitResult{Shares: shares, Recovery: record.AutoUnseal(), RootToken: root}
 	if made.Response, err = to.response(made); err != nil {
+		return nil, err
+	}
+	first := &raftstore.MemberList{ClusterID: cluster.ID, Epoch: 1, Level: genesis.Level, Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
+	if joinToken != nil {
+		if made.Response.JoinToken, err = members.FoundWith(joinToken, genesis, first); err != nil {
+			return nil, err
+		}
+		defer clear(genesis.CAKey)
+	}
+	entry, err := genesisEntry(record, opened.Barrier(), genesis, first, now)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.commitGenesis(ctx, entry); err != nil {
@@ -220,8 +246,7 @@ func (s *Service) firstSeal(ctx context.Context, o node.Origin, created *seal.Re
 	return opened.FirstSeal(wrappings)
 }
 
-func (s *Service) genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, now int64) ([]byte, error) {
-	first := &raftstore.MemberList{ClusterID: genesis.Cluster.ID, Epoch: 1, Level: machine.BuildLevel(), Members: []raftstore.Member{s.replica.SelfMember(raftstore.Voter)}}
+func genesisEntry(record *seal.Record, bar *barrier.Barrier, genesis *state.Genesis, first *raftstore.MemberList, now int64) ([]byte, error) {
 	membership, err := first.Marshal()
 	if err != nil {
 		return nil, err

@@ -38,6 +38,8 @@ type Service struct {
 	progress   atomic.Pointer[unsealProgress] // how far unsealing with shares has got; nil if no unseal is in progress
 	autoUnseal autoUnsealState
 
+	initAttempt atomic.Pointer[string] // random id of the init that is running; nil if none is
+
 	waitingShares atomic.Int32 // requests that wait in awaitSharesRecord
 
 	sealRecordLock chan struct{} // held while the seal record is being changed, so that changes run one at a time

@@ -62,7 +62,7 @@ func TestFewSharesWaitAtATime(t *testing.T) {
 	joining, err := kms.Open(config.Config{
 		Store:  raftstore.Options{Dir: filepath.Join(dir, "raft"), Dev: true},
 		Audit:  audit.Options{Dir: filepath.Join(dir, "audit"), Durability: audit.DurabilityOS},
-		Logger: hclog.NewNullLogger(), Joins: true,
+		Logger: hclog.NewNullLogger(), Peers: []config.Peer{{Address: "http://127.0.0.1:1"}},
 	})
 	if err != nil {
 		t.Fatal(err)

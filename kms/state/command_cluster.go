@@ -15,6 +15,10 @@ type Genesis struct {
 	Default authstate.Policy     `codec:"p"`           // the text of the default policy
 	Root    authstate.Token      `codec:"r"`           // the root token
 	Level   uint64               `codec:"l,omitempty"` // initial feature level, from the build of the node that initializes the cluster
+
+	// A cluster that begins with a standing join token needs its CA at once, because the token pins it.
+	JoinToken *clusterstate.JoinToken `codec:"j,omitempty"`
+	CAKey     stored.Secret           `codec:"k,omitempty"`
 }
 
 func (c *Genesis) Apply(tx *txn) error {
@@ -26,7 +30,10 @@ func (c *Genesis) Apply(tx *txn) error {
 	}
 	tx.next.Cluster = c.Cluster
 	tx.next.TermSince = tx.Time
-	tx.next.Membership.Level = c.Level
+	tx.next.Membership.Level, tx.next.Membership.CAKey = c.Level, c.CAKey
+	if c.JoinToken != nil {
+		tx.next.Membership.JoinTokens = []clusterstate.JoinToken{*c.JoinToken}
+	}
 	tx.mounts.Put(new(c.Mount))
 	return tx.auth.Genesis(c.Default, c.Root)
 }

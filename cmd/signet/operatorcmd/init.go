@@ -19,10 +19,16 @@ func newInitCommand(c *cli.Env) *cobra.Command {
 		Long: `Initializes a new server and prints the shares and the root token. They cannot be
 shown again. The server stays sealed until it is given the threshold number of shares.
 A server configured with a "transit" or "exec" seal unseals automatically, and needs
-its shares only if that seal is unavailable.`,
+its shares only if that seal is unavailable.
+
+--join-nodes also prints a standing join token, with which the other nodes of a cluster
+join by themselves. A server with retry_join is initialized only from its own machine,
+and only while all listed nodes answer that they have no cluster.`,
+		Example: "  signet operator init\n  SIGNET_ADDR=https://127.0.0.1:8200 signet operator init --join-nodes n1,n2,n3",
 	}
 	shares := cmd.Flags().Int("shares", 5, "make `N` shares")
 	threshold := cmd.Flags().Int("threshold", 3, "any `K` of them unseal the server")
+	joinNodes := cmd.Flags().StringArray("join-nodes", nil, "create a standing join token for these `IDS`, with commas between them, this node's too")
 	addPGPKeysFlag(cmd)
 	cmd.Flags().String("root-token-pgp-key", "", "encrypt the root token to the public key in this `file`")
 	cli.AcceptVaultFlags(cmd, map[string]string{
@@ -32,6 +38,9 @@ its shares only if that seal is unavailable.`,
 		req, err := initRequest(cmd, *shares, *threshold)
 		if err != nil {
 			return err
+		}
+		if req.JoinNodes = nodeIDs(*joinNodes); len(req.JoinNodes) == 0 && len(*joinNodes) > 0 {
+			return cli.Usage(cmd, "--join-nodes is empty: give the node_id of each node, such as n1,n2,n3")
 		}
 		warnAboutSplit(c, cmd, int(req.SecretShares.Value), int(req.SecretThreshold.Value), req.PGPKeys)
 		cl, err := connectForWrapping(c)
@@ -44,6 +53,12 @@ its shares only if that seal is unavailable.`,
 		}
 		err = c.PrintOnce(out, func(w io.Writer) error { return initTable(w, out, req) },
 			"nobody can unseal this server: stop it, empty its data directory, start it, and initialize it again")
+		if out.JoinToken.Reveal() != "" {
+			return err
+		}
+		if len(req.JoinNodes) > 0 {
+			c.Note("warning: the server is too old for --join-nodes, and made no join token; see signet operator raft join-token")
+		}
 		noteOtherNodes(ctx, c)
 		return err
 	})
@@ -85,6 +100,7 @@ func initialize(ctx context.Context, cl *client.Client, req wire.InitRequest) (*
 	if s.RecoverySeal {
 		req = wire.InitRequest{
 			RecoveryShares: req.SecretShares, RecoveryThreshold: req.SecretThreshold, RecoveryPGPKeys: req.PGPKeys, RootTokenPGPKey: req.RootTokenPGPKey,
+			JoinNodes: req.JoinNodes,
 		}
 	}
 	return cl.Sys().InitWith(ctx, req)
@@ -108,6 +124,9 @@ func initTable(w io.Writer, out *wire.InitResponse, req wire.InitRequest) error 
 	}
 	if err := writeShares(w, label, shares); err != nil {
 		return err
+	}
+	if token := out.JoinToken.Reveal(); token != "" {
+		advice = "join token: " + cli.Printable(token) + "\n" + advice + joinTokenAdvice
 	}
 	_, err := fmt.Fprintf(w, "\n%s: %s\n%s", tokenLabel, cli.Printable(out.RootToken.Reveal()), advice)
 	return err
@@ -136,5 +155,9 @@ of them, the server's data is lost permanently.
 	rootTokenAdvice = `
 The root token may do everything: create narrower tokens for daily work, and keep it
 offline. If it is lost, the shares create another: signet operator generate-root
+`
+	joinTokenAdvice = `
+Put the join token, and nothing else of this, into the join_token_file of every node.
+They join once this server is unsealed, and again after the loss of a disk.
 `
 )

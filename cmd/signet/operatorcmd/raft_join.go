@@ -15,15 +15,30 @@ import (
 
 func newRaftJoinTokenCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "join-token NODE_ID", Short: "create a single-use token that lets a node join", Args: cli.ExactArgs("NODE_ID"),
+		Use: "join-token NODE_ID...", Short: "create a token that lets a node join",
 		Long: `Creates and prints a single-use token that lets the node with this id join the
 cluster. It cannot be shown again. The token also identifies the cluster, so the node
-cannot be tricked into joining a different one.`,
-		Example: "  signet operator raft join-token n2 > join-token     (then chmod 600, and to the node)\n  signet operator raft join-token reader1 --replica --ttl 10m",
+cannot be tricked into joining a different one.
+
+With --standing, the token is for several nodes, members or not, and lasts until it is
+revoked. A listed node that has lost its disk replaces its silent predecessor with it.
+A node that an operator removes is taken off the list.`,
+		Example: "  signet operator raft join-token n2 > join-token     (then chmod 600, and to the node)\n  signet operator raft join-token reader1 --replica --ttl 10m\n" +
+			"  signet operator raft join-token --standing n1 n2 n3",
 	}
 	var req wire.JoinTokenRequest
 	f := cmd.Flags()
-	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, a minute to a day (default 1h)")
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, a minute to a day (default 1h); with --standing, up to ten years (default: no expiry)")
+	standing := f.Bool("standing", false, "for several nodes, and any number of uses")
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch ids := nodeIDs(args); {
+		case *standing && len(ids) > 0:
+			return nil
+		case len(ids) > 1:
+			return cli.Usage(cmd, "a single-use token is for one node: give one NODE_ID, or add --standing")
+		}
+		return cli.ExactArgs("NODE_ID")(cmd, args)
+	}
 	replica := f.Bool("replica", false, "join as a replica, which serves all requests but does not vote")
 	cli.AcceptVaultFlags(cmd, map[string]string{"non-voter": "replica"}, nil)
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
@@ -33,12 +48,14 @@ cannot be tricked into joining a different one.`,
 		if err != nil {
 			return err
 		}
+		if *standing {
+			return createStandingToken(ctx, c, cl, wire.StandingJoinTokenRequest{NodeIDs: nodeIDs(args), NonVoter: req.NonVoter, TTL: req.TTL})
+		}
 		made, err := cl.Raft().CreateJoinToken(ctx, req)
 		if err != nil {
 			return err
 		}
-		if err := c.PrintOnce(made, cli.Line(cli.Printable(made.JoinToken.Reveal())),
-			"revoke the lost join token: signet operator raft revoke-join-token "+cli.Printable(made.ID)); err != nil {
+		if err := printJoinToken(c, made, made.JoinToken, made.ID); err != nil {
 			return err
 		}
 		if format, _ := c.Format(); format == "table" { // print instructions to stderr; stdout gets only the token
@@ -48,6 +65,30 @@ cannot be tricked into joining a different one.`,
 		}
 		return nil
 	})
+}
+
+func createStandingToken(ctx context.Context, c *cli.Env, cl *client.Client, req wire.StandingJoinTokenRequest) error {
+	made, err := cl.Raft().CreateStandingJoinToken(ctx, req)
+	if err != nil {
+		return err
+	}
+	if err := printJoinToken(c, made, made.JoinToken, made.ID); err != nil {
+		return err
+	}
+	if format, _ := c.Format(); format == "table" {
+		c.Note("put it into the join_token_file of " + cli.Printable(strings.Join(made.NodeIDs, ", ")) + ", and leave it there")
+		c.Note("earlier join tokens stay valid; to end this one: signet operator raft revoke-join-token " + cli.Printable(made.ID))
+	}
+	return nil
+}
+
+func printJoinToken(c *cli.Env, made any, token wire.Secret, id string) error {
+	return c.PrintOnce(made, cli.Line(cli.Printable(token.Reveal())), "revoke the lost join token: signet operator raft revoke-join-token "+cli.Printable(id))
+}
+
+// nodeIDs splits arguments at commas and blanks, which no node id has.
+func nodeIDs(args []string) []string {
+	return strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " "))
 }
 
 func newRaftJoinCommand(c *cli.Env) *cobra.Command {
@@ -146,7 +187,14 @@ func newJoinTokensCommand(c *cli.Env) *cobra.Command {
 		rows := []cli.Row{{"ID", "NODE", "REPLICA", "EXPIRES", "MADE BY", "USED"}}
 		for _, id := range list.Keys {
 			t := list.KeyInfo[id]
-			rows = append(rows, cli.Row{id, t.NodeID, t.NonVoter, t.ExpiresAt, t.CreatedBy, t.UsedBy != ""})
+			var nodes, expires, used any = t.NodeID, t.ExpiresAt, t.UsedBy != ""
+			if t.NodeIDs != nil {
+				nodes, used = strings.Join(*t.NodeIDs, ","), "standing"
+			}
+			if t.ExpiresAt.IsZero() {
+				expires = "never"
+			}
+			rows = append(rows, cli.Row{id, nodes, t.NonVoter, expires, t.CreatedBy, used})
 		}
 		return c.Print(list, cli.Columns(rows...))
 	})

@@ -321,7 +321,7 @@ func (c *serverConfig) serviceConfig(logger hclog.Logger) kms.Config {
 		Alarms:      c.alarmOptions(),
 		Loopback:    c.Outbound.allowsLoopback(),
 		Dev:         c.dev,
-		Joins:       !c.dev && c.Raft != nil && len(c.Raft.RetryJoin) > 0,
+		Peers:       c.peers(),
 		Seals:       c.wrappers,
 	}
 }

@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,27 +83,58 @@ func (c *serverConfig) admitter() api.Admitter {
 	}
 }
 
+// peers returns the nodes that retry_join lists.
+func (c *serverConfig) peers() (peers []kms.Peer) {
+	if c.dev || c.Raft == nil {
+		return nil
+	}
+	for _, at := range c.Raft.RetryJoin {
+		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: at.initStatus})
+	}
+	return peers
+}
+
+func (at retryJoinConfig) initStatus(ctx context.Context) (wire.InitStatus, error) {
+	caCert, err := at.caCert()
+	if err != nil {
+		return wire.InitStatus{}, err
+	}
+	c, err := client.New(client.Config{Addresses: []string{at.LeaderAPIAddr}, CACertPEM: caCert, Retry: client.Retry{Attempts: 1}})
+	if err != nil {
+		return wire.InitStatus{}, fmt.Errorf("leader_api_addr: %w", err)
+	}
+	defer c.Close()
+	return c.Sys().InitProgress(ctx)
+}
+
+// caCert returns the PEM that verifies the node's API, or nil for the system's roots.
+func (at retryJoinConfig) caCert() ([]byte, error) {
+	if at.LeaderCACertFile == "" {
+		return nil, nil
+	}
+	pem, err := savedtext.ReadPEM(at.LeaderCACertFile)
+	if err != nil {
+		return nil, fmt.Errorf("leader_ca_cert_file: %w", err)
+	}
+	return pem, nil
+}
+
 const joinRetryInterval = 2 * time.Second
 
-// retryJoin tries each retry_join address in turn until one admits this node, the node is
-// initialized some other way, or ctx is done.
+// retryJoin tries the retry_join addresses until one admits this node, the node is initialized some
+// other way, or ctx is done.
 func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logger hclog.Logger) {
-	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 || service.Core.Replica.Initialized() {
-		return
-	}
 	last := ""
-	for ctx.Err() == nil && !service.Core.Replica.Initialized() {
-		for _, at := range c.Raft.RetryJoin {
-			err := joinAt(ctx, service, at)
-			if err == nil {
-				logger.Info("joined the cluster", "through", at.LeaderAPIAddr)
-				return
-			}
-			service.Core.Replica.SetJoinError(err)
-			if text := err.Error(); text != last && ctx.Err() == nil {
-				last = text
-				logger.Warn("could not join the cluster, trying again", "through", at.LeaderAPIAddr, "error", err)
-			}
+	for len(c.peers()) > 0 && ctx.Err() == nil && !service.Core.Replica.Initialized() {
+		through, err := c.joinAny(ctx, service)
+		if err == nil {
+			logger.Info("joined the cluster", "through", through)
+			return
+		}
+		service.Core.Replica.SetJoinError(err)
+		if text := err.Error(); text != last && ctx.Err() == nil && !service.Core.Replica.Initialized() {
+			last = text
+			logger.Warn("could not join the cluster, trying again", "through", through, "error", err)
 		}
 		select {
 		case <-time.After(joinRetryInterval):
@@ -111,16 +143,48 @@ func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logg
 	}
 }
 
-func joinAt(ctx context.Context, service *kms.Service, at retryJoinConfig) error {
-	token, err := cli.ReadSecretFile(at.JoinTokenFile)
-	if err != nil {
-		return fmt.Errorf("join_token_file: %w", err)
-	}
-	var caCert []byte
-	if at.LeaderCACertFile != "" {
-		if caCert, err = savedtext.ReadPEM(at.LeaderCACertFile); err != nil {
-			return fmt.Errorf("leader_ca_cert_file: %w", err)
+// joinAny tries each listed node as soon as it has said that it has a cluster, so that one that hangs
+// delays no other. It returns the address that admitted this node, or else the most telling failure.
+func (c *serverConfig) joinAny(ctx context.Context, service *kms.Service) (through string, err error) {
+	var worst members.PeerStatus
+	for peer := range service.Members.AskPeers(ctx) {
+		failure := c.Raft.RetryJoin[peer.Index].join(ctx, service, peer)
+		if failure == nil {
+			return peer.Address, nil
 		}
+		if err == nil || cmp.Or(weight(peer)-weight(worst), worst.Index-peer.Index) > 0 {
+			worst, err = peer, failure
+		}
+	}
+	return worst.Address, err
+}
+
+// weight ranks a failure to join through a peer. That a peer has no cluster says least, since this node
+// is such a peer itself.
+func weight(peer members.PeerStatus) int {
+	switch {
+	case peer.Initialized:
+		return 2
+	case peer.Err != nil:
+		return 1
+	}
+	return 0
+}
+
+// join reads the files anew, so that it sees a token that has arrived or changed.
+func (at retryJoinConfig) join(ctx context.Context, service *kms.Service, peer members.PeerStatus) error {
+	token, err := cli.ReadSecretFile(at.JoinTokenFile)
+	switch {
+	case err != nil:
+		return fmt.Errorf("join_token_file: %w", err)
+	case peer.Err != nil:
+		return fmt.Errorf("this node cannot ask %s to admit it: %w", at.LeaderAPIAddr, peer.Err)
+	case !peer.Initialized:
+		return errors.New("no node that retry_join lists is in a cluster")
+	}
+	caCert, err := at.caCert()
+	if err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()

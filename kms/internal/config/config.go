@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"net/netip"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/ship"
 	"github.com/signet-kms/signet/audit/witness"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
@@ -42,6 +44,12 @@ type Alarms struct {
 	Certificate func(now time.Time) (expiry time.Time, due bool)
 }
 
+// Peer is a node that retry_join lists. It may be this node.
+type Peer struct {
+	Address    string // URL of its API
+	InitStatus func(context.Context) (wire.InitStatus, error)
+}
+
 // Config configures a node. The node opens and closes the store and the audit log itself.
 type Config struct {
 	Store       raftstore.Options // options for the raft store; the node sets Store.Level itself
@@ -54,9 +62,9 @@ type Config struct {
 	ClusterName string // name given to the cluster at initialization; defaults to "signet"
 	Snapshots   BackupPlan
 	Alarms      Alarms
-	Loopback    bool // servers that are named through the API may be on loopback; see package outbound
-	Dev         bool // development mode: the caller of init may choose the root token
-	Joins       bool // if true, a new node waits to join a cluster and cannot be initialized
+	Loopback    bool   // servers that are named through the API may be on loopback; see package outbound
+	Dev         bool   // development mode: the caller of init may choose the root token
+	Peers       []Peer // if there are any, a new node waits to join their cluster
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
 }

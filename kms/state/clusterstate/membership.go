@@ -1,6 +1,7 @@
 package clusterstate
 
 import (
+	"math"
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/stateerr"
@@ -19,16 +20,55 @@ type Membership struct {
 	Departed   int64         `codec:"d,omitempty"` // when a node was last removed at DepartureLevel or above, in Unix nanoseconds
 }
 
-// JoinToken lets one node join the cluster once. Only the token's hash is stored.
+// JoinToken lets one node join the cluster once, or, as a standing token, each of several nodes any number of
+// times. Only the token's hash is stored.
 type JoinToken struct {
 	ID       string `codec:"i"`
-	Hash     []byte `codec:"h"` // 32-byte hash of the join token
-	NodeID   string `codec:"n"`
+	Hash     []byte `codec:"h"`           // 32-byte hash of the join token
+	NodeID   string `codec:"n"`           // "" in a standing token
 	Suffrage string `codec:"s"`           // the node's intended role: voter or replica
 	Created  int64  `codec:"c"`           // creation time in Unix nanoseconds
 	Expire   int64  `codec:"e"`           // expiry time in Unix nanoseconds
 	Used     string `codec:"u,omitempty"` // incarnation (data directory ID) of the node that used the token; "" if unused
 	Maker    string `codec:"m,omitempty"` // display name of the auth token that created this join token
+
+	Nodes    []string `codec:"l,omitempty"` // ids of the nodes that a standing token admits; never empty in one
+	Admitted []string `codec:"a,omitempty"` // the last maxAdmitted incarnations that a standing token has admitted
+}
+
+// NoExpiry is the Expire of a standing token that lasts until it is revoked.
+const NoExpiry = math.MaxInt64
+
+const maxAdmitted = 128
+
+// Standing reports whether t is a standing token.
+func (t *JoinToken) Standing() bool { return len(t.Nodes) > 0 }
+
+// usedBy returns t after a node has joined with it, and reports whether it admits that node.
+func (t JoinToken) usedBy(nodeID, incarnation string) (JoinToken, bool) {
+	if !t.Standing() {
+		admits := t.Used == "" || t.Used == incarnation
+		t.Used = incarnation
+		return t, admits
+	}
+	if !slices.Contains(t.Admitted, incarnation) {
+		t.Admitted = slices.Concat(t.Admitted[max(0, len(t.Admitted)+1-maxAdmitted):], []string{incarnation})
+	}
+	return t, slices.Contains(t.Nodes, nodeID)
+}
+
+// withoutNodes takes nodes off the standing tokens, and drops those that then list none.
+func withoutNodes(tokens []JoinToken, nodes []string) (kept []JoinToken) {
+	for _, t := range tokens {
+		if t.Standing() {
+			t.Nodes = slices.DeleteFunc(slices.Clone(t.Nodes), func(id string) bool { return slices.Contains(nodes, id) })
+			if !t.Standing() {
+				continue
+			}
+		}
+		kept = append(kept, t)
+	}
+	return kept
 }
 
 // Autopilot configures how the leader reconciles cluster members. Durations are in nanoseconds.
@@ -85,21 +125,30 @@ const MaxJoinTokens = 64
 
 // SetMembership activates a new membership record, which is stored next to the command in the same log entry. Version
 // must be the current version plus one. If JoinToken is set, that token is bound to the joining node, which Incarnation
-// identifies. No other node can use the token afterwards. Result: nil.
+// identifies. No other node can use the token afterwards, unless it is a standing one. Result: nil.
 type SetMembership struct {
 	Version     uint64        `codec:"v"`
 	CAKey       stored.Secret `codec:"k,omitempty"` // set only if the cluster has no CA key yet
 	JoinToken   string        `codec:"j,omitempty"` // ID of the join token that a joining node used, if any
 	Incarnation string        `codec:"i,omitempty"`
 	Departure   bool          `codec:"d,omitempty"` // the new record removes a node, or ends a quorum recovery
+	Node        string        `codec:"n,omitempty"` // id of the joining node, if JoinToken is a standing token
+	Dismissed   []string      `codec:"x,omitempty"` // ids of nodes that an operator removed, which no existing standing token admits again
 }
 
 // DepartureLevel is the feature level that introduced SetMembership.Departure.
 const DepartureLevel uint64 = 8
 
-func (c *SetMembership) MinLevel() uint64 { return stored.LevelIf(c.Departure, DepartureLevel) }
+func (c *SetMembership) MinLevel() uint64 {
+	return max(stored.LevelIf(c.Departure, DepartureLevel), stored.LevelIf(c.Node != "" || len(c.Dismissed) > 0, stored.PlatformLevel))
+}
 
-func (c *SetMembership) Downgrade(uint64) stored.Command { d := *c; d.Departure = false; return &d }
+// Downgrade keeps Node, so that a join with a standing token is refused.
+func (c *SetMembership) Downgrade(level uint64) stored.Command {
+	d := *c
+	d.Departure, d.Dismissed = c.Departure && level >= DepartureLevel, nil
+	return &d
+}
 
 func (c *SetMembership) Apply(tx *Txn) error {
 	m := &tx.Membership
@@ -109,11 +158,18 @@ func (c *SetMembership) Apply(tx *Txn) error {
 	tokens := m.JoinTokens
 	if c.JoinToken != "" {
 		i := slices.IndexFunc(tokens, func(t JoinToken) bool { return t.ID == c.JoinToken })
-		if i < 0 || tokens[i].Expire <= tx.Time || tokens[i].Used != "" && tokens[i].Used != c.Incarnation {
+		if i < 0 || tokens[i].Expire <= tx.Time {
+			return stateerr.ErrJoinToken
+		}
+		used, admits := tokens[i].usedBy(c.Node, c.Incarnation)
+		if !admits {
 			return stateerr.ErrJoinToken
 		}
 		tokens = slices.Clone(tokens)
-		tokens[i].Used = c.Incarnation
+		tokens[i] = used
+	}
+	if len(c.Dismissed) > 0 {
+		tokens = withoutNodes(tokens, c.Dismissed)
 	}
 	if len(c.CAKey) != 0 && len(m.CAKey) != 0 {
 		return stateerr.ErrMembershipChanged // another leader created a CA key first
@@ -133,9 +189,16 @@ type CreateJoinToken struct {
 	Token JoinToken `codec:"t"`
 }
 
+func (c *CreateJoinToken) MinLevel() uint64 {
+	return stored.LevelIf(c.Token.Standing() || len(c.Token.Admitted) > 0, stored.PlatformLevel)
+}
+
+// Downgrade drops nothing: a standing token is refused until all members know them.
+func (c *CreateJoinToken) Downgrade(uint64) stored.Command { return c }
+
 func (c *CreateJoinToken) Apply(tx *Txn) error {
 	t := c.Token
-	if t.ID == "" || len(t.Hash) != 32 || t.NodeID == "" {
+	if t.ID == "" || len(t.Hash) != 32 || t.NodeID == "" && !t.Standing() {
 		return stateerr.Corruptf("join token lacks an id, hash or node id")
 	}
 	kept := slices.DeleteFunc(slices.Clone(tx.Membership.JoinTokens), func(o JoinToken) bool { return o.Expire <= tx.Time })

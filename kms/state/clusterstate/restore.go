@@ -1,7 +1,7 @@
 package clusterstate
 
-// Merge restores the barrier's rotation settings, and revokes unused join tokens that are not in the backup.
-// Used ones are kept, since they work only for a node that has already joined.
+// Merge restores the barrier's rotation settings, and revokes join tokens that are not in the backup, standing
+// ones too. Used single-use tokens are kept, since they work only for a node that has already joined.
 func (tx *Txn) Merge(backup *Table, report *Report) {
 	if tx.Rotation != backup.Rotation {
 		tx.Rotation = backup.Rotation
