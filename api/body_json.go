@@ -185,6 +185,7 @@ func wantedType(t reflect.Type) string {
 
 var wireErrors = []error{
 	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
+	wire.ErrWantBoundClaims,
 }
 
 // tooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.

@@ -8,7 +8,7 @@ type JWTAuthConfigRequest struct {
 	JWKSURL              String     `json:"jwks_url,omitzero"`
 	JWKSCAPEM            String     `json:"jwks_ca_pem,omitzero"`
 	JWKSPairs            []JWKSPair `json:"jwks_pairs,omitzero"`
-	JWTValidationPubkeys StringList `json:"jwt_validation_pubkeys,omitzero"`
+	JWTValidationPubkeys PublicKeys `json:"jwt_validation_pubkeys,omitzero"`
 
 	BoundIssuer      String     `json:"bound_issuer,omitzero"` // required, unless discovery supplies it
 	JWTSupportedAlgs StringList `json:"jwt_supported_algs,omitzero"`
@@ -48,10 +48,6 @@ type JWTAuthConfigData struct {
 	ProviderConfig       map[string]any `json:"provider_config"`
 }
 
-// BoundClaims maps the name of a claim, or a JSON pointer (RFC 6901), to the value that it must have,
-// or to a list of which it must have one.
-type BoundClaims map[string]any
-
 // JWTRoleRequest is the body of POST auth/:mount/role/:role for the methods jwt and oidc. Absent fields
 // are left unchanged.
 type JWTRoleRequest struct {
@@ -68,9 +64,9 @@ type JWTRoleRequest struct {
 	GroupsClaim          String      `json:"groups_claim,omitzero"`
 
 	// Leeways are Vault's defaults if 0, and none if negative.
-	ClockSkewLeeway  Duration `json:"clock_skew_leeway,omitzero"`
-	ExpirationLeeway Duration `json:"expiration_leeway,omitzero"`
-	NotBeforeLeeway  Duration `json:"not_before_leeway,omitzero"`
+	ClockSkewLeeway  Leeway `json:"clock_skew_leeway,omitzero"`
+	ExpirationLeeway Leeway `json:"expiration_leeway,omitzero"`
+	NotBeforeLeeway  Leeway `json:"not_before_leeway,omitzero"`
 
 	AllowedRedirectURIs StringList `json:"allowed_redirect_uris,omitzero"`
 	OIDCScopes          StringList `json:"oidc_scopes,omitzero"`

@@ -99,7 +99,10 @@ type JWTConfig struct {
 	ClientID     string        `codec:"I,omitempty"`
 	ClientSecret stored.Secret `codec:"S,omitempty"`
 
-	NoNamespaceInState bool `codec:"n,omitempty"` // has no effect; Terraform reads it back
+	// These have no effect. Terraform reads them back.
+	NoNamespaceInState bool     `codec:"n,omitempty"`
+	ResponseMode       string   `codec:"m,omitempty"`
+	ResponseTypes      []string `codec:"t,omitempty"`
 }
 
 // JWKSSource is the URL of a JWK Set.

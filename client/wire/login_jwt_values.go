@@ -1,0 +1,79 @@
+package wire
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// ErrWantBoundClaims is returned when [BoundClaims] cannot be decoded.
+var ErrWantBoundClaims = errors.New(`want an object, or its JSON as a string, such as {"repository": "acme/shop", "ref": ["refs/heads/main"]}`)
+
+// BoundClaims maps the name of a claim, or a JSON pointer (RFC 6901), to the value that it must have,
+// or to a list of which it must have one.
+//
+// It decodes from an object, or from a string that holds one, as command lines send it. Null decodes to
+// nil, and "" to an empty map. A number decodes to a jsontext.Value, which keeps all of its digits.
+type BoundClaims map[string]any
+
+// UnmarshalJSON returns [ErrWantBoundClaims] for unsupported forms and duplicate names.
+func (b *BoundClaims) UnmarshalJSON(raw []byte) error {
+	if text, err := jsontext.AppendUnquote(nil, raw); err == nil {
+		if raw = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))); len(raw) == 0 {
+			raw = []byte("{}")
+		}
+	}
+	exact := json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *any) error {
+		if dec.PeekKind() != '0' {
+			return errors.ErrUnsupported
+		}
+		number, err := dec.ReadValue()
+		*to = number.Clone()
+		return err
+	})
+	var claims map[string]any
+	if json.Unmarshal(raw, &claims, json.WithUnmarshalers(exact)) != nil {
+		return ErrWantBoundClaims
+	}
+	*b = claims
+	return nil
+}
+
+// PublicKeys is a [StringList] of keys in PEM, JWKs and JWK Sets. A string that holds a JSON object is
+// one item, in spite of its commas.
+type PublicKeys []string
+
+// UnmarshalJSON returns [ErrWantList] for unsupported forms.
+func (k *PublicKeys) UnmarshalJSON(raw []byte) error {
+	text, err := jsontext.AppendUnquote(nil, raw)
+	if item := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")); err == nil && strings.HasPrefix(item, "{") {
+		*k = PublicKeys{item}
+		return nil
+	}
+	return (*StringList)(k).UnmarshalJSON(raw)
+}
+
+// Leeway is a [Duration] that may be negative.
+type Leeway Duration
+
+// IsZero reports whether the field was absent, for omitzero.
+func (l Leeway) IsZero() bool { return !l.Set }
+
+// MarshalJSON writes the form of a [Duration].
+func (l Leeway) MarshalJSON() ([]byte, error) { return Duration(l).MarshalJSON() }
+
+// UnmarshalJSON returns [ErrWantDuration] for unsupported forms.
+func (l *Leeway) UnmarshalJSON(raw []byte) error {
+	negative := bytes.HasPrefix(raw, []byte("-")) || bytes.HasPrefix(raw, []byte(`"-`))
+	if negative {
+		raw = bytes.Replace(raw, []byte("-"), nil, 1)
+	}
+	err := (*Duration)(l).UnmarshalJSON(raw)
+	if negative {
+		l.Value = -l.Value
+	}
+	return err
+}
