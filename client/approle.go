@@ -3,28 +3,18 @@ package client
 import (
 	"context"
 	"net/http"
-	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 )
 
 // AppRole provides the endpoints of one AppRole mount.
-type AppRole struct {
-	c     *Client
-	mount string // path below auth/
-}
+type AppRole struct{ authMount }
 
 // AppRole returns the API for auth/approle/.
-func (c *Client) AppRole() AppRole { return AppRole{c, "approle"} }
+func (c *Client) AppRole() AppRole { return c.AppRoleAt("approle") }
 
 // AppRoleAt returns the API for another AppRole mount, such as "ci" or "auth/ci".
-func (c *Client) AppRoleAt(mount string) AppRole {
-	return AppRole{c, strings.TrimPrefix(strings.Trim(mount, "/"), "auth/")}
-}
-
-func (a AppRole) path(names ...string) (string, error) {
-	return join("auth", append(strings.Split(a.mount, "/"), names...)...)
-}
+func (c *Client) AppRoleAt(mount string) AppRole { return AppRole{c.authAt(mount)} }
 
 // Login exchanges a role ID and a secret ID for a new token. The client needs no token to call it.
 // Pass the zero Secret if the role does not require a secret ID.
@@ -32,23 +22,7 @@ func (a AppRole) path(names ...string) (string, error) {
 // Some secret IDs allow only a limited number of logins, so Login is retried only if the previous
 // attempt certainly had no effect.
 func (a AppRole) Login(ctx context.Context, roleID string, secretID Secret) (*wire.Auth, error) {
-	path, err := a.path("login")
-	if err != nil {
-		return nil, err
-	}
-	cl := call{
-		method: http.MethodPut, path: path, mutates: true, noToken: true, unkeyed: true,
-		body: wire.LoginRequest{RoleID: wire.StringOf(roleID), SecretID: secretID},
-	}
-	var env wire.Envelope[*struct{}]
-	if err := a.c.do(ctx, cl, &env); err != nil {
-		return nil, err
-	}
-	a.c.warnAll(env.Warnings)
-	if env.Auth == nil || env.Auth.ClientToken.Reveal() == "" {
-		return nil, cl.badResponse("missing token")
-	}
-	return env.Auth, nil
+	return a.login(ctx, call{body: wire.LoginRequest{RoleID: wire.StringOf(roleID), SecretID: secretID}}, "login")
 }
 
 // WriteRole creates a role, or updates an existing one with the fields set in req.
@@ -63,11 +37,7 @@ func (a AppRole) ReadRole(ctx context.Context, name string) (wire.AppRoleData, e
 
 // ListRoles returns the names of all roles, sorted.
 func (a AppRole) ListRoles(ctx context.Context) ([]string, error) {
-	path, err := a.path("role")
-	if err != nil {
-		return nil, err
-	}
-	return list(ctx, a.c, path)
+	return a.list(ctx, "role")
 }
 
 // DeleteRole removes a role and its secret IDs. Tokens issued through the role stay valid until

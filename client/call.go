@@ -36,6 +36,8 @@ type call struct {
 	pinned  bool // true if the call goes only to the first configured address, without failover
 	lengthy bool // true for a caller's batch, on which a healthy node may work for a long time
 
+	certLogin bool // true if the credential is the client certificate, so that the call needs a new connection
+
 	oauth      bool // true for an issuer's OAuth endpoint, whose path is relative to / and whose form authenticates the caller
 	repeatable bool // true for a write that is safe to send twice without an idempotency key
 
@@ -175,14 +177,7 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 	if !cl.token.IsZero() {
 		return checkToken(cl.token.Reveal())
 	}
-	if c.token == nil {
-		return Secret{}, ErrNoToken
-	}
-	token, err := c.token(ctx)
-	if err != nil {
-		return Secret{}, err
-	}
-	return checkToken(token.Reveal())
+	return c.CurrentToken(ctx)
 }
 
 // roundTrip sends the request once with the given client. Its results are those of attempt.
@@ -219,6 +214,9 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	}
 	c.setIndexHeader(cl, req.Header)
 	cl.setWrapHeader(req.Header)
+	if cl.certLogin {
+		via = c.certLogins
+	}
 	resp, err := via.Do(req)
 	if err != nil {
 		return nil, connected.Load(), requestError(ctx, err)

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -45,11 +46,15 @@ type Config struct {
 	NoIndex bool
 	// Token supplies the auth token. It is invoked once for each authenticated API call.
 	Token TokenSource
+	// OnLogin, if set, is called with each token that Token obtains by a login during a call of this
+	// client. A short-lived program can use it to revoke the token before it ends.
+	OnLogin func(*wire.Auth)
 	// CACert is the path of a PEM file whose certificates replace the system's roots.
 	CACert string
 	// CACertPEM is like CACert, but holds the PEM data itself.
 	CACertPEM []byte
-	// ClientCert and ClientKey are paths of PEM files. Set both or neither.
+	// ClientCert and ClientKey are paths of PEM files. Set both or neither. They are read again
+	// for each connection on which a server asks for a certificate, and so for each [CertAuth.Login].
 	ClientCert, ClientKey string
 	// Timeout limits a call, including all retries, unless its context ends sooner. The default is
 	// 30 s.
@@ -98,6 +103,10 @@ type Client struct {
 	noIndex bool
 	index   atomic.Uint64 // highest raft log index seen in a response; see Client.Index
 
+	addresses  []string // Config.Addresses
+	onLogin    func(*wire.Auth)
+	certLogins *http.Client // nil without a client certificate
+
 	coalescer *coalescer // nil if Config.NoCoalescing is set
 	profiles  profileLimits
 }
@@ -127,6 +136,12 @@ func New(cfg Config) (*Client, error) {
 		warn:    cfg.Warn,
 		sleep:   sleep,
 		noIndex: cfg.NoIndex,
+
+		addresses: slices.Clone(cfg.Addresses),
+		onLogin:   cfg.OnLogin,
+	}
+	if cfg.ClientCert != "" {
+		c.certLogins = newCertLoginClient(cfg, tlsConfig)
 	}
 	if !cfg.NoCoalescing {
 		c.coalescer = newCoalescer()
@@ -149,16 +164,16 @@ func (c *Client) Close() {
 
 // FromEnvironment builds a Config from SIGNET_ADDR (comma-separated addresses of one cluster,
 // nearest first), SIGNET_TOKEN, SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY. If
-// SIGNET_TOKEN is unset, the token is read from the file that `signet login` writes.
+// SIGNET_TOKEN is unset, the client uses the token that `signet login` stored, or logs in by itself; see
+// [EnvironmentToken].
 func FromEnvironment() Config {
-	cfg := Config{
+	return Config{
+		Addresses:  environmentAddresses(),
 		CACert:     savedtext.Getenv("SIGNET_CACERT"),
 		ClientCert: savedtext.Getenv("SIGNET_CLIENT_CERT"),
 		ClientKey:  savedtext.Getenv("SIGNET_CLIENT_KEY"),
 		Token:      EnvironmentToken(),
 	}
-	cfg.Addresses = append(cfg.Addresses, wire.ParseList(savedtext.Getenv("SIGNET_ADDR"))...)
-	return cfg
 }
 
 func parseAddresses(list []string) ([]*url.URL, error) {
@@ -215,9 +230,11 @@ func loadTLS(cfg Config) (*tls.Config, error) {
 	if cfg.ClientCert == "" || cfg.ClientKey == "" {
 		return nil, fmt.Errorf("%w: a client certificate and its key must be set together", ErrBadTLS)
 	}
-	if err := savedtext.AddKeyPair(out, cfg.ClientCert, cfg.ClientKey); err != nil {
+	pair := &clientCertificate{certFile: cfg.ClientCert, keyFile: cfg.ClientKey}
+	if err := pair.read(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadTLS, err)
 	}
+	out.GetClientCertificate = pair.get
 	return out, nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // TokenSource returns a source that logs in on first use, and again when two thirds of the token's
@@ -14,15 +16,16 @@ import (
 // While a new login fails, the source returns the old token until it expires. If the server refuses
 // a token early, as after a restore, that call fails with [ErrInvalidToken] and the next one logs in.
 func (a AppRole) TokenSource(roleID string, secretID Secret) TokenSource {
-	s := &loginSource{role: a, roleID: roleID, secretID: secretID, now: time.Now, turn: make(chan struct{}, 1)}
-	return s.token
+	return newLoginSource(func(ctx context.Context) (*wire.Auth, error) { return a.Login(ctx, roleID, secretID) }).token
+}
+
+func newLoginSource(issue func(context.Context) (*wire.Auth, error)) *loginSource {
+	return &loginSource{issue: issue, now: time.Now, turn: make(chan struct{}, 1)}
 }
 
 type loginSource struct {
-	role     AppRole
-	roleID   string
-	secretID Secret
-	now      func() time.Time
+	issue func(context.Context) (*wire.Auth, error) // makes one login
+	now   func() time.Time
 
 	turn    chan struct{} // holds a value during a login; unlike a mutex, it can be awaited with a context
 	current atomic.Pointer[loginToken]
@@ -84,7 +87,7 @@ func (s *loginSource) login(ctx context.Context) (*loginToken, error) {
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		defer cancel()
 	}
-	auth, err := s.role.Login(ctx, s.roleID, s.secretID)
+	auth, err := s.issue(ctx)
 	if err != nil {
 		now := s.now().Round(0)
 		if old == nil || !now.Before(old.expires) {
@@ -96,6 +99,9 @@ func (s *loginSource) login(ctx context.Context) (*loginToken, error) {
 	ttl := time.Duration(auth.LeaseDuration) * time.Second
 	t := &loginToken{auth.ClientToken, began.Add(ttl / 3 * 2), began.Add(ttl)}
 	s.current.Store(t)
+	if c := callerOf(ctx); c != nil && c.onLogin != nil {
+		c.onLogin(auth)
+	}
 	return t, nil
 }
 

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -33,7 +34,8 @@ func TestLoginSourceLogsInAgain(t *testing.T) {
 	server := serve(t, batchAuth("a"), batchAuth("b"), refused, refused, batchAuth("c"))
 	c, _ := connect(t, Config{}, server)
 	var at time.Duration
-	s := &loginSource{role: c.AppRole(), roleID: "id", turn: make(chan struct{}, 1), now: func() time.Time { return time.Unix(0, 0).Add(at) }}
+	s := newLoginSource(func(ctx context.Context) (*wire.Auth, error) { return c.AppRole().Login(ctx, "id", Secret{}) })
+	s.now = func() time.Time { return time.Unix(0, 0).Add(at) }
 	for _, step := range []struct {
 		second, logins int
 		want           string

@@ -14,7 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// TokenFileName is the file in the home directory that `signet login` writes.
+// TokenFileName is the file in the home directory to which `signet login` writes its token.
 const TokenFileName = ".signet-token"
 
 // Errors returned by token sources and [WriteTokenFile].
@@ -37,19 +37,25 @@ func StaticToken(token Secret) TokenSource {
 	}
 }
 
-// EnvironmentToken reads the token from SIGNET_TOKEN or, if that is unset, from the file at
-// [TokenFilePath]. It looks the token up again for every call.
-func EnvironmentToken() TokenSource {
-	return func(ctx context.Context) (Secret, error) {
-		if text := savedtext.Secret(os.Getenv("SIGNET_TOKEN")); text != "" {
-			return checkToken(text)
-		}
-		path, err := TokenFilePath()
-		if err != nil {
-			return Secret{}, err
-		}
-		return FileToken(path)(ctx)
+// CurrentToken returns the token that the client's next call would send. Its source may log in for that.
+func (c *Client) CurrentToken(ctx context.Context) (Secret, error) {
+	if c.token == nil {
+		return Secret{}, ErrNoToken
 	}
+	token, err := c.token(context.WithValue(ctx, callerKey{}, c))
+	if err != nil {
+		return Secret{}, err
+	}
+	return checkToken(token.Reveal())
+}
+
+type callerKey struct{}
+
+// callerOf returns the client that asks a token source for a token, or nil. [TokenSource] has no
+// parameter for it.
+func callerOf(ctx context.Context) *Client {
+	c, _ := ctx.Value(callerKey{}).(*Client)
+	return c
 }
 
 // FileToken reads the token from path, which must be a regular file accessible only to its owner
@@ -57,29 +63,9 @@ func EnvironmentToken() TokenSource {
 // not exist and [ErrTokenFile] for other failures.
 func FileToken(path string) TokenSource {
 	return func(context.Context) (Secret, error) {
-		// Open the file before checking its permissions, so that it cannot be swapped between the
-		// check and the read.
-		f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
-		if errors.Is(err, fs.ErrNotExist) {
-			return Secret{}, ErrNoToken
-		}
+		text, err := readPrivateFile(path, maxToken+1)
 		if err != nil {
-			return Secret{}, fmt.Errorf("%w: %w", ErrTokenFile, err)
-		}
-		defer func() { _ = f.Close() }()
-		info, err := f.Stat()
-		if err != nil {
-			return Secret{}, fmt.Errorf("%w: %w", ErrTokenFile, err)
-		}
-		if !info.Mode().IsRegular() {
-			return Secret{}, fmt.Errorf("%w: %s is not a regular file", ErrTokenFile, path)
-		}
-		if perm := info.Mode().Perm(); perm&othersModes != 0 {
-			return Secret{}, fmt.Errorf("%w: %s has mode %04o, others could read it: chmod 600 it, and revoke the token if they could have", ErrTokenFile, path, perm)
-		}
-		text, err := io.ReadAll(io.LimitReader(f, maxToken+1))
-		if err != nil {
-			return Secret{}, fmt.Errorf("%w: %w", ErrTokenFile, err)
+			return Secret{}, err
 		}
 		if text, err = savedtext.Decode(text); err != nil {
 			return Secret{}, fmt.Errorf("%w: %s: %w", ErrTokenFile, path, err)
@@ -92,6 +78,35 @@ func FileToken(path string) TokenSource {
 	}
 }
 
+// readPrivateFile returns up to limit bytes of a file that only its owner can access, or nil if there is none.
+func readPrivateFile(path string, limit int64) ([]byte, error) {
+	// Open the file before checking its permissions, so that it cannot be swapped between the
+	// check and the read.
+	f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrTokenFile, err)
+	}
+	defer func() { _ = f.Close() }()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrTokenFile, err)
+	}
+	if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%w: %s is not a regular file", ErrTokenFile, path)
+	}
+	if perm := info.Mode().Perm(); perm&othersModes != 0 {
+		return nil, fmt.Errorf("%w: %s has mode %04o, others could read it: chmod 600 it, and revoke the token if they could have", ErrTokenFile, path, perm)
+	}
+	text, err := io.ReadAll(io.LimitReader(f, limit))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrTokenFile, err)
+	}
+	return text, nil
+}
+
 // TokenFilePath returns the path of the token file in the user's home.
 func TokenFilePath() (string, error) {
 	home, err := os.UserHomeDir()
@@ -102,7 +117,10 @@ func TokenFilePath() (string, error) {
 }
 
 // WriteTokenFile atomically writes token to path with mode 0600. Its errors match [ErrTokenFile].
-func WriteTokenFile(path string, token Secret) (err error) {
+// To tie the token to a server, use [StoreToken].
+func WriteTokenFile(path string, token Secret) error { return writePrivateFile(path, token.Reveal()) }
+
+func writePrivateFile(path, text string) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w: %w", ErrTokenFile, err)
@@ -115,7 +133,7 @@ func WriteTokenFile(path string, token Secret) (err error) {
 		return err
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // fails harmlessly after the rename
-	_, err = io.WriteString(f, token.Reveal()+"\n")
+	_, err = io.WriteString(f, text+"\n")
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
