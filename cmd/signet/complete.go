@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -15,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/benchcmd"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/mountcmd"
 )
 
 // completionTimeout limits how long tab completion waits for the server to list candidates.
@@ -48,10 +50,14 @@ func addCompletion(c *cli.Env, cmd *cobra.Command) {
 			return
 		case strings.HasSuffix(f.Name, "policy"):
 			word = "POLICY"
-		case slices.Contains([]string{"key", "issuer", "profile", "application", "output", "capability"}, f.Name):
+		case slices.Contains([]string{"key", "issuer", "profile", "application", "output", "capability"}, f.Name) && cmd.Flag("kubernetes-host") == nil:
 			word = strings.ToUpper(f.Name)
 		case f.Name == "alg":
 			word = "ALG"
+		case f.Name == "default-role", f.Name == "role" && cmd.Flag("method") != nil:
+			word = "ROLE"
+		case f.Name == "mount" && cmd.Flag("method") != nil:
+			word = "MOUNT"
 		case f.Name == "role":
 			word = "role NAME"
 		case f.Name == "approle":
@@ -104,7 +110,7 @@ func complete(c *cli.Env, cmd *cobra.Command, word string, before []string, begu
 	}
 	cfg := client.FromEnvironment()
 	cfg.Retry = client.Retry{Attempts: max(1, len(cfg.Addresses))}
-	cl, err := client.New(cfg)
+	cl, err := c.NewClient(cfg)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -119,6 +125,7 @@ func complete(c *cli.Env, cmd *cobra.Command, word string, before []string, begu
 func fixedWords() map[string][]string {
 	return map[string][]string{
 		"OPERATION":  benchcmd.Completions(),
+		"METHOD":     mountcmd.AuthTypes(),
 		"OUTPUT":     {"table", "json"},
 		"ALG":        {"ES256", "ES384", "ES512", "EdDSA", "PS256", "PS384", "PS512", "RS256", "RS384", "RS512", "HS256", "HS384", "HS512", "ML-DSA-44", "ML-DSA-65", "ML-DSA-87"},
 		"CAPABILITY": {"create", "read", "update", "delete", "list", "sudo"},
@@ -165,11 +172,9 @@ func listers() map[string]lister {
 		"PROFILE": profiles, "profile NAME": profiles, "client NAME": clientsOf,
 		"POLICY": policies, "policy NAME": policies,
 		"APPLICATION": applications, "application NAME": applications,
-		"ROLE": func(ctx context.Context, cl *client.Client, cmd *cobra.Command, _ []string) ([]string, error) {
-			if mount := cmd.Flag("mount"); mount != nil {
-				return cl.AppRoleAt(mount.Value.String()).ListRoles(ctx)
-			}
-			return cl.AppRole().ListRoles(ctx)
+		"ROLE": loginRolesOf, "MOUNT": authMountsOf,
+		"crl NAME": func(ctx context.Context, cl *client.Client, cmd *cobra.Command, _ []string) ([]string, error) {
+			return cl.CertAuth(cmd.Flag("mount").Value.String()).ListCRLs(ctx)
 		},
 		"role NAME": func(ctx context.Context, cl *client.Client, _ *cobra.Command, _ []string) ([]string, error) {
 			return cl.Token().ListRoles(ctx)
@@ -186,6 +191,32 @@ func listers() map[string]lister {
 			return ids, err
 		},
 	}
+}
+
+// loginRolesOf lists the roles of the auth method that a command's flags or its path name.
+func loginRolesOf(ctx context.Context, cl *client.Client, cmd *cobra.Command, _ []string) ([]string, error) {
+	method, mount := "approle", ""
+	if f := cmd.Flag("method"); f != nil {
+		method = cmp.Or(f.Value.String(), "jwt")
+	}
+	if f := cmd.Flag("mount"); f != nil {
+		mount = f.Value.String()
+	}
+	if method == "cert" || strings.HasPrefix(cmd.CommandPath(), "signet auth cert ") {
+		return cl.CertAuth(mount).ListRoles(ctx)
+	}
+	return cl.AppRoleAt(cmp.Or(mount, method)).ListRoles(ctx) // the other methods list their roles alike
+}
+
+// authMountsOf lists the paths of the auth methods, below auth/.
+func authMountsOf(ctx context.Context, cl *client.Client, _ *cobra.Command, _ []string) (paths []string, _ error) {
+	all, err := cl.Mounts().AuthMethods(ctx)
+	for _, path := range slices.Sorted(maps.Keys(all)) {
+		if path != "token/" {
+			paths = append(paths, strings.TrimSuffix(path, "/"))
+		}
+	}
+	return paths, err
 }
 
 // versionsOf lists the versions of the key named by the first argument.

@@ -9,7 +9,7 @@ import (
 // Commands returns the top-level commands that manage access.
 func Commands(c *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
-		newLoginCommand(c), newTokenCommand(c), newPolicyCommand(c), newQuotaCommand(c),
+		newLoginCommand(c), newLogoutCommand(c), newAuthCommand(c), newTokenCommand(c), newPolicyCommand(c), newQuotaCommand(c),
 		newApplicationCommand(c), newAppRoleCommand(c), newUnwrapCommand(c), newWrappingCommand(c),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,49 +17,114 @@ var errBadLogin = errors.New("the server does not know this token, and nothing w
 
 func newLoginCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "login [-]", Short: "check a token and store it for the next commands", Args: cli.SecretFromStdin,
-		Long: `Reads a token from a hidden prompt or stdin, checks it with the server, and stores it
-in ~/.signet-token, readable only by you.`,
+		Use: "login [-]", Short: "log in and store the token for the next commands", Args: loginArgs,
+		Long: `Without --method, reads a token from a hidden prompt or stdin and checks it with the
+server. With --method, gets a new one:
+
+  oidc        in your browser, at your single sign-on provider
+  jwt         with another issuer's JWT, from a file, a variable or stdin
+  kubernetes  with a service account's JWT, by default the Pod's
+  cert        with SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY
+
+The token is stored in ~/.signet-token, readable only by you, and is sent only to the
+addresses that are now in SIGNET_ADDR. Logins at other servers are kept.
+
+A CI job or a Pod needs no login step: without a token, each command logs in with
+SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in signet --help.`,
+		Example: `  signet login < token
+  signet login --method oidc
+  signet login --method jwt --role deploy --jwt-file id-token`,
 	}
-	return c.Action(cmd, func(ctx context.Context, _ []string) error {
-		path, err := client.TokenFilePath()
+	cli.AcceptVaultFlags(cmd, map[string]string{"path": "mount"}, nil)
+	var flags loginFlags
+	flags.add(cmd)
+	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
+		if err := flags.resolve(cmd, args); err != nil {
+			return err
+		}
+		if _, err := client.TokenFilePath(); err != nil && !flags.noStore && !cmd.Flags().Changed(cli.WrapFlag) {
+			return err
+		}
+		if flags.Method == "token" {
+			return loginWithToken(ctx, c)
+		}
+		auth, err := flags.login(ctx, c)
 		if err != nil {
 			return err
 		}
-		token, err := c.ReadSecret(ctx, "token")
-		if err != nil {
-			return err
+		if flags.noStore {
+			return printAuth(c, auth)
 		}
-		cfg := client.FromEnvironment()
-		cfg.Token = client.StaticToken(token)
-		cl, err := c.ConnectWith(cfg)
-		if err != nil {
-			return err
+		if err := storeToken(c, auth.ClientToken); err != nil {
+			return cli.WithHints(err, "to get a token without storing it, add --no-store")
 		}
-		data, err := cl.Token().LookupSelf(ctx)
-		if errors.Is(err, client.ErrInvalidToken) {
-			if cli.HasWrappingToken(token.Reveal()) {
-				return cli.WithHints(errBadLogin, cli.UnwrapHint)
-			}
-			if refused := (*client.Error)(nil); errors.As(err, &refused) && len(refused.Errors) == 3 { // the third says what the value is
-				return cli.WithHints(errBadLogin, refused.Errors[2])
-			}
-			return cli.WithHints(errBadLogin,
-				"it was mistyped, has expired or was revoked, or belongs to a server other than "+cli.AddressInUse(),
-				"with a role id and a secret id: signet approle login ROLE_ID",
-			)
-		}
-		if err != nil {
-			return err
-		}
-		if err := client.WriteTokenFile(path, token); err != nil {
-			return err
-		}
-		if os.Getenv("SIGNET_TOKEN") != "" {
-			c.Note("warning: SIGNET_TOKEN is set and overrides the token just stored")
-		}
-		c.Note("the token is stored in " + path + ", for the next commands")
-		data.ID = client.Secret{} // never print the token
-		return c.Print(data, cli.Columns(tokenRows(data)...))
+		return printRenewed(c, auth)
 	})
+}
+
+// loginArgs is like cli.SecretFromStdin, and explains Vault's parameters without echoing their values.
+func loginArgs(cmd *cobra.Command, args []string) error {
+	for _, arg := range args {
+		name, _, ok := strings.Cut(arg, "=")
+		if flag := map[string]string{"role": "role", "name": "role", "jwt": "jwt-file", "port": "port", "skip_browser": "no-browser"}[name]; ok && flag != "" {
+			return cli.UsageError("too many arguments: "+name+"=…", "use the flag --"+flag)
+		}
+	}
+	return cli.SecretFromStdin(cmd, args)
+}
+
+func loginWithToken(ctx context.Context, c *cli.Env) error {
+	token, err := c.ReadSecret(ctx, "token")
+	if err != nil {
+		return err
+	}
+	cl, err := connectAs(c, token)
+	if err != nil {
+		return err
+	}
+	data, err := cl.Token().LookupSelf(ctx)
+	if errors.Is(err, client.ErrInvalidToken) {
+		if cli.HasWrappingToken(token.Reveal()) {
+			return cli.WithHints(errBadLogin, cli.UnwrapHint)
+		}
+		if _, err := client.ExtractJWT([]byte(token.Reveal()), ""); err == nil {
+			return cli.WithHints(errBadLogin, "this is a JWT: exchange it for a token with signet login --method jwt --role ROLE")
+		}
+		if refused := (*client.Error)(nil); errors.As(err, &refused) && len(refused.Errors) == 3 { // the third says what the value is
+			return cli.WithHints(errBadLogin, refused.Errors[2])
+		}
+		return cli.WithHints(errBadLogin,
+			"it was mistyped, has expired or was revoked, or belongs to a server other than "+cli.AddressInUse(),
+			"with a role id and a secret id: signet approle login ROLE_ID",
+		)
+	}
+	if err != nil {
+		return err
+	}
+	if err := storeToken(c, token); err != nil {
+		return err
+	}
+	data.ID = client.Secret{} // never print the token
+	return c.Print(data, cli.Columns(tokenRows(data)...))
+}
+
+func connectAs(c *cli.Env, token client.Secret) (*client.Client, error) {
+	cfg := client.FromEnvironment()
+	cfg.Token = client.StaticToken(token)
+	return c.ConnectWith(cfg)
+}
+
+func storeToken(c *cli.Env, token client.Secret) error {
+	path, err := client.TokenFilePath()
+	if err == nil {
+		err = client.StoreToken(client.FromEnvironment().Addresses, token)
+	}
+	if err != nil {
+		return err
+	}
+	if os.Getenv("SIGNET_TOKEN") != "" {
+		c.Note("warning: SIGNET_TOKEN is set and overrides the token just stored")
+	}
+	c.Note("the token is stored in " + path + ", for the next commands")
+	return nil
 }

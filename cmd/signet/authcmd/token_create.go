@@ -2,6 +2,7 @@ package authcmd
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -58,6 +59,9 @@ revoked by itself or create tokens. It ends when it expires or when its parent d
 			return err
 		}
 		auth, err := createToken(ctx, cl, req, *role, *orphan)
+		if err == nil && !auth.Orphan || errors.Is(err, client.ErrWrapped) && !*orphan {
+			c.KeepOwnLogin()
+		}
 		if err != nil {
 			return err
 		}

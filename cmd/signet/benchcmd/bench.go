@@ -189,7 +189,7 @@ var errNothingMeasured = errors.New("no operation ended in time: give a longer -
 // waiting to try again. It keeps up to one connection per worker and reads the token only once.
 func benchClient(ctx context.Context, c *cli.Env, concurrency int) (*client.Client, error) {
 	cfg := client.FromEnvironment()
-	token, err := cfg.Token(ctx)
+	token, err := c.Token(ctx)
 	if err != nil {
 		return nil, err
 	}

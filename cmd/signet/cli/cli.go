@@ -26,6 +26,9 @@ type Env struct {
 	dashesAt       int    // number of arguments before "--", or -1
 
 	warnedOfAddress bool // a command may connect several times
+
+	logins            *ownLogins // set by Execute
+	hasIdempotencyKey bool
 }
 
 // IsLiteral reports whether the argument at index i came after the user's "--". An argument that
@@ -51,7 +54,7 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 		c.warnedOfAddress = true
 		c.Note("warning: " + unread + "; the address is " + AddressInUse())
 	}
-	return client.New(cfg)
+	return c.NewClient(cfg)
 }
 
 // Note writes a progress message or warning to stderr.
@@ -69,7 +72,7 @@ func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []str
 		if _, err := c.Format(); err != nil {
 			return Usage(cmd, err.Error())
 		}
-		c.dashesAt = cmd.ArgsLenAtDash()
+		c.dashesAt, c.hasIdempotencyKey = cmd.ArgsLenAtDash(), cmd.Flags().Changed(IdempotencyFlag)
 		return c.runWrapped(ctx, cmd, func(ctx context.Context) error { return do(ctx, args) })
 	}
 	return cmd
@@ -130,6 +133,8 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	defer stop()
 	context.AfterFunc(ctx, stop)
 
+	c.logins = new(ownLogins)
+	defer c.revokeOwnLogins(ctx)
 	err := c.execute(ctx, root, args)
 	code := report(c.Stderr, err)
 	if hint := typographyHint(args); hint != "" && (code == ExitUsage || errors.Is(err, fs.ErrNotExist)) && !strings.Contains(err.Error(), "typographic") {
@@ -169,5 +174,5 @@ func (c *Env) execute(ctx context.Context, root *cobra.Command, args []string) e
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
 	cmd, err := root.ExecuteContextC(ctx)
-	return withMountHint(cmd, err)
+	return withLoginHint(cmd, withMountHint(cmd, err))
 }

@@ -18,8 +18,8 @@ const maxDocument = 1 << 20
 // ReadDocument reads the settings of a write from a JSON file, which may be what a read returned, with
 // or without its envelope. An unknown field is an error, so that a typo cannot silently drop a rule. If
 // the file has read-only fields, it calls read, and warns of those that differ. hint says how to get
-// such a file.
-func ReadDocument[Request, Response any](c *Env, name, hint string, read func() (Response, error)) (req Request, err error) {
+// such a file. The fields in ignored are dropped.
+func ReadDocument[Request, Response any](c *Env, name, hint string, read func() (Response, error), ignored ...string) (req Request, err error) {
 	content, err := c.ReadText(name, maxDocument)
 	if err != nil {
 		return req, err
@@ -31,6 +31,9 @@ func ReadDocument[Request, Response any](c *Env, name, hint string, read func() 
 		return req, UsageError(InputName(name)+" does not hold one JSON object", hint)
 	}
 	body, readOnly, err := readback.Split[Request, Response](content)
+	if err == nil && ignored != nil {
+		body, err = withoutMembers(body, ignored)
+	}
 	if err == nil {
 		err = json.Unmarshal(body, &req, json.RejectUnknownMembers(true))
 	}
@@ -52,6 +55,17 @@ func ReadDocument[Request, Response any](c *Env, name, hint string, read func() 
 		c.Note("warning: " + warning)
 	}
 	return req, nil
+}
+
+func withoutMembers(object []byte, names []string) ([]byte, error) {
+	var members map[string]jsontext.Value
+	if err := json.Unmarshal(object, &members); err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		delete(members, name)
+	}
+	return json.Marshal(members, json.Deterministic(true))
 }
 
 // Overlay copies the fields that are set in flags to base. Request omits unset fields from its JSON.

@@ -95,7 +95,7 @@ func report(stderr io.Writer, err error) int {
 	all := ErrorList{err}
 	_ = errors.As(err, &all)
 	for _, err := range all {
-		_, _ = fmt.Fprintf(stderr, "signet: %s\n", Printable(redact(describe(err))))
+		_, _ = fmt.Fprintf(stderr, "signet: %s\n", Printable(redact(Describe(err))))
 		for _, hint := range Hints(err) {
 			_, _ = fmt.Fprintf(stderr, "hint: %s\n", Printable(redact(hint)))
 		}
@@ -117,9 +117,9 @@ func IsUsage(err error) bool {
 		errors.Is(err, client.ErrPlaintext) || errors.Is(err, client.ErrBadTLS)
 }
 
-// describe formats err for the terminal. It omits the HTTP method, path and status; hints mention
+// Describe formats err for the terminal. It omits the HTTP method, path and status; hints mention
 // them where they help.
-func describe(err error) string {
+func Describe(err error) string {
 	apiErr := (*client.Error)(nil)
 	network := (*client.NetworkError)(nil)
 	switch {

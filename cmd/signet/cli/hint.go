@@ -114,11 +114,13 @@ func Hints(err error) []string {
 	}
 	switch {
 	case errors.Is(err, client.ErrNoToken):
-		return append(optionalHint(unreadVariable("TOKEN")), "store one with: signet login")
+		return hintsForNoToken(err)
 	case errors.Is(err, client.ErrBadAddress), errors.Is(err, client.ErrPlaintext):
 		return hintsForBadAddress()
 	case errors.Is(err, client.ErrBadTLS):
-		return []string{"look at SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY"}
+		return append(optionalHint(unreadVariable("CLIENT_CERT")), "look at SIGNET_CACERT, SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY")
+	case errors.Is(err, client.ErrNoJWT):
+		return []string{"the JWT comes from SIGNET_JWT_FILE or SIGNET_JWT, or from --jwt-file of signet login; for kubernetes, the default is the Pod's token"}
 	case errors.Is(err, client.ErrTokenFile):
 		return []string{"chmod 600 it if it is yours, or store a new token with: signet login"}
 	}
@@ -287,6 +289,11 @@ func hintsForResponse(err *client.Error) []string {
 func envTokenNote() string {
 	if os.Getenv("SIGNET_TOKEN") != "" {
 		return " (SIGNET_TOKEN is set and overrides the stored one)"
+	}
+	if l := client.LoginFromEnvironment(); l.Role != "" || l.Method != "" {
+		if _, err := client.StoredToken(client.FromEnvironment().Addresses); err == nil {
+			return " (a stored token overrides SIGNET_ROLE; remove it with: signet logout)"
+		}
 	}
 	return ""
 }

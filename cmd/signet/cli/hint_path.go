@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -138,10 +139,15 @@ func listHint(path string) string {
 	return ""
 }
 
-// loginCapability returns the policy capability that a failed application, AppRole or token role
+var certObjects = regexp.MustCompile(`^auth/.+/(?:certs|crls)(/[^/]+)?$`)
+
+// loginCapability returns the policy capability that a failed application, login role or token role
 // request requires. It returns "" if the HTTP method alone determines the capability.
 func loginCapability(err *client.Error) string {
 	path, _ := atAppRole(err.Path)
+	if strings.HasPrefix(path, "auth/") { // the method cert keeps its roles and CRLs as others keep their roles
+		path = certObjects.ReplaceAllString(path, "auth/approle/role$1")
+	}
 	for _, prefix := range []string{"identity/applications", "auth/approle/role", "auth/token/roles"} {
 		rest, ok := strings.CutPrefix(path, prefix)
 		switch {

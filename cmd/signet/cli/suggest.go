@@ -10,12 +10,26 @@ import (
 	"github.com/spf13/pflag"
 )
 
+const fieldAnnotation = "field:"
+
+// FlagForField lets the error for an unknown flag or a name=value argument suggest the flag that sets a
+// field of the API.
+func FlagForField(cmd *cobra.Command, flag, field string) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[fieldAnnotation+strings.ReplaceAll(field, "_", "-")] = flag
+}
+
 // equivalentFlag returns how cmd spells one of Vault's flags or parameters, or "". name has no dashes
 // in front.
 func equivalentFlag(cmd *cobra.Command, name string) string {
 	name = strings.ReplaceAll(name, "_", "-")
-	if cmd.CommandPath() == "signet mount enable" && (name == "path" || name == "type") {
-		return "signet mount enable PATH for transit, and signet mount enable auth/PATH for AppRole"
+	if cmd.CommandPath() == "signet mount enable" && name == "path" {
+		return "signet mount enable PATH for transit, and signet auth enable METHOD --mount PATH for an auth method"
+	}
+	if flag := cmd.Annotations[fieldAnnotation+name]; flag != "" {
+		return "--" + flag
 	}
 	renamed := map[string]string{
 		"path": "mount", "format": "output", "convergent-encryption": "convergent", "associated-data": "aad",

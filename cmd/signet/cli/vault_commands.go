@@ -20,8 +20,12 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 		}
 	case "secrets":
 		return is + "mount, with enable, list, tune, move and disable"
-	case "auth":
-		return is + "mount, with auth/PATH for the path; to log in, signet login or signet approle login"
+	case "auth tune", "auth move":
+		return is + "mount " + args[0] + ", with auth/PATH for the path"
+	case "auth approle":
+		return is + "approle"
+	case "auth login", "auth jwt login", "auth oidc login", "auth kubernetes login", "auth cert login":
+		return is + "login --method METHOD"
 	case "transit":
 		return is + "key, with import and import-version"
 	case "wrapping unwrap":
@@ -57,9 +61,9 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 	case "namespace":
 		return "Signet has no namespaces; give each team its own mount and policies: signet mount enable PATH"
 	case "plugin":
-		return "Signet has no plugins; transit and AppRole are enabled with: signet mount enable PATH"
+		return "Signet has no plugins; transit is enabled with signet mount enable, and auth methods with signet auth enable"
 	case "agent", "proxy":
-		return "Signet has no agent or proxy; a machine gets its token with: signet approle login"
+		return "Signet has no agent or proxy; each command can log in by itself, with SIGNET_ROLE and SIGNET_JWT_FILE, and AppRole has: signet approle login"
 	case "path-help":
 		return "Signet has no help for paths; docs/api.md describes every endpoint"
 	case "monitor", "debug", "events":
@@ -79,10 +83,15 @@ func commandForPath(path string) string {
 	} else if verb != "" && verb != "datakey" {
 		return "signet " + verb
 	}
+	for _, method := range []string{"jwt", "oidc", "kubernetes", "cert"} {
+		if strings.HasPrefix(path, "auth/"+method+"/") {
+			return "signet auth " + method
+		}
+	}
 	path, _ = atAppRole(path)
 	for _, p := range []struct{ prefix, command string }{
 		{"auth/approle", "approle"}, {"auth/token/roles", "token role"}, {"auth/token", "token"}, {"identity/applications", "application"},
-		{"jwt/issuers", "issuer"}, {"jwt/grant", "grant"}, {"jwt/", "jwt"}, {"sys/polic", "policy"}, {"sys/mounts", "mount"}, {"sys/auth", "mount"},
+		{"jwt/issuers", "issuer"}, {"jwt/grant", "grant"}, {"jwt/", "jwt"}, {"sys/polic", "policy"}, {"sys/mounts", "mount"}, {"sys/auth", "auth"}, {"auth/", "auth"},
 		{"sys/quotas", "quota"}, {"sys/wrapping", "wrapping"}, {"sys/audit", "audit"}, {"sys/health", "status"}, {"sys/storage/raft", "operator"},
 	} {
 		if strings.HasPrefix(path, p.prefix) {
@@ -110,10 +119,6 @@ func vaultFlagEquivalent(cmd *cobra.Command, name string) string {
 	case "field", "json":
 		if cmd.Flag("output") != nil {
 			return "--output json, and a tool such as jq"
-		}
-	case "method":
-		if cmd.CommandPath() == "signet login" {
-			return "signet approle login for AppRole; Signet has no other method but tokens"
 		}
 	}
 	return ""

@@ -26,30 +26,34 @@ roles, secret ids and tokens are removed at once.`,
 		if grace.Set && grace.Value == 0 {
 			return cli.Usage(cmd, "a grace period of 0 destroys the keys at once: disable the mount, then run signet mount destroy")
 		}
-		was, readErr := m.Read(ctx, args[0]) // the server also reports success for a mistyped path
-		var err error
-		if grace.Set {
-			err = m.DisableAfter(ctx, args[0], grace.Value)
-		} else {
-			err = m.Disable(ctx, args[0])
-		}
-		if err != nil {
-			return err
-		}
-		path := strings.Trim(args[0], "/") + "/"
-		if notMounted(readErr) {
-			return c.PrintDeleted(path, "mount", client.ErrNotFound)
-		}
-		out, text := cli.DeleteResult{Deleted: path}, "disabled: "+cli.Printable(path)
-		gone, _ := m.Deleted(ctx) // the caller may lack permission, and the mount is disabled anyway
-		for _, d := range gone {
-			if d.Accessor == was.Accessor {
-				out.DestroyTime = &d.DestroyTime
-				text += "\nuntil " + d.DestroyTime.Format(time.RFC3339) + ", get it back with: signet mount undelete " + cli.Printable(d.Accessor)
-			}
-		}
-		return c.Print(out, cli.Lines(strings.Split(text, "\n")))
+		return disable(ctx, c, m, args[0], grace)
 	})
+}
+
+func disable(ctx context.Context, c *cli.Env, m client.Mounts, path string, grace wire.Duration) error {
+	was, readErr := m.Read(ctx, path) // the server also reports success for a mistyped path
+	var err error
+	if grace.Set {
+		err = m.DisableAfter(ctx, path, grace.Value)
+	} else {
+		err = m.Disable(ctx, path)
+	}
+	if err != nil {
+		return err
+	}
+	path = strings.Trim(path, "/") + "/"
+	if notMounted(readErr) {
+		return c.PrintDeleted(path, "mount", client.ErrNotFound)
+	}
+	out, text := cli.DeleteResult{Deleted: path}, "disabled: "+cli.Printable(path)
+	gone, _ := m.Deleted(ctx) // the caller may lack permission, and the mount is disabled anyway
+	for _, d := range gone {
+		if d.Accessor == was.Accessor {
+			out.DestroyTime = &d.DestroyTime
+			text += "\nuntil " + d.DestroyTime.Format(time.RFC3339) + ", get it back with: signet mount undelete " + cli.Printable(d.Accessor)
+		}
+	}
+	return c.Print(out, cli.Lines(strings.Split(text, "\n")))
 }
 
 func listDeleted(ctx context.Context, c *cli.Env, m client.Mounts) error {

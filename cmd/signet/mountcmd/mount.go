@@ -16,7 +16,7 @@ import (
 
 // NewCommand returns "signet mount".
 func NewCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("mount", "manage transit engines and AppRole methods at paths of your choice",
+	return cli.Group("mount", "manage transit engines and auth methods at paths of your choice",
 		newEnableCommand(c), newListCommand(c), newReadCommand(c), newTuneCommand(c), newMoveCommand(c),
 		newDisableCommand(c), newUndeleteCommand(c), newDestroyCommand(c))
 }
@@ -66,7 +66,7 @@ func settingsFlags(cmd *cobra.Command) func() wire.MountSettings {
 	var s wire.MountSettings
 	f := cmd.Flags()
 	description := f.String("description", "", "`text` that says what the mount is for")
-	tokenType := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of an AppRole mount's tokens: default-service, default-batch, service or batch")
+	tokenType := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of an auth method's tokens: default-service, default-batch, service or batch")
 	f.Var(cli.DurationFlag{To: &s.DefaultLeaseTTL.Duration}, "default-lease-ttl", "default lifetime of an auth method's tokens (0: the system's)")
 	f.Var(cli.DurationFlag{To: &s.MaxLeaseTTL.Duration}, "max-lease-ttl", "longest lifetime of an auth method's tokens (0: the system's)")
 	return func() wire.MountSettings {
@@ -78,25 +78,36 @@ func settingsFlags(cmd *cobra.Command) func() wire.MountSettings {
 
 func newEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "enable PATH", Short: "enable a transit engine, or AppRole below auth/", Args: cli.ExactArgs("PATH"),
-		Long: `Enables a transit engine at PATH, or AppRole if PATH begins with auth/. Other commands
-reach it with --mount. An auth method requires the sudo capability.`,
-		Example: "  signet mount enable team/eu\n  signet key create web --mount team/eu\n  signet mount enable auth/ci --max-lease-ttl 1h",
+		Use: "enable PATH", Short: "enable a transit engine, or an auth method below auth/", Args: cli.ExactArgs("PATH"),
+		Long: `Enables a transit engine at PATH, or an auth method if PATH begins with auth/. Other
+commands reach it with --mount. An auth method requires the sudo capability.`,
+		Example: "  signet mount enable team/eu\n  signet key create web --mount team/eu\n  signet mount enable auth/ci --max-lease-ttl 1h\n  signet mount enable auth/github --type jwt",
 	}
+	var typ string
+	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: append(AuthTypes(), "transit")}, "type", "`type` of an auth method: approle (the default), jwt, oidc, kubernetes or cert")
 	settings := settingsFlags(cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
-		if path := strings.Trim(args[0], "/"); slices.Contains([]string{"approle", "kv", "kv-v2", "pki", "userpass", "kubernetes", "oidc"}, path) {
+		switch path := strings.Trim(args[0], "/"); {
+		case typ != "" && strings.HasPrefix(path, "auth/") == (typ == "transit"):
+			return cli.Usage(cmd, "the path of an auth method begins with auth/, and that of a transit engine does not")
+		case typ == "" && slices.Contains([]string{"approle", "kv", "kv-v2", "pki", "userpass", "kubernetes", "oidc"}, path):
 			return cli.UsageError("the argument is a path, not a type: this would enable a transit engine at "+path+"/",
-				"the only other type is AppRole, whose path begins with auth/: signet mount enable auth/approle")
+				"transit is the only engine; for an auth method, see: signet auth enable --help")
 		}
-		req := wire.EnableMountRequest{Config: settings()}
-		req.Description, req.Config.Description = req.Config.Description, wire.String{}
-		if err := m.Enable(ctx, args[0], req); err != nil {
+		if err := enable(ctx, m, args[0], typ, settings()); err != nil {
 			return err
 		}
-		warnOfVaultType(c, strings.Trim(args[0], "/"))
+		if typ == "" {
+			warnOfVaultType(c, strings.Trim(args[0], "/"))
+		}
 		return printDone(c, "enabled", args[0])
 	})
+}
+
+func enable(ctx context.Context, m client.Mounts, path, typ string, settings wire.MountSettings) error {
+	req := wire.EnableMountRequest{Type: wire.StringOf(typ), Description: settings.Description, Config: settings}
+	req.Config.Description = wire.String{}
+	return m.Enable(ctx, path, req)
 }
 
 // warnOfVaultType warns if a new mount's path is the name of a type that Vault has, since Vault's
@@ -106,7 +117,7 @@ func warnOfVaultType(c *cli.Env, path string) {
 		"rabbitmq radius saml ssh terraform totp transform userpass"
 	name, isAuth := strings.CutPrefix(path, "auth/")
 	if slices.Contains(strings.Fields(types), name) {
-		c.Note("warning: " + name + " is only the path: this is " + map[bool]string{true: "AppRole, the only auth method", false: "transit, the only engine"}[isAuth] + " that Signet has")
+		c.Note("warning: " + name + " is only the path: this is " + map[bool]string{true: "AppRole; --type chooses another method", false: "transit, the only engine that Signet has"}[isAuth])
 	}
 }
 
@@ -176,10 +187,14 @@ func newListCommand(c *cli.Env) *cobra.Command {
 		for path, method := range methods {
 			all["auth/"+path] = method
 		}
-		rows := []cli.Row{{"PATH", "TYPE", "ACCESSOR", "DESCRIPTION"}}
-		for _, path := range slices.Sorted(maps.Keys(all)) {
-			rows = append(rows, cli.Row{path, all[path].Type, all[path].Accessor, all[path].Description})
-		}
-		return c.Print(all, cli.Columns(rows...))
+		return printMounts(c, all)
 	})
+}
+
+func printMounts(c *cli.Env, all wire.Mounts) error {
+	rows := []cli.Row{{"PATH", "TYPE", "ACCESSOR", "DESCRIPTION"}}
+	for _, path := range slices.Sorted(maps.Keys(all)) {
+		rows = append(rows, cli.Row{path, all[path].Type, all[path].Accessor, all[path].Description})
+	}
+	return c.Print(all, cli.Columns(rows...))
 }

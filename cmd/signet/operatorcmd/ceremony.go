@@ -42,8 +42,8 @@ type cancelFunc func(context.Context, wire.CeremonyCancel) error
 // enough.
 func newCeremony(ctx context.Context, c *cli.Env, cmd *cobra.Command, timeout time.Duration) (*ceremony, error) {
 	cfg := client.FromEnvironment()
-	token, err := cfg.Token(ctx)
-	if err != nil && !errors.Is(err, client.ErrNoToken) {
+	token, err := c.Token(ctx)
+	if err != nil && !errors.Is(err, client.ErrNoToken) && !cli.IsUsage(err) { // the connection below reports a usage error
 		c.Note("warning: continuing without a token: " + cli.Printable(err.Error()))
 	}
 	cfg.Token, cfg.Timeout = client.StaticToken(token), timeout

@@ -24,7 +24,7 @@ encrypts. It can get its private key later, with import-version.`
 
 // readPublicKey reads a PEM public key. It refuses other content, because the file is sent as it is.
 func readPublicKey(c *cli.Env, name string) (string, error) {
-	return readPEM(c, name, "PUBLIC KEY", "make one with: openssl pkey -pubout -in KEY; to import a private key, leave out --public")
+	return c.ReadPEM(name, "PUBLIC KEY", "make one with: openssl pkey -pubout -in KEY; to import a private key, leave out --public")
 }
 
 func newKeyImportCommand(c *cli.Env) *cobra.Command {

@@ -1,0 +1,99 @@
+package authcmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newExplainCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "explain [FILE|-]", Short: "show which rule of a role a JWT or a certificate fails",
+		Long: `Checks a JWT or a client certificate as a login would, prints the result of each rule,
+and issues no token. Without FILE, it reads stdin or a hidden prompt. The exit code is 4
+if a login would be refused.
+
+It requires update on auth/MOUNT/explain and read on the role. The role's
+token_bound_cidrs are not checked, and a certificate needs no key.`,
+		Example: "  signet auth explain id-token --role deploy\n  signet auth explain pod-token --method kubernetes --role web\n  signet auth explain client.pem",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 { // do not echo an argument: it may be the JWT
+				return cli.Usage(cmd, "want one file; the role goes into --role")
+			}
+			return nil
+		},
+	}
+	var typ string
+	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: []string{"jwt", "oidc", "kubernetes", "cert"}}, "method", "`name` of the method (default: cert for a certificate, otherwise jwt)")
+	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` of the method below auth/ (default: the method's name)")
+	role := cli.AddNonEmptyFlag(cmd, "role", "`name` of the role (default: the one that a login would choose)")
+	cli.Single(cmd, "role")
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		name := append(args, "-")[0]
+		raw, err := readCredential(ctx, c, name, "JWT")
+		if err != nil {
+			return err
+		}
+		defer clear(raw)
+		var req wire.ExplainLoginRequest
+		cli.SetIfChanged(*role != "", &req.Role, wire.StringOf(*role))
+		switch chain := certificatesIn(raw); {
+		case chain != "" && cmp.Or(typ, "cert") == "cert":
+			req.Certificate, typ = wire.StringOf(chain), "cert"
+		case typ == "cert":
+			return cli.UsageError(cli.InputName(name)+" holds no certificate", "")
+		default:
+			if req.JWT, err = client.ExtractJWT(raw, cli.InputName(name)); err != nil {
+				return cli.UsageError(strings.TrimPrefix(err.Error(), client.ErrNoJWT.Error()+": "), "give a JWT, or for the method cert a certificate")
+			}
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		result, err := cl.JWTAuth(cmp.Or(*mount, typ)).Explain(ctx, req) // the call is the same for all methods
+		if err != nil {
+			return err
+		}
+		return c.PrintVerdict(result, result.Accepted, explanationTable(result))
+	})
+}
+
+// certificatesIn returns the certificates of PEM or DER data as PEM. It leaves out a key in the same file.
+func certificatesIn(raw []byte) string {
+	var out bytes.Buffer
+	if _, err := x509.ParseCertificate(raw); err == nil {
+		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: raw})
+	}
+	for block, rest := pem.Decode(savedtext.PEM(raw)); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			_ = pem.Encode(&out, block)
+		}
+	}
+	return out.String()
+}
+
+func explanationTable(e wire.LoginExplanation) func(io.Writer) error {
+	checks := []cli.Row{{"RULE", "RESULT", "DETAIL"}}
+	for _, check := range e.Checks {
+		checks = append(checks, cli.Row{check.Rule, map[bool]string{true: "passed", false: "FAILED"}[check.Passed], check.Detail})
+	}
+	verdict := []cli.Row{{"login", "refused"}, {"role", e.Role}}
+	if e.Accepted {
+		verdict = []cli.Row{{"login", "accepted"}, {"role", e.Role}, {"display name", e.DisplayName}, {"policies", e.Policies}, {"meta", metaText(e.Metadata)}}
+	}
+	return func(w io.Writer) error {
+		return cmp.Or(cli.Columns(checks...)(w), cli.Line("")(w), cli.Columns(verdict...)(w))
+	}
+}

@@ -1,0 +1,108 @@
+package authcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// loginFlags are the flags of signet login that choose a method and its credential.
+type loginFlags struct {
+	client.LoginSettings
+	browser browserLogin
+	noStore bool
+}
+
+func (l *loginFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.Var(methodFlag{cli.ChoiceFlag{To: &l.Method, Choices: []string{"token", "oidc", "jwt", "kubernetes", "cert"}}}, "method", "`name` of the method: token (the default), oidc, jwt, kubernetes or cert")
+	f.Var(cli.NonEmptyFlag{To: &l.Role}, "role", "`name` of the role (default: SIGNET_ROLE, or the mount's default)")
+	f.Var(cli.NonEmptyFlag{To: &l.Mount}, "mount", "`path` of the method below auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
+	f.Var(cli.NonEmptyFlag{To: &l.JWTFile}, "jwt-file", "`file` with the JWT; - is stdin (default: SIGNET_JWT_FILE or SIGNET_JWT)")
+	f.BoolVar(&l.noStore, "no-store", false, "print the new token instead of storing it")
+	l.browser.addFlags(cmd)
+}
+
+// methodFlag also says what to do about a method that signet login does not have.
+type methodFlag struct{ cli.ChoiceFlag }
+
+func (f methodFlag) Set(text string) error {
+	if err := f.ChoiceFlag.Set(text); err != nil {
+		return errors.New(err.Error() + "; AppRole has signet approle login, and a path goes into --mount")
+	}
+	return nil
+}
+
+// resolve refuses flags that the method would ignore, and takes what the flags leave out from the environment.
+func (l *loginFlags) resolve(cmd *cobra.Command, args []string) error {
+	if l.Method == "" && l.JWTFile != "" {
+		l.Method = "jwt"
+	}
+	l.Method = cmp.Or(l.Method, "token")
+	common := []string{"role", "mount", "no-store"}
+	takes := map[string][]string{
+		"jwt": {"jwt-file", cli.WrapFlag}, "kubernetes": {"jwt-file", cli.WrapFlag}, "cert": {cli.WrapFlag}, "oidc": {"port", "no-browser", "timeout"},
+	}[l.Method]
+	for _, name := range slices.Concat(common, []string{"jwt-file", cli.WrapFlag, "port", "no-browser", "timeout"}) {
+		switch {
+		case !cmd.Flags().Changed(name):
+		case l.Method == "token":
+			return cli.Usage(cmd, "--"+name+" needs a --method, such as oidc or jwt")
+		case !slices.Contains(common, name) && !slices.Contains(takes, name):
+			return cli.Usage(cmd, "--"+name+" does not apply to the method "+l.Method)
+		}
+	}
+	if len(args) == 1 && l.Method != "token" {
+		if !slices.Contains(takes, "jwt-file") || l.JWTFile != "" {
+			return cli.Usage(cmd, "this login reads nothing from stdin: leave out the -")
+		}
+		l.JWTFile = "-"
+	}
+	if env := client.LoginFromEnvironment(); env.Method == "" || env.Method == l.Method { // otherwise it describes another login
+		l.Role, l.Mount = cmp.Or(l.Role, env.Role), cmp.Or(l.Mount, env.Mount)
+		if l.JWTFile == "" && slices.Contains(takes, "jwt-file") {
+			l.JWTFile, l.JWT = env.JWTFile, env.JWT
+		}
+	}
+	return nil
+}
+
+// login gets a new token by any method but "token".
+func (l *loginFlags) login(ctx context.Context, c *cli.Env) (auth *wire.Auth, err error) {
+	cl, err := c.Connect()
+	if err != nil {
+		return nil, err
+	}
+	if l.JWTFile == "-" || l.Method == "jwt" && l.JWTFile == "" && l.JWT.IsZero() {
+		raw, err := readCredential(ctx, c, "-", "JWT")
+		if err != nil {
+			return nil, err
+		}
+		if l.JWT, err = client.ExtractJWT(raw, "stdin"); err != nil {
+			return nil, err
+		}
+		l.JWTFile = ""
+	}
+	if l.Method == "oidc" {
+		auth, err = l.browser.login(ctx, c, cl.JWTAuth(cmp.Or(l.Mount, "oidc")), l.LoginSettings)
+	} else {
+		auth, err = cl.Login(ctx, l.LoginSettings)
+	}
+	return auth, cli.WithLoginHints(err, l.LoginSettings)
+}
+
+// readCredential reads a file, or stdin if name is "-". On a terminal it prompts without echo.
+func readCredential(ctx context.Context, c *cli.Env, name, kind string) ([]byte, error) {
+	if name == "-" && c.Interactive() {
+		typed, err := c.PromptSecret(ctx, kind)
+		return []byte(typed.Reveal()), err
+	}
+	return c.ReadInput(name, client.MaxJWTInput)
+}

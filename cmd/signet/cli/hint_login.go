@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// withLoginHint explains the error of a login that the environment asked for. Its path does not tell
+// the method, so it would get the hints of AppRole.
+func withLoginHint(cmd *cobra.Command, err error) error {
+	if path := cmd.CommandPath(); path == "signet login" || path == "signet approle login" {
+		return err
+	}
+	return WithLoginHints(err, client.LoginFromEnvironment())
+}
+
+// WithLoginHints attaches hints to err if it is the refusal of the login that l describes.
+func WithLoginHints(err error, l client.LoginSettings) error {
+	refused := (*client.Error)(nil)
+	if !errors.As(err, &refused) || !strings.HasPrefix(refused.Path, "auth/") || strings.Contains(refused.Path, "/role/") || strings.Contains(refused.Path, "/certs/") {
+		return err
+	}
+	mount, ok := "", false
+	for _, rest := range []string{"/login", "/oidc/auth_url", "/oidc/callback"} {
+		if mount, ok = strings.CutSuffix(strings.TrimPrefix(refused.Path, "auth/"), rest); ok {
+			break
+		}
+	}
+	if !ok || mount == "token" || strings.HasPrefix(mount, "token/") {
+		return err
+	}
+	const audit = "the server's audit log has the reason"
+	switch {
+	case refused.Code == wire.UnsupportedPath:
+		return WithHints(err, "the login went to auth/"+mount+"; choose another mount with SIGNET_AUTH_MOUNT, or with --mount of signet login", "see the mounts with: signet auth list")
+	case refused.Code != wire.InvalidCredentials:
+		return err
+	case l.Method == "oidc":
+		return WithHints(err, "the login at auth/"+mount+" was refused: "+audit)
+	}
+	explain := "signet auth explain FILE --mount " + mount
+	if l.Role != "" {
+		explain += " --role " + l.Role
+	}
+	return WithHints(err, "the login at auth/"+mount+" was refused: "+audit, "an operator sees which rule fails with: "+explain)
+}
+
+// hintsForNoToken explains client.ErrNoToken.
+func hintsForNoToken(err error) []string {
+	hints := append(optionalHint(unreadVariable("TOKEN")), "store one with: signet login")
+	if strings.Contains(err.Error(), "you are logged in at") {
+		hints = append(hints, "SIGNET_ADDR is "+AddressInUse()+"; addresses that it lists together count as one server")
+	}
+	return hints
+}

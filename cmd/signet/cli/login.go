@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// ownLogins holds the service tokens that a command has obtained by logging in by itself.
+type ownLogins struct {
+	mu     sync.Mutex // guards the fields below, since a command may call several nodes at once
+	tokens []ownLogin
+}
+
+type ownLogin struct {
+	cfg  client.Config // of the client that logged in
+	auth *wire.Auth
+}
+
+// NewClient is like client.New. If the client logs in by itself, the token is revoked when the command ends.
+func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
+	plain, logins := cfg, c.logins
+	cfg.OnLogin = func(auth *wire.Auth) {
+		if c.hasIdempotencyKey {
+			c.Note("warning: --" + IdempotencyFlag + " belongs to one token, and each command logs in again, so it has no effect; run signet login --method first")
+		}
+		if logins != nil && auth.TokenType != wire.BatchToken {
+			logins.mu.Lock()
+			defer logins.mu.Unlock()
+			logins.tokens = append(logins.tokens, ownLogin{plain, auth})
+		}
+	}
+	return client.New(cfg)
+}
+
+// Token returns the token of the environment, and logs in if that is how to get one.
+func (c *Env) Token(ctx context.Context) (client.Secret, error) {
+	cl, err := c.Connect()
+	if err != nil {
+		return client.Secret{}, err
+	}
+	defer cl.Close()
+	return cl.CurrentToken(ctx)
+}
+
+// KeepOwnLogin keeps the token of the command's own login valid, for the sake of a child that it created.
+func (c *Env) KeepOwnLogin() {
+	for _, l := range c.logins.take() {
+		c.Note("the new token ends with its parent, which is this command's login; so that was not revoked, and lasts " + Seconds(l.auth.LeaseDuration, "forever"))
+	}
+}
+
+func (l *ownLogins) take() []ownLogin {
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	tokens := slices.Clone(l.tokens)
+	l.tokens = nil
+	return tokens
+}
+
+// revokeOwnLogins also runs after an interrupt. A failure does not change the command's result.
+func (c *Env) revokeOwnLogins(ctx context.Context) {
+	for _, l := range c.logins.take() {
+		l.cfg.Token, l.cfg.Timeout, l.cfg.Warn = client.StaticToken(l.auth.ClientToken), 5*time.Second, nil
+		cl, err := client.New(l.cfg)
+		if err == nil {
+			err = cl.Token().RevokeSelf(context.WithoutCancel(ctx))
+			cl.Close()
+		}
+		if err != nil && !errors.Is(err, client.ErrInvalidToken) {
+			c.Note("warning: the token of this command's login could not be revoked, and lasts " + Seconds(l.auth.LeaseDuration, "forever") + ": " +
+				Printable(Describe(err)) + "; a role with --token-type batch leaves no token behind")
+		}
+	}
+}

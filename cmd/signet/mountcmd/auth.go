@@ -1,0 +1,74 @@
+package mountcmd
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// AuthTypes returns the types of the auth methods that can be enabled.
+func AuthTypes() []string { return []string{"jwt", "oidc", "kubernetes", "cert", "approle"} }
+
+// AuthCommands returns the subcommands of "signet auth" that manage mounts. As in Vault, their paths
+// need no auth/.
+func AuthCommands(c *cli.Env) []*cobra.Command {
+	return []*cobra.Command{newAuthEnableCommand(c), newAuthListCommand(c), newAuthDisableCommand(c)}
+}
+
+func authPath(path string) string {
+	return "auth/" + strings.TrimPrefix(strings.Trim(path, "/"), "auth/")
+}
+
+func newAuthEnableCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "enable METHOD", Short: "enable an auth method", Args: cli.ExactArgs("METHOD"),
+		Long: `Enables jwt, oidc, kubernetes, cert or approle at auth/METHOD, or at --mount. Requires
+the sudo capability. To tune or move it, use signet mount with auth/ before its path.`,
+		Example: "  signet auth enable oidc\n  signet auth enable jwt --mount github --max-lease-ttl 1h",
+	}
+	cli.AcceptVaultFlags(cmd, map[string]string{"path": "mount"}, nil)
+	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` below auth/ (default: the method's name)")
+	settings := settingsFlags(cmd)
+	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		if !slices.Contains(AuthTypes(), args[0]) {
+			return cli.UsageError("Signet has no auth method "+cli.Printable(args[0]), "one of: "+strings.Join(AuthTypes(), ", ")+"; a path goes into --mount")
+		}
+		path := authPath(cmp.Or(*mount, args[0]))
+		if err := enable(ctx, m, path, args[0], settings()); err != nil {
+			return err
+		}
+		return printDone(c, "enabled", path)
+	})
+}
+
+func newAuthListCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the auth methods", Args: cli.ExactArgs()}
+	return action(c, cmd, func(ctx context.Context, m client.Mounts, _ []string) error {
+		all, err := m.AuthMethods(ctx)
+		if err != nil {
+			return err
+		}
+		return printMounts(c, all)
+	})
+}
+
+func newAuthDisableCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "disable MOUNT", Short: "disable an auth method", Args: cli.ExactArgs("MOUNT"),
+		Long: "Disables the method at a path below auth/. Its settings, roles and tokens are removed at\nonce. Requires the sudo capability.",
+	}
+	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		return disable(ctx, c, cl.Mounts(), authPath(args[0]), wire.Duration{})
+	})
+}
