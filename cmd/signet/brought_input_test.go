@@ -89,7 +89,7 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 
 		// Vault's spelling.
 		{"secrets enable -path=x transit", "", 2, "signet mount"},
-		{"auth tune approle", "", 2, "mount tune, with auth/PATH"},
+		{"auth move a b", "", 2, "mount move, with auth/PATH"},
 		{"wrapping unwrap", "", 2, "is: signet unwrap"},
 		{"token create -wrap-ttl=120", "", 2, "is: --wrap-ttl"},
 		{"key list -path=x", "", 2, "is: --mount"},

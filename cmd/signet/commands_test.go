@@ -25,7 +25,7 @@ func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
 		"operator raft autopilot config set", "operator raft revoke-join-token",
 		"approle write", "approle delete", "approle secret-id create", "approle secret-id destroy",
 		"mount enable", "mount tune", "mount move", "mount disable", "mount undelete", "mount destroy",
-		"auth enable", "auth disable", "auth cert crl write", "auth cert crl delete",
+		"auth enable", "auth tune", "auth disable", "auth cert crl write", "auth cert crl delete",
 		"wrapping wrap", "wrapping revoke-owner", "wrapping rewrap",
 	}
 	for _, method := range []string{"auth jwt", "auth oidc", "auth kubernetes", "auth cert"} {

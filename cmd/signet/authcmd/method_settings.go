@@ -1,10 +1,13 @@
 package authcmd
 
 import (
+	"bytes"
 	"context"
-	"fmt"
+	"errors"
 	"maps"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -31,6 +34,7 @@ const (
 	boolKind
 	countKind
 	durationKind
+	leewayKind       // a duration that may be negative
 	listKind         // split at commas
 	valuesKind       // a list whose items may hold commas
 	pairsKind        // name=value
@@ -44,7 +48,7 @@ func addSettingFlags(cmd *cobra.Command, settings []setting) {
 	f := cmd.Flags()
 	for _, s := range settings {
 		switch s.kind {
-		case textKind, certificatesKind, secretKind:
+		case textKind, leewayKind, certificatesKind, secretKind:
 			f.String(s.flag, "", s.help)
 		case boolKind:
 			f.Bool(s.flag, false, s.help)
@@ -67,13 +71,21 @@ func addSettingFlags(cmd *cobra.Command, settings []setting) {
 // fields is a request or a response, by the names of its JSON.
 type fields map[string]any
 
-// convert decodes the JSON of from into to.
+// convert decodes the JSON of from into to. A number of no particular type becomes a jsontext.Value, so
+// that a bound claim keeps all of its digits.
 func convert(from, to any) error {
 	text, err := json.Marshal(from)
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(text, to)
+	return json.Unmarshal(text, to, json.WithUnmarshalers(json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *any) error {
+		if dec.PeekKind() != '0' {
+			return errors.ErrUnsupported
+		}
+		number, err := dec.ReadValue()
+		*to = number.Clone()
+		return err
+	})))
 }
 
 // givenSettings returns the fields of the command's --file, each replaced by its flag if that is given.
@@ -122,6 +134,11 @@ func (s setting) value(ctx context.Context, c *cli.Env, cmd *cobra.Command) (any
 	switch s.kind {
 	case textKind, countKind, durationKind:
 		return text, nil
+	case leewayKind:
+		if convert(text, new(wire.Leeway)) != nil || text == "" {
+			return nil, cli.Usage(cmd, "--"+s.flag+" wants a duration such as 30s, or -1 for none")
+		}
+		return text, nil
 	case boolKind:
 		return f.GetBool(s.flag)
 	case listKind:
@@ -138,11 +155,31 @@ func (s setting) value(ctx context.Context, c *cli.Env, cmd *cobra.Command) (any
 		return items, err
 	case s.kind == publicKeysKind:
 		for i := 0; i < len(items) && err == nil; i++ {
-			items[i], err = c.ReadPEM(items[i], "PUBLIC KEY", "for a JWK Set, give its URL instead")
+			items[i], err = readPublicKeys(c, items[i])
 		}
 		return items, err
 	}
 	return s.pairs(cmd, items)
+}
+
+// privateJWK matches the member that makes a JWK a private or a symmetric key (RFC 7518, section 6).
+var privateJWK = regexp.MustCompile(`"(?:d|k|priv)"\s*:`)
+
+// readPublicKeys returns the text of a file with keys in PEM, a JWK or a JWK Set.
+func readPublicKeys(c *cli.Env, name string) (string, error) {
+	raw, err := c.ReadInput(name, cli.MaxInput)
+	if err != nil {
+		return "", err
+	}
+	defer clear(raw)
+	text, err := savedtext.Decode(raw)
+	switch {
+	case err != nil || jsontext.Value(text).Kind() != '{':
+		return cli.CheckPEM(raw, name, "PUBLIC KEY", "")
+	case privateJWK.Match(text), bytes.Contains(text, []byte("PRIVATE KEY")):
+		return "", cli.UsageError(cli.InputName(name)+" holds a private key, and was not sent", "give a file with only public keys")
+	}
+	return string(text), nil
 }
 
 func (s setting) pairs(cmd *cobra.Command, items []string) (fields, error) {
@@ -152,7 +189,7 @@ func (s setting) pairs(cmd *cobra.Command, items []string) (fields, error) {
 		var value any = text
 		if bare, isJSON := strings.CutSuffix(name, ":"); isJSON && s.kind == claimsKind {
 			name, value = bare, nil
-			ok = ok && json.Unmarshal([]byte(text), &value) == nil
+			ok = ok && convert(jsontext.Value(text), &value) == nil && text != ""
 		}
 		switch earlier, repeated := pairs[name]; {
 		case !ok || name == "":
@@ -214,9 +251,11 @@ func printSettings(c *cli.Env, data any, settings []setting) error {
 	var rows []cli.Row
 	for _, s := range append([]setting{{field: "closed"}, {field: "jwks_pairs"}, {field: "token_reviewer_jwt_set"}}, settings...) {
 		text := cellOf(all[s.field])
-		switch n, _ := all[s.field].(float64); {
-		case s.kind == durationKind:
-			text = cli.Seconds(int64(n), "")
+		switch n, _ := strconv.ParseInt(text, 10, 64); {
+		case s.kind == leewayKind && n < 0:
+			text = "none"
+		case s.kind == durationKind, s.kind == leewayKind:
+			text = cli.Seconds(n, "")
 		case s.kind == boolKind && all[s.field] == false:
 			text = "no"
 		case s.kind == countKind && n == 0:
@@ -239,8 +278,8 @@ func cellOf(value any) string {
 		return value
 	case bool:
 		return map[bool]string{true: "yes"}[value]
-	case float64:
-		return fmt.Sprintf("%.f", value)
+	case jsontext.Value:
+		return string(value)
 	case []any:
 		for _, item := range value {
 			parts = append(parts, cellOf(item))

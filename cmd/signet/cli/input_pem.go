@@ -14,6 +14,11 @@ func (c *Env) ReadPEM(name, label, hint string) (string, error) {
 		return "", err
 	}
 	defer clear(raw)
+	return CheckPEM(raw, name, label, hint)
+}
+
+// CheckPEM is like ReadPEM for a file that has been read.
+func CheckPEM(raw []byte, name, label, hint string) (string, error) {
 	text, err := savedtext.Decode(raw)
 	switch {
 	case bytes.Contains(text, []byte("PRIVATE KEY-----")):

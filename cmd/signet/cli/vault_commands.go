@@ -20,8 +20,8 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 		}
 	case "secrets":
 		return is + "mount, with enable, list, tune, move and disable"
-	case "auth tune", "auth move":
-		return is + "mount " + args[0] + ", with auth/PATH for the path"
+	case "auth move":
+		return is + "mount move, with auth/PATH for the path"
 	case "auth approle":
 		return is + "approle"
 	case "auth login", "auth jwt login", "auth oidc login", "auth kubernetes login", "auth cert login":

@@ -19,7 +19,7 @@ func AuthTypes() []string { return []string{"jwt", "oidc", "kubernetes", "cert",
 // AuthCommands returns the subcommands of "signet auth" that manage mounts. As in Vault, their paths
 // need no auth/.
 func AuthCommands(c *cli.Env) []*cobra.Command {
-	return []*cobra.Command{newAuthEnableCommand(c), newAuthListCommand(c), newAuthDisableCommand(c)}
+	return []*cobra.Command{newAuthEnableCommand(c), newAuthListCommand(c), newAuthTuneCommand(c), newAuthDisableCommand(c)}
 }
 
 func authPath(path string) string {
@@ -30,7 +30,7 @@ func newAuthEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "enable METHOD", Short: "enable an auth method", Args: cli.ExactArgs("METHOD"),
 		Long: `Enables jwt, oidc, kubernetes, cert or approle at auth/METHOD, or at --mount. Requires
-the sudo capability. To tune or move it, use signet mount with auth/ before its path.`,
+the sudo capability.`,
 		Example: "  signet auth enable oidc\n  signet auth enable jwt --mount github --max-lease-ttl 1h",
 	}
 	cli.AcceptVaultFlags(cmd, map[string]string{"path": "mount"}, nil)
@@ -64,11 +64,19 @@ func newAuthDisableCommand(c *cli.Env) *cobra.Command {
 		Use: "disable MOUNT", Short: "disable an auth method", Args: cli.ExactArgs("MOUNT"),
 		Long: "Disables the method at a path below auth/. Its settings, roles and tokens are removed at\nonce. Requires the sudo capability.",
 	}
-	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		return disable(ctx, c, cl.Mounts(), authPath(args[0]), wire.Duration{})
+	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		return disable(ctx, c, m, authPath(args[0]), wire.Duration{})
+	})
+}
+
+func newAuthTuneCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "tune MOUNT", Short: "change the settings of an auth method's mount", Args: cli.ExactArgs("MOUNT"),
+		Example: "  signet auth tune oidc --listing-visibility unauth --description 'Company login'",
+	}
+	cli.AcceptVaultFlags(cmd, nil, nil)
+	settings := settingsFlags(cmd)
+	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
+		return tune(ctx, c, cmd, m, authPath(args[0]), settings())
 	})
 }

@@ -38,7 +38,7 @@ func action(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, m clien
 // checkNotAuth refuses a path that names no engine but would name an auth method below auth/, as
 // Vault's commands write it.
 func checkNotAuth(ctx context.Context, cmd *cobra.Command, m client.Mounts, args []string) error {
-	if !slices.Contains([]string{"read", "tune", "move", "disable"}, cmd.Name()) {
+	if cmd.Parent().Name() == "auth" || !slices.Contains([]string{"read", "tune", "move", "disable"}, cmd.Name()) {
 		return nil
 	}
 	if _, err := m.Read(ctx, args[0]); !notMounted(err) {
@@ -69,7 +69,10 @@ func settingsFlags(cmd *cobra.Command) func() wire.MountSettings {
 	tokenType := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of an auth method's tokens: default-service, default-batch, service or batch")
 	f.Var(cli.DurationFlag{To: &s.DefaultLeaseTTL.Duration}, "default-lease-ttl", "default lifetime of an auth method's tokens (0: the system's)")
 	f.Var(cli.DurationFlag{To: &s.MaxLeaseTTL.Duration}, "max-lease-ttl", "longest lifetime of an auth method's tokens (0: the system's)")
+	var visibility string
+	f.Var(cli.ChoiceFlag{To: &visibility, Choices: []string{"hidden", "unauth"}}, "listing-visibility", "`word`: unauth puts an oidc method on the console's login page, hidden takes it off")
 	return func() wire.MountSettings {
+		cli.SetIfChanged(visibility != "", &s.ListingVisibility, wire.StringOf(visibility))
 		cli.SetIfChanged(f.Changed("description"), &s.Description, wire.StringOf(*description))
 		cli.SetIfChanged(f.Changed("token-type"), &s.TokenType, wire.StringOf(*tokenType))
 		return s
@@ -128,15 +131,18 @@ func newTuneCommand(c *cli.Env) *cobra.Command {
 	}
 	settings := settingsFlags(cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
-		s := settings()
-		if !s.Description.Set && !s.TokenType.Set && !s.DefaultLeaseTTL.Set && !s.MaxLeaseTTL.Set {
-			return cli.Usage(cmd, "no setting is given")
-		}
-		if err := m.Tune(ctx, args[0], s); err != nil {
-			return err
-		}
-		return printDone(c, "tuned", args[0])
+		return tune(ctx, c, cmd, m, args[0], settings())
 	})
+}
+
+func tune(ctx context.Context, c *cli.Env, cmd *cobra.Command, m client.Mounts, path string, s wire.MountSettings) error {
+	if !s.Description.Set && !s.TokenType.Set && !s.DefaultLeaseTTL.Set && !s.MaxLeaseTTL.Set && !s.ListingVisibility.Set {
+		return cli.Usage(cmd, "no setting is given")
+	}
+	if err := m.Tune(ctx, path, s); err != nil {
+		return err
+	}
+	return printDone(c, "tuned", path)
 }
 
 func newMoveCommand(c *cli.Env) *cobra.Command {
@@ -164,6 +170,9 @@ func newReadCommand(c *cli.Env) *cobra.Command {
 		if config := got.Config; config.TokenType != "" {
 			rows = append(rows, cli.Row{"lifetime of a token", cli.Seconds(config.DefaultLeaseTTL, "the system's default")},
 				cli.Row{"longest", cli.Seconds(config.MaxLeaseTTL, "the system's")}, cli.Row{"token type", config.TokenType})
+		}
+		if visibility := got.Config.ListingVisibility; visibility != "" {
+			rows = append(rows, cli.Row{"listing visibility", visibility})
 		}
 		return c.Print(got, cli.Columns(rows...))
 	})
