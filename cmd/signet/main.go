@@ -90,6 +90,11 @@ Environment:
                       that serves is used; status and unseal go to every node, and
                       single-node commands, such as seal, to the first only
   SIGNET_TOKEN        token; without it the one that "signet login" stored
+  SIGNET_ROLE         without either token, each command logs in with this role and:
+  SIGNET_JWT_FILE     a file with the JWT of a CI job or a Pod, or
+  SIGNET_JWT          the JWT itself
+  SIGNET_AUTH_METHOD  jwt (the default), kubernetes or cert
+  SIGNET_AUTH_MOUNT   the method's path below auth/ (default: its name)
   SIGNET_CACERT       PEM file of the CA of the server's certificate
   SIGNET_CLIENT_CERT  PEM file of a client certificate
   SIGNET_CLIENT_KEY   PEM file of its key
