@@ -56,6 +56,8 @@ func TestSettingsForProxiesAndClientCertificates(t *testing.T) {
 		{senders + behavior + `"on"`, "", "is unknown"},
 		{behavior + `"use_always"`, "", "needs proxy_protocol_authorized_addrs"},
 		{`tls_request_client_cert = true;tls_disable_client_certs = true`, "", "contradicts"},
+		{`tls_cert_fle = "x"`, "", `Did you mean "tls_cert_file"?`},
+		{`x_forwarded_for_hop_skip = 1`, "", `Did you mean "x_forwarded_for_hop_skips"?`},
 		{require, "", "needs tls_client_ca_file"},
 		{require + `tls_client_ca_file = "DIR/none"`, "", "no such file"},
 		{require + `tls_client_ca_file = "DIR/signet.hcl"`, "", "holds no certificate"},

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
 // explainName says what to do about a field or block that is unknown at its position. detail is HCL's
@@ -44,6 +45,9 @@ func (c *serverConfig) explainName(name string, at hcl.Pos, detail string) (advi
 			homes = append(homes, placeOf(schema, other))
 		}
 	}
+	if strings.HasPrefix(detail, "An argument named") {
+		detail = suggestField(name, schema[block])
+	}
 	switch {
 	case homes != nil:
 		return fmt.Sprintf("%s belongs %s, not %s", name, strings.Join(homes, " or "), placeOf(schema, block)), true
@@ -51,6 +55,17 @@ func (c *serverConfig) explainName(name string, at hcl.Pos, detail string) (advi
 		return detail, true
 	}
 	return fmt.Sprintf("%s; the names %s are %s", detail, placeOf(schema, block), strings.Join(schema[block], ", ")), true
+}
+
+// suggestField returns HCL's text for an unknown field among all names of its block. Where a block is
+// decoded in two parts, HCL's own suggestion considers only the second.
+func suggestField(name string, names []string) string {
+	var schema hcl.BodySchema
+	for _, known := range names {
+		schema.Attributes = append(schema.Attributes, hcl.AttributeSchema{Name: known})
+	}
+	_, found := (&hclsyntax.Body{Attributes: hclsyntax.Attributes{name: {}}}).Content(&schema)
+	return strings.TrimSuffix(found[0].Detail, ".")
 }
 
 // addNames adds the fields and blocks of t to schema, by the type of their block; "" is the top level.

@@ -49,7 +49,7 @@ func TestCheckNamesTheLinesOfWitnesses(t *testing.T) {
 		many + `"w" {`:                           "at most 16",
 		whole + `};witness "w" {`:                "two are called",
 		whole + `};witness "x" {;key = "GOOD"`:   "counts only once",
-		whole + `uri = "x"`:                      "are url, key",
+		whole + `uri = "x"`:                      `Did you mean "url"?`,
 		whole + `tls_disable = true`:             "contradicts",
 		whole + `tls_ca_cert = "DIR/none"`:       "no such file",
 		whole + `tls_ca_cert = "DIR/signet.hcl"`: "no certificate",
