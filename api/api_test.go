@@ -115,7 +115,8 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader", "sys/metrics", "auth/approle/login",
-		"sys/console/logins",                         // only what an operator has chosen to show
+		"sys/console/logins", // only what an operator has chosen to show
+		"auth/cert/login",
 		"sys/wrapping/unwrap", "sys/wrapping/lookup", // these two routes check a wrapping token instead
 		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
 	for _, r := range allRoutes(s) {

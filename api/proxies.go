@@ -56,7 +56,7 @@ func (rq *request) locateClient() (err error) {
 		return errUnlistedProxy
 	case !listed:
 		if r.TLS != nil {
-			o.Certificates = r.TLS.PeerCertificates
+			o.Certificates, o.CertificateAsked = r.TLS.PeerCertificates, rq.s.cfg.AsksForCertificates
 		}
 		return nil
 	case lines != nil:
@@ -68,6 +68,7 @@ func (rq *request) locateClient() (err error) {
 	}
 	// A certificate on this connection is the proxy's own, and its clients must not log in with it.
 	o.Certificates, err = p.forwardedChain(r.Header)
+	o.CertificateAsked = p.CertHeader != ""
 	return err
 }
 

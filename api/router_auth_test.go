@@ -53,6 +53,7 @@ func newServerWithGuests(t *testing.T) *Server {
 	s.router = s.newRouter(append(s.routes(),
 		&route{"POST", "auth/guest/login", publicBody, commit, public, vaultAPI, "auth/guest/login", "Log in.", login(g.login)},
 		&route{"GET", "auth/guest/role/{role}", noBody, quick, token, vaultAPI, "auth/guest/role/read", "Describe a role.", describe},
+		&route{"GET", "auth/guest/rules", noBody, quick, token, vaultAPI, "auth/guest/rules/read", "Describe the method.", describe},
 		&route{"GET", "auth/guest/config", noBody, quick, token, vaultAPI, "auth/guest/config/read", "Describe the method.", describe},
 	))
 	return s
@@ -114,7 +115,7 @@ func TestRouterCatchesUpToLearnAMountsType(t *testing.T) {
 	for rest, want := range map[string]struct {
 		action string
 		asks   bool
-	}{"role/web": {"auth/guest/role/read", true}, "config": {"auth/guest/config/read", false}} {
+	}{"role/web": {"auth/guest/role/read", true}, "rules": {"auth/guest/rules/read", false}} {
 		asked := false
 		s.router.mountAt = func(_ context.Context, _ string, latest bool) (mount, typ string) {
 			if asked = asked || latest; latest {

@@ -12,8 +12,6 @@ import (
 	"testing"
 
 	"github.com/gorilla/mux"
-
-	"github.com/signet-kms/signet/client/mountpath"
 )
 
 // BenchmarkMatchSign measures routing a sign request.
@@ -60,8 +58,10 @@ func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) b
 	t.Helper()
 	r := &http.Request{Method: "GET", URL: &url.URL{Path: path}}
 	below := strings.TrimPrefix(path, "/v1/")
-	mount, _, isAuth := mountpath.CutAppRole(below)
-	if _, replaced := fold(below); replaced || isAuth && mount != mountpath.AppRole { // mux alone knows no mounts
+	mounted := belowAuthMethod(below) && slices.ContainsFunc(s.router.methods, func(m authMethod) bool {
+		return m.mountIn(below) != "" && m.mountIn(below) != "auth/"+m.typ
+	})
+	if _, replaced := fold(below); replaced || mounted { // mux alone knows no mounts
 		s.router.find(r)
 		return false
 	}

@@ -38,6 +38,10 @@ type Config struct {
 	NoLocalCeremonies bool
 	// Proxies says which peers may name a client's address and certificate.
 	Proxies Proxies
+
+	// AsksForCertificates is true if the TLS handshake asks clients for a certificate. A refused login's
+	// audit record says so if it does not.
+	AsksForCertificates bool
 	// Console serves /ui. If it is nil, the node has no console and opens no sessions.
 	Console http.Handler
 	// Listener is the address that the listener is bound to. Its IP address may be unspecified or zero.

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/auditquery"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/approle"
+	"github.com/signet-kms/signet/kms/auth/certauth"
 	"github.com/signet-kms/signet/kms/ceremony"
 	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/cosign"
@@ -42,6 +43,7 @@ type Service struct {
 	OAuth    *oauth.Service
 	Auth     *auth.Service
 	AppRole  *approle.Service
+	CertAuth *certauth.Service
 	Mounts   *mount.Service
 	Quota    *quota.Service
 	Snapshot *snapshot.Service
@@ -80,6 +82,8 @@ func Open(cfg Config) (*Service, error) {
 	s.Auth = auth.New(n, s.Quota)
 	s.AppRole = approle.New(n, s.Auth, s.Quota)
 	s.Auth.Register(s.AppRole)
+	s.CertAuth = certauth.New(n, s.Auth)
+	s.Auth.Register(s.CertAuth)
 	s.OAuth = oauth.New(n, s.JWT, s.Quota)
 	s.Mounts = mount.New(n, s.Auth)
 	s.Sealing = sealing.New(n, s.Members)

@@ -102,14 +102,15 @@ func allows(role *authstate.TokenRole, name string) bool {
 	case name == policy.DefaultName && !role.NoDefault:
 		return true
 	}
-	return anyGlob(role.AllowedGlobs, name)
+	return AnyGlob(role.AllowedGlobs, name)
 }
 
 func disallows(role *authstate.TokenRole, name string) bool {
-	return slices.Contains(role.Disallowed, name) || anyGlob(role.DisallowedGlobs, name)
+	return slices.Contains(role.Disallowed, name) || AnyGlob(role.DisallowedGlobs, name)
 }
 
-func anyGlob(globs []string, name string) bool {
+// AnyGlob reports whether one of the globs matches all of name. A '*' stands for any text, slashes included.
+func AnyGlob(globs []string, name string) bool {
 	return slices.ContainsFunc(globs, func(glob string) bool { return matchGlob(glob, name) })
 }
 

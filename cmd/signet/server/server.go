@@ -4,6 +4,7 @@ package server
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -157,7 +158,7 @@ func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) err
 		Service: service, Logger: logger, LoopbackOnly: cfg.dev, PublicMetrics: cfg.PublicMetrics, BuildDate: buildinfo.Date(),
 		OpenCeremonies: cfg.OpenCeremonies, NoLocalCeremonies: cfg.LocalCeremonies != nil && !*cfg.LocalCeremonies, Listener: listener.Addr().(*net.TCPAddr).AddrPort(),
 		RefusedConnections: cfg.refused.Load, Admit: cfg.admitter(), CertificateExpiry: cfg.certificateExpiry(), Console: cfg.console(),
-		Proxies: cfg.listener.Clients.proxies,
+		Proxies: cfg.listener.Clients.proxies, AsksForCertificates: cfg.listener.Clients.clientAuth() != tls.NoClientCert,
 	})
 	web := trackConnections(server.HTTPServer())
 	served := make(chan error, 1)

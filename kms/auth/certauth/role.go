@@ -1,0 +1,133 @@
+package certauth
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+)
+
+// Limits of a role's fields, in bytes.
+const (
+	maxBundle      = 64 << 10
+	maxDisplayName = 256
+)
+
+// ReadRole describes a role. The caller needs the read capability. Error: errs.NotFound.
+func (s *Service) ReadRole(c *node.Call, name string) (*wire.CertRoleData, error) {
+	role, err := s.Method.ReadRole(c, name)
+	if err != nil {
+		return nil, err
+	}
+	r := role.Cert
+	return &wire.CertRoleData{
+		TokenSettingsData: external.Describe(role), Certificate: r.Certificate, DisplayName: displayName(role),
+		AllowedNames: r.Names, AllowedCommonNames: r.CommonNames, AllowedDNSSANs: r.DNSNames, AllowedEmailSANs: r.Emails, AllowedURISANs: r.URIs,
+		AllowedOrganizationalUnits: r.OrganizationalUnits, AllowedOrganizations: r.Organizations,
+		AllowedMetadataExtensions: r.MetadataExtensions, RequiredExtensions: r.RequiredExtensions,
+	}, nil
+}
+
+func displayName(role *authstate.ExternalRole) string {
+	return cmp.Or(role.Cert.DisplayName, role.ShortName())
+}
+
+// WriteRole creates or updates a role; see [external.Method.WriteRole]. Errors: errs.BadRequest, and
+// errs.Unsupported for OCSP.
+func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.CertRoleRequest) error {
+	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, func(_ *gate.Admission, m *mounts.Mount, role *authstate.ExternalRole) error {
+		if req.OCSPEnabled.Value || req.OCSPFailOpen.Value || req.OCSPQueryAllServers.Value {
+			return errs.Errorf(errs.Unsupported, "Signet asks no OCSP responder: leave ocsp_enabled, ocsp_fail_open and ocsp_query_all_servers false, and write the CA's CRL to %scrls/NAME", m.Path)
+		}
+		var r authstate.CertRule
+		if role.Cert != nil {
+			r = *role.Cert
+		}
+		if err := changeRule(&r, req); err != nil {
+			return err
+		}
+		trusted, err := readAnchors(r.Certificate)
+		if err != nil {
+			return errs.Errorf(errs.BadRequest, "failed to parse certificate: %v", err)
+		}
+		if trusted.pinned != nil && !forClients(trusted.pinned) {
+			return errs.Errorf(errs.BadRequest, "nonCA certificates should have TLS client authentication set as an extended key usage")
+		}
+		warnOfRule(c, &r, trusted)
+		role.Cert = &r
+		return nil
+	})
+}
+
+func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {
+	if req.Certificate.Set {
+		r.Certificate = req.Certificate.Value
+	}
+	if req.DisplayName.Set {
+		r.DisplayName = strings.TrimSpace(req.DisplayName.Value)
+	}
+	if gate.LooksSecret(r.DisplayName) {
+		return field.ErrSecretName
+	}
+	if len(r.DisplayName) > maxDisplayName {
+		return errs.Errorf(errs.BadRequest, "display_name is limited to %d bytes", maxDisplayName)
+	}
+	if err := errs.First(
+		field.SetPatterns(&r.Names, "allowed_names", req.AllowedNames),
+		field.SetPatterns(&r.CommonNames, "allowed_common_names", req.AllowedCommonNames),
+		field.SetPatterns(&r.DNSNames, "allowed_dns_sans", req.AllowedDNSSANs),
+		field.SetPatterns(&r.Emails, "allowed_email_sans", req.AllowedEmailSANs),
+		field.SetPatterns(&r.URIs, "allowed_uri_sans", req.AllowedURISANs),
+		field.SetPatterns(&r.OrganizationalUnits, "allowed_organizational_units", req.AllowedOrganizationalUnits),
+		field.SetPatterns(&r.Organizations, "allowed_organizations", req.AllowedOrganizations),
+		field.SetPatterns(&r.MetadataExtensions, "allowed_metadata_extensions", req.AllowedMetadataExtensions),
+		field.SetPatterns(&r.RequiredExtensions, "required_extensions", req.RequiredExtensions),
+	); err != nil {
+		return err
+	}
+	for _, oid := range r.MetadataExtensions {
+		if !isOID(oid) {
+			return errs.Errorf(errs.BadRequest, "allowed_metadata_extensions: %q is not an OID such as 1.3.6.1.4.1.34380.1.1.13", oid)
+		}
+	}
+	for _, entry := range r.RequiredExtensions {
+		if _, ok := readRequirement(entry); !ok {
+			return errs.Errorf(errs.BadRequest, "required_extensions: %q is neither OID:VALUE nor hex:OID:DER; OID:* accepts any value", entry)
+		}
+	}
+	return nil
+}
+
+// isOID reports whether text is an OID in the form in which those of a certificate are compared with it.
+func isOID(text string) bool {
+	oid, err := x509.ParseOID(text)
+	return err == nil && oid.String() == text
+}
+
+// warnOfRule warns of a role that admits fewer or more clients than it seems to.
+func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors) {
+	if slices.ContainsFunc(r.Names, func(name string) bool { return strings.Contains(name, "://") }) {
+		c.Warnings = append(c.Warnings, "allowed_names is compared with no URI; put a SPIFFE id into allowed_uri_sans")
+	}
+	for _, cert := range append([]*x509.Certificate{trusted.pinned}, trusted.cas...) {
+		if cert != nil && cert.NotAfter.Before(time.Unix(0, c.Now())) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("the certificate of %q expired at %s, and admits nobody", cert.Subject, cert.NotAfter.Format(time.RFC3339)))
+		}
+	}
+	constrained := slices.ContainsFunc(nameConstraints(r, &x509.Certificate{}), func(n nameConstraint) bool { return n.allowed != nil })
+	if trusted.pinned == nil && !constrained && r.RequiredExtensions == nil {
+		c.MinorWarnings = append(c.MinorWarnings, "the role admits every client certificate of its CA; narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
+	}
+}

@@ -1,0 +1,150 @@
+package certauth
+
+import (
+	"bytes"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// Limits of what a client presents. They bound the work that an unauthenticated client can cause.
+const (
+	maxChain      = 6        // certificates
+	maxChainBytes = 32 << 10 // of their DER
+	maxRSABits    = 8192     // as in crypto/tls, which has not seen a chain that a proxy forwards
+)
+
+// readCertificates reads one or more certificates in PEM. An error quotes nothing of text, which may
+// hold a private key.
+func readCertificates(text string) (certs []*x509.Certificate, _ error) {
+	if len(text) > maxBundle {
+		return nil, fmt.Errorf("it has more than %d KiB", maxBundle>>10)
+	}
+	repaired := savedtext.PEM([]byte(text))
+	for block, rest := pem.Decode(repaired); block != nil; block, rest = pem.Decode(rest) {
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("PEM block %d is not a valid certificate; leave out private keys and CRLs", len(certs)+1)
+		}
+		certs = append(certs, cert)
+	}
+	if len(certs) == 0 || len(certs) != bytes.Count(repaired, []byte("-----BEGIN")) {
+		return nil, errors.New("want the text of whole certificates in PEM, not the name of a file")
+	}
+	return certs, nil
+}
+
+// anchors is what a role trusts: one client's certificate, or CAs.
+type anchors struct {
+	pinned  *x509.Certificate
+	issuers []*x509.Certificate // the CAs that follow pinned; CRLs apply to them, and they admit nobody
+	cas     []*x509.Certificate
+}
+
+func readAnchors(text string) (anchors, error) {
+	certs, err := readCertificates(text)
+	switch {
+	case err != nil:
+		return anchors{}, err
+	case slices.ContainsFunc(certs[1:], func(c *x509.Certificate) bool { return !c.IsCA }):
+		return anchors{}, errors.New("a role has CA certificates, or one client's certificate that comes first; give each client a role of its own")
+	case !certs[0].IsCA:
+		return anchors{pinned: certs[0], issuers: certs[1:]}, nil
+	}
+	return anchors{cas: certs}, nil
+}
+
+func (s *Service) anchorsOf(role *authstate.ExternalRole) anchors {
+	return s.anchors.Get(role.Cert, func(r *authstate.CertRule) anchors {
+		trusted, _ := readAnchors(r.Certificate) // one that can no longer be read trusts nobody
+		return trusted
+	})
+}
+
+// forClients reports whether the extended key usage of cert, if it has one, allows client authentication.
+func forClients(cert *x509.Certificate) bool {
+	return len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) == 0 ||
+		slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageClientAuth) || slices.Contains(cert.ExtKeyUsage, x509.ExtKeyUsageAny)
+}
+
+// checkLeaf returns the results of the rules that depend on no role. presented is not empty.
+func checkLeaf(presented []*x509.Certificate, now time.Time) []result {
+	leaf, size := presented[0], 0
+	for _, cert := range presented {
+		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > maxRSABits {
+			return []result{{"limits", fmt.Errorf("the chain has an RSA key of more than %d bits", maxRSABits)}}
+		}
+		size += len(cert.Raw)
+	}
+	if len(presented) > maxChain || size > maxChainBytes {
+		return []result{{"limits", fmt.Errorf("the chain has %d certificates and %d bytes, and the limits are %d and %d", len(presented), size, maxChain, maxChainBytes)}}
+	}
+	validity, usage := result{rule: "validity"}, result{rule: "key_usage"}
+	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
+		validity.err = fmt.Errorf("the certificate is valid from %s to %s", leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+	}
+	if !forClients(leaf) {
+		usage.err = errors.New("the certificate's extended key usage lacks clientAuth")
+	}
+	return []result{validity, usage}
+}
+
+// paths are the verified chains from a client's certificate to the CAs of some roles.
+type paths struct {
+	leaf   *x509.Certificate
+	chains [][]*x509.Certificate
+	err    error // why there is none
+}
+
+// findPaths verifies a client's chain once, however many roles there are. Each role then takes only the
+// chains that end at one of its own CAs.
+func (s *Service) findPaths(presented []*x509.Certificate, roles []*authstate.ExternalRole, now time.Time) paths {
+	options := x509.VerifyOptions{
+		Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	for _, role := range roles {
+		for _, ca := range s.anchorsOf(role).cas {
+			if slices.ContainsFunc(presented, func(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, ca.RawSubject) || c.Equal(ca) }) {
+				options.Roots.AddCert(ca)
+			}
+		}
+	}
+	// Look-alikes could be chained in any order, at the cost of a signature check for each step.
+	seen := map[[2]string]bool{}
+	for _, cert := range presented[1:] {
+		if link := [2]string{string(cert.RawSubject), string(cert.RawIssuer)}; !seen[link] {
+			seen[link] = true
+			options.Intermediates.AddCert(cert)
+		}
+	}
+	p := paths{leaf: presented[0]}
+	p.chains, p.err = p.leaf.Verify(options)
+	return p
+}
+
+// to returns the chains by which a role trusts the certificate. A pinned one is compared whole: its serial
+// number and its key can each be in another certificate.
+func (p paths) to(trusted anchors) (chains [][]*x509.Certificate) {
+	if trusted.pinned != nil && trusted.pinned.Equal(p.leaf) {
+		return [][]*x509.Certificate{append([]*x509.Certificate{p.leaf}, trusted.issuers...)}
+	}
+	for _, chain := range p.chains {
+		if slices.ContainsFunc(trusted.cas, chain[len(chain)-1].Equal) {
+			chains = append(chains, chain)
+		}
+	}
+	return chains
+}
+
+// whyNot explains that no role trusts the certificate.
+func (p paths) whyNot() error {
+	return fmt.Errorf("the certificate of %q with serial number %s is not pinned, and has no chain from its issuer %q to a trusted CA; the client must send any intermediate CAs: %w",
+		p.leaf.Subject, p.leaf.SerialNumber, p.leaf.Issuer, p.err)
+}
