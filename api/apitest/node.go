@@ -190,7 +190,7 @@ func (n *Node) Configure(lines ...string) {
 		DataDir: n.o.dataDir, AuditDir: n.o.auditDir, Durability: n.o.durability,
 		Listen: n.o.listen, TLSCert: n.o.cert, TLSKey: n.o.key, MaxConnections: n.o.connections,
 		NodeID: n.id, ClusterAddr: n.clusterAddr,
-		AuditHCL: n.o.audit, ExtraHCL: strings.Join(lines, "\n") + "\n" + n.o.seal,
+		AuditHCL: n.o.audit, ExtraHCL: strings.Join(lines, "\n") + "\n" + n.o.settings + n.o.seal,
 	}
 	if _, err := config.Write(n.dir); err != nil {
 		n.t.Fatal(err)

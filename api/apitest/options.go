@@ -19,6 +19,7 @@ type options struct {
 	limits              []string // NAME=VALUE
 	seal                string   // seal blocks of the configuration; "" means unsealing with shares
 	audit               string   // additional lines for the audit block
+	settings            string   // additional lines for the top level of the configuration
 	dev                 bool
 	listen              string // API address, the same across restarts
 	network             *Network
@@ -56,6 +57,11 @@ func AuditDir(dir string) Option { return func(o *options) { o.auditDir = dir } 
 // AuditBlock adds lines to the audit block of the configuration.
 func AuditBlock(lines ...string) Option {
 	return func(o *options) { o.audit = strings.Join(lines, "\n") + "\n" }
+}
+
+// Settings adds lines to the top level of the configuration.
+func Settings(lines ...string) Option {
+	return func(o *options) { o.settings = strings.Join(lines, "\n") + "\n" }
 }
 
 // DataDir puts the data into dir.

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -39,8 +40,8 @@ func serve(w http.ResponseWriter, r *http.Request, files map[string]*file) {
 		redirect(w, "ui/")
 	case r.URL.Path == "/ui/tokens/":
 		redirect(w, "../tokens")
-	case f == nil && screenOf(r.URL.Path) != "":
-		redirect(w, cmp.Or(strings.Repeat("../", strings.Count(r.URL.Path, "/")-2), "./")+"#/"+screenOf(r.URL.Path))
+	case f == nil && screenOf(r.URL) != "":
+		redirect(w, cmp.Or(strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-2), "./")+"#/"+screenOf(r.URL))
 	case f == nil:
 		http.Error(w, "this node's console has no such file; it starts at /ui/", http.StatusNotFound)
 	default:
@@ -49,9 +50,15 @@ func serve(w http.ResponseWriter, r *http.Request, files map[string]*file) {
 }
 
 // screenOf returns the screen that a path below /ui/ names, or "". Screens are in the URL's fragment,
-// but people type them as paths, or follow a bookmark of Vault's UI.
-func screenOf(path string) string {
-	switch name, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(path, "/ui/")), "/"); name {
+// but people type them as paths, or follow a bookmark of Vault's UI. An OpenID provider comes back to
+// a path too, which is the one of Vault's UI, because a redirect URI can have no fragment.
+func screenOf(u *url.URL) string {
+	if rest, ok := strings.CutPrefix(u.EscapedPath(), "/ui/vault/auth/"); ok {
+		if mount, ok := strings.CutSuffix(rest, "/oidc/callback"); ok {
+			return "callback/" + mount + "?" + u.RawQuery
+		}
+	}
+	switch name, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(u.Path, "/ui/")), "/"); name {
 	case "tokens", "issuers", "audit", "cluster", "access":
 		return name
 	case "vault", "login", "unseal", "index.html":

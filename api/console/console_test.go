@@ -49,7 +49,8 @@ func TestResponses(t *testing.T) {
 	for target, want := range map[string]string{
 		"GET /ui": "302 ui/", "GET /": "302 ui/", "GET /ui/tokens/": "302 ../tokens", "POST /ui/": "405 ",
 		"GET /ui/audit": "302 ./#/audit", "GET /ui/Access/": "302 ../#/access", "GET /ui/vault/secrets/transit": "302 ../../#/login",
-		"GET /ui/000000000000/app.js": "404 ", "GET /ui/app.html": "404 ", "GET /ui/../go.mod": "404 ",
+		"GET /ui/vault/auth/team/sso/oidc/callback?code=c%2F&state=s": "302 ../../../../../#/callback/team/sso?code=c%2F&state=s",
+		"GET /ui/000000000000/app.js":                                 "404 ", "GET /ui/app.html": "404 ", "GET /ui/../go.mod": "404 ",
 	} {
 		method, path, _ := strings.Cut(target, " ")
 		w := request(h, method, path, "")
@@ -77,8 +78,8 @@ func TestBudgets(t *testing.T) {
 		}
 	}
 	t.Logf("gzipped: Tokens %d bytes, all %d bytes", tokens, all)
-	if tokens > 60_000 || all > 160_000 {
-		t.Error("the budgets are 60 KB for Tokens and 160 KB for all")
+	if tokens > 60_000 || all > 170_000 {
+		t.Error("the budgets are 60 KB for Tokens and 170 KB for all")
 	}
 }
 

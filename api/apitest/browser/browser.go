@@ -1,5 +1,5 @@
 // Package browser drives a headless Chromium for tests, by the DevTools protocol. It reaches only
-// 127.0.0.1.
+// 127.0.0.1 and, as another site, 127.0.0.2.
 //
 // It has the few commands that these tests need. chromedp has all of them, but its generated bindings
 // take longer to compile than the tests take to run.
@@ -69,8 +69,8 @@ func start(frugal bool) (*Browser, error) {
 		return nil, err
 	}
 	b.commands, b.cmd = commands, exec.Command(program, "--headless", "--remote-debugging-pipe", "--user-data-dir="+b.dir,
-		// Nothing but 127.0.0.1 resolves, and the browser makes no requests of its own.
-		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--no-proxy-server", "--disable-background-networking",
+		// Nothing but these addresses resolves, and the browser makes no requests of its own.
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE 127.0.0.2", "--no-proxy-server", "--disable-background-networking",
 		"--disable-component-update", "--disable-sync", "--disable-extensions", "--disable-breakpad", "--no-first-run",
 		"--password-store=basic", "--disable-background-timer-throttling", "--disable-renderer-backgrounding", "--hide-scrollbars",
 		// These save CPU time.

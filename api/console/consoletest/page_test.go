@@ -49,12 +49,19 @@ func TestMain(m *testing.M) {
 // page is a tab at one node's console.
 type page struct {
 	*browser.Tab
-	t      testing.TB
-	origin string
+	t        testing.TB
+	origin   string
+	provider string // the origin of an OpenID provider, to which the tab may go
 }
 
 // open loads /ui/ followed by path, such as "tokens" or "#/audit", in a browser profile of its own.
 func open(t testing.TB, n *apitest.Node, path string) *page {
+	t.Helper()
+	return openAt(t, n.URL(), path)
+}
+
+// openAt is like open for an address that need not be a node's own.
+func openAt(t testing.TB, origin, path string) *page {
 	t.Helper()
 	chromium := forTests
 	if _, ok := t.(*testing.B); ok {
@@ -65,7 +72,7 @@ func open(t testing.TB, n *apitest.Node, path string) *page {
 		t.Skip("chromium is not installed")
 	}
 	must(t, err)
-	return watch(t, b.Open(t), n.URL(), path)
+	return watch(t, b.Open(t), origin, path)
 }
 
 // logIn is like open for a screen that needs a session.
@@ -83,13 +90,13 @@ func (p *page) secondTab(path string) *page { return watch(p.t, p.NewTab(), p.or
 
 func watch(t testing.TB, tab *browser.Tab, origin, path string) *page {
 	t.Helper()
-	p := &page{tab, t, origin}
+	p := &page{Tab: tab, t: t, origin: origin}
 	t.Cleanup(func() {
 		for _, problem := range p.TakeProblems() {
 			t.Errorf("in the page: %s", problem)
 		}
 		for _, request := range p.Requests() {
-			if !strings.Contains(request, " "+origin+"/") && !strings.Contains(request, " blob:"+origin+"/") {
+			if !strings.Contains(request, " "+origin+"/") && !strings.Contains(request, " blob:"+origin+"/") && !strings.Contains(request, " "+p.provider+"/") {
 				t.Errorf("a request went to another origin: %s", request)
 			}
 		}

@@ -4,9 +4,10 @@ import { Problem } from "./parts/actions.js";
 import { health, useAction, useLoad } from "./parts/api.js";
 import { Notice } from "./parts/controls.js";
 import { Frame, Heading, Reload } from "./parts/frame.js";
-import { html, start, useEffect, useRef, useState } from "./parts/html.js";
+import { html, start, useEffect, useLayoutEffect, useRef, useState } from "./parts/html.js";
 import { go, href, useRoute } from "./parts/route.js";
 import { logOut, useRenewal } from "./parts/session.js";
+import { finishSignOn, takeAnswer } from "./parts/signon.js";
 import { takeOver, useStored } from "./parts/storage.js";
 import { Text } from "./parts/text.js";
 import { relative } from "./parts/time.js";
@@ -24,6 +25,7 @@ const screens = {
 };
 
 const handedOver = { text: takeOver() }; // taken at once, so that it does not stay in storage during a log-in
+const answer = takeAnswer();
 
 function Screen({ name, ...props }) {
   const [module, setModule] = useState();
@@ -54,11 +56,13 @@ function App() {
   const { screen, params } = useRoute();
   const session = useStored("session");
   const node = useLoad(health, []);
-  const leave = useAction(() => logOut().then(() => true));
+  const leave = useAction(() => logOut().then(() => session.own ? "signed-off" : "out"));
+  const signOn = useAction(() => finishSignOn(answer));
   const hadSession = useRef(false);
   hadSession.current ||= !!session;
   useRenewal();
-  useEffect(() => void (session && leave.reset()), [session?.accessor]);
+  useEffect(() => void (session && leave.reset(), signOn.error && signOn.reset()), [session?.accessor]);
+  useLayoutEffect(() => void (answer && signOn.run()), []);
 
   const known = Object.hasOwn(screens, screen) && screen !== "unseal";
   const sealed = node.data && (node.data.sealed || !node.data.initialized);
@@ -83,8 +87,9 @@ function App() {
       ${!name && node.data?.why && html`<${Notice} tone="warn">This node does not serve: <${Text} value=${node.data.why} fold=${1000} /><//>`}
       ${!name && wasSealed.current && node.data && !node.data.reason && html`<${Notice} tone="good">This node is unsealed, and serves.<//>`}
       ${!answered ? html`<p class="muted" aria-busy="true">Loading…</p>`
+        : signOn.busy ? html`<p class="muted" aria-busy="true">Logging in…</p>`
         : name ? html`<${Screen} key=${name + session?.accessor} name=${name} params=${params} node=${node} session=${session} handedOver=${handedOver} />`
-        : !session && (known || screen === "login") && html`<${Login} ended=${leave.data ? "out" : hadSession.current && "expired"} />`}
+        : !session && (known || screen === "login") && html`<${Login} ended=${leave.data ?? (hadSession.current && !signOn.error && "expired")} signOn=${signOn} />`}
     <//>`;
 }
 

@@ -5,10 +5,10 @@ import { store, stored } from "./storage.js";
 
 const endpoint = "sys/console/session";
 
-/** Exchanges a token for a session. */
-export async function logIn(token) {
-  const { data } = await request("POST", endpoint, { token });
-  store("session", data);
+/** Exchanges a token for a session. With `own`, the token ends with the session. */
+export async function logIn(token, { own } = {}) {
+  const { data } = await request("POST", endpoint, { token, query: { own_token: own } });
+  store("session", { ...data, own });
   if (!stored("session")) throw new Error("this browser blocks site data: allow it for this site");
   await renew().catch((error) => {
     if (error.code === "invalid_token") throw new Error("this browser did not keep the session's cookie: allow cookies for this site, and use HTTPS");
@@ -25,9 +25,9 @@ let renewed = 0;
 
 async function renew() {
   renewed = Date.now();
-  const { session } = stored("session");
+  const { session, own } = stored("session");
   const { data } = await request("POST", endpoint + "/renew");
-  if (stored("session")?.session === session) store("session", { ...data, session });
+  if (stored("session")?.session === session) store("session", { ...data, session, own });
 }
 
 /** Renews the session on input, at most once a minute. Refreshing screens do not keep it alive. */

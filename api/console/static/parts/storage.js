@@ -36,18 +36,24 @@ export function useStored(name) {
   return stored(name);
 }
 
-/** Leaves text for the next document in this tab, so that a token never enters a URL or the history. */
-export function handOver(text) {
+/**
+ * Leaves text for the next document in this tab, so that it never enters a URL or the history, and reports
+ * whether the browser allowed it. The names are "handover" (a pasted token) and "sign-on" (a login under way).
+ */
+export function handOver(text, name = "handover") {
   try {
-    sessionStorage.setItem("signet-handover", text);
-  } catch {}
+    sessionStorage.setItem("signet-" + name, text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the text of handOver, or "", and deletes it. */
-export function takeOver() {
+export function takeOver(name = "handover") {
   try {
-    const text = sessionStorage.getItem("signet-handover") ?? "";
-    sessionStorage.removeItem("signet-handover");
+    const text = sessionStorage.getItem("signet-" + name) ?? "";
+    sessionStorage.removeItem("signet-" + name);
     return text;
   } catch {
     return "";

@@ -1,9 +1,11 @@
 import { Problem } from "../parts/actions.js";
-import { path, request, useAction } from "../parts/api.js";
-import { Button, Field, Notice, Segments } from "../parts/controls.js";
+import { path, request, useAction, useLoad } from "../parts/api.js";
+import { Button, CopyButton, Field, Notice, Segments } from "../parts/controls.js";
 import { Heading } from "../parts/frame.js";
 import { html, useState } from "../parts/html.js";
 import { logIn } from "../parts/session.js";
+import { beginSignOn } from "../parts/signon.js";
+import { Text } from "../parts/text.js";
 
 /** Removes what surrounds a pasted credential: a label or an assignment before it, quotes, and invisible characters. */
 function credentialIn(text) {
@@ -34,8 +36,34 @@ async function withRole({ roleID, secretID, mount }) {
   await logIn(auth.client_token);
 }
 
-/** `ended` is "out" after a log-out, and "expired" if the session ended otherwise. */
-export function Login({ ended }) {
+/** Shows an error of signon.js, or nothing. */
+const Refusal = ({ error }) => error && html`
+  <${Problem} error=${error} />
+  ${error.advice && html`<p>${error.advice}</p>`}
+  ${error.uri && html`<div class="row command"><code class="spacer"><${Text} value=${error.uri} fold=${2000} /></code><${CopyButton} kind="small" text=${error.uri} /></div>`}`;
+
+function Provider({ method: { mount, description, needs_role }, onBegin }) {
+  const [role, setRole] = useState("");
+  const begin = useAction(() => (onBegin(), beginSignOn(mount, role.trim())));
+  const field = html`<${Field} label="Role at auth/${mount}" required=${needs_role} mono value=${role} onChange=${setRole} />`;
+  return html`
+    <form class="box pad stack" onSubmit=${begin.run}>
+      ${needs_role && field}
+      <p><${Button} type="submit" kind="primary" aria-disabled=${begin.busy}><span>Log in with <${Text} value=${description || mount} fold=${1024} /></span><//></p>
+      ${!needs_role && html`<details><summary class="small">Use another role than the default</summary>${field}</details>`}
+      <${Refusal} error=${begin.error} />
+    </form>`;
+}
+
+const endings = {
+  out: html`<${Notice} tone="good">You are logged out, in all tabs. The token that you logged in with is still valid: <code>signet token revoke</code> ends it.<//>`,
+  "signed-off": html`<${Notice} tone="good">You are logged out, in all tabs, and your login's token is revoked. You are still signed in at your provider: on a shared computer, sign out there too.<//>`,
+  expired: html`<${Notice} tone="warn">Your session has ended. Log in again to go on where you were.<//>`,
+};
+
+/** `ended` is a key of endings, if a session has ended. `signOn` is the action that finished a login at a provider. */
+export function Login({ ended, signOn }) {
+  const providers = useLoad(async (signal) => (await request("GET", "sys/console/logins", { signal, token: "" })).data.methods, []).data;
   const empty = { token: "", roleID: "", secretID: "", mount: "approle" };
   const [method, setMethod] = useState("token");
   const [form, setForm] = useState(empty);
@@ -52,10 +80,11 @@ export function Login({ ended }) {
   return html`
     <${Heading} title="Log in" />
     <div class="column measure">
-      ${ended === "out" && html`<${Notice} tone="good">You are logged out, in all tabs. The token that you logged in with is still valid: <code>signet token revoke</code> ends it.<//>`}
-      ${ended === "expired" && html`<${Notice} tone="warn">Your session has ended. Log in again to go on where you were.<//>`}
-      <form class="box pad stack" onSubmit=${submit.run}>
-        <p class="lead">Log in to see what your policies allow.</p>
+      ${endings[ended]}
+      ${signOn.error && html`<div class="stack"><${Refusal} error=${signOn.error} /></div>`}
+      ${providers?.map((m) => html`<${Provider} key=${m.mount} method=${m} onBegin=${signOn.reset} />`)}
+      <form key="credentials" class="box pad stack" onSubmit=${submit.run}>
+        <p class="lead">${providers?.length ? "Or log in with a credential of Signet." : "Log in to see what your policies allow."}</p>
         <${Segments} label="Log in with" options=${{ token: "Token", role: "Role id and secret id" }} value=${method} onChange=${(m) => (setMethod(m), submit.reset())} />
         ${method === "token" ? html`
           <${Field} label="Your token" type="password" required ...${field("token")}

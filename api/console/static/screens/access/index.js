@@ -8,7 +8,7 @@ import { go } from "../../parts/route.js";
 import { Text, count } from "../../parts/text.js";
 import { Time, duration, relative } from "../../parts/time.js";
 import { Policy } from "./policy.js";
-import { Facts, Listing, Opened, askAudit, code, link, links, rolePath } from "./shared.js";
+import { Facts, Listing, Opened, askAudit, code, link, links, readRole } from "./shared.js";
 import { Why } from "./why.js";
 
 const parts = { "": "Overview", policies: "Policies", roles: "Roles", limits: "Limits" };
@@ -191,31 +191,45 @@ function Policies({ params, drafts }) {
 
 // Settings have the API's names, as in the commands' output. Those that are unset, and Vault's old synonyms, are left out.
 function shown(name, value) {
-  if (["policies", "period", "explicit_max_ttl", "bound_cidrs", "name", "type", "inheritable"].includes(name) || value?.length === 0) return;
+  if (/^(policies|period|(explicit_max_|max_)?ttl|num_uses|bound_cidrs|name|type|inheritable|ocsp_.*|verbose_oidc_logging)$/.test(name) || value?.length === 0) return;
+  if (name === "closed") return "A restore brought this role back. It admits nobody until it is written again.";
+  if (name === "certificate") return html`<code><${Text} value=${value} lines fold=${92} /></code>`;
   if (name === "application") return link(value, { application: value });
   if (/policies$/.test(name)) return value && links(value, "policies");
-  if (/ttl|period|interval/.test(name) && typeof value === "number") return value > 0 && duration(value);
+  if (/ttl|period|interval|leeway|max_age/.test(name) && typeof value === "number") return value > 0 ? duration(value) : value < 0 && "none";
+  if (value && typeof value === "object" && !Array.isArray(value)) {
+    return Object.keys(value).length > 0 && Object.entries(value).map(([claim, wanted]) => html`
+      <div><${Text} value=${name === "claim_mappings" ? `${claim} → ${wanted}` : `${claim} = ${[wanted].flat().map((v) => JSON.stringify(v)).join(" or ")}`} /></div>`);
+  }
   return (value || value === false) && String(value);
 }
 
-function Settings({ at, read }) {
-  const from = useLoad((signal) => get(at, {}, signal), [at]);
+const admits = ([name]) => /^(bound_|allowed_(?!redirect)|required_|audience$|certificate$|closed$)/.test(name);
+
+/** `load` reads an object, and `read` gives the command for it. The rules that say whom a role admits come first. */
+function Settings({ load, read }) {
+  const from = useLoad(load, []);
   return html`
     <${Loaded} from=${from}>${(data) => html`
       <div class="pad stack access-settings">
-        <${Facts} rows=${Object.entries(data).map(([name, value]) => [name, shown(name, value)])} /><${Command} text=${read} />
+        <${Facts} rows=${Object.entries(data).sort((a, b) => admits(b) - admits(a)).map(([name, value]) => [name, shown(name, value)])} />
+        <${Command} text=${read(data)} />
       </div>`}
     <//>`;
 }
 
+// The type of an auth method → what its roles are called, and their path below the mount.
+const roleKinds = new Map(Object.entries({
+  approle: ["AppRole", "role"], jwt: ["JWT", "role"], oidc: ["OIDC", "role"], kubernetes: ["Kubernetes", "role"], cert: ["certificate", "certs"], token: ["token role", "roles"],
+}));
+
 async function allRoles(signal) {
   const errors = [], keep = (fallback) => (error) => (errors.push(error), fallback);
-  const methods = await get("sys/auth", {}, signal).catch(keep({ "approle/": { type: "approle" } }));
-  const mounts = Object.keys(methods).filter((mount) => methods[mount].type === "approle");
-  const rows = await Promise.all([...mounts, "token/"].map(async (mount) => {
-    const { keys } = await list(path`auth/${mount.split("/").slice(0, -1)}/${mount === "token/" ? "roles" : "role"}`, {}, signal).catch(keep({ keys: [] }));
-    const kind = mount === "token/" ? "token role" : "AppRole";
-    return keys.map((name) => ({ id: mount === "approle/" ? name : mount + name, words: kind, cells: [kind, code(`auth/${mount}`)] }));
+  const methods = await get("sys/auth", {}, signal).catch(keep({ "approle/": { type: "approle" }, "token/": { type: "token" } }));
+  const mounts = [...roleKinds].flatMap(([type, kind]) => Object.keys(methods).filter((mount) => methods[mount].type === type).map((mount) => [mount, ...kind]));
+  const rows = await Promise.all(mounts.map(async ([mount, kind, roles]) => {
+    const { keys } = await list(path`auth/${mount.split("/").slice(0, -1)}/${roles}`, {}, signal).catch(keep({ keys: [] }));
+    return keys.map((name) => ({ id: mount === "approle/" && kind === "AppRole" ? name : mount + name, words: kind, cells: [kind, code(`auth/${mount}`)] }));
   }));
   return { rows: rows.flat(), errors };
 }
@@ -224,8 +238,10 @@ function Roles({ params }) {
   const from = useLoad(allRoles, [], { once: true }), { rows, errors } = from.data ?? {};
   const detail = (label) => {
     const [, mount = "approle", name] = /^(?:(.*)\/)?(.*)$/s.exec(label);
-    return mount === "token" ? html`<${Settings} at=${path`auth/token/roles/${name}`} read=${command`signet token role read ${name}`} />`
-      : html`<${Settings} at=${rolePath(label)} read=${command`signet approle read ${name} --mount ${mount}`} />`;
+    if (mount === "token") return html`<${Settings} load=${(signal) => get(path`auth/token/roles/${name}`, {}, signal)} read=${() => command`signet token role read ${name}`} />`;
+    const read = (role, method = role.role_type ?? (role.certificate ? "cert" : role.bound_service_account_names && "kubernetes")) =>
+      method ? command`signet auth ${method} role read ${name} --mount ${mount}` : command`signet approle read ${name} --mount ${mount}`;
+    return html`<${Settings} load=${(signal) => readRole(label, signal)} read=${read} />`;
   };
   return html`
     <${Part} title="Roles" from=${from} params=${params} columns=${["Role", "Kind", "Mount"]} detail=${detail} create="signet approle write NAME --application NAME"
@@ -247,6 +263,6 @@ function Limits({ params }) {
   const from = useLoad(allLimits, [], { once: true });
   return html`
     <${Part} title="Rate limits" from=${from} params=${params} columns=${["Limit", "Path", "Rate", "Per"]} create="signet quota write NAME --rate 10 --per token"
-      detail=${(name) => html`<${Settings} at=${path`sys/quotas/rate-limit/${name}`} read=${command`signet quota read ${name}`} />`}
+      detail=${(name) => html`<${Settings} load=${(signal) => get(path`sys/quotas/rate-limit/${name}`, {}, signal)} read=${() => command`signet quota read ${name}`} />`}
       lead=${from.data?.rows.length ? "A request must be within every limit that covers its path. Each node counts separately." : "No rate limits."} />`;
 }

@@ -20,8 +20,11 @@ export const Facts = ({ rows }) => html`
   <dl class="facts">${rows.map(([name, value]) => value && html`
     <dt><${Text} value=${name} /></dt><dd>${typeof value === "string" ? html`<${Text} value=${value} />` : value}</dd>`)}</dl>`;
 
-/** The path of a role that the API labels "web" or "team/ci/web". */
-export const rolePath = (label, parts = label.split("/")) => path`auth/${parts.length > 1 ? parts.slice(0, -1) : "approle"}/role/${parts.at(-1)}`;
+/** Reads a role that the API labels "web" or "team/ci/web". The caller may not be allowed to read the mount's type. */
+export function readRole(label, signal) {
+  const parts = label.split("/"), read = (roles) => get(path`auth/${parts.length > 1 ? parts.slice(0, -1) : "approle"}/${roles}/${parts.at(-1)}`, {}, signal);
+  return read("role").catch((error) => error.code === "unsupported_path" ? read("certs") : Promise.reject(error));
+}
 
 /** A token may ask only one audit question at a time, so this waits for its turn. */
 export async function askAudit(name, query, signal, tries = 5) {

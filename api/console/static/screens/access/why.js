@@ -7,7 +7,7 @@ import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 import { Time } from "../../parts/time.js";
 import { Policy, Verdict } from "./policy.js";
-import { Facts, askAudit, code, link, links, looksSecret, rolePath, secretRefused } from "./shared.js";
+import { Facts, askAudit, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
 
 const capabilities = ["update", "read", "list", "create", "delete", "sudo"];
 const capabilityOf = (method) => ({ GET: "read", HEAD: "read", LIST: "list", DELETE: "delete" })[method] ?? "update";
@@ -32,6 +32,7 @@ function faultOf({ path, who, name }) {
 
 const causes = new Map(Object.entries({
   invalid_token: "The token was missing, unknown, expired, revoked, used up, or bound to another address. The caller must log in again.",
+  invalid_credentials: "The login was refused. The caller may have been told less than the cause below.",
   application_blocked: "An operator had blocked the caller's application.",
   rate_limited: html`The caller was over a ${link("rate limit", { part: "limits" })}, and had to wait.`,
   unsupported_path: "No endpoint has this path.",
@@ -63,7 +64,7 @@ function Request({ record, nodes, incomplete, next }) {
     <${Facts} rows=${[
       ["Request", code(`${record.method} ${record.path}`)], ["Time", html`<${Time} value=${record.time} />`], ["From", record.remote],
       ["Token", accessor && link(record.display_name ?? accessor, { accessor })], ["Application", application && link(application, { application })],
-      ["Role", record.fields?.role], ["Cause", record.fields?.cause ?? record.fields?.reason],
+      ["Role", record.fields?.role], ["Cause", record.fields?.cause ?? record.fields?.reason], ["Detail", record.fields?.detail],
       ["Audit", link("The whole record", { request_id }, "audit")],
     ]} />`;
 }
@@ -133,7 +134,7 @@ async function callerOf({ who, name, role }, session, signal) {
   if (who === "policies") return given(name.toLowerCase().match(/[^\s,]+/g));
   const application = await get(path`identity/applications/${name}`, {}, signal), roles = application.roles ?? [];
   role = roles.includes(role) ? role : roles[0];
-  const settings = role ? await get(rolePath(role), {}, signal) : {};
+  const settings = role ? await readRole(role, signal) : {};
   const policies = [application.policies, settings.token_policies, !settings.token_no_default_policy && "default"];
   return given(policies.flat().filter(Boolean), { roles, role, blocked: application.state === "blocked" });
 }

@@ -88,7 +88,9 @@ function fieldsOf({ line, request }) {
   return { accessor, display_name, application, policies, remote, ...JSON.parse(line) };
 }
 
-const callerOf = (r) => r.application ?? r.display_name ?? r.accessor;
+// After an external login the display name says who it was, and many such callers share an application.
+const isExternal = (r) => Object.keys(r.fields ?? {}).some((name) => name.startsWith("metadata."));
+const callerOf = (r) => r.application && r.display_name && isExternal(r) ? `${r.display_name} (${r.application})` : r.application ?? r.display_name ?? r.accessor;
 
 const phrases = new Map(Object.entries({
   "transit/sign": "sign with", "transit/verify": "check a signature with", "transit/hmac": "compute an HMAC with", "transit/encrypt": "encrypt with",
@@ -111,7 +113,8 @@ const nouns = new Map(Object.entries({
 const irregular = { read: "read", write: "wrote", log: "logged", run: "ran", begin: "began" };
 
 function phraseOf(r) {
-  if (/^auth\/[^/]+\/login$/.test(r.operation)) return "log in at";
+  if (/^auth\/[^/]+\/(login|oidc\/callback)$/.test(r.operation)) return "log in at";
+  if (/^auth\/[^/]+\/oidc\/auth_url$/.test(r.operation)) return "begin a login at";
   const [, area, verb] = /(\w+)\/(create|read|write|delete|destroy|rotate|import|block|unblock|renew|revoke)$/.exec(r.operation) ?? [];
   return phrases.get(r.operation) ?? (nouns.has(area) ? `${verb} ${nouns.get(area)}` : undefined);
 }
@@ -142,7 +145,7 @@ function sentenceOf(r) {
   return {
     did: more.dry_run ? `made a dry run to ${phrase}` : done && !rejected ? past : `asked to ${phrase}`,
     object: object + (r.items ? `, ${count(r.items, "item")}` : ""),
-    outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || leaked || r.code,
+    outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || leaked || [r.code, ...r.code === "invalid_credentials" ? [more.cause, more.detail] : []].filter(Boolean).join(": "),
   };
 }
 
