@@ -79,12 +79,17 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 }
 
 func (s *Service) logUnsealFailure(err error, wait time.Duration) {
-	args := []any{"error", err, "again_in", wait}
+	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", append(failureArgs(err), "again_in", wait)...)
+}
+
+// failureArgs describes a seal's failure for the server log, with the detail that clients do not get.
+func failureArgs(err error) []any {
+	args := []any{"error", err}
 	var detailed interface{ Detail() string }
 	if errors.As(err, &detailed) && detailed.Detail() != "" {
 		args = append(args, "said", detailed.Detail())
 	}
-	s.log.Warn("auto-unseal failed, retrying; the node can also be unsealed with shares", args...)
+	return args
 }
 
 // awaitRecord sleeps for the given duration. It returns early if a new seal record arrives, the

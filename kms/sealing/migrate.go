@@ -73,6 +73,7 @@ func (s *Service) wrap(ctx context.Context, rec *audit.Record, root rootKey, wra
 	}
 	out, err := root.Wrap(ctx, wrappers)
 	if err != nil {
+		s.log.Warn("the root key was not wrapped", failureArgs(err)...)
 		return nil, errs.SealFailure(nil, err)
 	}
 	for _, w := range out {

@@ -129,7 +129,7 @@ func (e *Exec) run(caller context.Context, verb string, command []string, stdin 
 	case errors.Is(err, exec.ErrWaitDelay):
 		f.text = fmt.Sprintf("its %s command left a process behind that holds its output; redirect that process's stdout and stderr", verb)
 	case errors.As(err, &ended) && ended.Exited():
-		f.text = fmt.Sprintf("its %s command ended with status %d", verb, ended.ExitCode())
+		f.text = fmt.Sprintf("its %s command ended with status %d%s", verb, ended.ExitCode(), statusMeaning(ended.ExitCode()))
 	case caller.Err() != nil:
 		return nil, interrupted(caller, "its "+verb+" command", began)
 	case ctx.Err() != nil:
@@ -142,6 +142,18 @@ func (e *Exec) run(caller context.Context, verb string, command []string, stdin 
 		f.text = fmt.Sprintf("its %s command produced no output", verb)
 	}
 	return nil, f
+}
+
+// statusMeaning explains the exit statuses of sysexits(3) that the signet-seal programs use. Unlike
+// a command's stderr, these fixed texts may be shown without a token.
+func statusMeaning(status int) string {
+	return map[int]string{
+		64: " (its arguments, or a file that they name, are wrong)",
+		65: " (the key rejects its input: it is another key, or of the wrong kind)",
+		66: " (the key does not exist, or is disabled)",
+		69: " (the KMS or HSM is not available)",
+		77: " (access to the key is denied)",
+	}[status]
 }
 
 // environment returns the process environment without Signet, Vault and OpenBao variables. A

@@ -1,0 +1,94 @@
+// Signet-seal-cloud wraps and unwraps Signet's root key with a key of AWS KMS, Google Cloud KMS or
+// Azure Key Vault. The server runs it as the commands of a seal "exec"; see docs/auto-unseal.md.
+//
+// It is a module of its own, so that the server depends on no cloud SDK. Its tests with real
+// servers are in api/apitest/deployment.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+)
+
+const usage = `usage: signet-seal-cloud wrap|unwrap KEY
+
+Encrypts or decrypts stdin with a key of a cloud KMS, and writes the result to stdout.
+It is made for a seal "exec" of Signet. KEY is one of:
+
+  arn:aws:kms:REGION:ACCOUNT:key/ID
+  awskms://alias/NAME?region=REGION
+  projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/NAME
+  https://VAULT.vault.azure.net/keys/NAME/VERSION
+
+Credentials are found as by the cloud's own tools: in the environment, in their files,
+or from the identity of the machine or the Pod.
+
+Exit codes: 0 done, 64 wrong usage, 65 input rejected, 66 no such key, 69 KMS not
+available, 77 access denied, 1 anything else.
+`
+
+// Exit statuses from sysexits(3), which the server explains to the operator.
+const (
+	exitUsage       = 64
+	exitRejected    = 65
+	exitNoKey       = 66
+	exitUnavailable = 69
+	exitDenied      = 77
+)
+
+const (
+	maxInput = 16 << 10    // the longest wrapping that the server stores
+	timeout  = time.Minute // the longest timeout of a seal; the server enforces a shorter one itself
+)
+
+// A failure is an error with an exit status.
+type failure struct {
+	status int
+	error
+}
+
+func fail(status int, format string, args ...any) error {
+	return failure{status, fmt.Errorf(format, args...)}
+}
+
+func main() {
+	if err := run(os.Args[1:], os.Stdin, os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		f := failure{status: 1}
+		errors.As(err, &f)
+		os.Exit(f.status)
+	}
+}
+
+func run(args []string, stdin io.Reader, stdout io.Writer) error {
+	if len(args) > 0 && (args[len(args)-1] == "--help" || args[len(args)-1] == "-h") {
+		_, err := io.WriteString(stdout, usage)
+		return err
+	}
+	if len(args) != 2 || args[0] != "wrap" && args[0] != "unwrap" {
+		return fail(exitUsage, "want wrap or unwrap, and then the key; see --help")
+	}
+	k, err := parseKey(args[1])
+	if err != nil {
+		return err
+	}
+	in, err := io.ReadAll(io.LimitReader(stdin, maxInput+1))
+	if err != nil {
+		return err
+	}
+	if len(in) == 0 || len(in) > maxInput {
+		return fail(exitRejected, "the input is empty or too long")
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	out, err := k.call(ctx, args[0] == "wrap", in)
+	if err != nil {
+		return k.explain(err)
+	}
+	_, err = stdout.Write(out)
+	return err
+}

@@ -1,0 +1,5 @@
+module github.com/signet-kms/signet/cmd/signet-seal-pkcs11
+
+go 1.26.0
+
+require github.com/miekg/pkcs11 v1.1.2

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/miekg/pkcs11"
+)
+
+// A wrapping is the nonce, the ciphertext and the tag of AES-GCM, without associated data.
+const (
+	nonceSize = 12
+	tagSize   = 16
+)
+
+// A session is a login to a token, and the key to use there.
+type session struct {
+	module *pkcs11.Ctx
+	handle pkcs11.SessionHandle
+	key    pkcs11.ObjectHandle
+}
+
+// withKey loads the library, logs in to the token, finds the key and calls use.
+func withKey(library, token, key, pin string, use func(session) error) error {
+	module := pkcs11.New(library)
+	if module == nil {
+		if _, err := os.Stat(library); err != nil {
+			return fail(exitUsage, "cannot load the library: %w", errors.Unwrap(err))
+		}
+		return fail(exitUsage, "cannot load the library: it is no Cryptoki module for this machine, or ldd will show that it lacks another library")
+	}
+	defer module.Destroy()
+	if err := module.Initialize(); err != nil {
+		return fail(exitUnavailable, "the library does not start; check its own configuration\n%w", err)
+	}
+	defer module.Finalize() // also ends the session and the login
+	slot, err := findToken(module, token)
+	if err != nil {
+		return err
+	}
+	s := session{module: module}
+	if s.handle, err = module.OpenSession(slot, pkcs11.CKF_SERIAL_SESSION); err != nil {
+		return fail(exitUnavailable, "the token opens no session\n%w", err)
+	}
+	if err := module.Login(s.handle, pkcs11.CKU_USER, pin); err != nil && !errors.Is(err, pkcs11.Error(pkcs11.CKR_USER_ALREADY_LOGGED_IN)) {
+		return explain(err)
+	}
+	if s.key, err = s.findKey(key); err != nil {
+		return err
+	}
+	return use(s)
+}
+
+// findToken returns the slot of the one token with that label. Slot numbers change between starts.
+func findToken(module *pkcs11.Ctx, label string) (slot uint, err error) {
+	slots, err := module.GetSlotList(true)
+	if err != nil {
+		return 0, fail(exitUnavailable, "the library lists no tokens\n%w", err)
+	}
+	var found []pkcs11.TokenInfo
+	for _, s := range slots {
+		if info, err := module.GetTokenInfo(s); err == nil && info.Label == label {
+			slot, found = s, append(found, info)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return 0, fail(exitUnavailable, "no token has this label, or this user may not use it")
+	case 1:
+		return slot, checkAttempts(found[0].Flags)
+	}
+	return 0, fail(exitUsage, "several tokens have this label")
+}
+
+// checkAttempts refuses the login that could lock a token. The server repeats a failed unwrap, so a
+// wrong PIN would use up all attempts within seconds.
+func checkAttempts(flags uint) error {
+	switch {
+	case flags&pkcs11.CKF_USER_PIN_LOCKED != 0:
+		return fail(exitDenied, "the PIN is locked; the token's security officer can reset it")
+	case flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0:
+		return fail(exitDenied, "one more wrong PIN would lock the token; correct the PIN file, and log in once with the token's own tool")
+	}
+	return nil
+}
+
+func (s session) findKey(label string) (pkcs11.ObjectHandle, error) {
+	if err := s.module.FindObjectsInit(s.handle, []*pkcs11.Attribute{
+		pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_SECRET_KEY),
+		pkcs11.NewAttribute(pkcs11.CKA_KEY_TYPE, pkcs11.CKK_AES),
+		pkcs11.NewAttribute(pkcs11.CKA_LABEL, label),
+	}); err != nil {
+		return 0, explain(err)
+	}
+	keys, _, err := s.module.FindObjects(s.handle, 2)
+	switch err = errors.Join(err, s.module.FindObjectsFinal(s.handle)); {
+	case err != nil:
+		return 0, explain(err)
+	case len(keys) == 0:
+		return 0, fail(exitNoKey, "no AES key has this label")
+	case len(keys) > 1:
+		return 0, fail(exitUsage, "several keys have this label")
+	}
+	return keys[0], nil
+}
+
+func (s session) encrypt(plaintext []byte) ([]byte, error) {
+	nonce := make([]byte, nonceSize)
+	rand.Read(nonce)
+	params := pkcs11.NewGCMParams(nonce, nil, 8*tagSize)
+	defer params.Free()
+	if err := s.module.EncryptInit(s.handle, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)}, s.key); err != nil {
+		return nil, explain(err)
+	}
+	ciphertext, err := s.module.Encrypt(s.handle, plaintext)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return append(params.IV(), ciphertext...), nil // some tokens replace the nonce with their own
+}
+
+func (s session) decrypt(wrapping []byte) ([]byte, error) {
+	if len(wrapping) <= nonceSize+tagSize {
+		return nil, fail(exitRejected, "the input is too short")
+	}
+	params := pkcs11.NewGCMParams(wrapping[:nonceSize], nil, 8*tagSize)
+	defer params.Free()
+	if err := s.module.DecryptInit(s.handle, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)}, s.key); err != nil {
+		return nil, explain(err)
+	}
+	plaintext, err := s.module.Decrypt(s.handle, wrapping[nonceSize:])
+	if errors.Is(err, pkcs11.Error(pkcs11.CKR_GENERAL_ERROR)) { // SoftHSM's answer to a wrong tag
+		err = pkcs11.Error(pkcs11.CKR_ENCRYPTED_DATA_INVALID)
+	}
+	if err != nil {
+		return nil, explain(err)
+	}
+	return plaintext, nil
+}
+
+// explain gives a token's error an exit status and a first line in plain words. The server masks
+// the error's own name, since it could be part of a key.
+func explain(err error) error {
+	code, _ := errors.AsType[pkcs11.Error](err)
+	switch code {
+	case pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_INVALID, pkcs11.CKR_PIN_LEN_RANGE, pkcs11.CKR_PIN_EXPIRED, pkcs11.CKR_PIN_LOCKED:
+		return fail(exitDenied, "the PIN is wrong, expired or locked\n%w", err)
+	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED:
+		return fail(exitDenied, "the key may not encrypt and decrypt\n%w", err)
+	case pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID:
+		return fail(exitUsage, "the token does not offer AES-GCM with the caller's nonce\n%w", err)
+	case pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE:
+		return fail(exitRejected, "the input was wrapped with another key\n%w", err)
+	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT:
+		return fail(exitUnavailable, "the token does not answer\n%w", err)
+	}
+	return fmt.Errorf("the token reports an error; run this command by hand to see all of it\n%w", err)
+}
