@@ -48,7 +48,7 @@ func parseKey(text string) (key, error) {
 	case u.Scheme == gcpkms.Scheme:
 		// Google encrypts with the name of a version, but does not decrypt with it.
 		if !regexp.MustCompile(`^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$`).MatchString(id) {
-			return key{}, fail(exitUsage, "want the whole resource name of the Google key, without a version; see --help")
+			return key{}, fail(exitUsage, "want the whole resource name of the Google key, without its version; see --help")
 		}
 	case u.Scheme == azurekeyvault.Scheme:
 		// Without a version Azure takes the newest, which cannot decrypt what an older one encrypted.

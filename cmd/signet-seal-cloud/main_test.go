@@ -49,7 +49,7 @@ func TestRefusedKeys(t *testing.T) {
 		"base64key://hidden":                "AWS, Google or Azure",
 		"hashivault://hidden":               "AWS, Google or Azure",
 		awsKey + "?a=%zz":                   "malformed",
-		googleKey + "/cryptoKeyVersions/1":  "without a version",
+		googleKey + "/cryptoKeyVersions/1":  "without its version",
 		"https://v.vault.azure.net/keys/k":  "with its version",
 		"https://v.vault.azure.net/keys/k/": "with its version",
 	} {
