@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
@@ -24,19 +23,27 @@ import (
 // moto is an emulator of AWS behind a proxy. The proxy adds the faults that moto lacks: it applies
 // no key policy or key state to Decrypt.
 type moto struct {
-	url   string
-	fault atomic.Value // "", "slow", or the name of an error of AWS KMS
-	keyID atomic.Value // of the last Decrypt request
+	http.Handler // the proxy
+	url          string
+	fault        atomic.Value // "", "slow", or the name of an error of AWS KMS
+	keyID        atomic.Value // of the last Decrypt request
 }
 
-// startMoto starts the emulator, and points the AWS SDK at it and away from all real credentials.
+// awsEnv points the AWS SDK at an endpoint, and away from all real credentials.
+func awsEnv(endpoint string) map[string]string {
+	return map[string]string{
+		"AWS_ENDPOINT_URL": endpoint, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_EC2_METADATA_DISABLED": "true",
+		"AWS_CONFIG_FILE": "/nonexistent", "AWS_SHARED_CREDENTIALS_FILE": "/nonexistent",
+	}
+}
+
 func startMoto(t *testing.T) *moto {
 	address := daemon.AddressForTest(t)
 	host, port, _ := net.SplitHostPort(address)
 	m := &moto{url: "http://" + address}
 	m.fault.Store("")
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	m.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		if request := (struct{ KeyID string }{}); r.Header.Get("X-Amz-Target") == "TrentService.Decrypt" && json.Unmarshal(body, &request) == nil {
@@ -51,19 +58,7 @@ func startMoto(t *testing.T) *moto {
 			w.WriteHeader(http.StatusBadRequest)
 			fmt.Fprintf(w, `{"__type": %q}`, fault)
 		}
-	}))
-	t.Cleanup(proxy.Close)
-	for _, v := range os.Environ() {
-		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
-			t.Setenv(name, "")
-		}
-	}
-	for name, value := range map[string]string{
-		"AWS_ENDPOINT_URL": proxy.URL, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_EC2_METADATA_DISABLED": "true",
-		"AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
-	} {
-		t.Setenv(name, value)
-	}
+	})
 
 	cmd, log := exec.Command("moto_server", "--host", host, "--port", port), &daemon.Log{}
 	cmd.Stdout, cmd.Stderr = log, log
@@ -72,17 +67,13 @@ func startMoto(t *testing.T) *moto {
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
+		log.PrintIfFailed(t, "moto")
 	})
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	await(t, "moto listens", func() bool {
 		conn, err := net.Dial("tcp", address)
-		if err == nil {
-			must(t, conn.Close())
-			return m
-		}
-		if time.Now().After(end) {
-			t.Fatalf("moto does not listen: %v\n%s", err, log)
-		}
-	}
+		return err == nil && conn.Close() == nil
+	})
+	return m
 }
 
 // call sends a request to the KMS of eu-west-1, and returns the ARN of the key in the response.
@@ -103,9 +94,20 @@ func (m *moto) call(t *testing.T, action, body string) (arn string) {
 	return out.KeyMetadata.Arn
 }
 
+// Not parallel: the program gets its settings from the environment.
 func TestAWSKMS(t *testing.T) {
 	need(t, "moto_server")
 	program, m := build(t, "signet-seal-cloud", "0"), startMoto(t)
+	proxy := httptest.NewServer(m)
+	t.Cleanup(proxy.Close)
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {
+			t.Setenv(name, "")
+		}
+	}
+	for name, value := range awsEnv(proxy.URL) {
+		t.Setenv(name, value)
+	}
 	arn := m.call(t, "CreateKey", "{}")
 	m.call(t, "CreateAlias", fmt.Sprintf(`{"AliasName": "alias/signet", "TargetKeyId": %q}`, arn))
 

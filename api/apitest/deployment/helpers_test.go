@@ -14,8 +14,6 @@ import (
 	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
-// The tests are not parallel: they configure the programs through the environment, as operators do.
-
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -91,6 +89,16 @@ func unsealingCluster(t *testing.T, block string) *apitest.Cluster {
 	return c
 }
 
+// await polls a condition, and fails the test if it does not become true in time.
+func await(t *testing.T, what string, is func() bool) {
+	t.Helper()
+	for end := time.Now().Add(2 * time.Minute); !is(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
 // wantFailure restarts n, and waits until its status has the one text and its log the other. The
 // shares must then unseal it.
 func wantFailure(t *testing.T, n *apitest.Node, status, logged string) {
@@ -98,15 +106,10 @@ func wantFailure(t *testing.T, n *apitest.Node, status, logged string) {
 	n.Stop()
 	before := len(n.Log())
 	n.Start()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		waiting, log := n.Get("sys/seal-status", "").Text("waiting"), n.Log()[before:]
-		if strings.Contains(waiting, "the exec seal main: its unwrap command") && strings.Contains(waiting, status) && strings.Contains(log, logged) {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("want %q in the status and %q in the log, got %q and\n%s", status, logged, waiting, log)
-		}
-	}
+	await(t, fmt.Sprintf("the status has %q and the log %q", status, logged), func() bool {
+		waiting := n.Get("sys/seal-status", "").Text("waiting")
+		return strings.Contains(waiting, "the exec seal main: its unwrap command") && strings.Contains(waiting, status) && strings.Contains(n.Log()[before:], logged)
+	})
 	n.Unseal()
 	n.Must("transit/sign/k", map[string]any{"input": "aGk="})
 }

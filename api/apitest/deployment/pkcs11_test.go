@@ -9,7 +9,8 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 )
 
-// The token and the key are made as in docs/auto-unseal.md.
+// The token and the key are made as in docs/auto-unseal.md. Not parallel: SoftHSM gets its settings
+// from the environment.
 func TestSoftHSM(t *testing.T) {
 	const module, pin = "/usr/lib/softhsm/libsofthsm2.so", "the-pin-of-the-token"
 	need(t, "softhsm2-util", "pkcs11-tool", "gcc")
