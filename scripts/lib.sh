@@ -144,9 +144,11 @@ verdict() {
 }
 
 # each_nested LABEL FUNCTION checks each nested module with a function, which runs in its directory
-# and gets its build flags. These modules hold dependencies that the release must not have.
+# and gets its build flags. These modules hold dependencies that signet must not have.
 each_nested() {
 	local module modules=(scripts/tinkold scripts/interop.d/go api/apitest/tlogjudges api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
+	modules+=(cmd/signet-seal-cloud)
+	CGO_ENABLED=1 attempt "$1 cmd/signet-seal-pkcs11" in_directory "$2" cmd/signet-seal-pkcs11
 	# These take a minute to compile.
 	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(api/apitest/vaultsdk 'api/apitest/vaultsdk -tags=openbao')
 	for module in "${modules[@]}"; do
