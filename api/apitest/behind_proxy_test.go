@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,6 +42,11 @@ type proxiedNode struct {
 }
 
 func newProxiedNode(t *testing.T, settings string) *proxiedNode {
+	l, err := net.Listen("tcp", proxyIP+":0")
+	if err != nil {
+		t.Skip("this system has one loopback address only: ", err)
+	}
+	must(t, l.Close())
 	ca, cert, key := privateCA(t)
 	n := apitest.New(t, apitest.TLS(cert, key), apitest.Durability("os"), apitest.Sealed())
 	const listener = "listener \"tcp\" {\n"
@@ -124,11 +130,6 @@ func (c proxyCaller) wantRecorded(headers ...string) {
 func TestDocumentedProxies(t *testing.T) {
 	skipIfShort(t, needsProcesses)
 	t.Parallel()
-	l, err := net.Listen("tcp", proxyIP+":0")
-	if err != nil {
-		t.Skip("this system has one loopback address only: ", err)
-	}
-	must(t, l.Close())
 	for heading, forgedPreamble := range map[string]string{
 		"Passing TLS through":     "PROXY TCP4 " + claimedIP + " 127.0.0.1 5 443\r\n",
 		"Ending TLS at the proxy": "",
@@ -172,6 +173,53 @@ func TestDocumentedProxies(t *testing.T) {
 			}
 			if log := n.Log(); strings.Contains(log, "PROXY") || strings.Contains(log, "check the configuration") {
 				t.Errorf("the node complains:\n%s", log)
+			}
+		})
+	}
+}
+
+func TestCertificateLoginThroughDocumentedProxies(t *testing.T) {
+	skipIfShort(t, needsProcesses)
+	t.Parallel()
+	const ending, inHeader = "Ending TLS at the proxy", "Certificates in a header"
+	certFile, keyFile := certificate(t)
+	own, err := tls.LoadX509KeyPair(certFile, keyFile)
+	must(t, err)
+	for _, p := range []struct {
+		program, decoders, copied string
+		places                    [2]string // what the two further lines of the recipe follow
+	}{
+		{"nginx", "URL,DER", url.PathEscape(string(readFile(t, certFile))), [2]string{"443 ssl;", "location / {"}},
+		{"haproxy", "BASE64", b64(string(own.Leaf.Raw)), [2]string{"public.pem", "option forwardfor\n"}},
+	} {
+		t.Run(p.program, func(t *testing.T) {
+			t.Parallel()
+			tool(t, p.program)
+			n := newProxiedNode(t, proxyRecipe(t, ending, "hcl")+strings.Replace(proxyRecipe(t, inHeader, "hcl"), "URL,DER", p.decoders, 1)+"tls_request_client_cert = true\n")
+			wantStatus(t, n.Post("sys/auth/cert", n.Root(), object{"type": "cert"}), 204)
+			wantStatus(t, n.Post("auth/cert/certs/web", n.Root(), object{"certificate": string(readFile(t, certFile))}), 204)
+			recipe := proxyRecipe(t, ending, p.program)
+			for i, line := range strings.SplitN(proxyRecipe(t, inHeader, p.program), "\n", 2) {
+				recipe = strings.Replace(recipe, p.places[i], p.places[i]+" "+strings.Replace(line, "/etc/proxy/clients-ca.pem", certFile, 1), 1)
+			}
+			proxy, withKey, copied := n.start(t, p.program, recipe), []tls.Certificate{own}, []string{"X-Client-Cert: " + p.copied}
+			for _, c := range []struct {
+				from, to string
+				cert     []tls.Certificate
+				headers  []string
+				status   int
+			}{
+				{clientIP, proxy, withKey, nil, 200},
+				{clientIP, proxy, nil, copied, 400},
+				{clientIP, n.Address(), withKey, nil, 200},
+				{clientIP, n.Address(), nil, copied, 400},
+				{proxyIP, n.Address(), withKey, nil, 400},
+				{proxyIP, n.Address(), nil, copied, 200},
+			} {
+				r := proxyCaller{t: t, n: n, from: c.from, to: c.to, cert: c.cert}.do("POST", "auth/cert/login", "", c.headers...)
+				if wantStatus(t, r, c.status); c.status != 200 {
+					wantText(t, r, "client certificate must be supplied")
+				}
 			}
 		})
 	}
