@@ -44,6 +44,18 @@ listener "tcp" {
 	ts.Setenv(args[0], address)
 }
 
+// reserveCommand stores a loopback address for a server in each $NAME:
+//
+//	reserve NAME...
+func reserveCommand(ts *testscript.TestScript, neg bool, names []string) {
+	if neg {
+		ts.Fatalf("reserve cannot be negated")
+	}
+	for _, name := range names {
+		ts.Setenv(name, reservedAddress(ts))
+	}
+}
+
 func reservedAddress(ts *testscript.TestScript) string {
 	address, err := daemon.ReserveAddress()
 	ts.Check(err)

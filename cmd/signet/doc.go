@@ -9,6 +9,7 @@
 //	operatorcmd  operator, status, audit rotate
 //	auditcmd     audit search, tail, count, report
 //	benchcmd     bench, which uses loadgen
+//	tlscmd       tls, which makes a CA and certificates
 //	keyfile      key files for the import commands
 //	offline      jwt decode, operator snapshot inspect, audit verify
 //	server       server, operator recover, restore into an empty directory

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/offline"
 	"github.com/signet-kms/signet/cmd/signet/operatorcmd"
 	"github.com/signet-kms/signet/cmd/signet/server"
+	"github.com/signet-kms/signet/cmd/signet/tlscmd"
 	"github.com/signet-kms/signet/cmd/signet/transitcmd"
 )
 
@@ -74,7 +75,7 @@ decrypts with them on request, and records every use of a key.`,
 	add(groupUse, jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
-	add(groupOperate, server.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, benchcmd.NewCommand(c))
+	add(groupOperate, server.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
 	add(groupOther, buildinfo.NewCommand(c))
 	addCompletion(c, root)
 	root.SetHelpCommandGroupID(groupOther)

@@ -1,0 +1,152 @@
+package tlscmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+const day = 24 * time.Hour
+
+// NewCommand returns "signet tls".
+func NewCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("tls", "make a CA and certificates for the nodes, without a server", newCACommand(c), newCertCommand(c))
+}
+
+// result is what both commands print. Its paths are absolute.
+type result struct {
+	pairFiles
+	CAFile   string    `json:"ca_file"`
+	Hosts    []string  `json:"hosts,omitempty"`
+	NotAfter time.Time `json:"not_after"`
+}
+
+func newCACommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "ca",
+		Short: "make a CA: ca.crt and ca.key",
+		Long: `Makes a certificate authority with an ECDSA P-256 key. Clients and nodes need ca.crt.
+ca.key is needed only by 'signet tls cert': whoever has it can pose as a node, so keep it
+off the nodes. No file is overwritten.`,
+		Example: "  signet tls ca --dir tls",
+		Args:    cli.ExactArgs(),
+	}
+	dir, ttl := addFlags(cmd, 3650)
+	return c.Action(cmd, func(context.Context, []string) error {
+		template, err := newTemplate(ttl.Value)
+		if err != nil {
+			return err
+		}
+		template.Subject = pkix.Name{CommonName: "Signet CA " + rand.Text()[:8]} // clients tell CAs apart by name
+		template.IsCA, template.MaxPathLenZero, template.KeyUsage = true, true, x509.KeyUsageCertSign
+		files, err := filesOf(*dir, "ca")
+		if err != nil {
+			return err
+		}
+		if err := issue(files, template, nil); err != nil {
+			return err
+		}
+		return c.Print(result{files, files.CertFile, nil, template.NotAfter}, func(w io.Writer) error {
+			return printResult(w, files, template, "\nNext, for each node: signet tls cert NAME [HOST...] --dir "+shellWord(cmp.Or(*dir, ".")))
+		})
+	})
+}
+
+func newCertCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "cert NAME [HOST...]",
+		Short: "make a node's certificate: NAME.crt and NAME.key",
+		Long: `Makes a key and a server certificate for NAME, each HOST, localhost, 127.0.0.1 and ::1.
+Give every DNS name and IP address at which the node is reached, also a load balancer's.
+A HOST may begin with '*.'. No file is overwritten: to renew, write to a new --dir, and
+copy the files over the node's, which reloads them.`,
+		Example: "  signet tls cert n1 10.0.0.1 signet.example.com --dir tls\n  signet tls cert n1 10.0.0.1 signet.example.com --ca-dir tls --dir renewed",
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cli.ExactArgs("NAME")(cmd, args[:min(1, len(args))])
+		},
+	}
+	dir, ttl := addFlags(cmd, 365)
+	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "`directory` with ca.crt and ca.key (default: --dir)")
+	return c.Action(cmd, func(_ context.Context, args []string) error {
+		template, err := newTemplate(ttl.Value)
+		if err != nil {
+			return err
+		}
+		if err := setHosts(template, args[0], args[1:]); err != nil {
+			return err
+		}
+		template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+		ca, err := readCA(c, cmp.Or(*caDir, *dir))
+		if err != nil {
+			return err
+		}
+		if end := ca.cert.NotAfter; template.NotAfter.After(end) {
+			template.NotAfter = end
+			c.Note("warning: the lifetime is cut to that of the CA, which expires at " + cli.Cell(end))
+		}
+		files, err := filesOf(*dir, args[0])
+		if err != nil {
+			return err
+		}
+		if err := issue(files, template, ca); err != nil {
+			return err
+		}
+		return c.Print(result{files, ca.CertFile, hostsOf(template), template.NotAfter}, func(w io.Writer) error {
+			return printResult(w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), shellWord(ca.CertFile)))
+		})
+	})
+}
+
+const nodeAdvice = `
+In the node's configuration; the service's user must be able to read both files:
+
+listener "tcp" {
+  address       = "0.0.0.0:8200"
+  tls_cert_file = %s
+  tls_key_file  = %s
+}
+
+For clients; retry_join takes the same file as leader_ca_cert_file:
+
+export SIGNET_CACERT=%s`
+
+func addFlags(cmd *cobra.Command, days int) (dir *string, ttl *wire.Duration) {
+	ttl = &wire.Duration{Value: time.Duration(days) * day}
+	cmd.Flags().Var(cli.DurationFlag{To: ttl}, "ttl", fmt.Sprintf("lifetime (default %dd)", days))
+	return cli.AddNonEmptyFlag(cmd, "dir", "`directory` for the files, made if it is missing (default: the current one)"), ttl
+}
+
+func printResult(w io.Writer, files pairFiles, cert *x509.Certificate, advice string) error {
+	rows := []cli.Row{{"certificate", files.CertFile}, {"key", files.KeyFile}, {"expires", cert.NotAfter}}
+	if !cert.IsCA {
+		rows = append(rows, cli.Row{"hosts", hostsOf(cert)})
+	}
+	if err := cli.Columns(rows...)(w); err != nil {
+		return err
+	}
+	return cli.Line(advice)(w)
+}
+
+func hclString(text string) string {
+	return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(text))
+}
+
+func shellWord(text string) string {
+	if regexp.MustCompile(`^[\w./-]+$`).MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,58 @@
+package tlscmd
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// setHosts gives a certificate its subject and alternative names. Loopback is always among them,
+// because init and the ceremonies run on the node itself.
+func setHosts(cert *x509.Certificate, name string, more []string) error {
+	const longestName = 64 // of a common name: RFC 5280, appendix A.1
+	if len(name) > longestName || strings.ContainsAny(name, "*,:") {
+		return cli.UsageError("NAME names the files, so it has at most 64 characters, and no '*', ',' or ':'", "give a short NAME, such as n1, and then the hosts")
+	}
+	cert.Subject = pkix.Name{CommonName: name}
+	hosts := []string{name}
+	for _, list := range more {
+		if strings.TrimSpace(list) == "" {
+			return cli.UsageError("a HOST is empty", "is a shell variable not set?")
+		}
+		hosts = append(hosts, wire.ParseList(list)...)
+	}
+	// The last label has a letter first, so that a mistyped address is no name.
+	dnsName := regexp.MustCompile(`^(\*\.)?(\w([\w-]{0,61}\w)?\.)*[a-z]([\w-]{0,61}\w)?$`)
+	for _, given := range append(hosts, "localhost", "127.0.0.1", "::1") {
+		host := strings.TrimSuffix(strings.ToLower(given), ".")
+		ip, notIP := netip.ParseAddr(strings.Trim(host, "[]"))
+		switch ip = ip.Unmap().WithZone(""); {
+		case ip.IsUnspecified():
+			return cli.UsageError(given+" is an address to listen on, and nobody connects to it", "give the addresses that clients and other nodes use")
+		case notIP != nil && (len(host) > 253 || !dnsName.MatchString(host)):
+			if strings.Contains(given, "@") {
+				given = "a HOST with '@'" // it may be a URL with a password
+			}
+			return cli.UsageError(cli.Printable(given)+" is no DNS name or IP address", "write it without scheme, port or path, and an international name in its xn-- form")
+		case notIP == nil && !slices.Contains(hostsOf(cert), ip.String()):
+			cert.IPAddresses = append(cert.IPAddresses, ip.AsSlice())
+		case notIP != nil && !slices.Contains(cert.DNSNames, host):
+			cert.DNSNames = append(cert.DNSNames, host)
+		}
+	}
+	return nil
+}
+
+func hostsOf(cert *x509.Certificate) []string {
+	hosts := slices.Clone(cert.DNSNames)
+	for _, ip := range cert.IPAddresses {
+		hosts = append(hosts, ip.String())
+	}
+	return hosts
+}
