@@ -50,7 +50,7 @@ func hintsForCertificate(err error) (hints []string, ok bool) {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return []string{
 			"is the clock of this machine right? if so, give the server a new certificate",
-			"the server reloads its certificate files on SIGHUP, without a restart",
+			"the server reloads its certificate files when they change, without a restart",
 		}, true
 	}
 	return nil, false
