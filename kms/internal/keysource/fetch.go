@@ -1,0 +1,83 @@
+package keysource
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/kms/internal/outbound"
+)
+
+// Provider is an issuer's discovery document (OpenID Connect Discovery 1.0, section 3).
+type Provider struct {
+	Issuer                string   `json:"issuer"`
+	JWKSURI               string   `json:"jwks_uri"`
+	AuthorizationEndpoint string   `json:"authorization_endpoint"`
+	TokenEndpoint         string   `json:"token_endpoint"`
+	UserinfoEndpoint      string   `json:"userinfo_endpoint"`
+	TokenAuthMethods      []string `json:"token_endpoint_auth_methods_supported"`
+}
+
+const wellKnown = "/.well-known/openid-configuration"
+
+// remote is a server that publishes keys.
+type remote struct {
+	client    *outbound.Client
+	url       string
+	discovery bool   // url is an issuer's, and not a JWK Set's
+	issuer    string // another name that the discovery document may give, or ""
+}
+
+// fetch returns the keys, of which none may be usable, and the discovery document if there is one.
+func (r *remote) fetch(ctx context.Context) (keys []key, provider *Provider, err error) {
+	url := r.url
+	if r.discovery {
+		if provider, err = r.discover(ctx); err != nil {
+			return nil, nil, fmt.Errorf("discovery: %w", err)
+		}
+		url = provider.JWKSURI
+	}
+	body, err := r.get(ctx, url)
+	if err == nil {
+		keys, err = parseSet(body)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("JWKS: %w", err)
+	}
+	return keys, provider, nil
+}
+
+func (r *remote) discover(ctx context.Context) (*Provider, error) {
+	base := strings.TrimSuffix(strings.TrimSuffix(r.url, wellKnown), "/")
+	body, err := r.get(ctx, base+wellKnown)
+	if err != nil {
+		return nil, err
+	}
+	p := &Provider{}
+	switch {
+	case json.Unmarshal(body, p) != nil || p.Issuer == "" || p.JWKSURI == "":
+		return nil, fmt.Errorf("%s is not a JSON object with issuer and jwks_uri", base+wellKnown)
+	case strings.TrimSuffix(p.Issuer, "/") != base && p.Issuer != r.issuer: // section 4.3
+		return nil, fmt.Errorf("the document names the issuer %.200q, which is neither its own URL nor the bound issuer", p.Issuer)
+	}
+	return p, nil
+}
+
+func (r *remote) get(ctx context.Context, url string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, fmt.Errorf("%.200q is not a URL", url)
+	}
+	req.Header.Set("Accept", "application/json, application/jwk-set+json")
+	resp, err := r.client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	if resp.Status != http.StatusOK {
+		return nil, fmt.Errorf("%.200s answered with status %d", url, resp.Status)
+	}
+	return resp.Body, nil
+}

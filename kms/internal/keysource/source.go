@@ -1,0 +1,230 @@
+package keysource
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/internal/outbound"
+	"github.com/signet-kms/signet/kms/jose"
+)
+
+// Settings say where an issuer's keys come from. One of Pasted, JWKS and Discovery is set.
+type Settings struct {
+	Pasted    []string // each is PEM, a JWK or a JWK Set
+	JWKS      []Server
+	Discovery Server // the issuer's URL
+
+	Issuer string     // the name that discovery may give in place of its URL
+	Algs   []jose.Alg // the accepted algorithms; all of [Algs] if empty
+}
+
+// Server is a URL, with the CA certificates of its server in PEM, or "" for the system's.
+type Server struct{ URL, CA string }
+
+// Errors of [Source.Verify]. Each is wrapped in a text for operators.
+var (
+	ErrAlg         = errors.New("the algorithm is not accepted")
+	ErrUnknownKey  = errors.New("the key is unknown")
+	ErrSignature   = errors.New("the signature is wrong")
+	ErrUnavailable = errors.New("the issuer's keys could not be fetched")
+)
+
+// Source has the keys of one issuer. It is safe for concurrent use.
+type Source struct {
+	algs   []jose.Alg
+	pasted []key
+	feeds  []*feed
+	now    func() time.Time
+
+	ctx  context.Context // of the fetches
+	stop context.CancelFunc
+}
+
+// New checks the settings, and returns a source that has fetched nothing yet. Errors quote no setting.
+func New(policy outbound.Policy, settings Settings) (*Source, error) {
+	s := &Source{algs: settings.Algs, now: clock.Now}
+	if len(s.algs) == 0 {
+		s.algs = Algs()
+	}
+	for i, text := range settings.Pasted {
+		keys, err := parsePasted(text)
+		if err != nil {
+			return nil, fmt.Errorf("item %d: %w", i+1, err)
+		}
+		if s.pasted = append(s.pasted, keys...); len(s.pasted) > maxKeys {
+			return nil, fmt.Errorf("there are more than %d keys", maxKeys)
+		}
+	}
+	servers, discovery := settings.JWKS, settings.Discovery.URL != ""
+	if discovery {
+		servers = []Server{settings.Discovery}
+	}
+	for _, server := range servers {
+		if err := policy.CheckURL(server.URL); err != nil {
+			return nil, err
+		}
+		client, err := outbound.New(policy, server.CA)
+		if err != nil {
+			return nil, fmt.Errorf("its CA: %w", err)
+		}
+		f := &feed{remote: remote{client: client, url: server.URL, discovery: discovery, issuer: settings.Issuer}}
+		f.held.Store(&held{})
+		s.feeds = append(s.feeds, f)
+	}
+	s.ctx, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+// Close ends the fetches and waits for them. The source goes on verifying with the keys that it has.
+func (s *Source) Close() {
+	s.stop()
+	for _, f := range s.feeds {
+		if done := s.start(f, nil); done != nil {
+			<-done
+		}
+		f.client.Close()
+	}
+}
+
+// Refresh starts the fetches that are due, and does not wait for them. Call it every few seconds.
+func (s *Source) Refresh() {
+	for _, f := range s.feeds {
+		s.start(f, nil)
+	}
+}
+
+// Check is like Refresh, but waits, and returns the error of a failed fetch.
+func (s *Source) Check(ctx context.Context) error {
+	s.Refresh()
+	for _, f := range s.feeds {
+		if err := cmp.Or(f.await(ctx, s.start(f, nil)), f.held.Load().err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Failure describes fetches that keep failing.
+type Failure struct {
+	Err     error
+	Since   time.Time
+	Expires time.Time // when the last good keys stop serving; zero if there never were any
+}
+
+// Failure returns the failure of the first server whose latest fetch failed, or nil.
+func (s *Source) Failure() *Failure {
+	for _, f := range s.feeds {
+		if h := f.held.Load(); h.err != nil {
+			failure := &Failure{Err: h.err, Since: h.failing}
+			if !h.fetched.IsZero() {
+				failure.Expires = h.fetched.Add(keepFor)
+			}
+			return failure
+		}
+	}
+	return nil
+}
+
+// Provider returns the discovery document, or nil if the source does not use discovery. It waits only
+// if it has none. Error: [ErrUnavailable].
+func (s *Source) Provider(ctx context.Context) (*Provider, error) {
+	if len(s.feeds) == 0 || !s.feeds[0].discovery {
+		return nil, nil
+	}
+	f := s.feeds[0]
+	h := f.held.Load()
+	if h.usable(s.now()) {
+		return h.provider, nil
+	}
+	err := f.await(ctx, s.start(f, h))
+	if h = f.held.Load(); !h.usable(s.now()) {
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, h.err, errNotYet))
+	}
+	return h.provider, nil
+}
+
+// Verify checks a token's signature. It waits for a fetch only if it lacks the token's key.
+// Errors: [ErrAlg], [ErrUnknownKey], [ErrSignature], [ErrUnavailable].
+func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
+	if !slices.Contains(s.algs, t.Header.Alg) {
+		return fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
+	}
+	if len(s.feeds) == 0 {
+		_, err := verify(t, s.pasted)
+		return err
+	}
+	seen := s.snapshot()
+	named, err := verify(t, s.keysOf(seen))
+	if err == nil || named {
+		return err
+	}
+	fetches := make([]<-chan struct{}, len(s.feeds))
+	for i, f := range s.feeds {
+		fetches[i] = s.start(f, seen[i])
+	}
+	var failed error
+	for i, f := range s.feeds {
+		failed = cmp.Or(failed, f.await(ctx, fetches[i]), f.held.Load().err)
+		if latest := s.snapshot(); !slices.Equal(latest, seen) {
+			if named, err = verify(t, s.keysOf(latest)); err == nil || named {
+				return err
+			}
+			seen = latest
+		}
+	}
+	if failed != nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, failed)
+	}
+	return err
+}
+
+func (s *Source) snapshot() []*held {
+	all := make([]*held, len(s.feeds))
+	for i, f := range s.feeds {
+		all[i] = f.held.Load()
+	}
+	return all
+}
+
+func (s *Source) keysOf(all []*held) (keys []key) {
+	now := s.now()
+	for _, h := range all {
+		if h.usable(now) {
+			keys = append(keys, h.keys...)
+		}
+	}
+	return keys
+}
+
+// verify tries the keys that may be the token's: where both have a kid, it must be the same. named
+// reports whether the token's kid is among them, so that a fetch would not help.
+func verify(t *jose.Token, keys []key) (named bool, err error) {
+	kid, tried := t.Header.KID, false
+	var unfit error
+	for _, k := range keys {
+		if kid != "" && k.kid != "" && k.kid != kid {
+			continue
+		}
+		named = named || kid != "" && k.kid == kid
+		problem := k.unusable
+		if problem == nil {
+			problem = k.public.CheckVerify(t.Header.Alg)
+		}
+		if problem == nil && k.verifies(t) {
+			return named, nil
+		}
+		tried, unfit = tried || problem == nil, cmp.Or(unfit, problem)
+	}
+	switch {
+	case tried:
+		return named, fmt.Errorf("%w: no key of the issuer verifies it", ErrSignature)
+	case unfit != nil:
+		return named, fmt.Errorf("%w: no key of the issuer fits alg %s and kid %q: %w", ErrUnknownKey, t.Header.Alg, kid, unfit)
+	}
+	return named, fmt.Errorf("%w: none of the issuer's %d keys has the kid %q", ErrUnknownKey, len(keys), kid)
+}
