@@ -118,6 +118,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 		"sys/console/logins", // only what an operator has chosen to show
 		"auth/cert/login",
 		"sys/wrapping/unwrap", "sys/wrapping/lookup", // these two routes check a wrapping token instead
+		"auth/jwt/login", "auth/jwt/oidc/auth_url", "auth/jwt/oidc/callback", "auth/oidc/login", "auth/oidc/oidc/auth_url", "auth/oidc/oidc/callback",
 		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
 	for _, r := range allRoutes(s) {
 		if r.auth == public && r.action != "jwt/preflight" && !slices.Contains(allowed, r.pattern) {

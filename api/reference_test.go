@@ -55,6 +55,8 @@ func groups() []group {
 			{"POST", "transit/sign/release", `{"input":"aGVsbG8K"}`},
 		}},
 		{"Tokens", "auth/token/", []example{{"POST", "auth/token/create", `{"policies":["default"],"ttl":"12h"}`}}},
+		{"JWT and OIDC login", "auth/jwt/", nil},
+		{"JWT and OIDC login", "auth/oidc/", nil},
 		{"AppRole", "auth/approle/", []example{
 			{"POST", "auth/approle/role/shop", `{"token_ttl":"1h"}`},
 			{"POST", "auth/approle/role/shop/secret-id", ""},

@@ -85,6 +85,7 @@ func (s *Server) routes() []*route {
 		s.applicationRoutes(),
 		s.appRoleRoutes(),
 		s.appRoleSettingRoutes(),
+		s.jwtAuthRoutes(),
 		s.certAuthRoutes(),
 		s.ceremonyRoutes(),
 	)

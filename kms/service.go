@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/auth/certauth"
+	"github.com/signet-kms/signet/kms/auth/jwtauth"
 	"github.com/signet-kms/signet/kms/ceremony"
 	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/cosign"
@@ -28,6 +29,7 @@ import (
 	"github.com/signet-kms/signet/kms/quota"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/kms/snapshot"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/sys"
 	"github.com/signet-kms/signet/kms/tiles"
 	"github.com/signet-kms/signet/kms/transit"
@@ -43,6 +45,8 @@ type Service struct {
 	OAuth    *oauth.Service
 	Auth     *auth.Service
 	AppRole  *approle.Service
+	JWTAuth  *jwtauth.Service
+	OIDCAuth *jwtauth.Service
 	CertAuth *certauth.Service
 	Mounts   *mount.Service
 	Quota    *quota.Service
@@ -80,6 +84,9 @@ func Open(cfg Config) (*Service, error) {
 	}
 	s.JWT = jwt.New(n, s.Transit, s.Quota)
 	s.Auth = auth.New(n, s.Quota)
+	s.JWTAuth, s.OIDCAuth = jwtauth.New(n, s.Auth, mounts.JWTMount), jwtauth.New(n, s.Auth, mounts.OIDCMount)
+	s.Auth.Register(s.JWTAuth)
+	s.Auth.Register(s.OIDCAuth)
 	s.AppRole = approle.New(n, s.Auth, s.Quota)
 	s.Auth.Register(s.AppRole)
 	s.CertAuth = certauth.New(n, s.Auth)
@@ -97,11 +104,12 @@ func Open(cfg Config) (*Service, error) {
 	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n, s.Checkpoints, s.Cosign)
+	s.Alarms.WatchKeys(s.JWTAuth, s.OIDCAuth)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
-		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run,
+		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, s.JWTAuth.Run, s.OIDCAuth.Run,
 	} {
 		n.Go(func() { run(n.Running) })
 	}

@@ -94,6 +94,8 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 	case "sys/audit-log/acknowledge":
 		w.body = object{"findings": []uint64{newFinding(t, n)}, "reason": "a test"}
 	case "auth/approle/tidy/secret-id":
+	case "auth/jwt/config", "auth/jwt/role/{role}", "auth/oidc/config", "auth/oidc/role/{role}":
+		w.path, w.body = prepareJWTLogin(t, n, name, w.path, deleting)
 	case "sys/rotate", "sys/rotate/keyring":
 	case "sys/migrate-seal":
 		w.body = object{"to": "exec"}
@@ -212,6 +214,8 @@ func writeRoutes(t *testing.T) []tableRoute {
 		case r.pattern == "{mount}/wrapping_key":
 			return true
 		case strings.HasPrefix(r.pattern, "sys/audit-tiles/"), r.pattern == "jwt/status/{issuer}": // reads that wait for another node
+			return true
+		case r.pattern == "auth/jwt/explain", r.pattern == "auth/oidc/explain": // reads that wait for an issuer
 			return true
 		case strings.HasPrefix(r.pattern, "sys/audit-log/"): // the others are reads that wait for all nodes
 			return r.pattern != "sys/audit-log/acknowledge"

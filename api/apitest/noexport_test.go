@@ -131,7 +131,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if regexp.MustCompile(`^sys/(mounts/|auth/|remount|deleted-mounts/)`).MatchString(route.pattern) {
 			continue // these routes take a mount instead of a key; see scanMountRoutes
 		}
-		if regexp.MustCompile(`^auth/(cert|kubernetes)/`).MatchString(route.pattern) {
+		if regexp.MustCompile(`^auth/(cert|kubernetes|jwt|oidc)/`).MatchString(route.pattern) {
 			continue // these routes open no key, and have no mount here
 		}
 		if strings.Contains(route.pattern, "{issuer}") {

@@ -124,6 +124,12 @@ groups:
         annotations:
           summary: "The token of a transit seal of {{ $labels.instance }} expires soon"
           runbook: docs/monitoring/alarms.md#seal_token_expiry
+      - alert: SignetIssuerKeysOld
+        expr: signet_alarm_active{alarm="issuer_keys_old"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch the keys of another issuer"
+          runbook: docs/monitoring/alarms.md#issuer_keys_old
   - name: signet-operations
     rules:
       - alert: SignetNodeDown

@@ -21,6 +21,7 @@ const (
 	diskLow        = "disk_low"
 	certificate    = "certificate_expiry"
 	sealToken      = "seal_token_expiry"
+	issuerKeysOld  = "issuer_keys_old"
 )
 
 // kind describes an alarm.
@@ -50,6 +51,7 @@ var kinds = [...]kind{
 	{diskLow, true, "little disk space is left"},
 	{certificate, true, "the TLS certificate expires soon or has expired"},
 	{sealToken, true, "the token of a transit seal expires soon or has expired"},
+	{issuerKeysOld, true, "the keys of another issuer cannot be fetched"},
 }
 
 // Names returns the names of all alarms.

@@ -29,6 +29,7 @@ type Service struct {
 	node        *node.Node
 	checkpoints *checkpoint.Service
 	cosign      *cosign.Service
+	fetchers    []KeyFetcher
 	options     Options
 	events      *events
 	networks    *networks

@@ -26,12 +26,18 @@ func (x *Method) Login(ctx context.Context, c *node.Call, rest string, verify Ve
 		if id := a.run(verify); id != nil {
 			return a.login(id), nil
 		}
-		c.RefusalFields = map[string]string{"mount": m.Name(), "cause": a.failed.Rule, "detail": a.failed.Detail}
-		if a.Role != nil {
-			c.RefusalFields["role"], c.RefusedApplication = c.View.Mounts().RoleLabel(a.Role.Name), a.Role.Application
-		}
-		return nil, a.refusal
+		return nil, a.refuse()
 	})
+}
+
+// refuse leaves the first failure for the audit record, and returns what the client is told.
+func (a *Attempt) refuse() error {
+	c, m := a.Call, a.Mount
+	c.RefusalFields = map[string]string{"mount": m.Name(), "cause": a.failed.Rule, "detail": a.failed.Detail}
+	if a.Role != nil {
+		c.RefusalFields["role"], c.RefusedApplication = c.View.Mounts().RoleLabel(a.Role.Name), a.Role.Application
+	}
+	return a.refusal
 }
 
 // maxName limits the part of a display name that a credential supplies, in bytes.

@@ -1,0 +1,144 @@
+package jwtauth
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// maxPairs limits jwks_pairs, since one unknown kid makes a node ask all of them.
+const maxPairs = 8
+
+func badRequest(format string, args ...any) error {
+	return errs.Errorf(errs.BadRequest, format, args...)
+}
+
+// ReadConfig returns the mount's settings without the client secret. Error: errs.NotFound.
+func (s *Service) ReadConfig(c *node.Call) (out *wire.JWTAuthConfigData, err error) {
+	err = s.Method.ReadConfig(c, "config", "config/read", policy.Read, func(stored *authstate.ExternalConfig) error {
+		if stored == nil {
+			return errs.NotFound
+		}
+		config := stored.JWT
+		out = &wire.JWTAuthConfigData{
+			OIDCDiscoveryURL: config.DiscoveryURL, OIDCDiscoveryCAPEM: config.DiscoveryCA, JWTValidationPubkeys: config.Keys,
+			BoundIssuer: config.Issuer, JWTSupportedAlgs: config.Algs, DefaultRole: config.DefaultRole, OIDCClientID: config.ClientID,
+			OIDCResponseMode: config.ResponseMode, OIDCResponseTypes: config.ResponseTypes, NamespaceInState: !config.NoNamespaceInState,
+		}
+		for _, set := range config.JWKS {
+			if config.Pairs {
+				out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA})
+			} else {
+				out.JWKSURL, out.JWKSCAPEM = set.URL, set.CA
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+// WriteConfig replaces the mount's settings, and every node drops the keys that it has fetched. The keys
+// are fetched once as a test. As in Vault, failed discovery is an error; a failed JWKS URL gets a warning.
+func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAuthConfigRequest) error {
+	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, stored *authstate.ExternalConfig) error {
+		config := configOf(&req)
+		source, err := sourceOf(&req, config)
+		if err = errs.First(err, checkConfig(&req, config)); err != nil {
+			return err
+		}
+		i := s.newIssuer(config)
+		defer i.close()
+		if i.err != nil {
+			return badRequest("%s: %v", source, i.err)
+		}
+		if err := i.keys.Check(ctx); err != nil && config.DiscoveryURL != "" {
+			return badRequest("error checking oidc discovery URL: %s", gate.Scrub(err.Error()))
+		} else if err != nil {
+			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+gate.Scrub(err.Error()))
+		}
+		if config.ClientID != "" {
+			if _, err := s.endpoints(ctx, i); err != nil {
+				return badRequest("error checking oidc discovery URL: %v", err)
+			}
+		}
+		a.Note("key_source", source)
+		a.Note("bound_issuer", cmp.Or(config.Issuer, config.DiscoveryURL))
+		stored.JWT = config
+		return nil
+	})
+}
+
+func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
+	config := &authstate.JWTConfig{
+		Issuer: strings.TrimSpace(req.BoundIssuer.Value), DiscoveryURL: strings.TrimSpace(req.OIDCDiscoveryURL.Value), DiscoveryCA: req.OIDCDiscoveryCAPEM.Value,
+		Pairs: len(req.JWKSPairs) != 0, Keys: req.JWTValidationPubkeys, Algs: req.JWTSupportedAlgs, DefaultRole: strings.TrimSpace(req.DefaultRole.Value),
+		ClientID: strings.TrimSpace(req.OIDCClientID.Value), ClientSecret: stored.Secret(strings.TrimSpace(strings.TrimPrefix(req.OIDCClientSecret.Reveal(), "\ufeff"))),
+		NoNamespaceInState: req.NamespaceInState.Set && !req.NamespaceInState.Value, ResponseMode: req.OIDCResponseMode.Value, ResponseTypes: req.OIDCResponseTypes,
+	}
+	pairs := req.JWKSPairs
+	if req.JWKSURL.Value != "" {
+		pairs = []wire.JWKSPair{{JWKSURL: req.JWKSURL.Value, JWKSCAPEM: req.JWKSCAPEM.Value}}
+	}
+	for _, pair := range pairs {
+		config.JWKS = append(config.JWKS, authstate.JWKSSource{URL: strings.TrimSpace(pair.JWKSURL), CA: pair.JWKSCAPEM})
+	}
+	return config
+}
+
+// sourceOf returns the name of the one field that supplies the keys.
+func sourceOf(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) (string, error) {
+	var given []string
+	for name, set := range map[string]bool{
+		"jwt_validation_pubkeys": len(config.Keys) != 0, "jwks_url": req.JWKSURL.Value != "", "jwks_pairs": config.Pairs, "oidc_discovery_url": config.DiscoveryURL != "",
+	} {
+		if set {
+			given = append(given, name)
+		}
+	}
+	if len(given) != 1 {
+		return "", badRequest("exactly one of 'jwt_validation_pubkeys', 'jwks_url', 'jwks_pairs' or 'oidc_discovery_url' must be set; a write replaces all settings")
+	}
+	return given[0], nil
+}
+
+func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) error {
+	switch discovery := config.DiscoveryURL != ""; {
+	case !discovery && config.Issuer == "":
+		return badRequest("'bound_issuer' is required without 'oidc_discovery_url': set it to the iss claim of the tokens")
+	case !discovery && config.DiscoveryCA != "":
+		return badRequest("'oidc_discovery_ca_pem' has no effect without 'oidc_discovery_url'; the CA of 'jwks_url' is 'jwks_ca_pem'")
+	case req.JWKSURL.Value == "" && req.JWKSCAPEM.Value != "":
+		return badRequest("'jwks_ca_pem' has no effect without 'jwks_url'; the CA of 'oidc_discovery_url' is 'oidc_discovery_ca_pem'")
+	case len(config.JWKS) > maxPairs:
+		return badRequest("'jwks_pairs' is limited to %d items", maxPairs)
+	case (config.ClientID == "") != (len(config.ClientSecret) == 0):
+		return badRequest("both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC; a write replaces all settings")
+	case config.ClientID != "" && !discovery:
+		return badRequest("'oidc_discovery_url' must be set for OIDC")
+	case config.DefaultRole != "" && !mountpath.ValidName(config.DefaultRole):
+		return badRequest("'default_role' is not the name of a role")
+	case slices.ContainsFunc([]string{config.Issuer, config.DefaultRole}, gate.LooksSecret):
+		return badRequest("'bound_issuer' or 'default_role' looks like a token, and the settings are shown in clear")
+	case slices.ContainsFunc(config.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
+		return badRequest("invalid jwt_supported_algs: the algorithms are %v", keysource.Algs())
+	case config.ResponseMode != "" && config.ResponseMode != "query":
+		return badRequest("'oidc_response_mode' must be query: Signet has no form_post")
+	case slices.ContainsFunc(config.ResponseTypes, func(typ string) bool { return typ != "code" }):
+		return badRequest("'oidc_response_types' must be code: Signet has no implicit flow")
+	case len(req.ProviderConfig) != 0:
+		return badRequest("Signet has no 'provider_config', and asks no provider's own API for groups; have the provider put them into a claim, and bind that with 'bound_claims'")
+	}
+	return nil
+}

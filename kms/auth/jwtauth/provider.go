@@ -1,0 +1,123 @@
+package jwtauth
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/internal/outbound"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// endpoints returns the discovery document, if it has what the code flow needs.
+func (s *Service) endpoints(ctx context.Context, i *issuer) (*keysource.Provider, error) {
+	if i.err != nil {
+		return nil, i.err
+	}
+	p, err := i.keys.Provider(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// Clients open the first in a browser, so it must not be a javascript: or file: URL either.
+	for _, endpoint := range [][2]string{{"authorization_endpoint", p.AuthorizationEndpoint}, {"token_endpoint", p.TokenEndpoint}} {
+		if err := s.node.Config.Outbound().CheckURL(endpoint[1]); err != nil {
+			return nil, fmt.Errorf("the provider's %s: %w", endpoint[0], err)
+		}
+	}
+	return p, nil
+}
+
+// redemption is what a provider gave for a code.
+type redemption struct {
+	err                  error
+	idToken, accessToken wire.Secret
+
+	client      *outbound.Client
+	userinfoURL string
+}
+
+// errorCode matches what may be repeated of a provider's error. Its description could quote the code.
+var errorCode = regexp.MustCompile(`^[a-z]+(_[a-z]+){1,4}$`)
+
+// redeem makes the token request (RFC 6749, section 4.1.3).
+func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *flow, code string) *redemption {
+	i := s.issuer(config)
+	provider, err := s.endpoints(ctx, i)
+	if err != nil {
+		return &redemption{err: err}
+	}
+	// A provider that refuses the client has not looked at the code, so the other way may be tried.
+	basic := []bool{true, false}
+	if methods := provider.TokenAuthMethods; slices.Contains(methods, "client_secret_post") && !slices.Contains(methods, "client_secret_basic") {
+		basic = basic[1:]
+	}
+	for _, inHeader := range basic {
+		form := url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {f.RedirectURI}, "code_verifier": {f.Verifier}}
+		if !inHeader {
+			form["client_id"], form["client_secret"] = []string{config.ClientID}, []string{string(config.ClientSecret)}
+		}
+		req, _ := http.NewRequestWithContext(ctx, http.MethodPost, provider.TokenEndpoint, strings.NewReader(form.Encode())) // endpoints has checked the URL
+		req.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Accept": {"application/json"}}
+		if inHeader {
+			req.SetBasicAuth(url.QueryEscape(config.ClientID), url.QueryEscape(string(config.ClientSecret))) // section 2.3.1
+		}
+		var resp *outbound.Response
+		if resp, err = i.client.Do(req); err != nil {
+			break
+		}
+		var body struct {
+			IDToken     wire.Secret `json:"id_token"`
+			AccessToken wire.Secret `json:"access_token"`
+			Error       string      `json:"error"`
+		}
+		if json.Unmarshal(resp.Body, &body) == nil && resp.Status == http.StatusOK && body.IDToken.Reveal() != "" {
+			return &redemption{idToken: body.IDToken, accessToken: body.AccessToken, client: i.client, userinfoURL: provider.UserinfoEndpoint}
+		}
+		said := "no id_token"
+		if errorCode.MatchString(body.Error) {
+			said = "the error " + body.Error
+		}
+		err = fmt.Errorf("the token endpoint answered with status %d and %s", resp.Status, said)
+		if body.Error != "invalid_client" && (resp.Status != http.StatusUnauthorized || body.Error == "invalid_grant") {
+			break
+		}
+		err = fmt.Errorf("%w; check oidc_client_id and oidc_client_secret", err)
+	}
+	return &redemption{err: err}
+}
+
+// userinfo returns the provider's claims about subject, or none if it has no such endpoint (OpenID
+// Connect Core 1.0, section 5.3).
+func (r *redemption) userinfo(ctx context.Context, subject string) (claims, error) {
+	if r.userinfoURL == "" || r.accessToken.Reveal() == "" {
+		return nil, nil
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.userinfoURL, nil)
+	if err != nil {
+		return nil, errors.New("the provider's userinfo_endpoint is not a URL")
+	}
+	req.Header = http.Header{"Authorization": {"Bearer " + r.accessToken.Reveal()}, "Accept": {"application/json"}}
+	resp, err := r.client.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	info, err := parseClaims(resp.Body)
+	switch {
+	case resp.Status != http.StatusOK:
+		return nil, fmt.Errorf("it answered with status %d", resp.Status)
+	case err != nil:
+		return nil, fmt.Errorf("it %w", err)
+	case info.text("sub") != subject:
+		return nil, errors.New("it is about another subject than the ID token")
+	}
+	return info, nil
+}

@@ -1,0 +1,189 @@
+package jwtauth
+
+import (
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+)
+
+// maxBoundClaims limits bound_claims, in bytes of JSON, and with it the work of a login.
+const maxBoundClaims = 64 << 10
+
+// ReadRole describes a role. Error: errs.NotFound.
+func (s *Service) ReadRole(c *node.Call, name string) (*wire.JWTRoleData, error) {
+	role, err := s.Method.ReadRole(c, name)
+	if err != nil {
+		return nil, err
+	}
+	r := role.JWT
+	out := &wire.JWTRoleData{
+		TokenSettingsData: external.Describe(role), RoleType: roleType(r), UserClaim: r.UserClaim, UserClaimJSONPointer: r.UserClaimPointer,
+		BoundAudiences: r.Audiences, BoundSubject: r.Subject, BoundClaimsType: "string", ClaimMappings: r.Mappings, GroupsClaim: r.GroupsClaim,
+		ClockSkewLeeway: r.ClockSkew, ExpirationLeeway: r.ExpirationLeeway, NotBeforeLeeway: r.NotBeforeLeeway,
+		AllowedRedirectURIs: r.RedirectURIs, OIDCScopes: r.Scopes, MaxAge: r.MaxAge,
+	}
+	if r.Glob {
+		out.BoundClaimsType = "glob"
+	}
+	if len(r.Claims) != 0 {
+		err = out.BoundClaims.UnmarshalJSON(r.Claims)
+	}
+	return out, err
+}
+
+func roleType(r *authstate.JWTRule) string {
+	if r.OIDC {
+		return "oidc"
+	}
+	return "jwt"
+}
+
+// WriteRole creates or updates a role. As in Vault, a new role's type is oidc unless the request names one.
+func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.JWTRoleRequest) error {
+	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, func(a *gate.Admission, _ *mounts.Mount, role *authstate.ExternalRole) error {
+		r := authstate.JWTRule{OIDC: true}
+		if role.JWT != nil {
+			r = *role.JWT
+		}
+		if err := change(&r, &req); err != nil {
+			return err
+		}
+		compiled := compile(&r)
+		if err := errs.First(compiled.err, checkRule(&r, compiled), checkMappings(r.Mappings), checkRedirectURIs(r.RedirectURIs)); err != nil {
+			return err
+		}
+		c.Warnings = append(c.Warnings, warningsOf(&r, compiled)...)
+		a.Note("role_type", roleType(&r))
+		role.JWT = &r
+		return nil
+	})
+}
+
+// change applies the fields that the request has.
+func change(r *authstate.JWTRule, req *wire.JWTRoleRequest) (err error) {
+	for to, from := range map[*string]wire.String{&r.UserClaim: req.UserClaim, &r.Subject: req.BoundSubject, &r.GroupsClaim: req.GroupsClaim} {
+		if from.Set {
+			*to = from.Value
+		}
+	}
+	for to, from := range map[*[]string]wire.StringList{&r.Audiences: req.BoundAudiences, &r.RedirectURIs: req.AllowedRedirectURIs, &r.Scopes: req.OIDCScopes} {
+		if from != nil {
+			*to = from
+		}
+	}
+	for to, from := range map[*int64]wire.Leeway{&r.ClockSkew: req.ClockSkewLeeway, &r.ExpirationLeeway: req.ExpirationLeeway, &r.NotBeforeLeeway: req.NotBeforeLeeway} {
+		if from.Set {
+			if *to = int64(field.WholeSeconds(from.Value.Abs()) / time.Second); from.Value < 0 {
+				*to = -*to
+			}
+		}
+	}
+	field.SetBool(&r.UserClaimPointer, req.UserClaimJSONPointer, true)
+	if req.ClaimMappings != nil {
+		r.Mappings = req.ClaimMappings
+	}
+	if req.BoundClaims != nil {
+		if r.Claims, err = json.Marshal(req.BoundClaims, json.Deterministic(true)); err != nil || len(r.Claims) > maxBoundClaims {
+			return badRequest("'bound_claims' is limited to %d KiB of JSON", maxBoundClaims>>10)
+		}
+	}
+	if req.VerboseOIDCLogging.Value {
+		return badRequest("Signet has no 'verbose_oidc_logging', which would log tokens; the audit record of a refused login has its cause")
+	}
+	return errs.First(
+		choose(&r.OIDC, "role_type", req.RoleType, "jwt", "oidc"), choose(&r.Glob, "bound_claims_type", req.BoundClaimsType, "string", "glob"),
+		field.SetSeconds(&r.MaxAge, "max_age", req.MaxAge),
+	)
+}
+
+// choose sets *to to whether the field has the second of its two values. An empty field changes nothing.
+func choose(to *bool, name string, from wire.String, no, yes string) error {
+	switch from.Value {
+	case "":
+	case no, yes:
+		*to = from.Value == yes
+	default:
+		return badRequest("invalid '%s': want %s or %s", name, no, yes)
+	}
+	return nil
+}
+
+func checkRule(r *authstate.JWTRule, compiled *rule) error {
+	switch {
+	case r.UserClaim == "":
+		return badRequest("a user claim must be defined on the role: set 'user_claim', for example to sub")
+	case r.UserClaimPointer && !strings.HasPrefix(r.UserClaim, "/"):
+		return badRequest("with 'user_claim_json_pointer', 'user_claim' must begin with a slash")
+	case slices.Contains(r.Audiences, ""):
+		return badRequest("'bound_audiences' has an empty item")
+	case r.OIDC && len(r.RedirectURIs) == 0:
+		return badRequest("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified; for the tokens of CI jobs and the like, set role_type=jwt")
+	case !r.OIDC && len(r.Audiences) == 0:
+		return badRequest("'bound_audiences' is required: without it, a token that was made for any other service would log in")
+	case !r.OIDC && !compiled.narrows(r):
+		return badRequest("the role needs 'bound_subject', or an entry in 'bound_claims' that not every token matches: " +
+			"at an issuer such as GitHub, anybody can get a token with any audience")
+	}
+	return nil
+}
+
+func checkMappings(mappings map[string]string) error {
+	keys := slices.Sorted(maps.Values(mappings))
+	for i, key := range keys {
+		switch {
+		case key == roleKey || key == authstate.LoginRole:
+			return badRequest("metadata key %q is reserved and may not be a mapping destination", key)
+		case key == "" || gate.LooksSecret(key):
+			return badRequest("'claim_mappings' has a metadata key that is empty or looks like a token")
+		case i > 0 && key == keys[i-1]:
+			return badRequest("multiple keys are mapped to metadata key %.100q", key)
+		case i+1 >= field.MaxMeta:
+			return badRequest("'claim_mappings' is limited to %d entries", field.MaxMeta-1)
+		}
+	}
+	return nil
+}
+
+func checkRedirectURIs(uris []string) error {
+	for i, text := range uris {
+		if u, err := url.Parse(text); err != nil || !u.IsAbs() || u.Opaque != "" && u.Scheme != "urn" || strings.ContainsAny(text, "#*") {
+			return badRequest("item %d of 'allowed_redirect_uris' must be a whole URL without a fragment or wildcard, such as http://localhost:8250/oidc/callback", i+1)
+		}
+	}
+	return nil
+}
+
+// warningsOf names the settings that have no effect, or another one than they seem to have.
+func warningsOf(r *authstate.JWTRule, compiled *rule) (warnings []string) {
+	for _, w := range []struct {
+		applies bool
+		text    string
+	}{
+		{r.GroupsClaim != "", "'groups_claim' has no effect, since Signet has no groups; admit a group with 'bound_claims', and give the role its policies"},
+		{r.OIDC && !compiled.narrows(r), "the role admits everybody whom the provider lets log in to this client; narrow it with 'bound_claims' or 'bound_subject'"},
+		{!r.OIDC && (len(r.RedirectURIs) != 0 || len(r.Scopes) != 0 || r.MaxAge != 0), "'allowed_redirect_uris', 'oidc_scopes' and 'max_age' have no effect on a role of the type jwt"},
+		{r.OIDC && (r.ExpirationLeeway != 0 || r.NotBeforeLeeway != 0), "'expiration_leeway' and 'not_before_leeway' have no effect on a role of the type oidc"},
+		{!r.Glob && slices.ContainsFunc(compiled.bounds, bound.hasStar), "a * in 'bound_claims' matches only itself, unless 'bound_claims_type' is glob"},
+		{strings.Contains(r.Subject, "*"), "a * in 'bound_subject' matches only itself; for a pattern, bind sub in 'bound_claims', and set 'bound_claims_type' to glob"},
+		{!r.UserClaimPointer && strings.HasPrefix(r.UserClaim, "/"), "'user_claim' is a name and not a JSON pointer, unless 'user_claim_json_pointer' is true"},
+	} {
+		if w.applies {
+			warnings = append(warnings, w.text)
+		}
+	}
+	return warnings
+}

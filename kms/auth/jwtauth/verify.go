@@ -1,0 +1,219 @@
+package jwtauth
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// roleKey is the key of the role's name in a token's metadata.
+const roleKey = "role"
+
+// Vault's defaults, in seconds.
+const (
+	defaultSkew   = 60
+	defaultLeeway = 150
+)
+
+// verification checks the claims of one token against the role of its attempt.
+type verification struct {
+	*external.Attempt
+	role   *authstate.JWTRule
+	rule   *rule
+	claims claims
+	remark string // follows the detail of a missing claim
+}
+
+func invalidToken(why string) error { return refused("error validating token: %s", why) }
+
+// verifyToken checks a token's form, signature and issuer. It returns nil if no further check is of
+// use: for a login after a bad signature, and for an explanation only if there are no claims.
+func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text string) *verification {
+	const unverified = "error verifying token signature: "
+	v := &verification{Attempt: a, role: a.Role.JWT, rule: s.rules.Get(a.Role.JWT, compile)}
+	token, err := jose.Parse(text)
+	if err == nil {
+		v.claims, err = parseClaims(token.Payload)
+	}
+	if err != nil {
+		a.Fail("jwt", invalidToken(unverified+"the token is not a well-formed signed JWT"), "the token is not a signed JWT with a JSON object of claims: %v", err)
+		return nil
+	}
+	config := a.Config.JWT
+	i, want := s.issuer(config), config.Issuer
+	if err = i.err; err == nil {
+		err = i.keys.Verify(ctx, token)
+	}
+	unavailable := i.err != nil || errors.Is(err, keysource.ErrUnavailable)
+	told := unverified + "no known key successfully validated the token signature"
+	switch {
+	case err == nil:
+		a.Pass("signature")
+	case unavailable:
+		a.Fail("keys", invalidToken(unverified+"the issuer's keys could not be fetched"), "%v", err)
+	case errors.Is(err, keysource.ErrAlg):
+		a.Fail("jwt_supported_algs", invalidToken(told), "%v", err)
+	default:
+		a.Fail("signature", invalidToken(told), "%v; the token says that its issuer is %s", err, show(v.claims["iss"]))
+	}
+	if err != nil && !a.Explain {
+		return nil
+	}
+	if want == "" && unavailable {
+		return v // only discovery knows the issuer's name
+	}
+	if want == "" {
+		provider, err := i.keys.Provider(ctx)
+		if provider == nil {
+			a.Fail("keys", invalidToken("invalid issuer (iss) claim"), "%v", err)
+			return v
+		}
+		want = provider.Issuer
+	}
+	if v.claims.text("iss") != want {
+		a.Fail("bound_issuer", invalidToken("invalid issuer (iss) claim"), "the token has %s, and the mount wants %q", show(v.claims["iss"]), want)
+	} else {
+		a.Pass("bound_issuer")
+	}
+	return v
+}
+
+func (v *verification) checkSubject() {
+	switch want := v.role.Subject; want {
+	case "":
+	case v.claims.text("sub"):
+		v.Pass("bound_subject")
+	default:
+		v.Fail("bound_subject", invalidToken("invalid subject (sub) claim"), "the token has %s, and the role wants %q", show(v.claims["sub"]), want)
+	}
+}
+
+var errAudience = invalidToken("invalid audience (aud) claim: audience claim does not match any expected audience")
+
+// hasAudience reports whether aud, a string or a list, has one of wanted.
+func (v *verification) hasAudience(wanted ...string) bool {
+	return bound{texts: wanted}.matches(v.claims["aud"], false)
+}
+
+// checkAudience fails on a jwt role without audiences too, should there ever be one (CVE-2024-5798).
+func (v *verification) checkAudience() {
+	switch want := v.role.Audiences; {
+	case v.role.OIDC && len(want) == 0: // the client id is the audience
+	case v.hasAudience(want...):
+		v.Pass("bound_audiences")
+	default:
+		v.Fail("bound_audiences", errAudience, "the token has %s, and the role wants one of %q", show(v.claims["aud"]), want)
+	}
+}
+
+// leeway resolves a role's setting, in which 0 is the default and a negative value none.
+func leeway(setting, byDefault int64) float64 { return float64(max(0, cmp.Or(setting, byDefault))) }
+
+func formatDate(unix float64) string { return time.Unix(int64(unix), 0).UTC().Format(time.RFC3339) }
+
+// checkDates follows Vault: a token without exp lasts for expiration_leeway, and one without nbf and iat
+// begins not_before_leeway before its exp.
+func (v *verification) checkDates() {
+	exp, goodExp := v.claims.date("exp")
+	nbf, goodNbf := v.claims.date("nbf")
+	iat, goodIat := v.claims.date("iat")
+	switch {
+	case !goodExp || !goodIat || !goodNbf && string(v.claims["nbf"]) != "0": // Keycloak has written nbf 0 for none
+		v.Fail("exp", invalidToken("exp, nbf or iat is not a number of seconds since 1970"),
+			"the token has exp %s, nbf %s and iat %s", show(v.claims["exp"]), show(v.claims["nbf"]), show(v.claims["iat"]))
+		return
+	case exp == 0 && nbf == 0 && iat == 0:
+		v.Fail("exp", invalidToken("no issued at (iat), not before (nbf), or expiration time (exp) claims in token"), "the token has none of exp, nbf and iat")
+		return
+	case v.role.OIDC && (exp == 0 || iat == 0):
+		v.Fail("exp", invalidToken("an ID token needs exp and iat"), "the token lacks exp or iat")
+		return
+	}
+	now, skew := float64(v.Call.Now())/1e9, leeway(v.role.ClockSkew, defaultSkew)
+	const detail = "the token is valid %s %s%s; the time is %s, and clock_skew_leeway %.0f s"
+	var endsBy, beginsBy string
+	if exp == 0 {
+		exp, endsBy = max(iat, nbf)+leeway(v.role.ExpirationLeeway, defaultLeeway), " (by expiration_leeway, since it has no exp)"
+	}
+	if nbf = cmp.Or(nbf, iat); nbf == 0 {
+		nbf, beginsBy = exp-leeway(v.role.NotBeforeLeeway, defaultLeeway), " (by not_before_leeway, since it has neither nbf nor iat)"
+	}
+	switch {
+	case now+skew < nbf:
+		v.Fail("nbf", invalidToken("invalid not before (nbf) claim: token not yet valid"), detail, "from", formatDate(nbf), beginsBy, formatDate(now), skew)
+	case now+skew < iat:
+		v.Fail("nbf", invalidToken("invalid issued at (iat) claim: token issued in the future"), detail, "from", formatDate(iat), " (iat)", formatDate(now), skew)
+	default:
+		v.Pass("nbf")
+	}
+	if now-skew > exp {
+		v.Fail("exp", invalidToken("invalid expiration time (exp) claim: token is expired"), detail, "until", formatDate(exp), endsBy, formatDate(now), skew)
+	} else {
+		v.Pass("exp")
+	}
+}
+
+func (v *verification) checkBoundClaims() {
+	if v.rule.err != nil {
+		v.Fail("bound_claims", refused("error validating claims"), "%v", v.rule.err)
+	}
+	for _, b := range v.rule.bounds {
+		switch name, claim := "bound_claims."+b.claim, v.claims.find(b.claim); {
+		case claim == nil:
+			v.Fail(name, refused("error validating claims: claim %q is missing", b.claim), "the token lacks the claim, and the role wants %s%s", show(b.written), v.remark)
+		case !b.matches(claim, v.role.Glob):
+			v.Fail(name, refused("error validating claims: claim %q does not match any associated bound claim values", b.claim),
+				"the token has %s, and the role wants %s%s", show(claim), show(b.written), b.nearMiss(claim))
+		default:
+			v.Pass(name)
+		}
+	}
+}
+
+// nearMiss points out a difference that is only one of type, such as true and "true".
+func (b bound) nearMiss(claim jsontext.Value) string {
+	if text, ok := scalar(claim); ok && slices.Contains(slices.Concat(b.texts, b.literals), text) {
+		return "; a string does not match a number or boolean"
+	}
+	return ""
+}
+
+// identity makes the checks on claims that the role names, which come last. It returns nil if any check
+// of the attempt has failed.
+func (v *verification) identity() *external.Identity {
+	v.checkBoundClaims()
+	id := &external.Identity{Meta: make(map[string]string, len(v.rule.mapped)+1)}
+	user := v.claims[v.role.UserClaim]
+	if v.role.UserClaimPointer {
+		user = v.claims.find(v.role.UserClaim)
+	}
+	switch id.Name, _ = scalar(user); {
+	case user == nil:
+		v.Fail("user_claim", refused("claim %q not found in token", v.role.UserClaim), "the token lacks the claim %q%s", v.role.UserClaim, v.remark)
+	case id.Name == "":
+		v.Fail("user_claim", refused("claim %q could not be converted to string", v.role.UserClaim), "the claim %q is %s, which is no name", v.role.UserClaim, show(user))
+	default:
+		v.Pass("user_claim")
+	}
+	for _, name := range v.rule.mapped {
+		claim := v.claims.find(name)
+		if text, ok := scalar(claim); ok {
+			id.Meta[v.role.Mappings[name]] = text
+		} else if claim != nil {
+			v.Fail("claim_mappings."+name, refused("error converting claim '%s' to string", name), "the token has %s, and metadata holds no list or object", show(claim))
+		}
+	}
+	if id.Meta[roleKey] = v.Role.ShortName(); v.Failed() {
+		return nil
+	}
+	return id
+}
