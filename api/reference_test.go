@@ -56,7 +56,6 @@ func groups() []group {
 		}},
 		{"Tokens", "auth/token/", []example{{"POST", "auth/token/create", `{"policies":["default"],"ttl":"12h"}`}}},
 		{"JWT and OIDC login", "auth/jwt/", nil},
-		{"JWT and OIDC login", "auth/oidc/", nil},
 		{"AppRole", "auth/approle/", []example{
 			{"POST", "auth/approle/role/shop", `{"token_ttl":"1h"}`},
 			{"POST", "auth/approle/role/shop/secret-id", ""},
@@ -110,6 +109,9 @@ func formParameters(action string) []member {
 func ceremonyHead(aliases [][]string) string {
 	text := "\nA ceremony lives in one node's memory, so send all of its requests to that node. They need a token with sudo, except from the node itself: a loopback address or the listener's own, with [no sign of a proxy or browser](shares-and-root-token.md#where-a-ceremony-runs).\n\n| prefix | aliases |\n|---|---|\n"
 	for _, prefixes := range aliases {
+		if !strings.HasPrefix(prefixes[0], "sys/") {
+			continue
+		}
 		text += fmt.Sprintf("| `%s` | `%s` |\n", prefixes[0], strings.Join(prefixes[1:], "`, `"))
 	}
 	return text + "\nOn Vault's paths (`sys/generate-root`, `sys/rekey` and `sys/rekey-recovery-key`), responses have no envelope, and `enable_unauthenticated_access` lets any address in without a token. `result` has no alias and always needs a token.\n"

@@ -182,7 +182,7 @@ func handlerName(serve ast.Expr, receiver string) string {
 // the types are inferred from the handler's body.
 func (s *source) responses(handler string) (out []string) {
 	f := s.funcs[handler]
-	if strings.HasSuffix(handler, ".Login") { // see the adapter login
+	if strings.HasSuffix(handler, ".Login") || handler == "jwtauth.Callback" { // see the adapter login
 		return []string{"issued"}
 	}
 	if f == nil || f.Type.Results == nil || len(f.Type.Results.List) != 2 {
@@ -262,6 +262,7 @@ var kinds = map[string]string{
 	"int": "number", "int64": "number", "uint64": "number", "uint32": "number", "float64": "number", "Int": "number", "Float": "number",
 	"bool": "true or false", "Bool": "true or false", "Duration": "duration: seconds, or text such as 720h", "Time": "time (RFC 3339)",
 	"Audience": "text, or a list of texts", "StringList": "list of strings, or a comma-separated string", "Map": "object with string values", "Value": "JSON", "any": "JSON",
+	"PublicKeys": "list of keys in PEM, JWKs or JWK Sets", "Leeway": "duration, which may be negative", "BoundClaims": "object, or its JSON as a string",
 }
 
 func (s *source) words(t ast.Expr, within func(string) string) string {

@@ -45,8 +45,7 @@ type Service struct {
 	OAuth    *oauth.Service
 	Auth     *auth.Service
 	AppRole  *approle.Service
-	JWTAuth  *jwtauth.Service
-	OIDCAuth *jwtauth.Service
+	JWTAuth  map[string]*jwtauth.Service // by type: jwt and oidc
 	CertAuth *certauth.Service
 	Mounts   *mount.Service
 	Quota    *quota.Service
@@ -84,9 +83,10 @@ func Open(cfg Config) (*Service, error) {
 	}
 	s.JWT = jwt.New(n, s.Transit, s.Quota)
 	s.Auth = auth.New(n, s.Quota)
-	s.JWTAuth, s.OIDCAuth = jwtauth.New(n, s.Auth, mounts.JWTMount), jwtauth.New(n, s.Auth, mounts.OIDCMount)
-	s.Auth.Register(s.JWTAuth)
-	s.Auth.Register(s.OIDCAuth)
+	jwtAuth, oidcAuth := jwtauth.New(n, s.Auth, mounts.JWTMount), jwtauth.New(n, s.Auth, mounts.OIDCMount)
+	s.JWTAuth = map[string]*jwtauth.Service{mounts.JWTMount: jwtAuth, mounts.OIDCMount: oidcAuth}
+	s.Auth.Register(jwtAuth)
+	s.Auth.Register(oidcAuth)
 	s.AppRole = approle.New(n, s.Auth, s.Quota)
 	s.Auth.Register(s.AppRole)
 	s.CertAuth = certauth.New(n, s.Auth)
@@ -104,12 +104,12 @@ func Open(cfg Config) (*Service, error) {
 	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n, s.Checkpoints, s.Cosign)
-	s.Alarms.WatchKeys(s.JWTAuth, s.OIDCAuth)
+	s.Alarms.WatchKeys(jwtAuth, oidcAuth)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
-		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, s.JWTAuth.Run, s.OIDCAuth.Run,
+		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, jwtAuth.Run, oidcAuth.Run,
 	} {
 		n.Go(func() { run(n.Running) })
 	}
