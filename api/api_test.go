@@ -116,7 +116,7 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 	s := newServer(t)
 	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader", "sys/metrics", "auth/approle/login",
 		"sys/console/logins", // only what an operator has chosen to show
-		"auth/cert/login",
+		"auth/cert/login", "auth/kubernetes/login",
 		"sys/wrapping/unwrap", "sys/wrapping/lookup", // these two routes check a wrapping token instead
 		"auth/jwt/login", "auth/jwt/oidc/auth_url", "auth/jwt/oidc/callback", "auth/oidc/login", "auth/oidc/oidc/auth_url", "auth/oidc/oidc/callback",
 		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead

@@ -60,6 +60,7 @@ func groups() []group {
 			{"POST", "auth/approle/role/shop", `{"token_ttl":"1h"}`},
 			{"POST", "auth/approle/role/shop/secret-id", ""},
 		}},
+		{"Kubernetes login", "auth/kubernetes/", nil},
 		{"Certificate login", "auth/cert/", nil},
 		{"Applications", "identity/", []example{{"POST", "identity/applications/shop", `{"owner":"team-a"}`}, {"GET", "identity/applications/shop", ""}}},
 		{"Policies and capabilities", "sys/policies/", []example{

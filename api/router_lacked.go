@@ -67,7 +67,7 @@ func lacks() []lack {
 		{"cubbyhole/response", "Signet has no cubbyhole; unwrap a response at sys/wrapping/unwrap"},
 		{"cubbyhole", "Signet has no cubbyhole; sys/wrapping/wrap keeps a value behind a one-use token"},
 		{"auth/+/role/+/bound-cidr-list", "Signet has no bound-cidr-list, which Vault has deprecated; use secret-id-bound-cidrs"},
-		{"auth/userpass auth/ldap auth/kubernetes auth/github auth/aws auth/azure auth/gcp auth/okta auth/radius " +
+		{"auth/userpass auth/ldap auth/github auth/aws auth/azure auth/gcp auth/okta auth/radius " +
 			"auth/+/login/+ auth/+/users auth/+/groups",
 			"Signet has no auth methods but tokens and AppRole; log in at auth/approle/login"},
 		{"MOUNT/keys/+/sign MOUNT/keys/+/verify MOUNT/keys/+/encrypt MOUNT/keys/+/decrypt MOUNT/keys/+/rewrap MOUNT/keys/+/hmac MOUNT/keys/+/datakey MOUNT/keys/+/export",

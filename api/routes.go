@@ -86,6 +86,7 @@ func (s *Server) routes() []*route {
 		s.appRoleRoutes(),
 		s.appRoleSettingRoutes(),
 		s.jwtAuthRoutes(),
+		s.kubeAuthRoutes(),
 		s.certAuthRoutes(),
 		s.ceremonyRoutes(),
 	)

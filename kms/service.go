@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/auth/certauth"
 	"github.com/signet-kms/signet/kms/auth/jwtauth"
+	"github.com/signet-kms/signet/kms/auth/kubeauth"
 	"github.com/signet-kms/signet/kms/ceremony"
 	"github.com/signet-kms/signet/kms/checkpoint"
 	"github.com/signet-kms/signet/kms/cosign"
@@ -46,6 +47,7 @@ type Service struct {
 	Auth     *auth.Service
 	AppRole  *approle.Service
 	JWTAuth  map[string]*jwtauth.Service // by type: jwt and oidc
+	KubeAuth *kubeauth.Service
 	CertAuth *certauth.Service
 	Mounts   *mount.Service
 	Quota    *quota.Service
@@ -89,6 +91,8 @@ func Open(cfg Config) (*Service, error) {
 	s.Auth.Register(oidcAuth)
 	s.AppRole = approle.New(n, s.Auth, s.Quota)
 	s.Auth.Register(s.AppRole)
+	s.KubeAuth = kubeauth.New(n, s.Auth)
+	s.Auth.Register(s.KubeAuth)
 	s.CertAuth = certauth.New(n, s.Auth)
 	s.Auth.Register(s.CertAuth)
 	s.OAuth = oauth.New(n, s.JWT, s.Quota)

@@ -144,8 +144,8 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 	case "keys/{name}/trim":
 		key(object{"min_decryption_version": 2, "min_encryption_version": 2})
 		w.body = object{"min_available_version": 2}
-	case "auth/cert/config", "auth/cert/certs/{role}", "auth/cert/crls/{name}":
-		w.path, w.body = prepareCertLogin(t, n, name, w.path, deleting)
+	case "auth/cert/config", "auth/cert/certs/{role}", "auth/cert/crls/{name}", "auth/kubernetes/config", "auth/kubernetes/role/{role}":
+		w.path, w.body = prepareLoginMethod(t, n, name, w.path, deleting)
 	default:
 		if body, known := prepareIssuer(t, n, r, name, deleting); known {
 			w.body = body

@@ -1,0 +1,111 @@
+package kubeauth
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// ReadConfig returns the mount's settings, without the reviewer's token. The caller needs the read
+// capability. Error: errs.NotFound.
+func (s *Service) ReadConfig(c *node.Call) (out *wire.KubernetesConfigData, err error) {
+	err = s.Method.ReadConfig(c, "config", "config/read", policy.Read, func(config *authstate.ExternalConfig) error {
+		if config == nil {
+			return errs.NotFound
+		}
+		k := config.Kubernetes
+		out = &wire.KubernetesConfigData{
+			KubernetesHost: k.Host, KubernetesCACert: k.CA, TokenReviewerJWTSet: len(k.Reviewer) != 0, PEMKeys: k.Keys,
+			Issuer: k.Issuer, DisableIssValidation: !k.CheckIssuer, DisableLocalCAJWT: k.NoLocal,
+		}
+		return nil
+	})
+	return out, err
+}
+
+// WriteConfig replaces the mount's settings, so a stored reviewer's token never follows a new host. It does
+// not ask the API server. The caller needs the update capability. Errors: errs.BadRequest, errs.Unsupported.
+func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.KubernetesConfigRequest) error {
+	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, config *authstate.ExternalConfig) error {
+		if req.UseAnnotationsAsAliasMetadata.Value {
+			return errs.Errorf(errs.Unsupported, "Signet has no entity aliases: leave use_annotations_as_alias_metadata false")
+		}
+		k := &authstate.KubernetesConfig{
+			Host: strings.TrimSpace(req.KubernetesHost.Value), CA: req.KubernetesCACert.Value, Keys: req.PEMKeys, Issuer: strings.TrimSpace(req.Issuer.Value),
+			CheckIssuer: req.DisableIssValidation.Set && !req.DisableIssValidation.Value, NoLocal: req.DisableLocalCAJWT.Value,
+		}
+		if reviewer := savedtext.JWT(req.TokenReviewerJWT.Reveal()); reviewer != "" {
+			k.Reviewer = stored.Secret(reviewer)
+		}
+		if err := s.checkConfig(k); err != nil {
+			return err
+		}
+		a.Note("host", k.Host)
+		s.warnOfConfig(c, config.Kubernetes, k)
+		config.Kubernetes = k
+		return nil
+	})
+}
+
+func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
+	if k.Host == "" {
+		return errs.Errorf(errs.BadRequest, "no host provided: kubernetes_host is the URL of the API server, which in its own Pods is https://kubernetes.default.svc")
+	}
+	if err := s.policy.CheckURL(k.Host); err != nil {
+		return errs.Errorf(errs.BadRequest, "kubernetes_host: %v", err)
+	}
+	switch {
+	case strings.ContainsAny(k.Host, "?#"):
+		return errs.Errorf(errs.BadRequest, "kubernetes_host: the URL must not have a query or a fragment")
+	case gate.LooksSecret(k.Host) || gate.LooksSecret(k.Issuer):
+		return errs.Errorf(errs.BadRequest, "kubernetes_host or issuer looks like a token, and would be visible to anyone who can read the settings")
+	case !isBearer(string(k.Reviewer)):
+		return errs.Errorf(errs.BadRequest, "token_reviewer_jwt must be one token, without spaces or line breaks")
+	case k.CheckIssuer && k.Issuer == "":
+		return errs.Errorf(errs.BadRequest, "disable_iss_validation = false needs issuer, which is the API server's --service-account-issuer")
+	}
+	cl := s.newCluster(k)
+	if cl.err != nil {
+		return errs.Errorf(errs.BadRequest, "%v", cl.err)
+	}
+	if _, err := cl.client(k.CA); err != nil {
+		return errs.Errorf(errs.BadRequest, "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
+	}
+	return nil
+}
+
+// isBearer reports whether token can stand in an Authorization header.
+func isBearer(token string) bool {
+	return !strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
+// warnOfConfig warns of settings with which logins are likely to fail. old may be nil.
+func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig) {
+	if k.Issuer != "" && !k.CheckIssuer {
+		c.MinorWarnings = append(c.MinorWarnings, "issuer has no effect unless disable_iss_validation is false")
+	}
+	if _, by := s.credentials(k, time.Unix(0, c.Now())); by.kind == byCaller {
+		warnings := &c.MinorWarnings
+		if old != nil && len(old.Reviewer) != 0 { // a write that was meant to change one field
+			warnings = &c.Warnings
+		}
+		*warnings = append(*warnings, "the mount now has no token_reviewer_jwt, and this node has no Pod token for that host, so "+callerNeeds)
+	}
+	if token, err := jose.Parse(string(k.Reviewer)); err == nil {
+		if claims, err := jose.ParseClaims(token.Payload); err == nil {
+			c.MinorWarnings = append(c.MinorWarnings, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
+		}
+	}
+}
+
+func formatDate(d jose.Date) string { return time.Unix(d.Unix(), 0).UTC().Format(time.RFC3339) }

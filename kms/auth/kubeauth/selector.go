@@ -1,0 +1,57 @@
+package kubeauth
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+)
+
+// selector is a Kubernetes LabelSelector as a list of requirements, which must all be met.
+type selector []requirement
+
+type requirement struct {
+	Key      string   `json:"key"`
+	Operator string   `json:"operator"`
+	Values   []string `json:"values"`
+}
+
+// parseSelector reads a LabelSelector in JSON. It refuses unknown members, since a misspelt one would
+// widen the selection.
+func parseSelector(text string) (selector, error) {
+	var given struct {
+		MatchLabels      map[string]string `json:"matchLabels"`
+		MatchExpressions selector          `json:"matchExpressions"`
+	}
+	if json.Unmarshal([]byte(text), &given, json.RejectUnknownMembers(true)) != nil {
+		return nil, errors.New(`want JSON with matchLabels or matchExpressions, such as {"matchLabels": {"team": "shop"}}; YAML is not read`)
+	}
+	s := given.MatchExpressions
+	for _, key := range slices.Sorted(maps.Keys(given.MatchLabels)) {
+		s = append(s, requirement{key, "In", []string{given.MatchLabels[key]}})
+	}
+	if len(s) == 0 {
+		return nil, errors.New(`it is empty; to admit every namespace, set bound_service_account_namespaces to "*"`)
+	}
+	for _, r := range s {
+		takesValues, known := map[string]bool{"In": true, "NotIn": true, "Exists": false, "DoesNotExist": false}[r.Operator]
+		if r.Key == "" || !known || takesValues != (len(r.Values) != 0) {
+			return nil, errors.New("each expression needs a key, and the operator In or NotIn with values, or Exists or DoesNotExist without")
+		}
+	}
+	return s, nil
+}
+
+func (s selector) matches(labels map[string]string) bool {
+	for _, r := range s {
+		value, found := labels[r.Key]
+		if len(r.Values) != 0 {
+			found = found && slices.Contains(r.Values, value)
+		}
+		if found != (r.Operator == "In" || r.Operator == "Exists") {
+			return false
+		}
+	}
+	return true
+}
