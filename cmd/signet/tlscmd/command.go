@@ -88,6 +88,11 @@ copy the files over the node's, which reloads them.`,
 		if err := setHosts(template, args[0], args[1:]); err != nil {
 			return err
 		}
+		for _, host := range template.DNSNames {
+			if strings.HasPrefix(host, "*.") && strings.Count(host, ".") == 1 {
+				c.Note("warning: clients on OpenSSL ignore " + host + "; they want two labels after the wildcard, or each name")
+			}
+		}
 		template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 		ca, err := readCA(c, cmp.Or(*caDir, *dir))
 		if err != nil {
