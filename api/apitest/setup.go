@@ -12,11 +12,18 @@ import (
 // Init initializes the cluster and remembers the shares and the root token.
 func (n *Node) Init() {
 	n.t.Helper()
+	n.initWith(map[string]any{})
+}
+
+// initWith is Init with more fields in the request.
+func (n *Node) initWith(body map[string]any) Reply {
+	n.t.Helper()
 	sort, keys := "secret", "keys"
 	if n.o.seal != "" {
 		sort, keys = "recovery", "recovery_keys"
 	}
-	r := n.Do(http.MethodPut, "sys/init", "", map[string]int{sort + "_shares": n.o.shares, sort + "_threshold": n.o.threshold})
+	body[sort+"_shares"], body[sort+"_threshold"] = n.o.shares, n.o.threshold
+	r := n.Do(http.MethodPut, "sys/init", "", body)
 	if r.Status != http.StatusOK {
 		n.t.Fatalf("init: %s", r)
 	}
@@ -30,6 +37,7 @@ func (n *Node) Init() {
 		n.t.Fatalf("init: %d shares and a root token of %d characters", len(n.keys), len(n.root))
 	}
 	n.TrackSecret("the root token", n.root)
+	return r
 }
 
 // AwaitUnsealed waits until the node has auto-unsealed and is serving.

@@ -86,12 +86,15 @@ func TestSecret(t *testing.T) {
 
 func TestLabelled(t *testing.T) {
 	t.Parallel()
-	const printed = "share 1: 0a\nshare 2: 0b\n\nroot token: sgt.x\n\nGive each share to another person, who\nkeeps it offline: all of them\n"
+	const printed = "share 1: 0a\nshare 2: 0b\n\nroot token: sgt.x\njoin token: sgj1.x\n\nGive each share to another person, who\nkeeps it offline: all of them\n"
 	if got := Labelled(printed, "share"); !slices.Equal(got, []string{"0a", "0b"}) {
 		t.Errorf("shares %q", got)
 	}
 	if got := Labelled(printed, "token"); !slices.Equal(got, []string{"sgt.x"}) {
 		t.Errorf("tokens %q", got)
+	}
+	if got := Labelled(printed, "join token"); !slices.Equal(got, []string{"sgj1.x"}) {
+		t.Errorf("join tokens %q", got)
 	}
 	const table = "token               hvs.x\ntoken_accessor      a1\ntoken_policies      [\"root\"]\n"
 	if got := Labelled(table, "token"); !slices.Equal(got, []string{"hvs.x"}) {

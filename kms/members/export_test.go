@@ -35,4 +35,8 @@ type MemberChange = memberChange
 
 func (m *memberChange) SetMinVoters(n int) { m.minVoters = n }
 
+func (m *memberChange) SetSilent(incarnation, joinToken string) {
+	m.silent, m.joinToken = incarnation, joinToken
+}
+
 func (s *Service) AutopilotPromote(ctx context.Context, id string) { s.autopilot.promote(ctx, id) }

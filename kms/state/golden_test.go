@@ -40,6 +40,9 @@ func goldenCommands() map[string]Command {
 	g.Root = tok
 	leveled := genesis()
 	leveled.Level = 1
+	standing := clusterstate.JoinToken{ID: "j1", Hash: hash("h"), Suffrage: "voter", Created: 1, Expire: clusterstate.NoExpiry, Nodes: []string{"a", "b"}, Admitted: []string{"inc"}}
+	founded := genesis()
+	founded.Level, founded.JoinToken, founded.CAKey = stored.PlatformLevel, &standing, stored.Secret("ca")
 	acme, user := IssuerRef{Issuer: "acme", UUID: "u"}, grant.Ref{Subject: "user:1", Client: "shop"}
 	terms := grant.Terms{Ref: user, Scope: "a b", Rights: []byte(`{"role":"clerk"}`)}
 	withLogin := goldenIssuer()
@@ -51,8 +54,10 @@ func goldenCommands() map[string]Command {
 		"delete-mount": &DeleteMount{UUID: "u", Grace: 1, IfUnprotected: true, Fresh: &g.Mount, Basis: stored.Basis{Sum: hash("b")}},
 		"genesis":      g, "epoch": &clusterstate.Epoch{}, "tick": &clusterstate.Tick{},
 		"set-roster": &clusterstate.SetMembership{Version: 7, CAKey: stored.Secret("ca"), JoinToken: "j1", Incarnation: "inc"}, "delete-join-token": &clusterstate.DeleteJoinToken{ID: "j1"},
-		"create-join-token": &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "voter", Created: 1, Expire: 2}},
-		"set-cluster-level": &SetClusterLevel{Level: 2, Version: 8}, "genesis-level": leveled,
+		"create-join-token":  &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "voter", Created: 1, Expire: 2}},
+		"genesis-join-token": founded, "create-join-token-standing": &clusterstate.CreateJoinToken{Token: standing},
+		"set-roster-standing": &clusterstate.SetMembership{Version: 7, JoinToken: "j1", Incarnation: "inc", Node: "a", Dismissed: []string{"b"}},
+		"set-cluster-level":   &SetClusterLevel{Level: 2, Version: 8}, "genesis-level": leveled,
 		"set-autopilot":          &clusterstate.SetAutopilot{Config: clusterstate.Autopilot{Cleanup: true, DeadAfter: 1, LastContact: 2, MaxTrailing: 3, MinQuorum: 4, Stabilization: 5}},
 		"create-join-token-made": &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "j1", Hash: hash("h"), NodeID: "b", Suffrage: "replica", Created: 1, Expire: 2, Maker: "root"}},
 		"put-policy":             &authstate.PutPolicy{Policy: authstate.Policy{Name: "p", Text: "t", Updated: 7}}, "delete-policy": &authstate.DeletePolicy{Name: "p"},

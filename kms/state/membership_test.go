@@ -24,6 +24,41 @@ func TestMembershipVersionsAreSequential(t *testing.T) {
 	m.refused(&clusterstate.SetMembership{Version: 3, CAKey: stored.Secret("another")}, stateerr.ErrMembershipChanged)
 }
 
+func TestAStandingJoinTokenAdmitsItsNodesUntilTheyAreDismissed(t *testing.T) {
+	t.Parallel()
+	m := newMachine(t)
+	create := &clusterstate.CreateJoinToken{Token: clusterstate.JoinToken{ID: "s", Hash: hash("s"), Nodes: []string{"a", "b"}, Suffrage: "voter", Expire: clusterstate.NoExpiry}}
+	join := func(node, incarnation string) *clusterstate.SetMembership {
+		return &clusterstate.SetMembership{Version: m.s.Membership.Version + 1, JoinToken: "s", Node: node, Incarnation: incarnation}
+	}
+	dismiss := func(node string) *clusterstate.SetMembership {
+		return &clusterstate.SetMembership{Version: m.s.Membership.Version + 1, Dismissed: []string{node}, Departure: true}
+	}
+	for _, c := range []Command{create, join("a", "a1")} {
+		if got := LevelOf(At(c, stored.PlatformLevel-1)); got != stored.PlatformLevel {
+			t.Errorf("%T passes at level %d", c, got)
+		}
+	}
+	m.ok(create)
+	for i := range 200 {
+		m.ok(join("a", fmt.Sprint("a", i)))
+	}
+	m.ok(join("a", "a199"))
+	if got := m.s.JoinToken("s").Admitted; len(got) != 128 || got[0] != "a72" || got[127] != "a199" {
+		t.Errorf("admitted: %v", got)
+	}
+	m.refused(join("c", "c1"), stateerr.ErrJoinToken)
+	m.refused(join("", "c1"), stateerr.ErrJoinToken)
+	before := m.s
+	m.ok(dismiss("a"))
+	m.refused(join("a", "a200"), stateerr.ErrJoinToken)
+	m.ok(join("b", "b1"))
+	m.ok(dismiss("b"))
+	if m.s.JoinToken("s") != nil || fmt.Sprint(before.JoinToken("s").Nodes) != "[a b]" {
+		t.Errorf("now %v, and an earlier state has %v", m.s.Membership.JoinTokens, before.Membership.JoinTokens)
+	}
+}
+
 func TestAJoinTokenAdmitsOneNode(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)

@@ -1,0 +1,41 @@
+package sealing
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/members"
+)
+
+func TestInitNeedsEveryPeerToHaveNoCluster(t *testing.T) {
+	t.Parallel()
+	type peers = []members.PeerStatus
+	var (
+		self    = members.PeerStatus{Address: "self", InitStatus: wire.InitStatus{Attempt: "mine"}}
+		empty   = members.PeerStatus{Address: "a"}
+		member  = members.PeerStatus{Address: "b", InitStatus: wire.InitStatus{Initialized: true}}
+		rival   = members.PeerStatus{Address: "c", InitStatus: wire.InitStatus{Attempt: "theirs"}}
+		crashed = members.PeerStatus{Address: "d", InitStatus: wire.InitStatus{Attempt: unfinishedInit}}
+		down    = members.PeerStatus{Address: "e", Err: errors.New("refused")}
+	)
+	for _, c := range []struct {
+		answers peers
+		want    string
+	}{
+		{peers{self}, ""},
+		{peers{empty, self, self}, ""},
+		{peers{empty}, "does not have this node"},
+		{peers{self, down, rival, member}, "b has one already"},
+		{peers{self, down, rival}, "an init has begun at c"},
+		{peers{self, crashed}, "an init has begun at d"},
+		{peers{self, empty, down}, "e cannot be asked whether it has one: refused"},
+	} {
+		err := judgePeers(c.answers, "mine")
+		if c.want == "" && err != nil || c.want != "" && !(errors.Is(err, errs.BadRequest) && strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%v: got %v, want %q", c.answers, err, c.want)
+		}
+	}
+}
