@@ -21,6 +21,13 @@ type Genesis struct {
 	CAKey     stored.Secret           `codec:"k,omitempty"`
 }
 
+func (c *Genesis) MinLevel() uint64 {
+	return stored.LevelIf(c.JoinToken != nil || len(c.CAKey) > 0 || len(c.Root.Proof) > 0, stored.PlatformLevel)
+}
+
+// Downgrade drops nothing: the only member of a new cluster knows what it has written.
+func (c *Genesis) Downgrade(uint64) Command { return c }
+
 func (c *Genesis) Apply(tx *txn) error {
 	if tx.next.Cluster.ID != "" {
 		return stateerr.ErrGenesisTwice
