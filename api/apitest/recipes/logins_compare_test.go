@@ -136,7 +136,19 @@ func loginSteps(t *testing.T, id *identities) []step {
 // loginDifferences maps "STEP: FIELD", as a pattern of path.Match, to the words of
 // docs/vault-compatibility.md that give the reason.
 func loginDifferences() map[string]string {
-	return map[string]string{}
+	return map[string]string{
+		"*: auth.entity_id":                   "entities, aliases and groups",
+		"*: auth.metadata.role_name":          "also has `role_name`",
+		"* role read: data.application":       "[applications]",
+		"* role read: data.policies":          "under their older names",
+		"* role read: data.ttl":               "under their older names",
+		"jwt config without issuer: *":        "the issuer is always bound",
+		"jwt login other issuer: *":           "the issuer is always bound",
+		"jwt role without-audience: *":        "needs an audience",
+		"jwt role only-audience: *":           "and a bound subject or claim",
+		"jwt login bad signature: error":      "one text for a bad signature",
+		"kubernetes role without audience: *": "needs an audience",
+	}
 }
 
 // compareLogins sends the same requests to Signet and to Vault.
@@ -151,7 +163,8 @@ func compareLogins(t *testing.T, id *identities) {
 		both := maps.Clone(ours)
 		maps.Copy(both, theirs)
 		for _, field := range slices.Sorted(maps.Keys(both)) {
-			explained := ours[field] == theirs[field]
+			// Advice may follow Vault's text.
+			explained := ours[field] == theirs[field] || field == "error" && theirs[field] != "" && strings.HasPrefix(ours[field], theirs[field])
 			for pattern := range loginDifferences() {
 				if match, _ := path.Match(pattern, st.name+": "+field); match && ours[field] != theirs[field] {
 					explained = true

@@ -44,16 +44,16 @@ func (id *identities) start(t *testing.T, kind string) server {
 	t.Helper()
 	dir, address := t.TempDir(), daemon.AddressForTest(t)
 	file := filepath.Join(dir, "server.hcl")
-	listener := fmt.Sprintf("listener \"tcp\" {\n address = %q\n tls_cert_file = %q\n tls_key_file = %q\n tls_disable_client_certs = false\n}\n",
+	listener := fmt.Sprintf("listener \"tcp\" {\n address = %q\n tls_cert_file = %q\n tls_key_file = %q\n tls_disable_client_certs = false\n",
 		address, id.path("server.pem"), id.path("server.key"))
 	s := connect(t, "https://"+address, rootToken)
 	id.present(s, "")
 	if kind == "vault" {
-		must(t, os.WriteFile(file, []byte(listener), 0o600))
+		must(t, os.WriteFile(file, fmt.Appendf(nil, "%s cluster_address = %q\n}\n", listener, daemon.AddressForTest(t)), 0o600))
 		startVault(t, "-config="+file)
 		return s
 	}
-	must(t, os.WriteFile(file, []byte(listener+"data_dir = \"data\"\naudit { path = \"audit\" }\noutbound { allow_loopback = true }\n"), 0o600))
+	must(t, os.WriteFile(file, []byte(listener+"}\ndata_dir = \"data\"\naudit { path = \"audit\" }\noutbound { allow_loopback = true }\n"), 0o600))
 	daemon.StartForTest(t, "server", "--config", file)
 	shares, root, err := s.Init(t.Context(), 1, 1)
 	must(t, err)
