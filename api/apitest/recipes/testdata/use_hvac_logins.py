@@ -50,7 +50,7 @@ refused(InvalidRequest, job.auth.jwt.jwt_login, "job", read("pod.jwt"))
 job.auth.jwt.jwt_login("job", read("job.jwt"))
 signs(job, {"role": "job", "ref": "refs/heads/main"})
 
-root.auth.kubernetes.configure(os.environ["CLUSTER"], read("cluster.pem"), read("reviewer.jwt"), disable_local_ca_jwt=True)
+root.auth.kubernetes.configure(os.environ["CLUSTER"], read("cluster.pem"), read("reviewer.jwt"))
 # hvac's create_role has no parameter for the audience.
 root.write_data("auth/kubernetes/role/web", data={
     "bound_service_account_names": ["web"], "bound_service_account_namespaces": ["shop"], "audience": "signet", "policies": ["release"],
