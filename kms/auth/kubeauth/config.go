@@ -71,8 +71,6 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 		return errs.Errorf(errs.BadRequest, "kubernetes_host or issuer looks like a token, and would be visible to anyone who can read the settings")
 	case !isBearer(string(k.Reviewer)):
 		return errs.Errorf(errs.BadRequest, "token_reviewer_jwt must be one token, without spaces or line breaks")
-	case k.CheckIssuer && k.Issuer == "":
-		return errs.Errorf(errs.BadRequest, "disable_iss_validation = false needs issuer, which is the API server's --service-account-issuer")
 	}
 	cl := s.newCluster(k)
 	if cl.err != nil {
@@ -93,6 +91,9 @@ func isBearer(token string) bool {
 func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig) {
 	if k.Issuer != "" && !k.CheckIssuer {
 		c.MinorWarnings = append(c.MinorWarnings, "issuer has no effect unless disable_iss_validation is false")
+	}
+	if k.Issuer == "" && k.CheckIssuer { // as Terraform sends it by default
+		c.MinorWarnings = append(c.MinorWarnings, "disable_iss_validation = false has no effect without issuer; the API server accepts only its own issuers")
 	}
 	if _, by := s.credentials(k, time.Unix(0, c.Now())); by.kind == byCaller {
 		warnings := &c.MinorWarnings

@@ -129,7 +129,7 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 		}
 		t.check("pem_keys", errs.LoginDenied, err)
 	}
-	if k.CheckIssuer {
+	if k.CheckIssuer && k.Issuer != "" {
 		t.check("issuer", errIssuer, unless(claims.Issuer == k.Issuer, "the token is from %q, and the mount wants %q", claims.Issuer, k.Issuer))
 	}
 	forUs := t.check("audience", errAudience, unless(slices.Contains(claims.Audience, r.Audience),
