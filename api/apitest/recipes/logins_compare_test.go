@@ -137,17 +137,23 @@ func loginSteps(t *testing.T, id *identities) []step {
 // docs/vault-compatibility.md that give the reason.
 func loginDifferences() map[string]string {
 	return map[string]string{
-		"*: auth.entity_id":                   "entities, aliases and groups",
-		"*: auth.metadata.role_name":          "also has `role_name`",
-		"* role read: data.application":       "[applications]",
-		"* role read: data.policies":          "under their older names",
-		"* role read: data.ttl":               "under their older names",
-		"jwt config without issuer: *":        "the issuer is always bound",
-		"jwt login other issuer: *":           "the issuer is always bound",
-		"jwt role without-audience: *":        "needs an audience",
-		"jwt role only-audience: *":           "and a bound subject or claim",
-		"jwt login bad signature: error":      "one text for a bad signature",
-		"kubernetes role without audience: *": "needs an audience",
+		"*: auth.entity_id":                              "entities, aliases and groups",
+		"*: auth.metadata.role_name":                     "also has `role_name`",
+		"* role read: data.application":                  "[applications]",
+		"* role read: data.policies":                     "under their older names",
+		"* role read: data.ttl":                          "under their older names",
+		"jwt config without issuer: *":                   "the issuer is always bound",
+		"jwt login other issuer: *":                      "the issuer is always bound",
+		"jwt role without-audience: *":                   "needs an audience",
+		"jwt role only-audience: *":                      "and a bound subject or claim",
+		"jwt login bad signature: error":                 "one text for a bad signature",
+		"kubernetes role without audience: *":            "needs an audience",
+		"kubernetes login valid: auth.metadata.pod_name": "`pod_name`",
+		"cert config read: data.*_size":                  "Vault's settings for aliases, caches and OCSP",
+		"cert config read: data.enable_*":                "Vault's settings for aliases, caches and OCSP",
+		"cert role read: data.ocsp_*":                    "Vault's settings for aliases, caches and OCSP",
+		"cert role ocsp: *":                              "`ocsp_enabled` is refused",
+		"cert login spiffe: *":                           "without a common name",
 	}
 }
 

@@ -51,10 +51,11 @@ job.auth.jwt.jwt_login("job", read("job.jwt"))
 signs(job, {"role": "job", "ref": "refs/heads/main"})
 
 root.auth.kubernetes.configure(os.environ["CLUSTER"], read("cluster.pem"), read("reviewer.jwt"))
-# hvac's create_role has no parameter for the audience.
-root.write_data("auth/kubernetes/role/web", data={
-    "bound_service_account_names": ["web"], "bound_service_account_namespaces": ["shop"], "audience": "signet", "policies": ["release"],
-})
+# This hvac's create_role has no parameter for the audience.
+root.write(
+    "auth/kubernetes/role/web",
+    bound_service_account_names=["web"], bound_service_account_namespaces=["shop"], audience="signet", policies=["release"],
+)
 assert root.auth.kubernetes.read_role("web")["audience"] == "signet"
 pod = connect()
 refused(Forbidden, pod.auth.kubernetes.login, "web", read("reviewer.jwt"))
