@@ -31,7 +31,7 @@ func (s *Server) mountRoutes() []*route {
 		{"GET", "sys/auth/{name}", noBody, quick, token, vaultAPI, "sys/mounts",
 			"Describe an auth method. Its name may contain slashes.", readNamed(k.Mounts.Read)},
 		{"POST PUT", "sys/auth/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/write",
-			"Enable AppRole, which then serves the routes of auth/approle at auth/NAME. Needs sudo.",
+			"Enable an auth method, which then serves the routes of auth/TYPE at auth/NAME. Needs sudo.",
 			updateNamed(k.Mounts.Enable)},
 		{"DELETE", "sys/auth/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/delete",
 			"Disable an auth method, delete its roles and revoke its tokens. Needs sudo.", handle(disableMount)},

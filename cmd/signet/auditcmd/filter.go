@@ -110,7 +110,7 @@ func addFilters(cmd *cobra.Command) *filterFlags {
 	f.text(cmd, &f.filter.Type, "type", "record `type`: request, intent, outcome, chunk, summary or node")
 	f.text(cmd, &f.filter.Operation, "operation", "`name` of the operation, such as transit/sign or 'jwt/*'")
 	f.text(cmd, &f.filter.Key, "key", "`name` of a key or an issuer")
-	f.text(cmd, &f.filter.Mount, "mount", "`path` of a transit engine, or of an AppRole method with auth/")
+	f.text(cmd, &f.filter.Mount, "mount", "`path` of a transit engine, or of an auth method with auth/")
 	f.text(cmd, &f.version, "key-version", "`number` of the key version")
 	f.text(cmd, &f.filter.KID, "kid", "`id` of the key version")
 	f.text(cmd, &f.filter.JTI, "jti", "`id` of a JWT, or - to take it from a JWT on stdin")
