@@ -25,7 +25,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"signet": main})
+	testscript.Main(m, map[string]func(){"signet": main, "browser": browserMain})
 }
 
 // These scripts run the binary without a real server. They cover usage, help, and the messages
