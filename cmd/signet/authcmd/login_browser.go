@@ -66,8 +66,8 @@ func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTA
 		return nil, err
 	}
 	if authURL == "" {
-		return nil, cli.WithHints(errors.New("the server does not accept this role with the redirect URI "+redirect),
-			"the role must exist, have the type oidc, and allow the URI: signet auth oidc role read "+cmp.Or(l.Role, "ROLE")+" --mount "+cmp.Or(l.Mount, "oidc"),
+		return nil, cli.WithHints(errors.New("the server began no login with the redirect URI "+redirect),
+			"the role must have the type oidc and allow the URI: signet auth oidc role read "+cmp.Or(l.Role, "ROLE")+" --mount "+cmp.Or(l.Mount, "oidc"),
 			"the server's audit log has the reason")
 	}
 	// The system opens any kind of URL, and some kinds start programs.
