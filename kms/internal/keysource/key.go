@@ -99,6 +99,9 @@ func parseJWK(raw []byte) key {
 		}
 	}
 	kid, _ := members["kid"].(string)
+	if members["d"] != nil || members["k"] != nil || members["priv"] != nil { // whatever else is wrong with it
+		return key{kid: kid, unusable: jose.ErrPrivateMember}
+	}
 	if chain, ok := members["x5c"].([]any); ok && members["n"] == nil && members["x"] == nil {
 		text, _ := chain[0].(string)
 		der, _ := base64.StdEncoding.DecodeString(text) // addKey refuses what is not whole

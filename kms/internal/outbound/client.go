@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/signet-kms/signet/client/savedtext"
 )
 
 // Limits of a [Client].
@@ -77,9 +79,10 @@ func New(p Policy, caPEM string) (*Client, error) {
 
 // parseRoots returns nil for an empty text.
 func parseRoots(text string) (*x509.CertPool, error) {
-	if text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")); text == "" {
+	if strings.TrimSpace(text) == "" {
 		return nil, nil
 	}
+	text = string(savedtext.PEM([]byte(text)))
 	roots, n := x509.NewCertPool(), 0
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
 		n++
@@ -90,7 +93,7 @@ func parseRoots(text string) (*x509.CertPool, error) {
 		roots.AddCert(cert)
 	}
 	if n == 0 || n != strings.Count(text, "-----BEGIN") {
-		return nil, errors.New("want the text of CA certificates in PEM, each whole and with its line breaks")
+		return nil, errors.New("want the text of CA certificates in PEM, each of them whole")
 	}
 	return roots, nil
 }
@@ -105,10 +108,10 @@ func (c *Client) Do(req *http.Request) (*Response, error) {
 	ctx, cancel := context.WithTimeoutCause(req.Context(), Timeout, ErrTimeout)
 	defer cancel()
 	resp, err := c.roundTrip(req.WithContext(ctx))
+	if ctx.Err() != nil { // also without an error: a server that sees the hang-up may still end its body in good form
+		err = context.Cause(ctx)
+	}
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
 		return nil, fmt.Errorf("%s: %w", req.URL.Host, err)
 	}
 	return resp, nil
