@@ -101,7 +101,7 @@ func TestRouteTable(t *testing.T) {
 		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient) && r.body > publicBody {
 			t.Errorf("%s: body limit %d", at, r.body)
 		}
-		if !regexp.MustCompile(`^[a-z]+(/[a-z-]+)+$`).MatchString(r.action) {
+		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.action) {
 			t.Errorf("%s: action %q", at, r.action)
 		}
 		if !strings.HasSuffix(r.doc, ".") || r.serve == nil {
