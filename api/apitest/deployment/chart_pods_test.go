@@ -74,7 +74,7 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 		t.Helper()
 		k.awaitReady(0, 1, 2)
 		await(t, "three nodes vote", func() bool {
-			out, _ := k.pods[0].exec(init.RootToken, "", "operator", "raft", "list-peers", "-o", "json")
+			out, _ := k.pods[0].exec(init.RootToken, "", "operator", "raft", "list", "-o", "json")
 			return strings.Count(string(out), `"voter": true`) == 3
 		})
 	}
@@ -88,7 +88,8 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	t.Log("a rolling upgrade")
 	stop := signUntilStopped(t, sdk)
 	before := k.pods[0].annotations
-	r.apply(append(values, `config.log_format="json"`)...)
+	nextSeal := fmt.Sprintf(`config.seal.exec={"name":"next","wrap":[%[1]q,"wrap",%[2]q],"unwrap":[%[1]q,"unwrap",%[2]q]}`, "/usr/bin/signet-seal-cloud", m.call(t, "CreateKey", "{}"))
+	r.apply(append(values, `config.log_format="json"`, nextSeal)...)
 	for i := 2; i >= 0; i-- {
 		k.pods[i].terminate()
 		k.start(i)
@@ -96,6 +97,10 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	}
 	if p := k.pods[0]; p.annotations["checksum/config"] == before["checksum/config"] || !strings.Contains(p.log.String(), `"@message"`) {
 		t.Error("the new configuration did not reach the Pods, or would not have restarted them")
+	}
+	out, err = k.pods[0].exec(init.RootToken, "", "operator", "migrate-seal")
+	if err != nil || !strings.Contains(string(out), "next") || !strings.Contains(string(out), "cloud") {
+		t.Errorf("both seals should wrap the root key: %s, %v", out, err)
 	}
 
 	t.Log("the first Pod loses its data, but not its audit log")
