@@ -143,12 +143,10 @@ func testPods(t *testing.T, r release, network *apitest.Network) {
 	k.syncVolumes()
 	awaitVoters()
 	signUntilStopped(t, sdk)()
-	for _, p := range k.pods {
-		p.kill()
-		if out, err := p.exec("", "", "audit", "verify", "/var/log/signet/audit"); err != nil {
-			t.Errorf("%v: %s", err, out)
-		}
-	}
+	await(t, "all audit logs verify, with the records of the replaced nodes", func() bool {
+		_, err := k.pods[0].exec(init.RootToken, "", "audit", "verify")
+		return err == nil
+	})
 }
 
 // createCertificate makes the Secret signet-tls, and returns its CA.
