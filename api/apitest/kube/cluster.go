@@ -1,5 +1,3 @@
-//go:build linux || darwin
-
 // Package kube runs a real etcd and kube-apiserver on loopback for tests.
 //
 // No controller and no kubelet runs: a namespace has no service account until the test creates one,

@@ -1,0 +1,3 @@
+// Package workloads tests the auth methods kubernetes and cert on real daemons, with a real kube-apiserver
+// and real TLS handshakes. It has only tests.
+package workloads

@@ -1,0 +1,45 @@
+package workloads
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/audit"
+)
+
+type object = map[string]any
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// want checks the status of a response, and that its errors contain text.
+func want(t *testing.T, r apitest.Reply, status int, text string) apitest.Reply {
+	t.Helper()
+	if r.Status != status || !strings.Contains(r.Errors(), text) {
+		t.Fatalf("want %d %q, got %s", status, text, r)
+	}
+	return r
+}
+
+// wantCause checks the audit record of a refused login, which may follow its response.
+func wantCause(t *testing.T, n *apitest.Node, r apitest.Reply, cause, detail string) {
+	t.Helper()
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(20 * time.Millisecond) {
+		all, err := n.Audit()
+		must(t, err)
+		if i := slices.IndexFunc(all, func(p audit.Parsed) bool { return p.RequestID == r.RequestID() }); i >= 0 {
+			if fields := all[i].Fields; fields["cause"] != cause || !strings.Contains(fields["detail"], detail) {
+				t.Errorf("the record has %v, want %s with %q", fields, cause, detail)
+			}
+			return
+		}
+	}
+	t.Fatalf("no record of %s", r)
+}

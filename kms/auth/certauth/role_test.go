@@ -1,0 +1,78 @@
+package certauth_test
+
+import (
+	"crypto/x509"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+func TestRoleIsRefusedOrWarnedOf(t *testing.T) {
+	f := newFixture(t)
+	const key = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n"
+	client := f.ca.Client(t, "web").PEM()
+	for _, c := range []struct{ field, value, refusal, warning string }{
+		{"certificate", "", "failed to parse certificate", ""},
+		{"certificate", "ca.pem", "not the name of a file", ""},
+		{"certificate", f.ca.PEM() + key, "PEM block 2 is not a valid certificate", ""},
+		{"certificate", f.ca.PEM() + client[:100], "whole certificates", ""},
+		{"certificate", f.ca.PEM() + client, "a role of its own", ""},
+		{"certificate", strings.Repeat(f.ca.PEM(), 200), "more than 64 KiB", ""},
+		{"certificate", f.ca.Client(t, "web", func(c *testca.Cert) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }).PEM(), "TLS client authentication", ""},
+		{"certificate", f.ca.CA(t, "Old", func(c *testca.Cert) { c.NotAfter = time.Now().Add(-time.Minute) }).PEM(), "", "expired at"},
+		{"certificate", "\ufeff" + strings.ReplaceAll(f.ca.PEM(), "\n", `\n`), "", "admits every client certificate"},
+		{"display_name", strings.Repeat("x", 257), "limited to 256 bytes", ""},
+		{"display_name", f.Root, "looks like a token", ""},
+		{"allowed_names", f.Root, "looks like a token", ""},
+		{"allowed_names", strings.Repeat("x,", 129), "at most 128 entries", ""},
+		{"allowed_names", "spiffe://acme/web", "", "into allowed_uri_sans"},
+		{"allowed_metadata_extensions", "1-2-3", "is not an OID", ""},
+		{"required_extensions", "1.2.3", "neither OID:VALUE", ""},
+		{"required_extensions", "hex:1.02.3:00", "neither OID:VALUE", ""},
+	} {
+		body := object{"certificate": f.ca.PEM()}
+		body[c.field] = c.value
+		call, err := f.writeRole("web", body)
+		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "c2VjcmV0")) {
+			t.Errorf("%s: %v, want %q", c.field, err, c.refusal)
+		}
+		if got := strings.Join(slices.Concat(call.Warnings, call.MinorWarnings), "; "); !strings.Contains(got, c.warning) {
+			t.Errorf("%s: warnings %q, want %q", c.field, got, c.warning)
+		}
+	}
+	if _, err := f.writeRole("web", object{"allowed_dns_sans": []string{" "}}); !errors.Is(err, errs.BadRequest) {
+		t.Errorf("a blank entry: %v", err)
+	}
+}
+
+func TestRoleKeepsWhatAWriteLeavesOut(t *testing.T) {
+	f := newFixture(t)
+	f.role("web", f.ca.PEM(), "allowed_common_names", "b,a", "allowed_dns_sans", "x")
+	_, err := f.writeRole("web", object{"allowed_dns_sans": ""})
+	f.Succeeds(err)
+	r, err := f.CertAuth.ReadRole(f.RootCall("auth/mtls/certs/web"), "web")
+	if err != nil || r.Certificate != f.ca.PEM() || r.DisplayName != "web" || !slices.Equal(r.AllowedCommonNames, []string{"b", "a"}) || r.AllowedDNSSANs != nil {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+// CVE-2024-2660. Terraform always sends the three fields.
+func TestOCSPIsCheckedOrRefused(t *testing.T) {
+	f := newFixture(t)
+	for _, field := range []string{"ocsp_enabled", "ocsp_fail_open", "ocsp_query_all_servers"} {
+		if _, err := f.writeRole("web", object{"certificate": f.ca.PEM(), field: true}); !errors.Is(err, errs.Unsupported) || !strings.Contains(err.Error(), "auth/mtls/crls/NAME") {
+			t.Errorf("%s: %v", field, err)
+		}
+		f.role("web", f.ca.PEM(), field, "false")
+	}
+	err := f.CertAuth.WriteCRL(t.Context(), f.RootCall("auth/mtls/crls/a"), "a", wire.CRLRequest{URL: wire.StringOf("https://ca.example/crl")})
+	if !errors.Is(err, errs.Unsupported) {
+		t.Errorf("a CRL's url: %v", err)
+	}
+}

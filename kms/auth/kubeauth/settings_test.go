@@ -1,0 +1,74 @@
+package kubeauth_test
+
+import (
+	"encoding/base64"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
+	f := newFixture(t)
+	const selector = "bound_service_account_namespace_selector"
+	for _, c := range []struct {
+		write            func(object) (*node.Call, error)
+		changes          object
+		refusal, warning string
+	}{
+		{f.writeConfig, object{"kubernetes_host": ""}, "no host provided", ""},
+		{f.writeConfig, object{"kubernetes_host": "cluster.example:6443"}, "begins with https://", ""},
+		{f.writeConfig, object{"kubernetes_host": "http://cluster.example"}, "must begin with https://", ""},
+		{f.writeConfig, object{"kubernetes_host": "https://cluster.example?a"}, "a query", ""},
+		{f.writeConfig, object{"issuer": jwt(nil)}, "looks like a token", ""},
+		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "decoded from base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "must be one token", ""},
+		{f.writeConfig, object{"pem_keys": "sa.pub"}, "pem_keys", ""},
+		{f.writeConfig, object{"disable_iss_validation": false}, "", "no effect without issuer"},
+		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "issuer has no effect"},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)}, "", "token_reviewer_jwt expires at"},
+		{f.writeConfig, object{"token_reviewer_jwt": nil}, "", "each caller's token reviews itself"},
+
+		{f.writeRole, object{"audience": ""}, "projected serviceAccountToken", ""},
+		{f.writeRole, object{"audience": jwt(nil)}, "looks like a token", ""},
+		{f.writeRole, object{"audience": strings.Repeat("x", 5000)}, "limited to", ""},
+		{f.writeRole, object{"bound_service_account_names": ""}, `"bound_service_account_names" can not be empty`, ""},
+		{f.writeRole, object{"bound_service_account_namespaces": ""}, `"bound_service_account_namespaces" can not be empty`, ""},
+		{f.writeRole, object{"bound_service_account_namespaces": "*,shop"}, `can not mix "*"`, ""},
+		{f.writeRole, object{"alias_name_source": "name"}, "invalid alias_name_source", ""},
+		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "YAML is not read", ""},
+		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "matches nothing"},
+	} {
+		call, err := c.write(c.changes)
+		if (err == nil) != (c.refusal == "") || err != nil && (!says(err, errs.BadRequest, c.refusal) || strings.Contains(err.Error(), "eyJ")) {
+			t.Errorf("%v, want %q", err, c.refusal)
+		}
+		if got := strings.Join(slices.Concat(call.Warnings, call.MinorWarnings), "; "); !strings.Contains(got, c.warning) {
+			t.Errorf("warnings %q, want %q", got, c.warning)
+		}
+	}
+	if _, err := f.writeConfig(object{"use_annotations_as_alias_metadata": true}); !says(err, errs.Unsupported, "aliases") {
+		t.Errorf("annotations: %v", err)
+	}
+}
+
+func TestSettingsAreReadBack(t *testing.T) {
+	f := newFixture(t)
+	if _, err := f.KubeAuth.ReadConfig(f.RootCall("auth/k8s/config")); !says(err, errs.NotFound, "") {
+		t.Errorf("before a write: %v", err)
+	}
+	for _, token := range []any{reviewer, nil} {
+		f.must(f.writeConfig(object{"token_reviewer_jwt": token}))
+		k, err := f.KubeAuth.ReadConfig(f.RootCall("auth/k8s/config"))
+		if err != nil || k.KubernetesHost != f.server.URL || k.KubernetesCACert != f.ca || k.TokenReviewerJWTSet != (token != nil) || !k.DisableIssValidation {
+			t.Errorf("%+v, %v", k, err)
+		}
+	}
+	f.must(f.writeRole(object{"audience": nil, "bound_service_account_names": nil, "token_ttl": 60}))
+	r, err := f.KubeAuth.ReadRole(f.RootCall("auth/k8s/role/web"), "web")
+	if err != nil || r.Audience != "signet" || !slices.Equal(r.BoundServiceAccountNames, []string{"w*"}) || r.AliasNameSource != "serviceaccount_uid" || r.TokenTTL != 60 {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
