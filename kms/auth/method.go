@@ -64,7 +64,7 @@ func (s *Service) Mount(c *node.Call, method Method, path string) (*mounts.Mount
 		c.UsesMount(m)
 		return m, nil
 	}
-	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method with this endpoint is enabled at %s/; the types are %s",
+	return nil, errs.Errorf(errs.NoMount, "no handler for route: no auth method is enabled at %s/, or not one with this endpoint; the types are %s",
 		gate.ScrubPath(path), strings.Join(s.Types(), ", "))
 }
 
