@@ -111,13 +111,13 @@ func (p *page) keepsNothingOfTheLogin() {
 // wantTokens checks the number of tokens from logins at the provider.
 func (s *signOn) wantTokens(t *testing.T, want int) {
 	t.Helper()
-	list := s.first.Do("GET", "auth/token/accessors?list=true&detail=true", s.first.Root(), nil, "X-Signet-Consistency", "strict")
+	list := s.first.DoRetrying("GET", "auth/token/accessors?list=true&detail=true", s.first.Root(), nil, "X-Signet-Consistency", "strict")
 	if got := strings.Count(string(list.Body), `/login"`); got != want {
 		t.Errorf("%d tokens of logins, want %d: %s", got, want, list.Body)
 	}
 }
 
-// The subtests run in turn, because they count the cluster's tokens.
+// The subtests run in turn, because they count the cluster's tokens and read each other's audit records.
 func TestSingleSignOn(t *testing.T) {
 	t.Parallel()
 	s := startSignOn(t)
@@ -155,7 +155,7 @@ func TestSingleSignOn(t *testing.T) {
 		p.Click("Allow")
 		p.Await("partners-ana@example.com", "Ends in 5")
 		p.Until(`location.hash === "#/cluster"`)
-		s.first.Must("auth/token/revoke-accessor", object{"accessor": p.Eval(`JSON.parse(localStorage["signet-session"]).accessor`)})
+		s.first.DoRetrying("POST", "auth/token/revoke-accessor", s.first.Root(), object{"accessor": p.Eval(`JSON.parse(localStorage["signet-session"]).accessor`)})
 		s.wantTokens(t, 0)
 	})
 
@@ -199,6 +199,10 @@ func TestSingleSignOn(t *testing.T) {
 		p.Press("Enter")
 		p.Await("allowed_redirect_uris", s.redirectURI("corp/sso"))
 		p.check("login-redirect-uri")
+		p.Fill("Role at auth/corp/sso", "relaese")
+		p.Press("Enter")
+		p.Await("could not be found", "Check the role")
+		p.lacks("add this URI")
 
 		p.Fill("Role at auth/corp/sso", "once")
 		p.Press("Enter")
@@ -226,21 +230,25 @@ func TestSingleSignOn(t *testing.T) {
 		request := p.Eval(`document.querySelector("[role=alert] code:last-child").innerText`)
 
 		operator := logIn(t, s.first, s.first.Root(), "#/audit?request_id="+request)
-		operator.Await("asked to log in at", "invalid_credentials: bound_claims: ", "staff")
+		operator.Await("asked to log in at", `invalid_credentials: bound_claims.groups: the token has ["staff"]`)
+		operator.visit("#/audit?operation=sys/console/session/close")
+		operator.Await("corp-sso-ana@example.com (people)")
+		operator.Eval(`document.querySelector(".audit-records [data-row]").click()`)
+		operator.Await("fields.metadata.email ana@example.com")
 		operator.visit("#/access?request_id=" + request)
-		operator.Await("The login was refused", "Cause bound_claims Detail")
+		operator.Await("The login was refused", "Cause bound_claims.groups Detail")
 	})
 
+	n := s.first
+	n.Must("identity/applications/fleet", object{})
+	n.Must("sys/auth/hosts", object{"type": "cert"})
+	n.Must("auth/hosts/certs/web", object{"certificate": s.provider.CA, "allowed_dns_sans": "web.example", "application": "fleet", "token_policies": "auditor"})
+	n.Must("sys/auth/pods", object{"type": "kubernetes"})
+	n.Must("auth/pods/role/shop", object{"bound_service_account_names": "till", "bound_service_account_namespaces": "shop", "audience": "signet"})
+	n.Must("auth/jobs/role/build", object{
+		"role_type": "jwt", "user_claim": "sub", "bound_audiences": "signet", "bound_claims": object{"ref": []string{"main", markup}},
+	})
 	t.Run("roles of every method", func(t *testing.T) {
-		n := s.first
-		n.Must("identity/applications/fleet", object{})
-		n.Must("sys/auth/hosts", object{"type": "cert"})
-		n.Must("auth/hosts/certs/web", object{"certificate": s.provider.CA, "allowed_dns_sans": "web.example", "application": "fleet", "token_policies": "auditor"})
-		n.Must("sys/auth/pods", object{"type": "kubernetes"})
-		n.Must("auth/pods/role/shop", object{"bound_service_account_names": "till", "bound_service_account_namespaces": "shop", "audience": "signet"})
-		n.Must("auth/jobs/role/build", object{
-			"role_type": "jwt", "user_claim": "sub", "bound_audiences": "signet", "bound_claims": object{"ref": []string{"main", markup}},
-		})
 		p := logIn(t, n, n.Root(), "#/access?part=roles")
 		p.Await("jobs/build JWT", "corp/sso/release OIDC", "pods/shop Kubernetes", "hosts/web certificate")
 		for role, shown := range map[string][]string{

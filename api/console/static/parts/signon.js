@@ -7,13 +7,19 @@ import { handOver, takeOver } from "./storage.js";
 /** Returns the error with a sentence that says what to do. */
 const advised = (error, advice, more) => Object.assign(error, { advice }, more);
 
+function refused(error) {
+  error.message = error.message.replace(/^Vault login failed\. /, ""); // Vault's command looks for these words
+  throw advised(error, error.code === "invalid_credentials" && "Check the role, and try again. If it is still refused, give an operator the request id: its audit record has the cause.");
+}
+
 /** Sends this tab to the provider of the auth method at `mount`. */
 export async function beginSignOn(mount, role) {
   const at = path`auth/${mount.split("/")}/oidc`, nonce = crypto.randomUUID(), uri = new URL(`vault/${at}/callback`, location).href;
-  const { data, warnings } = await request("POST", at + "/auth_url", { body: { role, redirect_uri: uri, client_nonce: nonce }, token: "" });
-  if (!data.auth_url) {
-    throw advised(new Error(warnings?.join("; ") || "the login could not begin"),
-      "Check the role's name. If it is right, ask an operator to add this URI to the role's allowed_redirect_uris, and to the client at the provider:", { uri });
+  const { data, warnings, request_id } = await request("POST", at + "/auth_url", { body: { role, redirect_uri: uri, client_nonce: nonce }, token: "" }).catch(refused);
+  if (!data.auth_url) { // Vault's way to refuse
+    const error = new Error(warnings?.join("; ") || "the login could not begin");
+    if (!error.message.includes("allowed_redirect_uris")) refused(Object.assign(error, { code: "invalid_credentials", requestID: request_id }));
+    throw advised(error, "Ask an operator to add this URI to the role, and to the client at the provider:", { uri });
   }
   if (!/^https?:/.test(data.auth_url)) throw new Error("the provider's authorization endpoint is not a web address");
   const state = new URL(data.auth_url).searchParams.get("state");
@@ -43,9 +49,7 @@ export async function finishSignOn({ params, begun }) {
       "Try again, or ask the provider's administrator whether your account may use Signet.");
   }
   const body = { state: begun.state, code: params.get("code") ?? "", client_nonce: begun.nonce };
-  const { auth: { client_token: token } } = await request("POST", path`auth/${begun.mount.split("/")}/oidc/callback`, { body, token: "" }).catch((error) => {
-    throw advised(error, "Try again, perhaps with another role. If it is still refused, give an operator the request id: its audit record has the cause.");
-  });
+  const { auth: { client_token: token } } = await request("POST", path`auth/${begun.mount.split("/")}/oidc/callback`, { body, token: "" }).catch(refused);
   await logIn(token, { own: true }).catch(async (error) => {
     await request("POST", "auth/token/revoke-self", { token }).catch(() => {}); // if that fails too, nobody has the token, and it expires
     throw advised(error, [400, 403].includes(error.status) && "The provider accepted you, but this role's tokens cannot use the console. Choose another role, or ask an operator.");
