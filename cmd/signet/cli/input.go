@@ -95,6 +95,9 @@ func IsFile(text string) bool {
 	return err == nil && !info.IsDir()
 }
 
+// ErrEmptyFile is the error of ReadSecretFile for a file without a token.
+var ErrEmptyFile = errors.New("is empty")
+
 // ReadSecretFile returns the join token in a file, which it reads like piped input. It fails if everybody can access the file.
 func ReadSecretFile(name string) (string, error) {
 	name = savedtext.ExpandHome(name)
@@ -121,7 +124,7 @@ func ReadSecretFile(name string) (string, error) {
 	case err != nil || len(secrets) > 1:
 		return "", fmt.Errorf("%s must hold one token, or the whole output of the command that made it", name)
 	case len(secrets) == 0:
-		return "", fmt.Errorf("%s is empty", name)
+		return "", fmt.Errorf("%s %w", name, ErrEmptyFile)
 	}
 	return secrets[0], nil
 }

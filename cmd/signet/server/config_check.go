@@ -137,6 +137,8 @@ func (c *serverConfig) checkLaterFiles() error {
 		for _, at := range c.Raft.RetryJoin {
 			if _, err := cli.ReadSecretFile(at.JoinTokenFile); errors.Is(err, os.ErrNotExist) {
 				c.warn(fieldErrorf("join_token_file", "there is no such file yet; the node starts, and waits for it"))
+			} else if errors.Is(err, cli.ErrEmptyFile) {
+				c.warn(fieldErrorf("join_token_file", "the file is empty; the node starts, and waits for a token in it"))
 			} else if err != nil {
 				found = append(found, fieldErrorf("join_token_file", "%w", err))
 			}

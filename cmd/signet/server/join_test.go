@@ -6,6 +6,9 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -33,5 +36,18 @@ func TestJoinUsesOnlyRetryJoinAddresses(t *testing.T) {
 	}
 	if _, err := c.admitter()(t.Context(), configured, "", &members.AdmitRequest{}); err == nil || called.Load() == 0 {
 		t.Errorf("the configured address: %v, called %d times", err, called.Load())
+	}
+}
+
+// A Secret volume may hold no token, or an empty one, until the cluster has been initialized.
+func TestCheckLetsANodeWaitForItsToken(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	noErrors(t, os.WriteFile(filepath.Join(dir, "empty"), []byte("\n"), 0o600))
+	for file, want := range map[string]string{"absent": "no such file yet", "empty": "the file is empty"} {
+		warnings, refusals := check(t, dir, `cluster_addr = "https://127.0.0.1:1";raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "DIR/`+file+`";};}`)
+		if !strings.Contains(warnings, want) || strings.Contains(refusals, "join_token_file") {
+			t.Errorf("%s: %s%s", file, warnings, refusals)
+		}
 	}
 }
