@@ -192,6 +192,9 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			continue
 		}
 		n := c.Nodes[(i+w.round)%len(c.Nodes)]
+		if regexp.MustCompile(`^auth/(jwt|oidc|kubernetes|cert)/`).MatchString(route.pattern) && levels(t, n)["cluster"] < currentLevel {
+			continue // these methods cannot be enabled yet
+		}
 		for _, method := range route.methods {
 			if method == "PUT" { // the server treats PUT as POST, which is already tested
 				continue
