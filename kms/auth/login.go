@@ -31,7 +31,6 @@ type Login struct {
 	Meta        map[string]string // the token's metadata; profiles force it into JWTs, so the client must not choose it
 	Fields      map[string]string // further fields of the audit records; no secrets
 	DisplayName string            // the token's; "" for LoginDisplayName
-	Proof       []byte            // see authstate.Token.Proof
 	Spends      bool              // the login uses the credentials up, so it is a write even for a batch token
 
 	// Command returns the command that checks the login again in the state machine, activates the
@@ -88,7 +87,6 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	if l.Role.rules().YieldsBatch(m) {
 		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
 	} else {
-		record.Proof = l.Proof
 		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
 		err = s.commit(ctx, c, l, rec, l.Command(record, false))
 	}

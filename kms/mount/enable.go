@@ -75,7 +75,10 @@ func (s *Service) checkType(r Ref, typ string) error {
 	if r.isAuth() {
 		types, noun = s.auth.Types(), "auth method"
 	}
-	want := strings.Join(types, " or ")
+	want := types[len(types)-1]
+	if len(types) > 1 {
+		want = strings.Join(types[:len(types)-1], ", ") + " or " + want
+	}
 	switch {
 	case slices.Contains(types, typ):
 		return nil

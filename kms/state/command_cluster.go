@@ -22,7 +22,7 @@ type Genesis struct {
 }
 
 func (c *Genesis) MinLevel() uint64 {
-	return stored.LevelIf(c.JoinToken != nil || len(c.CAKey) > 0 || len(c.Root.Proof) > 0, stored.PlatformLevel)
+	return stored.LevelIf(c.JoinToken != nil || len(c.CAKey) > 0, stored.PlatformLevel)
 }
 
 // Downgrade drops nothing: the only member of a new cluster knows what it has written.

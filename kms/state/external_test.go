@@ -34,8 +34,9 @@ func (m *machine) externalLogin(name string) *authstate.LoginExternal {
 		Role: "ci/deploy", RoleIndex: m.s.ExternalRole("ci/deploy").Index, ConfigIndex: m.s.ExternalConfig(m.s.Mounts().Find("ci")).Revision(),
 		Token: authstate.Token{
 			Hash: hash(name), Accessor: "acc-" + name, Path: "auth/ci/login", Policies: []string{"default", "p"}, Application: "shop", Renewable: true,
-			Expire: m.now + day, Meta: map[string]string{authstate.LoginRole: "deploy"}, Proof: stored.Secret("proof of " + name),
+			Expire: m.now + day, Meta: map[string]string{authstate.LoginRole: "deploy"},
 		},
+		Proof: stored.Secret("proof of " + name),
 	}
 }
 

@@ -160,7 +160,7 @@ func goldenCommands() map[string]Command {
 		"put-external-role":    externalRole("main", 60),
 		"delete-external-role": &authstate.DeleteExternalRole{Name: "ci/deploy"},
 		"login-external": &authstate.LoginExternal{Role: "ci/deploy", RoleIndex: 1, ConfigIndex: 2, Batch: true,
-			Token: authstate.Token{Hash: hash("t"), Accessor: "a", Proof: stored.Secret("p")}},
+			Token: authstate.Token{Hash: hash("t"), Accessor: "a"}, Proof: stored.Secret("p")},
 	}
 }
 

@@ -58,10 +58,14 @@ func displayName(m *mounts.Mount, id *Identity) string {
 func (a *Attempt) login(id *Identity) *auth.Login {
 	role := a.Role
 	return &auth.Login{
-		Role: tokenSettings(role), Meta: id.Meta, DisplayName: displayName(a.Mount, id), Proof: id.Proof,
+		Role: tokenSettings(role), Meta: id.Meta, DisplayName: displayName(a.Mount, id),
 		Fields: map[string]string{"mount": a.Mount.Name()},
 		Command: func(t authstate.Token, batch bool) state.Command {
-			return &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
+			cmd := &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
+			if !batch {
+				cmd.Proof = id.Proof
+			}
+			return cmd
 		},
 		Unchanged: func(latest *state.State) error {
 			if latest.ExternalRole(role.Name) != role || latest.ExternalConfig(a.Mount) != a.Config {

@@ -72,6 +72,8 @@ type LoginExternal struct {
 	ConfigIndex uint64 `codec:"c,omitempty"`
 	Token       Token  `codec:"t"`
 	Batch       bool   `codec:"b,omitempty"` // Token describes a batch token, and is not stored
+
+	Proof stored.Secret `codec:"p,omitempty"` // see Token.Proof
 }
 
 func (c *LoginExternal) Apply(tx *Txn) error {
@@ -87,7 +89,9 @@ func (c *LoginExternal) Apply(tx *Txn) error {
 		return stateerr.ErrStale // the application's policies have changed
 	}
 	if !c.Batch {
-		if err := tx.InsertToken(c.Token); err != nil {
+		t := c.Token
+		t.Proof = c.Proof
+		if err := tx.InsertToken(t); err != nil {
 			return err
 		}
 	}

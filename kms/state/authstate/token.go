@@ -30,7 +30,9 @@ type Token struct {
 	BoundCIDRs  []string `codec:"s,omitempty"` // allowed client addresses; empty allows all
 	Application string   `codec:"i,omitempty"` // application that owns the token, if any
 
-	Proof stored.Secret `codec:"P,omitempty"` // the part of a login's credential that each renewal checks again
+	// Proof is the part of a login's credential that each renewal checks again. LoginExternal and the pages of
+	// a snapshot carry it.
+	Proof stored.Secret `codec:"-"`
 
 	policySet string // Policies joined by zero bytes; set by Derive
 	id        string // Hash in hex; set by Derive
