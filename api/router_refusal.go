@@ -33,7 +33,7 @@ func (t *router) noRoute(r *http.Request) error {
 	case first == "":
 		why = "no such endpoint; the API's paths begin with /v1/, and docs/api.md lists them"
 	case first == "auth":
-		why = "no such endpoint; the auth methods are tokens and AppRole, and docs/api.md lists their paths"
+		why = "no such endpoint; the auth methods are tokens, approle, jwt, oidc, kubernetes and cert, and docs/api.md lists their paths"
 	case mountpath.Reserved(first):
 		why = "no such endpoint; docs/api.md lists all"
 	default:

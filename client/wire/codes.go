@@ -17,8 +17,9 @@ const (
 	TokenNotFound Code = "token_not_found"
 	// TokenNotRenewable (400): the token cannot be renewed; create a new one.
 	TokenNotRenewable Code = "token_not_renewable"
-	// InvalidCredentials (400): the role ID or secret ID is wrong, used up, expired, or not allowed
-	// from this address. The response does not reveal which.
+	// InvalidCredentials (400, 403): a login's credentials are wrong, used up, expired, or not allowed
+	// from this address. The audit record has the cause. The status is 400, except where Vault refuses
+	// a Kubernetes token or an address with 403.
 	InvalidCredentials Code = "invalid_credentials"
 	// ApplicationBlocked (403): the credentials are valid, but an operator has blocked their
 	// application. Contact the operator.

@@ -55,15 +55,17 @@ var restricted = []struct {
 			`|^client/mldsakey\.\w*Private`,
 		[]string{
 			"kms/internal/keyring/",
-			"kms/internal/clusterca/",                // handles the key of the cluster CA
-			"kms/internal/credential/grant_token.go", // seals refresh tokens with Tink's AES-SIV
-			"raftstore/identity.go",                  // handles the node's TLS key
-			"scripts/releasedata/mounts.go",          // signs a throwaway certificate
-			"client/import.go",                       // wraps a user's key for import
-			"client/savedtext/file.go",               // loads the TLS keys of listeners and clients
-			"cmd/signet/keyfile/formats.go",          // parses a user's key file for import
-			"cmd/signet/keyfile/mldsa.go",            // does the same for ML-DSA
-			"scripts/benchmark/bare.go",              // generates throwaway keys for benchmarks
+			"kms/internal/clusterca/",                                                                          // handles the key of the cluster CA
+			"kms/internal/credential/grant_token.go",                                                           // seals refresh tokens with Tink's AES-SIV
+			"raftstore/identity.go",                                                                            // handles the node's TLS key
+			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
+			"cmd/signet/tlscmd/issue.go",                                                                       // makes the operator's own TLS keys
+			"client/import.go",                                                                                 // wraps a user's key for import
+			"client/savedtext/file.go",                                                                         // loads the TLS keys of listeners and clients
+			"cmd/signet/keyfile/formats.go",                                                                    // parses a user's key file for import
+			"cmd/signet/keyfile/mldsa.go",                                                                      // does the same for ML-DSA
+			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
+			"api/apitest/kube/", "api/apitest/mockissuer/", "api/apitest/oidcprovider/", "api/apitest/testca/", // play other people's servers
 		},
 	},
 	{"C code stays in one package, which the default build leaves out", `^C\.`, []string{"kms/internal/keyring/libcrypto/binding.go"}},
