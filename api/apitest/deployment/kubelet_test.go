@@ -40,7 +40,7 @@ type (
 		}
 	}
 	podSpec struct {
-		TerminationGracePeriodSeconds time.Duration
+		TerminationGracePeriodSeconds seconds
 		SecurityContext               struct{ RunAsUser, RunAsGroup, FSGroup uint32 }
 		Containers                    []container
 		Volumes                       []struct {
@@ -66,16 +66,20 @@ type (
 		StartupProbe, LivenessProbe, ReadinessProbe probe
 		Lifecycle                                   struct {
 			PreStop struct {
-				Sleep struct{ Seconds time.Duration }
+				Sleep struct{ Seconds seconds }
 			}
 		}
 	}
 	probe struct {
 		HTTPGet                       struct{ Scheme, Port, Path string }
-		PeriodSeconds, TimeoutSeconds time.Duration
+		PeriodSeconds, TimeoutSeconds seconds
 		FailureThreshold              int
 	}
 )
+
+type seconds int
+
+func (s seconds) duration() time.Duration { return time.Duration(s) * time.Second }
 
 // A kubelet runs the Pods of the release's StatefulSet, and stands in for its Services and for DNS.
 //
@@ -350,7 +354,7 @@ func (p *pod) run() {
 			}
 			select {
 			case <-ctx.Done():
-			case <-time.After(pr.PeriodSeconds * time.Second):
+			case <-time.After(pr.PeriodSeconds.duration()):
 			}
 		}
 	}
@@ -368,7 +372,7 @@ func (p *pod) run() {
 
 // try probes once. Like a kubelet, it uses a new connection and verifies no certificate.
 func (p *pod) try(pr probe) bool {
-	c := http.Client{Timeout: pr.TimeoutSeconds * time.Second, Transport: &http.Transport{
+	c := http.Client{Timeout: pr.TimeoutSeconds.duration(), Transport: &http.Transport{
 		DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(_ context.Context, _, address string) (net.Conn, error) { return p.k.dial(address) },
 	}}
@@ -379,10 +383,10 @@ func (p *pod) try(pr probe) bool {
 // terminate deletes the Pod. The Service notices that late. The node must stop cleanly within its
 // grace period.
 func (p *pod) terminate() {
-	t, grace := p.k.t, time.After(p.outer.TerminationGracePeriodSeconds*time.Second)
+	t, grace := p.k.t, time.After(p.outer.TerminationGracePeriodSeconds.duration())
 	p.stopProbes()
 	time.AfterFunc(2*time.Second, func() { p.ready.Store(false) })
-	time.Sleep(p.spec.Lifecycle.PreStop.Sleep.Seconds * time.Second)
+	time.Sleep(p.spec.Lifecycle.PreStop.Sleep.Seconds.duration())
 	must(t, p.process.Signal(syscall.SIGTERM))
 	select {
 	case err := <-p.exited:
