@@ -82,6 +82,10 @@ func (l *ledger) register(method, path string, r Reply) {
 		return
 	}
 	path, _, _ = strings.Cut(strings.TrimPrefix(path, "/v1/"), "?")
+	// These need no token and issue nothing. The first is only counted, and the records of the second are throttled.
+	if path == "sys/console/logins" || strings.HasSuffix(path, "/oidc/auth_url") {
+		return
+	}
 	if id == "" {
 		for secret := range l.secrets {
 			if strings.Contains(path, secret) {
