@@ -29,8 +29,9 @@ type Origin struct {
 	Path      string // cleaned request path without /v1/, as matched by policies
 	Remote    string // the client's IP address
 
-	Certificates     []*x509.Certificate // the client's TLS chain, leaf first; not verified
-	CertificateAsked bool                // the handshake asked for one, or the client's proxy may forward one
+	// These two are not forwarded to the leader, which could not decode an RSA key.
+	Certificates     []*x509.Certificate `json:"-"` // the client's TLS chain, leaf first; not verified
+	CertificateAsked bool                `json:"-"` // the handshake asked for one, or the client's proxy may forward one
 
 	WrapTTL time.Duration // lifetime of the wrapping token that the client asks for, in whole seconds; 0 if none
 }
