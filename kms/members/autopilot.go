@@ -45,7 +45,8 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 		default:
 			h.LastContact = time.Duration(st.LastContact) * time.Millisecond
 			h.Healthy = st.Healthy && st.LastContact >= 0 && h.LastContact <= time.Duration(cfg.LastContact) &&
-				st.Term == leader.Term && st.LastIndex+cfg.MaxTrailing >= leader.LastIndex
+				st.Term == leader.Term && st.LastIndex+cfg.MaxTrailing >= leader.LastIndex &&
+				st.LastIndex >= m.RejoinIndex // before that it never gives up on a dead leader, and so votes for no other
 		}
 		if j >= 0 && before[j].Healthy == h.Healthy {
 			h.Since = before[j].Since

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
+	"github.com/signet-kms/signet/raftstore"
 )
 
 var autopilotNow = time.Unix(1_800_000_000, 0)
@@ -26,6 +27,12 @@ func TestAutopilotMemberHealth(t *testing.T) {
 	t.Parallel()
 	cfg := clusterstate.DefaultAutopilot()
 	leader := replica.MemberStatus{Healthy: true, LastIndex: 6000, Term: 7}
+	rejoinedAt := func(index uint64) MemberInfo {
+		list := &raftstore.MemberList{Members: []raftstore.Member{{NodeID: "a", RejoinIndex: index}}}
+		m := describeMembers([]raftstore.Server{{NodeID: "a"}}, list, "")[0]
+		m.Status = liveMember("a", false, nil).Status
+		return m
+	}
 	for name, c := range map[string]struct {
 		seen MemberInfo
 		want bool
@@ -33,6 +40,8 @@ func TestAutopilotMemberHealth(t *testing.T) {
 		"answers":                  {liveMember("a", true, nil), true},
 		"at the lag limit":         {liveMember("a", true, func(s *replica.MemberStatus) { s.LastIndex = 5000 }), true},
 		"too far behind":           {liveMember("a", true, func(s *replica.MemberStatus) { s.LastIndex = 4999 }), false},
+		"before its rejoin index":  {rejoinedAt(5001), false},
+		"at its rejoin index":      {rejoinedAt(5000), true},
 		"different term":           {liveMember("a", true, func(s *replica.MemberStatus) { s.Term = 6 }), false},
 		"unwritable audit log":     {liveMember("a", true, func(s *replica.MemberStatus) { s.Healthy = false }), false},
 		"no recent leader contact": {liveMember("a", true, func(s *replica.MemberStatus) { s.LastContact = 10001 }), false},

@@ -19,6 +19,7 @@ type MemberInfo struct {
 	NodeID string
 	// Incarnation distinguishes the node from earlier nodes with the same id.
 	Incarnation string
+	RejoinIndex uint64 // as in raftstore.Member
 	Address     string
 	APIAddress  string
 	Voter       bool // true if the node votes in raft now
@@ -106,6 +107,7 @@ func describeMembers(servers []raftstore.Server, membership *raftstore.MemberLis
 		m := MemberInfo{NodeID: server.NodeID, Voter: server.Voter, Leader: server.NodeID == leader}
 		if known := membership.Member(server.NodeID); known != nil {
 			m.Incarnation, m.Address, m.APIAddress, m.WillVote = known.Incarnation, known.Address, known.APIAddress, known.Suffrage == raftstore.Voter && !known.Removed
+			m.RejoinIndex = known.RejoinIndex
 		}
 		list[i] = m
 	}
