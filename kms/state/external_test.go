@@ -95,7 +95,7 @@ func TestExternalRoleEndsAsAnAppRoleDoes(t *testing.T) {
 		t.Error("a snapshot lost the token's proof")
 	}
 	m.refused(&DeleteApplication{Name: "shop"}, stateerr.ErrApplicationInUse)
-	renew := &authstate.RenewToken{Hash: hash("t"), Expire: m.now + 2*day, Role: "ci/deploy", Basis: stored.BasedOn(m.s.ExternalRole("ci/deploy"))}
+	renew := &authstate.RenewToken{Hash: hash("t"), Expire: m.now + 2*day, Role: "ci/deploy", Basis: m.s.RenewalBasis(m.s.Mounts().Find("ci"), m.s.ExternalRole("ci/deploy"))}
 	m.ok(renew)
 	m.ok(externalRole("main", 30))
 	m.refused(renew, stateerr.ErrStale)
@@ -133,7 +133,7 @@ func TestRestoreAdmitsNobodyAgain(t *testing.T) {
 	m.ok(externalRole("narrower", 30))
 	m.ok(externalConfig("b"))
 	merged, report := Merge(m.s, backup, hash("root"))
-	if r := merged.ExternalRole("ci/deploy"); r.JWT.Subject != "narrower" || r.TTL != 60 || r.Closed || merged.ExternalConfig(merged.Mounts().Find("ci")).JWT.Issuer != "b" {
+	if r := merged.ExternalRole("ci/deploy"); r.JWT.Subject != "narrower" || r.TTL != 30 || r.Closed || merged.ExternalConfig(merged.Mounts().Find("ci")).JWT.Issuer != "b" {
 		t.Errorf("changed since the backup: %+v", r)
 	}
 	if len(report) != 2 || !slices.Equal(report[0].Withheld.First, []string{"ci/deploy"}) || !slices.Equal(report[1].Withheld.First, []string{"auth/ci/config"}) {
@@ -151,4 +151,31 @@ func TestRestoreAdmitsNobodyAgain(t *testing.T) {
 	}
 	m.s = merged
 	m.refused(m.externalLogin("t"), stateerr.ErrStale)
+}
+
+// The backup's policies were granted to those whom the role admitted then, and to nobody else.
+func TestRestoreRevertsARoleOnlyForTheSameCallers(t *testing.T) {
+	t.Parallel()
+	bound := externalRole("main", 30)
+	bound.Role.TokenCIDRs = []string{"192.0.2.0/24"}
+	for name, tc := range map[string]struct {
+		since []Command
+		ttl   int64
+	}{
+		"same callers":    {[]Command{externalRole("main", 30)}, 60},
+		"other subject":   {[]Command{externalRole("any", 30)}, 30},
+		"other issuer":    {[]Command{externalRole("main", 30), externalConfig("b")}, 30},
+		"fewer addresses": {[]Command{bound}, 30},
+	} {
+		m := withExternalRole(t)
+		backup := backupOf(t, m.s)
+		for _, c := range tc.since {
+			m.ok(c)
+		}
+		merged, report := Merge(m.s, backup, hash("root"))
+		r := merged.ExternalRole("ci/deploy")
+		if withheld := report[0].Withheld.Count != 0; r.TTL != tc.ttl || withheld != (tc.ttl == 30) || !slices.Equal(r.TokenCIDRs, m.s.ExternalRole("ci/deploy").TokenCIDRs) {
+			t.Errorf("%s: %+v, %+v", name, r, report)
+		}
+	}
 }

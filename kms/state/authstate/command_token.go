@@ -24,7 +24,7 @@ func (c *CreateToken) OnceResult() (accessor string, token []byte) { return c.To
 func (c *CreateToken) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
 
 // RenewToken changes a token's expiry. If the token came from a login, the command's Basis
-// is a hash of that role, which determines the renewal period. Result: *Token.
+// is a hash of that role, which determines the renewal period; see also Table.RenewalBasis. Result: *Token.
 type RenewToken struct {
 	Hash   []byte `codec:"h"`
 	Expire int64  `codec:"e"`           // new expiry in Unix nanoseconds
@@ -57,8 +57,8 @@ func (c *RenewToken) Apply(tx *Txn) error {
 
 // checkRoleBasis is stored.CheckBasis for the login role of any method.
 func (tx *Txn) checkRoleBasis(role string, b stored.Basis) error {
-	if r := tx.ExternalRole(role); r != nil {
-		return stored.CheckBasis(b, r)
+	if r, m := tx.ExternalRole(role), mountOfRole(tx, role); r != nil && m != nil {
+		return stored.CheckBasis(b, tx.revisions(m, r))
 	}
 	return stored.CheckBasis(b, tx.AppRole(role))
 }

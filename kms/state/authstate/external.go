@@ -141,6 +141,16 @@ func (s *Table) ExternalConfig(m *mounts.Mount) *ExternalConfig {
 	return s.ExternalConfigTree.At([]byte(m.UUID))
 }
 
+// RenewalBasis returns the Basis of a renewal at the role r of the mount m. It covers the mount's
+// settings, by which a renewal judges the login's credential again.
+func (s *Table) RenewalBasis(m *mounts.Mount, r *ExternalRole) stored.Basis {
+	return stored.BasedOn(s.revisions(m, r))
+}
+
+func (s *Table) revisions(m *mounts.Mount, r *ExternalRole) *[]uint64 {
+	return &[]uint64{r.Index, s.ExternalConfig(m).Revision()}
+}
+
 // ShortName returns the role's name within its mount.
 func (r *ExternalRole) ShortName() string { return r.Name[strings.IndexByte(r.Name, '/')+1:] }
 

@@ -7,7 +7,8 @@ import (
 
 // mergeExternal restores external methods without reopening access. Their roles need no secret of Signet's,
 // so whom they admit is a credential: the cluster's rules and settings stay, and a deleted role comes
-// back closed. Only the settings of the tokens revert.
+// back closed. The settings of the tokens revert only while a role admits the same callers as in the
+// backup, who alone were granted them.
 func (m *merger) mergeExternal() {
 	for _, o := range m.backup.ExternalConfigTree.Values(nil) {
 		mount := m.Mounts.Live(o.Mount)
@@ -19,7 +20,7 @@ func (m *merger) mergeExternal() {
 			config.Index = m.Index
 			m.externalConfigs.Insert([]byte(o.Mount), &config)
 			m.report.Settings.Restored.Add(mount.Path + "config")
-		} else if config.Index = own.Index; !msgpack.Equal(&config, own) {
+		} else if !sameSettings(o, own) {
 			m.report.Settings.Withheld.Add(mount.Path + "config")
 		}
 	}
@@ -37,8 +38,11 @@ func (m *merger) mergeExternalRole(o *ExternalRole) {
 	case own == nil:
 		r.Closed = true
 		m.report.LoginRoles.Restored.Add(label)
+	case !m.admitsTheSame(o, own):
+		m.report.LoginRoles.Withheld.Add(label)
+		return
 	default:
-		r.Index, r.Closed, r.JWT, r.Kubernetes, r.Cert = own.Index, own.Closed, own.JWT, own.Kubernetes, own.Cert
+		r.Index, r.Closed = own.Index, own.Closed
 		if m.blocked(own.Application) {
 			r.Application = own.Application
 		}
@@ -51,6 +55,25 @@ func (m *merger) mergeExternalRole(o *ExternalRole) {
 	}
 	r.Index = m.Index
 	m.externalRoles.Insert([]byte(r.Name), &r)
+}
+
+// admitsTheSame reports whether the backup's role o and the cluster's have the same rule, addresses and settings.
+func (m *merger) admitsTheSame(o, own *ExternalRole) bool {
+	mount := mountOfRole(m.Txn, o.Name)
+	rule := func(r *ExternalRole) *ExternalRole {
+		return &ExternalRole{TokenCIDRs: r.TokenCIDRs, JWT: r.JWT, Kubernetes: r.Kubernetes, Cert: r.Cert}
+	}
+	return msgpack.Equal(rule(o), rule(own)) && sameSettings(m.backup.ExternalConfig(mount), m.ExternalConfig(mount))
+}
+
+// sameSettings compares settings, which may be nil, whenever they were written.
+func sameSettings(a, b *ExternalConfig) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	rewritten := *a
+	rewritten.Index = b.Index
+	return msgpack.Equal(&rewritten, b)
 }
 
 // closeExternalRoles closes every role for a disaster-recovery restore. The backup cannot know which
