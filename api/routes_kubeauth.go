@@ -4,7 +4,7 @@ package api
 func (s *Server) kubeAuthRoutes() []*route {
 	k := s.kms
 	return []*route{
-		{"POST PUT", "auth/kubernetes/login", publicBody, commit, public, vaultAPI, "auth/kubernetes/login",
+		{"POST PUT", "auth/kubernetes/login", jwtLoginBody, commit, public, vaultAPI, "auth/kubernetes/login",
 			"Log in with the token of a service account.", login(k.KubeAuth.Login)},
 		{"POST PUT", "auth/kubernetes/explain", controlBody, quick, token, signetAPI, "auth/kubernetes/explain",
 			"Show which rules of a role a service account's token meets. No token is issued.", write(k.KubeAuth.Explain)},

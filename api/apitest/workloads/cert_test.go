@@ -43,17 +43,20 @@ func restartAsking(t *testing.T, c *apitest.Cluster) {
 }
 
 // postAs sends an empty POST on a new connection with a client certificate. It repeats one that an election fails.
-func postAs(t *testing.T, client *testca.Cert, n *apitest.Node, path, token string) (r apitest.Reply) {
+func postAs(t *testing.T, client *testca.Cert, n *apitest.Node, path, token string, headers ...string) (r apitest.Reply) {
 	t.Helper()
 	transport := n.Transport()
 	transport.TLSClientConfig.Certificates, transport.DisableKeepAlives = []tls.Certificate{client.TLS()}, true
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, n.URL()+"/v1/"+path, nil)
 	must(t, err)
 	req.Header.Set("X-Vault-Token", token)
+	for i := 0; i < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
 	for began := time.Now(); r.Status == 0 || r.Status == http.StatusServiceUnavailable && time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		resp, err := transport.RoundTrip(req)
 		must(t, err)
-		r.Status = resp.StatusCode
+		r.Status, r.Header = resp.StatusCode, resp.Header
 		r.Body, err = io.ReadAll(resp.Body)
 		must(t, errors.Join(err, resp.Body.Close()))
 	}

@@ -1,3 +1,3 @@
 // Package workloads tests the auth methods kubernetes and cert on real daemons, with a real kube-apiserver
-// and real TLS handshakes. It has only tests.
+// and real TLS handshakes, and what jwt and oidc share with them. It has only tests.
 package workloads

@@ -24,6 +24,7 @@ func (x *Method) Login(ctx context.Context, c *node.Call, rest string, verify Ve
 	return x.auth.Login(ctx, c, x, mountPath(c, rest), func(m *mounts.Mount) (*auth.Login, error) {
 		a := &Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m)}
 		if id := a.run(verify); id != nil {
+			a.noteRefusal(gate.WithIdentity(map[string]string{}, id.Meta)) // a block or a rate limit may still refuse
 			return a.login(id), nil
 		}
 		return nil, a.refuse()
@@ -32,12 +33,17 @@ func (x *Method) Login(ctx context.Context, c *node.Call, rest string, verify Ve
 
 // refuse leaves the first failure for the audit record, and returns what the client is told.
 func (a *Attempt) refuse() error {
-	c, m := a.Call, a.Mount
-	c.RefusalFields = map[string]string{"mount": m.Name(), "cause": a.failed.Rule, "detail": a.failed.Detail}
+	a.noteRefusal(map[string]string{"cause": a.failed.Rule, "detail": a.failed.Detail})
+	return a.refusal
+}
+
+// noteRefusal sets the fields of a refusal's audit record, and adds the mount and the role.
+func (a *Attempt) noteRefusal(fields map[string]string) {
+	c := a.Call
+	c.RefusalFields, fields["mount"] = fields, a.Mount.Name()
 	if a.Role != nil {
 		c.RefusalFields["role"], c.RefusedApplication = c.View.Mounts().RoleLabel(a.Role.Name), a.Role.Application
 	}
-	return a.refusal
 }
 
 // maxName limits the part of a display name that a credential supplies, in bytes.

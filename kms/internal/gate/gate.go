@@ -153,20 +153,21 @@ func (a *Admission) Close(outcome, code string) error {
 
 // complete makes the record ready to be written. The identity comes last, since an operation may replace Fields.
 func (a *Admission) complete() {
-	NoteIdentity(&a.Record, a.identity)
+	a.Record.Fields = WithIdentity(a.Record.Fields, a.identity)
 	scrub(&a.Record)
 }
 
-// NoteIdentity adds the metadata of an external login to a record, as the fields "metadata.KEY".
-func NoteIdentity(r *audit.Record, metadata map[string]string) {
-	if len(metadata) != 0 && r.Fields == nil {
-		r.Fields = make(map[string]string, len(metadata))
+// WithIdentity adds the metadata of an external login to a record's fields, which may be nil, as "metadata.KEY".
+func WithIdentity(fields, metadata map[string]string) map[string]string {
+	if len(metadata) != 0 && fields == nil {
+		fields = make(map[string]string, len(metadata))
 	}
 	for key, value := range metadata {
 		if key != "role_name" { // each method has the role under a key of its own
-			r.Fields["metadata."+key] = value
+			fields["metadata."+key] = value
 		}
 	}
+	return fields
 }
 
 // EnsureRecord makes the record durable even if the caller has proved no identity. It returns false if

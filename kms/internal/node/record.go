@@ -49,6 +49,7 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		return
 	}
 	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
+	rec.Fields = gate.WithIdentity(nil, c.Caller.Identity)
 	if c.Caller.Public {
 		n.Audit.Refuse(rec, c.anonymousSource())
 		return
