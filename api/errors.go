@@ -42,7 +42,10 @@ func describeError(err error) (status int, code wire.Code, texts []string) {
 		return http.StatusInternalServerError, wire.Internal, []string{errInternalMsg}
 	}
 	status, code = known.Status(), wire.Code(known.Code())
+	var advised interface{ Advice() string }
 	switch {
+	case errors.As(err, &advised):
+		return status, code, []string{err.Error(), advised.Advice()}
 	case code == wire.NotFound && errors.Is(err, errs.NotFound) && err.Error() == errs.NotFound.Error():
 		return status, code, []string{} // Vault clients read an empty list of errors as "not found"
 	case code == wire.TokenNotFound && strings.HasPrefix(err.Error(), errs.TokenNotFound.Error()):

@@ -26,7 +26,8 @@ var (
 	ErrSealed = errors.New("the server is sealed")
 	// ErrNotInitialized: an operator has to initialize the server.
 	ErrNotInitialized = errors.New("the server is not initialized")
-	// ErrUnavailable: the server is unreachable or temporarily not serving.
+	// ErrUnavailable: the server is unreachable or temporarily not serving. A login matches too, whatever
+	// its status, if the server got no verdict from the credential's issuer.
 	ErrUnavailable = errors.New("the server is not available")
 	// ErrRateLimited: the call exceeded a rate limit; see [Error.RetryAfter].
 	ErrRateLimited = errors.New("too many requests")
@@ -100,7 +101,7 @@ func (e *Error) Is(target error) bool {
 	case ErrNotInitialized:
 		return e.Code == wire.NotInitialized
 	case ErrUnavailable:
-		return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusBadGateway || e.Status == http.StatusGatewayTimeout
+		return e.Status == http.StatusServiceUnavailable || e.Status == http.StatusBadGateway || e.Status == http.StatusGatewayTimeout || e.noVerdict()
 	case ErrRateLimited:
 		return e.Status == http.StatusTooManyRequests
 	case ErrOutcomeUnknown:
@@ -109,6 +110,11 @@ func (e *Error) Is(target error) bool {
 		return e.Code == ""
 	}
 	return false
+}
+
+// noVerdict reports whether a login failed because of another server. Its status, code and first text are Vault's.
+func (e *Error) noVerdict() bool {
+	return e.Code == wire.InvalidCredentials && len(e.Errors) == 2 && strings.HasPrefix(e.Errors[1], "the node could not get a verdict on the credential:")
 }
 
 // wasForbidden reports whether e is a refusal that servers of 0.4.0 answer with 403. Programs test for

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -47,6 +48,8 @@ func classify(cl call, err error) failureClass {
 	case serverErr.Code == wire.Sealed, serverErr.Code == wire.NotInitialized && serverErr.Status == http.StatusServiceUnavailable:
 		return nodeSpecific // an operator must unseal or initialize this node, so do not wait for it
 	case serverErr.Code.NothingHappened():
+		return transient
+	case serverErr.noVerdict() && strings.HasSuffix(serverErr.Path, "/login"): // the code of an OIDC callback is good only once
 		return transient
 	case serverErr.Code == wire.OutcomeUnknown && cl.resendable():
 		return transient

@@ -53,11 +53,13 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		"issuer create app --issuer 424242 --alg HS256 --import secret --kid registered", "application write shop",
 		"profile write app p", "profile write app p --subject ^a", client + ",authorization_code --redirect-uri https://shop.example/cb",
 		login + " --claim org=blue", login + " --claim org=blue --claim acr=passkey",
+		"auth enable jwt", "auth jwt role write ci --bound-audience a --bound-subject s --bound-claim id=1 --bound-claim ref=a", "auth jwt role write ci --ttl 1h",
 	} {
 		signet(args, "no", typedIn, 0)
 	}
 	for _, c := range []struct{ args, names, word string }{
 		{"profile write app p --ttl 5m", "widens subject", "p"},
+		{"auth jwt role write ci --bound-claim ref=b --bound-subject=", "no longer bind bound_claims.id, bound_subject;", "ci"},
 		{client, "grant_types, redirect_uris", "shop"},
 		{login + " --claim org=red", "at the client: org", "shop"},
 		{"issuer config app --rotation-period 30d", "imported key registered", "app"},

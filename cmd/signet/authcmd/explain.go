@@ -35,9 +35,9 @@ token_bound_cidrs are not checked, and a certificate needs no key.`,
 		},
 	}
 	var typ string
-	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: []string{"jwt", "oidc", "kubernetes", "cert"}}, "method", "`name` of the method (default: cert for a certificate, otherwise jwt)")
-	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` of the method below auth/ (default: the method's name)")
-	role := cli.AddNonEmptyFlag(cmd, "role", "`name` of the role (default: the one that a login would choose)")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: []string{"jwt", "oidc", "kubernetes", "cert"}}, "method", "`name` of the method (default: cert for a certificate, otherwise SIGNET_AUTH_METHOD or jwt)")
+	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` of the method below auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
+	role := cli.AddNonEmptyFlag(cmd, "role", "`name` of the role (default: SIGNET_ROLE, or the one that a login would choose)")
 	cli.Single(cmd, "role")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		name := append(args, "-")[0]
@@ -47,7 +47,7 @@ token_bound_cidrs are not checked, and a certificate needs no key.`,
 		}
 		defer clear(raw)
 		var req wire.ExplainLoginRequest
-		cli.SetIfChanged(*role != "", &req.Role, wire.StringOf(*role))
+		env := client.LoginFromEnvironment()
 		switch chain := certificatesIn(raw); {
 		case chain != "" && cmp.Or(typ, "cert") == "cert":
 			req.Certificate, typ = wire.StringOf(chain), "cert"
@@ -57,16 +57,28 @@ token_bound_cidrs are not checked, and a certificate needs no key.`,
 			if req.JWT, err = client.ExtractJWT(raw, cli.InputName(name)); err != nil {
 				return cli.UsageError(strings.TrimPrefix(err.Error(), client.ErrNoJWT.Error()+": "), "give a JWT, or for the method cert a certificate")
 			}
+			if env.Method == "kubernetes" || env.Method == "oidc" {
+				typ = cmp.Or(typ, env.Method)
+			}
+			typ = cmp.Or(typ, "jwt")
 		}
+		if env.Method == "" || env.Method == typ { // otherwise it describes another login
+			*role, *mount = cmp.Or(*role, env.Role), cmp.Or(*mount, env.Mount)
+		}
+		cli.SetIfChanged(*role != "", &req.Role, wire.StringOf(*role))
+		path := strings.TrimPrefix(strings.Trim(cmp.Or(*mount, typ), "/"), "auth/")
 		cl, err := c.Connect()
 		if err != nil {
 			return err
 		}
-		result, err := cl.JWTAuth(cmp.Or(*mount, typ)).Explain(ctx, req) // the call is the same for all methods
+		result, err := cl.JWTAuth(path).Explain(ctx, req) // the call is the same for all methods
+		if cli.CodeOf(err) == wire.UnsupportedPath {
+			return cli.WithHints(err, "auth/"+cli.Printable(path)+" is no mount of jwt, oidc, kubernetes or cert; choose one with --mount or --method", "see the mounts with: signet auth list")
+		}
 		if err != nil {
 			return err
 		}
-		return c.PrintVerdict(result, result.Accepted, explanationTable(result))
+		return c.PrintVerdict(result, result.Accepted, explanationTable(path, result))
 	})
 }
 
@@ -84,14 +96,14 @@ func certificatesIn(raw []byte) string {
 	return out.String()
 }
 
-func explanationTable(e wire.LoginExplanation) func(io.Writer) error {
+func explanationTable(mount string, e wire.LoginExplanation) func(io.Writer) error {
 	checks := []cli.Row{{"RULE", "RESULT", "DETAIL"}}
 	for _, check := range e.Checks {
 		checks = append(checks, cli.Row{check.Rule, map[bool]string{true: "passed", false: "FAILED"}[check.Passed], check.Detail})
 	}
-	verdict := []cli.Row{{"login", "refused"}, {"role", e.Role}}
+	verdict := []cli.Row{{"login", "refused"}, {"mount", "auth/" + mount}, {"role", e.Role}}
 	if e.Accepted {
-		verdict = []cli.Row{{"login", "accepted"}, {"role", e.Role}, {"display name", e.DisplayName}, {"policies", e.Policies}, {"meta", metaText(e.Metadata)}}
+		verdict = []cli.Row{{"login", "accepted"}, {"mount", "auth/" + mount}, {"role", e.Role}, {"display name", e.DisplayName}, {"policies", e.Policies}, {"meta", metaText(e.Metadata)}}
 	}
 	return func(w io.Writer) error {
 		return cmp.Or(cli.Columns(checks...)(w), cli.Line("")(w), cli.Columns(verdict...)(w))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -155,12 +156,14 @@ func (m method[CR, CD, RR, RD]) writeRole(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write ROLE", Short: "create or update a role", Args: cli.ExactArgs("ROLE"),
 		Long: `Creates a role, or updates the given fields of an existing one. A repeatable flag
-replaces its whole list, and an empty value clears it. A login must pass all of the
+replaces its whole list or map, so repeat what is to stay; an empty value clears it.
+At a terminal, the command asks before it drops a binding. A login must pass all of the
 role's rules; try them with signet auth explain.`,
 		Example: "  signet auth " + m.name + " role write " + m.roleExample,
 	}
 	addSettingFlags(cmd, m.role)
 	addFileFlag(cmd, "auth "+m.name+" role")
+	confirm := cli.NewConfirmer(c, cmd)
 	return methodAction(c, cli.Idempotent(cmd), m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], args []string) error {
 		given, err := givenSettings[RR, RD](ctx, c, cmd, m.role)
 		if err != nil {
@@ -175,12 +178,45 @@ role's rules; try them with signet auth explain.`,
 		if err := convert(all, &req); err != nil {
 			return err
 		}
+		if err := confirm.Ask(ctx, args[0], func() string {
+			old, _ := api.ReadRole(ctx, args[0]) // a role that is new or cannot be read has no bindings
+			return droppedBindings(old, given)
+		}); err != nil {
+			return err
+		}
 		if err := api.WriteRole(ctx, args[0], req); err != nil {
 			return err
 		}
 		return printWritten(c, args[0])
 	})
 }
+
+// droppedBindings describes the conditions of a role that a write of given removes, or returns "".
+func droppedBindings(old any, given fields) string {
+	var was, next fields
+	_, _ = convert(old, &was), convert(given, &next) // it only serves a question
+	var lost []string
+	for field, value := range next {
+		if claims, ok := was[field].(map[string]any); ok && field == "bound_claims" {
+			kept, _ := value.(map[string]any)
+			for name := range claims {
+				if kept[name] == nil {
+					lost = append(lost, field+"."+name)
+				}
+			}
+		} else if binding.MatchString(field) && cellOf(was[field]) != "" && cellOf(value) == "" {
+			lost = append(lost, field)
+		}
+	}
+	if lost == nil {
+		return ""
+	}
+	slices.Sort(lost)
+	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; a flag replaces its whole list or map, so repeat what is to stay"
+}
+
+// binding matches the fields of a role that admit more when they are empty.
+var binding = regexp.MustCompile(`^(bound_(subject|audiences)|token_bound_cidrs|required_extensions|allowed_(\w*names|\w+_sans|organization\w+))$`)
 
 func (m method[CR, CD, RR, RD]) readRole(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "read ROLE", Short: "show a role", Args: cli.ExactArgs("ROLE")}

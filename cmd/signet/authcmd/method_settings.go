@@ -194,6 +194,8 @@ func (s setting) pairs(cmd *cobra.Command, items []string) (fields, error) {
 		switch earlier, repeated := pairs[name]; {
 		case !ok || name == "":
 			return nil, cli.Usage(cmd, "--"+s.flag+" wants "+map[kind]string{pairsKind: "claim=key", claimsKind: "name=text or name:=JSON"}[s.kind])
+		case text == "" && s.kind == claimsKind:
+			return nil, cli.UsageError("--"+s.flag+" has no value for "+cli.Printable(name), `is a shell variable not set? for an empty claim, write name:='""'`)
 		case repeated && s.kind == pairsKind:
 			return nil, cli.Usage(cmd, "--"+s.flag+" has "+cli.Printable(name)+" twice")
 		case repeated:

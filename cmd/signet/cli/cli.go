@@ -29,6 +29,7 @@ type Env struct {
 
 	logins            *ownLogins // set by Execute
 	hasIdempotencyKey bool
+	beforeToken       func() // set by Action; may be nil
 }
 
 // IsLiteral reports whether the argument at index i came after the user's "--". An argument that
@@ -54,6 +55,12 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 		c.warnedOfAddress = true
 		c.Note("warning: " + unread + "; the address is " + AddressInUse())
 	}
+	if source, before := cfg.Token, c.beforeToken; source != nil && before != nil {
+		cfg.Token = func(ctx context.Context) (client.Secret, error) {
+			before()
+			return source(ctx)
+		}
+	}
 	return c.NewClient(cfg)
 }
 
@@ -73,6 +80,7 @@ func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []str
 			return Usage(cmd, err.Error())
 		}
 		c.dashesAt, c.hasIdempotencyKey = cmd.ArgsLenAtDash(), cmd.Flags().Changed(IdempotencyFlag)
+		c.beforeToken = c.warnOfIgnoredLogin(cmd)
 		return c.runWrapped(ctx, cmd, func(ctx context.Context) error { return do(ctx, args) })
 	}
 	return cmd

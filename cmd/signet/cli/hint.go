@@ -287,13 +287,11 @@ func hintsForResponse(err *client.Error) []string {
 }
 
 func envTokenNote() string {
+	if why := ignoredLogin(); why != "" {
+		return " (" + why + ")"
+	}
 	if os.Getenv("SIGNET_TOKEN") != "" {
 		return " (SIGNET_TOKEN is set and overrides the stored one)"
-	}
-	if l := client.LoginFromEnvironment(); l.Role != "" || l.Method != "" {
-		if _, err := client.StoredToken(client.FromEnvironment().Addresses); err == nil {
-			return " (a stored token overrides SIGNET_ROLE; remove it with: signet logout)"
-		}
 	}
 	return ""
 }

@@ -36,10 +36,12 @@ func WithLoginHints(err error, l client.LoginSettings) error {
 	}
 	const audit = "the server's audit log has the reason"
 	switch {
-	case refused.Code == wire.UnsupportedPath:
+	case refused.Code == wire.UnsupportedPath, strings.Contains(refused.Error(), "invalid role or secret ID"): // the second is AppRole's
 		return WithHints(err, "the login went to auth/"+mount+"; choose another mount with SIGNET_AUTH_MOUNT, or with --mount of signet login", "see the mounts with: signet auth list")
 	case refused.Code != wire.InvalidCredentials:
 		return err
+	case errors.Is(refused, client.ErrUnavailable):
+		return WithHints(err, "the credential may be good: try again later", "if this lasts, an operator checks auth/"+mount+"/config and the server that it names")
 	case l.Method == "oidc":
 		return WithHints(err, "the login at auth/"+mount+" was refused: "+audit)
 	}

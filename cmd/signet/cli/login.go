@@ -3,11 +3,15 @@ package cli
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -36,6 +40,35 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 		}
 	}
 	return client.New(cfg)
+}
+
+// ignoredLogin says why the login that the environment describes is not made. It returns "" if it is, or
+// if there is none.
+func ignoredLogin() string {
+	l := client.LoginFromEnvironment()
+	if l.Method != "kubernetes" && l.Method != "cert" && l.JWTFile == "" && l.JWT.IsZero() {
+		return ""
+	}
+	const ignored = "SIGNET_ROLE and the other login variables are ignored, because "
+	if savedtext.Secret(os.Getenv("SIGNET_TOKEN")) != "" {
+		return ignored + "SIGNET_TOKEN is set; unset it to log in with them"
+	}
+	if _, err := client.StoredToken(client.FromEnvironment().Addresses); err == nil {
+		return ignored + "a token is stored; remove it with: signet logout"
+	}
+	return ""
+}
+
+// warnOfIgnoredLogin returns the function that a command calls whenever it needs a token. It warns once.
+func (c *Env) warnOfIgnoredLogin(cmd *cobra.Command) func() {
+	if slices.Contains([]string{"signet login", "signet logout", "signet auth explain"}, cmd.CommandPath()) { // these never log in by themselves, or read the variables
+		return nil
+	}
+	return sync.OnceFunc(func() {
+		if why := ignoredLogin(); why != "" {
+			c.Note("warning: " + why)
+		}
+	})
 }
 
 // Token returns the token of the environment, and logs in if that is how to get one.

@@ -47,7 +47,7 @@ Whoever steals its tokens can use them.`,
 	f.StringVar(&req.AppRole, "approle", "", "`role` whose secret ids are the client's secrets (default: NAME)")
 	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; required with --auth-method none")
 	file := addFileFlag(cmd, "client")
-	confirm := newConfirmer(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		req.Profiles, req.GrantTypes = splitWords(req.Profiles), splitWords(req.GrantTypes)
 		if cmd.Flags().Changed("file") {
@@ -71,7 +71,7 @@ Whoever steals its tokens can use them.`,
 			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "accept that with --allow-unbound-tokens")
 		}
 		cli.SetIfChanged(*unbound, &req.DPoPBound, wire.BoolOf(false))
-		if err := confirm.ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
+		if err := confirm.Ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
 			return err
 		}
 		out, err := j.WriteClient(ctx, args[0], args[1], req)

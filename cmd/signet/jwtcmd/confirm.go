@@ -6,37 +6,12 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
-	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/kms/profile"
 )
-
-// confirmer lets a person stop a command that would widen, replace or lose something. Scripts are never
-// asked; they get the server's warning. So does a person who may not read what the command changes.
-type confirmer struct {
-	c   *cli.Env
-	yes bool
-}
-
-func newConfirmer(c *cli.Env, cmd *cobra.Command) *confirmer {
-	q := &confirmer{c: c}
-	cmd.Flags().BoolVar(&q.yes, "yes", false, "do not ask at a terminal")
-	return q
-}
-
-// ask has a person confirm the effect by typing word. effect returns "" if there is nothing to confirm.
-func (q *confirmer) ask(ctx context.Context, word string, effect func() string) error {
-	if format, _ := q.c.Format(); q.yes || format == "json" || !q.c.Typed() {
-		return nil
-	}
-	if text := effect(); text != "" {
-		return q.c.Confirm(ctx, text, word)
-	}
-	return nil
-}
 
 func profileEffect(ctx context.Context, j client.JWT, issuer, name string, p wire.Profile) string {
 	old, err := j.ReadProfile(ctx, issuer, name)

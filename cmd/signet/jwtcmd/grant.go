@@ -60,7 +60,7 @@ otherwise.`,
 	f.StringVar(&req.CodeChallenge, "code-challenge", "", "the client's PKCE `challenge`, with the method S256")
 	claims.add(cmd)
 	addContextFlag(cmd, &pairs)
-	confirm := newConfirmer(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) (err error) {
 		if err = requireFlags(cmd, "sub", "client-id"); err != nil {
 			return err
@@ -76,7 +76,7 @@ otherwise.`,
 		if req.Claims, err = claims.claimsJSON(c); err != nil {
 			return err
 		}
-		if err = confirm.ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], req) }); err != nil {
+		if err = confirm.Ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], req) }); err != nil {
 			return err
 		}
 		out, err := j.Grant(ctx, args[0], args[1], req)

@@ -146,7 +146,7 @@ would do that, the command asks first at a terminal, and warns otherwise.`,
 	}
 	var req wire.IssuerRequest
 	readFile := addIssuerFlags(c, cmd, &req)
-	confirm := newConfirmer(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		if err := readFile(ctx, j, name); err != nil {
 			return wire.IssuerData{}, err
@@ -158,7 +158,7 @@ would do that, the command asks first at a terminal, and warns otherwise.`,
 		// name would otherwise try to create a new issuer.
 		old, err := j.ReadIssuer(ctx, name)
 		if period := req.Rotation.Period.Value; err == nil && period != 0 && period != old.Rotation.Period.Value {
-			err = confirm.ask(ctx, name, func() string { return rotationEffect("automatic rotation", old) })
+			err = confirm.Ask(ctx, name, func() string { return rotationEffect("automatic rotation", old) })
 		}
 		if err != nil {
 			return wire.IssuerData{}, err

@@ -46,7 +46,7 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 	}
 	var from importFlags
 	from.add(c, cmd)
-	confirm := newConfirmer(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
 		key, err := from.wrapped(ctx, cmd, j, func() (bool, error) {
 			old, err := j.ReadIssuer(ctx, issuer)
@@ -56,7 +56,7 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 		case err != nil:
 			return wire.RotationData{}, err
 		case key == nil:
-			if err := confirm.ask(ctx, issuer, func() string {
+			if err := confirm.Ask(ctx, issuer, func() string {
 				old, _ := j.ReadIssuer(ctx, issuer)
 				if slices.ContainsFunc(old.Versions, func(v wire.IssuerVersion) bool { return v.State == wire.StatePending }) {
 					return "" // the server refuses a second rotation

@@ -46,13 +46,13 @@ claim that is not reserved. With --no-claims, they may add none.`,
   signet profile write acme id -f profile.json`,
 	}
 	given := addProfileInput(c, cmd, "the whole profile")
-	confirm := newConfirmer(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		p, err := given(ctx, j, args)
 		if err != nil {
 			return err
 		}
-		if err := confirm.ask(ctx, args[1], func() string { return profileEffect(ctx, j, args[0], args[1], p) }); err != nil {
+		if err := confirm.Ask(ctx, args[1], func() string { return profileEffect(ctx, j, args[0], args[1], p) }); err != nil {
 			return err
 		}
 		out, err := j.WriteProfile(ctx, args[0], args[1], p)

@@ -132,6 +132,10 @@ func (c *serverConfig) read() error {
 	c.warnOfValues(text)
 	err = c.collectErrors(syntax, c.complete())
 	c.warn(c.withoutEffect())
+	if syntax != nil && c.variables.holds("") { // the other checks took the fields without a value for absent
+		c.warnings = nil
+		return c.collectErrors(syntax, nil)
+	}
 	return err
 }
 

@@ -80,3 +80,15 @@ raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "D
 		}
 	}
 }
+
+func TestOneMistakeIsReportedOnce(t *testing.T) {
+	const peer = `retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "DIR/token";};`
+	text := `cluster_addr = "https://` + daemon.AddressForTest(t) + `${SUFFIX}";listener "tcp" {;address = "127.0.0.1:0";tls_disable = true;};raft {;` + peer + peer + `}`
+	if warnings, refusals := check(t, t.TempDir(), text); strings.Count(refusals, "\n") != 1 || !strings.Contains(refusals, "SUFFIX is not set") || warnings != "" {
+		t.Errorf("without the variable: %s%s", warnings, refusals)
+	}
+	t.Setenv("SUFFIX", "/")
+	if warnings, refusals := check(t, t.TempDir(), text); strings.Count(warnings, "no such file yet") != 1 {
+		t.Errorf("with it: %s%s", warnings, refusals)
+	}
+}

@@ -94,7 +94,7 @@ func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	for _, one := range flattenErrors(err) {
 		one = c.withLine(one)
 		follows := slices.ContainsFunc(syntax, func(err error) bool { return lineOf(one) == 0 || lineOf(one) == lineOf(err) })
-		if !follows {
+		if !follows && !hasText(all, one) {
 			all = append(all, one)
 		}
 	}
@@ -111,6 +111,11 @@ func (c *serverConfig) collectErrors(syntax []error, err error) error {
 	}
 	slices.SortStableFunc(all, byLine)
 	return cli.ErrorList(all)
+}
+
+// hasText reports whether list has an error that reads like err, as repeated blocks cause.
+func hasText(list []error, err error) bool {
+	return slices.ContainsFunc(list, func(other error) bool { return other.Error() == err.Error() })
 }
 
 // byLine orders errors. Line 0 wraps around to the largest uint, so that errors without a line come last.

@@ -19,7 +19,9 @@ import (
 // warn adds warnings, which may be joined or nil. They stay sorted by line.
 func (c *serverConfig) warn(err error) {
 	for _, one := range flattenErrors(err) {
-		c.warnings = append(c.warnings, c.withLine(one))
+		if one = c.withLine(one); !hasText(c.warnings, one) {
+			c.warnings = append(c.warnings, one)
+		}
 	}
 	slices.SortStableFunc(c.warnings, byLine)
 }

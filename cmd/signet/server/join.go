@@ -156,7 +156,23 @@ func (c *serverConfig) joinAny(ctx context.Context, service *kms.Service) (throu
 			worst, err = peer, failure
 		}
 	}
-	return worst.Address, err
+	return worst.Address, withTokenAdvice(err, worst, service.Core.Store.Identity().NodeID)
+}
+
+// errTokenFile marks a join_token_file that yields no token.
+var errTokenFile = errors.New("join_token_file")
+
+// withTokenAdvice says how to get a join token, if that is what the node lacks. It mentions init only while
+// no peer is known to have a cluster, since init would make a second one.
+func withTokenAdvice(err error, peer members.PeerStatus, nodeID string) error {
+	const advice = "%w; 'signet operator raft join-token %s' creates a token for its join_token_file"
+	switch noToken := errors.Is(err, errTokenFile); {
+	case noToken && !peer.Initialized:
+		return fmt.Errorf(advice+", or for a new cluster 'signet operator init --join-nodes' on one node", err, nodeID)
+	case noToken, errors.Is(err, errs.InvalidCredentials):
+		return fmt.Errorf(advice, err, nodeID)
+	}
+	return err
 }
 
 // weight ranks a failure to join through a peer. That a peer has no cluster says least, since this node
@@ -176,7 +192,7 @@ func (at retryJoinConfig) join(ctx context.Context, service *kms.Service, peer m
 	token, err := cli.ReadSecretFile(at.JoinTokenFile)
 	switch {
 	case err != nil:
-		return fmt.Errorf("join_token_file: %w", err)
+		return fmt.Errorf("%w: %w", errTokenFile, err)
 	case peer.Err != nil:
 		return fmt.Errorf("this node cannot ask %s to admit it: %w", at.LeaderAPIAddr, peer.Err)
 	case !peer.Initialized:

@@ -51,3 +51,22 @@ func TestCheckLetsANodeWaitForItsToken(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinAdviceFitsTheFailure(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		err                  error
+		cluster, token, init bool
+	}{
+		{errTokenFile, false, true, true},
+		{errTokenFile, true, true, false},
+		{errs.InvalidCredentials, true, true, false},
+		{errs.BadRequest, true, false, false}, // as while a predecessor has not been silent for long enough
+	} {
+		var peer members.PeerStatus
+		peer.Initialized = c.cluster
+		if got := withTokenAdvice(c.err, peer, "n2").Error(); strings.Contains(got, "join-token n2") != c.token || strings.Contains(got, "operator init") != c.init {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

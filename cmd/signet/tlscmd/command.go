@@ -68,24 +68,28 @@ off the nodes. No file is overwritten.`,
 func newCertCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cert NAME [HOST...]",
-		Short: "make a node's certificate: NAME.crt and NAME.key",
+		Short: "make a node's or a client's certificate: NAME.crt and NAME.key",
 		Long: `Makes a key and a server certificate for NAME, each HOST, localhost, 127.0.0.1 and ::1.
 Give every DNS name and IP address at which the node is reached, also a load balancer's.
 A HOST may begin with '*.'. No file is overwritten: to renew, write to a new --dir, and
-copy the files over the node's, which reloads them.`,
-		Example: "  signet tls cert n1 10.0.0.1 signet.example.com --dir tls\n  signet tls cert n1 10.0.0.1 signet.example.com --ca-dir tls --dir renewed",
+copy the files over the node's, which reloads them.
+
+With --client, the certificate is for logins and cannot serve. It has only NAME and each
+HOST, which may be a URI such as a SPIFFE id.`,
+		Example: "  signet tls cert n1 10.0.0.1 signet.example.com --dir tls\n  signet tls cert n1 10.0.0.1 signet.example.com --ca-dir tls --dir renewed\n  signet tls cert web spiffe://shop.example/web --client --dir clients",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return cli.ExactArgs("NAME")(cmd, args[:min(1, len(args))])
 		},
 	}
 	dir, ttl := addFlags(cmd, 365)
 	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "`directory` with ca.crt and ca.key (default: --dir)")
+	forClient := cmd.Flags().Bool("client", false, "make a client certificate, for the auth method cert")
 	return c.Action(cmd, func(_ context.Context, args []string) error {
 		template, err := newTemplate(ttl.Value)
 		if err != nil {
 			return err
 		}
-		if err := setHosts(template, args[0], args[1:]); err != nil {
+		if err := setHosts(template, args[0], args[1:], *forClient); err != nil {
 			return err
 		}
 		for _, host := range template.DNSNames {
@@ -94,6 +98,9 @@ copy the files over the node's, which reloads them.`,
 			}
 		}
 		template.KeyUsage, template.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+		if *forClient {
+			template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+		}
 		ca, err := readCA(c, cmp.Or(*caDir, *dir))
 		if err != nil {
 			return err
@@ -110,10 +117,18 @@ copy the files over the node's, which reloads them.`,
 			return err
 		}
 		return c.Print(result{files, ca.CertFile, hostsOf(template), template.NotAfter}, func(w io.Writer) error {
+			if *forClient {
+				return printResult(w, files, template, fmt.Sprintf(clientAdvice, shellWord(ca.CertFile), shellWord(files.CertFile), shellWord(files.KeyFile)))
+			}
 			return printResult(w, files, template, fmt.Sprintf(nodeAdvice, hclString(files.CertFile), hclString(files.KeyFile), shellWord(ca.CertFile)))
 		})
 	})
 }
+
+const clientAdvice = `
+A role of the method cert trusts it with --certificate-file %s. For the client:
+
+export SIGNET_AUTH_METHOD=cert SIGNET_CLIENT_CERT=%s SIGNET_CLIENT_KEY=%s`
 
 const nodeAdvice = `
 In the node's configuration; the service's user must be able to read both files:

@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"net/netip"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,9 +13,9 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// setHosts gives a certificate its subject and alternative names. Loopback is always among them,
+// setHosts gives a certificate its subject and alternative names. Loopback is always among a node's,
 // because init and the ceremonies run on the node itself.
-func setHosts(cert *x509.Certificate, name string, more []string) error {
+func setHosts(cert *x509.Certificate, name string, more []string, forClient bool) error {
 	const longestName = 64 // of a common name: RFC 5280, appendix A.1
 	if len(name) > longestName || strings.ContainsAny(name, "*,:") {
 		return cli.UsageError("NAME names the files, so it has at most 64 characters, and no '*', ',' or ':'", "give a short NAME, such as n1, and then the hosts")
@@ -27,9 +28,16 @@ func setHosts(cert *x509.Certificate, name string, more []string) error {
 		}
 		hosts = append(hosts, wire.ParseList(list)...)
 	}
+	if !forClient {
+		hosts = append(hosts, "localhost", "127.0.0.1", "::1")
+	}
 	// The last label has a letter first, so that a mistyped address is no name.
 	dnsName := regexp.MustCompile(`^(\*\.)?(\w([\w-]{0,61}\w)?\.)*[a-z]([\w-]{0,61}\w)?$`)
-	for _, given := range append(hosts, "localhost", "127.0.0.1", "::1") {
+	for _, given := range hosts {
+		if uri, err := url.Parse(given); forClient && err == nil && uri.Scheme != "" && uri.Host != "" && uri.User == nil {
+			cert.URIs = append(cert.URIs, uri)
+			continue
+		}
 		host := strings.TrimSuffix(strings.ToLower(given), ".")
 		ip, notIP := netip.ParseAddr(strings.Trim(host, "[]"))
 		switch ip = ip.Unmap().WithZone(""); {
@@ -53,6 +61,9 @@ func hostsOf(cert *x509.Certificate) []string {
 	hosts := slices.Clone(cert.DNSNames)
 	for _, ip := range cert.IPAddresses {
 		hosts = append(hosts, ip.String())
+	}
+	for _, uri := range cert.URIs {
+		hosts = append(hosts, uri.String())
 	}
 	return hosts
 }

@@ -87,22 +87,24 @@ func (s *Service) revocationsOf(config *authstate.ExternalConfig) revocations {
 	if config == nil || config.Cert == nil {
 		return revocations{}
 	}
-	return s.revoked.Get(config.Cert, func(settings *authstate.CertConfig) revocations {
-		listed := map[certificateID]string{}
-		for name, der := range settings.CRLs {
-			list, err := parseCRL(der)
-			if err != nil {
-				return revocations{err: fmt.Errorf("the CRL %q cannot be read; write it again", name)}
-			}
-			var issuer pkix.Name
-			issuer.FillFromRDNSequence(&list.TBS.Issuer)
-			key := issuerKey(issuer)
-			for _, entry := range list.TBS.Revoked {
-				listed[certificateID{key, entry.SerialNumber.String()}] = name
-			}
+	return s.revoked.Get(config.Cert, readRevocations)
+}
+
+func readRevocations(settings *authstate.CertConfig) revocations {
+	listed := map[certificateID]string{}
+	for name, der := range settings.CRLs {
+		list, err := parseCRL(der)
+		if err != nil {
+			return revocations{err: fmt.Errorf("the CRL %q cannot be read; write it again", name)}
 		}
-		return revocations{listed: listed}
-	})
+		var issuer pkix.Name
+		issuer.FillFromRDNSequence(&list.TBS.Issuer)
+		key := issuerKey(issuer)
+		for _, entry := range list.TBS.Revoked {
+			listed[certificateID{key, entry.SerialNumber.String()}] = name
+		}
+	}
+	return revocations{listed: listed}
 }
 
 // check returns an error if a certificate of the chain is revoked.
@@ -164,6 +166,10 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 		if err != nil {
 			return errs.Errorf(errs.BadRequest, "failed to parse CRL: %v", err)
 		}
+		if old, err := parseCRL(crls[name]); err == nil && list.TBS.ThisUpdate.Before(old.TBS.ThisUpdate) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("the CRL of %s is older than the one that it replaces, of %s",
+				list.TBS.ThisUpdate.UTC().Format(time.RFC3339), old.TBS.ThisUpdate.UTC().Format(time.RFC3339)))
+		}
 		crls[name] = der
 		size := 0
 		for name, der := range crls {
@@ -193,7 +199,20 @@ func (s *Service) changeCRLs(ctx context.Context, c *node.Call, name, operation 
 		a.Note("crl", name)
 		settings, crls := settingsOf(config), map[string][]byte{}
 		maps.Copy(crls, settings.CRLs)
+		before := s.revocationsOf(config)
 		settings.CRLs, config.Cert = crls, &settings
-		return change(crls)
+		if err := change(crls); err != nil {
+			return err
+		}
+		after, freed := readRevocations(&settings), 0
+		for id := range before.listed {
+			if after.listed[id] == "" {
+				freed++
+			}
+		}
+		if freed > 0 {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("no CRL lists %d of the revoked certificates any more: they can log in again, unless they have expired", freed))
+		}
+		return nil
 	})
 }

@@ -28,6 +28,9 @@ var (
 	errNameNeeded    = errs.Errorf(errs.LoginRefused, "name must be supplied: the mount has too many roles to try them all")
 )
 
+const notAsked = "the listener asks for no client certificate: it needs TLS with tls_request_client_cert = true, " +
+	"or x_forwarded_for_client_cert_header for a request through a proxy"
+
 // result is the outcome of one rule. err is nil if the certificate meets it.
 type result struct {
 	rule string
@@ -52,8 +55,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.CertLoginReq
 		case c.CertificateAsked:
 			a.Fail("client_certificate", errNoCertificate, "the client sent no certificate")
 		default:
-			a.Fail("listener", errNoCertificate, "the listener asks for no client certificate: it needs TLS with tls_request_client_cert = true, "+
-				"or x_forwarded_for_client_cert_header for a request through a proxy")
+			a.Fail("listener", external.WithAdvice(errNoCertificate, notAsked), notAsked)
 		}
 		return nil
 	})
@@ -62,6 +64,9 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.CertLoginReq
 // Explain reports what a login with the request's certificate would do; see [external.Method.Explain].
 func (s *Service) Explain(_ context.Context, c *node.Call, req wire.ExplainLoginRequest) (*wire.LoginExplanation, error) {
 	return s.Method.Explain(c, func(a *external.Attempt) *external.Identity {
+		if !c.CertificateAsked {
+			c.Warnings = append(c.Warnings, "a login that takes the way of this request is refused, because "+notAsked)
+		}
 		presented, err := readCertificates(req.Certificate.Value)
 		if err != nil {
 			a.Fail("client_certificate", errNoCertificate, "certificate: %v", err)

@@ -3,6 +3,7 @@ package certauth
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -47,7 +48,7 @@ func displayName(role *authstate.ExternalRole) string {
 // WriteRole creates or updates a role; see [external.Method.WriteRole]. Errors: errs.BadRequest, and
 // errs.Unsupported for OCSP.
 func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.CertRoleRequest) error {
-	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, func(_ *gate.Admission, m *mounts.Mount, role *authstate.ExternalRole) error {
+	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, bindings, func(_ *gate.Admission, m *mounts.Mount, role *authstate.ExternalRole) error {
 		if req.OCSPEnabled.Value || req.OCSPFailOpen.Value || req.OCSPQueryAllServers.Value {
 			return errs.Errorf(errs.Unsupported, "Signet asks no OCSP responder: leave ocsp_enabled, ocsp_fail_open and ocsp_query_all_servers false, and write the CA's CRL to %scrls/NAME", m.Path)
 		}
@@ -69,6 +70,25 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		role.Cert = &r
 		return nil
 	})
+}
+
+// bindings implements external.Bindings.
+func bindings(role *authstate.ExternalRole) []external.Binding {
+	all := []external.Binding{{Name: "certificate"}}
+	trusted, _ := readAnchors(role.Cert.Certificate) // a write has checked it
+	for _, cert := range append(trusted.cas, trusted.pinned) {
+		if cert != nil {
+			all[0].Values = append(all[0].Values, fmt.Sprintf("%s, SHA-256 %x", cert.Subject, sha256.Sum256(cert.Raw)))
+		}
+	}
+	for _, n := range nameConstraints(role.Cert, &x509.Certificate{}) {
+		all = append(all, external.Binding{Name: n.rule, Values: n.allowed, Glob: true})
+	}
+	for _, entry := range role.Cert.RequiredExtensions {
+		required, _ := readRequirement(entry)
+		all = append(all, external.Binding{Name: "required_extensions." + required.oid, Values: []string{entry}, Glob: true})
+	}
+	return all
 }
 
 func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {

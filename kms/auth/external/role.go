@@ -65,8 +65,9 @@ func (x *Method) ListRoles(c *node.Call) (names []string, err error) {
 // WriteRole creates or updates a role, and reopens one that a restore closed. It applies the token
 // settings, and change applies the method's rule. change gets a shallow copy, whose rule is nil for a new
 // role, so it must replace the rule. The caller needs the create capability for a new role and update
-// for an existing one, and can then obtain every policy except root.
-func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req wire.TokenSettings, change func(*gate.Admission, *mounts.Mount, *authstate.ExternalRole) error) error {
+// for an existing one, and can then obtain every policy except root. An update that widens the role's
+// bindings gets a warning.
+func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req wire.TokenSettings, bindings Bindings, change func(*gate.Admission, *mounts.Mount, *authstate.ExternalRole) error) error {
 	op := x.operation("role/write", 0)
 	unlock, err := x.node.LockToWrite(ctx, c, op.Name, c.Path, policy.Update, policy.Create)
 	if err != nil {
@@ -97,6 +98,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		})
 		r.Application, r.Policies, r.NoDefault, r.TokenType, r.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
 		r.Uses, r.TTL, r.MaxTTL, r.ExplicitMax, r.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
+		c.Warnings = append(c.Warnings, widening(old, &r, bindings)...)
 		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old)}, err
 	})
 	return err

@@ -3,11 +3,13 @@ package jwtauth
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keysource"
@@ -64,9 +66,15 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 			return badRequest("%s: %v", source, i.err)
 		}
 		if err := i.keys.Check(ctx); err != nil && config.DiscoveryURL != "" {
-			return badRequest("error checking oidc discovery URL: %s", gate.Scrub(err.Error()))
+			return badRequest("error checking oidc discovery URL: %s", external.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem"))
 		} else if err != nil {
-			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+gate.Scrub(err.Error()))
+			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+external.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
+		}
+		if p, _ := i.keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
+		}
+		if m, err := s.Mount(c, "config"); err == nil {
+			warnOfPublicIssuer(c, config, c.View.ExternalRoles(m)...)
 		}
 		if config.ClientID != "" {
 			if _, err := s.endpoints(ctx, i); err != nil {

@@ -159,7 +159,11 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 			c.Kept = r
 		}
 		if r.err != nil {
-			a.Fail("code", refused("Vault login failed. Error exchanging oidc code; the audit log has the cause."), "%v", r.err)
+			told := refused("Vault login failed. Error exchanging oidc code; the audit log has the cause.")
+			if r.outage {
+				told = external.NoVerdict(told)
+			}
+			a.Fail("code", told, "%v", r.err)
 			return nil
 		}
 		v := s.verifyToken(ctx, a, r.idToken.Reveal())

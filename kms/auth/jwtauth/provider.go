@@ -39,6 +39,7 @@ func (s *Service) endpoints(ctx context.Context, i *issuer) (*keysource.Provider
 // redemption is what a provider gave for a code.
 type redemption struct {
 	err                  error
+	outage               bool // err says nothing about the code
 	idToken, accessToken wire.Secret
 
 	client      *outbound.Client
@@ -53,7 +54,7 @@ func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *fl
 	i := s.issuer(config)
 	provider, err := s.endpoints(ctx, i)
 	if err != nil {
-		return &redemption{err: err}
+		return &redemption{err: err, outage: true}
 	}
 	// A provider that refuses the client has not looked at the code, so the other way may be tried.
 	basic := []bool{true, false}
@@ -72,7 +73,7 @@ func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *fl
 		}
 		var resp *outbound.Response
 		if resp, err = i.client.Do(req); err != nil {
-			break
+			return &redemption{err: err, outage: true}
 		}
 		var body struct {
 			IDToken     wire.Secret `json:"id_token"`
@@ -87,6 +88,9 @@ func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *fl
 			said = "the error " + body.Error
 		}
 		err = fmt.Errorf("the token endpoint answered with status %d and %s", resp.Status, said)
+		if resp.Status >= http.StatusInternalServerError {
+			return &redemption{err: err, outage: true}
+		}
 		if body.Error != "invalid_client" && (resp.Status != http.StatusUnauthorized || body.Error == "invalid_grant") {
 			break
 		}

@@ -1,7 +1,9 @@
 package jwtauth
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
@@ -54,7 +56,7 @@ func roleType(r *authstate.JWTRule) string {
 
 // WriteRole creates or updates a role. As in Vault, a new role's type is oidc unless the request names one.
 func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.JWTRoleRequest) error {
-	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, func(a *gate.Admission, _ *mounts.Mount, role *authstate.ExternalRole) error {
+	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, bindings, func(a *gate.Admission, m *mounts.Mount, role *authstate.ExternalRole) error {
 		r := authstate.JWTRule{OIDC: true}
 		if role.JWT != nil {
 			r = *role.JWT
@@ -69,8 +71,47 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		c.Warnings = append(c.Warnings, warningsOf(&r, compiled)...)
 		a.Note("role_type", roleType(&r))
 		role.JWT = &r
+		if config := c.View.ExternalConfig(m); config != nil {
+			warnOfPublicIssuer(c, config.JWT, role)
+		}
 		return nil
 	})
+}
+
+// bindings implements external.Bindings.
+func bindings(role *authstate.ExternalRole) []external.Binding {
+	r := role.JWT
+	all := []external.Binding{{Name: "role_type", Values: []string{roleType(r)}}, {Name: "bound_audiences", Values: r.Audiences}}
+	if r.Subject != "" {
+		all = append(all, external.Binding{Name: "bound_subject", Values: []string{r.Subject}})
+	}
+	for _, b := range compile(r).bounds {
+		all = append(all, external.Binding{Name: "bound_claims." + b.claim, Values: slices.Concat(b.texts, b.literals), Glob: r.Glob})
+	}
+	return all
+}
+
+// warnOfPublicIssuer warns of each role that admits the jobs of every customer of a public CI service.
+func warnOfPublicIssuer(c *node.Call, config *authstate.JWTConfig, roles ...*authstate.ExternalRole) {
+	issuer, _, _ := strings.Cut(cmp.Or(config.Issuer, config.DiscoveryURL), "/.well-known/")
+	owners := map[string][]string{
+		"https://token.actions.githubusercontent.com": {"repository_id", "sub", "repository", "repository_owner", "repository_owner_id", "workflow_ref", "enterprise", "enterprise_id"},
+		"https://gitlab.com":                          {"project_id", "sub", "project_path", "namespace_id", "namespace_path", "job_project_id", "job_project_path", "job_namespace_id", "job_namespace_path"},
+	}[strings.TrimSuffix(issuer, "/")]
+	for _, role := range roles {
+		r := role.JWT
+		if owners == nil || r.OIDC || r.Subject != "" {
+			continue
+		}
+		anyOwner := func(text string) bool {
+			return r.Glob && strings.HasPrefix(strings.TrimPrefix(strings.TrimPrefix(text, "repo:"), "project_path:"), "*")
+		}
+		if !slices.ContainsFunc(compile(r).bounds, func(b bound) bool {
+			return slices.Contains(owners, strings.TrimPrefix(b.claim, "/")) && !slices.ContainsFunc(b.texts, anyOwner)
+		}) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("the role %s binds no repository, project, owner or subject, and anybody can get tokens of %s: add %s to 'bound_claims'", role.ShortName(), issuer, owners[0]))
+		}
+	}
 }
 
 // change applies the fields that the request has.
@@ -169,6 +210,14 @@ func checkRedirectURIs(uris []string) error {
 
 // warningsOf names the settings that have no effect, or another one than they seem to have.
 func warningsOf(r *authstate.JWTRule, compiled *rule) (warnings []string) {
+	for _, b := range compiled.bounds {
+		switch {
+		case slices.Contains(b.texts, ""):
+			warnings = append(warnings, fmt.Sprintf("'bound_claims': %.100q has an empty value, which matches only an empty claim; is a variable not set?", b.claim))
+		case slices.ContainsFunc(b.texts, func(text string) bool { return strings.Contains(text, ",") && !strings.Contains(text, "=") }): // a distinguished name has both
+			warnings = append(warnings, fmt.Sprintf("'bound_claims': %.100q has one value with a comma in it; for several, give a list, or repeat --bound-claim", b.claim))
+		}
+	}
 	for _, w := range []struct {
 		applies bool
 		text    string

@@ -59,7 +59,7 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	case err == nil:
 		a.Pass("signature")
 	case unavailable:
-		a.Fail("keys", invalidToken(unverified+"the issuer's keys could not be fetched"), "%v", err)
+		a.Fail("keys", external.NoVerdict(invalidToken(unverified+"the issuer's keys could not be fetched")), "%v", err)
 	case errors.Is(err, keysource.ErrAlg):
 		a.Fail("jwt_supported_algs", invalidToken(told), "%v", err)
 	default:
@@ -74,7 +74,7 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	if want == "" {
 		provider, err := i.keys.Provider(ctx)
 		if provider == nil {
-			a.Fail("keys", invalidToken("invalid issuer (iss) claim"), "%v", err)
+			a.Fail("keys", external.NoVerdict(invalidToken("invalid issuer (iss) claim")), "%v", err)
 			return v
 		}
 		want = provider.Issuer

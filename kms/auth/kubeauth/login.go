@@ -75,6 +75,9 @@ func (t *trial) check(rule string, told, err error) bool {
 		t.Pass(rule)
 		return true
 	}
+	if errors.As(err, &noVerdict{}) {
+		told = external.NoVerdict(told)
+	}
 	if t.Fail(rule, told, "%v", err); t.err == nil {
 		t.rule, t.err = rule, err
 	}

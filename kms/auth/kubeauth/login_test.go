@@ -2,6 +2,7 @@ package kubeauth_test
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -90,6 +91,9 @@ func TestOnlyTheReviewIsTrusted(t *testing.T) {
 		_, err := f.loginOn(call, "web", good)
 		if !says(err, errs.LoginDenied, "") || err.Error() != "permission denied" || call.RefusalFields["cause"] != "token_review" || !strings.Contains(call.RefusalFields["detail"], c.detail) {
 			t.Errorf("%v, %v; want %q", err, call.RefusalFields, c.detail)
+		}
+		if errors.As(err, new(interface{ Advice() string })) != (c.renewal == errs.Busy) {
+			t.Errorf("%q: only the lack of a verdict has advice", c.detail)
 		}
 		if err := f.renew(token); !says(err, c.renewal, "") {
 			t.Errorf("renewal after %q: %v", c.detail, err)

@@ -40,7 +40,7 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.KubernetesRoleData,
 
 // WriteRole creates or updates a role; see [external.Method.WriteRole]. Error: errs.BadRequest.
 func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.KubernetesRoleRequest) error {
-	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, func(_ *gate.Admission, _ *mounts.Mount, role *authstate.ExternalRole) error {
+	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, bindings, func(_ *gate.Admission, _ *mounts.Mount, role *authstate.ExternalRole) error {
 		var r authstate.KubernetesRule
 		if role.Kubernetes != nil {
 			r = *role.Kubernetes
@@ -64,6 +64,20 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		role.Kubernetes = &r
 		return checkRule(&r)
 	})
+}
+
+// bindings implements external.Bindings. A selector admits further namespaces, so it counts as one of them.
+func bindings(role *authstate.ExternalRole) []external.Binding {
+	r := role.Kubernetes
+	namespaces := r.Namespaces
+	if r.NamespaceSelector != "" {
+		namespaces = append(slices.Clone(namespaces), r.NamespaceSelector)
+	}
+	return []external.Binding{
+		{Name: "audience", Values: []string{r.Audience}},
+		{Name: "bound_service_account_names", Values: r.Names, Glob: true},
+		{Name: "bound_service_account_namespaces", Values: namespaces, Glob: true},
+	}
 }
 
 func checkRule(r *authstate.KubernetesRule) error {

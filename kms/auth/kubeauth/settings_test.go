@@ -40,6 +40,8 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 		{f.writeRole, object{"alias_name_source": "name"}, "invalid alias_name_source", ""},
 		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "YAML is not read", ""},
 		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "matches nothing"},
+		{f.writeRole, object{"bound_service_account_names": "*"}, "", `bound_service_account_names now admits "*"`},
+		{f.writeRole, object{selector: `{"matchLabels": {"a": "b"}}`}, "", "bound_service_account_namespaces now admits"},
 	} {
 		call, err := c.write(c.changes)
 		if (err == nil) != (c.refusal == "") || err != nil && (!says(err, errs.BadRequest, c.refusal) || strings.Contains(err.Error(), "eyJ")) {

@@ -72,9 +72,7 @@ func (r *Replica) SetJoinError(why error) {
 
 func (r *Replica) joining() error {
 	if why := r.joinError.Load(); why != nil {
-		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s; it tries again by itself, with the token in its join_token_file, "+
-			"which 'signet operator raft join-token %s' creates, or for a new cluster 'signet operator init --join-nodes' on one node",
-			*why, r.store.Identity().NodeID)
+		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s; it tries again by itself", *why)
 	}
 	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster; try again shortly")
 }

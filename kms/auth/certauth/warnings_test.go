@@ -1,0 +1,55 @@
+package certauth_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest/testca"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// wantWarning checks that a call's warnings have text, or that there are none if that is "".
+func wantWarning(t *testing.T, c *node.Call, err error, text string) {
+	t.Helper()
+	if got := strings.Join(c.Warnings, "\n"); err != nil || (got == "") != (text == "") || !strings.Contains(got, text) {
+		t.Errorf("got %v and %q, want %q", err, got, text)
+	}
+}
+
+func TestUpdateThatWidensIsWarnedOf(t *testing.T) {
+	f := newFixture(t)
+	for text, body := range map[string]object{
+		"":                                    {"allowed_dns_sans": "a.shop", "allowed_organizations": "acme"},
+		"allowed_dns_sans is no longer bound": {"allowed_dns_sans": ""},
+		`allowed_dns_sans now admits "*"`:     {"allowed_dns_sans": "*"},
+		"1.2.3 is no longer bound":            {"required_extensions": "1.2.4:a"},
+		`certificate now admits "CN=Other`:    {"certificate": f.ca.PEM() + testca.Root(t, "Other").PEM()},
+	} {
+		f.role("web", f.ca.PEM(), "allowed_dns_sans", "*.shop", "required_extensions", "1.2.3:a")
+		c, err := f.writeRole("web", body)
+		wantWarning(t, c, err, text)
+	}
+}
+
+func TestCRLThatFreesCertificatesIsWarnedOf(t *testing.T) {
+	f := newFixture(t)
+	a, b := f.ca.Client(t, "a"), f.ca.Client(t, "b")
+	for _, step := range []struct{ name, crl, text string }{
+		{"root", f.ca.CRL(t, a), ""},
+		{"root", f.ca.CRL(t, a, b), ""},
+		{"root", f.ca.CRL(t), "no CRL lists 2 of"},
+		{"root", version1(t, "Root"), "older than the one that it replaces"},
+		{"root", f.ca.CRL(t, a), ""},
+		{"copy", f.ca.CRL(t, a), ""},
+		{"root", "", ""},
+		{"copy", "", "no CRL lists 1 of"},
+	} {
+		c := f.RootCall("auth/mtls/crls/" + step.name)
+		if step.crl == "" {
+			wantWarning(t, c, f.CertAuth.DeleteCRL(t.Context(), c, step.name), step.text)
+		} else {
+			wantWarning(t, c, f.CertAuth.WriteCRL(t.Context(), c, step.name, wire.CRLRequest{CRL: wire.StringOf(step.crl)}), step.text)
+		}
+	}
+}

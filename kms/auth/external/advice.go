@@ -1,0 +1,29 @@
+package external
+
+import "strings"
+
+// advised is a refusal with a second text. Clients compare the first, which is Vault's.
+type advised struct {
+	error
+	advice string
+}
+
+func (a advised) Unwrap() error  { return a.error }
+func (a advised) Advice() string { return a.advice }
+
+// WithAdvice returns told with a second text for the client, who has not authenticated.
+func WithAdvice(told error, advice string) error { return advised{told, advice} }
+
+// NoVerdict marks a refusal that says nothing about the credential, because another server failed. The SDK
+// recognizes the text up to its colon.
+func NoVerdict(told error) error {
+	return WithAdvice(told, "the node could not get a verdict on the credential: a retry may help, and the audit log has the cause")
+}
+
+// NameCA returns the text of a request's error. If the server's CA is unknown, it adds the field that takes it.
+func NameCA(text, field string) string {
+	if strings.Contains(text, "unknown authority") {
+		return text + "; give the server's CA in '" + field + "'"
+	}
+	return text
+}

@@ -1,0 +1,60 @@
+package external
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// Binding is one condition of a role: a credential must have one of the values. Without values it admits all.
+type Binding struct {
+	Name   string
+	Values []string
+	Glob   bool // a * in a value matches any text
+}
+
+// Bindings lists the conditions of a role's rule. A credential must meet all of them.
+type Bindings func(*authstate.ExternalRole) []Binding
+
+// beyond returns the index of a value of b that may admit what old does not, or -1. A glob that matches
+// the text of another matches all that the other does.
+func (b Binding) beyond(old Binding) int {
+	return slices.IndexFunc(b.Values, func(value string) bool {
+		if old.Glob {
+			return !auth.AnyGlob(old.Values, value)
+		}
+		return b.Glob && strings.Contains(value, "*") || !slices.Contains(old.Values, value)
+	})
+}
+
+// widening returns a warning if next may admit somebody whom old refuses. It quotes no value of old, which
+// the caller may not be allowed to read.
+func widening(old, next *authstate.ExternalRole, bindings Bindings) []string {
+	if old == nil {
+		return nil
+	}
+	of := func(r *authstate.ExternalRole) []Binding {
+		return slices.DeleteFunc(append(bindings(r), Binding{Name: "token_bound_cidrs", Values: r.TokenCIDRs}), func(b Binding) bool { return len(b.Values) == 0 })
+	}
+	now := map[string][]Binding{}
+	for _, b := range of(next) {
+		now[b.Name] = append(now[b.Name], b)
+	}
+	var changes []string
+	for _, was := range of(old) {
+		switch same := now[was.Name]; {
+		case same == nil:
+			changes = append(changes, was.Name+" is no longer bound")
+		case !slices.ContainsFunc(same, func(b Binding) bool { return b.beyond(was) < 0 }):
+			changes = append(changes, fmt.Sprintf("%s now admits %.200q", was.Name, same[0].Values[same[0].beyond(was)]))
+		}
+	}
+	if changes == nil {
+		return nil
+	}
+	return []string{"the role may admit more than before: " + shorten(gate.Scrub(strings.Join(changes, "; ")), 2<<10) + "; a write replaces each list or map that it has, so repeat what is to stay"}
+}
