@@ -18,7 +18,7 @@ func (d *server) externalLogins() error {
 	key, private, _ := ed25519.GenerateKey(nil)
 	spki, _ := x509.MarshalPKIXPublicKey(key)
 	encode := base64.RawURLEncoding.EncodeToString
-	jwt := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(`{"iss":"https://ci.example","aud":"signet","sub":"shop","ref":"main","exp":4000000000}`))
+	jwt := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(`{"iss":"https://ci.example","aud":"signet","sub":"shop","ref":"main","iat":1700000000,"exp":4000000000}`))
 	login := object{"role": "release", "jwt": jwt + "." + encode(ed25519.Sign(private, []byte(jwt)))}
 	_, certificate, err := certifiedKey()
 	if err != nil {
