@@ -56,12 +56,13 @@ function App() {
   const { screen, params } = useRoute();
   const session = useStored("session");
   const node = useLoad(health, []);
-  const leave = useAction(() => logOut().then(() => session.own ? "signed-off" : "out"));
+  const left = useRef(); // a renewal in another tab can store the closed session once more
+  const leave = useAction(() => (left.current = session.accessor, logOut()).then(() => session.own ? "signed-off" : "out"));
   const signOn = useAction(() => finishSignOn(answer));
   const hadSession = useRef(false);
   hadSession.current ||= !!session;
   useRenewal();
-  useEffect(() => void (session && leave.reset(), signOn.error && signOn.reset()), [session?.accessor]);
+  useEffect(() => void (session && session.accessor !== left.current && leave.reset(), signOn.error && signOn.reset()), [session?.accessor]);
   useLayoutEffect(() => void (answer && signOn.run()), []);
 
   const known = Object.hasOwn(screens, screen) && screen !== "unseal";

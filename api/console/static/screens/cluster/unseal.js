@@ -65,13 +65,14 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
       <//>`}`;
 }
 
-// A node with retry_join says so in `why`, and can be initialized only from its own machine.
+// A node with retry_join says so in `why`, and mentions init only while it knows of no cluster.
 const Empty = ({ why }) => why.includes("waits to join") ? html`
   <p class="lead">It is configured to join a cluster. Create a join token there, and put it into this node's join_token_file.</p>
   <${Notice} tone="warn">It reports: <${Text} value=${why} fold=${1000} /><//>
   <${Command} text="signet operator raft join-token NODE_ID" />
-  <p>If there is no cluster yet, run this once, on one node's own machine. It prints a join token for all.</p>
-  <${Command} text="signet operator init --join-nodes NODE_IDS" />` : html`
+  ${why.includes("operator init") && html`
+    <p>If there is no cluster yet, run this once, on one node's own machine. It prints a join token for all.</p>
+    <${Command} text="signet operator init --join-nodes NODE_IDS" />`}` : html`
   <div class="box pad stack">
     <p class="lead">It has no data yet. Create a cluster on it, or let it join one.</p>
     <p><b>A new cluster.</b> This prints the shares and the root token, once.</p>
