@@ -27,7 +27,7 @@ func TestUnreadResponseMemoryIsBounded(t *testing.T) {
 	// The request and its response are each about 20 MiB.
 	body := `{"batch_input":[` + strings.Repeat(item+",", 999) + item + `]}`
 	head := fmt.Sprintf("POST /v1/transit/encrypt/box HTTP/1.1\r\nHost: %s\r\nX-Vault-Token: %s\r\nContent-Length: %d\r\n\r\n", base.Host, n.Root(), len(body))
-	refused, waiting := 0, 0
+	refused, waiting, began := 0, 0, time.Now()
 	var open []net.Conn
 	defer func() {
 		for _, c := range open {
@@ -57,7 +57,8 @@ func TestUnreadResponseMemoryIsBounded(t *testing.T) {
 			t.Fatalf("answered with %q", line)
 		}
 	}
-	if waiting == 0 || waiting > 14 || refused == 0 {
+	// After a minute the server drops a response that is not read, which makes room for another.
+	if most := 14 * (1 + int(time.Since(began)/time.Minute)); waiting == 0 || waiting > most || refused == 0 && most < 16 {
 		t.Errorf("%d answers wait to be read, %d were refused", waiting, refused)
 	}
 	wantStatus(t, n.Post("transit/sign/web", n.Root(), object{"input": "aGk="}), 200) // small requests still work

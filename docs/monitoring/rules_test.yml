@@ -41,6 +41,8 @@ tests:
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="certificate_expiry"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="seal_token_expiry"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="seal_token_expiry"}', values: 0x60}
+      - {series: 'signet_alarm_active{job="signet",instance="a",alarm="node_replaced"}', values: 0x19 1x40}
+      - {series: 'signet_alarm_active{job="signet",instance="b",alarm="node_replaced"}', values: 0x60}
       - {series: 'signet_alarm_active{job="signet",instance="a",alarm="issuer_keys_old"}', values: 0x19 1x40}
       - {series: 'signet_alarm_active{job="signet",instance="b",alarm="issuer_keys_old"}', values: 0x60}
     promql_expr_test:
@@ -69,6 +71,7 @@ tests:
           - {labels: '{alertname="SignetCertificateExpiry"}', value: 1}
           - {labels: '{alertname="SignetSealTokenExpiry"}', value: 1}
           - {labels: '{alertname="SignetIssuerKeysOld"}', value: 1}
+          - {labels: '{alertname="SignetNodeReplaced"}', value: 1}
   - name: the rules of operations fire once each, after 20 healthy minutes
     interval: 1m
     input_series:

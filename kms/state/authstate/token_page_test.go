@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-const snapshotFormat = 5
+const snapshotFormat = 9
 
 func hash(s string) []byte { return append(make([]byte, 32-len(s)), s...) }
 
@@ -24,6 +24,7 @@ func someToken(rt *rapid.T) *Token {
 		Meta:     rapid.SampledFrom([]map[string]string{nil, {"k": "v"}, {"k": "", "l": "k"}}).Draw(rt, "meta"), DisplayName: word.Draw(rt, "name"),
 		Path: word.Draw(rt, "path"), Renewable: rapid.Bool().Draw(rt, "renewable"), Role: word.Draw(rt, "role"), Application: word.Draw(rt, "application"),
 		BoundCIDRs: rapid.SampledFrom([][]string{nil, {"::/0", "a"}}).Draw(rt, "cidrs"),
+		Proof:      rapid.SampledFrom([][]byte{nil, []byte("a"), hash("a")}).Draw(rt, "proof"),
 	}
 	for _, to := range []*int64{&t.Created, &t.TTL, &t.Renewed, &t.Expire, &t.Period, &t.ExplicitMax, &t.Uses} {
 		*to = rapid.Int64().Draw(rt, "number")
@@ -56,7 +57,7 @@ func TestTokenPageRoundTrip(t *testing.T) {
 // next unseal.
 func TestTokenPageEncodesEveryField(t *testing.T) {
 	t.Parallel()
-	const carried = 18
+	const carried = 19
 	exported := 0
 	for i := range reflect.TypeFor[Token]().NumField() {
 		if reflect.TypeFor[Token]().Field(i).IsExported() {
