@@ -63,8 +63,8 @@ pod.auth.kubernetes.login("web", read("pod.jwt"))
 signs(pod, {"service_account_name": "web", "service_account_namespace": "shop"})
 
 root.auth.cert.create_ca_certificate_role("web", certificate=read("ca.pem"), allowed_common_names="*.shop.example", token_policies=["release"])
-host = connect()
-refused(InvalidRequest, host.auth.cert.login, cert_pem=str(files / "other.pem"), key_pem=str(files / "other.key"))
+refused(InvalidRequest, connect().auth.cert.login, cert_pem=str(files / "other.pem"), key_pem=str(files / "other.key"))
+host = connect()  # a client keeps its connection, and with it the certificate
 host.auth.cert.login(cert_pem=str(files / "web.pem"), key_pem=str(files / "web.key"))
 signs(host, {"cert_name": "web", "common_name": "web.shop.example"})
 
