@@ -62,7 +62,7 @@ refused(Forbidden, pod.auth.kubernetes.login, "web", read("reviewer.jwt"))
 pod.auth.kubernetes.login("web", read("pod.jwt"))
 signs(pod, {"service_account_name": "web", "service_account_namespace": "shop"})
 
-root.auth.cert.create_ca_certificate_role("web", certificate=read("ca.pem"), allowed_common_names="*.shop.example", token_policies=["release"])
+root.auth.cert.create_ca_certificate_role("web", certificate=str(files / "ca.pem"), allowed_common_names="*.shop.example", token_policies=["release"])
 refused(InvalidRequest, connect().auth.cert.login, cert_pem=str(files / "other.pem"), key_pem=str(files / "other.key"))
 host = connect()  # a client keeps its connection, and with it the certificate
 host.auth.cert.login(cert_pem=str(files / "web.pem"), key_pem=str(files / "web.key"))
