@@ -125,7 +125,7 @@ compile_quickly() {
 	GOFLAGS="$(go env GOFLAGS) '-toolexec=env GOGC=400'"
 	# Inlining takes a third of the compile time. It stays on where tests count allocations.
 	for p in api cmd kms scripts; do GOFLAGS+=" '-gcflags=$module/$p/...=-dwarf=false -l'"; done
-	for p in jose profile policy state; do GOFLAGS+=" '-gcflags=$module/kms/$p/...=-dwarf=false'"; done
+	for p in profile policy state; do GOFLAGS+=" '-gcflags=$module/kms/$p/...=-dwarf=false'"; done
 	export GOFLAGS
 }
 

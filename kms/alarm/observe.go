@@ -6,9 +6,9 @@ import (
 	"strconv"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 // sample identifies one of the requests behind an alarm.

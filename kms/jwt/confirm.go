@@ -3,9 +3,9 @@ package jwt
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 // activeToken holds the type and claims of a token that passed verification. They are kept so that

@@ -4,7 +4,7 @@
 // of a former signer: the system that signed its tokens before Signet.
 //
 // It does not store the tokens that it issues, and uses private keys only through the keyring.
-// Token formats are in kms/jose, and claim rules in kms/profile. Clients, grants and the token
+// Token formats are in client/jose, and claim rules in kms/profile. Clients, grants and the token
 // endpoint are in kms/oauth, which signs through a [Signer]. Tokens for Signet's own API are in
 // kms/auth. Whether a token was issued here is for kms/provenance, which starts from [Service.Examine].
 //

@@ -7,11 +7,11 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 // DocumentKind is one of an issuer's public documents.

@@ -3,7 +3,7 @@ package jwt
 import (
 	"testing"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // Introspection drops a token's own active and token_type claims, even with escaped names.

@@ -3,8 +3,8 @@ package jwt
 import (
 	"fmt"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mldsakey"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )

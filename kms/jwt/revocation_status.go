@@ -1,9 +1,9 @@
 package jwt
 
 import (
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson/rawjsontest"
 )
 
 // TestAttacksOnProfiles covers known attacks on other JWT implementations.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // Request is the caller-supplied input for a token.

@@ -6,8 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // Rules is a compiled profile. It is immutable and safe for concurrent use.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // Encrypt configures how a profile's tokens are encrypted after signing (RFC 7519, section 11.2):

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // Fits reports whether a token with these claims could have been issued under this profile. The

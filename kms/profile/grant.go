@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // isIdentity reports whether a claim says who a user is or how they logged in (OpenID Connect Core

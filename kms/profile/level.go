@@ -1,6 +1,6 @@
 package profile
 
-import "github.com/signet-kms/signet/kms/internal/rawjson"
+import "github.com/signet-kms/signet/client/rawjson"
 
 // Levels maps each member of a definition, such as "claims.allowed", to the feature level from which
 // every node knows it. A node cannot sign with a stored profile that has a member it does not know.

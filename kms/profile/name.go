@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // ClaimError reports a claim or request field that the profile does not allow. Its message includes

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // Audiences, scopes and redirect URIs match exactly. These functions say why one that looks right does

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
+	"github.com/signet-kms/signet/client/rawjson/rawjsontest"
 )
 
 // This file is an independent implementation of the profile rules, built on encoding/json. The

@@ -1,7 +1,7 @@
 package profile
 
 import (
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // maxSchemaCost limits the time that validating one JSON value may take. Many subschemas can apply

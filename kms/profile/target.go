@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 const (

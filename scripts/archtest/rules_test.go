@@ -12,7 +12,7 @@ var layers = []struct{ name, paths string }{
 	{"HTTP", "api"},
 	{"operations", "kms kms/internal/rootkey kms/internal/scheduler"},
 	{"core", "kms/internal kms/rsaimpl"},
-	{"pure", "kms/state kms/policy kms/jose kms/profile kms/backup kms/internal/rawjson"},
+	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock raftstore seal audit"},
 	{"SDK", "client"},
 }
@@ -22,7 +22,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/jose kms/profile seal/pgp",
+		to: "api kms raftstore audit seal", toExcept: "kms/profile seal/pgp",
 	},
 	{
 		reason: "handlers call operations, which ask the gate",
@@ -35,7 +35,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 		to: "kms/internal/keyring",
 	},
 	{reason: "auth methods are found through the mount table", from: "kms/mount kms/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
-	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/jose kms/profile kms/backup kms/internal/rawjson", to: "kms/clock raftstore seal audit"},
+	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
 	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit"},
 	{reason: "the audit log can be read without a node", from: "audit", to: "kms raftstore seal"},
@@ -76,7 +76,7 @@ var restricted = []struct {
 }
 
 // pure lists, by path prefix, the packages that must be deterministic and free of side effects.
-var pure = []string{"kms/state/", "kms/policy/", "kms/jose/", "kms/profile/", "kms/internal/rawjson/", "kms/backup/", "raftstore/lease/", "client/mldsakey/"}
+var pure = []string{"kms/state/", "kms/policy/", "client/jose/", "kms/profile/", "client/rawjson/", "kms/backup/", "raftstore/lease/", "client/mldsakey/"}
 
 // impure matches the identifiers that pure packages may not use.
 var impure = regexp.MustCompile(`^go$|^(net|log)\.|^fmt\.(Print|Scan)` +

@@ -11,7 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/browser"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // evalModules runs the body of an async function and decodes its result. The body has `input`, and
@@ -25,7 +25,7 @@ func (p *page) evalModules(body string, input, result any) {
 	})(%s).then(JSON.stringify)`, body, browser.JS(input)))), result))
 }
 
-// The page and kms/jose judge the same tokens.
+// The page and client/jose judge the same tokens.
 func TestTokensAgreeWithTheServer(t *testing.T) {
 	t.Parallel()
 	p := open(t, apitest.New(t), "tokens")
@@ -33,7 +33,7 @@ func TestTokensAgreeWithTheServer(t *testing.T) {
 	compareFormsAndClaims(t, p)
 }
 
-// jwsRulesAllow applies the rules of kms/jose for a token's form and for its key, which is a JWK or a set.
+// jwsRulesAllow applies the rules of client/jose for a token's form and for its key, which is a JWK or a set.
 func jwsRulesAllow(token string, key []byte) bool {
 	parsed, err := jose.Parse(token)
 	if err != nil {
@@ -114,7 +114,7 @@ func compareWycheproofJWS(t *testing.T, p *page) {
 	for i, v := range vectors {
 		got := results[i]
 		if _, err := jose.Parse(v.Token); got.WellFormed != (err == nil) {
-			t.Errorf("%s: well-formed in the page: %t; kms/jose: %v", v.Name, got.WellFormed, err)
+			t.Errorf("%s: well-formed in the page: %t; client/jose: %v", v.Name, got.WellFormed, err)
 		}
 		state := got.State
 		if !got.WellFormed || state == "unknown" {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // What makes the first verdict quick changes nothing that the page shows.

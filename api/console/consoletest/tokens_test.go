@@ -11,7 +11,7 @@ import (
 	gojose "github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/api/apitest"
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 const jwtValid = "The signature is valid, and the token has not expired."

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // DecodedJWT is the unverified content of a token. Header and Claims are verbatim, or nil if

@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // claims maps the names in a JSON object to their valid JSON. Unlike jose.Claims it needs no exp, and

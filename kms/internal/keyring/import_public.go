@@ -6,7 +6,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/tink-crypto/tink-go/v2/kwp/subtle"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

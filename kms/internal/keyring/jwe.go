@@ -8,9 +8,9 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

@@ -19,9 +19,9 @@ import (
 	"github.com/tink-crypto/tink-go/v2/signature"
 	tinkmldsa "github.com/tink-crypto/tink-go/v2/signature/mldsa"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mldsakey"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

@@ -8,7 +8,7 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

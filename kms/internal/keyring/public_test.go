@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/keyring/libcrypto"
 	"github.com/signet-kms/signet/kms/internal/pass"
-	"github.com/signet-kms/signet/kms/jose"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/c2sp/wycheproof"
 
-	"github.com/signet-kms/signet/kms/jose"
+	"github.com/signet-kms/signet/client/jose"
 )
 
 // stricter lists, by file and tcId, the cases that Wycheproof considers valid but we reject.

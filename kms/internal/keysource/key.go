@@ -17,8 +17,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 // maxKeys limits a set, and so the work for a token without a kid.

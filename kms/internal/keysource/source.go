@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/internal/outbound"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 // Settings say where an issuer's keys come from. One of Pasted, JWKS and Discovery is set.

@@ -25,8 +25,8 @@ import (
 
 	gojose "github.com/go-jose/go-jose/v4"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/outbound"
-	"github.com/signet-kms/signet/kms/jose"
 )
 
 func must[T any](v T, err error) T {

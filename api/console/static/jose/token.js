@@ -1,4 +1,4 @@
-// Decodes a compact JWS or JWE as far as it can be read, and lists its faults by the rules of kms/jose.
+// Decodes a compact JWS or JWE as far as it can be read, and lists its faults by the rules of client/jose.
 import { algorithms } from "./algorithms.js";
 import { fromBase64, fromUTF8, isBase64url, utf8 } from "./bytes.js";
 import { Digits, isObject, quote, read } from "./json.js";

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
-	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
+	"github.com/signet-kms/signet/client/rawjson"
+	"github.com/signet-kms/signet/client/rawjson/rawjsontest"
 )
 
 // The parts of a payload before and after its scope.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // ErrClaims is wrapped by every error about a malformed claims set, which makes a token invalid

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson/rawjsontest"
+	"github.com/signet-kms/signet/client/rawjson/rawjsontest"
 )
 
 func FuzzParse(f *testing.F) {

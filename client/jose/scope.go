@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/internal/rawjson"
+	"github.com/signet-kms/signet/client/rawjson"
 )
 
 // ValidScope reports whether s is a scope-token of RFC 6749, section 3.3.
