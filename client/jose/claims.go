@@ -70,6 +70,22 @@ func (c *Claims) Members() iter.Seq2[[]byte, []byte] {
 	}
 }
 
+// KeyThumbprint returns cnf.jkt, which names the key of a DPoP-bound token (RFC 9449, section 6.1), or "".
+// In a token of Signet it binds only if the Kind is Bound; otherwise cnf is an ordinary claim.
+func (c *Claims) KeyThumbprint() string {
+	for name, value := range c.Members() {
+		if string(name) == "cnf" && value[0] == '{' {
+			for name, value := range (&Claims{Raw: value}).Members() {
+				if string(name) == "jkt" {
+					text, _ := rawjson.Text(value)
+					return text
+				}
+			}
+		}
+	}
+	return ""
+}
+
 var (
 	errClaimText     = errors.New("must be a string that is not empty")
 	errClaimDate     = errors.New("must be a number of seconds since 1970, not negative and at most 2^53")

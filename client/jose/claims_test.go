@@ -110,7 +110,7 @@ func TestParseClaimsRefuses(t *testing.T) {
 // the requester could have set it.
 func TestThirdPartyScopeFormats(t *testing.T) {
 	t.Parallel()
-	ours := `,"jti":"` + NewJTI(new([16]byte)) + `"`
+	ours := `,"jti":"` + NewJTI(Plain, new([16]byte)) + `"`
 	for members, want := range map[string]string{
 		`"scope":"r w"`:                             "r w",
 		`"scope":["r" , "w"]`:                       "r w",

@@ -18,6 +18,7 @@ const (
 	ReasonKeyCompromised    Reason = "key_compromised"
 	ReasonInsufficientScope Reason = "insufficient_scope"
 	ReasonReplayed          Reason = "replayed"
+	ReasonBadProof          Reason = "bad_proof"
 )
 
 // Reasons returns all rejection reasons in the order in which they are checked. A token is rejected
@@ -28,6 +29,6 @@ const (
 func Reasons() []Reason {
 	return []Reason{
 		ReasonMalformed, ReasonBadSignature, ReasonUnknownKey, ReasonWrongType, ReasonWrongIssuer, ReasonWrongAudience,
-		ReasonExpired, ReasonNotYetValid, ReasonRevoked, ReasonKeyCompromised, ReasonInsufficientScope, ReasonReplayed,
+		ReasonExpired, ReasonNotYetValid, ReasonRevoked, ReasonKeyCompromised, ReasonBadProof, ReasonInsufficientScope, ReasonReplayed,
 	}
 }

@@ -149,6 +149,12 @@ const (
 	// UnsupportedGrantType: the grant_type is not authorization_code, refresh_token or
 	// client_credentials.
 	UnsupportedGrantType Code = "unsupported_grant_type"
+	// InvalidDPoPProof: the header DPoP is missing or invalid, or its proof was used before (RFC 9449,
+	// section 5).
+	InvalidDPoPProof Code = "invalid_dpop_proof"
+	// UseDPoPNonce: the proof is not fresh by the server's clock. Repeat the request with a proof that has
+	// the nonce of the header DPoP-Nonce (RFC 9449, section 8).
+	UseDPoPNonce Code = "use_dpop_nonce"
 )
 
 // ClusterLevel (400): a node runs a build that does not support this feature, or a joining node's
@@ -250,7 +256,7 @@ func Codes() []Code {
 		VersionTooNew, VersionTooOld, EncryptionsSpent, BadCiphertext, BadSignatureFormat, BadHMACFormat, NoHMACKey, KeyBound, WrongClient, IssuerNotFound, ProfileNotFound, NoSigningKey, UnwrapFailed, KeyRejected, RotationNotAllowed, ClaimNotAllowed,
 		VersionState,
 		BadPolicy, PolicyProtected,
-		InvalidGrant, InvalidScope, InvalidTarget, UnauthorizedClient, UnsupportedGrantType,
+		InvalidGrant, InvalidScope, InvalidTarget, UnauthorizedClient, UnsupportedGrantType, InvalidDPoPProof, UseDPoPNonce,
 		ClusterLevel, IndexUnknown,
 		AlreadyInitialized, NotInitialized, SealUnavailable,
 		ShareEncoding, ShareLength, ShareDamaged, ShareForeign, ShareGeneration, ShareIndex, ShareWrong, ShareRepeated,

@@ -7,8 +7,8 @@ import (
 )
 
 // IssuerRequest is the body of PUT jwt/issuers/:issuer. It creates an issuer and its key, or
-// updates the given fields of an existing issuer. The Issuer, Alg and KeyType fields cannot change
-// after creation. The response data is [IssuerData].
+// updates the given fields of an existing issuer. The Issuer and Outbound fields cannot change
+// after creation, and Alg and KeyType only by a rotation. The response data is [IssuerData].
 type IssuerRequest struct {
 	Issuer                String         `json:"issuer,omitzero"`       // exact URL for the iss claim; required on creation. An issuer with an imported key may keep its existing iss, even if that is not a URL
 	Alg                   String         `json:"alg,omitzero"`          // JOSE algorithm; default ES256
@@ -20,6 +20,7 @@ type IssuerRequest struct {
 	DeletionAllowed       Bool           `json:"deletion_allowed,omitzero"`
 	AuthorizationEndpoint String         `json:"authorization_endpoint,omitzero"` // URL of the issuer's own login page, named in the metadata; "" removes it
 	Import                *IssuerImport  `json:"import,omitzero"`                 // existing key for a new issuer; if absent, a key is generated
+	Outbound              Bool           `json:"outbound,omitzero"`               // the tokens are for a partner who has the key on record: issuer may be any text or none, and nothing is published or verified here
 }
 
 // IssuerImport is an external private key for an issuer, wrapped as in [KeyImport].
@@ -32,6 +33,8 @@ type IssuerImport struct {
 	// the imported key stays published for this long, so that those tokens still verify. The
 	// default and maximum is 10 years.
 	TokenTTL Duration `json:"token_ttl,omitzero"`
+
+	Certificate String `json:"certificate,omitzero"` // for an outbound issuer: the key's certificate chain in PEM, leaf first
 }
 
 // IssuerRotation is an issuer's key rotation schedule.
@@ -59,22 +62,52 @@ type IssuerData struct {
 	Versions              []IssuerVersion `json:"versions"` // the issuer's key versions, oldest first
 	Revision              uint64          `json:"revision"` // counter that increases with every change to the issuer, its profiles or its key versions
 	Documents             IssuerDocuments `json:"documents"`
+	Outbound              bool            `json:"outbound,omitzero"`
 }
 
 // IssuerVersion describes a version of an issuer's key. Unknown or inapplicable times are omitted.
 type IssuerVersion struct {
-	Version         int       `json:"version"`
-	KID             string    `json:"kid"`
-	State           string    `json:"state"` // one of the State constants
-	CreationTime    time.Time `json:"creation_time"`
-	ActiveAt        time.Time `json:"active_at,omitzero"` // when a pending version starts signing
-	ActivationTime  time.Time `json:"activation_time,omitzero"`
-	SuspensionTime  time.Time `json:"suspension_time,omitzero"`
-	RetirementTime  time.Time `json:"retirement_time,omitzero"`
-	RemoveAt        time.Time `json:"remove_at,omitzero"` // when the version is removed from the JWKS, after its last token has expired
-	CompromiseTime  time.Time `json:"compromise_time,omitzero"`
-	DestructionTime time.Time `json:"destruction_time,omitzero"`
-	Imported        bool      `json:"imported,omitzero"` // true if the private key was generated outside Signet
+	Version           int       `json:"version"`
+	KID               string    `json:"kid"`
+	State             string    `json:"state"` // one of the State constants
+	CreationTime      time.Time `json:"creation_time"`
+	ActiveAt          time.Time `json:"active_at,omitzero"` // when a pending version starts signing
+	ActivationTime    time.Time `json:"activation_time,omitzero"`
+	SuspensionTime    time.Time `json:"suspension_time,omitzero"`
+	RetirementTime    time.Time `json:"retirement_time,omitzero"`
+	RemoveAt          time.Time `json:"remove_at,omitzero"` // when the version is removed from the JWKS, after its last token has expired
+	CompromiseTime    time.Time `json:"compromise_time,omitzero"`
+	DestructionTime   time.Time `json:"destruction_time,omitzero"`
+	Imported          bool      `json:"imported,omitzero"` // true if the private key was generated outside Signet
+	Alg               string    `json:"alg,omitzero"`
+	KeyType           string    `json:"key_type,omitzero"`
+	Issuer            string    `json:"issuer,omitzero"`             // the iss of this version's tokens, if the version of an outbound issuer has its own
+	CertificateExpiry time.Time `json:"certificate_expiry,omitzero"` // set if the version has a certificate
+}
+
+// IssuerVersionRequest is the body of POST jwt/issuers/:issuer/versions/:version. It stores what the
+// partner of an outbound issuer has on record for a version. Absent fields stay as they are. The response
+// data is [IssuerKeyData].
+type IssuerVersionRequest struct {
+	KID         String                 `json:"kid,omitzero"`
+	Issuer      String                 `json:"issuer,omitzero"`      // the iss of this version's tokens; "" selects the issuer's
+	Certificate String                 `json:"certificate,omitzero"` // the key's certificate chain in PEM, leaf first
+	SelfSign    *SelfSignedCertificate `json:"self_sign,omitzero"`   // instead of certificate: make one, signed by the version itself
+}
+
+// SelfSignedCertificate describes a certificate for a partner that takes keys only in that form.
+type SelfSignedCertificate struct {
+	CommonName String   `json:"common_name,omitzero"` // default the issuer's name
+	TTL        Duration `json:"ttl,omitzero"`         // default one year
+}
+
+// IssuerKeyData is the response data for GET and POST jwt/issuers/:issuer/versions/:version. A shared
+// secret has no public key.
+type IssuerKeyData struct {
+	IssuerVersion
+	PublicKey   string         `json:"public_key,omitzero"` // SubjectPublicKeyInfo in PEM
+	JWK         jsontext.Value `json:"jwk,omitzero"`
+	Certificate string         `json:"certificate,omitzero"` // the chain in PEM, leaf first
 }
 
 // IssuerDocuments are the paths of an issuer's public documents on this server.
@@ -107,6 +140,12 @@ type Profile struct {
 	MaxTokenBytes Int             `json:"max_token_bytes,omitzero"` // maximum size of an issued token; default 8192
 	Encrypt       *ProfileEncrypt `json:"encrypt,omitzero"`         // encryption settings; if absent, tokens are only signed
 	AuditClaims   []string        `json:"audit_claims,omitzero"`    // claims audited in plaintext; all others are recorded as keyed hashes
+	Format        String          `json:"format,omitzero"`          // jwt (the default), or opaque for tokens whose claims only Signet can read
+
+	Omit        []string                  `json:"omit,omitzero"`         // outbound issuers: what tokens lack, of client_id, nbf, jti, iat, kid and typ
+	Backdate    Duration                  `json:"backdate,omitzero"`     // outbound issuers: how far iat lies in the past; at most 5 min
+	ScopeFormat String                    `json:"scope_format,omitzero"` // outbound issuers: list makes scope a JSON list, whose members may hold spaces
+	Header      map[string]jsontext.Value `json:"header,omitzero"`       // outbound issuers: further header members; true for x5t, x5t#S256 or x5c takes the value from the key's certificate
 }
 
 // ProfileRequest is the whole body of PUT jwt/issuers/:issuer/profiles/:profile. With Merge, an existing
@@ -124,7 +163,8 @@ type ProfileClaims struct {
 	Required  []string                  `json:"required,omitzero"`
 	Allowed   []string                  `json:"allowed,omitzero"` // claims that callers may set; nil allows any that is not reserved, forced or forbidden; empty allows none
 	Forbidden []string                  `json:"forbidden,omitzero"`
-	Schema    jsontext.Value            `json:"schema,omitzero"` // JSON Schema that a token's complete claims must satisfy
+	Schema    jsontext.Value            `json:"schema,omitzero"`    // JSON Schema that a token's complete claims must satisfy
+	PerLogin  []string                  `json:"per_login,omitzero"` // claims that stay with the login that got them, instead of being rights of the grant
 }
 
 // ProfileEncrypt configures how tokens are encrypted after signing. To choose the encryption key,

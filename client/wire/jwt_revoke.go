@@ -15,6 +15,7 @@ type JWTRevokeRequest struct {
 
 // JWTRevocation selects the tokens to revoke. Set one of Token, JTI, Subject and ClientID. Subject
 // and ClientID together remove the user's grant to that client, with its refresh and access tokens.
+// Subject with SID or Family, and optionally ClientID, ends only that login.
 type JWTRevocation struct {
 	Token        Secret `json:"token,omitzero"` // a JWT, or a refresh token, which ends its family
 	JTI          string `json:"jti,omitzero"`
@@ -22,6 +23,8 @@ type JWTRevocation struct {
 	Subject      string `json:"sub,omitzero"`           // revokes all tokens issued for this subject; in JSON, "" and null are refused beside the client_id of an OAuth client. The SDK omits "", so use its RevokeGrant
 	ClientID     string `json:"client_id,omitzero"`     // revokes all tokens issued to this client
 	IssuedBefore Int    `json:"issued_before,omitzero"` // limits a revocation by sub or client_id to tokens issued before this Unix time; default now
+	SID          string `json:"sid,omitzero"`           // with sub: ends the user's logins that were given this claim sid
+	Family       string `json:"family,omitzero"`        // with sub: ends the login with this id, as jwt/grants lists it
 }
 
 // JWTRevokeItem is one revocation in a batch.
@@ -39,7 +42,7 @@ type JWTRevokeData struct {
 	JTI          string     `json:"jti,omitzero"`           // ID of the revoked token
 	IssuedBefore int64      `json:"issued_before,omitzero"` // Unix time; the revocation covers tokens issued before it
 	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // when the server may forget the revocation, because all affected tokens will have expired
-	Expired      bool       `json:"expired,omitzero"`       // true if the token had already expired, so no revocation was stored
+	Expired      bool       `json:"expired,omitzero"`       // true if the token had already expired or the login had ended, so no revocation was stored
 	Effective    string     `json:"effective"`              // always "everywhere": every node enforces the revocation
 }
 

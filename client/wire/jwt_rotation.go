@@ -16,7 +16,15 @@ type RotationData struct {
 
 // RotateIssuerRequest is the body of POST jwt/rotate/:issuer. The response data is [RotationData].
 type RotateIssuerRequest struct {
-	Import *IssuerImport `json:"import,omitzero"` // existing key to use as the new version; if absent, a key is generated
+	Import  *IssuerImport `json:"import,omitzero"`   // existing key to use as the new version; if absent, a key is generated
+	Alg     String        `json:"alg,omitzero"`      // JOSE algorithm of the new version; default that of the version that signs
+	KeyType String        `json:"key_type,omitzero"` // by default derived from alg
+}
+
+// ActivateRequest is the body of POST jwt/rotation/:issuer/activate, which chooses the version of an
+// outbound issuer that signs. The response data is [RotationData].
+type ActivateRequest struct {
+	Version Int `json:"version,omitzero"` // default the version that waits
 }
 
 // Events in the life of a key version.
@@ -37,6 +45,7 @@ type RotationEvent struct {
 	KID      string    `json:"kid,omitzero"`      // the version's key ID; absent if the version does not exist yet
 	Expected bool      `json:"expected,omitzero"` // true for a future event, which may happen slightly late but never early
 	Imported bool      `json:"imported,omitzero"` // true if the private key was generated outside Signet
+	Alg      string    `json:"alg,omitzero"`      // absent if the version does not exist yet
 }
 
 // CompromiseRequest is the body of POST jwt/compromise/:issuer. The response data is

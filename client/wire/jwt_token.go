@@ -81,6 +81,10 @@ type JWTVerifyData struct {
 	Claims jsontext.Value `json:"claims,omitzero"`
 	Header jsontext.Value `json:"header,omitzero"`
 	Checks []JWTCheck     `json:"checks,omitzero"` // every check and its result, if the request has explain
+
+	TokenType string `json:"token_type,omitzero"` // DPoP if the token is bound to the key in its claim cnf: the caller must then check the request's proof
+	Subject   string `json:"subject,omitzero"`    // for a foreign issuer: the token's sub, in the form that the issuer's subject gives it
+	ClientID  string `json:"client_id,omitzero"`  // for a foreign issuer: the token's client_id, after the prefix of subject
 }
 
 // JWTVerifyResult is the result for one item of a batch verify request.
@@ -105,6 +109,7 @@ const (
 	ReasonNotYetValid       JWTReason = "not_yet_valid"      // the token's nbf or iat is in the future
 	ReasonRevoked           JWTReason = "revoked"            // the token was revoked by jti, subject or client
 	ReasonKeyCompromised    JWTReason = "key_compromised"    // the signing key is compromised, so the token may be forged
+	ReasonBadProof          JWTReason = "bad_proof"          // the token is bound to a key, and the request has no valid proof of it; or the reverse
 	ReasonInsufficientScope JWTReason = "insufficient_scope" // a required scope is missing
 	ReasonReplayed          JWTReason = "replayed"           // a single-use token was already used
 )

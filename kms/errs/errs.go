@@ -76,6 +76,8 @@ var (
 	InvalidTarget        = New(http.StatusBadRequest, wire.InvalidTarget, "the resource is not granted")
 	UnauthorizedClient   = New(http.StatusBadRequest, wire.UnauthorizedClient, "the client may not use this grant type")
 	UnsupportedGrantType = New(http.StatusBadRequest, wire.UnsupportedGrantType, "grant_type must be authorization_code, refresh_token or client_credentials")
+	InvalidDPoPProof     = New(http.StatusBadRequest, wire.InvalidDPoPProof, "the DPoP proof is invalid")
+	UseDPoPNonce         = New(http.StatusBadRequest, wire.UseDPoPNonce, "the DPoP proof is not fresh: make a new one with the nonce of the header DPoP-Nonce")
 
 	UnwrapFailed       = New(http.StatusBadRequest, wire.UnwrapFailed, "the ciphertext of the imported key does not unwrap")
 	KeyRejected        = New(http.StatusBadRequest, wire.KeyRejected, "the key is not imported")

@@ -150,7 +150,7 @@ func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out Sign
 // build returns the claims of a token with a new jti, issued at the given Unix second.
 func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
 	_, _ = rand.Read(w.random[:]) // never fails: crypto/rand crashes the process instead
-	w.facts.Now, w.facts.JTI = at, jose.NewJTI(&w.random)
+	w.facts.Now, w.facts.JTI = at, jose.NewJTI(jose.Plain, &w.random)
 	return w.rules.Build(q, w.facts)
 }
 

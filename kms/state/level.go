@@ -23,7 +23,9 @@ import (
 //	   lost keys; shares of wrapped responses; rate limits that count items
 //	8  revoking tokens by the path that issued them; hash trees over the audit logs
 //	9  the auth methods jwt, oidc, kubernetes and cert; standing join tokens
-const Level uint64 = 9
+//	10 outbound and foreign issuers; an algorithm for each version; ID tokens, opaque tokens and DPoP; the sid
+//	   of a login
+const Level uint64 = 10
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1

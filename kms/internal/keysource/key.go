@@ -2,15 +2,11 @@ package keysource
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/rsa"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -34,27 +30,6 @@ type key struct {
 // Algs returns the algorithms that a source can verify.
 func Algs() []jose.Alg {
 	return slices.DeleteFunc(jose.Algs(), func(a jose.Alg) bool { return a.Symmetric() || a.Kty() == jose.KtyAKP })
-}
-
-// verifies reports whether k made the token's signature. k must permit the token's alg.
-func (k *key) verifies(t *jose.Token) bool {
-	if public, ok := k.public.Key().(ed25519.PublicKey); ok {
-		return ed25519.Verify(public, t.SigningInput, t.Signature)
-	}
-	alg, sig := t.Header.Alg, t.Signature
-	h := alg.Hash().New()
-	h.Write(t.SigningInput)
-	switch public := k.public.Key().(type) {
-	case *ecdsa.PublicKey: // RFC 7518, section 3.4
-		size := (public.Params().BitSize + 7) / 8
-		return len(sig) == 2*size && ecdsa.Verify(public, h.Sum(nil), new(big.Int).SetBytes(sig[:size]), new(big.Int).SetBytes(sig[size:]))
-	case *rsa.PublicKey:
-		if alg.PSS() {
-			return rsa.VerifyPSS(public, alg.Hash(), h.Sum(nil), sig, &rsa.PSSOptions{SaltLength: rsa.PSSSaltLengthEqualsHash}) == nil
-		}
-		return rsa.VerifyPKCS1v15(public, alg.Hash(), h.Sum(nil), sig) == nil
-	}
-	return false
 }
 
 // parseSet reads a JWK Set. Unlike jose.ParseJWKS, it lets no entry spoil the others, and allows a kid

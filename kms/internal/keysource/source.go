@@ -215,7 +215,7 @@ func verify(t *jose.Token, keys []key) (named bool, err error) {
 		if problem == nil {
 			problem = k.public.CheckVerify(t.Header.Alg)
 		}
-		if problem == nil && k.verifies(t) {
+		if problem == nil && k.public.Verifies(t) {
 			return named, nil
 		}
 		tried, unfit = tried || problem == nil, cmp.Or(unfit, problem)

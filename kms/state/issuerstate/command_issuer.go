@@ -62,7 +62,7 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 func (c *CreateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer.Name)) }
 
 func (c *CreateIssuer) MinLevel() uint64 {
-	return max(c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel))
+	return max(c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel))
 }
 
 func (c *CreateIssuer) Downgrade(level uint64) stored.Command {
@@ -213,7 +213,17 @@ func (c *PutProfile) Apply(tx *Txn) error {
 	return nil
 }
 
-func (c *PutProfile) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
+func (c *PutProfile) MinLevel() uint64 {
+	return max(c.Basis.MinLevel(), stored.LevelIf(c.Profile.OpenID, stored.TokensLevel))
+}
+
+func (c *PutProfile) Downgrade(level uint64) stored.Command {
+	d := *c
+	if d.Profile.OpenID = false; level < stored.BasisLevel {
+		d.Basis = stored.Basis{}
+	}
+	return &d
+}
 
 // DeleteProfile removes a profile. Result: *Issuer.
 type DeleteProfile struct {

@@ -1,21 +1,27 @@
 package issuerstate
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Issuer is a JWT issuer, with one iss value, one algorithm and its own signing key. The key has
+// Issuer is a JWT issuer, with one iss value and its own signing key. The key has
 // the same name as the issuer. The issuer's profiles define the tokens it may issue.
 type Issuer struct {
 	Name    string `codec:"n"`
 	UUID    string `codec:"u"` // unique ID, which differs even if an issuer is recreated under the same name
 	Mount   string `codec:"m"` // UUID of the mount that holds the issuer's key
 	URL     string `codec:"i"` // the exact iss claim
-	Alg     string `codec:"a"` // JOSE algorithm
+	Alg     string `codec:"a"` // JOSE algorithm of the first version; see AlgOf
 	JWKSURI string `codec:"j,omitempty"`
 
 	AuthorizationEndpoint string `codec:"z,omitempty"` // URL of the issuer's own login page, for the metadata
+
+	// Outbound is set if the issuer signs for a partner who has its key on record. Its URL is any text, or
+	// empty, and need not be unique. It publishes and verifies nothing.
+	Outbound bool `codec:"o,omitempty"` // field added in feature level 10
 
 	MaxAge int64 `codec:"x"`           // seconds a verifier may cache the JWKS
 	Leeway int64 `codec:"l,omitempty"` // seconds of clock skew tolerated in verification; at most 60
@@ -43,6 +49,12 @@ type Issuer struct {
 	MaxAgeBefore int64 `codec:"e,omitempty"`
 	MaxAgeUntil  int64 `codec:"f,omitempty"`
 }
+
+// AlgOf returns the JOSE algorithm of a version of the issuer's key.
+func (i *Issuer) AlgOf(v *keystate.KeyVersion) string { return cmp.Or(v.Alg, i.Alg) }
+
+// IssOf returns the iss of the tokens that a version signs. It may be empty for an outbound issuer.
+func (i *Issuer) IssOf(v *keystate.KeyVersion) string { return cmp.Or(v.Iss, i.URL) }
 
 // RetirementLag is how many seconds a lagging node may keep signing with a retired key version.
 // Such a node stops serving when its lease from the leader expires, so the value is the maximum
@@ -93,6 +105,10 @@ type Profile struct {
 	MaxNBF     int64  `codec:"f"` // largest nbf offset in seconds, copied from Definition
 	Created    int64  `codec:"c"` // creation time in Unix nanoseconds
 	Updated    int64  `codec:"u"` // time of the last change in Unix nanoseconds
+
+	// OpenID is set if the profile's logins get ID tokens. A profile that was written below feature level 10
+	// lacks it although it may have the scope openid, and so behaves as it did.
+	OpenID bool `codec:"o,omitempty"`
 }
 
 // BaseMarks returns Marks with the issuer's current Leeway and MaxAge. The fields that depend on

@@ -53,6 +53,11 @@ type KeyVersion struct {
 	// LostKID is the kid of a lost version, if known. Unlike KID, it does not stop an issuer from
 	// importing that key again.
 	LostKID string `codec:"k,omitempty"` // field added in feature level 7
+
+	// Alg and Iss apply to issuer keys. They are the version's JOSE algorithm and the iss of its tokens,
+	// or empty if those are the issuer's own. Only an outbound issuer's version has an Iss.
+	Alg string `codec:"g,omitempty"` // field added in feature level 10
+	Iss string `codec:"q,omitempty"` // field added in feature level 10
 }
 
 // EncodedSize returns the number of bytes that v takes in a command or snapshot.
@@ -91,6 +96,8 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
+	case v.Alg != "" || v.Iss != "":
+		return stored.TokensLevel
 	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
 		return stored.VaultLevel
 	case len(v.Fingerprint) != 0:

@@ -35,6 +35,10 @@ const VaultLevel uint64 = 6
 // standing join tokens.
 const PlatformLevel uint64 = 9
 
+// TokensLevel is the feature level that introduced outbound and foreign issuers, a change of algorithm,
+// ID tokens, opaque tokens and DPoP.
+const TokensLevel uint64 = 10
+
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 
