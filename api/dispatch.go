@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/wrapping"
 )
 
@@ -58,10 +59,10 @@ func (s *Server) run(rq *request, observe observeFunc) {
 const maxRetries = 8
 
 // parseConsistency reads the headers that specify how up to date this node must be to serve the
-// request. It ignores them on jwt/authorize, where a gateway forwards the headers of an untrusted
+// request. It ignores them on jwt/authorize and UserInfo, where the headers are those of an untrusted
 // end user.
 func (rq *request) parseConsistency() error {
-	if rq.route.auth == gateway {
+	if rq.route.auth == gateway || rq.route.auth == tokenHolder {
 		return nil
 	}
 	if given := rq.r.Header[wire.HeaderConsistency]; given != nil {
@@ -122,6 +123,9 @@ func (s *Server) authenticate(rq *request) error {
 		return rq.authenticateClient()
 	case issuerClient:
 		return rq.authenticateOAuth()
+	case tokenHolder:
+		jwt.IdentifyHolder(call)
+		return nil
 	case shares:
 		return rq.authenticateHolder()
 	case gateway:

@@ -12,6 +12,8 @@ import (
 type emptyFields struct {
 	Subject             isEmpty `json:"sub"`
 	ClientID            isEmpty `json:"client_id"`
+	SID                 isEmpty `json:"sid"`
+	Family              isEmpty `json:"family"`
 	RedirectURI         isEmpty `json:"redirect_uri"`
 	CodeChallenge       isEmpty `json:"code_challenge"`
 	CodeChallengeMethod isEmpty `json:"code_challenge_method"`

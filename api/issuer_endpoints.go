@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/approle"
 	"github.com/signet-kms/signet/kms/errs"
@@ -17,10 +18,15 @@ func issuerRoutes() []*route {
 		{"POST", "/issuers/{issuer}/token", formBody, commit, issuerClient, signetAPI, "jwt/token", "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).", serveToken},
 		{"POST", "/issuers/{issuer}/revoke", formBody, commit, issuerClient, signetAPI, "jwt/revocation", "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).", revocationJWT},
 		{"POST", "/issuers/{issuer}/introspect", formBody, quick, issuerClient, signetAPI, "jwt/introspect", "Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
+		{"GET POST", "/issuers/{issuer}/userinfo", noBody, quick, tokenHolder, signetAPI, "jwt/userinfo", "Return the identity claims of the access token in the header Authorization (OpenID Connect).", serveUserInfo},
+		{"OPTIONS", "/issuers/{issuer}/userinfo", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 		{"OPTIONS", "/issuers/{issuer}/token", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 		{"OPTIONS", "/issuers/{issuer}/revoke", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 	}
 }
+
+// useUserInfo stands for the one endpoint whose caller is no client.
+const useUserInfo approle.ClientUse = -1
 
 // issuerEndpoint describes a path of issuerRoutes. Policies, rate limits and the audit log know it
 // by policyPath, so that one rule covers an operation below /v1/ and here. ok is false for other paths.
@@ -36,12 +42,14 @@ func issuerEndpoint(path string) (policyPath string, use approle.ClientUse, ok b
 		return "jwt/revocation/" + issuer, approle.UseRevoke, true
 	case "introspect":
 		return "jwt/introspect/" + issuer, approle.UseIntrospect, true
+	case "userinfo":
+		return "jwt/userinfo/" + issuer, useUserInfo, true
 	}
 	return "", 0, false
 }
 
 // enterIssuerEndpoint prepares a request to a path of issuerRoutes, even one that is refused before
-// it is routed. Pages of any origin may get and revoke tokens, because no cookie is involved.
+// it is routed. Pages of any origin may get, use and revoke tokens, because no cookie is involved.
 func (rq *request) enterIssuerEndpoint(path string) {
 	policyPath, use, ok := issuerEndpoint(path)
 	if !ok {
@@ -50,10 +58,14 @@ func (rq *request) enterIssuerEndpoint(path string) {
 	rq.origin.Path, rq.oauth = policyPath, &oauthRequest{use: use}
 	if use != approle.UseIntrospect {
 		rq.w.Header()["Access-Control-Allow-Origin"] = anyOrigin
+		rq.w.Header()["Access-Control-Expose-Headers"] = exposedHeaders
 	}
 }
 
-var anyOrigin = []string{"*"}
+var (
+	anyOrigin      = []string{"*"}
+	exposedHeaders = []string{"DPoP-Nonce, WWW-Authenticate"} // RFC 9449, section 7.1
+)
 
 // oauthRequest is the state of a request to a path of issuerRoutes.
 type oauthRequest struct {
@@ -69,10 +81,14 @@ func servePreflight(rq *request) error {
 	rq.s.kms.Core.Count("jwt/preflight")
 	h := rq.w.Header()
 	delete(h, "Content-Type")
-	h.Set("Access-Control-Allow-Methods", "POST")
+	methods := "POST"
+	if rq.oauth.use == useUserInfo {
+		methods = "GET, POST"
+	}
+	h.Set("Access-Control-Allow-Methods", methods)
 	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
 	h.Set("Access-Control-Max-Age", "86400")
-	h.Set("Allow", "POST, OPTIONS")
+	h.Set("Allow", methods+", OPTIONS")
 	rq.writeHeader(http.StatusNoContent)
 	return nil
 }
@@ -145,11 +161,12 @@ func serveToken(rq *request) (err error) {
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
 		}
-		rq.oauth.token = req
+		rq.oauth.token, req.Proof.Proofs = req, rq.r.Header[dpop.Header]
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
 	out, err := rq.s.kms.OAuth.Token(ctx, rq.call, rq.vars["issuer"], req)
+	rq.offerNonce(&req.Proof)
 	if err != nil {
 		return err
 	}

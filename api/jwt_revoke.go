@@ -12,7 +12,7 @@ func revocationOf(in *wire.JWTRevocation, empty *emptyFields) jwt.RevokeRequest 
 	token, err := jwtToRevoke(in.Token.Reveal())
 	return jwt.RevokeRequest{
 		Token: token, JTI: in.JTI, Expires: in.Expires.Value, Subject: in.Subject, ClientID: in.ClientID, IssuedBefore: in.IssuedBefore.Value,
-		EmptySubject: bool(empty.Subject), EmptyClientID: bool(empty.ClientID), Err: err,
+		SID: in.SID, Family: in.Family, EmptyLogin: bool(empty.SID || empty.Family), EmptySubject: bool(empty.Subject), EmptyClientID: bool(empty.ClientID), Err: err,
 	}
 }
 
@@ -22,7 +22,7 @@ func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
 	switch {
 	case !batch:
 		items = append(items, revocationOf(&in.JWTRevocation, empty))
-	case !in.Token.IsZero() || in.JTI != "" || in.Expires.Set || in.Subject != "" || in.ClientID != "" || in.IssuedBefore.Set:
+	case !in.Token.IsZero() || in.JTI != "" || in.Expires.Set || in.Subject != "" || in.ClientID != "" || in.IssuedBefore.Set || in.SID != "" || in.Family != "":
 		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
 		return nil, errOutsideBatch
 	}

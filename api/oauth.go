@@ -112,7 +112,7 @@ type oauthError struct {
 }
 
 // tokenErrors are the codes that are OAuth errors themselves.
-var tokenErrors = []wire.Code{wire.InvalidGrant, wire.InvalidScope, wire.InvalidTarget, wire.UnauthorizedClient, wire.UnsupportedGrantType}
+var tokenErrors = []wire.Code{wire.InvalidGrant, wire.InvalidScope, wire.InvalidTarget, wire.UnauthorizedClient, wire.UnsupportedGrantType, wire.InvalidDPoPProof, wire.UseDPoPNonce}
 
 // requestErrors are the other codes for which a request to the token endpoint is to blame.
 var requestErrors = []wire.Code{wire.BadRequest, wire.BadPath, wire.NamespaceUnsupported, wire.WrappingUnsupported}

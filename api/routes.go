@@ -14,7 +14,8 @@ const (
 	always authKind = "always" // a valid token is required; the route works even if the audit log fails
 	client authKind = "client" // a valid token or application credentials; errors use the OAuth format
 
-	issuerClient authKind = "oauth" // like client, but an issuer's OAuth clients are accepted too; see authenticateOAuth
+	tokenHolder  authKind = "holder" // an end user's access token, which the operation checks
+	issuerClient authKind = "oauth"  // like client, but an issuer's OAuth clients are accepted too; see authenticateOAuth
 
 	gateway authKind = "gateway" // the token must be in X-Vault-Token; Authorization has the end user's JWT
 	shares  authKind = "shares"  // a token is required, except at the node itself; see authenticateHolder

@@ -20,6 +20,7 @@ import (
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
 )
 
 // Config configures a [Server].
@@ -113,6 +114,7 @@ type request struct {
 	status        int           // HTTP status on success; 0 means 200
 	outcome       wire.Code     // error code under which the request is counted in metrics; empty on success
 	gatewaySuffix bool          // a gateway had appended an end user's path to the URL; see cutGatewayPath
+	proof         *jwt.Proof    // see accessToken
 	oauth         *oauthRequest // nil unless the path is one of issuerRoutes
 	consistency   kms.BeginOptions
 	held          *body        // the request body, if it is kept so that the operation can be retried

@@ -6,7 +6,8 @@ import (
 )
 
 // Replaces returns the names of the fields in which c would drop or replace a setting of old: a list
-// that loses an item, a secret that is no longer or newly required, and another role. old is the client
+// that loses an item, a secret that is no longer or newly required, another role, and tokens that are no longer bound.
+// old is the client
 // as the server describes it.
 func (c OAuthClient) Replaces(old OAuthClientData) (fields []string) {
 	loses := func(before, after []string) bool {
@@ -24,6 +25,7 @@ func (c OAuthClient) Replaces(old OAuthClientData) (fields []string) {
 		{"profiles", loses(old.Profiles, c.Profiles)},
 		{"redirect_uris", loses(old.RedirectURIs, c.RedirectURIs)},
 		{"token_endpoint_auth_method", wasPublic != isPublic},
+		{"dpop_bound_access_tokens", old.DPoPBound.Value && !c.DPoPBound.Value},
 		{"approle", !wasPublic && !isPublic && cmp.Or(c.AppRole, old.Name) != old.AppRole},
 	} {
 		if f.changed {

@@ -56,9 +56,8 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (D
 		if err != nil {
 			return err
 		}
-		a.Record.Alg = i.Alg
 		if !q.Presented {
-			out.Access = NoToken
+			out.Access, a.Record.Alg = NoToken, string(i.CurrentAlg())
 			a.Note("reason", "no_token")
 			return nil
 		}
@@ -66,10 +65,7 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (D
 		if err != nil {
 			return err
 		}
-		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.node.Hash(gate.HashToken, i.UUID, []byte(q.Token)), t.kid(), t.number(), t.jti()
-		if t.reason != jose.ReasonNone {
-			a.Note("reason", string(t.reason))
-		}
+		w.record(a, q.Token, &t)
 		out = decisionOf(&t)
 		return nil
 	})

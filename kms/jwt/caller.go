@@ -11,7 +11,7 @@ import (
 )
 
 // callerFacts returns the details of the issuer and the caller that go into a token's claims. It
-// leaves the fields Now, JTI and Overhead unset.
+// leaves the fields that depend on the signing version or the token unset.
 func callerFacts(c *node.Call, i *IssuerView) *profile.Facts {
 	f := applicationFacts(c, i, c.Caller.Application)
 	token := callerToken(c)
@@ -40,7 +40,7 @@ func callerToken(c *node.Call) *authstate.Token {
 
 // applicationFacts is like callerFacts, for a token that is issued to the named application.
 func applicationFacts(c *node.Call, i *IssuerView, name string) *profile.Facts {
-	f := &profile.Facts{Issuer: i.URL, Backdate: i.Leeway, ClientID: name, Application: name}
+	f := &profile.Facts{Backdate: i.Leeway, ClientID: name, Application: name}
 	if app := c.View.Application(name); app != nil {
 		f.Owner, f.Metadata = app.Owner, app.Metadata
 	}

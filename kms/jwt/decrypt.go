@@ -16,7 +16,6 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/policy"
-	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -42,14 +41,12 @@ func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token st
 		if err != nil {
 			return err
 		}
-		a.Record.Alg, a.Record.Input = i.Alg, s.node.Hash(gate.HashToken, i.UUID, []byte(token))
+		a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(token))
 		t, err := w.decrypt(a, token)
 		if err != nil {
 			return err
 		}
-		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
-		if t.reason != jose.ReasonNone {
-			a.Note("reason", string(t.reason))
+		if w.record(a, token, &t); t.reason != jose.ReasonNone {
 			out = Verdict{Reason: string(t.reason)}
 			w.hintAtVerdict(token, &t)
 			hintSigned(c, token, t.reason)
@@ -138,12 +135,12 @@ type decryptionKey struct {
 	alg jose.KeyAlg
 }
 
-// listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted. If client
-// is not nil, only its profiles count.
-func listDecryptionKeys(i *IssuerView, client *grant.Client) ([]decryptionKey, error) {
+// listDecryptionKeys returns the distinct transit keys named by an issuer's profiles, sorted. If only
+// is not nil, it selects the profiles that count.
+func listDecryptionKeys(i *IssuerView, only func(profile string) bool) ([]decryptionKey, error) {
 	var out []decryptionKey
 	for name, p := range i.profiles {
-		if client != nil && !slices.Contains(client.Profiles, name) {
+		if only != nil && !only(name) {
 			continue
 		}
 		rules, err := p.rules()
@@ -162,15 +159,19 @@ func listDecryptionKeys(i *IssuerView, client *grant.Client) ([]decryptionKey, e
 
 // callersKeys returns the transit keys that may decrypt for the caller: those named by the issuer's
 // profiles. Anybody can give a public client's name, so it gets only the keys of its own profiles.
+// A caller of UserInfo has no name, and gets those of the profiles that make ID tokens.
 func (i *IssuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
 	if !c.Caller.Public {
 		return i.decryptionKeys()
+	}
+	if c.Caller.Application == "" {
+		return listDecryptionKeys(i, i.MakesIDTokens)
 	}
 	client := c.View.Grants.Client(i.Name, c.Caller.Application)
 	if client == nil {
 		return nil, nil
 	}
-	return listDecryptionKeys(i, client)
+	return listDecryptionKeys(i, func(name string) bool { return slices.Contains(client.Profiles, name) })
 }
 
 // decryptRights lists the transit keys that a request may need for decryption. It uses at most one of

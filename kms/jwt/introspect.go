@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -52,6 +53,12 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		if err := f.check(); err != nil {
 			return err
 		}
+		if credential.IsGrantToken(f.Token) {
+			if own := s.introspectRefreshToken(c, a, i, &f); own != nil {
+				response = own
+				return nil
+			}
+		}
 		w, err := s.newVerifier(c, i, u, &VerifyOptions{Audience: f.Audience})
 		if err != nil {
 			return err
@@ -66,10 +73,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 			// recheck would reveal that the token was active.
 			w.active, c.Accepted = nil, nil
 		}
-		a.Record.Alg, a.Record.Input = i.Alg, s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
-		a.Record.KID, a.Record.KeyVersion, a.Record.JTI = t.kid(), t.number(), t.jti()
-		if t.reason != jose.ReasonNone {
-			a.Note("reason", string(t.reason))
+		if w.record(a, f.Token, &t); t.reason != jose.ReasonNone {
 			if what := DescribeNonJWT(f.Token); what != "" { // unlike the reason, this tells nothing about the state
 				c.Warnings = append(c.Warnings, what)
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -27,6 +28,8 @@ type IssuerView struct {
 	pending  *keystate.KeyVersion            // key version that is published but does not sign yet, or nil
 	profiles map[string]*profileView         // name → profile
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
+
+	openIDClients map[string]bool // names of the clients that get ID tokens
 
 	documents      func() *documents               // returns the JWKS and the other public documents, built on first use
 	decryptionKeys func() ([]decryptionKey, error) // lazily lists the transit keys that can decrypt this issuer's tokens
@@ -144,9 +147,23 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 		out.profiles[p.Name] = view
 	})
 	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out, nil) })
+	out.openIDClients = out.listOpenIDClients(st)
 	offered := offerOf(st, i.Name)
 	out.documents = sync.OnceValue(func() *documents { return newDocuments(out, offered) })
 	return out
+}
+
+// algOf returns the algorithm of a version.
+func (i *IssuerView) algOf(v *keystate.KeyVersion) jose.Alg { return jose.Alg(i.AlgOf(v)) }
+
+// CurrentAlg returns the algorithm of the version that signs, or would if it were not suspended.
+func (i *IssuerView) CurrentAlg() jose.Alg {
+	for _, v := range i.versions {
+		if v.Number == i.key.SignerNumber() {
+			return i.algOf(v)
+		}
+	}
+	return jose.Alg(i.Alg)
 }
 
 // maxTokenLifetime returns how many more seconds an existing token can remain valid. With an

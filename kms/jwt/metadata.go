@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/dpop"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -13,22 +16,55 @@ import (
 type offer struct {
 	grantTypes, authMethods []string
 	endpoints               bool // every node serves the endpoints below the issuer's URL
+	dpop                    bool // a client's tokens are bound to its key
 }
 
 func offerOf(st *state.State, issuer string) (o offer) {
 	for _, c := range st.Grants.Clients(issuer) {
 		o.grantTypes = append(o.grantTypes, c.GrantTypes...)
+		o.dpop = o.dpop || c.DPoP
 		if c.Public() {
 			o.authMethods = append(o.authMethods, grant.NoSecret)
 		} else { // a client may send its secret either way
 			o.authMethods = append(o.authMethods, grant.SecretBasic, grant.SecretPost)
 		}
 	}
-	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= stored.GrantLevel}
+	return offer{sortedSet(o.grantTypes), sortedSet(o.authMethods), st.Membership.Level >= stored.GrantLevel, o.dpop}
 }
 
 func sortedSet(list []string) []string {
 	return slices.Clone(slices.Compact(slices.Sorted(slices.Values(list))))
+}
+
+// HasEndpoints reports whether the issuer's iss is a URL below which clients can find its endpoints. That of
+// an imported key need not be.
+func (i *IssuerView) HasEndpoints() bool { return checkWebURL("issuer", i.URL, false) == nil }
+
+// EndpointURL returns the public URL of one of the issuer's endpoints, such as "token".
+func (i *IssuerView) EndpointURL(name string) string {
+	return strings.TrimSuffix(i.URL, "/") + "/" + name
+}
+
+// publishedAlgs returns the algorithm that signs, followed by those of the other versions in the JWKS.
+func (i *IssuerView) publishedAlgs() []jose.Alg {
+	algs := []jose.Alg{i.CurrentAlg()}
+	for _, v := range i.versions {
+		if alg := i.algOf(v); v.State.Published() && !slices.Contains(algs, alg) {
+			algs = append(algs, alg)
+		}
+	}
+	return algs
+}
+
+// openIDScopes returns those scopes of the profiles with ID tokens that OpenID Connect defines or that reveal
+// a claim. The others are not for the public.
+func (i *IssuerView) openIDScopes() (scopes []string) {
+	for name := range i.profiles {
+		if rules, err := i.Rules(name); err == nil && i.MakesIDTokens(name) {
+			scopes = append(scopes, rules.OpenIDScopes()...)
+		}
+	}
+	return sortedSet(scopes)
 }
 
 // metadata encodes a discovery document (RFC 8414, section 2). It names only endpoints and features
@@ -40,23 +76,31 @@ func (i *IssuerView) metadata(o offer, openID bool) []byte {
 		m["jwks_uri"] = at
 	}
 	if openID {
-		m["id_token_signing_alg_values_supported"] = []string{i.Alg}
+		m["id_token_signing_alg_values_supported"] = i.publishedAlgs()
 		m["subject_types_supported"] = []string{"public"}
 	}
-	if !o.endpoints || checkWebURL("issuer", i.URL, false) != nil { // an imported key's iss need not be a URL
+	if !o.endpoints || !i.HasEndpoints() {
 		return encodeDocument(m)
 	}
-	base, secrets := strings.TrimSuffix(i.URL, "/"), []string{grant.SecretBasic, grant.SecretPost}
-	m["introspection_endpoint"] = base + "/introspect"
+	secrets := []string{grant.SecretBasic, grant.SecretPost}
+	m["introspection_endpoint"] = i.EndpointURL("introspect")
 	m["introspection_endpoint_auth_methods_supported"] = append(secrets, "Bearer")
-	m["revocation_endpoint"] = base + "/revoke"
+	m["revocation_endpoint"] = i.EndpointURL("revoke")
 	m["revocation_endpoint_auth_methods_supported"] = sortedSet(slices.Concat(secrets, o.authMethods))
 	if len(o.grantTypes) == 0 {
 		return encodeDocument(m)
 	}
-	m["token_endpoint"] = base + "/token"
+	m["token_endpoint"] = i.EndpointURL("token")
 	m["token_endpoint_auth_methods_supported"] = o.authMethods
 	m["grant_types_supported"] = o.grantTypes
+	if o.dpop {
+		m["dpop_signing_alg_values_supported"] = dpop.Algs()
+	}
+	if len(i.openIDClients) != 0 {
+		scopes := i.openIDScopes()
+		m["userinfo_endpoint"], m["scopes_supported"], m["claims_supported"] = i.EndpointURL("userinfo"), scopes, profile.RevealedClaims(scopes)
+		m["request_uri_parameter_supported"] = false // the default is true (OpenID Connect Discovery 1.0, section 3)
+	}
 	if slices.Contains(o.grantTypes, grant.AuthorizationCode) {
 		m["code_challenge_methods_supported"] = []string{"S256"}
 		if i.AuthorizationEndpoint != "" {

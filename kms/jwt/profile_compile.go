@@ -32,8 +32,8 @@ func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error)
 	if i.signer == nil {
 		return m, nil
 	}
-	m.header = jose.NewProtected(jose.Alg(i.Alg), i.signer.KID, rules.Typ(), "")
-	m.sig = signatureSize(jose.Alg(i.Alg), i.signer.Type)
+	m.header = jose.NewProtected(i.algOf(i.signer), i.signer.KID, rules.Typ(), "")
+	m.sig = signatureSize(i.algOf(i.signer), i.signer.Type)
 	return m, nil
 }
 

@@ -72,6 +72,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	if p == nil { // this is a retry, and the profile has since been deleted
 		return wire.ProfileData{}, errs.ProfileNotFound
 	}
+	warnOfOpenID(c, issuer, name)
 	if first := c.EarlierResult(); c.Replayed && first != nil {
 		return repeatedProfile(p, definition, first.Time)
 	}
@@ -120,6 +121,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		c.Warnings = append(c.Warnings, "the update "+change.String())
 	}
 	c.Warnings = append(c.Warnings, warnings...)
+	warnOfOpenID(c, issuer, name)
 	if p := c.View.Profile(issuer, name); p != nil {
 		return describeProfile(p)
 	}
@@ -137,6 +139,7 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 		return nil, change, err
 	}
 	p.Issuer, p.Name = i.Name, name
+	p.OpenID = p.OpenID && !i.Outbound
 	a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
 	if old != nil {
 		if described, err := describeProfile(old); err == nil {
@@ -193,7 +196,7 @@ func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*
 	if len(canonical) > maxProfile {
 		return nil, errs.Errorf(errs.BadRequest, "the profile has %d bytes; at most %d are allowed", len(canonical), maxProfile)
 	}
-	return &issuerstate.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF}, nil
+	return &issuerstate.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF, OpenID: slices.Contains(p.Scopes, profile.OpenID)}, nil
 }
 
 // badProfile converts a *profile.Error to errs.BadRequest.

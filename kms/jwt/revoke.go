@@ -27,17 +27,18 @@ import (
 )
 
 // RevokeRequest selects tokens to revoke. Set exactly one of Token, JTI, Subject and ClientID, or
-// Subject and ClientID together to remove a grant.
+// Subject and ClientID together to remove a grant. SID or Family narrows Subject to one login.
 type RevokeRequest struct {
 	Token        string
 	JTI          string
 	Expires      int64 // with JTI: the token's exp claim, or 0 if it is unknown
 	Subject      string
 	ClientID     string
-	IssuedBefore int64 // limits Subject or ClientID to tokens issued before this Unix time; 0 means now
+	SID, Family  string // with Subject, and optionally ClientID: the login to end
+	IssuedBefore int64  // limits Subject or ClientID to tokens issued before this Unix time; 0 means now
 
 	// The request had the field, but without a value, as from an unset variable.
-	EmptySubject, EmptyClientID bool
+	EmptySubject, EmptyClientID, EmptyLogin bool
 
 	Err error // error from parsing the item, reported only after the policy check
 }
@@ -99,8 +100,9 @@ type revoker struct {
 // data.
 type revokeItem struct {
 	id      revocation.ID
-	entry   issuerstate.Revocation // entry to store; its ID is empty if there is nothing to revoke
-	exp     int64                  // the token's expiry in Unix seconds; 0 if unknown
+	entry   issuerstate.Revocation   // entry to store; its ID is empty if there is nothing to revoke
+	more    []issuerstate.Revocation // entries for further logins with the same sid
+	exp     int64                    // the token's expiry in Unix seconds; 0 if unknown
 	out     RevokeResult
 	audited audit.ItemHash
 }
@@ -128,8 +130,11 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 	cmd := &issuerstate.RevokeIssued{Issuer: r.issuer.Name, UUID: r.issuer.UUID}
 	for n := range r.found {
 		if f := &r.found[n]; len(f.entry.ID) != 0 {
-			cmd.Entries = append(cmd.Entries, f.entry)
+			cmd.Entries = append(append(cmd.Entries, f.entry), f.more...)
 		}
+	}
+	if len(cmd.Entries) > issuerstate.MaxRevocations {
+		return nil, errs.Errorf(errs.BadRequest, "the request makes %d revocations, one for each login, and at most %d are allowed: split it", len(cmd.Entries), issuerstate.MaxRevocations)
 	}
 	r.record(a)
 	warnOfClients(r.c, r.named)
@@ -175,6 +180,8 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	switch {
 	case it.Err != nil:
 		return it.Err
+	case it.SID != "" || it.Family != "" || it.EmptyLogin:
+		return f.findLogins(r, it)
 	case named != 1 && !ofGrant:
 		return errs.Errorf(errs.BadRequest, "specify exactly one of 'token', 'jti', 'sub' and 'client_id', or 'sub' and 'client_id' together")
 	case ofGrant && it.IssuedBefore != 0:

@@ -63,7 +63,7 @@ func (r *revoker) warnOfItems() {
 		return true
 	})
 	r.warnOfUsers("'client_id' is empty, so the user is logged out of every client, but no grant is removed: name a client to remove its grant", func(it *RevokeRequest) bool {
-		return it.EmptyClientID && len(r.c.View.Grants.GrantsOf(r.issuer.Name, &r.issuer.issued, it.Subject, grant.Seconds(r.c.View.Time))) != 0
+		return it.EmptyClientID && it.SID+it.Family == "" && len(r.c.View.Grants.GrantsOf(r.issuer.Name, &r.issuer.issued, it.Subject, grant.Seconds(r.c.View.Time))) != 0
 	})
 }
 

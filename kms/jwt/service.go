@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
@@ -29,6 +30,7 @@ type Service struct {
 	quota    *quota.Service
 
 	profileLevels profile.Levels
+	proofs        dpop.Memory // the DPoP proofs that this node has accepted
 }
 
 // New returns the JWT service for n. Call it before the node is unsealed.

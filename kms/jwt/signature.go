@@ -48,7 +48,7 @@ func (t *checkedToken) jti() string {
 //
 // The kid selects the version. Signet always sets a kid, so a token without one was signed
 // elsewhere and is tried against each imported key. This is safe because those keys are already
-// trusted, and all use the issuer's algorithm, which the token's header must name. An attacker
+// trusted, and each has one algorithm, which the token's header must name. An attacker
 // cannot strip a kid, because the signature covers it.
 func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*keystate.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
 	if t.token, err = jose.Parse(text); err != nil {
@@ -61,13 +61,14 @@ func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*keystate
 			t.version, candidates = v, []*keystate.KeyVersion{v}
 		}
 	}
-	alg, reason := jose.Alg(i.Alg), jose.ReasonUnknownKey
+	reason = jose.ReasonUnknownKey
 	for _, v := range candidates {
 		if !eligible(v) {
 			continue
 		}
+		alg := i.algOf(v)
 		if reason = jose.ReasonBadSignature; alg.Check(&t.token.Header) != nil {
-			break
+			continue
 		}
 		good := u == nil
 		if !good {
@@ -97,7 +98,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 	if w.c.View.NeedsKID(&w.issuer.issued, t.version) {
 		return jose.ReasonUnknownKey, nil
 	}
-	alg := jose.Alg(w.issuer.Alg)
+	alg := w.issuer.algOf(t.version)
 	if !alg.Symmetric() { // an asymmetric key cannot be imported twice, so no other version can hold the same key
 		return jose.ReasonNone, nil
 	}

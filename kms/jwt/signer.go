@@ -77,8 +77,8 @@ type Minter struct {
 	use       *keyring.Use
 	issuer    *IssuerView
 	facts     *profile.Facts
-	encrypter *encrypter // nil if tokens are not encrypted
-	random    [16]byte
+	encrypter *encrypter      // nil if tokens are not encrypted
+	minted    *profile.Issued // claims of the latest token of Mint
 	call      *node.Call
 	now       int64 // time of issue, in Unix seconds
 }
@@ -98,13 +98,13 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	}
 	c.ProducesWith(i.signer)
 	c.Profile = p.Profile
-	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.KID, i.signer.Number, i.Alg
+	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.KID, i.signer.Number, i.AlgOf(i.signer)
 	now, err := s.dateNow(c)
 	if err != nil {
 		return nil, err
 	}
 	w := &Minter{s: s, use: k.use, issuer: i, compiledProfile: m, facts: facts, call: c, now: now / int64(time.Second)}
-	w.facts.Overhead = m.header.CompactLen(0, m.sig)
+	w.facts.Issuer, w.facts.Overhead, w.facts.OpenIDClients = i.IssOf(i.signer), m.header.CompactLen(0, m.sig), i.openIDClients
 	if m.to != nil {
 		if w.encrypter, err = s.newEncrypter(c, a, i, m.to); err != nil {
 			return nil, err
@@ -119,6 +119,10 @@ func (w *Minter) Rules() *profile.Rules { return w.rules }
 
 // Now returns the time of the request in Unix seconds. It is not ahead of the leader's clock.
 func (w *Minter) Now() int64 { return w.now }
+
+// Bind makes the minter's tokens need a proof of the key with this thumbprint (RFC 9449, section 6.1). With ""
+// they are bearer tokens.
+func (w *Minter) Bind(thumbprint string) { w.facts.KeyThumbprint = thumbprint }
 
 // Check returns the error that Mint would return for these claims, without signing them.
 func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
@@ -144,25 +148,40 @@ func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out Sign
 		return out, RefuseClaim(a, err)
 	}
 	a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
+	w.minted = issued
 	return out, nil
 }
 
 // build returns the claims of a token with a new jti, issued at the given Unix second.
 func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
-	_, _ = rand.Read(w.random[:]) // never fails: crypto/rand crashes the process instead
-	w.facts.Now, w.facts.JTI = at, jose.NewJTI(jose.Plain, &w.random)
+	kind := jose.Plain
+	if w.facts.KeyThumbprint != "" {
+		kind = jose.Bound
+	}
+	w.facts.Now, w.facts.JTI = at, newJTI(kind)
 	return w.rules.Build(q, w.facts)
+}
+
+func newJTI(kind jose.Kind) string {
+	var random [16]byte
+	_, _ = rand.Read(random[:]) // never fails: crypto/rand crashes the process instead
+	return jose.NewJTI(kind, &random)
+}
+
+// compact returns the signed token with this header and payload.
+func (w *Minter) compact(header jose.Protected, payload []byte) ([]byte, error) {
+	token := header.AppendSigningInput(make([]byte, 0, header.CompactLen(len(payload), w.sig)), payload)
+	sig, err := w.use.SignJOSE(w.issuer.signer, w.issuer.algOf(w.issuer.signer), token)
+	return jose.AppendSignature(token, sig), err
 }
 
 // sign signs the claims that build returned last, stores the token in *out and returns its audit
 // entry.
 func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, error) {
-	token := w.header.AppendSigningInput(make([]byte, 0, w.header.CompactLen(len(issued.Payload), w.sig)), issued.Payload)
-	sig, err := w.use.SignJOSE(w.issuer.signer, jose.Alg(w.issuer.Alg), token)
+	token, err := w.compact(w.header, issued.Payload)
 	if err != nil {
 		return audit.ItemHash{}, err
 	}
-	token = jose.AppendSignature(token, sig)
 	var inner string
 	if w.encrypter != nil {
 		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // the recipient can present it alone

@@ -63,18 +63,15 @@ func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []
 		if err != nil {
 			return err
 		}
-		a.Record.Alg = i.Alg
 		if batch {
+			a.Record.Alg = string(i.CurrentAlg())
 			return w.batch(a, tokens, out)
 		}
 		t, err := w.verdict(tokens[0], &out[0])
 		if err != nil {
 			return err
 		}
-		a.Record.Input, a.Record.KID, a.Record.KeyVersion, a.Record.JTI = s.node.Hash(gate.HashToken, i.UUID, []byte(tokens[0])), t.kid(), t.number(), t.jti()
-		if t.reason != jose.ReasonNone {
-			a.Note("reason", string(t.reason))
-		}
+		w.record(a, tokens[0], &t)
 		return nil
 	})
 	if err != nil {
@@ -148,6 +145,20 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 	return t, err
 }
 
+// record describes a checked token in the audit record. text is the token as it was presented.
+func (w *verifier) record(a *gate.Admission, text string, t *checkedToken) {
+	r := &a.Record
+	r.Input, r.KID, r.KeyVersion, r.JTI = w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), t.kid(), t.number(), t.jti()
+	if t.version != nil {
+		r.Alg = w.issuer.AlgOf(t.version)
+	} else {
+		r.Alg = string(w.issuer.CurrentAlg())
+	}
+	if t.reason != jose.ReasonNone {
+		a.Note("reason", string(t.reason))
+	}
+}
+
 // signed checks a token's format, key and signature.
 func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	if credential.IsGrantToken(text) {
@@ -171,7 +182,7 @@ func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 // checkClaims runs the remaining checks on a token with a valid signature. A new check also belongs
 // in explainVerified.
 func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
-	if !w.typeMatches(t.token.Header.Typ) {
+	if !w.typeMatches(t.token.Header.Typ) || t.claims.Kind() == jose.IDToken {
 		return jose.ReasonWrongType, nil
 	}
 	if reason := t.claims.CheckValidity(&w.required); reason != jose.ReasonNone {

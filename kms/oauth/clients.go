@@ -3,6 +3,7 @@ package oauth
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 // client's grants and refresh tokens stay. The caller needs the update capability. A warning names the
 // fields in which a setting is dropped or replaced.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.Unsupported, errs.BadRequest naming the invalid
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest naming the invalid
 // field; errors from [node.Node.Write].
 func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name string, req wire.OAuthClient) (wire.OAuthClientData, error) {
 	client := withDefaults(issuer, name, &req)
@@ -47,6 +48,7 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		a.Note("redirect_uris", strings.Join(client.RedirectURIs, " "))
 		a.Note("auth_method", client.AuthMethod)
 		a.Note("approle", client.AppRole)
+		a.Note("dpop", strconv.FormatBool(client.DPoP))
 		put := &state.PutClient{IssuerRef: issuerRef(i.Issuer), Client: *client}
 		if !client.Public() {
 			put.Client.AppRole = c.View.Mounts().RoleOfLabel(client.AppRole)
@@ -102,7 +104,7 @@ func describeClient(c *grant.Client) wire.OAuthClientData {
 		Name: c.Name, Issuer: c.Issuer, CreationTime: time.Unix(0, c.Created).UTC(), UpdateTime: time.Unix(0, c.Updated).UTC(),
 		OAuthClient: wire.OAuthClient{
 			GrantTypes: c.GrantTypes, Profiles: c.Profiles, RedirectURIs: c.RedirectURIs, AuthMethod: c.AuthMethod, AppRole: c.AppRole,
-			DPoPBound: wire.BoolOf(false),
+			DPoPBound: wire.BoolOf(c.DPoP),
 		},
 	}
 }

@@ -22,7 +22,7 @@ const maxClientList = 64
 // withDefaults returns the client that a request describes, with the defaults of RFC 7591, section 2.
 func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
 	c := &grant.Client{
-		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles, AuthMethod: cmp.Or(r.AuthMethod, grant.SecretBasic), AppRole: r.AppRole,
+		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles, AuthMethod: cmp.Or(r.AuthMethod, grant.SecretBasic), AppRole: r.AppRole, DPoP: r.DPoPBound.Value,
 	}
 	if len(r.RedirectURIs) != 0 {
 		c.RedirectURIs = r.RedirectURIs
@@ -36,10 +36,13 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
 	return c
 }
 
-// checkClient validates a client. Errors: errs.BadRequest, errs.Unsupported.
+// checkClient validates a client. Error: errs.BadRequest.
 func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wire.Bool) error {
 	if c.View.Application(client.Name) == nil {
 		return errs.Errorf(errs.BadRequest, "there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name))
+	}
+	if client.DPoP && !i.HasEndpoints() {
+		return errs.Errorf(errs.BadRequest, "'dpop_bound_access_tokens' needs an issuer whose iss is an https URL, because proofs name its token endpoint")
 	}
 	return errs.First(
 		checkList("grant_types", client.GrantTypes, true, checkGrantType),
@@ -85,10 +88,8 @@ func checkGrantType(name string) error {
 
 func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 	switch {
-	case dpop.Value:
-		return errs.Errorf(errs.Unsupported, "'dpop_bound_access_tokens' must be false: tokens cannot be bound to a key yet")
 	case client.Public() && !dpop.Set:
-		return errs.Errorf(errs.BadRequest, "a client without a secret must set 'dpop_bound_access_tokens' to false, to accept that whoever steals its tokens can use them")
+		return errs.Errorf(errs.BadRequest, "a client without a secret must set 'dpop_bound_access_tokens': to true, to bind its tokens to its key, or to false, to accept that whoever steals its tokens can use them")
 	case client.Public() && client.AppRole != "":
 		return errs.Errorf(errs.BadRequest, "'approle' is for a client with a secret, and 'token_endpoint_auth_method' is none")
 	case client.Public() && client.May(grant.ClientCredentials):
@@ -115,7 +116,7 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 		return
 	}
 	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
-	if client.Public() && client.May(grant.RefreshToken) {
+	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
 		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out")
 	}
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {

@@ -2,11 +2,14 @@ package oauth
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/client/dpop"
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
@@ -100,8 +103,18 @@ func (w *session) consent(a *gate.Admission, profileName string, r *wire.Consent
 	hash := w.token.FamilyHash()
 	w.former = w.issuer.Grant(w.c, w.client, r.Subject).RightsInUse(w.client.May(grant.RefreshToken))
 	return &state.AddConsent{IssuerRef: issuerRef(w.issuer.Issuer), Consent: grant.Consent{
-		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(grant.RefreshToken),
+		Terms: grant.Terms{Ref: grantRef(w.client, r.Subject), Scope: w.token.Scope, Rights: rights}, Family: hash[:], Code: code, Refresh: w.client.May(grant.RefreshToken), SID: w.sid(),
 	}}, nil
+}
+
+// sid returns the login's claim sid for the state, or "".
+func (w *session) sid() string {
+	sid := profile.SID([]byte(w.token.Identity))
+	if len(sid) > grant.MaxSID {
+		w.warn(fmt.Sprintf("'sid' is longer than %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
+		return ""
+	}
+	return sid
 }
 
 // warnOfRights names the claims that a login has changed for the user's other logins. Their values may
@@ -117,7 +130,7 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 		list := gate.Scrub(strings.Join(names, ", "))
 		a.Note("changed_rights", list)
 		w.c.Warnings = append(w.c.Warnings, "all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: "+list+
-			"; logins that must differ need another 'sub' or another client")
+			"; list a claim in the profile's claims.per_login to keep it with its login")
 	}
 }
 
@@ -168,7 +181,7 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 	if err != nil {
 		return nil, err
 	}
-	identity, rights, err := splitClaims(r.Claims)
+	identity, rights, err := splitClaims(r.Claims, rules)
 	if err != nil {
 		return nil, err
 	}
@@ -182,11 +195,50 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 	if !code {
 		w.token.Generation = 1
 	}
+	if err := errs.First(w.takeNonce(r.Nonce), w.takeKey(r.DPoPJKT, code)); err != nil {
+		return nil, err
+	}
 	text, err := w.token.Seal(w.c.View.Cluster.TokenKey, w.issuer.UUID)
 	if size := len(text.Reveal()); err == nil && size > credential.MaxGrantToken {
 		err = errs.Errorf(errs.BadRequest, "the code or refresh token would be %d bytes long, and at most %d are allowed: send fewer identity claims, scopes or audiences", size, credential.MaxGrantToken)
 	}
 	return rights, err
+}
+
+// maxNonce limits a nonce, which travels in the code and so in a URL.
+const maxNonce = 512
+
+// takeNonce keeps the nonce for the login's first ID token. Error: errs.BadRequest.
+func (w *session) takeNonce(nonce string) error {
+	switch {
+	case len(nonce) > maxNonce:
+		return errs.Errorf(errs.BadRequest, "'nonce' has %d bytes, and at most %d are allowed", len(nonce), maxNonce)
+	case !jose.ScopeIn(w.token.Scope, profile.OpenID):
+		if nonce != "" {
+			w.warn("'nonce' has no effect without the scope openid")
+		}
+	case w.issuer.MakesIDTokens(w.token.Profile):
+		w.token.Nonce = nonce
+	default:
+		w.warnOfNoIDToken()
+	}
+	return nil
+}
+
+// takeKey binds the code or the tokens to the client's DPoP key (RFC 9449, section 10). Without a thumbprint,
+// a code is bound by the proof that comes with it. Error: errs.BadRequest.
+func (w *session) takeKey(thumbprint string, code bool) error {
+	switch {
+	case thumbprint != "" && !dpop.ValidThumbprint(thumbprint):
+		return errs.Errorf(errs.BadRequest, "'dpop_jkt' must be the SHA-256 thumbprint of a JWK (RFC 7638): 43 characters of base64url")
+	case thumbprint == "" && w.client.DPoP && !code:
+		return errs.Errorf(errs.BadRequest, "'dpop_jkt' is missing: the tokens of the client %s are bound to its key, and without a code no proof names it", w.client.Name)
+	case w.client.DPoP:
+		w.token.KeyThumbprint, w.thumbprint = thumbprint, thumbprint
+	case thumbprint != "":
+		w.warn("'dpop_jkt' has no effect: the client's 'dpop_bound_access_tokens' is false")
+	}
+	return nil
 }
 
 // grantScope normalizes a grant's scope, and checks that one of the profiles grants each part of it.
@@ -207,11 +259,11 @@ func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 
 // splitClaims divides a request's claims into identity and rights. Errors: errs.BadRequest,
 // *profile.ClaimError.
-func splitClaims(claims jsontext.Value) (identity, rights []byte, err error) {
+func splitClaims(claims jsontext.Value, profiles ...*profile.Rules) (identity, rights []byte, err error) {
 	if claims.Kind() == 'n' { // null means absent, as for every other field
 		return nil, nil, nil
 	}
-	if identity, rights, err = profile.SplitClaims(claims); err != nil {
+	if identity, rights, err = profile.SplitClaims(claims, profiles...); err != nil {
 		return nil, nil, err
 	}
 	if len(rights) > grant.MaxRights {

@@ -40,8 +40,8 @@ func (s *Service) ListGrants(c *node.Call, issuer string, req wire.GrantsRequest
 
 func describeGrant(g *grant.Grant, client *grant.Client) wire.Grant {
 	d := wire.Grant{
-		ClientID: g.Client, Scope: g.Scope, Claims: jsontext.Value("{}"),
-		Created: time.Unix(int64(g.Created), 0).UTC(), Used: time.Unix(int64(g.Used), 0).UTC(),
+		ClientID: g.Client, Scope: g.Scope, Claims: jsontext.Value("{}"), Logins: []wire.GrantLogin{},
+		Created: timeOf(g.Created), Used: timeOf(g.Used),
 	}
 	if len(g.Rights) != 0 {
 		d.Claims = g.Rights
@@ -50,9 +50,14 @@ func describeGrant(g *grant.Grant, client *grant.Client) wire.Grant {
 		if f.Generation != 0 && client.May(grant.RefreshToken) {
 			d.RefreshTokens++
 		}
+		if f.Generation == 0 || client.May(grant.RefreshToken) { // an unused code is a login too
+			d.Logins = append(d.Logins, wire.GrantLogin{Family: f.ID(), SID: f.SID, Created: timeOf(f.Begun), Used: timeOf(f.Turned), ExpiresAt: timeOf(f.Ends())})
+		}
 	}
 	return d
 }
+
+func timeOf(seconds uint32) time.Time { return time.Unix(int64(seconds), 0).UTC() }
 
 // ReplaceGrant sets the scope and the rights of an existing grant. Every later refresh gets them;
 // access tokens keep theirs. The caller needs the update capability.
@@ -114,24 +119,27 @@ func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t g
 	if r.Scope == nil {
 		return t, errs.Errorf(errs.BadRequest, "'scope' is missing: it replaces the grant's scope, as 'claims' replaces its rights")
 	}
-	identity, rights, err := splitClaims(r.Claims)
-	if err != nil {
-		return t, err
-	}
-	if identity != nil {
-		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time: those travel in refresh tokens, and only a new login changes them")
-	}
 	var profiles []*profile.Rules
-	var refused error
 	for _, name := range client.Profiles {
 		if i.HasProfile(name) {
 			rules, err := i.Rules(name)
 			if err != nil {
 				return t, err
 			}
-			if profiles = append(profiles, rules); len(profiles) == 1 || refused != nil {
-				refused = rules.CheckClaimNames(rights)
-			}
+			profiles = append(profiles, rules)
+		}
+	}
+	identity, rights, err := splitClaims(r.Claims, profiles...)
+	if err != nil {
+		return t, err
+	}
+	if identity != nil {
+		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time, or one of a profile's per_login: those travel in refresh tokens, and only a new login changes them")
+	}
+	var refused error
+	for _, rules := range profiles {
+		if refused = rules.CheckClaimNames(rights); refused == nil {
+			break
 		}
 	}
 	if refused != nil {

@@ -2,9 +2,11 @@ package oauth
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
@@ -35,9 +37,10 @@ type session struct {
 	app    authstate.Application // the client's application, as the claims' templates saw it
 	former []byte                // rights of the user's other logins, which this login replaces; nil if there is none
 
-	scope     string   // scope that the request narrows the access token to; empty for all
-	audience  []string // audiences of the access token
-	resources bool     // the request has named these audiences, so none may be left out
+	scope      string   // scope that the request narrows the access token to; empty for all
+	audience   []string // audiences of the access token
+	thumbprint string   // of the DPoP key that the access token is bound to; empty for a bearer token
+	resources  bool     // the request has named these audiences, so none may be left out
 
 	out      wire.ConsentData
 	granted  string // scope of the access token
@@ -46,6 +49,18 @@ type session struct {
 }
 
 func (w *session) close() { w.signer.Close() }
+
+func (w *session) warn(text string) {
+	if !slices.Contains(w.c.Warnings, text) {
+		w.c.Warnings = append(w.c.Warnings, text)
+	}
+}
+
+func (w *session) warnOfNoIDToken() {
+	if why := w.issuer.WhyNoIDTokens(w.token.Profile); why != "" {
+		w.warn("the scope openid gives no ID tokens: " + why)
+	}
+}
 
 // grantRef names a user's grant in a command that holds only while the client stays as it is.
 func grantRef(client *grant.Client, subject string) grant.Ref {
@@ -60,6 +75,7 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 	if err != nil {
 		return err
 	}
+	w.minter.Bind(w.thumbprint)
 	if app := w.c.View.Application(w.client.Name); app != nil {
 		w.app = *app
 	}
@@ -103,7 +119,10 @@ func (w *session) claims(grantScope string, rights []byte) (*profile.Request, er
 func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	next := *w.token
 	if next.Generation = r.Generation; r.Generation != 0 {
-		next.RedirectURI, next.Challenge = "", ""
+		next.RedirectURI, next.Challenge, next.Nonce, next.KeyThumbprint = "", "", "", ""
+		if w.client.Public() { // a secret binds the refresh token already, and lets the key change (RFC 9449, section 5)
+			next.KeyThumbprint = w.thumbprint
+		}
 	}
 	text, err := next.Seal(w.c.View.Cluster.TokenKey, w.issuer.UUID)
 	if err != nil {
@@ -112,8 +131,9 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	w.issued = r.At
 	w.c.Require(w.stillGranted)
 	sealed, ends := wire.SecretOf(text.Reveal()), time.Unix(r.Ends, 0).UTC()
+	w.out = wire.ConsentData{Family: (&grant.Family{Hash: next.FamilyHash()}).ID()}
 	if r.Generation == 0 {
-		w.out = wire.ConsentData{Code: sealed, ExpiresAt: ends}
+		w.out.Code, w.out.ExpiresAt = sealed, ends
 		a.Record.KID, a.Record.KeyVersion, a.Record.Alg = "", 0, "" // nothing is signed yet
 		return nil
 	}
@@ -125,14 +145,32 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	if err != nil {
 		return err
 	}
-	w.out = wire.ConsentData{Token: wire.SecretOf(string(access.Token)), JTI: access.JTI, KID: access.KID, ExpiresAt: access.Expires}
+	w.out.Token, w.out.JTI, w.out.KID, w.out.ExpiresAt = wire.SecretOf(string(access.Token)), access.JTI, access.KID, access.Expires
+	if w.thumbprint != "" {
+		w.out.TokenType = wire.TokenTypeDPoP
+	}
 	if w.narrowed {
 		w.c.Warnings = append(w.c.Warnings, "the access token lacks claims or audiences of the login that its profile does not allow")
 	}
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
 	}
-	return nil
+	return w.addIDToken(a, r)
+}
+
+// addIDToken issues an ID token if the access token has the scope openid. A refresh token has no nonce (OpenID
+// Connect Core 1.0, section 12.2).
+func (w *session) addIDToken(a *gate.Admission, r *grant.Result) error {
+	if !jose.ScopeIn(w.granted, profile.OpenID) {
+		return nil
+	}
+	if !w.issuer.MakesIDTokens(w.token.Profile) {
+		w.warnOfNoIDToken()
+		return nil
+	}
+	token, err := w.minter.MintIDToken(a, profile.Login{Nonce: w.token.Nonce, Time: r.Begun})
+	w.out.IDToken = wire.SecretOf(string(token))
+	return err
 }
 
 // stillGranted withholds the response if its tokens were revoked, or if the client or its application

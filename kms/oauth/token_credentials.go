@@ -43,7 +43,7 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 		return profileName
 	})
 	err = s.node.Read(c, op, func(a *gate.Admission) error {
-		_, signer, err := s.jwt.OpenSigner(c, a, issuer)
+		i, signer, err := s.jwt.OpenSigner(c, a, issuer)
 		if err != nil {
 			return err
 		}
@@ -63,12 +63,24 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 		if err != nil {
 			return err
 		}
+		tokenType := wire.TokenTypeBearer
+		if client.DPoP {
+			thumbprint, err := req.provenKey(c, i)
+			if err != nil {
+				return err
+			}
+			if err := s.jwt.UseProof(&req.Proof); err != nil {
+				return err
+			}
+			w.Bind(thumbprint)
+			tokenType = wire.TokenTypeDPoP
+		}
 		at, err := w.IssueAt(sign.Subject)
 		if err != nil {
 			return err
 		}
 		token, err := w.Mint(a, sign, at)
-		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: "Bearer", ExpiresIn: token.Expires.Unix() - at, Scope: req.Scope}
+		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: tokenType, ExpiresIn: token.Expires.Unix() - at, Scope: req.Scope}
 		return oauthRefusal(err, errs.UnauthorizedClient)
 	})
 	return out, err

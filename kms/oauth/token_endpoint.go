@@ -28,7 +28,8 @@ type TokenRequest struct {
 	CodeVerifier string
 	RefreshToken string
 	Scope        string
-	Resources    []string // distinct audiences of the access token (RFC 8707)
+	Resources    []string  // distinct audiences of the access token (RFC 8707)
+	Proof        jwt.Proof // the request's headers DPoP, which count only for a client with bound tokens
 
 	countedProfile string // see limitSigning
 }
@@ -38,7 +39,7 @@ type TokenRequest struct {
 //
 // Errors: errs.BadRequest, errs.InvalidCredentials, errs.UnsupportedGrantType,
 // errs.UnauthorizedClient, errs.InvalidGrant, errs.InvalidScope, errs.InvalidTarget,
-// errs.NoSigningKey, errs.RateLimited; errors from [node.Node.Write].
+// errs.InvalidDPoPProof, errs.UseDPoPNonce, errs.NoSigningKey, errs.RateLimited; errors from [node.Node.Write].
 func (s *Service) Token(ctx context.Context, c *node.Call, issuer string, req *TokenRequest) (wire.TokenResponse, error) {
 	var ok bool
 	var err error
@@ -98,6 +99,13 @@ func (req *TokenRequest) explainMixUp(err error) error {
 		return err
 	}
 	return errs.Errorf(errs.InvalidGrant, "'%s' holds %s", name, holds)
+}
+
+// provenKey checks the request's proof, and returns the thumbprint of its key. Errors: those of
+// [jwt.Proof.Check].
+func (req *TokenRequest) provenKey(c *node.Call, i *jwt.IssuerView) (string, error) {
+	req.Proof.Method, req.Proof.URL = "POST", i.EndpointURL("token")
+	return req.Proof.Check(c)
 }
 
 func missingParameter(name string) error {

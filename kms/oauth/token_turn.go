@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
@@ -47,7 +49,8 @@ func (s *Service) turn(ctx context.Context, c *node.Call, issuer string, req *To
 		return wire.TokenResponse{}, err
 	}
 	return wire.TokenResponse{
-		AccessToken: w.out.Token, TokenType: "Bearer", ExpiresIn: w.out.ExpiresAt.Unix() - w.issued, Scope: w.granted, RefreshToken: w.out.RefreshToken,
+		AccessToken: w.out.Token, TokenType: cmp.Or(w.out.TokenType, wire.TokenTypeBearer), ExpiresIn: w.out.ExpiresAt.Unix() - w.issued, Scope: w.granted,
+		RefreshToken: w.out.RefreshToken, IDToken: w.out.IDToken,
 	}, nil
 }
 
@@ -83,16 +86,25 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if err := w.checkHolder(a, req); err != nil {
 		return nil, err
 	}
+	if err := w.checkKey(a, req); err != nil {
+		return nil, err
+	}
 	hash := w.token.FamilyHash()
 	g := w.issuer.Grant(w.c, w.client, w.token.Subject)
 	family := g.Family(hash)
 	if family == nil {
 		return nil, refuseGrant(a, "ended")
 	}
+	if w.thumbprint != "" { // before the reuse, so that a replayed request ends no login
+		if err := w.s.jwt.UseProof(&req.Proof); err != nil {
+			return nil, err
+		}
+	}
+	vouched := w.client.Vouches(w.token.KeyThumbprint) && w.c.View.Membership.Level >= stored.TokensLevel
 	cmd = &state.TurnRefresh{IssuerRef: issuerRef(w.issuer.Issuer), Turn: grant.Turn{
-		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(grant.RefreshToken),
+		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(grant.RefreshToken), Vouched: vouched,
 	}}
-	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time)); w.reused {
+	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time), vouched); w.reused {
 		return cmd, nil // no other fault of the request, and no rate limit, may hide a reuse
 	}
 	if !slices.Contains(w.client.Profiles, w.token.Profile) || !w.issuer.HasProfile(w.token.Profile) {
@@ -155,6 +167,23 @@ func (w *session) checkHolder(a *gate.Admission, req *TokenRequest) error {
 		return refuse("wrong_verifier", "code_verifier does not fit the code_challenge")
 	case req.RedirectURI != w.token.RedirectURI || !mayRedirect(w.client, req.RedirectURI):
 		return refuse("wrong_redirect", "redirect_uri is not the one that the code was sent to"+profile.NearMiss(req.RedirectURI, []string{w.token.RedirectURI}))
+	}
+	return nil
+}
+
+// checkKey checks the DPoP proof of a client with bound tokens, and of a bound token even if its client no
+// longer asks for that. An unbound code or refresh token is bound by its first proof.
+func (w *session) checkKey(a *gate.Admission, req *TokenRequest) (err error) {
+	bound := w.token.KeyThumbprint
+	if !w.client.DPoP && bound == "" {
+		return nil
+	}
+	if w.thumbprint, err = req.provenKey(w.c, w.issuer); err != nil {
+		return err
+	}
+	if bound != "" && bound != w.thumbprint {
+		a.Note("reason", "wrong_key")
+		return errs.Rephrase(errs.InvalidGrant, "the DPoP proof is of another key than the code or refresh token is bound to")
 	}
 	return nil
 }

@@ -32,6 +32,8 @@ type Facts struct {
 	Metadata           map[string]string // the application's metadata
 	TokenMetadata      map[string]string // metadata of the caller's token
 	Overhead           int               // length of the encoded token without its payload, in bytes
+	KeyThumbprint      string            // of the DPoP key that the token is bound to; empty for a bearer token
+	OpenIDClients      map[string]bool   // clients that get ID tokens; only a profile that lists one may name it in aud
 }
 
 // Issued is a claims set that is ready to be signed.
@@ -79,12 +81,18 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 		}
 		return nil, err
 	}
+	if err := r.checkNotForOpenIDClient(q, f); err != nil {
+		return nil, err
+	}
 	w.text("client_id", f.ClientID)
 	w.number("iat", f.Now)
 	w.number("nbf", nbf)
 	w.number("exp", exp)
 	w.text("jti", f.JTI)
 	if err := r.writeCustomClaims(w, q.Claims, f); err != nil {
+		return nil, err
+	}
+	if err := w.bind(f.KeyThumbprint); err != nil {
 		return nil, err
 	}
 	w.buf = append(w.buf, '}')
@@ -210,6 +218,21 @@ func (r *Rules) checkPayload(w *payload, f *Facts) error {
 
 // largeOverhead is the size in bytes of a token without claims that only ML-DSA signatures exceed.
 const largeOverhead = 2 << 10
+
+// bind writes cnf for a token that is bound to a DPoP key (RFC 9449, section 6.1). In other tokens cnf is an
+// ordinary claim.
+func (w *payload) bind(thumbprint string) error {
+	if thumbprint == "" {
+		return nil
+	}
+	if slices.ContainsFunc(w.marks, func(m mark) bool { return foldName(m.name) == "cnf" }) {
+		return refuse("cnf", "is set by the server in the tokens of a client with DPoP")
+	}
+	w.name("cnf")
+	w.buf = append(rawjson.AppendText(append(w.buf, `{"jkt":`...), thumbprint), '}')
+	w.end()
+	return nil
+}
 
 // payload is a claims set being written.
 type payload struct {

@@ -53,7 +53,7 @@ func Merge(old, changes []byte, clear []string) ([]byte, error) {
 func Members() []string {
 	return []string{
 		"typ", "ttl", "max_ttl", "audience", "subject", "scopes", "claims.forced", "claims.required", "claims.allowed", "claims.forbidden",
-		"claims.schema", "max_nbf", "max_token_bytes", "encrypt", "audit_claims",
+		"claims.schema", "claims.per_login", "max_nbf", "max_token_bytes", "encrypt", "audit_claims",
 	}
 }
 
@@ -123,6 +123,7 @@ func Compare(old, next []byte) (c Change, err error) {
 	member("claims.allowed", !was.anyClaim && (is.anyClaim || adds(a.Claims.Allowed, b.Claims.Allowed)), false)
 	member("claims.forbidden", adds(b.Claims.Forbidden, a.Claims.Forbidden), false)
 	member("claims.schema", !isAbsent(a.Claims.Schema) && !sameJSON(a.Claims.Schema, b.Claims.Schema), false)
+	member("claims.per_login", adds(b.Claims.PerLogin, a.Claims.PerLogin), false) // one login's claim then reaches the others
 	member("max_nbf", is.maxNBF > was.maxNBF, was.maxNBF != 0 && is.maxNBF == 0)
 	member("max_token_bytes", is.maxToken > was.maxToken, is.maxToken != was.maxToken && b.MaxTokenBytes == 0)
 	member("encrypt", a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader()), false)

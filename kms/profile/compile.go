@@ -21,7 +21,7 @@ type Rules struct {
 	subject           *pattern // pattern that sub must match; nil allows any subject
 	forced            []forced // claims that the profile sets in every token, sorted by name
 	required, audited []string
-	allowed           []string
+	allowed, perLogin []string
 	anyClaim          bool              // true if the profile has no allow-list of claim names
 	closed            map[string]string // case-folded claim name → why callers may not send that claim
 	schema            *schema           // JSON Schema for the claims; nil if there is none

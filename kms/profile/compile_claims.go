@@ -95,6 +95,15 @@ func (r *Rules) compileLists(p *Profile) error {
 	}); err != nil {
 		return err
 	}
+	if err := checkList("claims.per_login", c.PerLogin, func(name string) string {
+		if why, closed := r.closed[foldName(name)]; closed {
+			return "(ignoring case) " + why
+		}
+		return r.whyUnsatisfiable(name)
+	}); err != nil {
+		return err
+	}
+	r.perLogin = slices.Clone(c.PerLogin)
 	r.required, r.audited = slices.Clone(c.Required), slices.Clone(p.AuditClaims)
 	if len(c.Schema) == 0 || c.Schema.Kind() == 'n' {
 		return nil

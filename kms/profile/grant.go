@@ -8,23 +8,11 @@ import (
 	"github.com/signet-kms/signet/client/rawjson"
 )
 
-// isIdentity reports whether a claim says who a user is or how they logged in (OpenID Connect Core
-// 1.0, sections 2 and 5.1), and not what they may do.
-func isIdentity(name string) bool {
-	switch name {
-	case "auth_time", "acr", "amr", "sid",
-		"name", "given_name", "family_name", "middle_name", "nickname", "preferred_username", "profile", "picture", "website",
-		"email", "email_verified", "gender", "birthdate", "zoneinfo", "locale", "phone_number", "phone_number_verified",
-		"address", "updated_at":
-		return true
-	}
-	return false
-}
-
-// SplitClaims divides a caller's claims into identity claims and all others, which are rights. Each
+// SplitClaims divides a caller's claims into those of the login and all others, which are rights. The
+// login's are the identity claims, and those that one of the profiles lists in per_login. Each
 // result is a JSON object, or nil if it has no claims. Values are copied byte for byte.
 // Error: *ClaimError.
-func SplitClaims(claims []byte) (identity, rights []byte, err error) {
+func SplitClaims(claims []byte, profiles ...*Rules) (identity, rights []byte, err error) {
 	if len(claims) == 0 {
 		return nil, nil, nil
 	}
@@ -37,7 +25,8 @@ func SplitClaims(claims []byte) (identity, rights []byte, err error) {
 			return identity, rights, nil
 		}
 		member := objectOf(quoted, value)
-		if name, _ := rawjson.Text(quoted); isIdentity(name) {
+		name, _ := rawjson.Text(quoted)
+		if isIdentity(name) || slices.ContainsFunc(profiles, func(r *Rules) bool { return slices.Contains(r.perLogin, name) }) {
 			identity = appendMembers(identity, member)
 		} else {
 			rights = appendMembers(rights, member)

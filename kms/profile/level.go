@@ -21,6 +21,7 @@ func MemberLevels() Levels {
 		"claims.allowed":      0,
 		"claims.forbidden":    0,
 		"claims.schema":       0,
+		"claims.per_login":    10,
 		"max_nbf":             0,
 		"max_token_bytes":     0,
 		"encrypt":             0,

@@ -71,6 +71,10 @@ type ClaimRules struct {
 	Forbidden []string `json:"forbidden"`
 	// Schema is an optional JSON Schema (2020-12) that the final claims must satisfy.
 	Schema jsontext.Value `json:"schema"`
+
+	// PerLogin lists claims that stay with the login that got them, as identity claims do. All others are
+	// rights, which a user's logins at one client share.
+	PerLogin []string `json:"per_login,omitempty"`
 }
 
 // Forced holds the claims that a profile sets in every token, by name. The JSON values may contain

@@ -13,6 +13,17 @@ const clientBasisLevel uint64 = 7
 
 func refLevel(r *grant.Ref) uint64 { return stored.LevelIf(r.ClientUpdated != 0, clientBasisLevel) }
 
+// termsLevel keeps large rights from older members. Downgrade cannot drop them, so the command is refused.
+func termsLevel(t *grant.Terms) uint64 {
+	return max(refLevel(&t.Ref), stored.LevelIf(len(t.Rights) > grant.OldMaxRights, stored.TokensLevel))
+}
+
+func downgradeRef(r *grant.Ref, level uint64) {
+	if level < clientBasisLevel {
+		r.ClientUpdated = 0
+	}
+}
+
 // IssuerRef names an issuer, and not a later one of the same name.
 type IssuerRef struct {
 	Issuer string `codec:"i"`
@@ -37,6 +48,11 @@ func (c *PutClient) Apply(tx *txn) error {
 	tx.issuers.PutIssuer(new(*old)) // the issuer's metadata depends on its clients
 	return nil
 }
+
+func (c *PutClient) MinLevel() uint64 { return stored.LevelIf(c.Client.DPoP, stored.TokensLevel) }
+
+// Downgrade keeps DPoP, so that the write is refused instead of leaving the client's tokens unbound.
+func (c *PutClient) Downgrade(uint64) Command { return c }
 
 // DeleteClient removes a client and its grants, even from a deleted issuer. Result: *Issuer.
 type DeleteClient struct {
@@ -70,9 +86,16 @@ func (c *AddConsent) Apply(tx *txn) error {
 
 func (c *AddConsent) ReplayResult(tx *txn) any { return c.replaying(tx).ConsentAgain(&c.Consent) }
 
-func (c *AddConsent) MinLevel() uint64 { return refLevel(&c.Ref) }
+func (c *AddConsent) MinLevel() uint64 {
+	return max(termsLevel(&c.Terms), stored.LevelIf(c.SID != "", stored.TokensLevel))
+}
 
-func (c *AddConsent) Downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
+func (c *AddConsent) Downgrade(level uint64) Command {
+	d := *c
+	d.SID = ""
+	downgradeRef(&d.Ref, level)
+	return &d
+}
 
 // ReplaceGrant sets a grant's scope and rights. Result: nil.
 type ReplaceGrant struct {
@@ -88,9 +111,13 @@ func (c *ReplaceGrant) Apply(tx *txn) error {
 	return tx.issuers.GrantsOf(i).Replace(&c.Terms)
 }
 
-func (c *ReplaceGrant) MinLevel() uint64 { return refLevel(&c.Ref) }
+func (c *ReplaceGrant) MinLevel() uint64 { return termsLevel(&c.Terms) }
 
-func (c *ReplaceGrant) Downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
+func (c *ReplaceGrant) Downgrade(level uint64) Command {
+	d := *c
+	downgradeRef(&d.Ref, level)
+	return &d
+}
 
 // TurnRefresh uses an authorization code or a refresh token. Result: *grant.Result. Reuse is a result
 // and not a refusal, because it changes the state.
@@ -114,9 +141,16 @@ func (c *TurnRefresh) Apply(tx *txn) error {
 
 func (c *TurnRefresh) ReplayResult(tx *txn) any { return c.replaying(tx).TurnAgain(&c.Turn) }
 
-func (c *TurnRefresh) MinLevel() uint64 { return refLevel(&c.Ref) }
+func (c *TurnRefresh) MinLevel() uint64 {
+	return max(refLevel(&c.Ref), stored.LevelIf(c.Vouched, stored.TokensLevel))
+}
 
-func (c *TurnRefresh) Downgrade(uint64) Command { d := *c; d.ClientUpdated = 0; return &d }
+func (c *TurnRefresh) Downgrade(level uint64) Command {
+	d := *c
+	d.Vouched = false
+	downgradeRef(&d.Ref, level)
+	return &d
+}
 
 // serving returns the issuer, if it may issue tokens to the application.
 func (r *IssuerRef) serving(tx *txn, application string) (*issuerstate.Issuer, error) {

@@ -23,6 +23,7 @@ const (
 	codePrefix    = "sgc."
 	refreshPrefix = "sgr."
 	grantFormat   = 1
+	longFormat    = 2 // has a nonce or a key's thumbprint; only nodes of feature level 10 open it
 	grantHead     = 1 + 16 + 4
 )
 
@@ -38,12 +39,17 @@ type GrantToken struct {
 
 	Profile, Subject, Client, Scope string
 	Audience                        []string
-	Identity                        string // identity claims as a JSON object, or empty
-	RedirectURI, Challenge          string // only in an authorization code
+	Identity                        string // identity and per_login claims as a JSON object, or empty
+	RedirectURI, Challenge, Nonce   string // only in an authorization code
+	KeyThumbprint                   string // of the DPoP key that the token is bound to, or empty
 }
 
-func (t *GrantToken) texts() [7]*string {
-	return [...]*string{&t.Profile, &t.Subject, &t.Client, &t.Scope, &t.Identity, &t.RedirectURI, &t.Challenge}
+func (t *GrantToken) texts(format byte) []*string {
+	texts := []*string{&t.Profile, &t.Subject, &t.Client, &t.Scope, &t.Identity, &t.RedirectURI, &t.Challenge}
+	if format == longFormat {
+		texts = append(texts, &t.Nonce, &t.KeyThumbprint)
+	}
+	return texts
 }
 
 // FamilyHash returns the stored form of the family ID. A snapshot has the key that seals tokens, but
@@ -76,9 +82,13 @@ func grantCipher(key stored.Secret, issuer string) (*subtle.AESSIV, error) {
 
 // Seal returns the token's text. key is the cluster's token key, and issuer the issuer's UUID.
 func (t *GrantToken) Seal(key stored.Secret, issuer string) (Token, error) {
-	b := binary.BigEndian.AppendUint32(append(append(make([]byte, 0, 256), grantFormat), t.Family[:]...), t.Generation)
+	format := byte(grantFormat)
+	if t.Nonce != "" || t.KeyThumbprint != "" {
+		format = longFormat
+	}
+	b := binary.BigEndian.AppendUint32(append(append(make([]byte, 0, 256), format), t.Family[:]...), t.Generation)
 	add := func(text string) { b = append(binary.AppendUvarint(b, uint64(len(text))), text...) }
-	for _, text := range t.texts() {
+	for _, text := range t.texts(format) {
 		add(*text)
 	}
 	for _, audience := range t.Audience {
@@ -108,11 +118,11 @@ func OpenGrantToken(key stored.Secret, issuer, text string) *GrantToken {
 		return nil
 	}
 	b, err := cipher.DecryptDeterministically(sealed, []byte(prefix))
-	if err != nil || len(b) < grantHead || b[0] != grantFormat {
+	if err != nil || len(b) < grantHead || b[0] != grantFormat && b[0] != longFormat {
 		return nil
 	}
 	t := &GrantToken{Family: [16]byte(b[1:]), Generation: binary.BigEndian.Uint32(b[17:])}
-	fields := t.texts()
+	fields := t.texts(b[0])
 	for n, rest := 0, b[grantHead:]; len(rest) > 0; n++ {
 		size, width := binary.Uvarint(rest)
 		if width <= 0 || size > uint64(len(rest)-width) {

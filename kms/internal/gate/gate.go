@@ -177,6 +177,10 @@ func (a *Admission) EnsureRecord() bool {
 	return a.durable
 }
 
+// Authenticated makes the record durable, and exempt from throttling, because the operation has found a
+// valid credential in the request.
+func (a *Admission) Authenticated() { a.source = "" }
+
 func (a *Admission) append() error {
 	if a.source != "" && a.durable {
 		return a.gate.log.AppendFrom(&a.Record, a.source)

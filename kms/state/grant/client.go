@@ -25,6 +25,7 @@ type Client struct {
 	RedirectURIs []string `codec:"r,omitempty"`
 	AuthMethod   string   `codec:"m"`
 	AppRole      string   `codec:"a,omitempty"` // role whose secret IDs are the client's secrets; empty with NoSecret
+	DPoP         bool     `codec:"d,omitempty"` // its tokens are bound to its key (RFC 9449); needs feature level 10
 	Created      int64    `codec:"c,omitempty"` // Unix nanoseconds
 	Updated      int64    `codec:"u,omitempty"` // Unix nanoseconds
 
@@ -37,3 +38,7 @@ func (c *Client) May(grantType string) bool { return slices.Contains(c.GrantType
 
 // Public reports whether the client has no secret (RFC 6749, section 2.1).
 func (c *Client) Public() bool { return c.AuthMethod == NoSecret }
+
+// Vouches reports whether a refresh token of the client is useless to a thief, because it needs the client's
+// secret or the DPoP key with the given thumbprint, which may be "".
+func (c *Client) Vouches(thumbprint string) bool { return !c.Public() || thumbprint != "" }

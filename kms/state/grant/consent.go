@@ -43,12 +43,16 @@ type Consent struct {
 	Family  []byte `codec:"f"`           // hash of the new family's ID
 	Code    bool   `codec:"k,omitempty"` // the family begins with an authorization code
 	Refresh bool   `codec:"t,omitempty"` // the client gets refresh tokens
+	SID     string `codec:"d,omitempty"` // needs feature level 10
 }
 
 // Validate returns a *stateerr.Corruption if the consent cannot be stored.
 func (c *Consent) Validate() error {
 	if len(c.Family) != len(FamilyHash{}) {
 		return stateerr.Corruptf("a family's hash has %d bytes", len(c.Family))
+	}
+	if len(c.SID) > MaxSID {
+		return stateerr.Corruptf("a sid has %d bytes", len(c.SID))
 	}
 	return c.Terms.Validate()
 }
@@ -78,7 +82,7 @@ func (i *Issuer) Consent(c *Consent) (*Result, error) {
 	if g.Scope = addScopes(g.Scope, c.Scope); len(g.Scope) > MaxScope {
 		return nil, stateerr.ErrGrantTooLarge
 	}
-	f := Family{Hash: FamilyHash(c.Family), Generation: c.generation(), Begun: now, Turned: now, Until: now + CodeLifetime}
+	f := Family{Hash: FamilyHash(c.Family), Generation: c.generation(), Begun: now, Turned: now, Until: now + CodeLifetime, SID: c.SID}
 	if !c.Code && c.Refresh {
 		f.Until = now + FamilyLifetime
 	}

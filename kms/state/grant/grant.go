@@ -1,14 +1,18 @@
 package grant
 
 import (
+	"encoding/hex"
 	"slices"
 )
 
 // Limits. Times are in seconds, and sizes in bytes.
 const (
 	MaxFamilies = 200 // families in a grant; one more ends the one that turned longest ago
-	MaxRights   = 1024
+	MaxRights   = 4096
+	MaxSID      = 255
 	MaxScope    = 4096
+
+	OldMaxRights = 1024 // MaxRights below feature level 10
 
 	CodeLifetime   = 60
 	IdleLifetime   = 30 * day // a family ends this long after its last turn
@@ -42,7 +46,11 @@ type Family struct {
 	Begun      uint32
 	Turned     uint32 // when the current token was first given out
 	Until      uint32 // when the family ends, however often it turns
+	SID        string // the login's claim sid; empty if it had none, or began below feature level 10
 }
+
+// ID returns the name of the family in responses and audit records.
+func (f *Family) ID() string { return hex.EncodeToString(f.Hash[:]) }
 
 // Ends returns when the family ends unless it turns again.
 func (f *Family) Ends() uint32 { return min(f.Until, f.Turned+IdleLifetime) }

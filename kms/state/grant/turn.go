@@ -2,7 +2,8 @@ package grant
 
 import "github.com/signet-kms/signet/kms/state/stateerr"
 
-// RepeatWindow is how many seconds a token can be presented again if it was itself given out twice.
+// RepeatWindow is how many seconds a token can be presented again if it was itself given out twice,
+// and is enough to refresh with.
 // That is long enough for the tabs of one page, and too short for a thief who refreshes on his own
 // schedule.
 const RepeatWindow = 10
@@ -13,6 +14,7 @@ type Turn struct {
 	Family     []byte `codec:"f"`           // hash of the family's ID
 	Generation uint32 `codec:"g,omitempty"` // of the presented token; 0 for a code
 	Refresh    bool   `codec:"t,omitempty"` // the client gets refresh tokens
+	Vouched    bool   `codec:"h,omitempty"` // see Client.Vouches; RepeatWindow does not apply. Needs feature level 10
 }
 
 // Validate returns a *stateerr.Corruption if the turn is malformed.
@@ -39,6 +41,7 @@ type Result struct {
 	Outcome    Outcome
 	At         int64  // the command's time in Unix seconds, and the iat of the access token
 	Generation uint32 // of the code or refresh token to give out
+	Begun      int64  // when the login began, in Unix seconds
 	Ends       int64  // when that token expires, in Unix seconds
 	Shared     int    // after Repeat: how many tokens in a row were given out twice
 	Scope      string // the grant's
@@ -56,7 +59,7 @@ func Ends(result any) bool {
 }
 
 func (i *Issuer) result(o Outcome, g *Grant, f *Family, generation uint32) *Result {
-	return &Result{Outcome: o, At: int64(i.now()), Generation: generation, Ends: int64(f.Ends()), Scope: g.Scope, Rights: g.Rights}
+	return &Result{Outcome: o, At: int64(i.now()), Generation: generation, Begun: int64(f.Begun), Ends: int64(f.Ends()), Scope: g.Scope, Rights: g.Rights}
 }
 
 // Turn decides on a presented token. After Reuse, the caller must revoke the user's access tokens at
@@ -71,7 +74,7 @@ func (i *Issuer) Turn(t *Turn) (*Result, error) {
 		return nil, stateerr.ErrFamilyEnded
 	}
 	f, now := *found, i.now()
-	outcome := f.judge(t.Generation, now)
+	outcome := f.judge(t.Generation, now, t.Vouched)
 	g.endFamily(f.Hash)
 	if outcome == Reuse {
 		i.save(path, g, now)
@@ -96,20 +99,23 @@ func (i *Issuer) Turn(t *Turn) (*Result, error) {
 
 // judge applies the rules for a presented generation. A generation above the current one is genuine
 // too: the cluster lost the turns in between, in a recovery from a lost quorum.
-func (f *Family) judge(presented, now uint32) Outcome {
+func (f *Family) judge(presented, now uint32, vouched bool) Outcome {
 	switch {
 	case presented >= f.Generation:
 		return Next
 	case presented == 0 || presented+1 < f.Generation:
 		return Reuse
-	case f.Shared > 0 && now > f.Turned+RepeatWindow:
+	case !vouched && f.Shared > 0 && now > f.Turned+RepeatWindow:
 		return Reuse
 	}
 	return Repeat
 }
 
-// Reused reports whether presenting a generation at now, or at any later time, is reuse.
-func (f *Family) Reused(presented, now uint32) bool { return f.judge(presented, now) == Reuse }
+// Reused reports whether presenting a generation at now, or at any later time, is reuse. vouched is
+// Turn.Vouched.
+func (f *Family) Reused(presented, now uint32, vouched bool) bool {
+	return f.judge(presented, now, vouched) == Reuse
+}
 
 func (f *Family) advance(t *Turn, now uint32) {
 	if f.Generation == 0 && t.Refresh {

@@ -1,0 +1,101 @@
+//go:build linux || darwin
+
+package jwt
+
+import (
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/grant"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/revocation"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// findLogins builds the revocations that end a user's logins with a given sid or id. One session of a login
+// server may have logins at several clients. Error: errs.BadRequest.
+func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
+	hash, err := hex.DecodeString(it.Family)
+	switch {
+	case (it.SID == "") == (it.Family == ""):
+		return errs.Errorf(errs.BadRequest, "give a value for either 'sid' or 'family' to end one login, or omit both to end all")
+	case it.Subject == "" || it.Token != "" || it.JTI != "" || it.Expires != 0 || it.IssuedBefore != 0:
+		return errs.Errorf(errs.BadRequest, "'sid' and 'family' go with 'sub', and optionally 'client_id', and with nothing else")
+	case it.Family != "" && (err != nil || len(hash) != len(grant.FamilyHash{})):
+		return errs.Errorf(errs.BadRequest, "'family' must be 16 hexadecimal digits, as jwt/grants lists it")
+	case max(len(it.Subject), len(it.ClientID)) > MaxRevokedName || len(it.SID) > grant.MaxSID:
+		return errs.Errorf(errs.BadRequest, "'sub' and 'client_id' must be at most %d bytes, and 'sid' at most %d", MaxRevokedName, grant.MaxSID)
+	}
+	i, c := r.issuer, r.c
+	c.NoteMissing() // a consent does not wait for all nodes
+	var entries []issuerstate.Revocation
+	var ended []string
+	withoutSID := false
+	for _, g := range c.View.Grants.GrantsOf(i.Name, &i.issued, it.Subject, grant.Seconds(c.View.Time)) {
+		for _, family := range g.Families {
+			switch {
+			case it.ClientID != "" && it.ClientID != g.Client:
+			case it.SID != "" && family.SID == it.SID, slices.Equal(family.Hash[:], hash):
+				e := i.grantEntry(g.Subject, g.Client)
+				e.Family = family.Hash[:]
+				entries, ended = append(entries, e), append(ended, family.ID())
+			case it.SID != "" && family.SID == "":
+				withoutSID = true
+			}
+		}
+	}
+	f.audited.Claims = r.s.AuditSubject(gate.HashClaim, i, it.Subject)
+	if entries == nil {
+		f.out.Expired = true
+		text := "nothing was revoked: the user has no such login, or it has ended"
+		if withoutSID {
+			text += "; some logins have no sid on record, so end them by the 'family' that jwt/grants lists"
+		}
+		if !slices.Contains(c.Warnings, text) {
+			c.Warnings = append(c.Warnings, text)
+		}
+		return nil
+	}
+	f.audited.Claims = append(f.audited.Claims, audit.Claim{Name: "family", Value: strings.Join(ended, " ")})
+	f.entry, f.more, f.id = entries[0], entries[1:], revocation.ID(entries[0].ID)
+	return nil
+}
+
+// introspectRefreshToken describes a refresh token of the calling client that would work now (RFC 7662,
+// section 2.1). For any other text it returns nil. The response has no aud and no token_type, and a request
+// with an audience gets none, so that it cannot be taken for that of an access token.
+func (s *Service) introspectRefreshToken(c *node.Call, a *gate.Admission, i *IssuerView, f *Form) []byte {
+	t := i.OpenGrantToken(c, f.Token)
+	if t == nil || t.Generation == 0 || t.Client != c.Caller.Application || f.Audience != "" {
+		return nil
+	}
+	if _, resourceServer := c.View.Application(t.Client).Metadata[AudienceMetadata]; resourceServer {
+		return nil // it may be asking about what an end user sent as an access token
+	}
+	c.NoteMissing() // a turn does not wait for all nodes
+	client := c.View.Grants.Client(i.Name, t.Client)
+	g, now := i.Grant(c, client, t.Subject), grant.Seconds(c.Now())
+	family := g.Family(t.FamilyHash())
+	vouched := family != nil && client.Vouches(t.KeyThumbprint) && c.View.Membership.Level >= stored.TokensLevel
+	if family == nil || now >= family.Ends() || family.Reused(t.Generation, now, vouched) ||
+		!client.May(grant.RefreshToken) || !slices.Contains(client.Profiles, t.Profile) {
+		return nil
+	}
+	rules, err := i.Rules(t.Profile)
+	if err != nil {
+		return nil
+	}
+	s.NoteFamily(a, i, t)
+	a.Record.Input = s.node.Hash(gate.HashToken, i.UUID, []byte(f.Token))
+	return encodeDocument(&wire.Introspection{
+		Active: true, Issuer: i.URL, Subject: t.Subject, ClientID: t.Client, Expires: int64(family.Ends()),
+		Scope: rules.Grantable(profile.CommonScopes(t.Scope, g.Scope)),
+	})
+}

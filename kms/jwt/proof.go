@@ -1,0 +1,95 @@
+//go:build linux || darwin
+
+package jwt
+
+import (
+	"crypto/hkdf"
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	"github.com/signet-kms/signet/client/dpop"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+)
+
+// Proof is the DPoP proof of one HTTP request (RFC 9449). Use one value for all attempts at that request, so
+// that a second attempt is not taken for a replay.
+type Proof struct {
+	dpop.Request
+	// Nonce is set by a check if the response must give the client a nonce, in the header DPoP-Nonce.
+	Nonce string
+
+	parsed *dpop.Proof
+	used   bool
+}
+
+// Check verifies the proof and returns the thumbprint of its key. The proof counts only after
+// [Service.UseProof]. Errors: errs.InvalidDPoPProof, errs.UseDPoPNonce.
+func (p *Proof) Check(c *node.Call) (thumbprint string, err error) {
+	if p.parsed == nil {
+		if p.parsed, err = dpop.Parse(p.Request); err != nil {
+			return "", errs.Rephrase(errs.InvalidDPoPProof, err.Error())
+		}
+	}
+	key, err := hkdf.Key(sha256.New, c.View.Cluster.TokenKey, nil, "signet dpop nonce v1", sha256.Size)
+	if err != nil {
+		return "", err
+	}
+	now := time.Unix(0, c.Now())
+	stale := p.parsed.CheckTime(key, now) != nil
+	if stale || p.parsed.Nonce != "" { // a client that uses nonces gets the next one in time
+		p.Nonce = dpop.Nonce(key, now)
+	}
+	if stale {
+		return "", errs.UseDPoPNonce
+	}
+	return p.parsed.Thumbprint, nil
+}
+
+// UseProof makes this node refuse a checked proof from now on. Call it only for a request with valid
+// credentials. Errors: errs.InvalidDPoPProof, errs.Busy.
+func (s *Service) UseProof(p *Proof) error {
+	if p.used {
+		return nil
+	}
+	switch err := s.proofs.Use(p.parsed, time.Now()); {
+	case errors.Is(err, dpop.ErrFull):
+		return errs.Errorf(errs.Busy, "%v; try again", err)
+	case err != nil:
+		return errs.Rephrase(errs.InvalidDPoPProof, err.Error())
+	}
+	p.used = true
+	return nil
+}
+
+// checkHolder checks that an active token was presented by its holder (RFC 9449, section 7). thumbprint
+// names the key that the token is bound to, or is "". p is nil if the token came as Bearer.
+// Errors: those of [Proof.Check] and [Service.UseProof].
+func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
+	switch {
+	case thumbprint == "" && p == nil:
+		return nil
+	case thumbprint == "":
+		return errs.Rephrase(errs.InvalidDPoPProof, "the token is bound to no key: send it as Bearer")
+	case p == nil:
+		return errs.Rephrase(errs.InvalidDPoPProof, "the token is bound to a key: send it with the scheme DPoP, and a proof")
+	}
+	shown, err := p.Check(c)
+	switch {
+	case err != nil:
+		return err
+	case shown != thumbprint:
+		return errs.Rephrase(errs.InvalidDPoPProof, "the proof is of another key than the token is bound to")
+	}
+	return s.UseProof(p)
+}
+
+// boundKey returns the thumbprint of the key that a token of an own issuer is bound to, or "".
+func boundKey(claims *jose.Claims) string {
+	if claims.Kind() != jose.Bound {
+		return ""
+	}
+	return claims.KeyThumbprint()
+}

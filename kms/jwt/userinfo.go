@@ -1,0 +1,119 @@
+//go:build linux || darwin
+
+package jwt
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/authstate"
+)
+
+// UserInfoRequest is a request to an issuer's UserInfo endpoint.
+type UserInfoRequest struct {
+	Presented bool   // whether the request has any credentials
+	Token     string // the access token; "" unless exactly one was sent
+	Proof     *Proof // nil unless the token came with the scheme DPoP; UserInfo sets its URL
+}
+
+// UserInfoResult is the response of UserInfo.
+type UserInfoResult struct {
+	Access     Access
+	Claims     []byte // a JSON object, if Access is Granted
+	ProofError error  // with Denied: why the token is valid and its proof is not; or nil
+}
+
+// tokenHolder is the node.Login of a caller whose only credential is the access token in its request.
+type tokenHolder struct{}
+
+func (tokenHolder) CallerIn(_ *replica.View, c *node.Call) (*authstate.Token, policy.Caller, error) {
+	const name = "token holder"
+	return &authstate.Token{DisplayName: name}, policy.Caller{DisplayName: name, Remote: c.Remote, Endpoint: c.Path, Public: true}, nil
+}
+
+func (tokenHolder) SpendUse(*node.Call) error { return nil }
+
+// IdentifyHolder makes the caller one that may ask [Service.UserInfo], and nothing else.
+func IdentifyHolder(c *node.Call) {
+	t, caller, _ := tokenHolder{}.CallerIn(c.View, c) // cannot fail
+	counted := c.RateChecked
+	c.SetLogin(tokenHolder{}, t, caller)
+	c.RateChecked = counted // anybody can ask, so only a request with a valid token is counted
+}
+
+// UserInfo returns sub and the identity claims of an access token that has the scope openid (OpenID Connect
+// Core 1.0, section 5.3). The records of refusals are throttled like those of failed authentications.
+//
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.RateLimited, errs.Busy.
+func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (out UserInfoResult, err error) {
+	op := node.Operation{Name: "jwt/userinfo", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
+	err = s.useIssuer(c, op, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
+		if !i.offersOpenID() { // elsewhere, it would tell anybody whether a token is active
+			return errs.Errorf(errs.NotFound, "the issuer %s makes no ID tokens, and has no UserInfo", issuer)
+		}
+		if !q.Presented {
+			out.Access = NoToken
+			a.Note("reason", "no_token")
+			return nil
+		}
+		w, err := s.newVerifier(c, i, u, &VerifyOptions{Scope: profile.OpenID})
+		if err != nil {
+			return err
+		}
+		var t checkedToken
+		if strings.Count(q.Token, ".") == 4 {
+			t, err = w.decrypt(a, q.Token)
+		} else {
+			t, err = w.verify(q.Token)
+		}
+		if err != nil {
+			return err
+		}
+		out, err = w.userInfo(a, &t, q.Proof)
+		w.record(a, q.Token, &t)
+		return err
+	})
+	if err != nil {
+		return UserInfoResult{}, err
+	}
+	return out, nil
+}
+
+// userInfo answers for a checked token, and sets its reason if it refuses a valid one.
+func (w *verifier) userInfo(a *gate.Admission, t *checkedToken, p *Proof) (UserInfoResult, error) {
+	switch {
+	case t.reason == jose.ReasonInsufficientScope:
+		return UserInfoResult{Access: InsufficientScope}, nil
+	case t.reason != jose.ReasonNone:
+		return UserInfoResult{}, nil
+	case t.claims.Subject == "" || t.claims.Subject == t.claims.ClientID: // a client's own token has no user
+		t.reason = jose.ReasonWrongType
+		return UserInfoResult{}, nil
+	}
+	if p != nil {
+		p.URL = w.issuer.EndpointURL("userinfo")
+	}
+	switch err := w.s.checkHolder(w.c, boundKey(t.claims), p); {
+	case errors.Is(err, errs.InvalidDPoPProof), errors.Is(err, errs.UseDPoPNonce):
+		t.reason = jose.ReasonBadProof
+		return UserInfoResult{ProofError: err}, nil
+	case err != nil:
+		return UserInfoResult{}, err
+	}
+	if err := w.s.LimitUser(w.c, w.issuer, t.claims.Subject); err != nil {
+		return UserInfoResult{}, err
+	}
+	a.Authenticated()
+	a.Note("client_id", gate.Scrub(t.claims.ClientID))
+	a.Record.Claims = w.s.AuditSubject(gate.HashClaim, w.issuer, t.claims.Subject)
+	return UserInfoResult{Access: Granted, Claims: profile.UserInfo(t.claims)}, nil
+}

@@ -1,0 +1,131 @@
+package profile
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/rawjson"
+)
+
+// OpenID is the scope that asks for an ID token, and allows UserInfo.
+const OpenID = "openid"
+
+// claimScopes maps each claim about a user to the scope that reveals it (OpenID Connect Core 1.0, section
+// 5.4). groups is not in the standard, but kube-apiserver and oauth2-proxy expect it. It is a right.
+var claimScopes = map[string]string{
+	"name": "profile", "given_name": "profile", "family_name": "profile", "middle_name": "profile", "nickname": "profile",
+	"preferred_username": "profile", "profile": "profile", "picture": "profile", "website": "profile", "gender": "profile",
+	"birthdate": "profile", "zoneinfo": "profile", "locale": "profile", "updated_at": "profile",
+	"email": "email", "email_verified": "email",
+	"phone_number": "phone", "phone_number_verified": "phone",
+	"address": "address",
+	"groups":  "groups",
+}
+
+// isAuthentication reports whether a claim says how a user logged in (OpenID Connect Core 1.0, section 2).
+func isAuthentication(name string) bool {
+	return name == "auth_time" || name == "acr" || name == "amr" || name == "sid"
+}
+
+// isIdentity reports whether a claim says who a user is or how they logged in, and not what they may do.
+func isIdentity(name string) bool {
+	return isAuthentication(name) || claimScopes[name] != "" && name != "groups"
+}
+
+// OpenIDScopes returns those of the profile's scopes that have a meaning in OpenID Connect.
+func (r *Rules) OpenIDScopes() []string {
+	known := slices.AppendSeq([]string{OpenID, "offline_access"}, maps.Values(claimScopes))
+	return slices.DeleteFunc(slices.Clone(r.scopes), func(scope string) bool { return !slices.Contains(known, scope) })
+}
+
+// RevealedClaims returns the sorted names of the claims that ID tokens can have with these scopes.
+func RevealedClaims(scopes []string) []string {
+	names := []string{"iss", "sub", "aud", "exp", "iat", "jti", "nonce", "auth_time", "acr", "amr", "sid"}
+	for name, scope := range claimScopes {
+		if slices.Contains(scopes, scope) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// copyClaims writes those claims of an access token that keep selects. A null counts as absent (OpenID Connect
+// Core 1.0, section 5.3.2).
+func (w *payload) copyClaims(access *jose.Claims, keep func(name string) bool) {
+	for name, value := range access.Members() {
+		if name := string(name); keep(name) && value[0] != 'n' {
+			w.name(name)
+			w.buf = append(w.buf, value...)
+			w.end()
+		}
+	}
+}
+
+func reveals(access *jose.Claims, name string) bool {
+	return claimScopes[name] != "" && jose.ScopeIn(access.Scope, claimScopes[name])
+}
+
+// UserInfo returns sub, and the claims of an access token that its scopes reveal (OpenID Connect Core 1.0,
+// section 5.3.2).
+func UserInfo(access *jose.Claims) []byte {
+	w := &payload{}
+	w.text("sub", access.Subject)
+	w.copyClaims(access, func(name string) bool { return reveals(access, name) })
+	return append(w.buf, '}')
+}
+
+// Login is what an ID token says beyond its access token.
+type Login struct {
+	Nonce string // empty after a refresh
+	Time  int64  // in Unix seconds; the auth_time, unless the login has that claim
+}
+
+// IDToken returns the claims of the ID token that goes with an access token (OpenID Connect Core 1.0, section
+// 2). They are taken from that token, and so have passed its profile's rules.
+func IDToken(access *Issued, login Login, jti string) ([]byte, error) {
+	claims, err := jose.ParseClaims(access.Payload)
+	if err != nil {
+		return nil, err
+	}
+	w := &payload{}
+	w.text("iss", claims.Issuer)
+	w.text("sub", claims.Subject)
+	w.text("aud", claims.ClientID)
+	w.number("iat", claims.IssuedAt.Unix())
+	w.number("exp", access.Expires)
+	w.text("jti", jti)
+	if login.Nonce != "" {
+		w.text("nonce", login.Nonce)
+	}
+	w.copyClaims(claims, func(name string) bool { return isAuthentication(name) || reveals(claims, name) })
+	if !slices.ContainsFunc(w.marks, func(m mark) bool { return m.name == "auth_time" }) {
+		w.number("auth_time", login.Time)
+	}
+	return append(w.buf, '}'), nil
+}
+
+// SID returns the claim sid of a JSON object, or "" unless that is a string. claims may be empty.
+func SID(claims []byte) (sid string) {
+	if len(claims) == 0 {
+		return ""
+	}
+	for name, value := range (&jose.Claims{Raw: claims}).Members() {
+		if string(name) == "sid" {
+			sid, _ = rawjson.Text(value)
+		}
+	}
+	return sid
+}
+
+// checkNotForOpenIDClient keeps a profile that allows any audience from making what a client would take for
+// an ID token. Relying parties check neither typ nor jti.
+func (r *Rules) checkNotForOpenIDClient(q *Request, f *Facts) error {
+	for _, a := range q.Audience {
+		if len(r.audience) == 0 && f.OpenIDClients[a] {
+			return &ClaimError{Claim: "aud", Why: "is an OpenID client, which would take the token for an ID token", Value: a, Hint: "; a profile may list it in its audience"}
+		}
+	}
+	return nil
+}
