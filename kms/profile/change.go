@@ -53,7 +53,7 @@ func Merge(old, changes []byte, clear []string) ([]byte, error) {
 func Members() []string {
 	return []string{
 		"typ", "ttl", "max_ttl", "audience", "subject", "scopes", "claims.forced", "claims.required", "claims.allowed", "claims.forbidden",
-		"claims.schema", "claims.per_login", "max_nbf", "max_token_bytes", "encrypt", "audit_claims",
+		"claims.schema", "claims.per_login", "max_nbf", "max_token_bytes", "encrypt", "audit_claims", "format",
 	}
 }
 
@@ -127,6 +127,7 @@ func Compare(old, next []byte) (c Change, err error) {
 	member("max_nbf", is.maxNBF > was.maxNBF, was.maxNBF != 0 && is.maxNBF == 0)
 	member("max_token_bytes", is.maxToken > was.maxToken, is.maxToken != was.maxToken && b.MaxTokenBytes == 0)
 	member("encrypt", a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader()), false)
+	member("format", was.opaque && !is.opaque, false)
 	member("audit_claims", adds(a.AuditClaims, b.AuditClaims), emptied(a.AuditClaims, b.AuditClaims))
 	return c, nil
 }

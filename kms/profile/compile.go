@@ -24,8 +24,9 @@ type Rules struct {
 	allowed, perLogin []string
 	anyClaim          bool              // true if the profile has no allow-list of claim names
 	closed            map[string]string // case-folded claim name → why callers may not send that claim
-	schema            *schema           // JSON Schema for the claims; nil if there is none
-	encrypt           *Encrypt          // encryption settings; nil if tokens are only signed
+	opaque            bool
+	schema            *schema  // JSON Schema for the claims; nil if there is none
+	encrypt           *Encrypt // encryption settings; nil if tokens are only signed
 }
 
 type forced struct {
@@ -49,6 +50,9 @@ func (r *Rules) MaxTokenBytes() int64 { return r.maxToken }
 // not modify them.
 func (r *Rules) Encryption() *Encrypt { return r.encrypt }
 
+// Opaque reports whether tokens are given out in a form that only Signet can read.
+func (r *Rules) Opaque() bool { return r.opaque }
+
 // Compile validates a profile and returns its rules, which share no mutable memory with it. Errors
 // are of type *Error.
 func (p *Profile) Compile() (*Rules, error) {
@@ -60,6 +64,12 @@ func (p *Profile) Compile() (*Rules, error) {
 	}
 	if err := p.Encrypt.check(); err != nil {
 		return nil, err
+	}
+	switch r.opaque = p.Format == Opaque; {
+	case !r.opaque && p.Format != "":
+		return nil, profileError("format", "must be jwt or opaque")
+	case r.opaque && p.Encrypt != nil:
+		return nil, profileError("format", "cannot be opaque beside encrypt: opaque tokens are encrypted already, under a key that Signet keeps")
 	}
 	if p.Encrypt != nil {
 		e := *p.Encrypt

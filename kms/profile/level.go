@@ -29,6 +29,7 @@ func MemberLevels() Levels {
 		"encrypt.transit_key": 0,
 		"encrypt.alg":         0,
 		"encrypt.enc":         0,
+		"format":              10,
 		"audit_claims":        0,
 	}
 }

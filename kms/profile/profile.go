@@ -54,7 +54,12 @@ type Profile struct {
 	// AuditClaims names the claims that the audit log records in plaintext instead of as keyed
 	// hashes.
 	AuditClaims []string `json:"audit_claims"`
+	// Format is Opaque for tokens that only Signet can read. The default, "jwt", is stored as absent.
+	Format string `json:"format,omitzero"`
 }
+
+// Opaque is the Format of tokens whose holders see no claims.
+const Opaque = "opaque"
 
 // ClaimRules holds a profile's rules for claims.
 type ClaimRules struct {
@@ -121,6 +126,9 @@ func Parse(text []byte) (*Profile, error) {
 			return nil, profileError("", "%s at %s is unknown or has the wrong type", showName(semantic.JSONPointer.LastToken()), showName(string(semantic.JSONPointer)))
 		}
 		return nil, profileError("", "must be JSON in UTF-8, with no duplicate names")
+	}
+	if p.Format == "jwt" { // so that every release can read the profile
+		p.Format = ""
 	}
 	return p, nil
 }
