@@ -183,4 +183,7 @@ type ProfileData struct {
 	CreationTime time.Time `json:"creation_time"`
 	UpdateTime   time.Time `json:"update_time"`
 	Profile      Profile   `json:"profile"`
+
+	IDTokens   bool   `json:"id_tokens,omitzero"`    // GET only: logins with the scope openid get an ID token
+	NoIDTokens string `json:"no_id_tokens,omitzero"` // GET only: why they get none, although the profile has that scope
 }

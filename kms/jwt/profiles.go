@@ -142,7 +142,7 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 	p.OpenID = p.OpenID && !i.Outbound
 	a.Note("definition", s.node.Hash(gate.HashProfile, i.UUID+"/"+name, p.Definition))
 	if old != nil {
-		if described, err := describeProfile(old); err == nil {
+		if described, err := describeStoredProfile(c, old); err == nil {
 			c.Overwrites(described)
 		}
 		change, _ = profile.Compare(old.Definition, definition) // a stored profile that does not compile must stay replaceable
@@ -264,7 +264,7 @@ func (s *Service) ReadProfile(c *node.Call, issuer, name string) (wire.ProfileDa
 	if err != nil {
 		return wire.ProfileData{}, err
 	}
-	return describeProfile(out)
+	return describeStoredProfile(c, out)
 }
 
 // ListProfiles returns the names of an issuer's profiles, sorted. The caller needs the list
