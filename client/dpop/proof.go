@@ -1,11 +1,13 @@
 package dpop
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -78,9 +80,11 @@ func Parse(r Request) (*Proof, error) {
 		Nonce string   `json:"nonce"`
 	}
 	switch {
-	case json.Unmarshal(t.Payload, &claims) != nil || claims.JTI == "" || claims.IAT == nil:
-		return nil, invalid("it needs the strings jti, htm and htu, and the number iat")
-	case claims.HTM != r.Method || r.Method == "":
+	case json.Unmarshal(t.Payload, &claims) != nil:
+		return nil, invalid("its claims must be one JSON object in which iat is a number, and jti, htm, htu, ath and nonce are strings")
+	case claims.JTI == "" || claims.HTM == "" || claims.HTU == "" || claims.IAT == nil:
+		return nil, invalid("it needs the claims jti, htm, htu and iat")
+	case claims.HTM != r.Method:
 		return nil, invalid("its htm is not the request's method")
 	case !sameURL(claims.HTU, r.URL):
 		return nil, invalid("its htu is not the request's URL")
@@ -102,12 +106,18 @@ func signerOf(t *jose.Token) (string, error) {
 	if json.Unmarshal(t.Header.Raw, &header) != nil || header.JWK == nil {
 		return "", invalid("its header has no jwk")
 	}
+	if algs := Algs(); !slices.Contains(algs, string(t.Header.Alg)) {
+		return "", invalid("its alg is not one of " + strings.Join(algs, ", "))
+	}
 	key, err := jose.ParseJWK(header.JWK)
+	if err == nil {
+		err = key.CheckVerify(t.Header.Alg)
+	}
 	if err != nil {
 		return "", invalid("its jwk: " + err.Error())
 	}
 	if !key.Verifies(t) {
-		return "", invalid("its jwk has not signed it, or its alg is not one of " + strings.Join(Algs(), ", "))
+		return "", invalid("its jwk has not signed it")
 	}
 	thumbprint, err := key.Thumbprint()
 	if err != nil {
@@ -136,21 +146,27 @@ func sameURL(a, b string) bool {
 // normalURL drops query and fragment, and normalizes as in RFC 3986, sections 6.2.2 and 6.2.3. Dot segments
 // stay, since servers differ on them. It returns "" for anything but an absolute HTTP URL.
 func normalURL(text string) string {
-	if end := strings.IndexAny(text, "?#"); end >= 0 {
-		text = text[:end]
-	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(withoutQuery(text))
 	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
 		return ""
 	}
 	host := strings.ToLower(u.Host)
-	if port := u.Port(); port == "80" && u.Scheme == "http" || port == "443" && u.Scheme == "https" {
+	if port := u.Port(); port == "" || port == "80" && u.Scheme == "http" || port == "443" && u.Scheme == "https" {
 		host = strings.TrimSuffix(host, ":"+port)
 	}
-	segments := strings.Split(strings.TrimPrefix(u.EscapedPath(), "/"), "/")
+	// EscapedPath alone would turn %2F into a slash in a path that also has a character such as |.
+	segments := strings.Split(strings.TrimPrefix(cmp.Or(u.RawPath, u.EscapedPath()), "/"), "/")
 	for i, segment := range segments { // one by one, because an escaped slash is no slash
 		plain, _ := url.PathUnescape(segment) // url.Parse has checked the escapes
 		segments[i] = url.PathEscape(plain)
 	}
 	return u.Scheme + "://" + host + "/" + strings.Join(segments, "/")
+}
+
+// withoutQuery drops a URL's query and fragment.
+func withoutQuery(text string) string {
+	if end := strings.IndexAny(text, "?#"); end >= 0 {
+		return text[:end]
+	}
+	return text
 }

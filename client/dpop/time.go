@@ -29,21 +29,27 @@ func Nonce(key []byte, now time.Time) string {
 
 const nonceSize = 8 + 16
 
+// NonceTime returns the time in a nonce, and reports whether [Nonce] made it with this key.
+func NonceTime(key []byte, nonce string) (time.Time, bool) {
+	raw, err := base64.RawURLEncoding.DecodeString(nonce)
+	if err != nil || len(raw) != nonceSize {
+		return time.Time{}, false
+	}
+	at := time.Unix(int64(binary.BigEndian.Uint64(raw)), 0)
+	return at, hmac.Equal([]byte(nonce), []byte(Nonce(key, at)))
+}
+
 // CheckTime returns ErrNonce unless the proof is fresh. Its time is that of its nonce, if it has one, and
 // otherwise its iat. A proof never has both chances: one that was dated ahead would be fresh a second
 // time, after the Memory has forgotten it.
 func (p *Proof) CheckTime(key []byte, now time.Time) error {
 	made := p.issued
 	if p.Nonce != "" {
-		raw, err := base64.RawURLEncoding.DecodeString(p.Nonce)
-		if err != nil || len(raw) != nonceSize {
+		at, ok := NonceTime(key, p.Nonce)
+		if !ok {
 			return ErrNonce
 		}
-		at := int64(binary.BigEndian.Uint64(raw))
-		if !hmac.Equal([]byte(p.Nonce), []byte(Nonce(key, time.Unix(at, 0)))) {
-			return ErrNonce
-		}
-		made = float64(at)
+		made = float64(at.Unix())
 	}
 	if age := float64(now.UnixMilli())/1000 - made; age > MaxAge.Seconds() || age < -MaxAhead.Seconds() {
 		return ErrNonce
