@@ -40,7 +40,7 @@ func definitionOf(request *readback.Profile) ([]byte, error) {
 	for _, d := range []struct {
 		name string
 		is   wire.Duration
-	}{{"ttl", in.TTL}, {"max_ttl", in.MaxTTL}, {"max_nbf", in.MaxNBF}} {
+	}{{"ttl", in.TTL}, {"max_ttl", in.MaxTTL}, {"max_nbf", in.MaxNBF}, {"backdate", in.Backdate}} {
 		if d.is.Value%time.Second != 0 {
 			return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "'"+d.name+"' must be in whole seconds")
 		}

@@ -8,8 +8,8 @@ import (
 )
 
 // requestOf converts the API input for one token to a jwt.SignRequest.
-func requestOf(in *wire.JWTSignInput) jwt.SignRequest {
-	out := jwt.SignRequest{Subject: in.Subject, Audience: in.Audience, Scope: in.Scope, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
+func requestOf(in *wire.JWTSignInput, scope wire.Scope) jwt.SignRequest {
+	out := jwt.SignRequest{Subject: in.Subject, Audience: in.Audience, Scope: scope.Text, ScopeList: scope.List, NotBefore: in.NotBefore.Value, Claims: claimsOf(in)}
 	if in.TTL.Set {
 		out.TTL = &in.TTL.Value
 	}
@@ -25,21 +25,21 @@ func claimsOf(in *wire.JWTSignInput) []byte {
 }
 
 // hasSingleFields reports whether any field of a non-batch request is set.
-func hasSingleFields(in *wire.JWTSignInput) bool {
-	return in.Subject != nil || in.Audience != nil || in.Scope != "" || in.TTL.Set || in.NotBefore.Set || claimsOf(in) != nil
+func hasSingleFields(in *wire.JWTSignBody) bool {
+	return in.Subject != nil || in.Audience != nil || !in.Scope.IsZero() || in.TTL.Set || in.NotBefore.Set || claimsOf(&in.JWTSignInput) != nil
 }
 
-func signJWT(rq *request, in *wire.JWTSignRequest) (any, error) {
+func signJWT(rq *request, in *wire.JWTSignBody) (any, error) {
 	reqs, batch := make([]jwt.SignRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
-		reqs = append(reqs, requestOf(&in.JWTSignInput))
-	case hasSingleFields(&in.JWTSignInput):
+		reqs = append(reqs, requestOf(&in.JWTSignInput, in.Scope))
+	case hasSingleFields(in):
 		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
 		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
-		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput))
+		reqs = append(reqs, requestOf(&in.BatchInput[i].JWTSignInput, in.BatchInput[i].Scope))
 	}
 	results, err := rq.s.kms.JWT.Sign(rq.call, rq.vars["issuer"], rq.vars["profile"], reqs, in.Context, batch)
 	if err != nil {

@@ -98,14 +98,14 @@ func mustMarshal(t *testing.T, v any) []byte {
 // null means absent for claims, aud and sub.
 func TestNullClaimsMeanAbsent(t *testing.T) {
 	t.Parallel()
-	var in wire.JWTSignRequest
-	if err := json.Unmarshal([]byte(`{"sub":null,"aud":null,"claims":null}`), &in); err != nil {
+	var in wire.JWTSignBody
+	if err := json.Unmarshal([]byte(`{"sub":null,"aud":null,"claims":null,"scope":null}`), &in); err != nil {
 		t.Fatal(err)
 	}
-	if out := requestOf(&in.JWTSignInput); out.Claims != nil || out.Subject != nil || out.Audience != nil {
+	if out := requestOf(&in.JWTSignInput, in.Scope); out.Claims != nil || out.Subject != nil || out.Audience != nil {
 		t.Errorf("%+v", out)
 	}
-	if hasSingleFields(&in.JWTSignInput) {
+	if hasSingleFields(&in) {
 		t.Error("null fields count as set")
 	}
 }

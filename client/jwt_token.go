@@ -14,14 +14,16 @@ import (
 // Concurrent calls for one profile and with equal req.Context share batch requests, unless the issuer's
 // algorithm is slow or the deadline is near; see [Config.NoCoalescing].
 func (j JWT) Sign(ctx context.Context, issuer, profile string, req wire.JWTSignRequest) (wire.JWTSignData, error) {
-	cl, err := j.token(req, "sign", issuer, profile)
+	body := req.Body()
+	cl, err := j.token(body, "sign", issuer, profile)
 	if err != nil {
 		return wire.JWTSignData{}, err
 	}
 	if req.BatchInput == nil {
 		cl.batchable = &batchable{
-			common: wire.JWTSignRequest{Context: req.Context}, item: req.JWTSignInput,
-			limit: j.c.profiles.of(cl.path), stall: revocationStall,
+			common: wire.JWTSignRequest{Context: req.Context},
+			item:   wire.JWTSignBodyItem{JWTSignItem: wire.JWTSignItem{JWTSignInput: req.JWTSignInput}, Scope: body.Scope},
+			limit:  j.c.profiles.of(cl.path), stall: revocationStall,
 		}
 	}
 	out, err := fetch[wire.JWTSignData](ctx, j.c, cl)
@@ -37,7 +39,7 @@ func (j JWT) Sign(ctx context.Context, issuer, profile string, req wire.JWTSignR
 // SignBatch issues a token for each item in req.BatchInput. It returns one result per item, in
 // order, each with its own error. Only BatchInput and Context may be set in req.
 func (j JWT) SignBatch(ctx context.Context, issuer, profile string, req wire.JWTSignRequest) ([]wire.JWTSignResult, error) {
-	cl, err := j.token(req, "sign", issuer, profile)
+	cl, err := j.token(req.Body(), "sign", issuer, profile)
 	return tokenBatch[wire.JWTSignResult](ctx, j, cl, len(req.BatchInput), err)
 }
 

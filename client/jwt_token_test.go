@@ -46,8 +46,8 @@ func TestTokensOfIssuers(t *testing.T) {
 		t.Errorf("%+v, %v", all, err)
 	}
 	want := []string{
-		`{"sub":"user:1","aud":["a","b"],"scope":"s","ttl":60,"claims":{"n":1.0},"context":{"ip":"::1"}}`,
-		`{"batch_input":[{"sub":"user:1","aud":["a","b"],"scope":"s","ttl":60,"claims":{"n":1.0},"reference":"x"},{}]}`,
+		`{"sub":"user:1","aud":["a","b"],"ttl":60,"claims":{"n":1.0},"context":{"ip":"::1"},"scope":"s"}`,
+		`{"batch_input":[{"sub":"user:1","aud":["a","b"],"ttl":60,"claims":{"n":1.0},"reference":"x","scope":"s"},{}]}`,
 		`{"token":"a.b.c","audience":"a","max_age":60}`, `{"token":"a.b.c","audience":"a","max_age":60}`,
 		`{"batch_input":[{"token":"x","reference":"r"},{}]}`,
 	}

@@ -1,6 +1,10 @@
 package jose
 
-import "github.com/go-json-experiment/json/jsontext"
+import (
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
 
 // Protected is a pre-encoded JWS protected header. It can be reused for all tokens with the same
 // key version and typ. The zero value is not a valid header.
@@ -17,6 +21,15 @@ func NewProtected(alg Alg, kid, typ, cty string) Protected {
 	header = appendMember(header, "kid", kid)
 	header = append(appendMember(header, "typ", typ), '}')
 	return Protected{append(b64.AppendEncode(nil, header), '.'), &Header{Alg: alg, KID: kid, Typ: typ, Cty: cty, Raw: header}}
+}
+
+// With returns a header that has one more member. value must be valid JSON, and name must not be in the
+// header yet. Of the result's [Header], only Raw shows the member.
+func (p Protected) With(name string, value []byte) Protected {
+	h := *p.header
+	raw, _ := jsontext.AppendQuote(slices.Concat(h.Raw[:len(h.Raw)-1], []byte(",")), name) // see appendMember
+	h.Raw = slices.Concat(raw, []byte(":"), value, []byte("}"))
+	return Protected{append(b64.AppendEncode(nil, h.Raw), '.'), &h}
 }
 
 // Header returns the header as Parse would return it. The caller must not modify it.

@@ -96,6 +96,7 @@ func Fields(t reflect.Type) map[string]reflect.Type {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
+		case name == "-":
 		case name != "":
 			fields[name] = f.Type
 		case f.Anonymous:

@@ -26,6 +26,10 @@ type JWTSignInput struct {
 	TTL       Duration       `json:"ttl,omitzero"`    // time from nbf to exp; defaults to the profile's ttl
 	NotBefore Duration       `json:"nbf,omitzero"`    // delay from now until the token becomes valid
 	Claims    jsontext.Value `json:"claims,omitzero"` // additional claims as a JSON object, copied into the token byte for byte
+
+	// ScopeList takes the place of Scope for a profile whose scope_format is list. It is sent as scope; see
+	// [JWTSignBody].
+	ScopeList []string `json:"-"`
 }
 
 // JWTSignItem is one token in a batch.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mldsakey"
+	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -13,7 +14,7 @@ import (
 // is rebuilt whenever the issuer changes.
 type compiledProfile struct {
 	rules  *profile.Rules
-	header jose.Protected // JWS header for new tokens; empty if no key version can sign
+	header jose.Protected // JWS header for new tokens; empty if no key version can sign, or it lacks a certificate
 	sig    int            // signature size in bytes
 	to     *recipient     // key that tokens are encrypted to; nil if they are not encrypted
 }
@@ -29,12 +30,33 @@ func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error)
 	if m.to, err = newRecipient(rules.Encryption()); err != nil {
 		return nil, fmt.Errorf("the recipient of the profile %s of the issuer %s: %w", p.Name, p.Issuer, err)
 	}
-	if i.signer == nil {
+	if i.signer == nil || i.whyNoHeader(rules) != "" {
 		return m, nil
 	}
-	m.header = jose.NewProtected(i.algOf(i.signer), i.signer.KID, rules.Typ(), "")
+	m.header = rules.Header(i.algOf(i.signer), i.signer.KID, i.signer.Certificates)
 	m.sig = signatureSize(i.algOf(i.signer), i.signer.Type)
 	return m, nil
+}
+
+// whyNoHeader says why the version that signs cannot fill a profile's header. Otherwise it returns "".
+func (i *IssuerView) whyNoHeader(rules *profile.Rules) string {
+	member := rules.NeedsCertificate()
+	if member == "" || i.signer == nil || len(i.signer.Certificates) != 0 {
+		return ""
+	}
+	return fmt.Sprintf("the profile takes the header's %s from a certificate, and version %d of the issuer %s has none; "+
+		"give it the one that the partner has on record: signet issuer set-version %[3]s --version %[2]d --certificate FILE, or --self-sign for a new one", member, i.signer.Number, i.Name)
+}
+
+// warnOfHeader warns the writer of a profile that cannot sign yet.
+func warnOfHeader(c *node.Call, issuer, name string) {
+	i, err := FindIssuer(c.View, issuer)
+	if err != nil {
+		return
+	}
+	if rules, err := i.Rules(name); err == nil && i.whyNoHeader(rules) != "" {
+		c.Warnings = append(c.Warnings, "no token can be signed yet: "+i.whyNoHeader(rules))
+	}
 }
 
 // signatureSize returns the size of a key's signatures in bytes.

@@ -73,8 +73,10 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return wire.ProfileData{}, errs.ProfileNotFound
 	}
 	warnOfOpenID(c, issuer, name)
+	warnOfHeader(c, issuer, name)
 	if first := c.EarlierResult(); c.Replayed && first != nil {
-		return repeatedProfile(p, definition, first.Time)
+		i := c.View.Issuer(issuer)
+		return repeatedProfile(p, i != nil && i.Outbound, definition, first.Time)
 	}
 	return describeProfile(p)
 }
@@ -122,6 +124,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	}
 	c.Warnings = append(c.Warnings, warnings...)
 	warnOfOpenID(c, issuer, name)
+	warnOfHeader(c, issuer, name)
 	if p := c.View.Profile(issuer, name); p != nil {
 		return describeProfile(p)
 	}
@@ -131,6 +134,10 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 // putProfile validates a definition, and returns the command that stores it in place of old, which may
 // be nil.
 func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, name string, old *issuerstate.Profile, definition []byte) (_ state.Command, change profile.Change, _ error) {
+	definition, err := forIssuer(definition, i.Outbound)
+	if err != nil {
+		return nil, change, err
+	}
 	p, err := newProfile(definition, func(e *profile.Encrypt) error { return checkEncrypt(c, i.Mount, e) })
 	if err != nil {
 		return nil, change, err
@@ -155,7 +162,11 @@ func (s *Service) putProfile(ctx context.Context, c *node.Call, a *gate.Admissio
 
 // repeatedProfile rebuilds the original response for a retried write. It uses the definition from
 // the request, because the stored one may be newer and the caller may not be allowed to read it.
-func repeatedProfile(current *issuerstate.Profile, definition []byte, written int64) (wire.ProfileData, error) {
+func repeatedProfile(current *issuerstate.Profile, outbound bool, definition []byte, written int64) (wire.ProfileData, error) {
+	definition, err := forIssuer(definition, outbound)
+	if err != nil {
+		return wire.ProfileData{}, err
+	}
 	// Skip the check of the profile's encryption key, because the original request already passed
 	// it.
 	p, err := newProfile(definition, func(*profile.Encrypt) error { return nil })
@@ -169,6 +180,18 @@ func repeatedProfile(current *issuerstate.Profile, definition []byte, written in
 func noteProfile(a *gate.Admission, issuer, name string) {
 	a.Record.Key = issuer
 	a.Note("profile", name)
+}
+
+// forIssuer returns a definition after [profile.Profile.ForIssuer].
+func forIssuer(definition []byte, outbound bool) ([]byte, error) {
+	p, err := profile.Parse(definition)
+	if err == nil {
+		err = p.ForIssuer(outbound)
+	}
+	if err != nil {
+		return nil, badProfile(err)
+	}
+	return p.Canonical()
 }
 
 // newProfile validates a profile's JSON definition and returns the record to store. It calls

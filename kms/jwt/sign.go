@@ -21,6 +21,7 @@ type SignRequest struct {
 	Subject   *string
 	Audience  []string // requested aud claim; nil if not specified
 	Scope     string
+	ScopeList []string       // instead of Scope, if the profile's scope_format is list
 	TTL       *time.Duration // lifetime of the token; nil selects the profile's TTL
 	NotBefore time.Duration  // offset of the nbf claim from the time of issue
 	Claims    []byte         // additional claims, as the JSON object that the client sent, or nil
@@ -29,7 +30,7 @@ type SignRequest struct {
 // SignResult is the outcome of one SignRequest.
 type SignResult struct {
 	Token   []byte // a compact JWS, or a compact JWE containing one
-	JTI     string
+	JTI     string // identifies the token in the audit log, even if its profile omits the claim
 	KID     string // kid of the key version that signed the token
 	Expires time.Time
 	Err     error // why this item failed; if set, the other fields are zero
@@ -62,6 +63,9 @@ func (s *Service) Sign(c *node.Call, issuer, profileName string, reqs []SignRequ
 		if err != nil {
 			return err
 		}
+		if !w.rules.ListsScopes() && slices.ContainsFunc(reqs, func(r SignRequest) bool { return r.ScopeList != nil }) {
+			return errs.Errorf(errs.BadRequest, "'scope' must be text, with spaces between the scopes; a list needs an outbound issuer, and a profile whose scope_format is list")
+		}
 		if batch {
 			return w.batch(c, a, reqs, out)
 		}
@@ -85,7 +89,7 @@ func (r *SignRequest) fractionalDuration() time.Duration {
 
 // mint issues one token, stores it in *out and returns its audit entry.
 func (w *Minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error) {
-	q := profile.Request{Audience: req.Audience, Scope: req.Scope, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
+	q := profile.Request{Audience: req.Audience, Scope: req.Scope, ScopeList: req.ScopeList, NotBefore: int64(req.NotBefore / time.Second), Claims: req.Claims}
 	if req.Subject != nil {
 		q.Subject, q.HasSubject = *req.Subject, true
 	}

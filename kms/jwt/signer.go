@@ -95,6 +95,8 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 		return nil, err
 	case i.signer == nil:
 		return nil, i.noSigningKey(c)
+	case m.header.Len() == 0:
+		return nil, errs.Errorf(errs.NoSigningKey, "%s", i.whyNoHeader(m.rules))
 	}
 	c.ProducesWith(i.signer)
 	c.Profile = p.Profile
@@ -105,6 +107,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	}
 	w := &Minter{s: s, use: k.use, issuer: i, compiledProfile: m, facts: facts, call: c, now: now / int64(time.Second)}
 	w.facts.Issuer, w.facts.Overhead, w.facts.OpenIDClients = i.IssOf(i.signer), m.header.CompactLen(0, m.sig), i.openIDClients
+	w.facts.Outbound = i.Outbound
 	if m.to != nil {
 		if w.encrypter, err = s.newEncrypter(c, a, i, m.to); err != nil {
 			return nil, err

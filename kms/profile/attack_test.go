@@ -15,6 +15,7 @@ func TestAttacksOnProfiles(t *testing.T) {
 	t.Parallel()
 	t.Run("a token of one type passes as another", attackType)
 	t.Run("a caller overrides a claim", attackOverride)
+	t.Run("outbound_header_injection", attackHeaderInjection)
 }
 
 // RFC 8725, section 3.11: different kinds of token must have distinct types.

@@ -16,6 +16,7 @@ type Request struct {
 	HasSubject bool     // whether the request has a subject; if so, Subject must not be empty
 	Audience   []string // requested audiences; nil if the request has none
 	Scope      string   // requested scopes, space-separated; may be empty
+	ScopeList  []string // instead of Scope, and only if [Rules.ListsScopes]; nil if the request has no list
 	TTL        int64    // lifetime in seconds; 0 selects the profile's default
 	NotBefore  int64    // seconds from now until the token becomes valid
 	Claims     []byte   // the caller's custom claims as a raw JSON object, or nil
@@ -24,6 +25,7 @@ type Request struct {
 // Facts is the server-supplied input for a token. None of it comes from the request.
 type Facts struct {
 	Issuer             string // value of the iss claim
+	Outbound           bool   // whether the issuer is outbound; only then may Issuer be empty, for a token without iss
 	Now                int64  // current time in Unix seconds
 	Backdate           int64  // seconds to backdate nbf, so that verifiers with slow clocks accept a fresh token
 	JTI                string // unique token ID, with at least 128 random bits
@@ -60,7 +62,7 @@ var errFacts = errors.New("issuer, jti and client id of a token must be text in 
 //
 // A profile violation is a *ClaimError; any other error is a server bug.
 func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
-	if !validTokenText(f.Issuer) || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > jose.MaxDate/2 {
+	if !validTokenText(f.Issuer) && !(f.Outbound && f.Issuer == "") || !validTokenText(f.JTI) || !validTokenText(f.ClientID) || f.Now < 1 || f.Now > jose.MaxDate/2 {
 		return nil, errFacts
 	}
 	ttl, err := r.lifetime(q)
@@ -71,9 +73,11 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 	nbf := f.Now + q.NotBefore
 	exp := nbf + ttl
 	if q.NotBefore == 0 {
-		nbf = max(nbf-f.Backdate, 1)
+		nbf = max(nbf-max(f.Backdate, r.backdate), 1)
 	}
-	w.text("iss", f.Issuer)
+	if f.Issuer != "" {
+		w.text("iss", f.Issuer)
+	}
 	if err := r.writeTargets(w, q); err != nil {
 		var misplaced *ClaimError // a sub or an aud among the claims explains why the field is missing
 		if errors.As(r.CheckClaimNames(q.Claims), &misplaced) && misplaced.Hint != "" {
@@ -84,11 +88,19 @@ func (r *Rules) Build(q *Request, f *Facts) (*Issued, error) {
 	if err := r.checkNotForOpenIDClient(q, f); err != nil {
 		return nil, err
 	}
-	w.text("client_id", f.ClientID)
-	w.number("iat", f.Now)
-	w.number("nbf", nbf)
+	if !r.omits("client_id") {
+		w.text("client_id", f.ClientID)
+	}
+	if !r.omits("iat") {
+		w.number("iat", max(f.Now-r.backdate, 1))
+	}
+	if !r.omits("nbf") {
+		w.number("nbf", nbf)
+	}
 	w.number("exp", exp)
-	w.text("jti", f.JTI)
+	if !r.omits("jti") {
+		w.text("jti", f.JTI)
+	}
 	if err := r.writeCustomClaims(w, q.Claims, f); err != nil {
 		return nil, err
 	}
@@ -163,6 +175,9 @@ func (r *Rules) writeCustomClaims(w *payload, claims []byte, f *Facts) error {
 func (r *Rules) checkClaimName(name string, before []mark) error {
 	key := foldName(name)
 	if why, closed := r.closed[key]; closed {
+		if why == whyOmitted {
+			return refuse(name, why)
+		}
 		return &ClaimError{Claim: name, Why: why, Hint: reservedHint(key)}
 	}
 	switch {
@@ -216,7 +231,7 @@ func (r *Rules) checkPayload(w *payload, f *Facts) error {
 	return nil
 }
 
-// largeOverhead is the size in bytes of a token without claims that only ML-DSA signatures exceed.
+// largeOverhead is the size in bytes of a token without claims that only ML-DSA signatures and certificates exceed.
 const largeOverhead = 2 << 10
 
 // bind writes cnf for a token that is bound to a DPoP key (RFC 9449, section 6.1). In other tokens cnf is an

@@ -13,7 +13,7 @@ import (
 )
 
 // Merge returns the profile old with the members of changes in place of its own, and without the
-// members named in clear. A list, claims.forced, claims.schema and encrypt are each one member. A null
+// members named in clear. A list, claims.forced, claims.schema, encrypt and header are each one member. A null
 // counts as absent. The result is not validated. Errors are of type *Error.
 func Merge(old, changes []byte, clear []string) ([]byte, error) {
 	merged, err := profileMembers(old)
@@ -54,6 +54,7 @@ func Members() []string {
 	return []string{
 		"typ", "ttl", "max_ttl", "audience", "subject", "scopes", "claims.forced", "claims.required", "claims.allowed", "claims.forbidden",
 		"claims.schema", "claims.per_login", "max_nbf", "max_token_bytes", "encrypt", "audit_claims", "format",
+		"omit", "backdate", "scope_format", "header",
 	}
 }
 
@@ -82,7 +83,7 @@ func isAbsent(v jsontext.Value) bool { return len(v) == 0 || v.Kind() == 'n' }
 // Change names the members of a profile in which a new definition does what its author may not
 // expect.
 type Change struct {
-	Widened []string // may allow or reveal more than before; a changed pattern, schema, type or key always counts
+	Widened []string // may allow or reveal more than before; a changed pattern, schema, type, header or key always counts
 	Reset   []string // not widened, but left out, and so back at their defaults
 }
 
@@ -129,6 +130,11 @@ func Compare(old, next []byte) (c Change, err error) {
 	member("encrypt", a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader()), false)
 	member("format", was.opaque && !is.opaque, false)
 	member("audit_claims", adds(a.AuditClaims, b.AuditClaims), emptied(a.AuditClaims, b.AuditClaims))
+	member("omit", adds(a.Omit, b.Omit), emptied(a.Omit, b.Omit)) // a partner checks less without jti or nbf
+	member("backdate", is.backdate > was.backdate, was.backdate != 0 && is.backdate == 0)
+	member("scope_format", is.scopeList && !was.scopeList, was.scopeList && !is.scopeList)
+	sameHeader := maps.EqualFunc(a.Header, b.Header, sameJSON)
+	member("header", !sameHeader && len(b.Header) != 0, !sameHeader)
 	return c, nil
 }
 

@@ -7,22 +7,38 @@ import (
 	"testing"
 )
 
-// strictProfile has every member away from its default, and tighter where it can be.
+// strictProfile has every member of level 0 away from its default, and tighter where it can be.
 const strictProfile = `{"typ":"JWT","ttl":60,"max_ttl":120,"audience":["a","b"],"subject":"^u","scopes":["r","w"],"max_nbf":5,"max_token_bytes":4096,
 	"claims":{"forced":{"n":9007199254740993,"o":{"a":1,"b":2}},"required":["x"],"allowed":["x","y"],"forbidden":["z"],"schema":{"type":"object"}},
 	"encrypt":{"transit_key":"box","alg":"dir","enc":"A256GCM"},"audit_claims":["x"]}`
 
+// These have the members that do not go together with those of strictProfile.
+const (
+	loginProfile    = `{"format":"opaque","claims":{"per_login":["org"]}}`
+	outboundProfile = `{"omit":["jti","nbf"],"backdate":60,"scope_format":"list","header":{"a":1,"b":true}}`
+)
+
 func TestProfileMembersAreComplete(t *testing.T) {
 	t.Parallel()
-	p, _ := Parse([]byte(strictProfile))
-	canonical, _ := p.Canonical()
-	members, err := profileMembers(canonical)
-	if err != nil || len(members) != len(Members()) {
-		t.Fatalf("strictProfile must set each of Members, and no other: %s, %v", canonical, err)
+	var set []string
+	for _, definition := range []string{strictProfile, loginProfile, outboundProfile} {
+		set = append(set, clearEachMember(t, []byte(definition))...)
+	}
+	if slices.Sort(set); !slices.Equal(set, slices.Sorted(slices.Values(Members()))) {
+		t.Errorf("each of Members must be set in one of the definitions, and no other: %q", set)
+	}
+}
+
+// clearEachMember checks Merge and Compare for each member of a definition, and returns their names.
+func clearEachMember(t *testing.T, definition []byte) (names []string) {
+	members, err := profileMembers(definition)
+	if err != nil {
+		t.Fatal(err)
 	}
 	for name := range members {
+		names = append(names, name)
 		// Clearing one member changes nothing else, and does not go unnoticed.
-		merged, err := Merge(canonical, []byte("{}"), []string{name})
+		merged, err := Merge(definition, []byte("{}"), []string{name})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,8 +48,23 @@ func TestProfileMembersAreComplete(t *testing.T) {
 				t.Errorf("without %s, %s is %s", name, other, rest[other])
 			}
 		}
-		if c, err := Compare(canonical, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
+		if c, err := Compare(definition, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
 			t.Errorf("Compare must report that %s was cleared, and nothing else: %q, %v", name, c, err)
+		}
+	}
+	return names
+}
+
+func TestCompareOutboundProfiles(t *testing.T) {
+	t.Parallel()
+	for changes, want := range map[string]string{
+		`{"omit":["jti"],"backdate":30,"header":{"b":true, "a":1}}`: "",
+		`{"omit":["jti","iat","kid"],"backdate":0}`:                 "widens omit, and resets backdate",
+		`{"backdate":61,"header":{"a":2,"b":true}}`:                 "widens backdate, header",
+	} {
+		merged, _ := Merge([]byte(outboundProfile), []byte(changes), nil)
+		if c, err := Compare([]byte(outboundProfile), merged); err != nil || c.String() != want {
+			t.Errorf("%s: %q, %v", changes, c, err)
 		}
 	}
 }

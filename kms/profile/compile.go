@@ -27,6 +27,11 @@ type Rules struct {
 	opaque            bool
 	schema            *schema  // JSON Schema for the claims; nil if there is none
 	encrypt           *Encrypt // encryption settings; nil if tokens are only signed
+
+	omit      []string
+	backdate  int64
+	scopeList bool
+	header    []headerMember // sorted by name
 }
 
 type forced struct {
@@ -57,7 +62,7 @@ func (r *Rules) Opaque() bool { return r.opaque }
 // are of type *Error.
 func (p *Profile) Compile() (*Rules, error) {
 	r := &Rules{}
-	for _, step := range []func(*Profile) error{r.compileTyp, r.compileTimes, r.compileTargets, r.compileClaims, r.compileLists} {
+	for _, step := range []func(*Profile) error{r.compileTyp, r.compileTimes, r.compileOutbound, r.compileHeader, r.compileTargets, r.compileClaims, r.compileLists} {
 		if err := step(p); err != nil {
 			return nil, err
 		}
@@ -81,7 +86,11 @@ func (p *Profile) Compile() (*Rules, error) {
 
 func (r *Rules) compileTyp(p *Profile) error {
 	typ := p.Typ
-	if typ == "" {
+	switch {
+	case typ != "":
+	case p.outboundMember() != "":
+		typ = OutboundType
+	default:
 		typ = DefaultType
 	}
 	// Shorten a typ such as "application/jwt" to "jwt". RFC 7515, section 4.1.9, recommends that
@@ -151,11 +160,20 @@ func (r *Rules) compileTargets(p *Profile) error {
 	}); err != nil {
 		return err
 	}
+	if r.scopeList = p.ScopeFormat == ScopeList; !r.scopeList && p.ScopeFormat != "" {
+		return profileError("scope_format", "must be string or list")
+	}
 	if err := checkList("scopes", p.Scopes, func(s string) string {
-		if !jose.ValidScope(s) {
-			return "must be 1 to 256 characters of printable ASCII without space, \" and \\ (RFC 6749, section 3.3)"
+		const want = "must be 1 to 256 characters of printable ASCII without space, \" and \\ (RFC 6749, section 3.3)"
+		switch {
+		case r.scopeList && !validTokenText(s):
+			return "must be 1 to 1024 characters in UTF-8 without control characters"
+		case r.scopeList || jose.ValidScope(s):
+			return ""
+		case strings.Contains(s, " "):
+			return want + "; only with an outbound issuer's scope_format list may one scope hold spaces"
 		}
-		return ""
+		return want
 	}); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 const (
 	whyReserved  = "is reserved: the server sets it"
+	whyOmitted   = "is reserved, and the profile omits it"
 	whyForced    = "is set by the profile"
 	whyForbidden = "is forbidden by the profile"
 )
@@ -20,7 +21,9 @@ func (r *Rules) compileClaims(p *Profile) error {
 	c := &p.Claims
 	r.closed = map[string]string{}
 	for _, name := range jose.ReservedClaims() {
-		r.closed[name] = whyReserved
+		if r.closed[name] = whyReserved; r.omits(name) {
+			r.closed[name] = whyOmitted
+		}
 	}
 	if len(c.Forced) > MaxOwnClaims {
 		return profileError("claims.forced", "must not have more than %d members", MaxOwnClaims)
@@ -124,6 +127,8 @@ func (r *Rules) whyUnsatisfiable(name string) string {
 	switch r.closed[foldName(name)] {
 	case whyForbidden:
 		return "is forbidden as well"
+	case whyOmitted:
+		return "is omitted as well"
 	case whyForced, whyReserved:
 		if slices.ContainsFunc(r.forced, func(f forced) bool { return f.name == name }) || slices.Contains(jose.ReservedClaims(), name) {
 			return ""

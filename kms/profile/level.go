@@ -31,6 +31,10 @@ func MemberLevels() Levels {
 		"encrypt.enc":         0,
 		"format":              10,
 		"audit_claims":        0,
+		"omit":                10,
+		"backdate":            10,
+		"scope_format":        10,
+		"header":              10,
 	}
 }
 

@@ -30,7 +30,7 @@ const (
 // It is stored, so a new member needs omitzero and a feature level: see [MemberLevels].
 type Profile struct {
 	// Typ is the header's typ, a media type without "application/" or parameters. The default is
-	// DefaultType.
+	// DefaultType, or OutboundType for an outbound issuer.
 	Typ string `json:"typ"`
 	// TTL is the default token lifetime; 0 selects DefaultTTL. MaxTTL is the longest lifetime that
 	// a request may ask for; 0 selects DefaultMaxTTL.
@@ -56,6 +56,18 @@ type Profile struct {
 	AuditClaims []string `json:"audit_claims"`
 	// Format is Opaque for tokens that only Signet can read. The default, "jwt", is stored as absent.
 	Format string `json:"format,omitzero"`
+
+	// The remaining members are only for outbound issuers; see [Profile.ForIssuer].
+
+	// Omit lists what tokens lack, of the claims client_id, nbf, jti and iat, and the header's kid and typ.
+	Omit []string `json:"omit,omitzero"`
+	// Backdate is how many seconds iat lies in the past. It does not move exp.
+	Backdate int64 `json:"backdate,omitzero"`
+	// ScopeFormat is ScopeList if scope is a JSON list. The default, "string", is stored as absent.
+	ScopeFormat string `json:"scope_format,omitzero"`
+	// Header holds further members of the header, without templates. true for x5t, x5t#S256 or x5c
+	// stands for the value that the certificate of the signing version gives.
+	Header Forced `json:"header,omitzero"`
 }
 
 // Opaque is the Format of tokens whose holders see no claims.
@@ -79,7 +91,7 @@ type ClaimRules struct {
 
 	// PerLogin lists claims that stay with the login that got them, as identity claims do. All others are
 	// rights, which a user's logins at one client share.
-	PerLogin []string `json:"per_login,omitempty"`
+	PerLogin []string `json:"per_login,omitzero"`
 }
 
 // Forced holds the claims that a profile sets in every token, by name. The JSON values may contain
@@ -127,10 +139,28 @@ func Parse(text []byte) (*Profile, error) {
 		}
 		return nil, profileError("", "must be JSON in UTF-8, with no duplicate names")
 	}
-	if p.Format == "jwt" { // so that every release can read the profile
+	p.dropDefaults()
+	return p, nil
+}
+
+// dropDefaults leaves out those members of newer feature levels that only spell out their default, so that
+// every release can read the profile.
+func (p *Profile) dropDefaults() {
+	if p.Format == "jwt" {
 		p.Format = ""
 	}
-	return p, nil
+	if p.ScopeFormat == "string" {
+		p.ScopeFormat = ""
+	}
+	if len(p.Claims.PerLogin) == 0 {
+		p.Claims.PerLogin = nil
+	}
+	if len(p.Omit) == 0 {
+		p.Omit = nil
+	}
+	if len(p.Header) == 0 {
+		p.Header = nil
+	}
 }
 
 // Canonical returns the profile's canonical JSON, which is stable across a round trip through

@@ -31,6 +31,9 @@ func (r *Rules) writeTargets(w *payload, q *Request) error {
 	default:
 		w.texts("aud", list)
 	}
+	if r.scopeList {
+		return r.writeScopeList(w, q)
+	}
 	if q.Scope == "" {
 		return nil
 	}
@@ -114,11 +117,13 @@ func (r *Rules) mayGrant(list string) error {
 	return nil
 }
 
+const whyUngranted = "is not among the scopes that the profile grants"
+
 // RefuseScope returns the *ClaimError for a scope that none of the profiles grants.
 func RefuseScope(scope string, profiles ...*Rules) error {
 	var granted []string
 	for _, r := range profiles {
 		granted = append(granted, r.scopes...)
 	}
-	return &ClaimError{Claim: "scope", Why: "is not among the scopes that the profile grants", Value: scope, Hint: ScopeHint(scope, granted)}
+	return &ClaimError{Claim: "scope", Why: whyUngranted, Value: scope, Hint: ScopeHint(scope, granted)}
 }

@@ -20,8 +20,16 @@ func (r *Rules) Warnings() (warnings []string) {
 	if slices.ContainsFunc(r.audience, HasHiddenText) {
 		warnings = append(warnings, "an audience has white space around it or an invisible character in it, and verifiers compare it exactly")
 	}
-	if slices.ContainsFunc(r.scopes, func(scope string) bool { return strings.Contains(scope, ",") }) {
+	if !r.scopeList && slices.ContainsFunc(r.scopes, func(scope string) bool { return strings.Contains(scope, ",") }) {
 		warnings = append(warnings, "an item of 'scopes' has a comma, and counts as one scope: give each scope as an item of its own")
+	}
+	if r.access && (r.omits("client_id") || r.omits("jti") || r.omits("iat")) {
+		warnings = append(warnings, "typ is at+jwt, but such a token must have client_id, jti and iat (RFC 9068, section 2.2), and the profile omits one of them")
+	}
+	for _, m := range r.header {
+		if m.value != nil && certificateValue(m.name) != nil {
+			warnings = append(warnings, "header: "+m.name+" has a fixed value, which will not follow a rotation; true takes it from the certificate of the version that signs")
+		}
 	}
 	for _, name := range r.audited {
 		if r.whyUnsatisfiable(name) != "" {
