@@ -223,6 +223,9 @@ const (
 	StorageFull Code = "storage_full"
 	// Overloaded (503): too many requests or request bodies are in flight.
 	Overloaded Code = "overloaded"
+	// IssuerUnavailable (503): the node lacks the token's key, and cannot fetch the keys of the foreign
+	// issuer. The token was not judged. Retry the request.
+	IssuerUnavailable Code = "issuer_unavailable"
 	// ClientLeft (503): the client disconnected before its batch finished. Retry the request.
 	ClientLeft Code = "client_left"
 	// RateLimited (429): a quota was exceeded, or too many wrong shares were submitted.
@@ -261,7 +264,7 @@ func Codes() []Code {
 		AlreadyInitialized, NotInitialized, SealUnavailable,
 		ShareEncoding, ShareLength, ShareDamaged, ShareForeign, ShareGeneration, ShareIndex, ShareWrong, ShareRepeated,
 		CeremonyRunning, CeremonyNonce,
-		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, AuditContradicted, StorageFull, Overloaded, ClientLeft, RateLimited,
+		Sealed, NoLeader, NotAdmitted, NoLease, AuditUnavailable, AuditContradicted, StorageFull, Overloaded, IssuerUnavailable, ClientLeft, RateLimited,
 		OutcomeUnknown, IdempotencyMismatch, IdempotencySpent, Internal,
 	}
 }

@@ -12,7 +12,7 @@ type ForeignIssuer struct {
 	Algs      []string            `json:"algs,omitzero"`        // accepted algorithms; required
 	Audience  Audience            `json:"audience,omitzero"`    // aud must have one of these; required
 	Subject   String              `json:"subject,omitzero"`     // the form of a subject here, such as corp:{{sub}}; its beginning begins no other issuer's; required
-	MaxTTL    Duration            `json:"max_ttl,omitzero"`     // longest accepted lifetime, and so how long revocations are kept; required
+	MaxTTL    Duration            `json:"max_ttl,omitzero"`     // longest accepted lifetime, at most 31 days; required
 	Leeway    Duration            `json:"leeway,omitzero"`      // tolerated clock skew: at most 60 s, default 30 s
 	Claims    map[string][]string `json:"claims,omitzero"`      // JSON pointer → values, one of which that claim must have; tells access tokens from ID tokens
 }
@@ -23,5 +23,6 @@ type ForeignIssuerData struct {
 	ForeignIssuer
 	CreationTime time.Time `json:"creation_time"`
 	UpdateTime   time.Time `json:"update_time"`
+	Closed       bool      `json:"closed,omitzero"`     // a restore brought it back, and it accepts no token until it is written again
 	KeysError    string    `json:"keys_error,omitzero"` // why this node's latest fetch of the keys failed; absent if it succeeded
 }

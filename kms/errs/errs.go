@@ -71,6 +71,8 @@ var (
 	ClaimNotAllowed = New(http.StatusBadRequest, wire.ClaimNotAllowed, "the profile does not allow this claim")
 	WrongClient     = New(http.StatusBadRequest, wire.WrongClient, "the token was issued to another client")
 
+	IssuerUnavailable = New(http.StatusServiceUnavailable, wire.IssuerUnavailable, "this node cannot fetch the foreign issuer's keys, so the token was not judged")
+
 	InvalidGrant         = New(http.StatusBadRequest, wire.InvalidGrant, "the code or refresh token is unknown, has expired or was revoked")
 	InvalidScope         = New(http.StatusBadRequest, wire.InvalidScope, "the scope is not granted")
 	InvalidTarget        = New(http.StatusBadRequest, wire.InvalidTarget, "the resource is not granted")

@@ -112,6 +112,8 @@ const (
 	KindPutExternalRole     Kind = 86
 	KindDeleteExternalRole  Kind = 87
 	KindLoginExternal       Kind = 88
+	KindPutForeign          Kind = 90
+	KindDeleteForeign       Kind = 91
 )
 
 // kindInfo describes one kind of command.
@@ -209,6 +211,8 @@ var kinds = [...]kindInfo{
 	KindPutExternalRole:     {empty[authstate.PutExternalRole], stored.PlatformLevel, withBarrier},
 	KindDeleteExternalRole:  {empty[authstate.DeleteExternalRole], stored.PlatformLevel, withBarrier},
 	KindLoginExternal:       {empty[authstate.LoginExternal], stored.PlatformLevel, noBarrier},
+	KindPutForeign:          {empty[issuerstate.PutForeign], stored.TokensLevel, withBarrier},
+	KindDeleteForeign:       {empty[issuerstate.DeleteForeign], stored.TokensLevel, withBarrier},
 }
 
 // kindByType is the inverse of kinds.

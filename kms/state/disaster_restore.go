@@ -55,6 +55,7 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusters
 	b := &restorer{tx: newTxn(backup), params: r, earlier: backup.DisasterRecovery, report: &clusterstate.DisasterReport{Names: []string{}, DestroyedKeys: []string{}, EndedKeys: []string{}, LostKeys: []string{}, LostVersionNames: []string{}, DeletedKeys: []string{}}}
 	b.begin(backup, known)
 	b.tx.auth.DropCredentials(b.report)
+	b.tx.issuers.CloseForeign(b.report)
 	b.tx.next.Dedup, b.tx.next.Wrapped = dedup.New(), wrapped.NewTable() // these belong to the credentials
 	if r.Tombstones != nil {
 		b.applyTombstones(r.Tombstones)

@@ -156,6 +156,9 @@ func goldenCommands() map[string]Command {
 		"add-findings": &auditstate.AddFindings{Tree: "log", Problems: []auditstate.Problem{{Kind: "changed", Seqs: auditstate.Seqs{From: 6, To: 7}, Detail: "d"}}},
 		"acknowledge":  &auditstate.Acknowledge{Numbers: []uint64{1, 2}, By: "root", Reason: "r"},
 
+		"put-foreign":    putForeign("corp", "corp:", "https://idp.example"),
+		"delete-foreign": &issuerstate.DeleteForeign{Name: "corp"},
+
 		"put-external-config":  externalConfig("https://ci.example"),
 		"put-external-role":    externalRole("main", 60),
 		"delete-external-role": &authstate.DeleteExternalRole{Name: "ci/deploy"},

@@ -76,6 +76,8 @@ func formatLevel(format int) uint64 {
 		return auditstate.Level
 	case format == 9:
 		return stored.PlatformLevel
+	case format == 10:
+		return stored.TokensLevel
 	}
 	return Level // a newer format can only have been introduced by this build
 }
@@ -93,6 +95,8 @@ func formatAt(level uint64) int {
 		return 7
 	case level < stored.PlatformLevel:
 		return 8
+	case level < stored.TokensLevel:
+		return 9
 	}
 	return snapshotFormat
 }

@@ -79,6 +79,9 @@ func TestEveryCommandHasALevel(t *testing.T) {
 		if k >= KindPutExternalConfig {
 			want = stored.PlatformLevel
 		}
+		if k >= KindPutForeign {
+			want = stored.TokensLevel
+		}
 		if got := LevelOf(c); got != want || got > Level {
 			t.Errorf("command kind %d needs level %d, want %d of at most %d", k, got, want, Level)
 		}

@@ -20,9 +20,10 @@ import (
 // records. Format 3 added issuers, profiles, applications and their credentials, revocations and
 // wrapping keys. Format 4 added membership, join tokens, the seal revision and restores. Format 5
 // is written from feature level 2; see formatAt. Format 6 added clients and grants, format 7
-// wrapped responses, format 8 the audit logs' trees, and format 9 the external auth methods.
+// wrapped responses, format 8 the audit logs' trees, format 9 the external auth methods, and format 10
+// foreign issuers.
 const (
-	snapshotFormat = 9
+	snapshotFormat = 10
 	oldestSnapshot = 1
 )
 
@@ -65,6 +66,7 @@ type header struct {
 
 	ExternalRoles   int `codec:"X,omitempty"`
 	ExternalConfigs int `codec:"E,omitempty"`
+	Foreign         int `codec:"J,omitempty"`
 
 	Quiet auditstate.Quiet `codec:"Q,omitempty"`
 
@@ -109,6 +111,7 @@ func (tx *txn) sections(h *header, run Runner) []section {
 		{&h.Trees, tx.trees.Section()},
 		{&h.ExternalRoles, tx.auth.ExternalRoleSection()},
 		{&h.ExternalConfigs, tx.auth.ExternalConfigSection()},
+		{&h.Foreign, tx.issuers.ForeignSection()},
 	}
 }
 

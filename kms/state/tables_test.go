@@ -46,6 +46,7 @@ func withEveryTree(t *testing.T) *State {
 		token("child", "root", m.now+day), approle("ci", "shop"), secretID("ci", "s", 0, m.now+day), putWrapped(m, "w", "owner", 1),
 		&auditstate.BeginTree{ID: "log", Node: "n1", First: 1},
 		enable("ci", "auth/ci/", mounts.JWTMount), externalConfig("a"), externalRole("main", 60),
+		putForeign("corp", "corp:", "https://idp.example"),
 	} {
 		m.ok(c)
 	}
@@ -79,7 +80,7 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 	type rule struct{ merged, rebuilt bool }
 	rules := map[string]rule{}
 	for r, names := range map[rule]string{
-		{true, true}: `mounts.byUUID mounts.byPath Grants.clients IssuerTable.IssuerTree IssuerTable.ProfileTree
+		{true, true}: `mounts.byUUID mounts.byPath Grants.clients IssuerTable.IssuerTree IssuerTable.ProfileTree IssuerTable.ForeignTree
 			KeyTable.KeyTree KeyTable.VersionTree KeyTable.TombstoneTree KeyTable.WrappingTree KeyTable.DeletedIndex
 			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex
 			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree`,

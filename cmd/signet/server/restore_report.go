@@ -150,6 +150,7 @@ func changeRows(c *snapshot.Changes) []cli.Row {
 		{c.JoinTokens, "revoked", "join tokens"},
 		{c.Roles, "closed", "roles that took logins without a secret id; they ask for one now"},
 		{c.LoginRoles, "closed", "roles for JWTs, people, service accounts and certificates; check each, and write it again to open it"},
+		{c.ForeignIssuers, "closed", "foreign issuers; check each, and write it again to open it"},
 		{c.Destroyed, "kept dead", "destroyed keys" + namesSuffix(c.DestroyedKeys, c.Destroyed)},
 		{c.Ended, "kept dead", "versions" + namesSuffix(c.EndedKeys, len(c.EndedKeys))},
 		{c.Deleted, "kept deleted", "keys, to be destroyed from " + c.FirstDestroy.Format(time.RFC3339) + " on unless they or their engines are undeleted" + namesSuffix(c.DeletedKeys, c.Deleted)},

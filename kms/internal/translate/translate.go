@@ -33,7 +33,8 @@ func Outcome(err error) string {
 		return audit.OutcomeWithheld
 	case errs.OutcomeUnknown.Code():
 		return audit.OutcomeUnknown
-	case "internal", errs.Sealed.Code(), errs.NoLeader.Code(), errs.NoLease.Code(), errs.AuditUnavailable.Code(), errs.StorageFull.Code(), errs.Busy.Code(), errs.SealUnavailable.Code():
+	case "internal", errs.Sealed.Code(), errs.NoLeader.Code(), errs.NoLease.Code(), errs.AuditUnavailable.Code(), errs.StorageFull.Code(), errs.Busy.Code(), errs.SealUnavailable.Code(),
+		errs.IssuerUnavailable.Code():
 		return audit.OutcomeFailed
 	}
 	return audit.OutcomeRefused
@@ -113,6 +114,10 @@ var translations = []struct {
 	{stateerr.ErrCutOffAhead, errs.BadRequest},
 	{stateerr.ErrIssuerDeleted, errs.KeyDeleted},
 	{stateerr.ErrIssuerTaken, errs.BadRequest},
+	{stateerr.ErrIssuerIsForeign, errs.BadRequest},
+	{stateerr.ErrForeignName, errs.BadRequest},
+	{stateerr.ErrForeignSubject, errs.BadRequest},
+	{stateerr.ErrTooManyForeign, errs.BadRequest},
 	{stateerr.ErrProfileMissing, errs.ProfileNotFound},
 	{stateerr.ErrBadLead, errs.BadRequest},
 	{stateerr.ErrRotationPending, errs.BadTransition},

@@ -7,6 +7,7 @@ type Report struct {
 	Keys, Versions, Issuers, Profiles, Clients, Grants, Policies, TokenRoles, Quotas Change
 	Applications, AppRoles, SecretIDs, Tokens, JoinTokens, Revocations, Settings     Change
 	LoginRoles                                                                       Change // roles of the external auth methods
+	ForeignIssuers                                                                   Change
 }
 
 // Changes lists the record types that the restore affected.
@@ -20,6 +21,7 @@ func (r *Report) Changes() (out []Change) {
 	add("keys", r.Keys)
 	add("key_versions", r.Versions)
 	add("issuers", r.Issuers)
+	add("foreign_issuers", r.ForeignIssuers)
 	add("profiles", r.Profiles)
 	add("clients", r.Clients)
 	add("grants", r.Grants)
@@ -102,6 +104,8 @@ type DisasterReport struct {
 	JoinTokens int `json:"join_tokens_revoked"`    // node join tokens revoked
 	Roles      int `json:"roles_closed"`           // roles that now require a secret ID
 	LoginRoles int `json:"login_roles_closed"`     // roles of external methods, which admit nobody until they are written again
+
+	ForeignIssuers int `json:"foreign_issuers_closed,omitzero"` // they accept no token until they are written again
 
 	Destroyed        int      `json:"keys_kept_destroyed"` // keys destroyed by the tombstones
 	DestroyedKeys    []string `json:"keys_kept_destroyed_names"`

@@ -22,6 +22,9 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 	} else if m.Path != mounts.IssuerMount && tx.AtLevel(stored.VaultLevel) {
 		return stateerr.ErrStale // the mount moved after the request read it
 	}
+	if err := tx.CheckNotForeign(i.Name, i.URL); err != nil {
+		return err
+	}
 	if _, exists := tx.issuers.Get([]byte(i.Name)); exists {
 		return stateerr.ErrIssuerExists
 	}

@@ -43,18 +43,29 @@ type Kept struct {
 const MaxCutOff = 1 << 53
 
 func (c *RevokeIssued) Apply(tx *Txn) error {
+	if f := tx.foreignWithUUID(c.Issuer, c.UUID); f != nil {
+		return c.revokeForeign(tx, f)
+	}
 	i, err := tx.IssuerWithUUID(c.Issuer, c.UUID)
 	if err != nil {
 		return err
 	}
-	now := tx.IssuedBefore(c.Dated)
+	ends, err := c.store(tx, tx.IssuedBefore(c.Dated), tx.RetentionForRevocation(i))
+	if err == nil {
+		tx.GrantsOf(i).Revoke(ends)
+		tx.Result = c.ReplayResult(tx)
+	}
+	return err
+}
+
+// store adds the entries to the revocation table, and returns those that may end grants. now is the latest
+// revoked-before time, and longest the expiry of an entry without an exp.
+func (c *RevokeIssued) store(tx *Txn, now int64, longest uint32) (ends []grant.Revocation, err error) {
 	for n := range c.Entries {
 		if c.Entries[n].Before > now {
-			return stateerr.ErrCutOffAhead
+			return nil, stateerr.ErrCutOffAhead
 		}
 	}
-	longest := tx.RetentionForRevocation(i)
-	var ends []grant.Revocation
 	for n := range c.Entries {
 		e := &c.Entries[n]
 		id, until := revocation.ID(e.ID), longest
@@ -72,9 +83,7 @@ func (c *RevokeIssued) Apply(tx *Txn) error {
 		}
 		tx.Revocations.Put(&id, until, mark)
 	}
-	tx.GrantsOf(i).Revoke(ends)
-	tx.Result = c.ReplayResult(tx)
-	return nil
+	return ends, nil
 }
 
 func (c *RevokeIssued) ReplayResult(tx *Txn) any {
@@ -137,7 +146,7 @@ type SpendIssued struct {
 }
 
 func (c *SpendIssued) Apply(tx *Txn) error {
-	if _, err := tx.IssuerWithUUID(c.Issuer, c.UUID); err != nil {
+	if _, err := tx.IssuerWithUUID(c.Issuer, c.UUID); err != nil && tx.foreignWithUUID(c.Issuer, c.UUID) == nil {
 		return err
 	}
 	if tx.Time >= secondsToNanos(c.Exp+IssuedLeeway) {

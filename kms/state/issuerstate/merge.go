@@ -24,6 +24,7 @@ func (tx *Txn) Merge(backup Backup, report *clusterstate.Report) {
 	m := &merger{Txn: tx, backup: backup, report: report}
 	m.touched, m.ahead = tx.Txn.Merge(backup.Keys, m, report)
 	m.mergeIssuers()
+	m.mergeForeign()
 }
 
 // merger implements keystate.Issuers.
@@ -67,7 +68,7 @@ func (m *merger) Restore(k *keystate.Key) bool {
 	if o == nil || m.IssuerURLTaken(o.URL) {
 		return false
 	}
-	if _, there := m.issuers.Get([]byte(o.Name)); there {
+	if _, there := m.issuers.Get([]byte(o.Name)); there || m.CheckNotForeign(o.Name, o.URL) != nil {
 		return false
 	}
 	i := *o

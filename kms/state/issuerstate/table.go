@@ -11,10 +11,13 @@ import (
 type Table struct {
 	IssuerTree  *btree.Tree[*Issuer]  // name → issuer
 	ProfileTree *btree.Tree[*Profile] // issuer / name → profile
+	ForeignTree *btree.Tree[*Foreign] // name → foreign issuer
 }
 
 // NewTable returns an empty table.
-func NewTable() Table { return Table{btree.New[*Issuer](), btree.New[*Profile]()} }
+func NewTable() Table {
+	return Table{btree.New[*Issuer](), btree.New[*Profile](), btree.New[*Foreign]()}
+}
 
 // ProfilePath returns the path under which the state stores a Profile. The path is unambiguous
 // because names cannot contain a slash.

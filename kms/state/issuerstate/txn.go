@@ -16,11 +16,12 @@ type Txn struct {
 	grants   grant.Txn
 	issuers  *btree.Txn[*Issuer]
 	profiles *btree.Txn[*Profile]
+	foreign  *btree.Txn[*Foreign]
 }
 
 // Edit returns a Txn that changes s as part of b.
 func (s *Table) Edit(b *btree.Batch, keys *keystate.Txn, grants grant.Txn) *Txn {
-	return &Txn{keys, s, grants, btree.Edit(b, &s.IssuerTree), btree.Edit(b, &s.ProfileTree)}
+	return &Txn{keys, s, grants, btree.Edit(b, &s.IssuerTree), btree.Edit(b, &s.ProfileTree), btree.Edit(b, &s.ForeignTree)}
 }
 
 // IssuerSection returns the issuers of a snapshot.

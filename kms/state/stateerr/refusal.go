@@ -88,6 +88,14 @@ const (
 	ErrFamilyEnded         Refusal = "the code or refresh token has expired or was revoked"
 )
 
+// Refusals about foreign issuers.
+const (
+	ErrIssuerIsForeign Refusal = "a foreign issuer has this name or this iss; choose another, or delete it below jwt/foreign"
+	ErrForeignName     Refusal = "an issuer of Signet has this name, even if it is deleted; choose another"
+	ErrForeignSubject  Refusal = "the beginning of 'subject' begins that of another foreign issuer, or the reverse, so their users could not be told apart"
+	ErrTooManyForeign  Refusal = "there are 100 foreign issuers, which is the limit; delete one first"
+)
+
 // Refusals about wrapped responses.
 const (
 	ErrWrappedByCaller Refusal = "this caller has too many wrapped responses that nobody has unwrapped; unwrap or revoke some, or wait until they expire"
