@@ -18,7 +18,7 @@ func issuerRoutes() []*route {
 		{"POST", "/issuers/{issuer}/token", formBody, commit, issuerClient, signetAPI, "jwt/token", "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).", serveToken},
 		{"POST", "/issuers/{issuer}/revoke", formBody, commit, issuerClient, signetAPI, "jwt/revocation", "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).", revocationJWT},
 		{"POST", "/issuers/{issuer}/introspect", formBody, quick, issuerClient, signetAPI, "jwt/introspect", "Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
-		{"GET POST", "/issuers/{issuer}/userinfo", noBody, quick, tokenHolder, signetAPI, "jwt/userinfo", "Return the identity claims of the access token in the header Authorization (OpenID Connect).", serveUserInfo},
+		{"GET POST", "/issuers/{issuer}/userinfo", formBody, quick, tokenHolder, signetAPI, "jwt/userinfo", "Return the identity claims of the presented access token (OpenID Connect).", serveUserInfo},
 		{"OPTIONS", "/issuers/{issuer}/userinfo", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 		{"OPTIONS", "/issuers/{issuer}/token", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
 		{"OPTIONS", "/issuers/{issuer}/revoke", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},

@@ -140,7 +140,7 @@ func (rq *request) failOAuth(status int, code wire.Code, texts []string) {
 		if rq.r.Header.Get("Authorization") != "" || rq.oauth.form["client_id"] == "" { // a page would make the browser ask for a password
 			rq.w.Header()["Www-Authenticate"] = []string{`Basic realm="signet", charset="UTF-8"`}
 		}
-	case code == wire.MethodNotAllowed:
+	case code == wire.MethodNotAllowed && (rq.oauth == nil || rq.oauth.use != useUserInfo):
 		out.Description += ": send a form with POST"
 	case slices.Contains(tokenErrors, code):
 		out.Error = string(code)

@@ -15,7 +15,7 @@ type lack struct {
 	advice string
 }
 
-const issuerPaths = "an issuer's endpoints are /issuers/ISSUER/ followed by token, revoke, introspect, jwks.json or .well-known/openid-configuration, " +
+const issuerPaths = "an issuer's endpoints are /issuers/ISSUER/ followed by token, revoke, introspect, userinfo, jwks.json or .well-known/openid-configuration, " +
 	"and /.well-known/oauth-authorization-server/issuers/ISSUER"
 
 // lacks lists the endpoints of Vault and OpenBao that Signet lacks, and the paths that other servers

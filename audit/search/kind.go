@@ -31,7 +31,7 @@ func kindOf(r *audit.Record) string {
 	switch operation := r.OperationName(); operation {
 	case "transit/sign", "transit/verify", "transit/hmac", "transit/encrypt", "transit/decrypt", "transit/rewrap", "transit/datakey",
 		"transit/keys/csr", "jwt/sign", "jwt/token", "jwt/grant", "jwt/grant/replace", "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect",
-		"jwt/spend", "transit/reserve-encryptions":
+		"jwt/userinfo", "jwt/spend", "transit/reserve-encryptions":
 		return KindUse
 	case "auth/approle/use", "auth/token/renew-self", "auth/token/use",
 		"sys/console/session/open", operationRenewSession, "sys/console/session/close":

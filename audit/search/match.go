@@ -170,7 +170,11 @@ func (m *matcher) match(batch []audit.Entry) []event {
 			}
 		}
 	}
-	if len(m.events) == 0 && !m.dropped && is(m.Type, r.Type) {
+	besideItems := r.JTI != "" && len(r.Hashes) != 0 // an access token, whose ID token is the item
+	if besideItems {
+		own.items = 1
+	}
+	if (besideItems || len(m.events) == 0 && !m.dropped) && is(m.Type, r.Type) {
 		m.offer(r, own, values)
 	}
 	return m.events

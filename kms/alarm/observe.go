@@ -75,7 +75,7 @@ func (s *Service) observe(r *audit.Record) {
 		if r.Fields["reason"] == "reuse" {
 			count(refreshReuse, r.Application, 1)
 		}
-		if text := r.Fields["shared_turns"]; text != "" {
+		if text := r.Fields["shared_turns"]; text != "" && r.Fields["vouched"] == "" { // repeats are in order where a token alone is useless
 			if turns, _ := strconv.ParseInt(text, 10, 64); turns >= s.options.SharedTurns {
 				count(refreshShared, r.Application, 1)
 			}

@@ -43,7 +43,7 @@ func hashKinds() map[string][]string {
 		"transit/rewrap":  {gate.HashCiphertext},
 		"transit/datakey": {gate.HashCiphertext},
 
-		"jwt/sign": token, "jwt/verify": token, "jwt/decrypt": token, "jwt/authorize": token,
+		"jwt/sign": token, "jwt/verify": token, "jwt/decrypt": token, "jwt/authorize": token, "jwt/userinfo": token,
 		"jwt/introspect": token, "jwt/revoke": token, "jwt/revocation": token, "jwt/token": token, "jwt/grant": token,
 	}
 }

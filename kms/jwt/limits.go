@@ -5,14 +5,14 @@ import (
 	"github.com/signet-kms/signet/kms/state/grant"
 )
 
-// LimitUser counts the request of a public client that has shown a live token of the given user. Other
-// callers were counted when they authenticated. Error: *errs.Limited.
-func (s *Service) LimitUser(c *node.Call, i *IssuerView, subject string) error {
+// LimitUser counts the request of a caller without a secret that has shown a live token of the given user and
+// client. Other callers were counted when they authenticated. Error: *errs.Limited.
+func (s *Service) LimitUser(c *node.Call, i *IssuerView, subject, client string) error {
 	if c.RateChecked || !c.Caller.Public {
 		return nil
 	}
-	user := grant.KeyOf(&i.issued, subject, c.Caller.Application)
-	err := s.quota.LimitUser(c, string(user[:]))
+	user := grant.KeyOf(&i.issued, subject, client)
+	err := s.quota.LimitUser(c, client, string(user[:]))
 	c.RateChecked = err == nil
 	return err
 }
@@ -23,5 +23,5 @@ func (s *Service) limitRevocation(c *node.Call, i *IssuerView, subject, clientID
 	if !issuedToCaller(c, clientID) {
 		return s.quota.LimitAs(c, revokePath(i.Name))
 	}
-	return s.LimitUser(c, i, subject)
+	return s.LimitUser(c, i, subject, clientID)
 }

@@ -4,12 +4,15 @@ package jwt
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
@@ -41,9 +44,12 @@ func (i *IssuerView) WhyNoIDTokens(name string) string {
 
 // listOpenIDClients returns the names of the clients that get ID tokens.
 func (i *IssuerView) listOpenIDClients(st *state.State) map[string]bool {
-	names := map[string]bool{}
+	names, makes := map[string]bool{}, map[string]bool{}
+	for name := range i.profiles {
+		makes[name] = i.MakesIDTokens(name)
+	}
 	for _, c := range st.Grants.Clients(i.Name) {
-		if (c.May(grant.AuthorizationCode) || c.May(grant.RefreshToken)) && slices.ContainsFunc(c.Profiles, i.MakesIDTokens) {
+		if (c.May(grant.AuthorizationCode) || c.May(grant.RefreshToken)) && slices.ContainsFunc(c.Profiles, func(p string) bool { return makes[p] }) {
 			names[c.Name] = true
 		}
 	}
@@ -61,22 +67,82 @@ func warnOfOpenID(c *node.Call, issuer, name string) {
 	} else if alg := i.CurrentAlg(); i.MakesIDTokens(name) && alg != jose.RS256 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg'", alg, issuer))
 	}
+	if !i.MakesIDTokens(name) {
+		return
+	}
+	if slices.ContainsFunc(c.View.Grants.Clients(issuer), func(k *grant.Client) bool { return i.openIDClients[k.Name] && slices.Contains(k.Profiles, name) }) {
+		i.warnOfLostAudience(c, "the profile's clients")
+	}
 }
 
-// MintIDToken issues the ID token that goes with the latest token of Mint. A chunk of the audit record
-// describes it, as one describes each token of a batch.
+// WarnOfOpenIDClient warns the writer of a client that gets ID tokens of the profiles that can no longer name it.
+func (i *IssuerView) WarnOfOpenIDClient(c *node.Call, client string) {
+	if i.openIDClients[client] {
+		i.warnOfLostAudience(c, client)
+	}
+}
+
+// warnOfLostAudience names the first profile that allows any audience, of those that the caller may read.
+func (i *IssuerView) warnOfLostAudience(c *node.Call, clients string) {
+	for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
+		if rules, err := i.Rules(name); err == nil && len(rules.Audiences()) == 0 && c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("profiles that allow any audience, such as %s, refuse %s in aud, because an OpenID client would take such a token for an ID token; a profile may list a client in its audience", name, clients))
+			return
+		}
+	}
+}
+
+// AllowedAudiences returns those of a login's audiences that the profile allows now, or all if there is none.
+func (w *Minter) AllowedAudiences(list []string) []string {
+	return w.rules.AllowedAudiences(list, w.issuer.openIDClients)
+}
+
+// CheckIDToken refuses a login whose ID token would exceed the profile's size limit. Only a nonce makes it
+// longer than its access token. Error: *RefusedClaim.
+func (w *Minter) CheckIDToken(a *gate.Admission, q *profile.Request, at int64, nonce string) error {
+	if nonce == "" {
+		return nil
+	}
+	access, err := w.build(q, at)
+	if err != nil {
+		return RefuseClaim(a, err)
+	}
+	claims, err := profile.IDToken(access, profile.Login{Nonce: nonce, Time: at}, newJTI(jose.IDToken))
+	if err != nil {
+		return err
+	}
+	if size := w.idHeader().CompactLen(len(claims), w.sig); int64(size) > int64(w.rules.MaxTokenBytes()) {
+		return RefuseClaim(a, &profile.ClaimError{Claim: "nonce", Why: fmt.Sprintf("would make the ID token %d bytes long, and the profile allows %d", size, w.rules.MaxTokenBytes())})
+	}
+	return nil
+}
+
+func (w *Minter) idHeader() jose.Protected {
+	return jose.NewProtected(w.issuer.algOf(w.issuer.signer), w.issuer.signer.KID, "JWT", "")
+}
+
+// refuseIDToken returns an error of the given kind for an ID token, whose revocation nobody would check.
+func refuseIDToken(kind *errs.Error, claims *jose.Claims) error {
+	if claims.Kind() != jose.IDToken {
+		return nil
+	}
+	return errs.Errorf(kind, "this is an ID token, which gives no access and cannot be revoked: revoke the refresh token or the access token")
+}
+
+// MintIDToken issues the ID token that goes with the latest token of Mint. The audit record has it as an
+// item, so that searches and jwt/status find it like a token of a batch.
 func (w *Minter) MintIDToken(a *gate.Admission, login profile.Login) ([]byte, error) {
 	jti, v := newJTI(jose.IDToken), w.issuer.signer
 	claims, err := profile.IDToken(w.minted, login, jti)
 	if err != nil {
 		return nil, err
 	}
-	token, err := w.compact(jose.NewProtected(w.issuer.algOf(v), v.KID, "JWT", ""), claims)
+	token, err := w.compact(w.idHeader(), claims)
 	if err != nil {
 		return nil, err
 	}
 	a.Note("id_token_jti", jti)
-	recordItems(w.call, a, []audit.ItemHash{{JTI: jti, KeyVersion: v.Number, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token)}})
+	a.Record.Hashes = []audit.ItemHash{{JTI: jti, KeyVersion: v.Number, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token)}}
 	return token, nil
 }
 

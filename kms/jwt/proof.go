@@ -68,6 +68,14 @@ func (s *Service) UseProof(p *Proof) error {
 // names the key that the token is bound to, or is "". p is nil if the token came as Bearer.
 // Errors: those of [Proof.Check] and [Service.UseProof].
 func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
+	if err := matchHolder(c, thumbprint, p); err != nil || p == nil {
+		return err
+	}
+	return s.UseProof(p)
+}
+
+// matchHolder is checkHolder without the use of the proof.
+func matchHolder(c *node.Call, thumbprint string, p *Proof) error {
 	switch {
 	case thumbprint == "" && p == nil:
 		return nil
@@ -77,13 +85,10 @@ func (s *Service) checkHolder(c *node.Call, thumbprint string, p *Proof) error {
 		return errs.Rephrase(errs.InvalidDPoPProof, "the token is bound to a key: send it with the scheme DPoP, and a proof")
 	}
 	shown, err := p.Check(c)
-	switch {
-	case err != nil:
-		return err
-	case shown != thumbprint:
+	if err == nil && shown != thumbprint {
 		return errs.Rephrase(errs.InvalidDPoPProof, "the proof is of another key than the token is bound to")
 	}
-	return s.UseProof(p)
+	return err
 }
 
 // boundKey returns the thumbprint of the key that a token of an own issuer is bound to, or "".

@@ -62,7 +62,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		}
 		t, err := i.signedBy(u, signed)
 		if t != nil {
-			err = rejectOtherIssuer(c, i, t.claims)
+			err = errs.First(rejectOtherIssuer(c, i, t.claims), refuseIDToken(errs.Unsupported, t.claims))
 		}
 		if err == nil && t == nil {
 			if what := DescribeNonJWT(f.Token); what != "" {

@@ -3,6 +3,7 @@
 package jwt
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -50,16 +51,19 @@ func IdentifyHolder(c *node.Call) {
 	c.RateChecked = counted // anybody can ask, so only a request with a valid token is counted
 }
 
+// errNoUserInfo is the same for every cause, because anybody may ask.
+var errNoUserInfo = errs.Errorf(errs.NotFound, "there is no UserInfo here: only an issuer that makes ID tokens has it")
+
 // UserInfo returns sub and the identity claims of an access token that has the scope openid (OpenID Connect
 // Core 1.0, section 5.3). The records of refusals are throttled like those of failed authentications.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.RateLimited, errs.Busy.
+// Errors: errs.NotFound, errs.RateLimited, errs.Busy.
 func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (out UserInfoResult, err error) {
 	op := node.Operation{Name: "jwt/userinfo", Need: policy.Update, Action: pass.Verify, Further: func() []gate.Right { return decryptRights(c, issuer) }}
+	if i, err := FindIssuer(c.View, issuer); err != nil || !i.offersOpenID() {
+		return out, s.node.Refuse(c, op, errNoUserInfo)
+	}
 	err = s.useIssuer(c, op, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
-		if !i.offersOpenID() { // elsewhere, it would tell anybody whether a token is active
-			return errs.Errorf(errs.NotFound, "the issuer %s makes no ID tokens, and has no UserInfo", issuer)
-		}
 		if !q.Presented {
 			out.Access = NoToken
 			a.Note("reason", "no_token")
@@ -88,28 +92,37 @@ func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (out
 	return out, nil
 }
 
-// userInfo answers for a checked token, and sets its reason if it refuses a valid one.
+// userInfo answers for a checked token, and sets its reason if it refuses a valid one. The scope and the proof
+// are judged before a revocation is told, so that only a caller who could get the claims learns of one.
 func (w *verifier) userInfo(a *gate.Admission, t *checkedToken, p *Proof) (UserInfoResult, error) {
-	switch {
-	case t.reason == jose.ReasonInsufficientScope:
-		return UserInfoResult{Access: InsufficientScope}, nil
-	case t.reason != jose.ReasonNone:
+	switch t.reason {
+	case jose.ReasonNone, jose.ReasonInsufficientScope, jose.ReasonRevoked, jose.ReasonReplayed, jose.ReasonKeyCompromised:
+	default:
 		return UserInfoResult{}, nil
+	}
+	switch {
+	case t.claims == nil || !t.verified:
+		return UserInfoResult{}, nil
+	case !t.claims.HasScope(profile.OpenID):
+		return UserInfoResult{Access: InsufficientScope}, nil
 	case t.claims.Subject == "" || t.claims.Subject == t.claims.ClientID: // a client's own token has no user
-		t.reason = jose.ReasonWrongType
+		t.reason = cmp.Or(t.reason, jose.ReasonWrongType)
 		return UserInfoResult{}, nil
 	}
 	if p != nil {
 		p.URL = w.issuer.EndpointURL("userinfo")
 	}
-	switch err := w.s.checkHolder(w.c, boundKey(t.claims), p); {
-	case errors.Is(err, errs.InvalidDPoPProof), errors.Is(err, errs.UseDPoPNonce):
-		t.reason = jose.ReasonBadProof
-		return UserInfoResult{ProofError: err}, nil
-	case err != nil:
-		return UserInfoResult{}, err
+	err := matchHolder(w.c, boundKey(t.claims), p)
+	if err == nil && t.reason == jose.ReasonNone {
+		if err = w.s.LimitUser(w.c, w.issuer, t.claims.Subject, t.claims.ClientID); err == nil && p != nil {
+			err = w.s.UseProof(p)
+		}
 	}
-	if err := w.s.LimitUser(w.c, w.issuer, t.claims.Subject); err != nil {
+	switch {
+	case errors.Is(err, errs.InvalidDPoPProof), errors.Is(err, errs.UseDPoPNonce):
+		t.reason = cmp.Or(t.reason, jose.ReasonBadProof)
+		return UserInfoResult{ProofError: err}, nil
+	case err != nil || t.reason != jose.ReasonNone:
 		return UserInfoResult{}, err
 	}
 	a.Authenticated()

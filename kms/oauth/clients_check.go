@@ -117,7 +117,7 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
 	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
-		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out")
+		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out; 'dpop_bound_access_tokens' binds them")
 	}
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)
@@ -125,8 +125,11 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	if !client.May(grant.AuthorizationCode) && client.RedirectURIs != nil {
 		warn("'redirect_uris' has no effect without the grant type authorization_code")
 	}
-	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil && client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
-		warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
+	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil {
+		if client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
+			warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
+		}
+		view.WarnOfOpenIDClient(c, client.Name)
 	}
 	role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole))
 	if role == nil || !client.May(grant.ClientCredentials) {

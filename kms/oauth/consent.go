@@ -109,9 +109,9 @@ func (w *session) consent(a *gate.Admission, profileName string, r *wire.Consent
 
 // sid returns the login's claim sid for the state, or "".
 func (w *session) sid() string {
-	sid := profile.SID([]byte(w.token.Identity))
-	if len(sid) > grant.MaxSID {
-		w.warn(fmt.Sprintf("'sid' is longer than %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
+	sid, ok := profile.SID([]byte(w.token.Identity))
+	if !ok || len(sid) > grant.MaxSID {
+		w.warn(fmt.Sprintf("'sid' is not a string of at most %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
 		return ""
 	}
 	return sid

@@ -134,7 +134,7 @@ func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t g
 		return t, err
 	}
 	if identity != nil {
-		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time, or one of a profile's per_login: those travel in refresh tokens, and only a new login changes them")
+		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time, or one of the profiles' per_login: those travel in refresh tokens, and only a new login changes them")
 	}
 	var refused error
 	for _, rules := range profiles {

@@ -24,15 +24,16 @@ import (
 // the command is proposed. The access token is signed after the commit, with the time of the log
 // entry and the grant as it was then.
 type session struct {
-	s      *Service
-	c      *node.Call
-	signer *jwt.Signer
-	issuer *jwt.IssuerView
-	client *grant.Client
-	token  *credential.GrantToken // the code or refresh token that was presented, or the family's first
-	minter *jwt.Minter
-	login  bool // the request is the login itself, and not a turn
-	reused bool // the presented token was outdated already before the command was proposed
+	s       *Service
+	c       *node.Call
+	signer  *jwt.Signer
+	issuer  *jwt.IssuerView
+	client  *grant.Client
+	token   *credential.GrantToken // the code or refresh token that was presented, or the family's first
+	minter  *jwt.Minter
+	login   bool // the request is the login itself, and not a turn
+	vouched bool // see grant.Turn.Vouched
+	reused  bool // the presented token was outdated already before the command was proposed
 
 	app    authstate.Application // the client's application, as the claims' templates saw it
 	former []byte                // rights of the user's other logins, which this login replaces; nil if there is none
@@ -87,7 +88,10 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 	if err != nil {
 		return err
 	}
-	return w.minter.Check(a, q, at)
+	if err := w.minter.Check(a, q, at); err != nil {
+		return err
+	}
+	return w.minter.CheckIDToken(a, q, at, w.token.Nonce)
 }
 
 // claims returns the request for the access token. Its scope is what the family, the grant and the profile
@@ -108,7 +112,7 @@ func (w *session) claims(grantScope string, rights []byte) (*profile.Request, er
 		// out what it does not allow, because a refusal would log the user out.
 		all := *q
 		if q.Claims = rules.AllowedClaims(q.Claims); !w.resources {
-			q.Audience = rules.AllowedAudiences(q.Audience)
+			q.Audience = w.minter.AllowedAudiences(q.Audience)
 		}
 		w.narrowed = len(q.Claims) != len(all.Claims) || len(q.Audience) != len(all.Audience)
 	}
@@ -122,6 +126,7 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 		next.RedirectURI, next.Challenge, next.Nonce, next.KeyThumbprint = "", "", "", ""
 		if w.client.Public() { // a secret binds the refresh token already, and lets the key change (RFC 9449, section 5)
 			next.KeyThumbprint = w.thumbprint
+			next.BoundLate = next.BoundLate || w.token.Generation != 0 && w.token.KeyThumbprint != w.thumbprint
 		}
 	}
 	text, err := next.Seal(w.c.View.Cluster.TokenKey, w.issuer.UUID)

@@ -74,6 +74,8 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 			}
 			w.Bind(thumbprint)
 			tokenType = wire.TokenTypeDPoP
+		} else {
+			req.warnOfProof(c)
 		}
 		at, err := w.IssueAt(sign.Subject)
 		if err != nil {

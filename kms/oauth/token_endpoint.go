@@ -105,7 +105,18 @@ func (req *TokenRequest) explainMixUp(err error) error {
 // [jwt.Proof.Check].
 func (req *TokenRequest) provenKey(c *node.Call, i *jwt.IssuerView) (string, error) {
 	req.Proof.Method, req.Proof.URL = "POST", i.EndpointURL("token")
-	return req.Proof.Check(c)
+	thumbprint, err := req.Proof.Check(c)
+	if errors.Is(err, errs.InvalidDPoPProof) { // the client may have called another address, such as a node's
+		err = errs.Errorf(errs.InvalidDPoPProof, "%v; a proof here is for POST %s", err, req.Proof.URL)
+	}
+	return thumbprint, err
+}
+
+// warnOfProof warns a client whose tokens are not bound if it has sent a proof (RFC 9449, section 5).
+func (req *TokenRequest) warnOfProof(c *node.Call) {
+	if len(req.Proof.Proofs) != 0 {
+		c.Warnings = append(c.Warnings, "the header DPoP has no effect: the client's 'dpop_bound_access_tokens' is false")
+	}
 }
 
 func missingParameter(name string) error {

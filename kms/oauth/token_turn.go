@@ -17,7 +17,6 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
-	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
 
@@ -100,17 +99,17 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 			return nil, err
 		}
 	}
-	vouched := w.client.Vouches(w.token.KeyThumbprint) && w.c.View.Membership.Level >= stored.TokensLevel
+	w.vouched = jwt.Vouched(w.c, w.client, w.token)
 	cmd = &state.TurnRefresh{IssuerRef: issuerRef(w.issuer.Issuer), Turn: grant.Turn{
-		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(grant.RefreshToken), Vouched: vouched,
+		Ref: grantRef(w.client, w.token.Subject), Family: hash[:], Generation: w.token.Generation, Refresh: w.client.May(grant.RefreshToken), Vouched: w.vouched,
 	}}
-	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time), vouched); w.reused {
+	if w.reused = family.Reused(w.token.Generation, grant.Seconds(w.c.View.Time), w.vouched); w.reused {
 		return cmd, nil // no other fault of the request, and no rate limit, may hide a reuse
 	}
 	if !slices.Contains(w.client.Profiles, w.token.Profile) || !w.issuer.HasProfile(w.token.Profile) {
 		return nil, refuseGrant(a, "profile_removed")
 	}
-	if err := w.s.jwt.LimitUser(w.c, w.issuer, w.token.Subject); err != nil {
+	if err := w.s.jwt.LimitUser(w.c, w.issuer, w.token.Subject, w.client.Name); err != nil {
 		return nil, err
 	}
 	for _, resource := range req.Resources {
@@ -176,6 +175,7 @@ func (w *session) checkHolder(a *gate.Admission, req *TokenRequest) error {
 func (w *session) checkKey(a *gate.Admission, req *TokenRequest) (err error) {
 	bound := w.token.KeyThumbprint
 	if !w.client.DPoP && bound == "" {
+		req.warnOfProof(w.c)
 		return nil
 	}
 	if w.thumbprint, err = req.provenKey(w.c, w.issuer); err != nil {
@@ -208,6 +208,9 @@ func (w *session) turned(a *gate.Admission, result any) error {
 		return refuseGrant(a, "ended")
 	case r.Outcome == grant.Repeat:
 		a.Note("shared_turns", fmt.Sprint(r.Shared))
+		if w.vouched {
+			a.Note("vouched", "true")
+		}
 	}
 	return oauthRefusal(afterCommit(w.issue(a, r)), errs.InvalidGrant)
 }

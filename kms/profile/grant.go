@@ -9,7 +9,7 @@ import (
 )
 
 // SplitClaims divides a caller's claims into those of the login and all others, which are rights. The
-// login's are the identity claims, and those that one of the profiles lists in per_login. Each
+// login's are the identity claims, and those that all of the profiles list in per_login. Each
 // result is a JSON object, or nil if it has no claims. Values are copied byte for byte.
 // Error: *ClaimError.
 func SplitClaims(claims []byte, profiles ...*Rules) (identity, rights []byte, err error) {
@@ -26,7 +26,7 @@ func SplitClaims(claims []byte, profiles ...*Rules) (identity, rights []byte, er
 		}
 		member := objectOf(quoted, value)
 		name, _ := rawjson.Text(quoted)
-		if isIdentity(name) || slices.ContainsFunc(profiles, func(r *Rules) bool { return slices.Contains(r.perLogin, name) }) {
+		if isIdentity(name) || len(profiles) != 0 && !slices.ContainsFunc(profiles, func(r *Rules) bool { return !slices.Contains(r.perLogin, name) }) {
 			identity = appendMembers(identity, member)
 		} else {
 			rights = appendMembers(rights, member)
@@ -38,9 +38,26 @@ func objectOf(quotedName, value []byte) []byte {
 	return slices.Concat([]byte("{"), quotedName, []byte(":"), value, []byte("}"))
 }
 
-// JoinClaims is the inverse of SplitClaims, except for the order of the claims.
+// JoinClaims is the inverse of SplitClaims, except for the order of the claims. A login's own claim hides a
+// right of that name, which a login under other rules may have set.
 func JoinClaims(identity string, rights []byte) []byte {
-	return appendMembers([]byte(identity), rights)
+	joined := []byte(identity)
+	if identity == "" || len(rights) == 0 {
+		return append(joined, rights...)
+	}
+	own := map[string]bool{}
+	for name := range (&jose.Claims{Raw: joined}).Members() {
+		own[string(name)] = true
+	}
+	for m := rawjson.Members(rights); ; {
+		quoted, value, ok := m.Next()
+		if !ok {
+			return joined
+		}
+		if name, _ := rawjson.Text(quoted); !own[name] {
+			joined = appendMembers(joined, objectOf(quoted, value))
+		}
+	}
 }
 
 // appendMembers adds the members of one object to another. Each is empty, or has members and no
@@ -78,10 +95,12 @@ func (r *Rules) AllowedClaims(claims []byte) (allowed []byte) {
 }
 
 // AllowedAudiences returns those of the audiences that the profile allows. If it allows none of
-// them, it returns them all, for Build to refuse.
-func (r *Rules) AllowedAudiences(list []string) []string {
-	allowed := slices.DeleteFunc(slices.Clone(list), func(a string) bool { return !slices.Contains(r.audience, a) })
-	if len(allowed) == 0 { // a profile without audiences allows any
+// them, it returns them all, for Build to refuse. openIDClients is as in Facts.
+func (r *Rules) AllowedAudiences(list []string, openIDClients map[string]bool) []string {
+	allowed := slices.DeleteFunc(slices.Clone(list), func(a string) bool {
+		return !slices.Contains(r.audience, a) && (len(r.audience) != 0 || openIDClients[a])
+	})
+	if len(allowed) == 0 {
 		return list
 	}
 	return allowed

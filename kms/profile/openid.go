@@ -106,17 +106,17 @@ func IDToken(access *Issued, login Login, jti string) ([]byte, error) {
 	return append(w.buf, '}'), nil
 }
 
-// SID returns the claim sid of a JSON object, or "" unless that is a string. claims may be empty.
-func SID(claims []byte) (sid string) {
+// SID returns the claim sid of a JSON object, which may be empty, or "". ok is false if it is no string.
+func SID(claims []byte) (sid string, ok bool) {
 	if len(claims) == 0 {
-		return ""
+		return "", true
 	}
 	for name, value := range (&jose.Claims{Raw: claims}).Members() {
-		if string(name) == "sid" {
-			sid, _ = rawjson.Text(value)
+		if string(name) == "sid" && value[0] != 'n' {
+			return rawjson.Text(value)
 		}
 	}
-	return sid
+	return "", true
 }
 
 // checkNotForOpenIDClient keeps a profile that allows any audience from making what a client would take for

@@ -160,7 +160,7 @@ func kindOf(r *audit.Record, item *audit.ItemHash) (kind, reason string) {
 	issued := item.Output != "" && item.JTI != ""
 	kind = map[string]string{
 		"jwt/verify": wire.JWTEventVerified, "jwt/decrypt": wire.JWTEventVerified, "jwt/authorize": wire.JWTEventVerified, "jwt/introspect": wire.JWTEventVerified,
-		"jwt/revoke": wire.JWTEventRevoked, "jwt/revocation": wire.JWTEventRevoked, "jwt/spend": wire.JWTEventUsed,
+		"jwt/userinfo": wire.JWTEventVerified, "jwt/revoke": wire.JWTEventRevoked, "jwt/revocation": wire.JWTEventRevoked, "jwt/spend": wire.JWTEventUsed,
 	}[r.Operation]
 	switch {
 	case kind == "" && !issued:

@@ -21,15 +21,15 @@ func (s *Service) LimitAs(c *node.Call, path string) error {
 	return admit(path, s.elapsed(), scopes...)
 }
 
-// LimitUser counts the request of a public OAuth client that has shown a user's token. Where a quota per
+// LimitUser counts the request of a caller whose only credential is a user's token of an application. Where a quota per
 // application applies, the user stands for the token in the quotas per token, which gives each user a
 // share. Error: *errs.Limited.
-func (s *Service) LimitUser(c *node.Call, user string) error {
+func (s *Service) LimitUser(c *node.Call, application, user string) error {
 	quotas := quotasOf(c.View)
 	if quotas == nil {
 		return nil
 	}
-	shared := quotas.applicationScope(c.Caller.Application)
+	shared := quotas.applicationScope(application)
 	if !shared.covers(c.Path) {
 		return nil
 	}

@@ -139,7 +139,7 @@ func (p *recordPrinter) row(r wire.AuditRecord, f fields) cli.Row {
 // would read as if the JWT had been accepted.
 func outcomeOf(f fields) string {
 	switch f.text("operation") {
-	case "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect": // elsewhere, a reason is not a verdict
+	case "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect", "jwt/userinfo": // elsewhere, a reason is not a verdict
 		var more fields
 		_ = json.Unmarshal(f["fields"], &more) // most records have none
 		if reason := more.text("reason"); reason != "" && f.text("outcome") == "ok" {

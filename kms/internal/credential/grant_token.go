@@ -24,12 +24,16 @@ const (
 	refreshPrefix = "sgr."
 	grantFormat   = 1
 	longFormat    = 2 // has a nonce or a key's thumbprint; only nodes of feature level 10 open it
+	lateFormat    = 3 // longFormat, for a token with BoundLate
 	grantHead     = 1 + 16 + 4
 )
 
 // MaxGrantToken is the maximum length of an authorization code or a refresh token. Common servers
 // accept a URL of 8 KiB, in which a code must fit.
 const MaxGrantToken = 6 << 10
+
+// bindingRoom is how much a refresh token grows when a refresh binds it to a key.
+const bindingRoom = 64
 
 // GrantToken is the content of an authorization code or a refresh token.
 type GrantToken struct {
@@ -42,11 +46,23 @@ type GrantToken struct {
 	Identity                        string // identity and per_login claims as a JSON object, or empty
 	RedirectURI, Challenge, Nonce   string // only in an authorization code
 	KeyThumbprint                   string // of the DPoP key that the token is bound to, or empty
+
+	// BoundLate is set if the login had a refresh token without a key. Each holder of that one may have bound a
+	// successor to a key of their own.
+	BoundLate bool
+}
+
+// VouchingKey returns the thumbprint of the one key that all tokens of the login are bound to, or "".
+func (t *GrantToken) VouchingKey() string {
+	if t.BoundLate {
+		return ""
+	}
+	return t.KeyThumbprint
 }
 
 func (t *GrantToken) texts(format byte) []*string {
 	texts := []*string{&t.Profile, &t.Subject, &t.Client, &t.Scope, &t.Identity, &t.RedirectURI, &t.Challenge}
-	if format == longFormat {
+	if format != grantFormat {
 		texts = append(texts, &t.Nonce, &t.KeyThumbprint)
 	}
 	return texts
@@ -83,7 +99,10 @@ func grantCipher(key stored.Secret, issuer string) (*subtle.AESSIV, error) {
 // Seal returns the token's text. key is the cluster's token key, and issuer the issuer's UUID.
 func (t *GrantToken) Seal(key stored.Secret, issuer string) (Token, error) {
 	format := byte(grantFormat)
-	if t.Nonce != "" || t.KeyThumbprint != "" {
+	switch {
+	case t.BoundLate:
+		format = lateFormat
+	case t.Nonce != "" || t.KeyThumbprint != "":
 		format = longFormat
 	}
 	b := binary.BigEndian.AppendUint32(append(append(make([]byte, 0, 256), format), t.Family[:]...), t.Generation)
@@ -105,7 +124,7 @@ func (t *GrantToken) Seal(key stored.Secret, issuer string) (Token, error) {
 // OpenGrantToken is the inverse of Seal. It returns nil unless text is exactly what Seal returned
 // for this issuer.
 func OpenGrantToken(key stored.Secret, issuer, text string) *GrantToken {
-	if !IsGrantToken(text) || len(text) > MaxGrantToken || strings.ContainsAny(text, "\r\n") { // the decoder skips line breaks
+	if !IsGrantToken(text) || len(text) > MaxGrantToken+bindingRoom || strings.ContainsAny(text, "\r\n") { // the decoder skips line breaks
 		return nil
 	}
 	prefix := text[:len(refreshPrefix)]
@@ -118,10 +137,10 @@ func OpenGrantToken(key stored.Secret, issuer, text string) *GrantToken {
 		return nil
 	}
 	b, err := cipher.DecryptDeterministically(sealed, []byte(prefix))
-	if err != nil || len(b) < grantHead || b[0] != grantFormat && b[0] != longFormat {
+	if err != nil || len(b) < grantHead || b[0] < grantFormat || b[0] > lateFormat {
 		return nil
 	}
-	t := &GrantToken{Family: [16]byte(b[1:]), Generation: binary.BigEndian.Uint32(b[17:])}
+	t := &GrantToken{Family: [16]byte(b[1:]), Generation: binary.BigEndian.Uint32(b[17:]), BoundLate: b[0] == lateFormat}
 	fields := t.texts(b[0])
 	for n, rest := 0, b[grantHead:]; len(rest) > 0; n++ {
 		size, width := binary.Uvarint(rest)
