@@ -45,7 +45,7 @@ func TestInvalidClientsAreRefused(t *testing.T) {
 		{uris("JavaScript://x/cb"), "scheme"},
 		{uris(callback + " "), "redirect_uris"},
 		{fields{"token_endpoint_auth_method": "private_key_jwt"}, "'token_endpoint_auth_method' must be"},
-		{fields{"token_endpoint_auth_method": "none"}, "'dpop_bound_access_tokens' to false"},
+		{fields{"token_endpoint_auth_method": "none"}, "must set 'dpop_bound_access_tokens'"},
 		{none, "client_credentials needs a client with a secret"},
 		{none.with(fields{"approle": "web"}), "'approle' is for a client with a secret"},
 		{fields{"approle": "absent"}, "has no role"},
@@ -54,7 +54,6 @@ func TestInvalidClientsAreRefused(t *testing.T) {
 	} {
 		p.root("PUT", clientsAt+"web", secretClient().with(c.change)).refused(400, wire.BadRequest, c.text).wroteNothing()
 	}
-	p.root("PUT", clientsAt+"web", secretClient().with(fields{"dpop_bound_access_tokens": true})).refused(400, wire.Unsupported, "cannot be bound")
 	p.root("PUT", clientsAt+"web", secretClient().with(fields{"client_secret": "x"})).refused(400, wire.UnknownField, "client_secret")
 	p.root("PUT", clientsAt+"nobody", publicClient()).refused(400, wire.BadRequest, "there is no application")
 	p.root("PUT", "jwt/issuers/absent/clients/shop", publicClient()).refused(400, wire.IssuerNotFound, "")

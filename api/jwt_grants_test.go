@@ -26,7 +26,7 @@ func TestInvalidConsentsAreRefused(t *testing.T) {
 		{fields{"claims": []string{"role"}}, wire.ClaimNotAllowed, "claims"},
 		{fields{"claims": fields{"exp": 1}}, wire.ClaimNotAllowed, "exp"},
 		{fields{"claims": fields{"client_id": "web"}}, wire.ClaimNotAllowed, "client_id"},
-		{fields{"claims": fields{"role": strings.Repeat("a", 1024)}}, wire.BadRequest, "at most 1024"},
+		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "at most 4096"},
 		{fields{"claims": fields{"name": strings.Repeat("a", 5000)}}, wire.BadRequest, "fewer identity claims"},
 		{fields{"redirect_uri": nil}, wire.BadRequest, "'redirect_uri' is missing"},
 		{fields{"redirect_uri": nil, "code_challenge": nil, "code_challenge_method": "S256"}, wire.BadRequest, "'redirect_uri' is missing"},
@@ -119,7 +119,7 @@ func TestInvalidGrantChangesAreRefused(t *testing.T) {
 		{fields{"scope": "stock:read"}, wire.ClaimNotAllowed, "stock:read"},
 		{fields{"claims": fields{"email": "ann@example.com"}}, wire.BadRequest, "identity claim"},
 		{fields{"claims": fields{"iss": "x"}}, wire.ClaimNotAllowed, "iss"},
-		{fields{"claims": fields{"role": strings.Repeat("a", 1024)}}, wire.BadRequest, "at most 1024"},
+		{fields{"claims": fields{"role": strings.Repeat("a", 4096)}}, wire.BadRequest, "at most 4096"},
 		{fields{"redirect_uri": callback}, wire.UnknownField, "redirect_uri"},
 	} {
 		p.root("POST", "jwt/grant/acme", loginOf("ann").with(c.change)).refused(400, c.code, c.text).wroteNothing()
