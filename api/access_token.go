@@ -44,16 +44,14 @@ func (rq *request) offerNonce(p *jwt.Proof) {
 // RFC 9449, section 7.1). It does not reveal which check failed, unless the token is valid otherwise: then it
 // names the missing scope, or the fault of the proof.
 func (rq *request) challenge(access jwt.Access, scope string, proof *jwt.Proof, proofError error) {
-	realm := ` realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
-	text, status := wire.TokenTypeBearer+realm, http.StatusUnauthorized
+	text, status := rq.bearerChallenge(), http.StatusUnauthorized
 	if proof != nil || proofError != nil {
-		text = wire.TokenTypeDPoP + realm + `, algs="` + strings.Join(dpop.Algs(), " ") + `"`
+		text = rq.dpopChallenge()
 	}
-	rq.outcome = outcomeUnauthorized
 	switch {
 	case access == jwt.InsufficientScope:
 		text += `, error="insufficient_scope", scope="` + scope + `"`
-		status, rq.outcome = http.StatusForbidden, outcomeInsufficientScope
+		status = http.StatusForbidden
 	case proofError != nil:
 		code := string(wire.InvalidDPoPProof)
 		if errors.Is(proofError, errs.UseDPoPNonce) {
@@ -64,6 +62,27 @@ func (rq *request) challenge(access jwt.Access, scope string, proof *jwt.Proof, 
 		text += `, error="` + code + `", error_description="` + strings.Map(descriptionRune, proofError.Error()) + `"`
 	case access == jwt.Denied:
 		text += `, error="invalid_token"`
+	}
+	rq.sendChallenge(status, text)
+}
+
+// challengeBoth offers both schemes to a request without a token (RFC 9449, section 7.2). They share one
+// header, because nginx passes only the first on.
+func (rq *request) challengeBoth() {
+	rq.sendChallenge(http.StatusUnauthorized, rq.bearerChallenge()+", "+rq.dpopChallenge())
+}
+
+func (rq *request) bearerChallenge() string {
+	return wire.TokenTypeBearer + ` realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
+}
+
+func (rq *request) dpopChallenge() string {
+	return wire.TokenTypeDPoP + ` realm="` + rq.vars["issuer"] + `", algs="` + strings.Join(dpop.Algs(), " ") + `"`
+}
+
+func (rq *request) sendChallenge(status int, text string) {
+	if rq.outcome = outcomeUnauthorized; status == http.StatusForbidden {
+		rq.outcome = outcomeInsufficientScope
 	}
 	h := rq.w.Header()
 	delete(h, "Content-Type") // the response has no body

@@ -33,16 +33,40 @@ const (
 	demandAudience = "X-Signet-Audience"
 	demandScope    = "X-Signet-Scope"
 	demandType     = "X-Signet-Type"
+	demandProof    = "X-Signet-Proof"
+	demandJWT      = "X-Signet-Jwt"
 )
 
 var (
-	errDemandName   = errs.New(http.StatusBadRequest, wire.BadRequest, "the query has a parameter that is not one of audience, scope, typ, profile and max_age")
+	errDemandName   = errs.New(http.StatusBadRequest, wire.BadRequest, "the query has a parameter that is not one of audience, scope, typ, profile, max_age, proof and jwt")
 	errDemandEmpty  = errs.New(http.StatusBadRequest, wire.BadRequest, "a query parameter is empty: give it a value or omit it")
 	errDemandTyp    = errs.New(http.StatusBadRequest, wire.BadRequest, "typ contains a character that is invalid in a media type; in a query + is written %2B")
 	errDemandAge    = errs.New(http.StatusBadRequest, wire.BadRequest, "max_age must be whole seconds or a duration such as 1h")
 	errDemandTwice  = errs.New(http.StatusBadRequest, wire.BadRequest, "X-Signet-Audience is allowed only with a path after the issuer's name; without one, put the requirements in the query")
-	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "with a path after the issuer's name, the gateway must set the header X-Signet-Audience, and may set X-Signet-Scope and X-Signet-Type, each once")
+	errDemandHeader = errs.New(http.StatusBadRequest, wire.BadRequest, "with a path after the issuer's name, the gateway must set the header X-Signet-Audience, and may set X-Signet-Scope, X-Signet-Type, X-Signet-Proof and X-Signet-Jwt, each once")
+	errDemandProof  = errs.New(http.StatusBadRequest, wire.BadRequest, "proof must be dpop, or be omitted")
+	errDemandJWT    = errs.New(http.StatusBadRequest, wire.BadRequest, "jwt must be 1, or be omitted")
 )
+
+// demands is what a gateway asks for.
+type demands struct {
+	jwt.VerifyOptions
+	proof string // "dpop" if the gateway describes the end user's request in X-Forwarded headers of its own
+	jwt   string // "1" if it wants the token's JWT
+}
+
+// check refuses values that no token could meet, or that mean nothing.
+func (d *demands) check() error {
+	switch {
+	case strings.ContainsFunc(d.Typ, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return errDemandTyp
+	case d.proof != "" && d.proof != "dpop":
+		return errDemandProof
+	case d.jwt != "" && d.jwt != "1":
+		return errDemandJWT
+	}
+	return nil
+}
 
 // cutGatewayPath removes the suffix after /v1/jwt/authorize/{issuer} from the request path, and
 // reports whether there was one. The suffix is the end user's path, which some gateways append.
@@ -86,7 +110,7 @@ func (rq *request) authenticateGateway() error {
 }
 
 // queryDemands parses the token requirements in the gateway's query string.
-func queryDemands(query string) (d jwt.VerifyOptions, err error) {
+func queryDemands(query string) (d demands, err error) {
 	form, err := parseForm(query)
 	if err != nil {
 		return d, err
@@ -106,6 +130,10 @@ func queryDemands(query string) (d jwt.VerifyOptions, err error) {
 			d.Typ = value
 		case "profile":
 			d.Profile = value
+		case "proof":
+			d.proof = value
+		case "jwt":
+			d.jwt = value
 		case "max_age":
 			if d.MaxAge, err = wire.ParseDuration(value); err != nil || d.MaxAge == 0 {
 				return d, errDemandAge
@@ -114,15 +142,15 @@ func queryDemands(query string) (d jwt.VerifyOptions, err error) {
 			return d, errDemandName
 		}
 	}
-	return d, checkTyp(d.Typ)
+	return d, d.check()
 }
 
 // headerDemands parses the token requirements in the gateway's headers.
-func headerDemands(h http.Header) (d jwt.VerifyOptions, err error) {
-	for name, to := range map[string]*string{demandAudience: &d.Audience, demandScope: &d.Scope, demandType: &d.Typ} {
+func headerDemands(h http.Header) (d demands, err error) {
+	for name, to := range map[string]*string{demandAudience: &d.Audience, demandScope: &d.Scope, demandType: &d.Typ, demandProof: &d.proof, demandJWT: &d.jwt} {
 		switch values := h[name]; {
 		case len(values) > 1 || len(values) == 1 && values[0] == "":
-			return jwt.VerifyOptions{}, errDemandHeader
+			return demands{}, errDemandHeader
 		case len(values) == 1:
 			*to = values[0]
 		}
@@ -130,72 +158,47 @@ func headerDemands(h http.Header) (d jwt.VerifyOptions, err error) {
 	if d.Audience == "" {
 		return d, errDemandHeader
 	}
-	return d, checkTyp(d.Typ)
-}
-
-// checkTyp rejects characters that cannot occur in a token's typ header.
-func checkTyp(typ string) error {
-	for i := range len(typ) {
-		if typ[i] <= ' ' || typ[i] > '~' {
-			return errDemandTyp
-		}
-	}
-	return nil
-}
-
-// bearerOf returns the end user's bearer token (RFC 6750, section 2.1) and reports whether the
-// request presented one. A request with several Authorization headers counts as presenting an empty
-// token.
-func bearerOf(h http.Header) (token string, presented bool) {
-	lines := h["Authorization"]
-	if len(lines) != 1 {
-		return "", len(lines) > 1
-	}
-	scheme, token, _ := strings.Cut(lines[0], " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		return "", false
-	}
-	return strings.Trim(token, " "), true
+	return d, d.check()
 }
 
 // authorizeJWT tells a gateway whether to let an end user's request through.
 func authorizeJWT(rq *request) error {
 	var q jwt.AuthorizeRequest
+	var d demands
 	switch {
 	case rq.gatewaySuffix:
-		q.Options, q.Err = headerDemands(rq.r.Header)
+		d, q.Err = headerDemands(rq.r.Header)
 	case rq.r.Header[demandAudience] != nil:
 		q.Err = errDemandTwice
 	default:
-		q.Options, q.Err = queryDemands(rq.r.URL.RawQuery)
+		d, q.Err = queryDemands(rq.r.URL.RawQuery)
 	}
-	q.Token, q.Presented = bearerOf(rq.r.Header)
+	q.Options, q.Unwrap = d.VerifyOptions, d.jwt != ""
+	q.Token, q.Proof, q.Presented = rq.accessToken()
+	checksProofs := d.proof != ""
+	switch {
+	case checksProofs && q.Err == nil:
+		q.Err = describeForwarded(rq.r.Header, q.Proof)
+	case q.Proof != nil: // to this gateway, DPoP is a scheme like any other that it does not know
+		q.Token, q.Proof, q.Presented = "", nil, false
+	}
 	p, err := rq.s.kms.JWT.Authorize(rq.call, rq.vars["issuer"], &q)
 	if err != nil {
 		return err
 	}
-	h := rq.w.Header()
-	delete(h, "Content-Type") // the response has no body
-	// The WWW-Authenticate challenge does not reveal which check failed. The exception is
-	// insufficient_scope (RFC 6750, section 3.1), which is reported only for an otherwise valid
-	// token.
-	challenge := `Bearer realm="` + rq.vars["issuer"] + `"` // issuer names need no escaping
-	switch p.Access {
-	case jwt.Granted:
-		setClaims(h, &p)
+	rq.offerNonce(q.Proof)
+	switch {
+	case p.Access == jwt.Granted:
+		delete(rq.w.Header(), "Content-Type") // the response has no body
+		setClaims(rq.w.Header(), &p)
 		rq.writeHeader(http.StatusOK)
-		return nil
-	case jwt.InsufficientScope:
-		h["Www-Authenticate"] = []string{challenge + `, error="insufficient_scope", scope="` + q.Options.Scope + `"`}
-		rq.outcome = outcomeInsufficientScope
-		rq.writeHeader(http.StatusForbidden)
-		return nil
-	case jwt.Denied:
-		challenge += `, error="invalid_token"`
+	case !checksProofs: // it would be of no use to ask for one
+		rq.challenge(p.Access, d.Scope, nil, nil)
+	case p.Access == jwt.NoToken:
+		rq.challengeBoth()
+	default:
+		rq.challenge(p.Access, d.Scope, q.Proof, p.ProofError)
 	}
-	h["Www-Authenticate"] = []string{challenge}
-	rq.outcome = outcomeUnauthorized
-	rq.writeHeader(http.StatusUnauthorized)
 	return nil
 }
 
@@ -208,6 +211,9 @@ func setClaims(h http.Header, p *jwt.Decision) {
 	h["X-Signet-Jti"] = []string{plainHeader(p.JTI)}
 	h["X-Signet-Expires"] = []string{strconv.FormatInt(p.Expires, 10)}
 	h["X-Signet-Claims"] = []string{base64.RawURLEncoding.EncodeToString(p.Claims)}
+	if p.JWT != "" {
+		h["X-Signet-Token"] = []string{p.JWT}
+	}
 }
 
 // plainHeader returns the claim value s if a header can carry it unchanged, and "" otherwise.

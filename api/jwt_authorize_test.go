@@ -29,10 +29,10 @@ func TestGatewayRequirementsFromQuery(t *testing.T) {
 	t.Parallel()
 	got, err := queryDemands("audience=api%3A%2F%2Forders&scope=a+b&typ=at%2Bjwt&profile=access&max_age=1h")
 	want := jwt.VerifyOptions{Audience: "api://orders", Scope: "a b", Typ: "at+jwt", Profile: "access", MaxAge: 3600e9}
-	if err != nil || got != want {
+	if err != nil || got != (demands{VerifyOptions: want}) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, err = queryDemands(""); err != nil || got != (jwt.VerifyOptions{}) {
+	if got, err = queryDemands(""); err != nil || got != (demands{}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for query, want := range map[string]error{
@@ -40,6 +40,7 @@ func TestGatewayRequirementsFromQuery(t *testing.T) {
 		"audience=": errDemandEmpty, "audience": errDemandEmpty, "scope=a&audience=": errDemandEmpty,
 		"aud=a": errDemandName, "Audience=a": errDemandName, "single_use=true": errDemandName, "list=1": errDemandName,
 		"typ=at+jwt": errDemandTyp, "max_age=x": errDemandAge, "max_age=-1": errDemandAge, "max_age=0": errDemandAge,
+		"proof=1": errDemandProof, "proof=": errDemandEmpty, "jwt=0": errDemandJWT, "jwt=1&proof=dpop": nil,
 	} {
 		if _, err := queryDemands(query); err != want {
 			t.Errorf("%s: %v", query, err)
@@ -50,7 +51,7 @@ func TestGatewayRequirementsFromQuery(t *testing.T) {
 func TestGatewayRequirementsFromHeaders(t *testing.T) {
 	t.Parallel()
 	got, err := headerDemands(http.Header{"X-Signet-Audience": {"api"}, "X-Signet-Scope": {"a b"}, "X-Signet-Type": {"at+jwt"}})
-	if err != nil || got != (jwt.VerifyOptions{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
+	if err != nil || got.VerifyOptions != (jwt.VerifyOptions{Audience: "api", Scope: "a b", Typ: "at+jwt"}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	for name, h := range map[string]http.Header{
@@ -77,7 +78,8 @@ func TestBearer(t *testing.T) {
 		{[]string{"Bearer abc", "Bearer abc"}, "", true}, {[]string{"Basic Zm9v", "Bearer abc"}, "", true},
 		{[]string{"Bearer abc, Bearer def"}, "abc, Bearer def", true},
 	} {
-		if token, presented := bearerOf(http.Header{"Authorization": c.lines}); token != c.token || presented != c.presented {
+		rq := &request{r: &http.Request{Header: http.Header{"Authorization": c.lines}}}
+		if token, proof, presented := rq.accessToken(); token != c.token || proof != nil || presented != c.presented {
 			t.Errorf("%q: %q, %t", c.lines, token, presented)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 func decryptJWT(rq *request, in *wire.JWTDecryptRequest) (any, error) {
 	out, err := rq.s.kms.JWT.Decrypt(rq.call, rq.vars["issuer"], jwt.VerifyOptions{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse, Explain: in.Explain,
+		AllowBound: in.AllowBound,
 	}, in.Token.Reveal())
 	if err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	}
 	results, err := rq.s.kms.JWT.Verify(rq.call, rq.vars["issuer"], jwt.VerifyOptions{
 		Audience: in.Audience, Typ: in.Typ, Profile: in.Profile, Scope: in.Scope, MaxAge: in.MaxAge.Value, SingleUse: in.SingleUse, Explain: in.Explain,
+		AllowBound: in.AllowBound,
 	}, tokens, batch)
 	if err != nil {
 		return nil, err
@@ -119,11 +120,15 @@ func appendVerdict(b []byte, v *jwt.Verdict) []byte {
 		return append(b, `"active":false,`...)
 	case !v.Active:
 		b = append(append(b, `"active":false,"reason":"`...), v.Reason...)
-		return appendChecks(append(b, `",`...), v.Checks)
+		b = append(b, `",`...)
+	default:
+		b = append(append(b, `"active":true,"claims":`...), v.Claims...)
+		b = append(append(append(b, `,"header":`...), v.Header...), ',')
 	}
-	b = append(append(b, `"active":true,"claims":`...), v.Claims...)
-	b = append(append(b, `,"header":`...), v.Header...)
-	return appendChecks(append(b, ','), v.Checks)
+	if v.Bound {
+		b = append(b, `"token_type":"`+wire.TokenTypeDPoP+`",`...)
+	}
+	return appendChecks(b, v.Checks)
 }
 
 // appendChecks appends the checks field and a comma, or nothing if there are no checks. Names,

@@ -21,7 +21,7 @@ import (
 // introspectJWT implements token introspection (RFC 7662).
 func introspectJWT(rq *request) error {
 	params, err := rq.readForm()
-	form := jwt.Form{Token: withoutBearer(params["token"]), Audience: params["audience"], Err: err}
+	form := jwt.Form{Token: withoutBearer(params["token"]), Audience: params["audience"], Unwrap: acceptsOnlyJWT(rq.r.Header), Err: err}
 	if rq.oauth != nil && err == nil { // below /v1/, callers may rely on other parameters being ignored
 		form.Audience, form.Err = demandedAudience(params)
 	}
@@ -31,6 +31,10 @@ func introspectJWT(rq *request) error {
 	}
 	rq.warnInHeaders()
 	rq.w.Header()["Pragma"] = noCache
+	if form.Unwrap {
+		rq.sendJWT(response)
+		return nil
+	}
 	rq.send(http.StatusOK, response)
 	return nil
 }

@@ -144,6 +144,10 @@ func (t *router) endpointsOf(rule string) (endpoints map[string][]*route, open b
 		}
 		known = known || p.matchesRule(below, true)
 	}
+	// No route has this path: it is a further right at jwt/authorize and jwt/introspect.
+	if unwrap := (pattern{segments: []string{"v1", "jwt", "unwrap", "{issuer}"}}); unwrap.matchesRule(words, glob) {
+		endpoints[http.MethodPost] = append(endpoints[http.MethodPost], &route{auth: token})
+	}
 	return endpoints, !known && len(endpoints) == 0
 }
 

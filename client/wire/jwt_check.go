@@ -24,6 +24,7 @@ const (
 	JWTCheckRevoked   JWTCheckName = "revoked"    // it is not revoked
 	JWTCheckSingleUse JWTCheckName = "single_use" // no earlier request used it up
 	JWTCheckKey       JWTCheckName = "key"        // the key that signed it is not compromised
+	JWTCheckProof     JWTCheckName = "proof"      // the caller takes tokens that are bound to a key; listed only for such a token
 	JWTCheckScopes    JWTCheckName = "scopes"     // it has the required scopes
 )
 

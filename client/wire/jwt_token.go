@@ -60,13 +60,14 @@ type JWTSignResult struct {
 // present. The other fields apply to every token.
 type JWTVerifyRequest struct {
 	Token      Secret               `json:"token,omitzero"`
-	Audience   string               `json:"audience,omitzero"`   // audience that the token's aud claim must contain
-	Typ        string               `json:"typ,omitzero"`        // typ header that the token must have; defaults to the profile's typ. If neither is given, any typ is accepted
-	Profile    string               `json:"profile,omitzero"`    // profile whose typ, aud, sub, scope and forced claims the token must match
-	Scope      string               `json:"scope,omitzero"`      // scopes that the token must have
-	MaxAge     Duration             `json:"max_age,omitzero"`    // maximum age of the token, measured from its iat claim
-	SingleUse  bool                 `json:"single_use,omitzero"` // if true, the token is accepted only once
-	Explain    bool                 `json:"explain,omitzero"`    // if true, the response also lists every check; the verdict is the same
+	Audience   string               `json:"audience,omitzero"`    // audience that the token's aud claim must contain
+	Typ        string               `json:"typ,omitzero"`         // typ header that the token must have; defaults to the profile's typ. If neither is given, any typ is accepted
+	Profile    string               `json:"profile,omitzero"`     // profile whose typ, aud, sub, scope and forced claims the token must match
+	Scope      string               `json:"scope,omitzero"`       // scopes that the token must have
+	MaxAge     Duration             `json:"max_age,omitzero"`     // maximum age of the token, measured from its iat claim
+	SingleUse  bool                 `json:"single_use,omitzero"`  // if true, the token is accepted only once
+	Explain    bool                 `json:"explain,omitzero"`     // if true, the response also lists every check; the verdict is the same
+	AllowBound bool                 `json:"allow_bound,omitzero"` // the caller checks the DPoP proof of a token that is bound to a key; otherwise such a token is inactive, with bad_proof
 	BatchInput Batch[JWTVerifyItem] `json:"batch_input,omitzero"`
 }
 
@@ -86,7 +87,7 @@ type JWTVerifyData struct {
 	Header jsontext.Value `json:"header,omitzero"`
 	Checks []JWTCheck     `json:"checks,omitzero"` // every check and its result, if the request has explain
 
-	TokenType string `json:"token_type,omitzero"` // DPoP if the token is bound to the key in its claim cnf: the caller must then check the request's proof
+	TokenType string `json:"token_type,omitzero"` // DPoP if the token is bound to the key in its claim cnf; it is then active only with allow_bound
 	Subject   string `json:"subject,omitzero"`    // for a foreign issuer: the token's sub, in the form that the issuer's subject gives it
 	ClientID  string `json:"client_id,omitzero"`  // for a foreign issuer: the token's client_id, after the prefix of subject
 }

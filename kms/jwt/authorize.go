@@ -12,10 +12,12 @@ import (
 
 // AuthorizeRequest is a gateway's request to check an end user's credentials.
 type AuthorizeRequest struct {
-	Options   VerifyOptions // checks to apply; SingleUse is ignored, as a gateway may check one end-user request twice
+	Options   VerifyOptions // checks to apply; SingleUse is ignored, as a gateway may check one end-user request twice, and so is AllowBound
 	Err       error         // error from parsing Options; returned only if the gateway passes the policy check
 	Presented bool          // whether the end user sent any credentials
-	Token     string        // the end user's bearer token; "" unless exactly one was sent
+	Token     string        // the end user's token; "" unless exactly one was sent
+	Proof     *Proof        // nil unless the token came with the scheme DPoP
+	Unwrap    bool          // whether the gateway asks for the token's JWT
 }
 
 // Access is the outcome of [Service.Authorize]. The zero value denies access.
@@ -34,21 +36,30 @@ type Decision struct {
 	Subject, ClientID, Scope, JTI string // the token's claim values, not sanitized; "" if absent
 	Expires                       int64  // the token's expiry in Unix seconds, rounded down
 	Claims                        []byte // the token's payload, verbatim
+	JWT                           string // the signed token, with AuthorizeRequest.Unwrap
+	ProofError                    error  // with Denied: why the token is valid and its proof is not; or nil
 }
 
 // Authorize decides whether a gateway should let a request through, using the same checks as
 // [Service.Verify]. The gateway needs the "update" capability on jwt/authorize/:issuer, regardless
-// of the HTTP method. The reason for a denial appears only in the audit record.
+// of the HTTP method. The reason for a denial appears only in the audit record. With q.Unwrap the
+// gateway also needs update on jwt/unwrap/:issuer, whatever the token is.
 //
-// Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err.
+// Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err,
+// errs.PermissionDenied, errs.Busy.
 func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (Decision, error) {
 	var out Decision
 	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if q.Err != nil {
 			return q.Err
 		}
+		if q.Unwrap {
+			if err := requireUnwrap(c, issuer); err != nil {
+				return err
+			}
+		}
 		opts := q.Options
-		opts.SingleUse = false
+		opts.SingleUse, opts.AllowBound = false, false
 		if !jose.ValidScopes(opts.Scope) {
 			return errs.Errorf(errs.BadRequest, "scope must be a list of scopes separated by single spaces (RFC 6749, section 3.3)")
 		}
@@ -61,12 +72,15 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (D
 			a.Note("reason", "no_token")
 			return nil
 		}
+		w.proof = q.Proof
 		t, err := w.verify(q.Token) // an empty token counts as malformed
 		if err != nil {
 			return err
 		}
 		w.record(a, q.Token, &t)
-		out = decisionOf(&t)
+		if out = decisionOf(&t); out.Access == Granted && q.Unwrap {
+			out.JWT = w.unwrap(a, &t)
+		}
 		return nil
 	})
 	if err != nil {
@@ -85,5 +99,5 @@ func decisionOf(t *checkedToken) Decision {
 	case jose.ReasonInsufficientScope:
 		return Decision{Access: InsufficientScope}
 	}
-	return Decision{}
+	return Decision{ProofError: t.proofError}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -46,12 +47,10 @@ func (s *Service) Decrypt(c *node.Call, issuer string, d VerifyOptions, token st
 		if err != nil {
 			return err
 		}
-		if w.record(a, token, &t); t.reason != jose.ReasonNone {
-			out = Verdict{Reason: string(t.reason)}
+		w.record(a, token, &t)
+		if out = t.verdict(); !out.Active {
 			w.hintAtVerdict(token, &t)
 			hintSigned(c, token, t.reason)
-		} else {
-			out = Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw}
 		}
 		if d.Explain {
 			out.Checks = w.explainNested(token, &t)
@@ -74,6 +73,9 @@ func (w *verifier) decrypt(a *gate.Admission, text string) (checkedToken, error)
 	content, reason, err := w.s.decryptJWE(w.c, a, w.issuer, e)
 	if err != nil || reason != jose.ReasonNone {
 		return checkedToken{reason: reason}, err
+	}
+	if credential.IsOpaqueToken(content) { // its holder could test guesses at its claims with those of the JWE's header
+		return checkedToken{reason: jose.ReasonMalformed}, nil
 	}
 	return w.verifyAnd(content, func(t *checkedToken) jose.Reason {
 		if e.Header.CheckReplicated(t.claims) != nil {
@@ -124,7 +126,11 @@ func hintEncrypted(c *node.Call, token string, reason jose.Reason) {
 
 // hintSigned warns a caller that sent a signed token where a JWE was expected.
 func hintSigned(c *node.Call, token string, reason jose.Reason) {
-	if reason == jose.ReasonMalformed && strings.Count(token, ".") == 2 {
+	switch {
+	case reason != jose.ReasonMalformed:
+	case credential.IsOpaqueToken(token):
+		c.Warnings = []string{"this is an opaque token; use jwt/verify to verify it"}
+	case strings.Count(token, ".") == 2:
 		c.Warnings = append(c.Warnings, "this looks like a signed token; use jwt/verify to verify it")
 	}
 }

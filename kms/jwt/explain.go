@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -27,10 +28,17 @@ func notChecked(name wire.JWTCheckName, message string) wire.JWTCheck {
 	return wire.JWTCheck{Name: name, Result: wire.JWTNotChecked, Message: message}
 }
 
-// explainSigned lists every check of a compact JWS, whose verdict is in t.
+// explainSigned lists every check of a compact JWS or opaque token, whose verdict is in t.
 func (w *verifier) explainSigned(text string, t *checkedToken) []wire.JWTCheck {
-	if t.verified {
+	switch {
+	case t.verified && t.opaque:
+		return w.explainVerified(t, passed(wire.JWTCheckForm, "the token is opaque, with a well-formed signed JWT inside"), "the token opens, and a key of this issuer signed its content")
+	case t.verified:
 		return w.explainVerified(t, passed(wire.JWTCheckForm, "the token is a well-formed signed JWT"), "a key of this issuer signed the token")
+	case t.opaque && t.token == nil && t.reason == jose.ReasonMalformed:
+		return explainUnverified(t.reason, credential.ErrOpaqueForm.Error())
+	case t.opaque && t.token == nil:
+		return explainUnverified(t.reason, credential.ErrOpaqueKey.Error())
 	}
 	var why string
 	switch t.reason {
@@ -45,8 +53,11 @@ func (w *verifier) explainSigned(text string, t *checkedToken) []wire.JWTCheck {
 		why = "the token names no key that this issuer accepts: it may be from another issuer, or its key is suspended or destroyed"
 	case jose.ReasonBadSignature:
 		why = "the signature does not match: the token was changed, or another key signed it"
-		if jose.Alg(w.issuer.Alg).Check(&t.token.Header) != nil {
-			why = "the token's alg is not the algorithm of this issuer's keys"
+		fits := func(v *keystate.KeyVersion) bool { return w.issuer.algOf(v).Check(&t.token.Header) == nil }
+		if t.version != nil && !fits(t.version) {
+			why = "the token's alg is not the algorithm of the key that it names"
+		} else if t.version == nil && !slices.ContainsFunc(w.issuer.imported, fits) {
+			why = "the token has no kid, and its alg is not the algorithm of any imported key"
 		}
 	}
 	return explainUnverified(t.reason, why)
@@ -127,7 +138,9 @@ func (w *verifier) explainVerified(t *checkedToken, form wire.JWTCheck, signed s
 	checks := slices.Concat(
 		[]wire.JWTCheck{form, passed(wire.JWTCheckSignature, signed), w.explainType(t), w.explainIssuer(t), w.explainAudience(t), w.explainTime(t), w.explainProfile(t)},
 		stateChecks,
-		[]wire.JWTCheck{explainKey(t), w.explainScopes(t)},
+		[]wire.JWTCheck{explainKey(t)},
+		w.explainProof(t),
+		[]wire.JWTCheck{w.explainScopes(t)},
 	)
 	if t.reason != jose.ReasonNone && !slices.ContainsFunc(checks, func(c wire.JWTCheck) bool { return c.Result == wire.JWTFailed }) {
 		// consumeUse refused the token on a newer state than this request's view.
@@ -149,6 +162,8 @@ func lateRefusal(reason jose.Reason) wire.JWTCheck {
 
 func (w *verifier) explainType(t *checkedToken) wire.JWTCheck {
 	switch {
+	case t.claims.Kind() == jose.IDToken:
+		return failed(wire.JWTCheckType, jose.ReasonWrongType, idTokenHint)
 	case w.typs == nil:
 		return notChecked(wire.JWTCheckType, "the request requires no typ and no profile")
 	case !w.typeMatches(t.token.Header.Typ):

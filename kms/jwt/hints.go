@@ -17,8 +17,11 @@ import (
 // accessCredential matches what gives access to Signet itself: a token, a wrapping token or a secret id.
 var accessCredential = regexp.MustCompile(`^sg[tbws]\.[\w-]{43,}$`)
 
-// DescribeNonJWT says what text is, if its form shows that it is something else than a bare JWT. It
-// returns "" otherwise. The answer depends on no state, so anybody may see it.
+// opaqueToken matches a text that has an opaque token in it.
+var opaqueToken = regexp.MustCompile(`\bsgo\.[\w-]`)
+
+// DescribeNonJWT says what text is, if its form shows that it is something else than a bare JWT or
+// opaque token. It returns "" otherwise. The answer depends on no state, so anybody may see it.
 func DescribeNonJWT(text string) string {
 	scheme, _, labelled := strings.Cut(text, " ")
 	switch {
@@ -28,15 +31,19 @@ func DescribeNonJWT(text string) string {
 		return "this is a token or a secret id for Signet's own API, not a JWT: look it up or revoke it below auth/"
 	case labelled && (strings.EqualFold(scheme, "Bearer") || strings.EqualFold(scheme, "Authorization:")):
 		return "the token has 'Bearer ' in front: send only what follows it"
-	case !strings.Contains(text, "eyJ"):
+	case !strings.Contains(text, "eyJ") && !opaqueToken.MatchString(text):
 		return ""
 	case strings.ContainsFunc(text, func(r rune) bool { return r == ' ' || profile.Invisible(r) }):
 		return "the token has white space, a line break or an invisible character in or around it: send it alone, on one line"
 	case strings.ContainsAny(text, `"'`):
 		return "the token is in quotes, or inside JSON: send it alone"
+	case credential.IsOpaqueToken(text) && !credential.HasOpaqueLen(text):
+		return credential.ErrOpaqueForm.Error()
 	}
 	return ""
 }
+
+const idTokenHint = "this is an ID token, which tells a client who has logged in and gives no access: send the access token"
 
 // hintAtVerdict adds a warning, once per request, if a token is inactive because of a slip in the request.
 func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
@@ -52,12 +59,16 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 	switch {
 	case t.reason == jose.ReasonMalformed, t.reason == jose.ReasonWrongType && !t.verified:
 		warning = DescribeNonJWT(text)
+	case t.reason == jose.ReasonBadProof:
+		warning = boundHint
 	case t.reason == jose.ReasonWrongIssuer:
 		of("the token's iss is not the issuer's URL", profile.NearMiss(t.claims.Issuer, []string{w.issuer.URL}))
 	case t.reason == jose.ReasonWrongAudience:
 		of("the required audience is not the token's", profile.NearMiss(w.required.Audience, t.claims.Audience))
 	case t.reason == jose.ReasonInsufficientScope:
 		of("the required scope is not the token's", profile.ScopeHint(w.required.Scope, strings.Fields(t.claims.Scope)))
+	case t.reason == jose.ReasonWrongType && t.claims.Kind() == jose.IDToken:
+		warning = idTokenHint
 	case t.reason == jose.ReasonWrongType && !w.typeMatches(t.token.Header.Typ) && w.typeMatches(profile.DefaultType):
 		warning = "an access token (typ at+jwt) is required, and this is another kind of token, such as an ID token"
 	}

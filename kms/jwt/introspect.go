@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -19,6 +20,7 @@ import (
 type Form struct {
 	Token    string
 	Audience string // audience that the token must have; a Signet extension to introspection
+	Unwrap   bool   // introspection: answer with the token's JWT
 	Err      error  // error from parsing the form, reported only after the policy check
 }
 
@@ -46,20 +48,29 @@ const AudienceMetadata = "introspect_audience"
 // for any reason, or the caller may not see it, the body is exactly {"active":false}. The caller
 // needs the update capability. Introspection does not use up a single-use token.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, f.Err.
+// With f.Unwrap the body is the token's JWT, or nil instead of {"active":false}, and the caller also
+// needs update on jwt/unwrap/:issuer. A bound token then counts as inactive, because that response has
+// no token_type to ask for its proof.
+//
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.PermissionDenied, f.Err.
 func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error) {
 	response := []byte(`{"active":false}`)
 	err := s.useIssuer(c, node.Operation{Name: "jwt/introspect", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
 		if err := f.check(); err != nil {
 			return err
 		}
-		if credential.IsGrantToken(f.Token) {
+		if f.Unwrap {
+			if err := requireUnwrap(c, issuer); err != nil {
+				return err
+			}
+			response = nil
+		} else if credential.IsGrantToken(f.Token) {
 			if own := s.introspectRefreshToken(c, a, i, &f); own != nil {
 				response = own
 				return nil
 			}
 		}
-		w, err := s.newVerifier(c, i, u, &VerifyOptions{Audience: f.Audience})
+		w, err := s.newVerifier(c, i, u, &VerifyOptions{Audience: f.Audience, AllowBound: !f.Unwrap})
 		if err != nil {
 			return err
 		}
@@ -80,13 +91,31 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 			return nil
 		}
 		requireAudience(c, t.claims)
-		response = introspection(t.claims)
+		switch {
+		case f.Unwrap:
+			response = []byte(w.unwrap(a, &t))
+		case t.opaque && i.isHolder(c, t.claims):
+			c.Warnings = append(c.Warnings, "a client does not see the claims of its own opaque token, unless its application has the metadata "+AudienceMetadata)
+			response = encodeDocument(&wire.Introspection{Active: true, TokenType: tokenType(t.claims), ClientID: t.claims.ClientID, Scope: t.claims.Scope, Expires: t.claims.Expires.Unix()})
+		default:
+			response = introspection(t.claims)
+		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	return response, nil
+}
+
+// isHolder reports whether the caller is the OAuth client that a token was issued to, and no resource server.
+func (i *IssuerView) isHolder(c *node.Call, claims *jose.Claims) bool {
+	a := c.View.Application(c.Caller.Application)
+	if a == nil || claims.ClientID != a.Name || c.View.Grants.Client(i.Name, a.Name) == nil {
+		return false
+	}
+	_, resourceServer := a.Metadata[AudienceMetadata]
+	return !resourceServer
 }
 
 // mayIntrospect reports whether the caller may see a token's claims: see AudienceMetadata.
@@ -128,8 +157,8 @@ func requireAudience(c *node.Call, claims *jose.Claims) {
 // RFC 7662 requires scopes as one string and times in whole seconds. Both are re-encoded, because a
 // token that was signed outside Signet may use another form.
 func introspection(claims *jose.Claims) []byte {
-	const own = `{"active":true,"token_type":"Bearer"`
-	out := append(make([]byte, 0, len(own)+len(claims.Raw)+len(claims.Scope)+16), own...)
+	const own = `{"active":true,"token_type":`
+	out := append(append(make([]byte, 0, len(own)+len(claims.Raw)+len(claims.Scope)+24), own...), quoted(tokenType(claims))...)
 	if claims.Scope != "" {
 		out = append(append(out, `,"scope":`...), quoted(claims.Scope)...)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/profile"
@@ -31,9 +32,10 @@ type IssuerView struct {
 
 	openIDClients map[string]bool // names of the clients that get ID tokens
 
-	documents      func() *documents               // returns the JWKS and the other public documents, built on first use
-	decryptionKeys func() ([]decryptionKey, error) // lazily lists the transit keys that can decrypt this issuer's tokens
-	kids           *sync.Map                       // transit key name → *kidIndex, which finds that key's versions by kid
+	documents      func() *documents                     // returns the JWKS and the other public documents, built on first use
+	decryptionKeys func() ([]decryptionKey, error)       // lazily lists the transit keys that can decrypt this issuer's tokens
+	opaqueKey      func() (*credential.OpaqueKey, error) // returns the key of opaque tokens, derived on first use
+	kids           *sync.Map                             // transit key name → *kidIndex, which finds that key's versions by kid
 }
 
 // profileView is a stored profile with its cached, compiled forms. It belongs to one IssuerView.
@@ -146,6 +148,8 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
 	})
+	tokenKey := st.Cluster.TokenKey
+	out.opaqueKey = sync.OnceValues(func() (*credential.OpaqueKey, error) { return credential.NewOpaqueKey(tokenKey, i.UUID) })
 	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out, nil) })
 	out.openIDClients = out.listOpenIDClients(st)
 	offered := offerOf(st, i.Name)

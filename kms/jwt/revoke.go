@@ -290,6 +290,7 @@ func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 // outlivedKey reports whether text claims to be a token of the issuer whose key version is gone, as every
 // token is some time after a rotation. Its signature cannot be checked, and nobody accepts it any more.
 func (i *IssuerView) outlivedKey(c *node.Call, text string) bool {
+	text, _, _ = i.openOpaque(text) // "" if it does not open
 	t, err := jose.Parse(text)
 	if err != nil || t.Header.KID == "" {
 		return false

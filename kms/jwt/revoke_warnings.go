@@ -73,7 +73,7 @@ func (r *revoker) anyName(matches func(string) bool) bool {
 }
 
 func isToken(text string) bool {
-	return credential.IsGrantToken(text) || strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2
+	return credential.IsGrantToken(text) || credential.IsOpaqueToken(text) || strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2
 }
 
 // warnOfUsers adds one warning if it applies to any valid item that has a subject.

@@ -2,6 +2,7 @@ package jwt
 
 import (
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -15,6 +16,10 @@ type checkedToken struct {
 	reason  jose.Reason
 
 	verified bool // true if the verifier accepted the form, key and signature
+
+	jwt        string // the compact JWS
+	opaque     bool   // true if it was presented in its opaque form
+	proofError error  // the cause of the reason bad_proof
 }
 
 func (t *checkedToken) kid() string {
@@ -38,10 +43,10 @@ func (t *checkedToken) jti() string {
 	return t.claims.JTI
 }
 
-// signed parses a compact JWS and finds the version of the issuer's key that signed it. It tries
-// only versions for which the eligible callback returns true. If u is nil, the signature is assumed
-// valid. Verification, introspection and revocation all start here, so they agree on which tokens
-// are the issuer's.
+// signed parses a compact JWS, or its opaque form, and finds the version of the issuer's key that
+// signed it. It tries only versions for which the eligible callback returns true. If u is nil, the
+// signature is assumed valid. Verification, introspection and revocation all start here, so they
+// agree on which tokens are the issuer's.
 //
 // An invalid token gives the reason malformed, unknown_key or bad_signature. An error means that
 // the node could not perform the check.
@@ -51,7 +56,11 @@ func (t *checkedToken) jti() string {
 // trusted, and each has one algorithm, which the token's header must name. An attacker
 // cannot strip a kid, because the signature covers it.
 func (i *IssuerView) signed(u *keyring.Use, text string, eligible func(*keystate.KeyVersion) bool) (t checkedToken, reason jose.Reason, err error) {
-	if t.token, err = jose.Parse(text); err != nil {
+	t.opaque = credential.IsOpaqueToken(text)
+	if t.jwt, reason, err = i.openOpaque(text); err != nil || reason != jose.ReasonNone {
+		return t, reason, err
+	}
+	if t.token, err = jose.Parse(t.jwt); err != nil {
 		return t, jose.ReasonMalformed, nil
 	}
 	candidates := i.imported

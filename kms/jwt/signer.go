@@ -162,7 +162,11 @@ func (w *Minter) build(q *profile.Request, at int64) (*profile.Issued, error) {
 		kind = jose.Bound
 	}
 	w.facts.Now, w.facts.JTI = at, newJTI(kind)
-	return w.rules.Build(q, w.facts)
+	issued, err := w.rules.Build(q, w.facts)
+	if err == nil && w.rules.Opaque() {
+		err = w.checkOpaqueLen(w.header.CompactLen(len(issued.Payload), w.sig))
+	}
+	return issued, err
 }
 
 func newJTI(kind jose.Kind) string {
@@ -189,6 +193,12 @@ func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, 
 	if w.encrypter != nil {
 		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // the recipient can present it alone
 		if token, err = w.encrypter.encrypt(token, w.rules.MaxTokenBytes()); err != nil {
+			return audit.ItemHash{}, err
+		}
+	}
+	if w.rules.Opaque() {
+		inner = w.s.node.Hash(gate.HashToken, w.issuer.UUID, token) // a gateway can pass it on
+		if token, err = w.issuer.sealOpaque(token); err != nil {
 			return audit.ItemHash{}, err
 		}
 	}

@@ -50,7 +50,7 @@ func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*g
 		case jti != "":
 			e.Status.JTI, e.Status.State = jti, e.StateOf(jti)
 		default:
-			w, err := s.newVerifier(c, i, u, &VerifyOptions{})
+			w, err := s.newVerifier(c, i, u, &VerifyOptions{AllowBound: true})
 			if err == nil {
 				err = w.examine(a, token, e)
 			}
@@ -94,6 +94,9 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 		if t, reason, err = w.examineSigned(signed, e); err != nil {
 			return err
 		}
+	}
+	if t.opaque && t.jwt != "" {
+		forms = append(forms, t.jwt)
 	}
 	if twin := twinOf(jose.Alg(w.issuer.Alg), t.token); twin != "" {
 		forms = append(forms, twin)

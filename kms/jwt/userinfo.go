@@ -69,7 +69,7 @@ func (s *Service) UserInfo(c *node.Call, issuer string, q *UserInfoRequest) (out
 			a.Note("reason", "no_token")
 			return nil
 		}
-		w, err := s.newVerifier(c, i, u, &VerifyOptions{Scope: profile.OpenID})
+		w, err := s.newVerifier(c, i, u, &VerifyOptions{Scope: profile.OpenID, AllowBound: true})
 		if err != nil {
 			return err
 		}

@@ -28,6 +28,8 @@ type VerifyOptions struct {
 	MaxAge    time.Duration // maximum time since iat; 0 means no limit
 	SingleUse bool          // if true, verifying uses the token up; not allowed in a batch
 	Explain   bool          // if true, each Verdict lists all checks; this requires nothing more of the token
+
+	AllowBound bool // if true, the caller checks the proof of a token that is bound to a key; otherwise it gets bad_proof
 }
 
 // Verdict is the result of verifying one token.
@@ -37,6 +39,7 @@ type Verdict struct {
 	Claims []byte          // the token's payload, verbatim
 	Header []byte          // the token's header, verbatim
 	Checks []wire.JWTCheck // every check and its result, with VerifyOptions.Explain
+	Bound  bool            // the token is bound to a key, and is active or has the reason bad_proof
 	Err    error           // why this token could not be checked; if set, the other fields are zero
 }
 
@@ -92,6 +95,9 @@ type verifier struct {
 	explain   bool           // if true, verdicts list all checks
 	rules     *profile.Rules // rules of the required profile, or nil
 
+	allowBound bool   // if true, the caller checks the holder of a bound token
+	proof      *Proof // the end user's proof; nil unless the token came with the scheme DPoP
+
 	profile string        // name of the required profile
 	active  []activeToken // tokens found active, to be checked again before the response is sent
 }
@@ -101,7 +107,7 @@ type verifier struct {
 func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
-	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile}
+	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound}
 	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
 		return nil, errs.Errorf(errs.BadRequest, "max_age must be a non-negative number of whole seconds, not %s", d.MaxAge)
 	}
@@ -122,7 +128,7 @@ func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *Ve
 	return w, nil
 }
 
-// verify checks one compact JWS: first its signature, then its type, claims and revocation status.
+// verify checks one compact JWS or opaque token: first its signature, then its type, claims and revocation status.
 // An error, such as errs.Sealed, means that the node failed, not that the token is invalid.
 func (w *verifier) verify(text string) (checkedToken, error) { return w.verifyAnd(text, nil) }
 
@@ -194,9 +200,13 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	if reason := w.s.revoked(w.c, w.issuer, t.claims); reason != jose.ReasonNone {
 		return reason, nil
 	}
-	switch {
-	case t.version.State == keystate.Compromised:
+	if t.version.State == keystate.Compromised {
 		return jose.ReasonKeyCompromised, nil
+	}
+	if reason, err := w.checkProof(t); err != nil || reason != jose.ReasonNone {
+		return reason, err
+	}
+	switch {
 	case !t.claims.HasScope(w.required.Scope):
 		return jose.ReasonInsufficientScope, nil
 	case w.singleUse:
@@ -226,19 +236,25 @@ func (w *verifier) verdict(text string, out *Verdict) (checkedToken, error) {
 		return checkedToken{}, errs.Errorf(errs.BadRequest, "missing token to verify")
 	}
 	t, err := w.verify(text)
-	switch {
-	case err != nil:
-	case t.reason != jose.ReasonNone:
-		out.Reason = string(t.reason)
+	if err != nil {
+		return t, err
+	}
+	if *out = t.verdict(); !out.Active {
 		w.hintAtVerdict(text, &t)
 		hintEncrypted(w.c, text, t.reason)
-	default:
-		*out = Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw}
 	}
-	if err == nil && w.explain {
+	if w.explain {
 		out.Checks = w.explainSigned(text, &t)
 	}
-	return t, err
+	return t, nil
+}
+
+// verdict returns what the caller learns of a checked token.
+func (t *checkedToken) verdict() Verdict {
+	if t.reason != jose.ReasonNone {
+		return Verdict{Reason: string(t.reason), Bound: t.reason == jose.ReasonBadProof}
+	}
+	return Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw, Bound: boundKey(t.claims) != ""}
 }
 
 // batch checks the tokens in order. Each item gets its own error.

@@ -1,0 +1,28 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+)
+
+const mediaJWT = "application/jwt"
+
+// acceptsOnlyJWT reports whether an introspection asks for the token's JWT. A caller that accepts
+// anything else too gets JSON.
+func acceptsOnlyJWT(h http.Header) bool {
+	accept := strings.Join(h["Accept"], ",")
+	media, _, _ := strings.Cut(accept, ";")
+	return !strings.Contains(accept, ",") && strings.EqualFold(strings.TrimSpace(media), mediaJWT)
+}
+
+// sendJWT answers an introspection with a token's JWT. Without one the status is 204: a gateway would
+// pass on the body of any 200.
+func (rq *request) sendJWT(token []byte) {
+	if token == nil {
+		delete(rq.w.Header(), "Content-Type")
+		rq.writeHeader(http.StatusNoContent)
+		return
+	}
+	rq.w.Header().Set("Content-Type", mediaJWT)
+	rq.send(http.StatusOK, token)
+}

@@ -1,0 +1,75 @@
+package jwt
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
+)
+
+// checkOpaqueLen refuses a JWT of n bytes whose opaque form would exceed the profile's limit. The message goes
+// to the token's holder, so it has only the length that the token would show.
+func (w *Minter) checkOpaqueLen(n int) error {
+	if size, limit := int64(credential.OpaqueLen(n)), w.rules.MaxTokenBytes(); size > limit {
+		return &profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long in its opaque form, and the profile allows %d", size, limit)}
+	}
+	return nil
+}
+
+// sealOpaque returns the opaque form of a signed token.
+func (i *IssuerView) sealOpaque(token []byte) ([]byte, error) {
+	key, err := i.opaqueKey()
+	if err != nil {
+		return nil, err
+	}
+	return key.Seal(token)
+}
+
+// openOpaque returns the JWT inside an opaque token of the issuer, and any text without that prefix unchanged.
+// The reasons are malformed and bad_signature. An error means that the node could not perform the check.
+func (i *IssuerView) openOpaque(text string) (string, jose.Reason, error) {
+	if !credential.IsOpaqueToken(text) {
+		return text, jose.ReasonNone, nil
+	}
+	key, err := i.opaqueKey()
+	if err != nil {
+		return "", jose.ReasonNone, err
+	}
+	switch text, err = key.Open(text); {
+	case errors.Is(err, credential.ErrOpaqueForm):
+		return "", jose.ReasonMalformed, nil
+	case err != nil:
+		return "", jose.ReasonBadSignature, nil
+	}
+	return text, jose.ReasonNone, nil
+}
+
+// requireUnwrap checks that the caller may get the JWT of the issuer's tokens, now and again just before the
+// response is sent. Error: errs.PermissionDenied.
+func requireUnwrap(c *node.Call, issuer string) error {
+	path := "jwt/unwrap/" + issuer
+	check := func(now *node.Call) error {
+		if _, unmet := now.Caller.UnmetWrapping(path, policy.Update, c.WrapTTL); unmet || !now.Caller.Allow(path, policy.Update) {
+			return errs.Errorf(errs.PermissionDenied, "permission denied: getting a token's JWT needs update on %s, without response wrapping", path)
+		}
+		return nil
+	}
+	c.Require(check)
+	return check(c)
+}
+
+// unwrap returns the JWT of an active token, and records that the caller got it. The hash lets a search for a
+// leaked JWT find everybody who had it.
+func (w *verifier) unwrap(a *gate.Admission, t *checkedToken) string {
+	a.Note("unwrapped", "true")
+	if t.opaque {
+		a.Record.Output = w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(t.jwt))
+	}
+	return t.jwt
+}
