@@ -176,7 +176,7 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 	}
 	out := &wire.KeyExport{Name: k.Name, Type: k.VaultType(), Keys: make(map[string]string, len(k.Versions))}
 	for _, v := range k.Versions {
-		text := transit.PublicText(k.Type, v.Public)
+		text := transit.PublicText(v.Type, v.Public)
 		switch format {
 		case "der":
 			text = base64.StdEncoding.EncodeToString(v.Public)

@@ -62,14 +62,30 @@ func (s *Server) jwtKeyRoutes() []*route {
 				"Destroying needs sudo.",
 			writeNamed(k.JWT.SetIssuerState)},
 		{"POST PUT", "jwt/rotate/{issuer}", controlBody, making, token, signetAPI, "jwt/rotate",
-			"Publish the next version of an issuer's key. It starts signing after its lead time.",
+			"Publish the next version of an issuer's key. It starts signing after its lead time, and may have another algorithm.",
 			writeNamed(k.JWT.RotateIssuer)},
 		{"GET", "jwt/rotation/{issuer}", noBody, quick, token, signetAPI, "jwt/rotation/read",
 			"Read the past and scheduled rotation events of an issuer's key.", readNamed(k.JWT.Rotation)},
 		{"POST PUT", "jwt/rotation/{issuer}/cancel", controlBody, commit, token, signetAPI, "jwt/rotation/cancel",
 			"Cancel a pending rotation.", trigger(k.JWT.CancelRotation)},
+		{"POST PUT", "jwt/rotation/{issuer}/activate", controlBody, commit, token, signetAPI, "jwt/rotation/activate",
+			"Choose the version of an outbound issuer that signs.", writeNamed(k.JWT.Activate)},
+		{"GET", "jwt/issuers/{issuer}/versions/{version}", noBody, quick, token, signetAPI, "jwt/versions/read",
+			"Read a version of an issuer's key, with its public key and certificate.", handle(readIssuerVersion)},
+		{"POST PUT", "jwt/issuers/{issuer}/versions/{version}", controlBody, commit, token, signetAPI, "jwt/versions/write",
+			"Set the kid, iss or certificate that an outbound issuer's partner has on record for a version.", handle(writeIssuerVersion)},
 		{"POST PUT", "jwt/compromise/{issuer}", controlBody, making, token, signetAPI, "jwt/compromise",
 			"Mark a key version as compromised, immediately and permanently, or preview the effect. Needs sudo.",
 			writeNamed(k.JWT.CompromiseVersion)},
 	}
+}
+
+func readIssuerVersion(rq *request, _ *nothing) (wire.IssuerKeyData, error) {
+	return rq.s.kms.JWT.ReadVersion(rq.call, rq.vars["issuer"], rq.vars["version"])
+}
+
+func writeIssuerVersion(rq *request, in *wire.IssuerVersionRequest) (wire.IssuerKeyData, error) {
+	ctx, cancel := rq.context()
+	defer cancel()
+	return rq.s.kms.JWT.WriteVersion(ctx, rq.call, rq.vars["issuer"], rq.vars["version"], *in)
 }

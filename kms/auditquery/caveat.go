@@ -129,7 +129,7 @@ func resolveKID(c *node.Call, filter *search.Filter) int {
 			return
 		}
 		c.View.EachVersion(k, func(v *keystate.KeyVersion) {
-			if v.KID == filter.KID {
+			if v.KID == filter.KID || v.PartnerKID == filter.KID {
 				found = append(found, v)
 			}
 		})
@@ -172,7 +172,7 @@ func mayHaveKID(st *state.State, kid string) func(string, uint32) bool {
 		seen := false
 		for _, m := range st.Mounts().All() {
 			v, k, t := st.Version(m.UUID, key, version), st.Key(m.UUID, key), st.Tombstone(m.UUID, key)
-			if v != nil && v.KID != kid && v.KID != "" {
+			if v != nil && v.KID != kid && v.PartnerKID != kid && v.KID != "" {
 				seen = true
 			} else if k != nil && version <= k.Latest || t != nil && version <= t.Last {
 				return true

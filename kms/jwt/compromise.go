@@ -23,7 +23,7 @@ import (
 // before the compromise, because an attacker with the key can backdate iat.
 //
 // If the compromised version was the signing version, the pending version takes over. A new version
-// is generated if none is pending. A dry run is audited but changes nothing.
+// is generated if none is pending. An outbound issuer signs nothing until an operator activates another. A dry run is audited but changes nothing.
 //
 // The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
 // errs.BadRequest for an unknown kid or a long reason, errs.BadTransition if the version is already
@@ -38,7 +38,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 			if err != nil {
 				return err
 			}
-			transit.WarnOfCopies(c, v)
+			warnOfCompromise(c, iv, v)
 			out = compromiseImpact(c, iv, v)
 			out.DryRun = true
 			return nil
@@ -57,12 +57,11 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 		}
 		cmd := &issuerstate.CompromiseVersion{Issuer: name, Number: v.Number}
 		if plan := compromiseImpact(c, iv, v); plan.NextUnknown && plan.NextVersion == 0 {
-			k := c.View.Key(mount, name)
-			if cmd.Next, err = s.transit.Generate(ctx, a, mount, name, k.Latest+1, k.Type, int(k.KeySize)); err != nil {
+			if cmd.Next, _, err = s.nextVersion(ctx, c, a, iv, iv.specOf(iv.current()), nil); err != nil {
 				return nil, err
 			}
 			a.Note("next_kid", cmd.Next.KID)
-			a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
+			a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 		}
 		return cmd, nil
 	})
@@ -71,7 +70,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	}
 	// Build the response here and not in the callback above, because a retry with the same
 	// idempotency key skips the callback.
-	iv, err := FindIssuer(c.View, name)
+	iv, err := findAnyIssuer(c.View, name)
 	if err != nil {
 		return wire.CompromiseData{}, err
 	}
@@ -79,7 +78,7 @@ func (s *Service) CompromiseVersion(ctx context.Context, c *node.Call, name stri
 	if v == nil {
 		return wire.CompromiseData{}, errs.Errorf(errs.NotFound, "the version was marked compromised and has since been destroyed")
 	}
-	transit.WarnOfCopies(c, v)
+	warnOfCompromise(c, iv, v)
 	return compromiseImpact(c, iv, v), nil
 }
 
@@ -97,7 +96,7 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	if kid == "" {
 		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: specify the compromised version")
 	}
-	iv, err := FindIssuer(c.View, name)
+	iv, err := findAnyIssuer(c.View, name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -105,12 +104,23 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	if v == nil {
 		return nil, nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s; a read of the issuer shows the kid of each version", name, gate.Scrub(kid))
 	}
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
+	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("state", string(v.State))
 	if !v.State.MayBecome(keystate.Compromised) {
 		return nil, nil, errs.Errorf(errs.BadTransition, "version %d of the issuer %s is already %s", v.Number, name, v.State)
 	}
 	return iv, v, nil
+}
+
+// warnOfCompromise says what is left to do when v is marked compromised.
+func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
+	if transit.WarnOfCopies(c, v); !iv.Outbound {
+		return
+	}
+	c.Warnings = append(c.Warnings, "the partner accepts this key until you remove it there")
+	if v.Number == iv.key.SignerNumber() {
+		c.Warnings = append(c.Warnings, "no version takes over, and nothing is signed until you activate one that the partner has on record")
+	}
 }
 
 // compromiseImpact describes the effects of marking version v as compromised. It may be called
@@ -121,13 +131,19 @@ func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire
 		at = max(clock.Now().UnixNano(), c.View.Time)
 	}
 	out := wire.CompromiseData{
-		Version: int(v.Number), KID: v.KID, State: string(v.State), SignedSince: timeOf(v.Activated),
+		Version: int(v.Number), KID: v.TokenKID(), State: string(v.State), SignedSince: timeOf(v.Activated),
 		CachedUntil: timeOf(max(at+iv.MaxAge*int64(time.Second), iv.MaxAgeUntil)), Profiles: []string{}, Rotation: scheduleOf(c.View, iv),
 	}
 	c.View.Profiles(iv.Name, func(p *issuerstate.Profile) { out.Profiles = append(out.Profiles, p.Name) })
 	if v.Activated != 0 {
 		out.SignedUntil = timeOf(cmp.Or(v.Retired, at))
 		out.TokensEnd = timeOf(cmp.Or(v.RemoveAt, at+c.View.Lifetime(iv.Issuer, v)))
+	}
+	if iv.Outbound {
+		if out.CachedUntil = (time.Time{}); iv.signer != nil && iv.signer != v {
+			out.NextVersion, out.NextKID = int(iv.signer.Number), iv.signer.TokenKID()
+		}
+		return out
 	}
 	next := c.View.Version(iv.Mount, iv.Name, iv.key.SignerNumber())
 	takesOver := next != nil && v.Compromised != 0 && next.Activated == v.Compromised

@@ -183,7 +183,7 @@ func (i *IssuerView) callersKeys(c *node.Call) ([]decryptionKey, error) {
 // decryptRights lists the transit keys that a request may need for decryption. It uses at most one of
 // them, selected by the token's kid.
 func decryptRights(c *node.Call, issuer string) []gate.Right {
-	i, err := FindIssuer(c.View, issuer)
+	i, err := findAnyIssuer(c.View, issuer)
 	if err != nil {
 		return nil
 	}
@@ -202,7 +202,7 @@ func decryptRights(c *node.Call, issuer string) []gate.Right {
 // no capability on that key, so the profile is their only authorization to use it.
 // Errors: errs.Busy, errs.IssuerNotFound, errs.KeyDeleted.
 func stillDecrypts(now *node.Call, issuer string, with decryptionKey) error {
-	i, err := FindIssuer(now.View, issuer)
+	i, err := findAnyIssuer(now.View, issuer)
 	if err != nil {
 		return err
 	}

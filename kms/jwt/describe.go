@@ -1,6 +1,8 @@
 package jwt
 
 import (
+	"crypto/x509"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -8,30 +10,47 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
 // describeIssuer returns an issuer's settings and key versions, without key material.
 func describeIssuer(i *IssuerView) wire.IssuerData {
 	d := wire.IssuerData{
-		Name: i.Name, Issuer: i.URL, Alg: i.Alg, KeyType: string(i.key.Type), AuthorizationEndpoint: i.AuthorizationEndpoint,
-		JWKSMaxAge: secondsOf(i.MaxAge), Leeway: secondsOf(i.Leeway),
+		Name: i.Name, Issuer: i.URL, Alg: string(i.CurrentAlg()), KeyType: string(i.current().Type), AuthorizationEndpoint: i.AuthorizationEndpoint,
+		JWKSMaxAge: secondsOf(i.MaxAge), Leeway: secondsOf(i.Leeway), Outbound: i.Outbound,
 		Rotation:        wire.IssuerRotation{Period: secondsOf(i.Period), LeadTime: secondsOf(i.Lead)},
 		DeletionAllowed: i.DeletionAllowed, CreationTime: timeOf(i.Created), LatestVersion: int(i.key.Latest),
-		Versions: make([]wire.IssuerVersion, len(i.versions)), Revision: i.Revision, Documents: wire.DocumentsOf(i.Name),
+		Versions: make([]wire.IssuerVersion, len(i.versions)), Revision: i.Revision,
 	}
 	for n, v := range i.versions {
-		d.Versions[n] = wire.IssuerVersion{
-			Version: int(v.Number), KID: v.KID, State: string(v.State), CreationTime: timeOf(v.Created), ActiveAt: timeOf(v.ActiveAt),
-			ActivationTime: timeOf(v.Activated), SuspensionTime: timeOf(v.Suspended), RetirementTime: timeOf(v.Retired),
-			RemoveAt: timeOf(v.RemoveAt), CompromiseTime: timeOf(v.Compromised), DestructionTime: timeOf(v.Destroyed),
-			Imported: v.Imported,
-		}
+		d.Versions[n] = i.describeVersion(v)
 	}
-	if !jose.Alg(i.Alg).Symmetric() { // only an asymmetric algorithm has public keys to publish
+	if !i.Outbound {
+		d.Documents = wire.DocumentsOf(i.Name)
+	}
+	if !i.Outbound && slices.ContainsFunc(i.publishedAlgs(), func(alg jose.Alg) bool { return !alg.Symmetric() }) {
 		d.JWKSURI = i.jwksURI()
 	}
 	if i.signer != nil {
 		d.ActiveVersion = int(i.signer.Number)
+	}
+	return d
+}
+
+func (i *IssuerView) describeVersion(v *keystate.KeyVersion) wire.IssuerVersion {
+	d := wire.IssuerVersion{
+		Version: int(v.Number), KID: v.TokenKID(), State: string(v.State), CreationTime: timeOf(v.Created), ActiveAt: timeOf(v.ActiveAt),
+		ActivationTime: timeOf(v.Activated), SuspensionTime: timeOf(v.Suspended), RetirementTime: timeOf(v.Retired),
+		RemoveAt: timeOf(v.RemoveAt), CompromiseTime: timeOf(v.Compromised), DestructionTime: timeOf(v.Destroyed),
+		Imported: v.Imported, Issuer: v.Iss,
+	}
+	if !v.IsPlaceholder() {
+		d.Alg, d.KeyType = i.AlgOf(v), string(v.Type)
+	}
+	if len(v.Certificates) != 0 {
+		if leaf, err := x509.ParseCertificate(v.Certificates[0]); err == nil {
+			d.CertificateExpiry = leaf.NotAfter.UTC()
+		}
 	}
 	return d
 }

@@ -38,7 +38,7 @@ type documents [3]Document
 // audit log counts them instead of recording each one. The call's view of the state is always
 // recent enough to show which keys are published.
 //
-// Errors: errs.NotFound for a missing or deleted issuer, possibly marked with errs.Stale; errors
+// Errors: errs.NotFound for a missing, deleted or outbound issuer, possibly marked with errs.Stale; errors
 // from [node.Node.Confirm].
 func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (Document, error) {
 	i := c.View.Issuer(name)
@@ -49,7 +49,9 @@ func (s *Service) IssuerDocument(c *node.Call, name string, kind DocumentKind) (
 		s.node.Count("jwt/documents")
 		return Document{}, errs.Errorf(errs.NotFound, "there is no issuer %s", gate.Scrub(name))
 	}
-	s.node.Count("jwt/documents")
+	if s.node.Count("jwt/documents"); i.Outbound {
+		return Document{}, errs.OutboundIssuer(errs.NotFound, name)
+	}
 	found := viewOf(c.View, i)
 	d := found.documents()[kind]
 	d.MaxAge = found.maxAge(max(clock.Now().UnixNano(), c.View.Time))
@@ -84,16 +86,16 @@ func newDocuments(i *IssuerView, o offer) *documents {
 	return &out
 }
 
-// jwks encodes the issuer's published key versions as a JWKS, oldest first. The set is empty if the
-// issuer signs with a shared secret.
+// jwks encodes the issuer's published key versions as a JWKS, oldest first. Shared secrets are
+// left out.
 func (i *IssuerView) jwks() []byte {
 	var keys [][]byte
 	for _, v := range i.versions {
-		if !v.State.Published() || jose.Alg(i.Alg).Symmetric() {
+		if !v.State.Published() || i.algOf(v).Symmetric() {
 			continue
 		}
 		// A key that does not fit the algorithm cannot have signed for this issuer, so skip it.
-		if key, err := jose.PublicJWK(v.Public, jose.Alg(i.Alg), v.KID); err == nil {
+		if key, err := jose.PublicJWK(v.Public, i.algOf(v), v.KID); err == nil {
 			keys = append(keys, key)
 		}
 	}

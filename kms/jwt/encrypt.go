@@ -48,7 +48,7 @@ func newRecipient(e *profile.Encrypt) (*recipient, error) {
 // encryptRights returns the extra permission that a caller of Sign needs if the profile encrypts
 // its tokens with an AES transit key. For any other profile it returns nil.
 func encryptRights(c *node.Call, issuer, profileName string) []gate.Right {
-	i, err := FindIssuer(c.View, issuer)
+	i, err := findAnyIssuer(c.View, issuer)
 	if err != nil || i.profiles[profileName] == nil {
 		return nil
 	}

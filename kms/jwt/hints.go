@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/jose"
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -89,7 +88,9 @@ func (i *IssuerView) noSigningKey(c *node.Call) error {
 	case at >= 0:
 		remedy = "the signing version is suspended; reactivate it with 'signet issuer state', or rotate the key"
 	case i.pending != nil:
-		remedy = "the next one becomes active after " + clock.Format(i.pending.ActiveAt)
+		remedy = "the next one " + i.whenActive()
+	case i.Outbound:
+		remedy = "activate one that the partner has on record with 'signet issuer activate', or rotate its key for a new one"
 	}
 	return errs.Errorf(errs.NoSigningKey, "no version of the key of the issuer %s is active: %s", i.Name, remedy)
 }

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -37,24 +37,37 @@ func checkKID(kid string) error {
 
 // issuerVersion creates a version of an issuer's key by importing the supplied key, or by
 // generating one if the import request is nil. It also returns the key's actual size in bytes.
-func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, typ keystate.KeyType, alg jose.Alg, size int, i *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
+func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admission, at transit.VersionID, spec keySpec, outbound bool, i *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
 	if i == nil {
-		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, typ, size)
-		return v, size, err
+		v, err := s.transit.Generate(ctx, a, at.Mount, at.Name, at.Number, spec.typ, spec.size)
+		return v, spec.size, err
 	}
 	if err := checkKID(i.KID.Value); err != nil {
 		return nil, 0, err
 	}
-	v, size, err := s.transit.ImportVersion(ctx, c, a, at, typ, alg.MinKeySize(), i)
-	if errors.Is(err, keyring.ErrImport) { // add the requested alg, since the error names only the key type
-		err = fmt.Errorf("%w (alg is %s)", err, alg)
+	if i.Certificate.Value != "" && !outbound {
+		return nil, 0, errs.Errorf(errs.BadRequest, "'certificate' is for outbound issuers; an ordinary one publishes its keys without certificates")
 	}
-	if err == nil && c.View.KIDTaken(at.Mount, at.Name, v.KID) {
-		err = errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; a kid cannot be reused", at.Name)
-	}
-	if err == nil {
+	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), i)
+	switch {
+	case errors.Is(err, keyring.ErrImport): // add the requested alg, since the error names only the key type
+		return nil, 0, fmt.Errorf("%w (alg is %s)", err, spec.alg)
+	case err != nil:
+		return nil, 0, err
+	case issuerstate.KIDTakenFor(&c.View.KeyTable, outbound, v):
+		return nil, 0, errKIDTaken(at.Name)
+	case !outbound:
 		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)
 		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
+	case i.TokenTTL.Value != 0:
+		c.Warnings = append(c.Warnings, "'token_ttl' has no effect: an outbound issuer's versions stay until they are destroyed")
+	}
+	if i.Certificate.Value != "" {
+		v.Certificates, err = transit.ChainFor(c, a, v, i.Certificate.Value)
 	}
 	return v, size, err
+}
+
+func errKIDTaken(issuer string) error {
+	return errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; a kid cannot be reused", issuer)
 }

@@ -80,9 +80,20 @@ func (c *issuerCache) carryOver(st *state.State) *issuerCache {
 	return next
 }
 
-// FindIssuer returns the view of an issuer that exists and is not deleted. Errors:
-// errs.IssuerNotFound, errs.KeyDeleted.
+// FindIssuer returns the view of an ordinary issuer that exists and is not deleted. Refusing outbound issuers
+// here keeps them from every operation that does not ask for them. Errors: errs.IssuerNotFound,
+// errs.KeyDeleted, errs.BadRequest.
 func FindIssuer(v *replica.View, name string) (*IssuerView, error) {
+	i, err := findAnyIssuer(v, name)
+	if err == nil && i.Outbound {
+		return nil, errs.OutboundIssuer(errs.BadRequest, name)
+	}
+	return i, err
+}
+
+// findAnyIssuer is FindIssuer for the operations that outbound issuers have too. Errors: errs.IssuerNotFound,
+// errs.KeyDeleted.
+func findAnyIssuer(v *replica.View, name string) (*IssuerView, error) {
 	i := v.Issuer(name)
 	switch {
 	case i == nil:
@@ -130,7 +141,7 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 	out := &IssuerView{Issuer: i, byKID: map[string]*keystate.KeyVersion{}, profiles: map[string]*profileView{}, issued: st.IssuedKey(i), kids: &sync.Map{}}
 	if out.key = st.Key(i.Mount, i.Name); out.key != nil {
 		st.EachVersion(out.key, func(v *keystate.KeyVersion) {
-			out.versions, out.byKID[v.KID] = append(out.versions, v), v
+			out.versions, out.byKID[v.TokenKID()] = append(out.versions, v), v
 			if v.State == keystate.Pending {
 				out.pending = v
 			}
@@ -160,14 +171,41 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 // algOf returns the algorithm of a version.
 func (i *IssuerView) algOf(v *keystate.KeyVersion) jose.Alg { return jose.Alg(i.AlgOf(v)) }
 
-// CurrentAlg returns the algorithm of the version that signs, or would if it were not suspended.
-func (i *IssuerView) CurrentAlg() jose.Alg {
+// current returns the version that signs, or would if it were usable. If a rebuild has lost that one, it returns the
+// newest that it has not, or else a stand-in for the first.
+func (i *IssuerView) current() *keystate.KeyVersion {
+	var newest *keystate.KeyVersion
 	for _, v := range i.versions {
-		if v.Number == i.key.SignerNumber() {
-			return i.algOf(v)
+		switch {
+		case v.IsPlaceholder():
+		case v.Number == i.key.SignerNumber():
+			return v
+		case v.Activated != 0:
+			newest = v
 		}
 	}
-	return jose.Alg(i.Alg)
+	if newest == nil {
+		return &keystate.KeyVersion{Type: i.key.Type}
+	}
+	return newest
+}
+
+// CurrentAlg returns the algorithm of the version that signs, or would if it were not suspended.
+func (i *IssuerView) CurrentAlg() jose.Alg {
+	if i.key == nil {
+		return jose.Alg(i.Alg)
+	}
+	return i.algOf(i.current())
+}
+
+// version returns the version with the given number. Error: errs.BadRequest.
+func (i *IssuerView) version(number int64) (*keystate.KeyVersion, error) {
+	for _, v := range i.versions {
+		if int64(v.Number) == number {
+			return v, nil
+		}
+	}
+	return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version %d", i.Name, number)
 }
 
 // maxTokenLifetime returns how many more seconds an existing token can remain valid. With an

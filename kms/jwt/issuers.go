@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -21,6 +22,8 @@ import (
 const (
 	issuerMount = "transit" // the mount that holds issuer keys
 	maxIssuers  = 1000
+
+	outboundHint = "; for tokens whose iss a partner dictates, create an outbound issuer ('outbound': true)"
 )
 
 // writtenIssuer returns the description of an issuer that this request has just written.
@@ -89,7 +92,9 @@ func (s *Service) WriteIssuer(ctx context.Context, c *node.Call, name string, re
 	} else if req.Rotation.Period.Value != 0 {
 		warnOfImportedKey(c, name)
 	}
-	if err == nil {
+	if err == nil && info.Outbound {
+		warnOfCacheSettings(c, &req)
+	} else if err == nil {
 		warnOfURLs(c, &req, &info, old == nil)
 		warnOfImportedKID(c, name, req.Import)
 		if old != nil && req.Rotation.LeadTime.Set && info.Rotation.LeadTime != secondsOf(old.Lead) {
@@ -104,10 +109,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	if err != nil {
 		return nil, err
 	}
-	alg := defaultAlg
-	if r.Alg.Value != "" {
-		alg = jose.Alg(r.Alg.Value)
-	}
+	alg, outbound := cmp.Or(jose.Alg(r.Alg.Value), defaultAlg), r.Outbound.Value
 	typ, size, err := keyTypeFor(alg, r.KeyType.Value)
 	if err != nil {
 		return nil, err
@@ -115,28 +117,36 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	switch {
 	case gate.LooksSecret(name):
 		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and issuer names are public")
-	case r.Issuer.Value == "":
-		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example", name)
+	case r.Issuer.Value == "" && !outbound:
+		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example"+outboundHint, name)
 	case c.View.Key(mount, name) != nil:
 		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer needs that name for its own key; choose another name", name)
 	case c.View.IssuerCount() >= maxIssuers:
 		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
 	}
-	if r.Import == nil {
-		err = checkWebURL("issuer", r.Issuer.Value, false)
-	} else {
+	switch {
+	case outbound:
+		err = errs.First(checkFormerIssuer(r.Issuer.Value), set.checkOutbound(), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+	case r.Import != nil:
 		err = checkFormerIssuer(r.Issuer.Value)
+	default:
+		if err = checkWebURL("issuer", r.Issuer.Value, false); err != nil {
+			err = errs.Errorf(errs.BadRequest, "%s"+outboundHint, err)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if c.View.IssuerURLTaken(r.Issuer.Value) {
-		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart")
+	if !outbound && c.View.IssuerURLTaken(r.Issuer.Value) {
+		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart; only outbound issuers can share one, with each other")
 	}
 	a.Record.Alg = string(alg)
 	a.Record.Fields = map[string]string{"issuer": r.Issuer.Value, "key_type": string(typ)}
-	set.note(a)
-	v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}, typ, alg, size, r.Import)
+	if set.note(a); outbound {
+		a.Note("outbound", "true")
+	}
+	at := transit.VersionID{Mount: mount, Name: name, Number: c.View.FirstVersion(mount, name)}
+	v, size, err := s.issuerVersion(ctx, c, a, at, keySpec{alg, typ, size}, outbound, r.Import)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +154,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		Issuer: issuerstate.Issuer{
 			Name: name, UUID: random.UUID(), Mount: mount, URL: r.Issuer.Value, Alg: string(alg), JWKSURI: set.jwksURI, AuthorizationEndpoint: set.authorization,
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
-			DeletionAllowed: r.DeletionAllowed.Value,
+			DeletionAllowed: r.DeletionAllowed.Value, Outbound: outbound,
 		},
 		Key:     keystate.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
 		Version: *v,
@@ -160,25 +170,15 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	if r.Import != nil {
 		return nil, errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; import the next version with jwt/rotate/%s", old.Name, old.Name)
 	}
-	typ := ""
-	if k := c.View.Key(old.Mount, old.Name); k != nil {
-		typ = string(k.Type)
-	}
-	keyType := r.KeyType
-	if named, _, err := keyTypeFor(jose.Alg(old.Alg), keyType.Value); err == nil && keyType.Value != "" {
-		keyType.Value = string(named) // an ML-DSA type has several spellings
-	}
-	for _, f := range []struct {
-		name, is  string
-		requested wire.String
-	}{{"issuer", old.URL, r.Issuer}, {"alg", old.Alg, r.Alg}, {"key_type", typ, keyType}} {
-		if f.requested.Value != "" && f.requested.Value != f.is {
-			return nil, errs.Errorf(errs.BadRequest, "'%s' cannot be changed, and the issuer %s has %s; create another issuer", f.name, old.Name, f.is)
-		}
+	if err := checkFixedFields(r, viewOf(c.View, old)); err != nil {
+		return nil, err
 	}
 	was := settings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint}
 	set := was
 	if err := set.apply(r); err != nil {
+		return nil, err
+	}
+	if err := set.checkOutbound(); err != nil && old.Outbound {
 		return nil, err
 	}
 	if was.jwksURI == "" && set.jwksURI == viewOf(c.View, old).jwksURI() { // the default, as a read shows it
@@ -199,6 +199,29 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	}
 	cmd.Basis = stored.BasedOn(old)
 	return cmd, nil
+}
+
+// checkFixedFields refuses a request that would change what only a new issuer or a rotation can.
+func checkFixedFields(r *wire.IssuerRequest, i *IssuerView) error {
+	if r.Outbound.Set && r.Outbound.Value != i.Outbound {
+		return errs.Errorf(errs.BadRequest, "'outbound' cannot be changed, and the issuer %s has %t; create another issuer", i.Name, i.Outbound)
+	}
+	alg, keyType := i.CurrentAlg(), r.KeyType.Value
+	if named, _, err := keyTypeFor(alg, keyType); err == nil && keyType != "" {
+		keyType = string(named) // an ML-DSA type has several spellings
+	}
+	create, rotate := "create another issuer", "a rotation can give the next version another: jwt/rotate/"+i.Name
+	if i.Outbound {
+		create = "a version can have its own: jwt/issuers/" + i.Name + "/versions/N"
+	}
+	for _, f := range []struct{ name, is, requested, remedy string }{
+		{"issuer", i.URL, r.Issuer.Value, create}, {"alg", string(alg), r.Alg.Value, rotate}, {"key_type", string(i.current().Type), keyType, rotate},
+	} {
+		if f.requested != "" && f.requested != f.is {
+			return errs.Errorf(errs.BadRequest, "'%s' cannot be changed, and the issuer %s has %s; %s", f.name, i.Name, cmp.Or(f.is, "none"), f.remedy)
+		}
+	}
+	return nil
 }
 
 // ifChanged returns a pointer to the new value, now, or nil if now equals old.

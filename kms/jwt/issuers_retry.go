@@ -1,6 +1,9 @@
 package jwt
 
 import (
+	"cmp"
+
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -24,19 +27,21 @@ func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (w
 	if err != nil || !current.CreationTime.Equal(timeOf(created)) {
 		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was already applied; viewing the current issuer %s needs the read capability", current.Name)
 	}
+	alg := cmp.Or(jose.Alg(r.Alg.Value), defaultAlg) // a rotation may have changed the current one
+	typ, _, _ := keyTypeFor(alg, r.KeyType.Value)
 	out := &IssuerView{
 		Issuer: &issuerstate.Issuer{
-			Name: current.Name, URL: current.Issuer, Alg: current.Alg, Created: created, Revision: 1,
+			Name: current.Name, URL: current.Issuer, Alg: string(alg), Outbound: current.Outbound, Created: created, Revision: 1,
 			JWKSURI: set.jwksURI, MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
 			DeletionAllowed: r.DeletionAllowed.Value,
 		},
-		key: &keystate.Key{Type: keystate.KeyType(current.KeyType)},
+		key: &keystate.Key{Type: typ},
 	}
 	if len(current.Versions) > 0 && current.Versions[0].CreationTime.Equal(current.CreationTime) {
 		// The oldest key version has the issuer's creation time, so it is the issuer's original
 		// signing key.
 		v := current.Versions[0]
-		out.versions = []*keystate.KeyVersion{{Number: uint32(v.Version), KID: v.KID, Imported: v.Imported, State: keystate.Active, Created: created, Activated: created}}
+		out.versions = []*keystate.KeyVersion{{Number: uint32(v.Version), Type: typ, KID: v.KID, Imported: v.Imported, State: keystate.Active, Created: created, Activated: created}}
 		out.signer, out.key.Latest = out.versions[0], uint32(v.Version)
 	}
 	return describeIssuer(out), nil

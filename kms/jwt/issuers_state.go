@@ -14,7 +14,7 @@ import (
 )
 
 // SetIssuerState suspends or reactivates a version of an issuer's key, or destroys a retired or
-// compromised one. Other transitions belong to rotation and [Service.CompromiseVersion]. The caller
+// compromised one. It also retires a version of an outbound issuer. Other transitions belong to rotation and [Service.CompromiseVersion]. The caller
 // needs the update capability, and also sudo to destroy.
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.BadTransition.
@@ -24,7 +24,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 		if err := transit.CheckStateRequest(&req, a); err != nil {
 			return nil, err
 		}
-		iv, err := FindIssuer(c.View, name)
+		iv, err := findAnyIssuer(c.View, name)
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +40,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 	}
 	s.transit.EvictUnusable()
 	s.node.WakeScheduler()
-	if req.State.Value == string(keystate.Active) && !c.Replayed {
+	if req.State.Value == string(keystate.Active) && !c.Replayed && !c.View.Issuer(name).Outbound {
 		c.Warnings = append(c.Warnings, fmt.Sprintf(
 			"verifiers that fetched the JWKS while the version was suspended may reject its tokens for up to jwks_max_age (%d s); rotating instead avoids this", c.View.Issuer(name).MaxAge))
 	}
@@ -60,10 +60,5 @@ func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*keystate.Ke
 	case r.Version.Value <= 0:
 		return nil, errs.Errorf(errs.BadRequest, "'kid' or 'version' is missing, or the version is not positive")
 	}
-	for _, v := range iv.versions {
-		if int64(v.Number) == r.Version.Value {
-			return v, nil
-		}
-	}
-	return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version %d", iv.Name, r.Version.Value)
+	return iv.version(r.Version.Value)
 }

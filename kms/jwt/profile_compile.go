@@ -33,7 +33,7 @@ func newCompiledProfile(i *IssuerView, p *profileView) (*compiledProfile, error)
 	if i.signer == nil || i.whyNoHeader(rules) != "" {
 		return m, nil
 	}
-	m.header = rules.Header(i.algOf(i.signer), i.signer.KID, i.signer.Certificates)
+	m.header = rules.Header(i.algOf(i.signer), i.signer.TokenKID(), i.signer.Certificates)
 	m.sig = signatureSize(i.algOf(i.signer), i.signer.Type)
 	return m, nil
 }
@@ -50,7 +50,7 @@ func (i *IssuerView) whyNoHeader(rules *profile.Rules) string {
 
 // warnOfHeader warns the writer of a profile that cannot sign yet.
 func warnOfHeader(c *node.Call, issuer, name string) {
-	i, err := FindIssuer(c.View, issuer)
+	i, err := findAnyIssuer(c.View, issuer)
 	if err != nil {
 		return
 	}

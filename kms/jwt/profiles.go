@@ -48,7 +48,7 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 	var change profile.Change
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: need}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
-		i, err := FindIssuer(c.View, issuer)
+		i, err := findAnyIssuer(c.View, issuer)
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 	_, err = s.node.Write(ctx, c, node.Operation{Name: writeProfileOperation, Need: policy.Update | policy.Read}, func(a *gate.Admission) (cmd state.Command, err error) {
 		noteProfile(a, issuer, name)
 		a.Note("merge", "true")
-		i, err := FindIssuer(c.View, issuer)
+		i, err := findAnyIssuer(c.View, issuer)
 		if err != nil {
 			return nil, err
 		}
@@ -314,7 +314,7 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 	inUse := false
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/profiles/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		noteProfile(a, issuer, name)
-		if _, err := FindIssuer(c.View, issuer); err != nil {
+		if _, err := findAnyIssuer(c.View, issuer); err != nil {
 			return nil, err
 		}
 		if c.View.Profile(issuer, name) == nil {

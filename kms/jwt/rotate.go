@@ -1,10 +1,10 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -21,19 +21,22 @@ import (
 // RotateIssuer publishes the next version of an issuer's key. The key material comes from
 // req.Import if that is set, and is generated otherwise. The version starts signing after the lead
 // time, which gives verifiers time to refresh their cached JWKS. The caller needs the update
-// capability. It is warned if an imported key will stop signing.
+// capability. It is warned if an imported key will stop signing, and of what another algorithm changes.
+// An outbound issuer's version waits for [Service.Activate].
 //
 // Errors: errs.IssuerNotFound, errs.KeyDeleted; errs.BadTransition if a version is already pending.
-// For an import, also errs.BadRequest, errs.UnwrapFailed and errs.KeyRejected.
+// errs.BadRequest, errs.UnknownKeyType, errs.ClusterLevel. For an import, also errs.UnwrapFailed and errs.KeyRejected.
 func (s *Service) RotateIssuer(ctx context.Context, c *node.Call, name string, req wire.RotateIssuerRequest) (wire.RotationData, error) {
-	return s.RotateFrom(ctx, c, name, 0, req.Import)
+	return s.RotateFrom(ctx, c, name, 0, &req)
 }
 
 // RotateFrom is RotateIssuer for the scheduler. The from argument is the version that the caller
 // expects to be signing. If another version is signing, or no automatic rotation is due any longer,
-// the call succeeds without effect. Pass 0 to behave exactly like RotateIssuer.
-func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, i *wire.IssuerImport) (wire.RotationData, error) {
+// the call succeeds without effect. Pass 0 to behave exactly like RotateIssuer. req may be nil.
+func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, from uint32, req *wire.RotateIssuerRequest) (wire.RotationData, error) {
 	const operation = "jwt/rotate"
+	req = cmp.Or(req, &wire.RotateIssuerRequest{})
+	i := req.Import
 	mount, unlock, err := s.lockIssuer(ctx, c, name, operation)
 	if err != nil {
 		return wire.RotationData{}, err
@@ -41,17 +44,26 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 	defer unlock()
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update, Action: transit.VersionAction(i), Key: mount + "/" + name}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		iv, err := FindIssuer(c.View, name)
+		iv, err := findAnyIssuer(c.View, name)
 		switch {
 		case err != nil:
 			return nil, err
 		case from != 0 && (iv.key.SignerNumber() != from || !rotationDue(c, iv)):
 			return nil, nil // another request has replaced version "from", has started to, or has changed the period
 		case iv.pending != nil:
-			p := iv.pending
-			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d becomes active after %s; cancel it to start again", name, p.Number, clock.Format(p.ActiveAt))
+			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; cancel it to start again", name, iv.pending.Number, iv.whenActive())
 		}
-		v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: iv.Mount, Name: name, Number: iv.key.Latest + 1}, iv.key.Type, jose.Alg(iv.Alg), int(iv.key.KeySize), i)
+		spec, err := iv.requestedSpec(req)
+		if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
+			a.Note("former_alg", string(iv.CurrentAlg()))
+			err = errs.First(iv.checkChange(spec), s.replica.AwaitFeatureLevel(ctx, stored.TokensLevel))
+		}
+		if err != nil {
+			return nil, err
+		}
+		a.Record.Alg = string(spec.alg)
+		a.Note("key_type", string(spec.typ))
+		v, size, err := s.nextVersion(ctx, c, a, iv, spec, i)
 		if err != nil {
 			return nil, err
 		}
@@ -62,7 +74,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		if from != 0 {
 			cmd.Basis = stored.BasedOn(iv.Issuer)
 		}
-		if v.Imported {
+		if v.Imported || size > int(iv.key.KeySize) {
 			cmd.KeySize = uint32(size)
 		}
 		return cmd, nil
@@ -70,8 +82,17 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 	if err == nil {
 		warnOfImportedKey(c, name)
 		warnOfImportedKID(c, name, i)
+		warnOfNextAlg(c, name)
 	}
 	return s.finishScheduleChange(c, name, err)
+}
+
+// whenActive completes a sentence about the pending version.
+func (i *IssuerView) whenActive() string {
+	if i.Outbound {
+		return "waits for jwt/rotation/" + i.Name + "/activate"
+	}
+	return "becomes active after " + clock.Format(i.pending.ActiveAt)
 }
 
 // rotationDue reports whether it is time for an automatic rotation.
@@ -80,10 +101,11 @@ func rotationDue(c *node.Call, iv *IssuerView) bool {
 	return publish != 0 && publish <= c.Now()
 }
 
-// importedSigner returns the version that signs, or would if it were not suspended, if it was imported.
+// importedSigner returns the version that signs, or would if it were not suspended, if it was imported
+// and a rotation would retire it.
 func (i *IssuerView) importedSigner() *keystate.KeyVersion {
 	for _, v := range i.imported {
-		if v.Number == i.key.SignerNumber() && (v.State == keystate.Active || v.State == keystate.Suspended) {
+		if !i.Outbound && v.Number == i.key.SignerNumber() && (v.State == keystate.Active || v.State == keystate.Suspended) {
 			return v
 		}
 	}
@@ -93,7 +115,7 @@ func (i *IssuerView) importedSigner() *keystate.KeyVersion {
 // warnOfImportedKey warns if a pending or an automatic rotation will retire an imported key. A partner
 // may know such a key by registration, and not from the JWKS.
 func warnOfImportedKey(c *node.Call, issuer string) {
-	iv, err := FindIssuer(c.View, issuer)
+	iv, err := findAnyIssuer(c.View, issuer)
 	if err != nil {
 		return
 	}
@@ -123,7 +145,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string) (wire.RotationData, error) {
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "jwt/rotation/cancel", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Key = name
-		iv, err := FindIssuer(c.View, name)
+		iv, err := findAnyIssuer(c.View, name)
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +153,7 @@ func (s *Service) CancelRotation(ctx context.Context, c *node.Call, name string)
 		if p == nil {
 			return nil, errs.Errorf(errs.BadTransition, "no rotation of the issuer %s is under way", name)
 		}
-		a.Record.KeyVersion, a.Record.KID = p.Number, p.KID
+		a.Record.KeyVersion, a.Record.KID = p.Number, p.TokenKID()
 		return &issuerstate.CancelRotation{Issuer: name, Number: p.Number}, nil
 	})
 	return s.finishScheduleChange(c, name, err)
@@ -145,7 +167,7 @@ func (s *Service) finishScheduleChange(c *node.Call, name string, err error) (wi
 	}
 	s.transit.EvictUnusable() // drop the cached key material of versions no longer in use
 	s.node.WakeScheduler()
-	iv, err := FindIssuer(c.View, name)
+	iv, err := findAnyIssuer(c.View, name)
 	if err != nil {
 		return wire.RotationData{}, err
 	}

@@ -18,12 +18,13 @@ func (s *Service) Rotation(c *node.Call, name string) (wire.RotationData, error)
 	var out wire.RotationData
 	err := s.node.Read(c, node.Operation{Name: "jwt/rotation/read", Need: policy.Read}, func(a *gate.Admission) error {
 		a.Record.Key = name
-		iv, err := FindIssuer(c.View, name)
+		iv, err := findAnyIssuer(c.View, name)
 		if err != nil {
 			return err
 		}
 		out = scheduleOf(c.View, iv)
 		warnOfImportedKey(c, name)
+		warnOfNextAlg(c, name)
 		return nil
 	})
 	return out, err
@@ -40,9 +41,11 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 	}
 	add := func(at int64, event string, k *keystate.KeyVersion, expected bool) {
 		if at != 0 {
-			out.Timeline = append(out.Timeline, wire.RotationEvent{
-				Time: timeOf(at), Event: event, Version: int(k.Number), KID: k.KID, Expected: expected, Imported: k.Imported,
-			})
+			e := wire.RotationEvent{Time: timeOf(at), Event: event, Version: int(k.Number), KID: k.TokenKID(), Expected: expected, Imported: k.Imported}
+			if k.Number <= iv.key.Latest {
+				e.Alg = iv.AlgOf(k)
+			}
+			out.Timeline = append(out.Timeline, e)
 		}
 	}
 	for _, k := range iv.versions {
@@ -55,12 +58,12 @@ func scheduleOf(v *replica.View, iv *IssuerView) wire.RotationData {
 		add(k.Retired, wire.EventRetired, k, false)
 		add(k.Compromised, wire.EventCompromised, k, false)
 		add(k.RemoveAt, wire.EventRemoved, k, true)
-		if k.State == keystate.Pending {
-			add(k.ActiveAt, wire.EventActive, k, true)
+		if k.State == keystate.Pending || iv.Outbound && k.ActiveAt != k.Activated { // the latter was activated again
+			add(k.ActiveAt, wire.EventActive, k, !iv.Outbound)
 		}
 	}
 	before := v.Version(iv.Mount, iv.Name, iv.key.SignerNumber())
-	if p := iv.pending; p != nil && before != nil {
+	if p := iv.pending; p != nil && before != nil && !iv.Outbound {
 		add(p.ActiveAt, wire.EventRetired, before, true)
 		add(p.ActiveAt+v.Lifetime(iv.Issuer, before), wire.EventRemoved, before, true)
 	}

@@ -68,7 +68,7 @@ func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do fun
 
 // issuerKeyID returns the ID of an issuer's key for node.Operation.FindKey, or "" if there is none.
 func issuerKeyID(c *node.Call, name string) string {
-	i, err := FindIssuer(c.View, name)
+	i, err := findAnyIssuer(c.View, name)
 	if err != nil || i.key == nil {
 		return ""
 	}
@@ -78,7 +78,11 @@ func issuerKeyID(c *node.Call, name string) string {
 // openIssuer finds an issuer and opens its key with the admission's Pass. The caller must close the key.
 func (s *Service) openIssuer(c *node.Call, a *gate.Admission, name string, action pass.Action) (*IssuerView, *keyring.Use, error) {
 	a.Record.Issuer = name
-	i, err := FindIssuer(c.View, name)
+	find := FindIssuer
+	if op := a.Record.Operation; op == "jwt/sign" || op == OperationStatus { // all that an outbound issuer does with tokens
+		find = findAnyIssuer
+	}
+	i, err := find(c.View, name)
 	switch {
 	case err != nil:
 		return nil, nil, err

@@ -142,6 +142,17 @@ func (s *settings) check() error {
 	return nil
 }
 
+// checkOutbound refuses the settings that an outbound issuer cannot have.
+func (s *settings) checkOutbound() error {
+	switch {
+	case s.period != 0:
+		return errs.Errorf(errs.BadRequest, "an outbound issuer has no 'rotation.period': each version must be registered with the partner before an operator activates it")
+	case s.jwksURI != "" || s.authorization != "":
+		return errs.Errorf(errs.BadRequest, "an outbound issuer has no 'jwks_uri' and no 'authorization_endpoint': it publishes no documents")
+	}
+	return nil
+}
+
 // checkWebURL validates an issuer URL or a JWKS URL. The URL must be canonical, because verifiers
 // compare issuer URLs byte for byte. It must use https (RFC 8414, section 2), except that a
 // loopback host may use http. Set the query argument to allow a query string.
@@ -187,8 +198,8 @@ func CheckURI(field, text string) error {
 	return nil
 }
 
-// checkFormerIssuer validates the "iss" value of an issuer whose key is imported. The value need
-// not be a URL, because it has to match whatever the previous signer put in its tokens.
+// checkFormerIssuer validates the "iss" value of an issuer that is outbound, or whose key is imported. The value need
+// not be a URL, because it has to match what the partner expects, or the previous signer put in its tokens.
 // Error: errs.BadRequest.
 func checkFormerIssuer(text string) error {
 	switch {

@@ -42,10 +42,18 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 	uri := r.JWKSURI.Value
 	switch {
 	case uri == "" || uri == defaultJWKSURI(i.Issuer) && i.JWKSURI != "":
-	case jose.Alg(i.Alg).Symmetric():
+	case jose.Alg(i.Alg).Symmetric() && i.JWKSURI == "":
 		warn("'jwks_uri' has no effect: the key of an " + i.Alg + " issuer is a shared secret, and is not published")
 	case created && (own != nil && jwksURLPath.MatchString(uri) || isJWKSOfOther(c, i.Name, uri)):
 		warn("'jwks_uri' seems to be that of another issuer, where verifiers will not find the keys of this one; set it to \"\" for the default")
+	}
+}
+
+// warnOfCacheSettings warns of settings that an outbound issuer ignores. The defaults pass, as a read shows them.
+func warnOfCacheSettings(c *node.Call, r *wire.IssuerRequest) {
+	lead := r.Rotation.LeadTime
+	if r.JWKSMaxAge.Set && r.JWKSMaxAge.Value != DefaultMaxAge || lead.Set && lead.Value != DefaultLead && lead.Value != 2*DefaultMaxAge {
+		c.Warnings = append(c.Warnings, "'jwks_max_age' and 'rotation.lead_time' have no effect: an outbound issuer publishes no keys, and an operator activates its versions")
 	}
 }
 
@@ -70,8 +78,8 @@ func isJWKSOfOther(c *node.Call, name, uri string) bool {
 
 // warnOfImportedKID warns if the kid of the version that a request has imported seems to be another key's.
 func warnOfImportedKID(c *node.Call, issuer string, i *wire.IssuerImport) {
-	iv, err := FindIssuer(c.View, issuer)
-	if err != nil || i == nil || iv.byKID[i.KID.Value] == nil {
+	iv, err := findAnyIssuer(c.View, issuer)
+	if err != nil || iv.Outbound || i == nil || iv.byKID[i.KID.Value] == nil {
 		return
 	}
 	v := iv.byKID[i.KID.Value]

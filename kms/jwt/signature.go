@@ -116,7 +116,7 @@ func (w *verifier) checkOtherImports(t *checkedToken) (jose.Reason, error) {
 			continue
 		}
 		same := v.SameKey(t.version)
-		if !same && v.State != keystate.Destroyed {
+		if !same && v.State != keystate.Destroyed && w.issuer.algOf(v) == alg {
 			// SameKey cannot compare keys imported below feature level 3. If v also verifies the
 			// token's signature, it holds the same key.
 			var err error

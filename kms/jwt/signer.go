@@ -100,7 +100,7 @@ func (k *Signer) newMinter(a *gate.Admission, profileName string, facts *profile
 	}
 	c.ProducesWith(i.signer)
 	c.Profile = p.Profile
-	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.KID, i.signer.Number, i.AlgOf(i.signer)
+	a.Record.KID, a.Record.KeyVersion, a.Record.Alg = i.signer.TokenKID(), i.signer.Number, i.AlgOf(i.signer)
 	now, err := s.dateNow(c)
 	if err != nil {
 		return nil, err
@@ -202,7 +202,7 @@ func (w *Minter) sign(issued *profile.Issued, out *SignResult) (audit.ItemHash, 
 			return audit.ItemHash{}, err
 		}
 	}
-	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.KID, Expires: time.Unix(issued.Expires, 0).UTC()}
+	*out = SignResult{Token: token, JTI: w.facts.JTI, KID: w.issuer.signer.TokenKID(), Expires: time.Unix(issued.Expires, 0).UTC()}
 	return audit.ItemHash{Input: inner, Output: w.s.node.Hash(gate.HashToken, w.issuer.UUID, token), JTI: out.JTI, Claims: w.s.auditClaims(w.issuer.UUID, issued.Audit), KeyVersion: w.issuer.signer.Number}, nil
 }
 

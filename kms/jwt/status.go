@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
@@ -90,15 +92,19 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 	}
 	var t checkedToken
 	if reason == jose.ReasonNone {
+		examine := w.examineSigned
+		if w.issuer.Outbound {
+			examine = w.examineOutbound
+		}
 		var err error
-		if t, reason, err = w.examineSigned(signed, e); err != nil {
+		if t, reason, err = examine(signed, e); err != nil {
 			return err
 		}
 	}
 	if t.opaque && t.jwt != "" {
 		forms = append(forms, t.jwt)
 	}
-	if twin := twinOf(jose.Alg(w.issuer.Alg), t.token); twin != "" {
+	if twin := twinOf(t.token); twin != "" {
 		forms = append(forms, twin)
 	}
 	for _, form := range forms {
@@ -120,8 +126,9 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 		e.Status.State = wire.JWTStateUnknown
 	default:
 		e.Status.State, e.Status.Reason = wire.JWTStateInvalid, wire.JWTReason(reason)
-		t.reason = reason
-		w.hintAtVerdict(text, &t)
+		if t.reason = reason; !w.issuer.Outbound {
+			w.hintAtVerdict(text, &t)
+		}
 	}
 	return nil
 }
@@ -153,6 +160,44 @@ func (w *verifier) examineSigned(text string, e *Examined) (checkedToken, jose.R
 	return t, reason, err
 }
 
+// examineOutbound is examineSigned for an outbound issuer. Its tokens may lack a kid or have an earlier one, so every
+// version is tried. Only the partner knows the other rules, so it checks just the signature, the key and the expiry.
+func (w *verifier) examineOutbound(text string, e *Examined) (t checkedToken, _ jose.Reason, err error) {
+	if t.token, err = jose.Parse(text); err != nil {
+		return t, jose.ReasonMalformed, nil
+	}
+	for _, v := range slices.Backward(w.issuer.versions) {
+		alg := w.issuer.algOf(v)
+		if v.State == keystate.Destroyed || alg.Check(&t.token.Header) != nil {
+			continue
+		}
+		if good, err := w.use.VerifyJOSE(v, alg, t.token.SigningInput, t.token.Signature); err != nil {
+			return t, "", err
+		} else if !good {
+			continue
+		}
+		e.Version, e.Status.KID, e.Status.KeyVersion = v, v.TokenKID(), v.Number
+		var claims struct {
+			JTI      string `json:"jti"`
+			IssuedAt uint32 `json:"iat"`
+			Expires  uint32 `json:"exp"`
+		}
+		if json.Unmarshal(t.token.Payload, &claims) != nil || claims.Expires == 0 {
+			return t, jose.ReasonMalformed, nil
+		}
+		e.Status.JTI, e.Status.IssuedAt, e.Status.ExpiresAt = claims.JTI, timeOf(int64(claims.IssuedAt)*1e9), timeOf(int64(claims.Expires)*1e9)
+		switch {
+		case v.State == keystate.Compromised:
+			return t, jose.ReasonKeyCompromised, nil
+		case int64(claims.Expires) <= nowSeconds(w.c):
+			return t, jose.ReasonExpired, nil
+		}
+		return t, jose.ReasonNone, nil
+	}
+	w.c.NoteMissing()
+	return t, jose.ReasonBadSignature, nil
+}
+
 // timeOfDate returns the zero time for no date, and no later one than JSON can hold.
 func timeOfDate(d jose.Date) time.Time {
 	const endOf9999 = 253402300799
@@ -164,9 +209,12 @@ func timeOfDate(d jose.Date) time.Time {
 
 // twinOf returns the token with the ECDSA signature (r, n − s), which anybody can compute and which
 // is valid too, or "". The other algorithms have no such twin, and jose.Parse takes one encoding only.
-func twinOf(alg jose.Alg, t *jose.Token) string {
-	curve := map[jose.Alg]elliptic.Curve{jose.ES256: elliptic.P256(), jose.ES384: elliptic.P384(), jose.ES512: elliptic.P521()}[alg]
-	if curve == nil || t == nil {
+func twinOf(t *jose.Token) string {
+	if t == nil {
+		return ""
+	}
+	curve := map[jose.Alg]elliptic.Curve{jose.ES256: elliptic.P256(), jose.ES384: elliptic.P384(), jose.ES512: elliptic.P521()}[t.Header.Alg]
+	if curve == nil {
 		return ""
 	}
 	n, twin := curve.Params().N, slices.Clone(t.Signature)

@@ -112,6 +112,7 @@ const (
 	KindPutExternalRole     Kind = 86
 	KindDeleteExternalRole  Kind = 87
 	KindLoginExternal       Kind = 88
+	KindRegisterVersion     Kind = 95
 	KindPutForeign          Kind = 90
 	KindDeleteForeign       Kind = 91
 )
@@ -211,6 +212,7 @@ var kinds = [...]kindInfo{
 	KindPutExternalRole:     {empty[authstate.PutExternalRole], stored.PlatformLevel, withBarrier},
 	KindDeleteExternalRole:  {empty[authstate.DeleteExternalRole], stored.PlatformLevel, withBarrier},
 	KindLoginExternal:       {empty[authstate.LoginExternal], stored.PlatformLevel, noBarrier},
+	KindRegisterVersion:     {empty[issuerstate.RegisterVersion], stored.TokensLevel, withBarrier},
 	KindPutForeign:          {empty[issuerstate.PutForeign], stored.TokensLevel, withBarrier},
 	KindDeleteForeign:       {empty[issuerstate.DeleteForeign], stored.TokensLevel, withBarrier},
 }

@@ -156,8 +156,11 @@ func goldenCommands() map[string]Command {
 		"add-findings": &auditstate.AddFindings{Tree: "log", Problems: []auditstate.Problem{{Kind: "changed", Seqs: auditstate.Seqs{From: 6, To: 7}, Detail: "d"}}},
 		"acknowledge":  &auditstate.Acknowledge{Numbers: []uint64{1, 2}, By: "root", Reason: "r"},
 
-		"put-foreign":    putForeign("corp", "corp:", "https://idp.example"),
-		"delete-foreign": &issuerstate.DeleteForeign{Name: "corp"},
+		"put-foreign":            putForeign("corp", "corp:", "https://idp.example"),
+		"register-version":       &issuerstate.RegisterVersion{Issuer: "acme", Number: 2, KID: ptr("K2"), Iss: ptr(""), Certificates: [][]byte{{1}}},
+		"create-outbound-issuer": createOutbound("apple", "TEAM"),
+		"rotate-issuer-alg":      &issuerstate.RotateIssuer{Issuer: "acme", Version: rsaVersion("acme", 2, "RS256")},
+		"delete-foreign":         &issuerstate.DeleteForeign{Name: "corp"},
 
 		"put-external-config":  externalConfig("https://ci.example"),
 		"put-external-role":    externalRole("main", 60),

@@ -50,6 +50,9 @@ func (s *State) EachDue(fn func(Due)) {
 }
 
 func (s *State) issuerDues(i *issuerstate.Issuer, k *keystate.Key, fn func(Due)) {
+	if i.Outbound {
+		return // an operator takes each step
+	}
 	s.EachVersion(k, func(v *keystate.KeyVersion) {
 		switch {
 		case v.State == keystate.Pending:

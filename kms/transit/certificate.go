@@ -25,8 +25,8 @@ import (
 // maxChain is the size limit of a certificate chain in DER, in bytes.
 const maxChain = 64 << 10
 
-// chainPEM returns a chain of DER certificates as PEM. As in Vault, it has no final line break.
-func chainPEM(chain [][]byte) string {
+// ChainPEM returns a chain of DER certificates as PEM. As in Vault, it has no final line break.
+func ChainPEM(chain [][]byte) string {
 	var out []byte
 	for _, der := range chain {
 		out = append(out, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
@@ -52,7 +52,7 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 			return nil, err
 		}
 		a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
-		certs, err := checkChain(chain, v.Public)
+		certs, err := checkChain(chain, v.Public, false)
 		if err != nil {
 			return nil, err
 		}
@@ -60,18 +60,44 @@ func (s *Service) SetCertificate(ctx context.Context, c *node.Call, ref KeyRef, 
 			return nil, leafMismatch(c, k, v, leaf)
 		}
 		warnOfChain(c, certs)
-		sum := sha256.Sum256(chain[0])
-		a.Note("certificate_sha256", hex.EncodeToString(sum[:]))
+		noteCertificate(a, chain[0])
 		return &keystate.AmendVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Public: v.Public, Certificates: chain}, nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	out := &wire.CertificateData{Name: ref.Name, CertificateChain: chainPEM(chain) + "\n"}
+	out := &wire.CertificateData{Name: ref.Name, CertificateChain: ChainPEM(chain) + "\n"}
 	if k, ok := result.(*keystate.Key); ok {
 		out.Type = KeyInfo{Key: k}.VaultType()
 	}
 	return out, nil
+}
+
+func noteCertificate(a *gate.Admission, der []byte) {
+	sum := sha256.Sum256(der)
+	a.Note("certificate_sha256", hex.EncodeToString(sum[:]))
+}
+
+// ChainFor returns the chain in the field 'certificate' as DER, for a version of an outbound issuer. Unlike
+// SetCertificate it takes a leaf with CA:TRUE, which 'openssl req -x509' sets and partners ignore. Error: errs.BadRequest.
+func ChainFor(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, text string) ([][]byte, error) {
+	if !v.Type.Asymmetric() {
+		return nil, errs.Errorf(errs.BadRequest, "a shared secret has no certificate")
+	}
+	chain, err := pemBlocks("certificate", text, keystate.MaxCertificates, "CERTIFICATE")
+	if err != nil {
+		return nil, err
+	}
+	certs, err := checkChain(chain, v.Public, true)
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.Equal(certs[0].RawSubjectPublicKeyInfo, v.Public) {
+		return nil, errs.Errorf(errs.BadRequest, "'certificate' is for another key than that of version %d", v.Number)
+	}
+	warnOfChain(c, certs)
+	noteCertificate(a, chain[0])
+	return chain, nil
 }
 
 // certifiableKey returns the key that ref names, if it can have a certificate.
@@ -93,8 +119,9 @@ func certifiableKey(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key,
 }
 
 // checkChain parses a chain that is not empty, and checks that it has one leaf certificate, at its start.
-// public is the key that the leaf should have, as SPKI DER; it serves only to explain a wrong order.
-func checkChain(chain [][]byte, public []byte) (certs []*x509.Certificate, err error) {
+// public is the key that the leaf should have, as SPKI DER; it serves only to explain a wrong order. With mayBeCA,
+// the leaf may call itself a CA.
+func checkChain(chain [][]byte, public []byte, mayBeCA bool) (certs []*x509.Certificate, err error) {
 	size := 0
 	for i, der := range chain {
 		if size += len(der); size > maxChain || i >= keystate.MaxCertificates {
@@ -110,6 +137,7 @@ func checkChain(chain [][]byte, public []byte) (certs []*x509.Certificate, err e
 	switch {
 	case own > 0:
 		return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate for this key: the chain is in the wrong order; put certificate %d first, and each issuer after the certificate that it signed", own+1)
+	case mayBeCA:
 	case own == 0 && certs[0].IsCA:
 		return nil, errs.Errorf(errs.BadRequest, "certificate in the first position is not a leaf certificate: it is for this key, but has CA:TRUE; have it issued with basicConstraints=CA:FALSE")
 	case certs[0].IsCA:
@@ -162,7 +190,7 @@ func (s *Service) ExportCertificates(c *node.Call, ref KeyRef, r VersionRange) (
 		switch {
 		case err != nil:
 			return err
-		case !k.Type.Signs():
+		case !asSigner(c.View.State, k).Type.Signs():
 			return errs.Errorf(errs.KeyTypeUnsupported, "certificate chain not supported for keys that do not support signing")
 		case r.Signer:
 			r.Only = k.SignerNumber()
@@ -171,7 +199,7 @@ func (s *Service) ExportCertificates(c *node.Call, ref KeyRef, r VersionRange) (
 		key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return len(v.Certificates) == 0 })
 		out = &wire.KeyExport{Name: k.Name, Type: key.VaultType(), Keys: map[string]string{}}
 		for _, v := range keepPublished(c, key, r).Versions {
-			out.Keys[strconv.Itoa(int(v.Number))] = chainPEM(v.Certificates)
+			out.Keys[strconv.Itoa(int(v.Number))] = ChainPEM(v.Certificates)
 		}
 		if len(out.Keys) == 0 {
 			return errs.Errorf(errs.BadRequest, "no selected version of the key %s is in use and has a certificate chain; store one with set-certificate", k.Name)

@@ -120,8 +120,8 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 		if err == nil {
 			err = checkVisible(k)
 		}
-		if err == nil && export && !k.Type.Asymmetric() {
-			err = errs.Errorf(errs.KeyTypeUnsupported, "unknown key type %s for export type public-key: a symmetric key has no public key", k.Type)
+		if err == nil && export && !asSigner(c.View.State, k).Type.Asymmetric() {
+			err = errs.Errorf(errs.KeyTypeUnsupported, "unknown key type %s for export type public-key: a symmetric key has no public key", asSigner(c.View.State, k).Type)
 		}
 		if err == nil && (export || r.Context.Err != nil) {
 			err = checkContext(k, r.Context)
@@ -161,11 +161,11 @@ func (s *Service) readKey(c *node.Call, operation string, ref KeyRef, r VersionR
 	return out, err
 }
 
-// keepPublished filters the suspended, compromised and destroyed versions out of key.Versions. It
+// keepPublished filters shared secrets and the suspended, compromised and destroyed versions out of key.Versions. It
 // also registers a check that runs just before the response is sent. That check fails the request
 // if any remaining version is no longer valid for verification.
 func keepPublished(c *node.Call, key KeyInfo, r VersionRange) KeyInfo {
-	key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return !v.State.Published() })
+	key.Versions = slices.DeleteFunc(key.Versions, func(v *keystate.KeyVersion) bool { return !v.State.Published() || !v.Type.Asymmetric() })
 	c.Require(func(now *node.Call) error {
 		k := now.View.Key(key.Mount, key.Name)
 		for _, shown := range key.Versions {
@@ -200,7 +200,7 @@ func describeKey(st *state.State, k *keystate.Key, r VersionRange) KeyInfo {
 	case last-first >= MaxVersions:
 		first = last - NewestVersions + 1
 	}
-	out := KeyInfo{Key: k}
+	out := KeyInfo{Key: asSigner(st, k)}
 	if first <= last {
 		out.Versions = make([]*keystate.KeyVersion, 0, last-first+1)
 	}
@@ -212,6 +212,19 @@ func describeKey(st *state.State, k *keystate.Key, r VersionRange) KeyInfo {
 		out.Versions = append(out.Versions, v)
 	})
 	return out
+}
+
+// asSigner returns k with the type of its signing version, which differs once an issuer has changed its algorithm.
+func asSigner(st *state.State, k *keystate.Key) *keystate.Key {
+	v := st.VersionOf(k, k.SignerNumber())
+	if k.Issuer == "" || v == nil {
+		return k
+	}
+	shown := *k
+	if shown.Type = v.Type; v.Type != keystate.HMAC {
+		shown.KeySize = 0
+	}
+	return &shown
 }
 
 // describeAfterWrite describes a key as this request's write left it. Pass the state machine's

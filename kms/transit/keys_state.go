@@ -111,7 +111,7 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 // StateCommand returns the command that moves v to the requested state, or errs.BadTransition if
 // the transition is not allowed.
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
-	a.Record.KeyVersion, a.Record.KID = v.Number, v.KID
+	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("from", string(v.State))
 	if err := k.CheckMove(v, keystate.VersionState(r.State.Value)); err != nil {
 		return nil, err

@@ -73,17 +73,17 @@ func (k KeyInfo) data() *wire.KeyData {
 
 func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 	out := wire.KeyVersion{CreationTime: time.Unix(0, v.Created).UTC()}
-	if !k.Type.Asymmetric() {
+	if !v.Type.Asymmetric() {
 		return out
 	}
-	out.Name = strings.Replace(string(k.Type), "ecdsa-p", "P-", 1) // Vault names the curve
-	out.KID, out.State, out.PublicOnly = v.KID, string(v.State), v.Imported && v.PublicOnly()
+	out.Name = strings.Replace(string(v.Type), "ecdsa-p", "P-", 1) // Vault names the curve
+	out.KID, out.State, out.PublicOnly = v.TokenKID(), string(v.State), v.Imported && v.PublicOnly()
 	if k.summary {
 		return out
 	}
-	out.CertificateChain = chainPEM(v.Certificates)
+	out.CertificateChain = ChainPEM(v.Certificates)
 	if len(v.Public) > 0 { // a derived key has a public key only for a context
-		out.PublicKey = PublicText(k.Type, v.Public)
+		out.PublicKey = PublicText(v.Type, v.Public)
 	}
 	return out
 }
@@ -93,7 +93,7 @@ func (k KeyInfo) version(v *keystate.KeyVersion) wire.KeyVersion {
 // reached its encryption limit. It is "" for other active versions and for asymmetric keys.
 func (k KeyInfo) symmetricState(v *keystate.KeyVersion) string {
 	switch {
-	case k.Type.Asymmetric():
+	case v.Type.Asymmetric():
 		return ""
 	case v.State != keystate.Active:
 		return string(v.State)

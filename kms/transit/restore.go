@@ -179,7 +179,7 @@ func lostWarnings(c *node.Call, b *keystate.KeyBackup) []string {
 func dropBadChains(b *keystate.KeyBackup) (dropped int) {
 	for i := range b.Versions {
 		if v := &b.Versions[i]; len(v.Certificates) != 0 {
-			if certs, err := checkChain(v.Certificates, v.Public); err != nil || string(certs[0].RawSubjectPublicKeyInfo) != string(v.Public) {
+			if certs, err := checkChain(v.Certificates, v.Public, false); err != nil || string(certs[0].RawSubjectPublicKeyInfo) != string(v.Public) {
 				v.Certificates = nil
 				dropped++
 			}

@@ -1,6 +1,8 @@
 package approle
 
 import (
+	"errors"
+
 	"github.com/signet-kms/signet/client/redact"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/access"
@@ -46,6 +48,9 @@ func (s *Service) IdentifyClient(c *node.Call, issuer, id, secret string, use Cl
 	t, caller, err := l.identify(c)
 	if s.node.NeedsLatest(c, err) {
 		return errs.Stale(err)
+	}
+	if i := c.View.Issuer(issuer); i != nil && i.Outbound && i.Deleted == 0 && errors.Is(err, errs.InvalidCredentials) {
+		return errs.OutboundIssuer(errs.InvalidCredentials, issuer)
 	}
 	if err == nil && !caller.Public {
 		err = s.quota.LimitToken(c, caller)

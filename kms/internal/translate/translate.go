@@ -99,6 +99,8 @@ var translations = []struct {
 	{stateerr.ErrNotImported, errs.BadRequest},
 	{stateerr.ErrKIDTaken, errs.BadRequest},
 	{stateerr.ErrKIDBarred, errs.BadRequest},
+	{stateerr.ErrIssOfOtherKind, errs.BadRequest},
+	{stateerr.ErrKeyOfOtherKind, errs.BadRequest},
 	{stateerr.ErrKeyCompromised, errs.BadRequest},
 	{stateerr.ErrKeyExists, errs.BadRequest},
 	{stateerr.ErrInconsistentTree, errs.BadRequest},

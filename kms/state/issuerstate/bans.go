@@ -16,7 +16,7 @@ func (tx *Txn) banKID(i *Issuer, v *keystate.KeyVersion) {
 	if v.Compromised == 0 {
 		until = tx.retentionForIssuer(i)
 	}
-	key := tx.RevocationKey(i.URL)
+	key := tx.RevocationKey(i.banOwner())
 	id := key.Banned(v.KID)
 	tx.Revocations.Put(&id, until, revocation.MarkRevoked)
 	if v.Compromised != 0 {
@@ -24,10 +24,33 @@ func (tx *Txn) banKID(i *Issuer, v *keystate.KeyVersion) {
 	}
 }
 
-// checkBans refuses to import a version whose kid or key is banned. Errors: ErrKIDBarred,
-// ErrKeyCompromised.
-func (tx *Txn) checkBans(i *Issuer, v *keystate.KeyVersion) error {
-	key := tx.RevocationKey(i.URL)
+// banOwner returns the name under which i's kids are banned. Outbound issuers may share their iss, and their
+// partners choose the kids.
+func (i *Issuer) banOwner() string {
+	if i.Outbound {
+		return i.UUID
+	}
+	return i.URL
+}
+
+// KIDTakenFor reports whether another version has, or had, the kid that v is imported with.
+func KIDTakenFor(keys *keystate.Table, outbound bool, v *keystate.KeyVersion) bool {
+	if outbound {
+		return keys.KIDInUse(v, v.KID)
+	}
+	return keys.KIDTaken(v.Mount, v.Name, v.KID)
+}
+
+// checkNewVersion refuses a version whose kid or key is taken or banned. Errors: ErrKIDTaken, ErrKIDBarred,
+// ErrKeyCompromised, those of checkApart.
+func (tx *Txn) checkNewVersion(i *Issuer, v *keystate.KeyVersion) error {
+	if err := tx.checkApart(i, v); err != nil || !v.Imported {
+		return err
+	}
+	if KIDTakenFor(tx.Txn.Table, i.Outbound, v) {
+		return stateerr.ErrKIDTaken
+	}
+	key := tx.RevocationKey(i.banOwner())
 	id := key.Banned(v.KID)
 	if _, _, found := tx.Revocations.Table().Get(&id); found {
 		return stateerr.ErrKIDBarred
@@ -42,6 +65,9 @@ func (tx *Txn) checkBans(i *Issuer, v *keystate.KeyVersion) error {
 // kids are always banned. The rest are banned only if the token revocations are lost with the issuer, which happens when its
 // ByURL field is false.
 func (tx *Txn) banIssuerKIDs(i *Issuer) {
+	if i.Outbound {
+		return // its tokens are not verified here
+	}
 	for _, v := range tx.VersionsOf(i.Mount, i.Name) {
 		if v.Compromised != 0 || !i.ByURL {
 			tx.banKID(i, v)

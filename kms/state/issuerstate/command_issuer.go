@@ -28,7 +28,7 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 	if _, exists := tx.issuers.Get([]byte(i.Name)); exists {
 		return stateerr.ErrIssuerExists
 	}
-	if tx.IssuerURLTaken(i.URL) {
+	if !i.Outbound && tx.IssuerURLTaken(i.URL) {
 		return stateerr.ErrIssuerTaken
 	}
 	if tx.Key(k.Mount, k.Name) != nil {
@@ -38,23 +38,18 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 	if v.Number != first || v.Mount != k.Mount || v.Name != k.Name || v.Type != k.Type {
 		return stateerr.ErrVersionConflict
 	}
-	if v.Imported && tx.KIDTaken(k.Mount, k.Name, v.KID) {
-		return stateerr.ErrKIDTaken
-	}
-	if v.Imported {
-		if err := tx.checkBans(&i, &v); err != nil {
-			return err
-		}
+	if err := tx.checkNewVersion(&i, &v); err != nil {
+		return err
 	}
 	if k.Mount != i.Mount || k.Name != i.Name || k.Issuer != i.Name || i.UUID == "" || i.MaxAge <= 0 {
 		return stateerr.Corruptf("issuer %s is incomplete or does not match its key", i.Name)
 	}
-	k.Latest, k.MinAvailable, k.MinDecryption = first, first, first
+	k.Latest, k.MinAvailable, k.MinDecryption, k.Outbound = first, first, first, i.Outbound
 	// No verifier has cached a JWKS yet, so the first version can sign immediately.
 	v.State, v.Activated, v.Created, k.Created, i.Created = keystate.Active, tx.Time, tx.Time, tx.Time, tx.Time
-	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.AtLevel(2)
+	i.Revision, i.Marks, i.Deleted, i.ByURL = 0, i.BaseMarks(), 0, tx.AtLevel(2) && !i.Outbound
 	tx.PutVersion(&v)
-	if v.Imported && tx.AtLevel(2) {
+	if v.Imported && tx.AtLevel(2) && !i.Outbound {
 		tx.extendRevokedBefore(&i) // existing revocations must outlast the tokens that the imported key signed
 	}
 	tx.PutKey(&k)

@@ -1,17 +1,19 @@
 package issuerstate
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // RotateIssuer publishes the next version of an issuer's key. The version is pending, and does not sign, until the
-// issuer's lead time has passed. The command also increments the issuer's revision. Result: *Issuer.
+// issuer's lead time has passed or, for an outbound issuer, an operator activates it. Result: *Issuer.
 type RotateIssuer struct {
 	Issuer       string              `codec:"i"`
 	Version      keystate.KeyVersion `codec:"v"`
-	KeySize      uint32              `codec:"z,omitempty"` // size in bytes of an imported HMAC key
+	KeySize      uint32              `codec:"z,omitempty"` // size in bytes of an HMAC key that is imported, or of another algorithm
 	stored.Basis                     // for an automatic rotation: hash of the issuer whose period made it due
 }
 
@@ -30,21 +32,18 @@ func (c *RotateIssuer) Apply(tx *Txn) error {
 	if err := k.CheckNext(&v); err != nil {
 		return err
 	}
-	if v.Imported && tx.KIDTaken(k.Mount, k.Name, v.KID) {
-		return stateerr.ErrKIDTaken
-	}
-	if v.Imported {
-		if err := tx.checkBans(&i, &v); err != nil {
-			return err
-		}
+	if err := tx.checkNewVersion(&i, &v); err != nil {
+		return err
 	}
 	if k.Imported = v.Imported; c.KeySize != 0 {
 		k.KeySize = c.KeySize
 	}
-	v.MarkPending(tx.Time, i.LeadTime(tx.Time))
+	if v.MarkPending(tx.Time, i.LeadTime(tx.Time)); i.Outbound {
+		v.ActiveAt = 0
+	}
 	k.Signer, k.Latest = k.SignerNumber(), v.Number
 	tx.PutVersion(&v)
-	if v.Imported && tx.AtLevel(2) {
+	if v.Imported && tx.AtLevel(2) && !i.Outbound {
 		tx.extendRevokedBefore(&i)
 	}
 	tx.PutKey(&k)
@@ -68,7 +67,8 @@ func (c *RotateIssuer) Downgrade(level uint64) stored.Command {
 }
 
 // ActivateIssuer makes the pending version the signing version once its lead time is over, and
-// retires the previous one. Result: *Issuer.
+// retires the previous one. For an outbound issuer it takes an active version too, at any time, and
+// retires nothing. Result: *Issuer.
 type ActivateIssuer struct {
 	Issuer string `codec:"i"`
 	Number uint32 `codec:"v"`
@@ -81,6 +81,9 @@ func (c *ActivateIssuer) Apply(tx *Txn) error {
 	}
 	v := tx.VersionOf(oldKey, c.Number)
 	switch {
+	case old.Outbound && (v == nil || v.State != keystate.Pending && v.State != keystate.Active):
+		return stateerr.ErrBadMove
+	case old.Outbound:
 	case v == nil || v.State != keystate.Pending:
 		return stateerr.ErrNotPending
 	case tx.Time < v.ActiveAt:
@@ -92,6 +95,8 @@ func (c *ActivateIssuer) Apply(tx *Txn) error {
 	tx.PutIssuer(&i)
 	return nil
 }
+
+func (c *ActivateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer)) }
 
 // CancelRotation destroys the pending version. Its number is not reused. Result: *Issuer.
 type CancelRotation struct {
@@ -155,7 +160,8 @@ func (c *UnpublishVersion) Apply(tx *Txn) error {
 }
 
 // CompromiseVersion marks a key version as compromised. A compromised signing version is replaced at once by the pending
-// version. If no version is pending, the command's Next field supplies the replacement. Result: *Issuer.
+// version. If no version is pending, the command's Next field supplies the replacement. An outbound issuer gets none,
+// since its partner would not know it. Result: *Issuer.
 type CompromiseVersion struct {
 	Issuer string               `codec:"i"`
 	Number uint32               `codec:"v"`
@@ -176,7 +182,7 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 		return stateerr.ErrBadMove
 	}
 	var next *keystate.KeyVersion
-	if v.Number == k.SignerNumber() {
+	if v.Number == k.SignerNumber() && !i.Outbound {
 		if next = tx.VersionOf(&k, k.Latest); next == nil || next.State != keystate.Pending {
 			if c.Next == nil {
 				return stateerr.ErrNoNextVersion
@@ -191,8 +197,8 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 	}
 	bad := *v
 	bad.State, bad.Compromised, bad.RemoveAt = keystate.Compromised, tx.Time, tx.Time+i.Lifetime(tx.Membership.Level, v)
-	if v.RemoveAt != 0 {
-		bad.RemoveAt = v.RemoveAt // a removal time means that v had already stopped signing, so it need not be extended
+	if v.RemoveAt != 0 || i.Outbound {
+		bad.RemoveAt = v.RemoveAt // v had already stopped signing, or stays until an operator destroys it
 	}
 	tx.PutVersion(&bad)
 	tx.banKID(&i, &bad)
@@ -212,9 +218,13 @@ func (tx *Txn) activate(i *Issuer, k *keystate.Key, v *keystate.KeyVersion) {
 		tx.Retire(i, before)
 	}
 	next := *v
-	next.State, next.Activated = keystate.Active, tx.Time
+	if next.State, next.Activated = keystate.Active, tx.Time; i.Outbound {
+		next.ActiveAt, next.Activated = tx.Time, cmp.Or(v.Activated, tx.Time)
+	}
 	tx.PutVersion(&next)
-	k.Signer = next.Number
+	if k.Signer = next.Number; i.Outbound {
+		return // no removal time takes over from the marks
+	}
 	i.Marks = i.BaseMarks()
 	for _, p := range tx.ProfileTree.Values(ProfilePath(i.Name, "")) {
 		i.Marks = i.Marks.Max(keystate.Marks{TTL: p.MaxTTL, NotBefore: p.MaxNBF})
@@ -222,11 +232,9 @@ func (tx *Txn) activate(i *Issuer, k *keystate.Key, v *keystate.KeyVersion) {
 }
 
 // Retire stops a version from signing. A suspended version stays suspended and becomes retired when
-// it is re-enabled.
+// it is re-enabled. An outbound issuer's version is left alone: only an operator retires it.
 func (tx *Txn) Retire(i *Issuer, v *keystate.KeyVersion) {
-	switch v.State {
-	case keystate.Active, keystate.Suspended:
-	default:
+	if i.Outbound || v.State != keystate.Active && v.State != keystate.Suspended {
 		return
 	}
 	r := *v
@@ -257,6 +265,7 @@ func (tx *Txn) DestroyVersion(k *keystate.Key, v *keystate.KeyVersion) {
 	excess := len(all) - KeepDestroyed
 	for i := 0; i < len(all) && excess > 0; i++ {
 		if all[i].State == keystate.Destroyed {
+			tx.reserveKey(k.Outbound, all[i])
 			tx.DropVersion(k, all[i].Number)
 			all = append(all[:i], all[i+1:]...)
 			i, excess = i-1, excess-1
@@ -271,12 +280,17 @@ const KeepDestroyed = 64
 
 // RetiredIfDue returns a retired copy of a pending version whose activation time has passed. The lost cluster may have used
 // that version, so it must be kept for decryption and verification. Other versions are returned unchanged. The argument i is
-// the issuer named v.Name, or nil.
+// the issuer named v.Name, or nil. An outbound issuer's version may have been activated at any time, and its partner may know
+// no other, so it becomes active without becoming the signer.
 func (tx *Txn) RetiredIfDue(i *Issuer, v *keystate.KeyVersion) *keystate.KeyVersion {
 	if v.State != keystate.Pending || tx.Time < v.ActiveAt {
 		return v
 	}
 	r := *v
+	if i != nil && i.Mount == v.Mount && i.Outbound {
+		r.State = v.StateWhenEnabled()
+		return &r
+	}
 	r.State, r.Activated = keystate.Retired, v.ActiveAt
 	if r.Retired == 0 { // the tombstones supplied no retirement time
 		r.Retired = tx.Time

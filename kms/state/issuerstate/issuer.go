@@ -33,8 +33,8 @@ type Issuer struct {
 	Deleted         int64 `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
 
 	// ByURL is true if the issuer's revocations are stored under its URL, so that a later issuer
-	// with the same URL inherits them. It is false for issuers created below feature level 2, whose
-	// revocations are stored under their UUID.
+	// with the same URL inherits them. It is false for outbound issuers, and for those created below
+	// feature level 2, whose revocations are stored under their UUID.
 	ByURL bool `codec:"k,omitempty"`
 
 	// Revision increases with every change to the issuer, its profiles or its key versions, so

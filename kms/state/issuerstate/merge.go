@@ -2,6 +2,7 @@ package issuerstate
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/grant"
@@ -65,7 +66,10 @@ func (m *merger) mergeIssuers() {
 // Restore restores the issuer of the backup's key k, and that issuer's profiles. It returns false if it cannot.
 func (m *merger) Restore(k *keystate.Key) bool {
 	o := m.backup.Issuer(k.Issuer)
-	if o == nil || m.IssuerURLTaken(o.URL) {
+	if o == nil || !o.Outbound && m.IssuerURLTaken(o.URL) {
+		return false
+	}
+	if slices.ContainsFunc(m.backup.Keys.VersionsOf(k.Mount, k.Name), func(v *keystate.KeyVersion) bool { return m.checkApart(o, v) != nil }) {
 		return false
 	}
 	if _, there := m.issuers.Get([]byte(o.Name)); there || m.CheckNotForeign(o.Name, o.URL) != nil {
@@ -130,12 +134,17 @@ func (m *merger) mergeProfile(i *Issuer, o *Profile) bool {
 	return true
 }
 
+func (m *merger) Clashes(k *keystate.Key, v *keystate.KeyVersion) bool {
+	i := m.Issuer(k.Issuer)
+	return i != nil && m.checkApart(i, v) != nil
+}
+
 func (m *merger) BannedInBackup(k *keystate.Key, kid string) bool {
 	i := m.backup.Issuer(k.Issuer)
 	if i == nil {
 		return false
 	}
-	key := m.backup.Keys.Cluster.RevocationKey(i.URL)
+	key := m.backup.Keys.Cluster.RevocationKey(i.banOwner())
 	until, _, found := m.backup.Revocations.Get(new(key.Banned(kid)))
 	return found && revocation.NanosOf(until) == revocation.NanosOf(revocation.Forever)
 }
@@ -153,8 +162,8 @@ func (m *merger) RaiseMarks(k *keystate.Key, marks keystate.Marks) {
 }
 
 // KeepInactive handles a signing version from the backup that cannot replace the cluster's, because it is suspended by a
-// disaster-recovery restore or has reached its encryption limit. An issuer can have only one active version, so for an
-// issuer the backup's version is retired.
+// disaster-recovery restore or has reached its encryption limit. An ordinary issuer has only one active version, so
+// there the backup's version is retired.
 func (m *merger) KeepInactive(k *keystate.Key, v *keystate.KeyVersion) {
 	if i := m.backup.Issuer(k.Issuer); i != nil && v.Retired == 0 {
 		m.Retire(i, v)

@@ -95,6 +95,9 @@ func (tx *Txn) IssuedBefore(dated int64) int64 { return max(tx.Time/1e9, dated) 
 // seconds. It covers deleted issuers too, since they can be undeleted.
 func (tx *Txn) RevokeApplicationJWTs(name string, before int64) {
 	for _, i := range tx.IssuerTree.Values(nil) {
+		if i.Outbound {
+			continue
+		}
 		key := tx.RevocationKey(i.RevocationOwner())
 		id := key.Application(name)
 		tx.Revocations.Put(&id, tx.RetentionForRevocation(i), revocation.MarkRevokedBefore|revocation.Mark(before))

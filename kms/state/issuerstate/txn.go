@@ -70,6 +70,7 @@ func (tx *Txn) IssuerKey(name string) (*Issuer, *keystate.Key, error) {
 func (tx *Txn) DestroyKey(k *keystate.Key) {
 	if i := tx.Issuer(k.Issuer); i != nil {
 		tx.banIssuerKIDs(i)
+		tx.reserve(i)
 	}
 	tx.EraseKey(k)
 	if k.Issuer != "" {

@@ -19,7 +19,7 @@ const (
 type Key struct {
 	Mount           string  `codec:"m"` // the mount's UUID
 	Name            string  `codec:"n"`
-	Type            KeyType `codec:"t"`
+	Type            KeyType `codec:"t"` // for an issuer's key, the type of its first version
 	Latest          uint32  `codec:"l"` // the newest version
 	MinAvailable    uint32  `codec:"a"` // the oldest version that is kept
 	MinDecryption   uint32  `codec:"d"` // the oldest version that may verify or decrypt
@@ -31,6 +31,8 @@ type Key struct {
 	// Issuer names the issuer that owns the key, or is "" for a transit key. Only that issuer may
 	// use the key. If transit could use it too, anyone allowed to sign raw bytes could forge JWTs.
 	Issuer string `codec:"i,omitempty"`
+	// Outbound is set if that issuer is outbound. An operator then chooses which active version signs.
+	Outbound bool `codec:"b,omitempty"` // field added in feature level 10
 	// Signer is the number of the signing version; 0 means the latest version. An older version
 	// signs when the latest one is pending or was destroyed.
 	Signer uint32 `codec:"g,omitempty"`
@@ -112,9 +114,10 @@ func (k *Key) AcceptOrigin(imported bool, size uint32) error {
 // HasKID reports whether the destroyed key used kid.
 func (t *Tombstone) HasKID(kid string) bool { return slices.Contains(t.KIDs, kid) }
 
-// CheckNext returns ErrVersionConflict unless v can be the next version of k.
+// CheckNext returns ErrVersionConflict unless v can be the next version of k. Only a version with an
+// algorithm of its own may have another type.
 func (k *Key) CheckNext(v *KeyVersion) error {
-	if v.Number != k.Latest+1 || v.Type != k.Type || v.Mount != k.Mount || v.Name != k.Name {
+	if v.Number != k.Latest+1 || v.Type != k.Type && v.Alg == "" || v.Mount != k.Mount || v.Name != k.Name {
 		return stateerr.ErrVersionConflict
 	}
 	return nil

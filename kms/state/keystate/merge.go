@@ -21,6 +21,8 @@ type Backup struct {
 type Issuers interface {
 	// Restore restores the issuer of the backup's key k, and returns false if it cannot.
 	Restore(k *Key) bool
+	// Clashes reports whether v, as a version of k, would share its key or iss with an issuer of the other kind.
+	Clashes(k *Key, v *KeyVersion) bool
 	// DestroyKey erases k and removes its issuer.
 	DestroyKey(k *Key)
 	// RaiseMarks raises the marks of k's issuer.

@@ -1,6 +1,8 @@
 package keystate
 
 import (
+	"cmp"
+
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
 )
@@ -113,6 +115,10 @@ func (m *merger) mergeVersions(k, o *Key) {
 		own := m.VersionOf(k, v.Number)
 		switch {
 		case v.Number > k.Latest:
+			if m.misfits(k, v) {
+				forked = true
+				m.report.Versions.Withheld.Add(m.versionName(v))
+			}
 		case own == nil:
 			if v.State != Destroyed {
 				m.report.Versions.Withheld.Add(m.versionName(v))
@@ -145,10 +151,18 @@ func (m *merger) mergeVersions(k, o *Key) {
 		m.touch(k)
 		m.ahead[k.Issuer] = true
 	}
-	if m.AtLevel(2) && signer != nil {
+	switch {
+	case signer != nil && k.Outbound:
+		m.mergeOutboundSigner(k, signer, o)
+	case signer != nil && m.AtLevel(2):
 		m.mergeSigner(k, signer, o)
 	}
 	m.settleFilled(k, o, filled)
+}
+
+// misfits reports whether the backup's version v has a key, iss or kid that the cluster has since given to another.
+func (m *merger) misfits(k *Key, v *KeyVersion) bool {
+	return m.issuers.Clashes(k, v) || k.Outbound && v.TokenKID() != "" && m.KIDInUse(v, v.TokenKID())
 }
 
 // eraseCompromised destroys the versions of an issuer's key whose kids the backup bans permanently. The ban shows that a
@@ -181,6 +195,15 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 	}
 	v.FillFrom(own) // either copy may predate the import of the private key, or the certificates
 	v.FillFrom(o)
+	if !own.IsPlaceholder() {
+		v.Type, v.Alg = own.Type, own.Alg // o may be one
+	}
+	if k.Outbound {
+		v.ActiveAt, v.Iss, v.PartnerKID = max(own.ActiveAt, o.ActiveAt), own.Iss, own.PartnerKID
+		if !m.misfits(k, o) {
+			v.Iss, v.PartnerKID = cmp.Or(own.Iss, o.Iss), cmp.Or(own.PartnerKID, o.PartnerKID)
+		}
+	}
 	v.Encryptions = max(own.Encryptions, o.Encryptions)
 	v.RemoveAt = max(own.RemoveAt, o.RemoveAt)
 	if v.Retired == 0 {

@@ -38,11 +38,12 @@ func (m *merger) predatesRebuild() bool {
 	return r != nil && m.backup.Cluster.Index < r.At
 }
 
-// KnownToDiffer reports whether two records with one version number are of different keys. A
-// placeholder from tombstones below LostLevel may lack a kid.
+// KnownToDiffer reports whether two records with one version number are of different keys, or of
+// different algorithms. A placeholder from tombstones below LostLevel may lack a kid.
 func KnownToDiffer(a, b *KeyVersion) bool {
 	x, y := cmp.Or(a.KID, a.LostKID), cmp.Or(b.KID, b.LostKID)
-	return x != "" && y != "" && x != y
+	otherAlg := a.Alg != b.Alg || a.Alg != "" && a.Type != b.Type
+	return x != "" && y != "" && x != y || otherAlg && !a.IsPlaceholder() && !b.IsPlaceholder()
 }
 
 // fillLost replaces the placeholder own with the backup's version o, which then waits for EnableRestored.
@@ -52,22 +53,12 @@ func (m *merger) fillLost(k *Key, own, o *KeyVersion) {
 	case o.State == Destroyed:
 		m.PutVersion(own.Filled(o))
 	case o.State == Pending && m.Time < o.ActiveAt: // a later backup may show that it was activated early
-	case !m.predatesRebuild() || m.KeyBanned(o) || k.Issuer != "" && m.kidInUse(own, o.KID):
+	case !m.predatesRebuild() || m.KeyBanned(o) || k.Issuer != "" && (m.KIDInUse(own, o.KID) || m.misfits(k, o)):
 		m.report.Versions.Withheld.Add(m.versionName(o))
 	default:
 		m.restoreVersion(own.Filled(o))
 		m.touch(k)
 	}
-}
-
-// kidInUse reports whether a version other than v has the kid, as when v's key was imported again.
-func (m *merger) kidInUse(v *KeyVersion, kid string) bool {
-	for _, other := range m.VersionsOf(v.Mount, v.Name) {
-		if other.Number != v.Number && other.KID == kid {
-			return true
-		}
-	}
-	return false
 }
 
 // eraseLostBehind gives up the lost versions that the backup's key o has trimmed or dropped, so that

@@ -30,12 +30,30 @@ func (m *merger) mergeSigner(k *Key, own *KeyVersion, o *Key) {
 	}
 }
 
+// mergeOutboundSigner is mergeSigner for an outbound issuer, whose operator may go back to an older version. The later
+// activation wins, unless its version cannot sign now and the cluster's can.
+func (m *merger) mergeOutboundSigner(k *Key, own *KeyVersion, o *Key) {
+	signer, n := own.Number, o.SignerNumber()
+	theirs, v := m.backup.Version(o.Mount, o.Name, n), m.VersionOf(k, n)
+	if theirs != nil && v != nil && !KnownToDiffer(v, theirs) && LifecycleRank(v.State) == LifecycleRank(Active) {
+		if now := m.VersionOf(k, signer); theirs.ActiveAt > now.ActiveAt && (v.State.Produces() || !now.State.Produces()) {
+			signer = n
+			m.touch(k)
+		}
+	}
+	if k.SignerNumber() != signer {
+		k.Signer = signer
+	}
+}
+
 // SurvivesBackup reports whether the cluster's key version v stays in use although the backup's copy is retired or
 // destroyed. The version survives a routine or cancelled rotation, but not an operator's deliberate withdrawal.
 func SurvivesBackup(v *KeyVersion, k *Key, o *KeyVersion) bool {
 	switch {
 	case o.Compromised != 0 || v.State == Pending:
 		return false
+	case k.Outbound:
+		return o.State == Destroyed && o.Activated == 0 && o.Retired == 0
 	case o.ActiveAt != 0 && o.Activated == 0:
 		return o.State == Destroyed
 	case k.Issuer == "":

@@ -50,6 +50,14 @@ func (s *Table) KIDTaken(mount, name, kid string) bool {
 	return t != nil && t.HasKID(kid) || slices.ContainsFunc(s.VersionsOf(mount, name), func(v *KeyVersion) bool { return v.KID == kid })
 }
 
+// KIDInUse reports whether a version of v's key, other than v, has the kid. That is the rule for an outbound
+// issuer, whose partner assigns the kids and may do so again for a later issuer of that name.
+func (s *Table) KIDInUse(v *KeyVersion, kid string) bool {
+	return slices.ContainsFunc(s.VersionsOf(v.Mount, v.Name), func(o *KeyVersion) bool {
+		return o.Number != v.Number && (o.KID == kid || o.PartnerKID != "" && o.PartnerKID == kid)
+	})
+}
+
 // FirstVersion returns the first version number for a new key, normally 1. If a key with this name
 // was destroyed, numbering continues after that key's highest version.
 func (s *Table) FirstVersion(mount, name string) uint32 {

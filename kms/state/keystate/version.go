@@ -2,6 +2,7 @@ package keystate
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -27,7 +28,7 @@ type KeyVersion struct {
 
 	// Lifecycle timestamps in Unix nanoseconds, or 0 if the event has not happened. Activated may
 	// also be 0 for a version that was active from its creation.
-	ActiveAt    int64 `codec:"a,omitempty"` // when a pending version is due to become active
+	ActiveAt    int64 `codec:"a,omitempty"` // when a pending version is due to become active; for an outbound issuer, its latest activation
 	Activated   int64 `codec:"b,omitempty"`
 	Suspended   int64 `codec:"h,omitempty"`
 	Retired     int64 `codec:"r,omitempty"`
@@ -58,6 +59,18 @@ type KeyVersion struct {
 	// or empty if those are the issuer's own. Only an outbound issuer's version has an Iss.
 	Alg string `codec:"g,omitempty"` // field added in feature level 10
 	Iss string `codec:"q,omitempty"` // field added in feature level 10
+	// PartnerKID is the kid that an outbound issuer's partner has given the version. KID stays as it is,
+	// because restores recognize a version by it.
+	PartnerKID string `codec:"d,omitempty"` // field added in feature level 10
+}
+
+// TokenKID returns the kid by which tokens, responses and audit records name v.
+func (v *KeyVersion) TokenKID() string { return cmp.Or(v.PartnerKID, v.KID) }
+
+// IsPlaceholder reports whether a disaster-recovery restore may have made v from the tombstones alone. Its
+// type and algorithm are then unknown.
+func (v *KeyVersion) IsPlaceholder() bool {
+	return v.State == Destroyed && len(v.Public) == 0 && v.Alg == "" && v.ActiveAt == 0 && v.Activated == 0
 }
 
 // EncodedSize returns the number of bytes that v takes in a command or snapshot.
@@ -96,7 +109,7 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
-	case v.Alg != "" || v.Iss != "":
+	case v.Alg != "" || v.Iss != "" || v.PartnerKID != "":
 		return stored.TokensLevel
 	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():
 		return stored.VaultLevel

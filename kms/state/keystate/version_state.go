@@ -9,8 +9,8 @@ import (
 // VersionState is the lifecycle state of a key version (NIST SP 800-57 Part 1, section 7).
 type VersionState string
 
-// The version states. An issuer's key has one active version. A transit key can have many: as in
-// Vault, rotation leaves the older versions active.
+// The version states. An ordinary issuer's key has one active version. A transit key can have many: as in
+// Vault, rotation leaves the older versions active. So can an outbound issuer's key.
 const (
 	Pending     VersionState = "pending"     // the version is published, but does not sign yet
 	Active      VersionState = "active"      // the version is fully usable
@@ -79,6 +79,8 @@ func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
 		return no("because it is already in that state")
 	case from == Destroyed:
 		return no("because its private key is erased")
+	case from == Pending && to == Active && k.Outbound:
+		return no("because that takes an activation; use jwt/rotation/" + k.Issuer + "/activate")
 	case from == Pending && to == Active:
 		return no("because it is activated automatically when its lead time is over")
 	case !from.MayBecome(to):
@@ -87,11 +89,15 @@ func (k *Key) CheckMove(v *KeyVersion, to VersionState) error {
 		return no("because it was retired meanwhile; it comes back as retired")
 	case k.Issuer == "":
 		return nil
+	case to == Compromised && k.Outbound:
+		return no("by this request; use jwt/compromise/" + k.Issuer)
 	case to == Compromised:
 		return no("because the issuer needs a replacement immediately; use jwt/compromise/" + k.Issuer)
 	case from == Pending:
 		return no("because a rotation is under way; cancel it with jwt/rotation/" + k.Issuer + "/cancel")
-	case to == Retired && v.Retired == 0:
+	case k.Outbound && to == Retired && v.Number == k.SignerNumber():
+		return no("because it is the one that signs; activate another version first")
+	case to == Retired && v.Retired == 0 && !k.Outbound:
 		return no("because an issuer's version retires when the next one becomes active; use jwt/rotate/" + k.Issuer)
 	}
 	return nil

@@ -44,6 +44,9 @@ func (k *Key) Payload(payload []byte) ID {
 // Banned returns the ID of the entry that bans importing kid.
 func (k *Key) Banned(kid string) ID { return k.id(KindToken, 'k', kid) }
 
+// Reserved returns the ID of the entry that keeps an iss or a key from issuers of the other kind.
+func (k *Key) Reserved(value string) ID { return k.id(KindToken, 'r', value) }
+
 // NeedsKID returns the ID of the entry that restricts a key to verifying tokens with a kid header.
 // The ID is derived from the public key, so all symmetric keys share one entry. Deriving it from a
 // fingerprint would not work, because keys imported below feature level 3 have none.

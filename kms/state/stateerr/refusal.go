@@ -49,6 +49,8 @@ const (
 	ErrNotImported        Refusal = "versions are imported into an imported key alone"
 	ErrKIDTaken           Refusal = "another version of this issuer's key has, or had, this kid"
 	ErrKIDBarred          Refusal = "an earlier issuer with this URL had a key with this kid, and what was taken from its tokens would be valid again; choose another kid"
+	ErrIssOfOtherKind     Refusal = "an ordinary and an outbound issuer cannot share an iss, and one of the other kind has this one, or had it for tokens that are still valid; deleted issuers count"
+	ErrKeyOfOtherKind     Refusal = "an ordinary and an outbound issuer cannot share a key, and one of the other kind has or had this one; use a new key"
 	ErrKeyCompromised     Refusal = "this key was compromised, under this name or another: whoever has it could sign with it; import another one"
 	ErrMountMissing       Refusal = "no such mount"
 	ErrTooManyMounts      Refusal = "there are 10,000 mounts, which is the limit; disable one first"

@@ -1,0 +1,136 @@
+package jwt
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// keySpec describes a version that is yet to be made.
+type keySpec struct {
+	alg  jose.Alg
+	typ  keystate.KeyType
+	size int // bytes of a generated shared secret; 0 for other types
+}
+
+func (s keySpec) sameKind(o keySpec) bool { return s.alg == o.alg && s.typ == o.typ }
+
+// overhead returns the length of a token without its claims, if its kid is a thumbprint and its typ the default.
+func (s keySpec) overhead() int64 {
+	header := jose.NewProtected(s.alg, strings.Repeat("k", 43), "at+jwt", "")
+	return int64(header.CompactLen(0, signatureSize(s.alg, s.typ)))
+}
+
+func (i *IssuerView) spec(alg jose.Alg, typ keystate.KeyType) keySpec {
+	if typ != keystate.HMAC {
+		return keySpec{alg, typ, 0}
+	}
+	return keySpec{alg, typ, max(int(i.key.KeySize), alg.MinKeySize())}
+}
+
+// specOf describes a version like v.
+func (i *IssuerView) specOf(v *keystate.KeyVersion) keySpec { return i.spec(i.algOf(v), v.Type) }
+
+// requestedSpec describes the version that a rotation asks for. What it leaves out is as in the signing version, so
+// an RSA key keeps its size from RS256 to PS256. Errors: those of keyTypeFor.
+func (i *IssuerView) requestedSpec(r *wire.RotateIssuerRequest) (keySpec, error) {
+	now := i.current()
+	alg, requested := cmp.Or(jose.Alg(r.Alg.Value), i.algOf(now)), r.KeyType.Value
+	if requested == "" && keyring.CheckAlg(now.Type, alg) == nil {
+		requested = string(now.Type)
+	}
+	typ, _, err := keyTypeFor(alg, requested)
+	return i.spec(alg, typ), err
+}
+
+// nextVersion makes the issuer's next version, and returns it with its size. It names its algorithm only if that or its type
+// differs from the first version's, so that older nodes can store all others.
+func (s *Service) nextVersion(ctx context.Context, c *node.Call, a *gate.Admission, i *IssuerView, spec keySpec, from *wire.IssuerImport) (*keystate.KeyVersion, int, error) {
+	v, size, err := s.issuerVersion(ctx, c, a, transit.VersionID{Mount: i.Mount, Name: i.Name, Number: i.key.Latest + 1}, spec, i.Outbound, from)
+	if err == nil && !spec.sameKind(keySpec{alg: jose.Alg(i.Alg), typ: i.key.Type}) {
+		v.Alg = string(spec.alg)
+	}
+	return v, size, err
+}
+
+// leastRoom is the room for claims, in bytes of JSON, that a profile must keep through a change of algorithm. The
+// claims that the server sets take about half of it.
+const leastRoom = 512
+
+// tightestProfile returns the profile that has the least room for claims with a key like spec, and about how many
+// bytes of JSON that is. The name is "" if there is no profile.
+func (i *IssuerView) tightestProfile(spec keySpec) (name string, room int64) {
+	const jweOverhead = 1024 // header, wrapped key, nonce and tag
+	for _, candidate := range slices.Sorted(maps.Keys(i.profiles)) {
+		rules, err := i.Rules(candidate)
+		if err != nil {
+			continue
+		}
+		limit := rules.MaxTokenBytes()
+		if rules.Encryption() != nil || rules.Opaque() {
+			limit = (limit - jweOverhead) * 3 / 4
+		}
+		if left := max(0, limit-spec.overhead()) * 3 / 4; name == "" || left < room {
+			name, room = candidate, left
+		}
+	}
+	return name, room
+}
+
+// checkChange refuses a change of algorithm after which tokens would fail, whatever verifiers do to prepare.
+func (i *IssuerView) checkChange(next keySpec) error {
+	now := i.specOf(i.current())
+	if next.alg.Symmetric() && !now.alg.Symmetric() && !i.Outbound {
+		return errs.Errorf(errs.BadRequest, "'alg' %s uses a shared secret, which is never published, so all who verify with the JWKS would refuse the tokens of %s; create another issuer", next.alg, i.Name)
+	}
+	if name, room := i.tightestProfile(next); name != "" && room < leastRoom && next.overhead() > now.overhead() {
+		return errs.Errorf(errs.BadRequest, "with %s, the profile %s would have room for only about %d bytes of claims; first raise its max_token_bytes by %d", next.alg, name, room, i.growth(next))
+	}
+	return nil
+}
+
+// growth returns by how many bytes a token may grow with a key like next, rounded up to a hundred.
+func (i *IssuerView) growth(next keySpec) int64 {
+	more := next.overhead() - i.specOf(i.current()).overhead()
+	for name := range i.profiles {
+		if rules, err := i.Rules(name); err == nil && (rules.Encryption() != nil || rules.Opaque()) {
+			more = more * 4 / 3
+			break
+		}
+	}
+	return max(0, more+99) / 100 * 100
+}
+
+// warnOfNextAlg says what must be done before a pending version of another algorithm or size signs.
+func warnOfNextAlg(c *node.Call, issuer string) {
+	i, err := findAnyIssuer(c.View, issuer)
+	if err != nil || i.pending == nil {
+		return
+	}
+	now, next := i.specOf(i.current()), i.specOf(i.pending)
+	warn := func(format string, args ...any) {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d %s", i.pending.Number, i.whenActive())+fmt.Sprintf(format, args...))
+	}
+	switch {
+	case i.Outbound || now.alg == next.alg:
+	case now.alg == jose.RS256:
+		warn(" and signs with %s: verifiers with a list of algorithms must allow it by then, and some take only RS256, such as Microsoft Entra's federation", next.alg)
+	default:
+		warn(" and signs with %s: verifiers with a list of algorithms must allow it by then, besides %s", next.alg, now.alg)
+	}
+	if name, room := i.tightestProfile(next); name != "" && next.overhead() > now.overhead() {
+		warn(", and its tokens are up to %d bytes longer: the profile %s then has room for about %d bytes of claims; raise max_token_bytes if that is too little", i.growth(next), name, room)
+	}
+}
