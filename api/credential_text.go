@@ -92,8 +92,8 @@ func credentialToRevoke(text string) string {
 // more of its lines. It does not match inside a JWT.
 var grantToken = regexp.MustCompile(`(?:^|[^\w.-])(sg[rc]\.[\w-]+(?:\s+[\w-]+)*)`)
 
-// jwtStart matches a JWT, or the first line of a wrapped one.
-var jwtStart = regexp.MustCompile(`(?:^|[^\w.-])(eyJ[\w-]+\.[\w.-]*)`)
+// jwtStart matches a JWT or its opaque form, or the first line of a wrapped one.
+var jwtStart = regexp.MustCompile(`(?:^|[^\w.-])(eyJ[\w-]+\.[\w.-]*|sgo\.[\w-]+)`)
 
 var errSeveralTokens = errs.New(http.StatusBadRequest, wire.BadRequest, "the parameter holds more than one token: send one token in each request")
 

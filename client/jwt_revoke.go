@@ -40,7 +40,20 @@ func (j JWT) RevokeBatch(ctx context.Context, issuer string, req wire.JWTRevokeR
 
 // Introspect queries a token's status (RFC 7662). An inactive token is not an error, and the result
 // has no details about it. The Claims field of [wire.Introspection] holds the full response.
+//
+// A token that is bound to a key counts as inactive, with the TokenType [wire.TokenTypeDPoP]: a thief
+// may have sent it. A caller that checks DPoP proofs uses [JWT.IntrospectBound].
 func (j JWT) Introspect(ctx context.Context, issuer string, token Secret) (wire.Introspection, error) {
+	out, err := j.IntrospectBound(ctx, issuer, token)
+	if out.TokenType == wire.TokenTypeDPoP {
+		return wire.Introspection{TokenType: out.TokenType, Claims: jsontext.Value(`{"active":false}`)}, err
+	}
+	return out, err
+}
+
+// IntrospectBound is like Introspect, but a bound token can be active. If TokenType is [wire.TokenTypeDPoP],
+// the caller must check that the request has a proof of the key in the claim cnf (RFC 9449, section 7).
+func (j JWT) IntrospectBound(ctx context.Context, issuer string, token Secret) (wire.Introspection, error) {
 	path, err := join("jwt/introspect", issuer)
 	if err != nil {
 		return wire.Introspection{}, err

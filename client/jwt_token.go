@@ -47,6 +47,9 @@ func (j JWT) SignBatch(ctx context.Context, issuer, profile string, req wire.JWT
 // req.BatchInput must be nil. A token that fails these checks causes no error: the result's Active
 // field is false and its Reason field says why. With req.Explain, its Checks field lists every
 // check; servers older than that field refuse the request with [wire.UnknownField].
+//
+// A token that is bound to a key has the reason [wire.ReasonBadProof], unless req.AllowBound says that
+// the caller checks DPoP proofs.
 func (j JWT) Verify(ctx context.Context, issuer string, req wire.JWTVerifyRequest) (wire.JWTVerifyData, error) {
 	// Active is a pointer, so that a response without the field is not mistaken for false.
 	type verdict struct {

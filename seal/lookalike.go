@@ -20,6 +20,7 @@ var lookalikes = []struct {
 	{regexp.MustCompile(`^sg[tb]\.[\w-]+$`), "an auth token"},
 	{regexp.MustCompile(`^sgw\.[\w-]+$`), "a wrapping token"},
 	{regexp.MustCompile(`^sgs\.[\w-]+$`), "a secret id"},
+	{regexp.MustCompile(`^sgo\.[\w-]+$`), "an opaque access token"},
 	{regexp.MustCompile(`^sgj1\.[\w.-]+$`), "a join token"},
 	{regexp.MustCompile(`^hv[sbr]\.[\w-]+$`), "a token of Vault"},
 	{regexp.MustCompile(`^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$`), "a nonce or another id"},

@@ -129,7 +129,7 @@ func (l *ledger) Scanner() *Scanner {
 				s.Add(label+", its value", raw[shareValue:shareValue+32])
 			}
 		}
-		for _, prefix := range []string{"sgt.", "sgb.", "sgw.", "sgs.", "sgc.", "sgr."} {
+		for _, prefix := range []string{"sgt.", "sgb.", "sgw.", "sgs.", "sgc.", "sgr.", "sgo."} {
 			text = strings.TrimPrefix(text, prefix)
 		}
 		if raw, err := base64.RawURLEncoding.DecodeString(text); err == nil {

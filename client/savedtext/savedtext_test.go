@@ -191,6 +191,25 @@ func TestJWT(t *testing.T) {
 	}
 }
 
+func TestOpaqueTokenCountsAsJWT(t *testing.T) {
+	t.Parallel()
+	const jwt = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJ1In0.c2ln_-"
+	token, other := "sgo."+strings.Repeat("a-_1", 127), "sgo."+strings.Repeat("b", 508)
+	for _, text := range []string{
+		token, "Authorization: DPoP " + token + "\r\n", "TOKEN=" + token, token + " expired", token[:200] + "\n" + token[200:400] + "\n" + token[400:],
+		`{"access_token":"` + token + `","refresh_token":"sgr.abc","id_token": "` + jwt + `"}`, "id token  " + jwt + "\ntoken  " + token,
+	} {
+		if got := JWT(text); got != token {
+			t.Errorf("%q: %q", text, got)
+		}
+	}
+	for _, text := range []string{token + " " + other, token + " " + jwt, jwt + " " + token, "x" + token} {
+		if got := JWT(text); got != text {
+			t.Errorf("%q became %q", text, got)
+		}
+	}
+}
+
 func TestGrantTokens(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -2,6 +2,7 @@ package savedtext
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -29,9 +30,12 @@ var jwt = regexp.MustCompile(`^e[wy][\w-]+(?:\.[\w-]*){2,4}$`)
 
 // JWT extracts a JWT from an "Authorization: Bearer …" header, a token endpoint response or
 // line-wrapped text. If it finds no JWT or several, it returns the result of [Secret]. It never
-// repairs a malformed token.
+// repairs a malformed token. An opaque access token counts as a JWT.
 func JWT(text string) string {
 	text = Plain(text)
+	if found := opaqueToken.FindAllStringSubmatch(text, -1); found != nil {
+		return opaqueIn(text, found)
+	}
 	parts := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("\"'`,;:{}", r) })
 	heads, found := 0, []string(nil)
 	for _, part := range parts {
@@ -56,6 +60,29 @@ func JWT(text string) string {
 		return found[0]
 	}
 	return Secret(text)
+}
+
+// The length of an opaque access token is a multiple of opaqueStep.
+const opaqueStep = 256
+
+var (
+	opaqueToken = regexp.MustCompile(`(?:^|[^\w.-])(sgo\.[\w-]{32,})`)
+	// signedToken matches the beginning of a JWT, with its label if that says it is an ID token.
+	signedToken = regexp.MustCompile(`((?i:id[ _]?token)\W+|^|[^\w.-])eyJ[\w-]+\.`)
+)
+
+// opaqueIn is JWT for a text in which opaqueToken has these matches. The ID token of a token response
+// does not count as a second token.
+func opaqueIn(text string, found [][]string) string {
+	joined := strings.Join(strings.Fields(text), "")
+	if isLineWrapped(text) && len(joined)%opaqueStep == 0 && strings.HasPrefix(joined, "sgo.") && opaqueToken.FindString(joined) == joined {
+		return joined
+	}
+	if slices.ContainsFunc(found, func(m []string) bool { return m[1] != found[0][1] }) ||
+		slices.ContainsFunc(signedToken.FindAllStringSubmatch(text, -1), func(m []string) bool { return len(m[1]) < len("idtoken") }) {
+		return Secret(text)
+	}
+	return found[0][1]
 }
 
 // grantToken matches a refresh token or an authorization code. The first group keeps it from

@@ -79,7 +79,7 @@ func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (D
 		}
 		w.record(a, q.Token, &t)
 		if out = decisionOf(&t); out.Access == Granted && q.Unwrap {
-			out.JWT = w.unwrap(a, &t)
+			out.JWT = t.unwrap(a)
 		}
 		return nil
 	})

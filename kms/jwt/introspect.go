@@ -93,7 +93,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		requireAudience(c, t.claims)
 		switch {
 		case f.Unwrap:
-			response = []byte(w.unwrap(a, &t))
+			response = []byte(t.unwrap(a))
 		case t.opaque && i.isHolder(c, t.claims):
 			c.Warnings = append(c.Warnings, "a client does not see the claims of its own opaque token, unless its application has the metadata "+AudienceMetadata)
 			response = encodeDocument(&wire.Introspection{Active: true, TokenType: tokenType(t.claims), ClientID: t.claims.ClientID, Scope: t.claims.Scope, Expires: t.claims.Expires.Unix()})

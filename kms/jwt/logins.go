@@ -120,5 +120,9 @@ func (i *IssuerView) describeRefreshToken(c *node.Call, t *credential.GrantToken
 	if scope == "" && t.Scope != "" {
 		return nil
 	}
-	return &wire.Introspection{Active: true, Issuer: i.URL, Subject: t.Subject, ClientID: t.Client, Expires: int64(family.Ends()), Scope: scope}
+	out := &wire.Introspection{Active: true, Issuer: i.URL, ClientID: t.Client, Expires: int64(family.Ends()), Scope: scope}
+	if !rules.Opaque() { // the client of opaque tokens sees no claims
+		out.Subject = t.Subject
+	}
+	return out
 }

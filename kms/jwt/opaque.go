@@ -13,13 +13,21 @@ import (
 	"github.com/signet-kms/signet/kms/profile"
 )
 
-// checkOpaqueLen refuses a JWT of n bytes whose opaque form would exceed the profile's limit. The message goes
-// to the token's holder, so it has only the length that the token would show.
+// checkOpaqueLen refuses a JWT of n bytes whose opaque form would exceed the profile's limit.
 func (w *Minter) checkOpaqueLen(n int) error {
 	if size, limit := int64(credential.OpaqueLen(n)), w.rules.MaxTokenBytes(); size > limit {
 		return &profile.ClaimError{Claim: "token", Why: fmt.Sprintf("would be %d bytes long in its opaque form, and the profile allows %d", size, limit)}
 	}
 	return nil
+}
+
+// refuseClaim is like RefuseClaim, and marks the refusal of an opaque token.
+func (w *Minter) refuseClaim(a *gate.Admission, err error) error {
+	err = RefuseClaim(a, err)
+	if refused, ok := errors.AsType[*RefusedClaim](err); ok {
+		refused.Opaque = w.rules.Opaque()
+	}
+	return err
 }
 
 // sealOpaque returns the opaque form of a signed token.
@@ -64,12 +72,21 @@ func requireUnwrap(c *node.Call, issuer string) error {
 	return check(c)
 }
 
-// unwrap returns the JWT of an active token, and records that the caller got it. The hash lets a search for a
-// leaked JWT find everybody who had it.
-func (w *verifier) unwrap(a *gate.Admission, t *checkedToken) string {
+// unwrap returns the JWT of an active token, and records that the caller got it.
+func (t *checkedToken) unwrap(a *gate.Admission) string {
 	a.Note("unwrapped", "true")
-	if t.opaque {
-		a.Record.Output = w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(t.jwt))
-	}
 	return t.jwt
+}
+
+// otherForm returns the JWT of an opaque token, and the opaque form of a JWT: records may have either. It
+// returns "" if the token's signature is not valid.
+func (i *IssuerView) otherForm(t *checkedToken) string {
+	switch {
+	case t.claims == nil:
+		return ""
+	case t.opaque:
+		return t.jwt
+	}
+	sealed, _ := i.sealOpaque([]byte(t.jwt)) // if it fails, no such token was made
+	return string(sealed)
 }

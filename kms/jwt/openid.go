@@ -105,7 +105,7 @@ func (w *Minter) CheckIDToken(a *gate.Admission, q *profile.Request, at int64, n
 	}
 	access, err := w.build(q, at)
 	if err != nil {
-		return RefuseClaim(a, err)
+		return w.refuseClaim(a, err)
 	}
 	claims, err := profile.IDToken(access, profile.Login{Nonce: nonce, Time: at}, newJTI(jose.IDToken))
 	if err != nil {

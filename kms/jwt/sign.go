@@ -150,8 +150,9 @@ func QuoteTarget(value string) string {
 
 // RefusedClaim wraps errs.ClaimNotAllowed with the name of the claim.
 type RefusedClaim struct {
-	Claim string
-	text  string
+	Claim  string
+	Opaque bool // the claim is of an opaque token, so its client must not be told of it
+	text   string
 }
 
 func (r *RefusedClaim) Error() string { return r.text }

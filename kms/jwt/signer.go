@@ -131,7 +131,7 @@ func (w *Minter) Bind(thumbprint string) { w.facts.KeyThumbprint = thumbprint }
 func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
 	issued, err := w.build(q, at)
 	if err != nil {
-		return RefuseClaim(a, err)
+		return w.refuseClaim(a, err)
 	}
 	if w.encrypter != nil { // only encrypting tells whether the result is too long
 		_, err = w.encrypter.encrypt(make([]byte, w.header.CompactLen(len(issued.Payload), w.sig)), w.rules.MaxTokenBytes())
@@ -144,11 +144,11 @@ func (w *Minter) Check(a *gate.Admission, q *profile.Request, at int64) error {
 func (w *Minter) Mint(a *gate.Admission, q *profile.Request, at int64) (out SignResult, err error) {
 	issued, err := w.build(q, at)
 	if err != nil {
-		return out, RefuseClaim(a, err)
+		return out, w.refuseClaim(a, err)
 	}
 	audited, err := w.sign(issued, &out)
 	if err != nil {
-		return out, RefuseClaim(a, err)
+		return out, w.refuseClaim(a, err)
 	}
 	a.Record.JTI, a.Record.Claims, a.Record.Input, a.Record.Output = audited.JTI, audited.Claims, audited.Input, audited.Output
 	w.minted = issued

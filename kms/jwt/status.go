@@ -101,8 +101,8 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 			return err
 		}
 	}
-	if t.opaque && t.jwt != "" {
-		forms = append(forms, t.jwt)
+	if other := w.issuer.otherForm(&t); other != "" {
+		forms = append(forms, other)
 	}
 	if twin := twinOf(t.token); twin != "" {
 		forms = append(forms, twin)

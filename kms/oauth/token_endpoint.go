@@ -89,6 +89,8 @@ func (req *TokenRequest) explainMixUp(err error) error {
 	switch prefix, _, _ := strings.Cut(*text, "."); {
 	case strings.HasPrefix(*text, "ey") && strings.Count(*text, ".") >= 2:
 		holds = "a JWT, such as an access token" + instead
+	case prefix == "sgo":
+		holds = "an opaque access token" + instead
 	case prefix == "sgt", prefix == "sgb", prefix == "sgw", prefix == "sgs":
 		holds = "a token or a secret id for Signet's own API" + instead
 	case prefix == "sgc" && name != "code":
@@ -147,6 +149,8 @@ func oauthRefusal(err error, otherwise *errs.Error) error {
 		otherwise = errs.InvalidScope
 	case refused.Claim == "aud":
 		otherwise = errs.InvalidTarget
+	case refused.Opaque:
+		return errs.Rephrase(otherwise, "the profile refuses the token's claims, or its size; the audit record names the claim")
 	}
 	return errs.Rephrase(otherwise, refused.Error())
 }

@@ -71,6 +71,8 @@ func explainPrefix(text string) string {
 		return "the value was encoded in base64 once more: send it as it was returned, beginning with vault:v"
 	case strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") >= 2:
 		return "this is a JWT, which jwt/verify and jwt/decrypt take"
+	case strings.HasPrefix(text, "sgo."):
+		return "this is an opaque access token, which jwt/verify takes"
 	}
 	return "send the whole value, which begins with vault:v; for one that was made elsewhere, put vault:v1: before its base64, with the key's version in place of 1"
 }

@@ -46,7 +46,7 @@ func (t *textFlag) Set(value string) error {
 	return nil
 }
 
-var credential = regexp.MustCompile(`sg(t|s|w|b|j1)\.[\w-]{20}|eyJ[\w-]{8,}\.`)
+var credential = regexp.MustCompile(`sg(t|s|w|b|o|r|c|j1)\.[\w-]{20}|eyJ[\w-]{8,}\.`)
 
 // The server's limits. It cannot name them if a request is too large to be read.
 const (

@@ -26,6 +26,9 @@ func readJTI(c *cli.Env) (string, error) {
 func jtiOf(text string) (string, error) {
 	const byHash = "find it by its keyed hash: --key ISSUER --value-file FILE"
 	parts := strings.Split(savedtext.JWT(text), ".")
+	if parts[0] == "sgo" {
+		return "", cli.UsageError("the token is opaque, so its jti cannot be read", byHash)
+	}
 	if len(parts) == 5 {
 		return "", cli.UsageError("the token is encrypted, so its jti cannot be read", byHash)
 	}

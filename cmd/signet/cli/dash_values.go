@@ -77,7 +77,7 @@ var flagForm = regexp.MustCompile(`^(?:` +
 	`|-[A-Za-z_-]{1,15}$` + // -V, -dryRun
 	`|--.{1,18}$` + // --sha256
 	`|--?[A-Za-z][\w-]*=[^=]` + // -ttl=1h, but not base64 that ends in "="
-	`|-.*(?:sg[tsrcbw]|sgj1|hv[sb])\.` + // a token attached to a flag (-tTOKEN); if taken for an argument, it could be sent or echoed
+	`|-.*(?:sg[tsrcbwo]|sgj1|hv[sb])\.` + // a token attached to a flag (-tTOKEN); if taken for an argument, it could be sent or echoed
 	`)`)
 
 func looksLikeFlag(word string) bool { return flagForm.MatchString(word) }

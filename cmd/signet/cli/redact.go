@@ -7,7 +7,7 @@ import (
 
 // secretForm matches credentials of Signet and Vault, private keys in PEM, Vault's key backups and
 // JWTs. One group holds the beginning that tells which it is.
-var secretForm = regexp.MustCompile(`(?s)((?:sg[tsrcbw]|sgj1|hv[sb])\.)[\w-]{32,}` +
+var secretForm = regexp.MustCompile(`(?s)((?:sg[tsrcbwo]|sgj1|hv[sb])\.)[\w-]{32,}` +
 	`|(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\\].*` +
 	`|(eyJwb2xpY3kiO)[\w+/=\s]*` +
 	`|(eyJ)[\w-]{16,}\.[\w.-]{16,}`)

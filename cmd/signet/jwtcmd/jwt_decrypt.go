@@ -31,11 +31,12 @@ from stdin.` + UntrustedTokenHelp,
 		}
 		out, err := j.Decrypt(ctx, args[0], wire.JWTDecryptRequest{
 			Token: wire.SecretOf(token), Audience: req.Audience, Typ: req.Typ, Profile: req.Profile, Scope: req.Scope, MaxAge: req.MaxAge,
-			SingleUse: req.SingleUse, Explain: req.Explain,
+			SingleUse: req.SingleUse, Explain: req.Explain, AllowBound: req.AllowBound,
 		})
 		if err != nil {
 			return err
 		}
+		noteBound(c, out.Active, out.TokenType)
 		return c.PrintVerdict(out, out.Active, withChecks(decryptedTable(out, token, time.Now()), out.Checks))
 	})
 }

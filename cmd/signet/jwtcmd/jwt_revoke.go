@@ -138,13 +138,14 @@ Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
 		if err != nil {
 			return err
 		}
-		out, err := j.Introspect(ctx, args[0], wire.SecretOf(token))
+		out, err := j.IntrospectBound(ctx, args[0], wire.SecretOf(token))
 		if err != nil {
 			return err
 		}
 		if kind := DescribeGrantToken(token); kind != "" {
 			c.Note("this is " + kind)
 		}
+		noteBound(c, out.Active, out.TokenType)
 		return c.PrintVerdict(out.Claims, out.Active, introspectionTable(out))
 	})
 }

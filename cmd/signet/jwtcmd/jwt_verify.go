@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,7 +18,10 @@ func newJWTVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify ISSUER [TOKEN|FILE|-]", Short: "verify a token", Args: TokenArgs("ISSUER"),
 		Long: `Asks the server whether a token is from this issuer and currently valid, and shows its
-content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
+content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.
+
+A token that is bound to a key (DPoP) is not valid without --allow-bound, because
+this command does not see the request's proof.` + UntrustedTokenHelp,
 		Example: "  signet jwt verify acme --aud api://orders -- \"$token\"\n  signet jwt sign acme access --sub user:1 --aud a | signet jwt verify acme",
 	}
 	var req wire.JWTVerifyRequest
@@ -32,8 +36,16 @@ content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.` + Un
 		if err != nil {
 			return err
 		}
+		noteBound(c, out.Active, out.TokenType)
 		return c.PrintVerdict(out, out.Active, withChecks(verdictTable(out, token, time.Now()), out.Checks))
 	})
+}
+
+// noteBound says what an active token that is bound to a key does not show.
+func noteBound(c *cli.Env, active bool, tokenType string) {
+	if active && tokenType == wire.TokenTypeDPoP {
+		c.Note("warning: the token is bound to a key: accept it only with a DPoP proof of the key in its claim cnf")
+	}
 }
 
 // requirementFlags adds flags for the conditions that a token must meet to pass verification.
@@ -46,6 +58,7 @@ func requirementFlags(c *cli.Env, cmd *cobra.Command, req *wire.JWTVerifyRequest
 	flags.Var(cli.DurationFlag{To: &req.MaxAge}, "max-age", "maximum time since the token was issued")
 	flags.BoolVar(&req.SingleUse, "single-use", false, "consume the token: a later check with --single-use reports it as replayed")
 	flags.BoolVar(&req.Explain, "explain", false, "also list every check and its result, not only the first failure")
+	flags.BoolVar(&req.AllowBound, "allow-bound", false, "accept a token that is bound to a key, although its proof is not checked")
 	cli.Single(cmd, "aud", "typ", "profile", "max-age")
 	cmd.PreRun = func(*cobra.Command, []string) {
 		for _, name := range []string{"aud", "typ", "profile", "scope"} {
@@ -58,7 +71,7 @@ func requirementFlags(c *cli.Env, cmd *cobra.Command, req *wire.JWTVerifyRequest
 
 func verdictTable(v wire.JWTVerifyData, token string, now time.Time) func(io.Writer) error {
 	if !v.Active {
-		return cli.Columns(cli.Row{"active", "no"}, cli.Row{"reason", string(v.Reason)}, cli.Row{"that is", cmp.Or(DescribeGrantToken(token), reasonText(v.Reason))})
+		return cli.Columns(cli.Row{"active", "no"}, cli.Row{"reason", string(v.Reason)}, cli.Row{"that is", cmp.Or(DescribeGrantToken(token), opaqueReasonText(token, v.Reason), reasonText(v.Reason))})
 	}
 	return cli.Columns(append([]cli.Row{{"active", "yes"}}, TokenRows(v.Header, v.Claims, now)...)...)
 }
@@ -80,6 +93,21 @@ func withChecks(verdict func(io.Writer) error, checks []wire.JWTCheck) func(io.W
 	}
 }
 
+// opaqueReasonText explains the reasons that mean something else for an opaque token, and returns "" for others.
+func opaqueReasonText(token string, reason wire.JWTReason) string {
+	switch {
+	case !IsOpaque(token):
+	case reason == wire.ReasonMalformed:
+		return "an opaque token that is cut off, or has other text in it"
+	case reason == wire.ReasonBadSignature:
+		return "an opaque token that was changed, or is another issuer's"
+	}
+	return ""
+}
+
+// IsOpaque reports whether a token has the prefix of an opaque access token.
+func IsOpaque(token string) bool { return strings.HasPrefix(token, "sgo.") }
+
 // reasonText explains why a token is not active.
 func reasonText(reason wire.JWTReason) string {
 	switch reason {
@@ -90,7 +118,7 @@ func reasonText(reason wire.JWTReason) string {
 	case wire.ReasonUnknownKey:
 		return "this issuer accepts no key with the token's kid: it may be another issuer's; an imported key has the --kid given at import"
 	case wire.ReasonWrongType:
-		return "its typ is not the required one, or it does not match the required profile"
+		return "its typ is not the required one, or it does not match the required profile, or it is an ID token"
 	case wire.ReasonWrongIssuer:
 		return "its iss is not this issuer"
 	case wire.ReasonWrongAudience:
@@ -103,6 +131,8 @@ func reasonText(reason wire.JWTReason) string {
 		return "it was revoked, or its subject or client was"
 	case wire.ReasonKeyCompromised:
 		return "its key is compromised: anybody may have signed it"
+	case wire.ReasonBadProof:
+		return "it is bound to a key, and counts only with a DPoP proof; to check all else, add --allow-bound"
 	case wire.ReasonInsufficientScope:
 		return "it lacks a required scope"
 	case wire.ReasonReplayed:

@@ -41,6 +41,9 @@ Exits with 2 if the input is not a token. Without TOKEN, reads from stdin.` + jw
 		if kind := jwtcmd.DescribeGrantToken(token); kind != "" {
 			return cli.UsageError("this is "+kind, "")
 		}
+		if jwtcmd.IsOpaque(token) {
+			return cli.UsageError("this is an opaque token, which only its issuer can read", "see its claims with: signet jwt verify ISSUER")
+		}
 		t := DecodeJWT(token)
 		d := decodeResult{Malformed: t.Malformed, Encrypted: t.Encrypted, Header: t.Header, Claims: t.Claims, Problems: t.Problems}
 		if !d.Header.IsValid() { // drop a header that is not valid JSON, because it would break the JSON output

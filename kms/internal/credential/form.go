@@ -36,6 +36,7 @@ var forms = []struct {
 	{FormSecretID, regexp.MustCompile(`^sgs\.`), TokenLength, "is a secret id, which goes into the secret_id of an AppRole login, as with signet approle login"},
 	{formOther, regexp.MustCompile(`^sgr\.`), 0, "is an OAuth refresh token, which only its issuer's token and revocation endpoints take"},
 	{formOther, regexp.MustCompile(`^sgc\.`), 0, "is an OAuth authorization code, which only its issuer's token endpoint takes"},
+	{formOther, regexp.MustCompile(`^sgo\.`), 0, "is an opaque access token, which is verified and revoked below jwt/, and gives no access to this API"},
 	{formOther, regexp.MustCompile(`^sgj1\.`), 0, "is a join token, which only lets a node join a cluster"},
 	{formOther, regexp.MustCompile(`^eyJ[\w-]+\.`), 0, "is a JWT, which is verified and revoked below jwt/, and gives no access to this API"},
 	{formOther, regexp.MustCompile(`^(hv[sbr]\.|[sb]\.[\w-]{24})`), 0, "has the form of a token of Vault or OpenBao, which Signet does not accept; check VAULT_TOKEN and ~/.vault-token"},

@@ -15,12 +15,13 @@ import (
 //	a wrapping token "sgw." and at least as many; a batch token likewise with "sgb."
 //	a secret id      "sgs." and 43 characters of base64url
 //	a refresh token  "sgr." and over 43 characters of base64url; an authorization code likewise with "sgc."
+//	an opaque token  "sgo." and over 43 characters of base64url
 //	a join token     "sgj1.", its id, and two times 43 characters, with dots between them
 //	a signed token   base64url of a JSON object, a dot, and more base64url
 //	a share, hex     96 digits
 //	a share, base64  64 characters, the first an A, mixed case; any may be a slash
 var (
-	tokenOrHex  = regexp.MustCompile(`sg[tsw]\.[A-Za-z0-9_-]{20,}|sg[rcb]\.[A-Za-z0-9_-]{43,}|sgj1\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]{20,}|eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]+|[0-9a-fA-F]{96}`)
+	tokenOrHex  = regexp.MustCompile(`sg[tsw]\.[A-Za-z0-9_-]{20,}|sg[rcbo]\.[A-Za-z0-9_-]{43,}|sgj1\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]{20,}|eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]+|[0-9a-fA-F]{96}`)
 	base64Share = regexp.MustCompile(`A[A-Za-z0-9+/]{63}`)
 )
 
@@ -124,7 +125,7 @@ func mayBeSecret(s string) bool {
 	}
 	return len(s) >= shortestShare || strings.Contains(s, "sgt.") || strings.Contains(s, "sgs.") ||
 		strings.Contains(s, "sgw.") || strings.Contains(s, "sgb.") ||
-		strings.Contains(s, "sgr.") || strings.Contains(s, "sgc.") || strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
+		strings.Contains(s, "sgr.") || strings.Contains(s, "sgc.") || strings.Contains(s, "sgo.") || strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
 }
 
 // scrub redacts secrets in the caller-controlled fields of r.
