@@ -41,6 +41,8 @@ type call struct {
 	oauth      bool // true for an issuer's OAuth endpoint, whose path is relative to / and whose form authenticates the caller
 	repeatable bool // true for a write that is safe to send twice without an idempotency key
 
+	holder *holder // the end user's token and the DPoP key of an OAuth call, or nil
+
 	token        Secret        // if set, it is sent instead of the client's token
 	wrapTTL      time.Duration // if positive, the response is to be wrapped
 	neverWrapped bool          // true if an enclosing Wrap does not apply to the call
@@ -57,6 +59,7 @@ type response struct {
 	status     int
 	retryAfter time.Duration
 	warnings   []string // warnings sent in the response headers
+	challenge  string   // the header WWW-Authenticate
 	body       []byte
 
 	mayCoalesce bool // the node answered wire.CoalesceAllowed
@@ -91,9 +94,15 @@ func (c *Client) exchange(ctx context.Context, cl call) (*response, error) {
 			c.forgetIndex(demanded)
 			got, err = c.try(ctx, cl, route.at, token, idemKey, body)
 		}
+		if wantsNonce(err) { // the refusal has brought one
+			got, err = c.try(ctx, cl, route.at, token, idemKey, body)
+		}
 		if err == nil {
 			c.warnAll(got.warnings)
 			return got, nil
+		}
+		if network := (*NetworkError)(nil); errors.Is(err, errNoProof) && !uncertain && errors.As(err, &network) {
+			return nil, network.Err
 		}
 		cl.batchable = nil // retry alone, since the batch may be what failed
 		watch.report(err)
@@ -162,7 +171,8 @@ func carryUncertainty(err error, uncertain bool) bool {
 	}
 	switch code := serverErr.Code; {
 	case !uncertain:
-	case code.NothingHappened(), code == "", code == wire.InvalidToken, code == wire.InvalidCredentials, code == wire.PermissionDenied, code == wire.IndexUnknown:
+	case code.NothingHappened(), code == "", code == wire.InvalidToken, code == wire.InvalidCredentials, code == wire.PermissionDenied, code == wire.IndexUnknown,
+		code == wire.InvalidDPoPProof, code == wire.UseDPoPNonce:
 		// These rejections come before the server looks up the idempotency key, so they say nothing
 		// about earlier attempts.
 		serverErr.mayHaveHappened = true
@@ -214,6 +224,9 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	}
 	c.setIndexHeader(cl, req.Header)
 	cl.setWrapHeader(req.Header)
+	if err := cl.holder.present(req); err != nil {
+		return nil, false, err
+	}
 	if cl.certLogin {
 		via = c.certLogins
 	}
@@ -223,6 +236,7 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	}
 	defer func() { _ = resp.Body.Close() }()
 	c.noteIndex(resp.Header)
+	cl.holder.noteNonce(resp.Header)
 	content, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	if err != nil {
 		return nil, true, requestError(ctx, err)
@@ -235,7 +249,7 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	}
 	return &response{
 		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,
-		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed, closed: resp.Close,
+		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed, closed: resp.Close, challenge: resp.Header.Get("Www-Authenticate"),
 	}, true, nil
 }
 
@@ -266,6 +280,8 @@ func (cl call) responseError(got *response) error {
 	if err := json.Unmarshal(got.body, &body); err == nil && body.Code != "" {
 		out.Code, out.Errors, out.RequestID, out.Accessor = body.Code, body.Errors, body.RequestID, body.Accessor
 		out.OAuthError = body.OAuth
+	} else if cl.holder != nil && len(got.body) == 0 {
+		out.readChallenge(got.challenge)
 	} else if text := oneLine(string(got.body)); text != "" {
 		out.Errors = []string{text} // not Signet's JSON error, so quote it: it may come from a proxy, or from a TLS port that was sent plain HTTP
 	}

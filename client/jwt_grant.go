@@ -44,7 +44,26 @@ func (j JWT) RevokeGrant(ctx context.Context, issuer, subject, clientID string) 
 	return j.Revoke(ctx, issuer, wire.JWTRevokeRequest{JWTRevocation: wire.JWTRevocation{Subject: subject, ClientID: clientID}})
 }
 
-// Grants returns a user's grants at an issuer, sorted by client.
+// EndLogin ends one login of a user, named by the Family of [wire.GrantLogin] or [wire.ConsentData]. It also
+// revokes the user's access tokens at that client; the other logins refresh. Expired in the result means that
+// there was no such login. It refuses empty arguments, with which [JWT.Revoke] would end all logins.
+func (j JWT) EndLogin(ctx context.Context, issuer, subject, family string) (wire.JWTRevokeData, error) {
+	return j.endLogins(ctx, issuer, wire.JWTRevocation{Subject: subject, Family: family})
+}
+
+// EndSession is like [JWT.EndLogin], for the user's logins at all clients that were given this claim sid.
+func (j JWT) EndSession(ctx context.Context, issuer, subject, sid string) (wire.JWTRevokeData, error) {
+	return j.endLogins(ctx, issuer, wire.JWTRevocation{Subject: subject, SID: sid})
+}
+
+func (j JWT) endLogins(ctx context.Context, issuer string, which wire.JWTRevocation) (wire.JWTRevokeData, error) {
+	if which.Subject == "" || which.SID+which.Family == "" {
+		return wire.JWTRevokeData{}, errors.New("end a login: the subject, or the family or sid, is empty")
+	}
+	return j.Revoke(ctx, issuer, wire.JWTRevokeRequest{JWTRevocation: which})
+}
+
+// Grants returns a user's grants at an issuer, sorted by client, each with its logins.
 func (j JWT) Grants(ctx context.Context, issuer, subject string) ([]wire.Grant, error) {
 	cl, err := j.token(wire.GrantsRequest{Subject: subject}, "grants", issuer)
 	if err != nil {

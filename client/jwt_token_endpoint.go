@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// TokenEndpoint calls an issuer's token and revocation endpoints as one of its OAuth clients. The
+// TokenEndpoint calls an issuer's token, revocation and UserInfo endpoints as one of its OAuth clients. The
 // calls go to the configured addresses, with the usual failover. They neither need nor send the
 // token of [Config.Token].
 //
@@ -21,6 +21,7 @@ type TokenEndpoint struct {
 	c                *Client
 	issuer, clientID string
 	secret           Secret
+	binding          *binding // see WithDPoP
 }
 
 // TokenEndpoint returns the token endpoint of the named issuer. secret is a secret id of the
@@ -43,7 +44,8 @@ func NewPKCE() (verifier Secret, challenge string) {
 	return wire.SecretOf(text), base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// ExchangeCode exchanges an authorization code for tokens (RFC 6749, section 4.1.3).
+// ExchangeCode exchanges an authorization code for tokens (RFC 6749, section 4.1.3). With the scope
+// openid they include an ID token, which the caller must check as OpenID Connect Core 1.0, section 3.1.3.7, says.
 //
 // A second use of a code counts as theft, and revokes the user's access tokens at this client. So
 // the code is sent again only if it certainly was not used. After [ErrOutcomeUnknown], discard it
@@ -60,7 +62,7 @@ func (e TokenEndpoint) ExchangeCode(ctx context.Context, code Secret, redirectUR
 //
 // A refresh is retried after an unknown outcome, because the server returns the same successor until
 // that is used. If the error matches [ErrOutcomeUnknown], call Refresh again soon: when the previous
-// refresh was repeated too, the server allows a repeat for only 10 seconds.
+// refresh was repeated too, a client with neither a secret nor bound tokens may repeat for only 10 seconds.
 func (e TokenEndpoint) Refresh(ctx context.Context, refreshToken Secret, opts TokenOptions) (wire.TokenResponse, error) {
 	return e.token(ctx, call{mutates: true, repeatable: true}, opts, url.Values{
 		"grant_type": {wire.GrantRefreshToken}, "refresh_token": {refreshToken.Reveal()},
@@ -91,6 +93,7 @@ func (e TokenEndpoint) token(ctx context.Context, cl call, opts TokenOptions, fo
 	if opts.Resource != "" {
 		form.Set("resource", opts.Resource)
 	}
+	cl.holder = &holder{binding: e.binding, endpoint: "token"}
 	cl, err := e.post(cl, "token", form)
 	if err != nil {
 		return wire.TokenResponse{}, err

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -31,7 +32,7 @@ func TestTokenEndpointOfADaemon(t *testing.T) {
 	const redirect = "https://web.example/cb"
 	ctx, j := context.Background(), c.JWT()
 	must(j.WriteIssuer(ctx, "acme", wire.IssuerRequest{Issuer: wire.StringOf("https://acme.example")}))
-	must(j.WriteProfile(ctx, "acme", "access", wire.Profile{Audience: []string{"api://orders"}, Scopes: []string{"read"}}))
+	must(j.WriteProfile(ctx, "acme", "access", wire.Profile{Audience: []string{"api://orders"}, Scopes: []string{"read", "openid", "email"}}))
 	must(nil, c.Sys().WritePolicy(ctx, "sign", `path "jwt/sign/acme/access" { capabilities = ["update"] }`))
 	must(nil, c.Application().Write(ctx, "web", wire.ApplicationRequest{Policies: wire.StringList{"sign"}}))
 	must(nil, c.AppRole().WriteRole(ctx, "web", wire.AppRoleRequest{Application: wire.StringOf("web")}))
@@ -69,5 +70,71 @@ func TestTokenEndpointOfADaemon(t *testing.T) {
 	_, err = j.TokenEndpoint("acme", "web", wire.SecretOf("wrong")).ClientCredentials(ctx, opts)
 	if !errors.As(err, &refused) || refused.Code != wire.InvalidCredentials || refused.OAuthError != "invalid_client" {
 		t.Errorf("wrong secret: %v", err)
+	}
+
+	t.Run("OpenID Connect with bound tokens", func(t *testing.T) { boundOpenIDLogin(t, c) })
+}
+
+func boundOpenIDLogin(t *testing.T, c *client.Client) {
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	const redirect = "https://page.example/cb"
+	ctx, j := context.Background(), c.JWT()
+	must(nil, c.Application().Write(ctx, "page", wire.ApplicationRequest{}))
+	must(j.WriteClient(ctx, "acme", "page", wire.OAuthClient{
+		GrantTypes: []string{wire.GrantAuthorizationCode, wire.GrantRefreshToken}, Profiles: []string{"access"}, RedirectURIs: []string{redirect},
+		AuthMethod: wire.AuthNone, DPoPBound: wire.BoolOf(true),
+	}))
+	key, err := dpop.GenerateProver()
+	must(nil, err)
+	keyless := j.TokenEndpoint("acme", "page", client.Secret{})
+	page := keyless.WithDPoP(key, "https://acme.example")
+
+	verifier, challenge := client.NewPKCE()
+	login, err := j.Grant(ctx, "acme", "access", wire.ConsentRequest{
+		ClientID: "page", Subject: "user:2", Scope: "openid email", Claims: []byte(`{"email":"a@example.com","sid":"phone"}`),
+		RedirectURI: redirect, CodeChallenge: challenge, Nonce: "n", DPoPJKT: key.Thumbprint(),
+	})
+	must(nil, err)
+	var refused *client.Error
+	if _, err := keyless.ExchangeCode(ctx, login.Code, redirect, verifier); !errors.As(err, &refused) || refused.Code != wire.InvalidDPoPProof {
+		t.Errorf("the code without its key: %v", err)
+	}
+	first, err := page.ExchangeCode(ctx, login.Code, redirect, verifier)
+	must(nil, err)
+	next, err := page.Refresh(ctx, first.RefreshToken, client.TokenOptions{})
+	if err != nil || next.TokenType != wire.TokenTypeDPoP || first.IDToken.IsZero() || next.IDToken.IsZero() {
+		t.Fatalf("refresh: %+v, %v", next, err)
+	}
+	if user, err := page.UserInfo(ctx, next.AccessToken); err != nil || user.Subject != "user:2" || string(user.Claims) != `{"sub":"user:2","email":"a@example.com"}` {
+		t.Errorf("UserInfo: %s, %v", user.Claims, err)
+	}
+	if _, err := keyless.UserInfo(ctx, next.AccessToken); !errors.Is(err, client.ErrInvalidToken) {
+		t.Errorf("UserInfo without the key: %v", err)
+	}
+	narrow, err := page.Refresh(ctx, next.RefreshToken, client.TokenOptions{Scope: "email"})
+	must(nil, err)
+	if _, err := page.UserInfo(ctx, narrow.AccessToken); !errors.Is(err, client.ErrPermissionDenied) {
+		t.Errorf("UserInfo without the scope: %v", err)
+	}
+
+	if grants, err := j.Grants(ctx, "acme", "user:2"); err != nil || grants[0].Logins[0].Family != login.Family || grants[0].Logins[0].SID != "phone" {
+		t.Errorf("the logins: %+v, %v", grants, err)
+	}
+	if _, err := j.EndLogin(ctx, "acme", "user:2", ""); err == nil {
+		t.Error("an empty family was sent")
+	}
+	if out, err := j.EndSession(ctx, "acme", "user:2", "phone"); err != nil || out.Expired {
+		t.Errorf("end the session: %+v, %v", out, err)
+	}
+	if out, err := j.EndLogin(ctx, "acme", "user:2", login.Family); err != nil || !out.Expired {
+		t.Errorf("end the login again: %+v, %v", out, err)
+	}
+	if _, err := page.UserInfo(ctx, next.AccessToken); !errors.Is(err, client.ErrInvalidToken) {
+		t.Errorf("UserInfo after the end: %v", err)
 	}
 }

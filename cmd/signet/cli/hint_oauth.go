@@ -52,6 +52,8 @@ func tokenEndpointHints(code wire.Code, issuer string) []string {
 			"the user has to log in again, unless the token is another client's; the server's audit log has the reason",
 			"each refresh replaces the refresh token, and using an old one ends the login",
 		}
+	case wire.InvalidDPoPProof:
+		return []string{"the token is bound to the client's DPoP key, so only the client itself can refresh it"}
 	case wire.InvalidScope:
 		return []string{"a refresh cannot add to the scope of the login; see the grant's scope with: " + grants}
 	case wire.InvalidTarget:

@@ -30,11 +30,12 @@ drops or changes a setting, it asks first at a terminal, and warns otherwise. To
 one setting, give the others with -f, as "signet client read -o json" prints them.
 
 The client's secrets are the secret ids of one of the application's roles. A page or a
-phone app cannot keep a secret: give it --auth-method none and --allow-unbound-tokens.
-Whoever steals its tokens can use them.`,
+phone app cannot keep a secret: give it --auth-method none and --dpop, which binds its
+tokens to a key that it holds. If it cannot make DPoP proofs, --allow-unbound-tokens
+accepts that whoever steals its tokens can use them.`,
 		Example: `  signet client write acme web --profile access --grant-type client_credentials
   signet client write acme shop --profile access --grant-type authorization_code,refresh_token \
-    --redirect-uri https://shop.example/cb --auth-method none --allow-unbound-tokens
+    --redirect-uri https://shop.example/cb --auth-method none --dpop
   signet client read acme shop -o json | signet client write acme shop -f - --profile access,stock`,
 	}
 	var req wire.OAuthClient
@@ -45,11 +46,16 @@ Whoever steals its tokens can use them.`,
 	f.Var(cli.ChoiceFlag{To: &req.AuthMethod, Choices: []string{wire.AuthSecretBasic, wire.AuthSecretPost, wire.AuthNone}},
 		"auth-method", "client_secret_basic (default), client_secret_post or none")
 	f.StringVar(&req.AppRole, "approle", "", "`role` whose secret ids are the client's secrets (default: NAME)")
-	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; required with --auth-method none")
+	bound := f.Bool("dpop", false, "bind the client's tokens to its key (RFC 9449)")
+	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; --auth-method none needs this or --dpop")
 	file := addFileFlag(cmd, "client")
 	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		req.Profiles, req.GrantTypes = splitWords(req.Profiles), splitWords(req.GrantTypes)
+		if *bound && *unbound {
+			return cli.Usage(cmd, "--dpop and --allow-unbound-tokens contradict each other")
+		}
+		cli.SetIfChanged(f.Changed("dpop") || *unbound, &req.DPoPBound, wire.BoolOf(*bound))
 		if cmd.Flags().Changed("file") {
 			saved, err := cli.ReadDocument[wire.OAuthClient](c, *file, "see one with: signet client read ISSUER NAME -o json",
 				func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
@@ -67,10 +73,9 @@ Whoever steals its tokens can use them.`,
 			return cli.UsageError("--profile is missing", "see the profiles with: signet profile list "+cli.Printable(args[0]))
 		case slices.ContainsFunc(req.RedirectURIs, nextURI.MatchString):
 			return cli.UsageError("--redirect-uri takes one URI, but was given a list", "repeat --redirect-uri for each URI; percent-encode a URI that is part of another")
-		case req.AuthMethod == wire.AuthNone && !*unbound:
-			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "accept that with --allow-unbound-tokens")
+		case req.AuthMethod == wire.AuthNone && !*unbound && !req.DPoPBound.Value:
+			return cli.UsageError("whoever steals the tokens of a client without a secret can use them", "bind them to the client's key with --dpop, or accept that with --allow-unbound-tokens")
 		}
-		cli.SetIfChanged(*unbound, &req.DPoPBound, wire.BoolOf(false))
 		if err := confirm.Ask(ctx, args[1], func() string { return clientEffect(ctx, j, args[0], args[1], req) }); err != nil {
 			return err
 		}
@@ -124,6 +129,6 @@ func clientTable(d wire.OAuthClientData) func(io.Writer) error {
 	return cli.Columns(
 		cli.Row{"name", d.Name}, cli.Row{"issuer", d.Issuer}, cli.Row{"grant types", d.GrantTypes}, cli.Row{"profiles", d.Profiles},
 		cli.Row{"redirect uris", d.RedirectURIs}, cli.Row{"auth method", d.AuthMethod}, cli.Row{"approle", cmp.Or(d.AppRole, "none")},
-		cli.Row{"created", d.CreationTime}, cli.Row{"updated", d.UpdateTime},
+		cli.Row{"dpop", d.DPoPBound.Value}, cli.Row{"created", d.CreationTime}, cli.Row{"updated", d.UpdateTime},
 	)
 }

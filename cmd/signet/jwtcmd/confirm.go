@@ -35,10 +35,17 @@ func clientEffect(ctx context.Context, j client.JWT, issuer, name string, next w
 	return ""
 }
 
-func loginEffect(ctx context.Context, j client.JWT, issuer string, req wire.ConsentRequest) string {
+func loginEffect(ctx context.Context, j client.JWT, issuer, profileName string, req wire.ConsentRequest) string {
 	grants, _ := j.Grants(ctx, issuer, req.Subject)
 	for _, g := range grants {
-		if names := profile.ChangedRights(g.Claims, req.Claims); g.ClientID == req.ClientID && g.RefreshTokens > 0 && len(names) > 0 {
+		names := profile.ChangedRights(g.Claims, req.Claims)
+		if g.ClientID != req.ClientID || g.RefreshTokens == 0 || len(names) == 0 {
+			continue
+		}
+		if p, err := j.ReadProfile(ctx, issuer, profileName); err == nil {
+			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(p.Profile.Claims.PerLogin, name) })
+		}
+		if len(names) > 0 {
 			return "this also changes these claims for the user's other logins at the client: " + cli.Printable(strings.Join(names, ", "))
 		}
 	}

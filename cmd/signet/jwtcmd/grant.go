@@ -1,6 +1,7 @@
 package jwtcmd
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -39,14 +40,15 @@ func newGrantCreateCommand(c *cli.Env) *cobra.Command {
 		Use: "create ISSUER PROFILE --sub SUBJECT --client-id CLIENT", Short: "log a user in to a client, and print the tokens or a code",
 		Args: cli.ExactArgs("ISSUER", "PROFILE"),
 		Long: `Records that a user has logged in and allowed a client a scope, as a login server does.
-Prints an access token and a refresh token, once. With --redirect-uri and
---code-challenge, prints an authorization code instead, which is valid for 60 seconds.
+Prints an access token, a refresh token and, with the scope openid, an ID token, once.
+With --redirect-uri and --code-challenge, prints an authorization code instead, which is
+valid for 60 seconds.
 Requires update on jwt/grant/ISSUER/PROFILE, with which one can log anybody in.
 
 The scope is added to the user's grant. Identity claims, such as email and auth_time,
-stay with this login. All other claims are rights, and replace those of the grant. If
-that changes the user's other logins, the command asks first at a terminal, and warns
-otherwise.`,
+and the profile's per-login claims stay with this login. All other claims are rights,
+and replace those of the grant. If that changes the user's other logins, the command
+asks first at a terminal, and warns otherwise.`,
 		Example: "  signet grant create acme access --sub user:1 --client-id shop --scope orders:read --claim role=clerk",
 	}
 	var req wire.ConsentRequest
@@ -58,6 +60,9 @@ otherwise.`,
 	f.StringArrayVar((*[]string)(&req.Audience), "aud", nil, "`audience` of the tokens; may be repeated (default: from the profile)")
 	f.StringVar(&req.RedirectURI, "redirect-uri", "", "the client's `URI` that the code is for")
 	f.StringVar(&req.CodeChallenge, "code-challenge", "", "the client's PKCE `challenge`, with the method S256")
+	f.StringVar(&req.Nonce, "nonce", "", "the client's `nonce`, for the first ID token")
+	f.StringVar(&req.DPoPJKT, "dpop-jkt", "", "`thumbprint` of the client's DPoP key, to which the code or the tokens are bound")
+	cli.Single(cmd, "nonce", "dpop-jkt")
 	claims.add(cmd)
 	addContextFlag(cmd, &pairs)
 	confirm := cli.NewConfirmer(c, cmd)
@@ -70,36 +75,49 @@ otherwise.`,
 				return err
 			}
 		}
+		if err = refuseEmpty(cmd, "nonce", "dpop-jkt"); err != nil {
+			return err
+		}
 		if req.Context, err = parseContext(c, pairs); err != nil {
 			return err
 		}
 		if req.Claims, err = claims.claimsJSON(c); err != nil {
 			return err
 		}
-		if err = confirm.Ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], req) }); err != nil {
+		if err = confirm.Ask(ctx, req.ClientID, func() string { return loginEffect(ctx, j, args[0], args[1], req) }); err != nil {
 			return err
 		}
 		out, err := j.Grant(ctx, args[0], args[1], req)
 		if err != nil {
 			return err
 		}
-		return c.PrintOnce(out, consentTable(out), "run the command again; to end the lost login and all others of the user at this client: signet grant revoke")
+		return c.PrintOnce(out, consentTable(out), "run the command again; signet grant list shows the lost login, and signet jwt revoke --family ends it")
 	})
 }
 
 func consentTable(d wire.ConsentData) func(io.Writer) error {
 	if !d.Code.IsZero() {
-		return cli.Columns(cli.Row{"code", d.Code.Reveal()}, cli.Row{"expires", d.ExpiresAt})
+		return cli.Columns(cli.Row{"code", d.Code.Reveal()}, cli.Row{"expires", d.ExpiresAt}, cli.Row{"family", d.Family})
 	}
 	rows := []cli.Row{{"access token", d.Token.Reveal()}, {"jti", d.JTI}, {"expires", d.ExpiresAt}}
 	if !d.RefreshToken.IsZero() {
 		rows = append(rows, cli.Row{"refresh token", d.RefreshToken.Reveal()}, cli.Row{"refresh by", d.RefreshExpiresAt})
 	}
-	return cli.Columns(rows...)
+	if !d.IDToken.IsZero() {
+		rows = append(rows, cli.Row{"id token", d.IDToken.Reveal()})
+	}
+	if d.TokenType != "" {
+		rows = append(rows, cli.Row{"token type", d.TokenType})
+	}
+	return cli.Columns(append(rows, cli.Row{"family", d.Family})...)
 }
 
 func newGrantListCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list ISSUER --sub SUBJECT", Short: "list a user's grants", Args: cli.ExactArgs("ISSUER")}
+	cmd := &cobra.Command{
+		Use: "list ISSUER --sub SUBJECT", Short: "list a user's grants and logins", Args: cli.ExactArgs("ISSUER"),
+		Long: `Lists what a user has allowed each client, and then the user's logins, such as one for
+each device. To end one: signet jwt revoke ISSUER --sub SUBJECT --family FAMILY`,
+	}
 	subject := cmd.Flags().String("sub", "", "the user's `subject` (required)")
 	cli.Single(cmd, "sub")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
@@ -110,8 +128,24 @@ func newGrantListCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(wire.Grants{Grants: grants}, grantsTable(grants...))
+		return c.Print(wire.Grants{Grants: grants}, func(w io.Writer) error {
+			return cmp.Or(grantsTable(grants...)(w), writeLogins(w, grants))
+		})
 	})
+}
+
+func writeLogins(w io.Writer, grants []wire.Grant) error {
+	rows := []cli.Row{{"FAMILY", "CLIENT", "SID", "CREATED", "USED", "EXPIRES"}}
+	for _, g := range grants {
+		for _, l := range g.Logins {
+			rows = append(rows, cli.Row{l.Family, g.ClientID, cmp.Or(cli.Printable(l.SID), "-"), l.Created, l.Used, l.ExpiresAt})
+		}
+	}
+	if len(rows) == 1 {
+		return nil
+	}
+	_, err := io.WriteString(w, "\n")
+	return cmp.Or(err, cli.Columns(rows...)(w))
 }
 
 func grantsTable(grants ...wire.Grant) func(io.Writer) error {

@@ -59,10 +59,14 @@ and ends the login.`,
 		if err != nil {
 			return err
 		}
-		return c.PrintOnce(out, cli.Columns(
-			cli.Row{"access token", out.AccessToken.Reveal()}, cli.Row{"scope", out.Scope},
-			cli.Row{"expires in", cli.Seconds(out.ExpiresIn, "0s")}, cli.Row{"refresh token", out.RefreshToken.Reveal()},
-		), refreshAgainHint)
+		rows := []cli.Row{
+			{"access token", out.AccessToken.Reveal()}, {"scope", out.Scope},
+			{"expires in", cli.Seconds(out.ExpiresIn, "0s")}, {"refresh token", out.RefreshToken.Reveal()},
+		}
+		if !out.IDToken.IsZero() {
+			rows = append(rows, cli.Row{"id token", out.IDToken.Reveal()})
+		}
+		return c.PrintOnce(out, cli.Columns(rows...), refreshAgainHint)
 	})
 }
 

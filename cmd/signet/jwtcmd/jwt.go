@@ -3,6 +3,7 @@ package jwtcmd
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -89,7 +90,17 @@ func readTokenText(c *cli.Env, args []string, at int) (token, text string, err e
 
 var errGrantTokenArgument = cli.UsageError("a refresh token or a code is not taken from the command line", "pipe it in")
 
+// The labels of tokens in a response of the token endpoint or of jwt/grant, and in the CLI's tables.
+var (
+	labelledIDToken  = regexp.MustCompile(`\bid[_ ]token"?[\s:=]+"?ey[\w.-]+"?`)
+	accessTokenLabel = regexp.MustCompile(`\baccess[_ ]token\b|"token"`)
+)
+
+// tokenIn finds the one token in text. Of an access token and its ID token, that is the access token.
 func tokenIn(text string) (string, error) {
+	if plain := savedtext.Plain(text); accessTokenLabel.MatchString(plain) && labelledIDToken.MatchString(plain) {
+		text = labelledIDToken.ReplaceAllString(plain, "")
+	}
 	token := savedtext.JWT(text)
 	if token == "" {
 		return "", cli.UsageError("there is no token in the input", "pass the token as an argument, in a file, or on stdin")

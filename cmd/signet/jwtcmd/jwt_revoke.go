@@ -24,10 +24,13 @@ revokes all tokens issued for that subject or to that application, up to now or 
 --sub and --client-id together remove that user's grant to the client, with its
 refresh and access tokens.
 
+--sub with --family or --sid ends one login, such as that of a lost phone, and revokes
+the user's access tokens at its client. signet grant list shows the logins.
+
 A refresh token, in FILE or on stdin, ends its login and revokes the user's access
 tokens at that client. The grant stays. The input may be the whole response of the
 token endpoint, or the output of signet grant create or refresh.` + UntrustedTokenHelp,
-		Example: "  signet jwt revoke acme -- \"$token\"\n  signet jwt revoke acme --sub user:1\n  signet jwt revoke acme --sub user:1 --client-id shop\n  signet jwt revoke acme < tokens.json",
+		Example: "  signet jwt revoke acme -- \"$token\"\n  signet jwt revoke acme --sub user:1\n  signet jwt revoke acme --sub user:1 --client-id shop\n  signet jwt revoke acme --sub user:1 --sid phone\n  signet jwt revoke acme < tokens.json",
 	}
 	var req wire.JWTRevokeRequest
 	flags := cmd.Flags()
@@ -36,8 +39,16 @@ token endpoint, or the output of signet grant create or refresh.` + UntrustedTok
 	flags.StringVar(&req.ClientID, "client-id", "", "all tokens that were issued to this `application`")
 	flags.Var(cli.TimeFlag{To: &req.IssuedBefore}, "issued-before", "with either --sub or --client-id: those issued before this `time` (2026-11-22T07:00:00Z, or seconds since 1970)")
 	flags.Var(cli.TimeFlag{To: &req.Expires}, "expires", "with --jti: the `time` at which the token expires")
-	cli.Single(cmd, "jti", "sub", "client-id", "issued-before", "expires")
+	flags.StringVar(&req.Family, "family", "", "with --sub: end the login with this `id`")
+	flags.StringVar(&req.SID, "sid", "", "with --sub: end the logins that were given this claim `sid`")
+	cli.Single(cmd, "jti", "sub", "client-id", "family", "sid", "issued-before", "expires")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		if err := refuseEmpty(cmd, "family", "sid"); err != nil { // or all of the user's logins would end
+			return err
+		}
+		if req.Family+req.SID != "" && req.Subject == "" {
+			return cli.Usage(cmd, "--sub is missing: --family and --sid name a login of that user")
+		}
 		if err := checkEmptySelectors(ctx, c, cmd, j, args[0], &req); err != nil {
 			return err
 		}
@@ -142,7 +153,7 @@ Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
 		if err != nil {
 			return err
 		}
-		if kind := DescribeGrantToken(token); kind != "" {
+		if kind := DescribeGrantToken(token); kind != "" && !out.Active {
 			c.Note("this is " + kind)
 		}
 		noteBound(c, out.Active, out.TokenType)
