@@ -100,8 +100,8 @@ func TestCheckReportsFirstFailure(t *testing.T) {
 		}
 	}
 	order := Reasons()
-	if len(order) != 12 || slices.Contains(order, ReasonNone) || !slices.IsSortedFunc([]Reason{
-		ReasonWrongIssuer, ReasonWrongAudience, ReasonExpired, ReasonNotYetValid, ReasonRevoked, ReasonKeyCompromised, ReasonInsufficientScope,
+	if len(order) != 13 || slices.Contains(order, ReasonNone) || !slices.IsSortedFunc([]Reason{
+		ReasonWrongIssuer, ReasonWrongAudience, ReasonExpired, ReasonNotYetValid, ReasonRevoked, ReasonKeyCompromised, ReasonBadProof, ReasonInsufficientScope,
 	}, func(a, b Reason) int { return slices.Index(order, a) - slices.Index(order, b) }) {
 		t.Errorf("order of the reasons: %q", order)
 	}
