@@ -39,6 +39,7 @@ func TestQuickRun(t *testing.T) {
 	want := []string{
 		"There was no `vault` in `PATH`",
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
+		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
 		`\| until a write succeeds \| \d`,
 	}
 	if _, err := exec.LookPath("vault"); err == nil {

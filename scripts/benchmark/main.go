@@ -34,6 +34,7 @@ type bench struct {
 	scale
 
 	Operations []operationRow
+	Verifiers  []verifierRow
 	Growth     []growthRow
 	Failover   []failoverRow
 
@@ -120,7 +121,7 @@ func (b *bench) run(only string) error {
 	for _, part := range []struct {
 		name    string
 		measure func(context.Context) error
-	}{{"operations", b.operations}, {"growth", b.growth}, {"failover", b.failover}} {
+	}{{"operations", b.operations}, {"verifiers", b.verifiers}, {"growth", b.growth}, {"failover", b.failover}} {
 		if only != "" && only != part.name {
 			continue
 		}
