@@ -34,6 +34,11 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/checkpoint kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
 		to: "kms/internal/keyring",
 	},
+	{
+		reason: "a service that verifies tokens needs neither the server nor the SDK",
+		from:   "client/verify client/dpop client/jose client/rawjson client/mldsakey client/redact",
+		to:     "client", toExcept: "client/dpop client/jose client/rawjson client/mldsakey client/redact",
+	},
 	{reason: "auth methods are found through the mount table", from: "kms/mount kms/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
 	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
@@ -61,6 +66,8 @@ var restricted = []struct {
 			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
 			"cmd/signet/tlscmd/issue.go",                                                                       // makes the operator's own TLS keys
 			"client/import.go",                                                                                 // wraps a user's key for import
+			"client/dpop/prover.go",                                                                            // generates a client's own DPoP key
+			"client/verify/key_set.go",                                                                         // verifies ML-DSA, with public keys only
 			"client/savedtext/file.go",                                                                         // loads the TLS keys of listeners and clients
 			"cmd/signet/keyfile/formats.go",                                                                    // parses a user's key file for import
 			"cmd/signet/keyfile/mldsa.go",                                                                      // does the same for ML-DSA
