@@ -12,6 +12,25 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
+func TestScopeListTravelsAsScope(t *testing.T) {
+	t.Parallel()
+	s := serve(t, data(`{"token":"a.b.c","jti":"j"}`), data(`{"batch_results":[{}]}`))
+	c, _ := connect(t, Config{}, s)
+	one := wire.JWTSignInput{ScopeList: []string{"GET /a", "b"}}
+	_, single := c.JWT().Sign(t.Context(), "acme", "p", wire.JWTSignRequest{JWTSignInput: one})
+	_, batch := c.JWT().SignBatch(t.Context(), "acme", "p", wire.JWTSignRequest{BatchInput: wire.Batch[wire.JWTSignItem]{{JWTSignInput: one}}})
+	if err := errors.Join(single, batch); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.requests(); got[0].body != `{"scope":["GET /a","b"]}` || got[1].body != `{"batch_input":[{"scope":["GET /a","b"]}]}` {
+		t.Errorf("%s and %s", got[0].body, got[1].body)
+	}
+	one.Scope = "c"
+	if _, err := c.JWT().Sign(t.Context(), "acme", "p", wire.JWTSignRequest{JWTSignInput: one}); err == nil || len(s.requests()) != 2 {
+		t.Errorf("both Scope and ScopeList were sent: %v", err)
+	}
+}
+
 func TestTokensOfIssuers(t *testing.T) {
 	t.Parallel()
 	ctx, user := context.Background(), "user:1"

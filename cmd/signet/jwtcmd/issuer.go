@@ -18,7 +18,7 @@ import (
 // NewIssuerCommand returns "signet issuer".
 func NewIssuerCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("issuer", "create, list, read, configure, rotate and delete issuers of tokens",
-		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerConfigCommand(c),
+		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerPublicKeyCommand(c), newIssuerConfigCommand(c),
 		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c),
 		newIssuerRotateCommand(c), newIssuerRotationCommand(c), newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
 }
@@ -80,9 +80,10 @@ func addIssuerFlags(c *cli.Env, cmd *cobra.Command, req *wire.IssuerRequest) fun
 
 func newIssuerCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create NAME --issuer URL", Short: "create an issuer with its key",
+		Use: "create NAME {--issuer URL | --outbound}", Short: "create an issuer with its key",
 		Long: `Creates an issuer: the URL that tokens carry as iss, an algorithm, and a key that
-signs only this issuer's tokens. The URL, algorithm and key type are permanent.
+signs only this issuer's tokens. The URL is permanent. A rotation can change the
+algorithm and the key type.
 
 If the URL points to /issuers/NAME on this server, such as
 https://signet.example/issuers/NAME, the server publishes keys and metadata where
@@ -100,25 +101,36 @@ base64-decodes its secret, decode it first:
 
   base64 -d secret.txt | signet issuer create NAME --issuer URL --alg HS256 --import -
 
+--outbound creates an issuer for a partner who has its key on record and dictates its
+tokens, such as GitHub, Apple or Google. --issuer is then any text, or absent, and
+nothing is published or verified here. --import also takes a key with its certificate,
+a Google service account's JSON file, Apple's .p8 file (whose name gives the kid) and a
+raw VAPID key. A generated key is printed by: signet issuer public-key NAME
+
 Next, define the content of its tokens: signet profile write NAME PROFILE`,
 		Example: `  signet issuer create acme --issuer https://signet.example/issuers/acme
   signet issuer create acme --issuer https://acme.example --alg PS256 --key-type rsa-3072 --rotation-period 30d
-  signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h`,
+  signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h
+  signet issuer create github --outbound --issuer Iv23liExample --alg RS256 --import app.pem`,
 	}
 	var req wire.IssuerRequest
 	f := cmd.Flags()
-	f.Var(cli.StringFlag{To: &req.Issuer}, "issuer", "https `URL` of the issuer; with --import, the iss of the existing tokens (required)")
-	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256)")
+	f.Var(cli.StringFlag{To: &req.Issuer}, "issuer", "https `URL` of the issuer; with --import, the iss of the existing tokens; with --outbound, any text or none")
+	cli.AddBoolFlag(cmd, &req.Outbound, "outbound", "sign for a partner who has the key on record; permanent")
+	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256); kube-apiserver's --oidc-* flags by default, and Entra's federation, take only RS256")
 	f.Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048 (default), rsa-3072 or rsa-4096")
 	readFile := addIssuerFlags(c, cmd, &req)
-	var from importFlags
+	from := importFlags{creates: &req}
 	from.add(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		if err := readFile(ctx, j, name); err != nil {
 			return wire.IssuerData{}, err
 		}
-		if req.Issuer.Value == "" {
+		if req.Issuer.Value == "" && !req.Outbound.Value {
 			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing: the URL that tokens name as their iss")
+		}
+		if err := refuseEmpty(cmd, "issuer"); err != nil { // tokens would lack iss, permanently
+			return wire.IssuerData{}, err
 		}
 		var err error
 		if req.Import, err = from.wrapped(ctx, cmd, j, func() (bool, error) { return strings.HasPrefix(req.Alg.Value, "HS"), nil }); err != nil {
@@ -126,7 +138,7 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 		}
 		issuer, err := j.WriteIssuer(ctx, name, req)
 		if err == nil && req.Import != nil {
-			noteIssuerImported(c, name, from.file)
+			noteIssuerImported(c, issuer, from.file)
 		}
 		if err == nil && issuer.Revision > 1 {
 			c.Note("warning: the issuer " + cli.Printable(name) + " existed already, and was given these settings; 'signet issuer config' is meant for that")
@@ -138,7 +150,8 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 func newIssuerConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config NAME", Short: "change the settings of an issuer",
-		Long: `Changes the given settings. The issuer URL, algorithm and key type cannot be changed.
+		Long: `Changes the given settings. The issuer URL cannot be changed, and the algorithm and
+key type only by signet issuer rotate.
 
 Automatic rotation replaces an imported key with a generated one. If --rotation-period
 would do that, the command asks first at a terminal, and warns otherwise.`,
@@ -247,28 +260,7 @@ signet issuer list --deleted`}
 
 func issuerTable(i wire.IssuerData) func(io.Writer) error {
 	return func(w io.Writer) error {
-		every := func(d wire.Duration, none string) string { return cli.Seconds(int64(d.Value/time.Second), none) }
-		jwks, documents := i.JWKSURI, []string{i.Documents.JWKS, i.Documents.OpenIDConfiguration, i.Documents.OAuthAuthorizationServer}
-		if jwks == "" && !strings.HasPrefix(i.Alg, "HS") {
-			jwks = "none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri"
-		} else if jwks == "" {
-			jwks, documents = "none: the key is a shared secret, and this server alone verifies", nil
-		}
-		if err := cli.Columns(
-			cli.Row{"name", i.Name},
-			cli.Row{"issuer", i.Issuer},
-			cli.Row{"alg", i.Alg},
-			cli.Row{"key type", i.KeyType},
-			cli.Row{"jwks uri", jwks},
-			cli.Row{"authorization endpoint", cmp.Or(i.AuthorizationEndpoint, "none")},
-			cli.Row{"jwks max age", every(i.JWKSMaxAge, "0s")},
-			cli.Row{"leeway", every(i.Leeway, "0s")},
-			cli.Row{"rotates every", every(i.Rotation.Period, "never")},
-			cli.Row{"lead time", every(i.Rotation.LeadTime, "0s")},
-			cli.Row{"signing version", versionText(i.ActiveVersion)},
-			cli.Row{"deletion allowed", i.DeletionAllowed},
-			cli.Row{"documents", documents},
-		)(w); err != nil {
+		if err := cli.Columns(issuerRows(i)...)(w); err != nil {
 			return err
 		}
 		if _, err := io.WriteString(w, "\n"); err != nil {
@@ -276,13 +268,61 @@ func issuerTable(i wire.IssuerData) func(io.Writer) error {
 		}
 		rows := []cli.Row{{"VERSION", "CREATED", "STATE", "KID"}}
 		for _, v := range i.Versions {
-			kid := v.KID
-			if v.Imported {
-				kid += " (imported)"
-			}
-			rows = append(rows, cli.Row{v.Version, v.CreationTime, v.State, kid})
+			rows = append(rows, cli.Row{v.Version, v.CreationTime, v.State, v.KID + versionRemarks(i, v)})
 		}
 		return cli.Columns(rows...)(w)
+	}
+}
+
+// versionRemarks returns what sets a version apart, in parentheses after a space, or "".
+func versionRemarks(i wire.IssuerData, v wire.IssuerVersion) string {
+	var remarks []string
+	if v.Imported {
+		remarks = append(remarks, "imported")
+	}
+	if v.Alg != "" && v.Alg != i.Alg {
+		remarks = append(remarks, v.Alg)
+	}
+	if v.Issuer != "" {
+		remarks = append(remarks, "iss "+v.Issuer)
+	}
+	if !v.CertificateExpiry.IsZero() {
+		remarks = append(remarks, "certificate until "+v.CertificateExpiry.UTC().Format(time.RFC3339))
+	}
+	if remarks == nil {
+		return ""
+	}
+	return " (" + strings.Join(remarks, ", ") + ")"
+}
+
+func issuerRows(i wire.IssuerData) []cli.Row {
+	if i.Outbound {
+		return []cli.Row{
+			{"name", i.Name}, {"outbound", true}, {"issuer", cmp.Or(i.Issuer, "none")}, {"alg", i.Alg}, {"key type", i.KeyType},
+			{"leeway", cli.Seconds(int64(i.Leeway.Value/time.Second), "0s")}, {"signing version", versionText(i.ActiveVersion)}, {"deletion allowed", i.DeletionAllowed},
+		}
+	}
+	every := func(d wire.Duration, none string) string { return cli.Seconds(int64(d.Value/time.Second), none) }
+	jwks, documents := i.JWKSURI, []string{i.Documents.JWKS, i.Documents.OpenIDConfiguration, i.Documents.OAuthAuthorizationServer}
+	if jwks == "" && !strings.HasPrefix(i.Alg, "HS") {
+		jwks = "none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri"
+	} else if jwks == "" {
+		jwks, documents = "none: the key is a shared secret, and this server alone verifies", nil
+	}
+	return []cli.Row{
+		{"name", i.Name},
+		{"issuer", i.Issuer},
+		{"alg", i.Alg},
+		{"key type", i.KeyType},
+		{"jwks uri", jwks},
+		{"authorization endpoint", cmp.Or(i.AuthorizationEndpoint, "none")},
+		{"jwks max age", every(i.JWKSMaxAge, "0s")},
+		{"leeway", every(i.Leeway, "0s")},
+		{"rotates every", every(i.Rotation.Period, "never")},
+		{"lead time", every(i.Rotation.LeadTime, "0s")},
+		{"signing version", versionText(i.ActiveVersion)},
+		{"deletion allowed", i.DeletionAllowed},
+		{"documents", documents},
 	}
 }
 

@@ -17,11 +17,15 @@ import (
 // the key file. Nothing else proves that the right key and kid were imported. For example, the
 // imported secret is wrong if the previous signer base64-decoded the file's contents before using
 // them.
-func noteIssuerImported(c *cli.Env, issuer, file string) {
+func noteIssuerImported(c *cli.Env, issuer wire.IssuerData, file string) {
 	if file == "-" {
 		file = "its source"
 	}
-	c.Note("the key is imported; check that a token from the previous signer verifies (signet jwt verify " + cli.Printable(issuer) + " -), and then destroy " + cli.Printable(file) + ", and its copies and backups")
+	check := "a token from the previous signer verifies (signet jwt verify " + cli.Printable(issuer.Name) + " -)"
+	if issuer.Outbound {
+		check = "the partner accepts a token"
+	}
+	c.Note("the key is imported; check that " + check + ", and then destroy " + cli.Printable(file) + ", and its copies and backups")
 }
 
 // importFlags are the flags for importing an issuer's key.
@@ -30,12 +34,14 @@ type importFlags struct {
 	keys      *keyfile.Reader
 	file, kid string
 	ttl       wire.Duration
+
+	creates *wire.IssuerRequest // the new issuer; nil if the key is for the one that the command's argument names
 }
 
 func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
 	f.env, f.keys = c, keyfile.NewReader(c, cmd)
-	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; - for stdin")
-	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the JWK's kid, or the RFC 7638 thumbprint)")
+	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; for an outbound issuer also a key with its certificate, a Google service account's JSON or a raw VAPID key; - for stdin")
+	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the one that the file gives, or the RFC 7638 thumbprint)")
 	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
 }
 
@@ -63,16 +69,50 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 	if err != nil {
 		return nil, err
 	}
-	key, kid, err := f.keys.Wrap(ctx, j, f.file, bytes)
+	target := f.creates
+	if target == nil {
+		old, _ := j.ReadIssuer(ctx, cmd.Flags().Arg(0)) // the rotation itself reports what is wrong
+		target = &wire.IssuerRequest{Outbound: wire.BoolOf(old.Outbound), Issuer: wire.StringOf(old.Issuer)}
+	}
+	var key wire.KeyImport
+	var file keyfile.Details
+	if target.Outbound.Value && !bytes {
+		key, file, err = f.keys.WrapPartnerKey(ctx, j, f.file)
+	} else {
+		key, file.KID, err = f.keys.Wrap(ctx, j, f.file, bytes)
+	}
 	if err != nil {
 		return nil, err
 	}
 	out := &wire.IssuerImport{Ciphertext: key.Ciphertext, HashFunction: key.HashFunction, TokenTTL: f.ttl}
-	if f.kid != "" && kid != "" && kid != f.kid {
+	f.complete(target, file)
+	kid := file.KID
+	switch {
+	case f.kid == "" || kid == "" || kid == f.kid:
+	case target.Outbound.Value:
+		f.env.Note("warning: --kid replaces the file's own kid, " + cli.Printable(kid) + ", which is probably the one that the partner knows")
+	default:
 		f.env.Note("warning: --kid replaces the JWK's own kid, " + cli.Printable(kid) + ": tokens that name that one will not verify")
+	}
+	if file.Certificate != "" {
+		out.Certificate = wire.StringOf(file.Certificate)
 	}
 	if kid = cmp.Or(f.kid, kid); kid != "" {
 		out.KID = wire.StringOf(kid)
 	}
 	return out, nil
+}
+
+// complete gives an issuer the iss and the algorithm that its key's file names, unless it has them.
+func (f *importFlags) complete(issuer *wire.IssuerRequest, file keyfile.Details) {
+	if !issuer.Alg.Set && file.Alg != "" {
+		issuer.Alg = wire.StringOf(file.Alg)
+	}
+	switch {
+	case file.Issuer == "":
+	case !issuer.Issuer.Set:
+		issuer.Issuer = wire.StringOf(file.Issuer)
+	case issuer.Issuer.Value != file.Issuer:
+		f.env.Note("warning: the key belongs to " + cli.Printable(file.Issuer) + ", which is not the issuer's iss; give its version that with: signet issuer set-version NAME --version N --iss")
+	}
 }

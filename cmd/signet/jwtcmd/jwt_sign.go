@@ -22,10 +22,10 @@ const maxClaims = 64 << 10
 // jwtSignFlags are the flags of signet jwt sign.
 type jwtSignFlags struct {
 	claimFlags
-	sub, scope   string
-	aud, context []string
-	ttl, nbf     wire.Duration
-	subGiven     bool
+	sub, scope              string
+	aud, context, scopeList []string
+	ttl, nbf                wire.Duration
+	subGiven                bool
 }
 
 // claimFlags are the flags that give a request's claims.
@@ -59,12 +59,17 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 	flags.StringVar(&f.sub, "sub", "", "subject of the token")
 	flags.StringArrayVar(&f.aud, "aud", nil, "`audience` of the token; may be repeated (default: from the profile)")
 	flags.StringVar(&f.scope, "scope", "", "space-separated `scopes`") // not joined: a later one may be meant to narrow
+	flags.StringArrayVar(&f.scopeList, "scope-item", nil, "one `scope`, which may hold spaces and commas, for a profile whose scope format is list; may be repeated")
+	cli.Whole(cmd, "scope-item")
 	flags.Var(cli.DurationFlag{To: &f.ttl}, "ttl", "lifetime (default: from the profile)")
 	flags.Var(cli.DurationFlag{To: &f.nbf}, "nbf", "delay before the token becomes valid")
 	f.add(cmd)
 	addContextFlag(cmd, &f.context)
 	return onJWT(c, cli.Wrappable(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		f.subGiven = cmd.Flags().Changed("sub")
+		if flags.Changed("scope") && f.scopeList != nil {
+			return cli.Usage(cmd, "either --scope or --scope-item")
+		}
 		req, err := f.request(c)
 		if err != nil {
 			return err
@@ -78,7 +83,7 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 }
 
 func (f *jwtSignFlags) request(c *cli.Env) (wire.JWTSignRequest, error) {
-	req := wire.JWTSignRequest{JWTSignInput: wire.JWTSignInput{Audience: f.aud, Scope: cli.Scopes(f.scope), TTL: f.ttl, NotBefore: f.nbf}}
+	req := wire.JWTSignRequest{JWTSignInput: wire.JWTSignInput{Audience: f.aud, Scope: cli.Scopes(f.scope), ScopeList: f.scopeList, TTL: f.ttl, NotBefore: f.nbf}}
 	if f.subGiven {
 		req.Subject = &f.sub
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms/profile"
 )
 
 // NewProfileCommand returns "signet profile".
@@ -39,10 +40,14 @@ The flags cover the common settings. For the rest, use a JSON file (- for stdin)
 the output of "signet profile read -o json", or its profile field.
 
 Without --audience, callers may choose any audience. Without --allow, they may add any
-claim that is not reserved. With --no-claims, they may add none.`,
+claim that is not reserved. With --no-claims, they may add none.
+
+--omit, --backdate, --scope-format, --scope-item and --header are for the profiles of an
+outbound issuer, whose tokens a partner dictates.`,
 		Example: `  signet profile write acme access --audience api://orders --subject '^user:' --scope orders:read
   signet profile write acme access --force 'tenant="{{application.metadata.tenant}}"' --no-claims
   signet profile write acme sealed --encrypt-to recipient.jwk --encrypt-alg ECDH-ES+A256KW
+  signet profile write entra assertion --omit client_id,kid --header 'x5t#S256=true'
   signet profile write acme id -f profile.json`,
 	}
 	given := addProfileInput(c, cmd, "the whole profile")
@@ -52,7 +57,13 @@ claim that is not reserved. With --no-claims, they may add none.`,
 		if err != nil {
 			return err
 		}
-		if err := confirm.Ask(ctx, args[1], func() string { return profileEffect(ctx, j, args[0], args[1], p) }); err != nil {
+		if err := confirm.Ask(ctx, args[1], func() string {
+			next := p
+			if issuer, _ := j.ReadIssuer(ctx, args[0]); issuer.Outbound && p.Typ.Value == "" {
+				next.Typ = wire.StringOf(profile.OutboundType) // as the server will
+			}
+			return profileEffect(ctx, j, args[0], args[1], next)
+		}); err != nil {
 			return err
 		}
 		out, err := j.WriteProfile(ctx, args[0], args[1], p)
@@ -73,7 +84,8 @@ only the fields to change.
 --clear returns a field to its default, which for most limits allows anything. The
 fields are typ, ttl, max_ttl, max_nbf, max_token_bytes, audience, subject, scopes,
 claims.forced, claims.required, claims.allowed, claims.forbidden, claims.schema,
-encrypt and audit_claims.`,
+claims.per_login, encrypt, audit_claims, format, omit, backdate, scope_format and
+header.`,
 		Example: `  signet profile update acme access --ttl 5m
   signet profile update acme access --scope orders:read --scope orders:write --clear claims.required`,
 	}
@@ -81,7 +93,7 @@ encrypt and audit_claims.`,
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { f.Usage, _, _ = strings.Cut(f.Usage, " (default") }) // an absent flag changes nothing
 	clear := cmd.Flags().StringSlice("clear", nil, "`field` to return to its default (repeatable)")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		if err := refuseEmpty(cmd, "file", "typ", "subject", "encrypt-to", "encrypt-key"); err != nil {
+		if err := refuseEmpty(cmd, "file", "typ", "subject", "encrypt-to", "encrypt-key", "format", "scope-format"); err != nil {
 			return err
 		}
 		if changedProfileFlag(cmd) == "" && !cmd.Flags().Changed("file") && len(*clear) == 0 {
@@ -112,6 +124,8 @@ func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func(contex
 	file := f.StringP("file", "f", "", "read "+content+" from a JSON `file`; - is stdin")
 	addProfileFlags(cmd, &p)
 	enc := addEncryptFlags(cmd)
+	items := f.StringArray("scope-item", nil, "like --scope, for one `scope` that may hold spaces and commas; needs the scope format list (repeatable)")
+	cli.Whole(cmd, "scope-item")
 	none := f.Bool("no-claims", false, "do not let callers add claims")
 	return func(ctx context.Context, j client.JWT, args []string) (_ wire.Profile, err error) {
 		if *file != "" {
@@ -125,6 +139,7 @@ func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func(contex
 		if err := applyEncryptFlags(c, cmd, enc, &p); err != nil {
 			return p, err
 		}
+		p.Scopes = append(p.Scopes, *items...)
 		if *none {
 			if p.Claims.Allowed != nil {
 				return p, cli.Usage(cmd, "either --allow or --no-claims")
@@ -137,7 +152,7 @@ func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) func(contex
 
 func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 	f := cmd.Flags()
-	f.Var(cli.StringFlag{To: &p.Typ}, "typ", "typ header, a media type such as JWT (default at+jwt)")
+	f.Var(cli.StringFlag{To: &p.Typ}, "typ", "typ header, a media type such as JWT (default at+jwt, or JWT for an outbound issuer)")
 	f.Var(cli.DurationFlag{To: &p.TTL}, "ttl", "token lifetime if none is requested (default 15m)")
 	f.Var(cli.DurationFlag{To: &p.MaxTTL}, "max-ttl", "maximum lifetime (default 1h)")
 	f.Var(cli.DurationFlag{To: &p.MaxNBF}, "max-nbf", "maximum delay before a token becomes valid (default 0)")
@@ -147,8 +162,14 @@ func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 	f.StringArrayVar(&p.Claims.Required, "require", nil, "required `claim` (repeatable)")
 	f.StringArrayVar(&p.Claims.Allowed, "allow", nil, "`claim` that callers may add; all others are rejected (repeatable)")
 	f.StringArrayVar(&p.Claims.Forbidden, "forbid", nil, "forbidden `claim` (repeatable)")
-	f.Var(forcedFlag{to: &p.Claims.Forced}, "force", "`claim=JSON` that the server always sets (repeatable)")
+	f.Var(forcedFlag{to: &p.Claims.Forced, noun: "claim"}, "force", "`claim=JSON` that the server always sets (repeatable)")
 	f.StringArrayVar(&p.AuditClaims, "audit-claim", nil, "`claim` to record unhashed in the audit log (repeatable)")
+	f.StringArrayVar(&p.Claims.PerLogin, "per-login", nil, "`claim` that stays with the login that got it, instead of being a right of the grant (repeatable)")
+	f.Var(cli.StringFlag{To: &p.Format}, "format", "`format` of the tokens: jwt, or opaque if only Signet may read their claims (default jwt)")
+	f.StringArrayVar(&p.Omit, "omit", nil, "`name` to leave out: the claim client_id, nbf, jti or iat, or the header's kid or typ (repeatable)")
+	f.Var(cli.DurationFlag{To: &p.Backdate}, "backdate", "how far iat lies in the past, at most 5m (default 0)")
+	f.Var(cli.StringFlag{To: &p.ScopeFormat}, "scope-format", "`format` of the claim scope: string or list (default string)")
+	f.Var(forcedFlag{to: &p.Header, noun: "member"}, "header", "`member=JSON` to add to the header; true for x5t, x5t#S256 or x5c takes the value from the key's certificate (repeatable)")
 }
 
 // changedProfileFlag returns the name of one profile-setting flag that the user passed, or "" if
@@ -156,7 +177,7 @@ func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 func changedProfileFlag(cmd *cobra.Command) string {
 	for _, name := range []string{
 		"typ", "ttl", "max-ttl", "max-nbf", "subject", "audience", "scope", "require", "allow", "forbid", "force", "audit-claim", "no-claims",
-		"encrypt-to", "encrypt-key", "encrypt-alg", "encrypt-enc",
+		"encrypt-to", "encrypt-key", "encrypt-alg", "encrypt-enc", "per-login", "format", "omit", "backdate", "scope-format", "scope-item", "header",
 	} {
 		if cmd.Flags().Changed(name) {
 			return name
@@ -247,15 +268,27 @@ func profileTable(d wire.ProfileData) func(io.Writer) error {
 			encrypted += ", with the transit key " + p.Encrypt.TransitKey.Value
 		}
 	}
-	return cli.Columns(
-		cli.Row{"name", d.Name}, cli.Row{"issuer", d.Issuer}, cli.Row{"typ", p.Typ.Value},
-		cli.Row{"ttl", every(p.TTL)}, cli.Row{"max ttl", every(p.MaxTTL)}, cli.Row{"max nbf", every(p.MaxNBF)},
-		cli.Row{"audience", claims(p.Audience, "any")}, cli.Row{"subject", claims(nonEmpty(p.Subject.Value), "any")}, cli.Row{"scopes", claims(p.Scopes, "none")},
-		cli.Row{"forced claims", claims(forcedText(p.Claims.Forced), "none")}, cli.Row{"required claims", claims(p.Claims.Required, "none")},
-		cli.Row{"allowed claims", allowed}, cli.Row{"forbidden claims", claims(p.Claims.Forbidden, "none")},
-		cli.Row{"schema", len(p.Claims.Schema) > 0 && p.Claims.Schema.Kind() != 'n'}, cli.Row{"max token bytes", p.MaxTokenBytes.Value},
-		cli.Row{"encrypted", encrypted}, cli.Row{"audited claims", claims(p.AuditClaims, "none")},
-	)
+	rows := []cli.Row{
+		{"name", d.Name}, {"issuer", d.Issuer}, {"typ", p.Typ.Value},
+		{"ttl", every(p.TTL)}, {"max ttl", every(p.MaxTTL)}, {"max nbf", every(p.MaxNBF)},
+		{"audience", claims(p.Audience, "any")}, {"subject", claims(nonEmpty(p.Subject.Value), "any")}, {"scopes", claims(p.Scopes, "none")},
+		{"forced claims", claims(forcedText(p.Claims.Forced), "none")}, {"required claims", claims(p.Claims.Required, "none")},
+		{"allowed claims", allowed}, {"forbidden claims", claims(p.Claims.Forbidden, "none")},
+		{"schema", len(p.Claims.Schema) > 0 && p.Claims.Schema.Kind() != 'n'}, {"max token bytes", p.MaxTokenBytes.Value},
+		{"encrypted", encrypted}, {"audited claims", claims(p.AuditClaims, "none")},
+	}
+	for _, row := range []cli.Row{ // few profiles have these
+		{"per-login claims", claims(p.Claims.PerLogin, "")}, {"format", p.Format.Value}, {"omits", claims(p.Omit, "")},
+		{"backdate", cli.Seconds(int64(p.Backdate.Value/time.Second), "")}, {"scope format", p.ScopeFormat.Value}, {"header", claims(forcedText(p.Header), "")},
+	} {
+		if row[1] != "" {
+			rows = append(rows, row)
+		}
+	}
+	if d.IDTokens {
+		rows = append(rows, cli.Row{"ID tokens", true})
+	}
+	return cli.Columns(rows...)
 }
 
 func nonEmpty(text string) []string {
@@ -272,10 +305,11 @@ func forcedText(forced map[string]jsontext.Value) (out []string) {
 	return out
 }
 
-// forcedFlag is a repeatable flag that collects a profile's forced claims, each given as NAME=JSON.
+// forcedFlag is a repeatable flag that collects a profile's forced claims or header members, each given as NAME=JSON.
 type forcedFlag struct {
 	cli.Repeatable
-	to *map[string]jsontext.Value
+	to   *map[string]jsontext.Value
+	noun string
 }
 
 func (f forcedFlag) String() string { return "" }
@@ -283,16 +317,16 @@ func (f forcedFlag) String() string { return "" }
 func (f forcedFlag) Set(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if v := jsontext.Value(value); !ok || name == "" || !v.IsValid() {
-		return errors.New(`want claim=JSON, such as n=1 or tenant='"acme"'`)
+		return errors.New("want " + f.Type() + `, such as n=1 or tenant='"acme"'`)
 	}
 	if *f.to == nil {
 		*f.to = map[string]jsontext.Value{}
 	}
 	if _, twice := (*f.to)[name]; twice {
-		return errors.New("the claim is forced twice")
+		return errors.New("the " + f.noun + " is forced twice")
 	}
 	(*f.to)[name] = jsontext.Value(value)
 	return nil
 }
 
-func (f forcedFlag) Type() string { return "claim=JSON" }
+func (f forcedFlag) Type() string { return f.noun + "=JSON" }

@@ -4,5 +4,5 @@
 // It converts formats but leaves validating the key to the server. Callers receive only the
 // wrapped key, and errors never quote the file's content.
 //
-// Start reading at [Reader.Wrap] in reader.go.
+// Start reading at [Reader.Wrap] in reader.go. partner.go has the files that only outbound issuers take.
 package keyfile

@@ -43,11 +43,24 @@ func parsePrivateKey(content []byte) ([]byte, error) {
 		return nil, cli.UsageError("the file holds no private key in a known form: "+err.Error(), "")
 	}
 	if text := bytes.TrimSpace(decoded); bytes.HasPrefix(text, []byte("{")) {
+		if isServiceAccount(text) {
+			return nil, cli.UsageError("the file is that of a Google service account", "its key is for an outbound issuer: signet issuer create NAME --outbound --import FILE")
+		}
 		return fromJWK(text)
 	}
-	text := savedtext.PEM(decoded)
-	defer clear(text)
+	if !bytes.HasSuffix(content, decoded) {
+		defer clear(decoded) // a copy, made of UTF-16
+	}
+	text, done := pemText(decoded)
+	defer done()
 	return fromPEM(text)
+}
+
+// pemText returns content after [savedtext.PEM], and the function that zeroes all but content.
+func pemText(content []byte) (text []byte, done func()) {
+	own := bytes.Clone(content) // the result may be this very slice
+	text = savedtext.PEM(own)
+	return text, func() { clear(own); clear(text) }
 }
 
 // fromPEM extracts the private key from a PEM file, skipping EC parameters, certificates and
@@ -282,13 +295,13 @@ func unsupportedFormat(content []byte) (kind, hint string) {
 	}
 	switch {
 	case bytes.HasPrefix(content, []byte{0x30}) && bytes.Contains(content[:min(len(content), 64)], pkcs7Data):
-		return "a PKCS #12 store, which has a password", "openssl pkcs12 -in FILE -nocerts -nodes | signet key import NAME - --type TYPE"
+		return "a PKCS #12 store, which has a password", "open it in a pipe, and give - as the file: openssl pkcs12 -in FILE -nodes | signet …"
 	case bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}):
-		return "a Java key store", "keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nocerts -nodes"
+		return "a Java key store", "keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nodes"
 	}
 	return "", ""
 }
 
 func encryptedFile() error {
-	return cli.UsageError("the key is encrypted with a password", "decrypt it in a pipe: openssl pkcs8 -topk8 -nocrypt -in FILE | signet key import NAME - --type TYPE")
+	return cli.UsageError("the key is encrypted with a password", "decrypt it in a pipe, and give - as the file: openssl pkcs8 -topk8 -nocrypt -in FILE | signet …")
 }

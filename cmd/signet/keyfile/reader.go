@@ -2,6 +2,7 @@ package keyfile
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"os"
 	"unicode/utf8"
@@ -13,8 +14,11 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// maxKeyFile is the maximum size of a key file, in bytes.
-const maxKeyFile = 16 << 10
+// Maximum sizes of a key file, in bytes.
+const (
+	maxKeyFile     = 16 << 10
+	maxPartnerFile = 64 << 10 // may hold a chain of certificates too
+)
 
 // Symmetric reports whether keys of this type are raw bytes.
 func Symmetric(typ string) bool {
@@ -45,14 +49,19 @@ func (r *Reader) NoteUnused() {
 	}
 }
 
+// read returns a file's content, and warns if others may read it too.
+func (r *Reader) read(name string, limit int64) ([]byte, error) {
+	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
+		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
+	}
+	return r.env.ReadInput(name, limit)
+}
+
 // readKeyFile returns the key in the named file: a private key in PKCS #8 DER, or a symmetric
 // secret if raw is true. For a JWK file it also returns the key ID. The caller must zero the key
 // after use. Errors never quote the file's content.
 func (r *Reader) readKeyFile(ctx context.Context, name string, raw bool) (key []byte, kid string, err error) {
-	if info, err := os.Stat(savedtext.ExpandHome(name)); name != "-" && err == nil && info.Mode().IsRegular() && cli.OpenToOthers(info) {
-		r.env.Note("warning: others on this machine may read " + cli.Printable(name) + "; chmod 600 it, and consider whether the key is still a secret")
-	}
-	content, err := r.env.ReadInput(name, maxKeyFile)
+	content, err := r.read(name, maxKeyFile)
 	if err != nil {
 		return nil, "", err
 	}
@@ -106,6 +115,25 @@ func (r *Reader) Wrap(ctx context.Context, to Wrapper, name string, raw bool) (w
 	defer clear(key)
 	wrapped, err = to.Wrap(ctx, key)
 	return wrapped, kid, err
+}
+
+// WrapPartnerKey is like Wrap, for the private key of an outbound issuer. The file may also hold the key's
+// certificates, or be a Google service account's, or a raw VAPID key.
+func (r *Reader) WrapPartnerKey(ctx context.Context, to Wrapper, name string) (wire.KeyImport, Details, error) {
+	content, err := r.read(name, maxPartnerFile)
+	if err != nil {
+		return wire.KeyImport{}, Details{}, err
+	}
+	defer clear(content)
+	r.NoteUnused()
+	key, details, err := parsePartnerKey(content)
+	if err != nil {
+		return wire.KeyImport{}, Details{}, err
+	}
+	defer clear(key)
+	details.KID = cmp.Or(details.KID, kidInName(name))
+	wrapped, err := to.Wrap(ctx, key)
+	return wrapped, details, err
 }
 
 // A Wrapper encrypts a key with the server's wrapping key. client.Transit and client.JWT

@@ -1,0 +1,130 @@
+package jwtcmd
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newIssuerPublicKeyCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "public-key NAME", Short: "print an issuer's public key, to register it with a partner", Args: cli.ExactArgs("NAME"),
+		Long: `Prints the public key of the version that signs, in one of these forms:
+
+  pem          SubjectPublicKeyInfo in PEM
+  base64       the same on one line, as Snowflake's RSA_PUBLIC_KEY takes it
+  fingerprint  SHA256: and its hash in base64, as Snowflake's iss has it
+  jwk          a JWK
+  jwks         a JWK set with this one key
+  vapid        the point of a P-256 key in base64url, as Web Push takes it
+  certificate  the version's certificate in PEM, as Microsoft Entra takes it
+
+--self-sign gives a version of an outbound issuer a self-signed certificate, unless it
+has a certificate. That is stored, since tokens name it by its thumbprint. To replace
+it, or to choose its name and lifetime, use signet issuer set-version.`,
+		Example: "  signet issuer public-key partner --form jwk\n  signet issuer public-key partner --next\n  signet issuer public-key entra --self-sign > entra.crt",
+	}
+	f, form := cmd.Flags(), ""
+	f.Var(cli.ChoiceFlag{To: &form, Choices: []string{"pem", "base64", "fingerprint", "jwk", "jwks", "vapid", "certificate"}}, "form", "`form` to print (default pem, or certificate with --self-sign)")
+	version := f.Int("version", 0, "the version to print (default: the one that signs)")
+	next := f.Bool("next", false, "print the version that waits to sign")
+	selfSign := f.Bool("self-sign", false, "make a self-signed certificate if the version has no certificate")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) (err error) {
+		switch given := f.Changed("version"); {
+		case given && *next:
+			return cli.Usage(cmd, "either --version or --next")
+		case given && *version < 1:
+			return cli.Usage(cmd, "--version must be 1 or more")
+		case !given:
+			if *version, err = chooseVersion(ctx, c, j, args[0], *next); err != nil {
+				return err
+			}
+		}
+		key, err := j.IssuerVersion(ctx, args[0], *version)
+		if err == nil && *selfSign && key.Certificate == "" {
+			key, err = j.SetIssuerVersion(ctx, args[0], *version, wire.IssuerVersionRequest{SelfSign: &wire.SelfSignedCertificate{}})
+		}
+		if err != nil {
+			return err
+		}
+		if form == "" && *selfSign {
+			form = "certificate"
+		}
+		text, err := publicKeyText(key, form)
+		if err != nil {
+			return err
+		}
+		return c.Print(key, cli.Lines(strings.Split(strings.TrimSpace(text), "\n")))
+	})
+}
+
+// chooseVersion returns the number of the version that signs, or with next, of the one that waits.
+func chooseVersion(ctx context.Context, c *cli.Env, j client.JWT, name string, next bool) (int, error) {
+	issuer, err := j.ReadIssuer(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	waits := 0
+	for _, v := range issuer.Versions {
+		if v.State == wire.StatePending {
+			waits = v.Version
+		}
+	}
+	switch {
+	case next && waits == 0:
+		return 0, cli.WithHints(errors.New("no version waits to sign"), "make one with: signet issuer rotate "+cli.Printable(name))
+	case next:
+		return waits, nil
+	case issuer.ActiveVersion == 0:
+		return 0, cli.WithHints(errors.New("no version signs"), "choose one with --version or --next; see them with: signet issuer read "+cli.Printable(name))
+	case waits != 0:
+		c.Note(fmt.Sprintf("this is version %d, which signs; --next prints version %d, which waits", issuer.ActiveVersion, waits))
+	}
+	return issuer.ActiveVersion, nil
+}
+
+// publicKeyText returns a version's public key in a form of --form.
+func publicKeyText(key wire.IssuerKeyData, form string) (string, error) {
+	spki, _ := pem.Decode([]byte(key.PublicKey))
+	if spki == nil {
+		return "", errors.New("the version has no public key: it is a shared secret, or destroyed")
+	}
+	switch form {
+	case "base64":
+		return base64.StdEncoding.EncodeToString(spki.Bytes), nil
+	case "fingerprint":
+		sum := sha256.Sum256(spki.Bytes)
+		return "SHA256:" + base64.StdEncoding.EncodeToString(sum[:]), nil
+	case "jwk":
+		return string(key.JWK), nil
+	case "jwks":
+		return `{"keys":[` + string(key.JWK) + `]}`, nil
+	case "vapid":
+		public, _ := x509.ParsePKIXPublicKey(spki.Bytes)
+		ec, ok := public.(*ecdsa.PublicKey)
+		if !ok || ec.Curve != elliptic.P256() {
+			return "", errors.New("the key is for " + cli.Printable(key.Alg) + ", and Web Push takes only ES256")
+		}
+		point, err := ec.Bytes()
+		return base64.RawURLEncoding.EncodeToString(point), err
+	case "certificate":
+		if key.Certificate == "" {
+			return "", cli.WithHints(errors.New("the version has no certificate"), "make one with --self-sign, or store one with: signet issuer set-version NAME --certificate FILE")
+		}
+		return key.Certificate, nil
+	}
+	return key.PublicKey, nil
+}
