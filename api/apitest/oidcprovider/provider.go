@@ -63,11 +63,26 @@ type Provider struct {
 // test is skipped if Node.js or the package is not available.
 func Start(t testing.TB, redirectURIs ...string) *Provider {
 	t.Helper()
+	return start(t, object{"client_id": ClientID, "client_secret": ClientSecret, "redirect_uris": redirectURIs})
+}
+
+// StartWithKeys is like Start, but the client has the given id and no secret. It authenticates by
+// private_key_jwt with a key of the JWK set, and has only the grant type client_credentials.
+func StartWithKeys(t testing.TB, clientID string, jwks []byte) *Provider {
+	t.Helper()
+	return start(t, object{
+		"client_id": clientID, "token_endpoint_auth_method": "private_key_jwt", "jwks": json.RawMessage(jwks),
+		"grant_types": []string{"client_credentials"}, "response_types": []string{}, "redirect_uris": []string{},
+	})
+}
+
+func start(t testing.TB, client object) *Provider {
+	t.Helper()
 	dir := install(t)
 	cert, key := certificate(t)
 	settings, err := json.Marshal(object{
 		"host": host, "cert": cert, "key": key,
-		"client": object{"client_id": ClientID, "client_secret": ClientSecret, "redirect_uris": redirectURIs},
+		"client": client,
 		"accounts": object{
 			Ana: object{"email": Ana + "@example.com", "email_verified": true, "groups": []string{"staff", "release"}},
 			Bob: object{"email": Bob + "@example.com", "email_verified": true, "groups": []string{"staff"}},

@@ -19,9 +19,9 @@ const provider = new Provider(issuer, {
   // By OpenID Connect Core 1.0, section 5.4, these claims are in the userinfo response and not in the ID token.
   claims: { email: ["email", "email_verified"], groups: ["groups"] },
   findAccount: (_, sub) => accounts[sub] && { accountId: sub, claims: () => ({ sub, ...accounts[sub] }) },
-  features: { devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false } },
+  features: { clientCredentials: { enabled: true }, devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false } },
   renderError: (ctx, error) => void (ctx.body = error),
-  ttl: { AccessToken: 600, AuthorizationCode: 600, Grant: 3600, IdToken: 600, Interaction: 3600, Session: 3600 },
+  ttl: { AccessToken: 600, AuthorizationCode: 600, ClientCredentials: 600, Grant: 3600, IdToken: 600, Interaction: 3600, Session: 3600 },
 });
 
 const forms = {
