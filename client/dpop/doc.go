@@ -2,8 +2,7 @@
 // (RFC 9449).
 //
 // A client needs a [Prover], and usually only its [Prover.Transport]. A service checks proofs with package
-// verify. The rest of this package is what that package and the server share, and is not part of the SDK's
-// compatibility promise.
+// verify, which shares the rest of this package with the server.
 //
 // A proof counts only after three steps: [Parse] checks its signature and its request, [Proof.CheckTime]
 // that it is fresh, and [Memory.Use] that it is new. Take the last step only for a valid token, so that

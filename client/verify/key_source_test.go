@@ -126,6 +126,7 @@ func TestKeysOutlastAnOutage(t *testing.T) {
 		"a kid twice":     {respond(200, string(jose.AppendJWKS(nil, other, other))), "same kid"},
 		"a secret":        {respond(200, `{"keys":[{"kty":"oct","k":"AAAA"}]}`), "private or symmetric"},
 		"too many keys":   {respond(200, `{"keys":[`+strings.Repeat("1,", 1000)+`1]}`), "at most 1000"},
+		"too long":        {respond(200, strings.Repeat(" ", 4<<20+1)), "longer than 4 MiB"},
 		"a redirect":      {http.RedirectHandler(issuerURL+"/elsewhere", http.StatusFound).ServeHTTP, "answered 302"},
 		"a forged detail": {respond(500, `{"code":"a\nb"}`), "answered 500"},
 	} {
@@ -133,14 +134,13 @@ func TestKeysOutlastAnOutage(t *testing.T) {
 			inBubble(t, func(t *testing.T, i *issuer) {
 				v := i.verifier()
 				i.answer("", c.answer)
-				for _, d := range []time.Duration{302 * time.Second, 24*time.Hour - 303*time.Second} {
-					sleep(d)
-					takes(t, 0, func() { want(t, v, i.token(), nil) })
-				}
-				sleep(time.Second)
-				mentions(t, want(t, v, i.token(), verify.ErrUnavailable), c.cause)
-				if n := i.count(jwks); n > 24*360+5 || i.logged("level=WARN") != 1 {
-					t.Errorf("%d fetches, %d warnings", n, i.logged("level=WARN"))
+				sleep(302 * time.Second)
+				takes(t, 0, func() { want(t, v, i.token(), nil) })
+				sleep(time.Minute)
+				// A token of an unknown key may be good.
+				mentions(t, want(t, v, newSigner().token(), verify.ErrUnavailable), c.cause)
+				if want(t, v, i.token(), nil); i.count(jwks) > 12 || i.logged("level=WARN") != 1 {
+					t.Errorf("%d fetches, %d warnings", i.count(jwks), i.logged("level=WARN"))
 				}
 				i.answer("", nil)
 				sleep(20 * time.Second)
@@ -152,11 +152,17 @@ func TestKeysOutlastAnOutage(t *testing.T) {
 	}
 }
 
-func TestUnknownKeyDuringAnOutageMayBeGood(t *testing.T) {
+func TestKeysServeFor24Hours(t *testing.T) {
 	inBubble(t, func(t *testing.T, i *issuer) {
 		v := i.verifier()
-		i.answer(jwks, respond(200, strings.Repeat(" ", 4<<20+1)))
-		mentions(t, want(t, v, newSigner().token(), verify.ErrUnavailable), "longer than 4 MiB")
+		sleep(300 * time.Second) // the hours count from this 304
+		i.answer("", hang)
+		sleep(24*time.Hour - time.Second)
+		want(t, v, i.token(), nil)
+		sleep(time.Second)
+		want(t, v, i.token(), verify.ErrUnavailable)
+		i.answer("", nil)
+		sleep(20 * time.Second)
 		want(t, v, i.token(), nil)
 	})
 }
@@ -263,7 +269,7 @@ func TestTwoHundredRotationsInARow(t *testing.T) {
 			want(t, v, all[n+1].token(), nil)
 		}
 		i.answer("", hang)
-		sleep(23 * time.Hour)
+		sleep(time.Hour)
 		for n, s := range all {
 			want(t, v, s.token(object{"sub": fmt.Sprint(n)}), nil)
 		}
