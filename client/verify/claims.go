@@ -54,6 +54,7 @@ type contextKey struct{}
 type verified struct {
 	claims *Claims
 	by     *Verifier // nil for NewContext, which no Verifier trusts
+	token  string    // a request that is made inside a handler may have this context and another token
 }
 
 // FromContext returns the claims that [Verifier.Require] has put into a request's context, or nil.

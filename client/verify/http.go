@@ -33,7 +33,7 @@ func (v *Verifier) Require(scopes ...string) func(http.Handler) http.Handler {
 	}
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			claims, err := v.VerifyRequest(w, r, scopes...)
+			p, claims, err := v.verifyRequest(w, r, scopes)
 			if err != nil {
 				if v.usable() == nil {
 					v.log.DebugContext(r.Context(), "verify: request refused", "error", err)
@@ -41,7 +41,7 @@ func (v *Verifier) Require(scopes ...string) func(http.Handler) http.Handler {
 				http.Error(w, http.StatusText(Status(err)), Status(err))
 				return
 			}
-			next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, verified{claims, v})))
+			next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), contextKey{}, verified{claims, v, p.token})))
 		})
 	}
 }
@@ -51,12 +51,17 @@ func (v *Verifier) Require(scopes ...string) func(http.Handler) http.Handler {
 // [Verifier.Verify], and [ErrNoToken]. A token in the query or the body is ignored.
 //
 // It uses up the request's proof, so call it once, or below Require.
-func (v *Verifier) VerifyRequest(w http.ResponseWriter, r *http.Request, scopes ...string) (claims *Claims, err error) {
+func (v *Verifier) VerifyRequest(w http.ResponseWriter, r *http.Request, scopes ...string) (*Claims, error) {
+	_, claims, err := v.verifyRequest(w, r, scopes)
+	return claims, err
+}
+
+func (v *Verifier) verifyRequest(w http.ResponseWriter, r *http.Request, scopes []string) (p presented, claims *Claims, err error) {
 	if err := v.usable(); err != nil {
-		return nil, err
+		return p, nil, err
 	}
-	p, err := v.presentedBy(r)
-	if earlier, _ := r.Context().Value(contextKey{}).(verified); earlier.by == v {
+	p, err = v.presentedBy(r)
+	if earlier, _ := r.Context().Value(contextKey{}).(verified); earlier.by == v && earlier.token == p.token {
 		claims, err = withScopes(earlier.claims, scopes)
 	} else if err == nil {
 		claims, err = v.check(r.Context(), &p, scopes)
@@ -68,7 +73,7 @@ func (v *Verifier) VerifyRequest(w http.ResponseWriter, r *http.Request, scopes 
 	if err != nil {
 		v.challenge(w.Header(), &p, scopes, err)
 	}
-	return claims, err
+	return p, claims, err
 }
 
 // presentedBy reads a request's token (RFC 6750, section 2.1; RFC 9449, section 7.1).

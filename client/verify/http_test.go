@@ -68,6 +68,9 @@ func TestChallenges(t *testing.T) {
 		r := request("GET", "/")
 		served(t, h, r.WithContext(verify.NewContext(r.Context(), &verify.Claims{Scope: "read"})), 401, realm+"$")
 		served(t, v.Require()(guarded(i.verifier(verify.Type("JWT")))), request("GET", "/", auth, "Bearer "+good), 401, "invalid_token")
+		served(t, v.Require()(http.HandlerFunc(func(w http.ResponseWriter, outer *http.Request) {
+			h.ServeHTTP(w, request("GET", "/", auth, "Bearer forged").WithContext(outer.Context()))
+		})), request("GET", "/", auth, "Bearer "+good), 401, "invalid_token")
 
 		i.answer("", respond(503, ""))
 		served(t, guarded(i.verifier()), request("GET", "/", auth, "Bearer "+good), 503)
