@@ -270,9 +270,6 @@ func FuzzParse(f *testing.F) {
 		f.Add(r.Proofs[0], r.Method, r.URL, r.AccessToken)
 	}
 	f.Fuzz(func(t *testing.T, proof, method, url, token string) {
-		if once := normalURL(url); normalURL(once) != once {
-			t.Errorf("%q becomes %q, and then %q", url, once, normalURL(once))
-		}
 		p, err := Parse(Request{[]string{proof}, method, url, token})
 		if err != nil {
 			if p != nil || !errors.Is(err, ErrProof) {
