@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/profile"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
 )
@@ -69,21 +70,21 @@ func (s *Service) nextVersion(ctx context.Context, c *node.Call, a *gate.Admissi
 // claims that the server sets take about half of it.
 const leastRoom = 512
 
-// tightestProfile returns the profile that has the least room for claims with a key like spec, and about how many
-// bytes of JSON that is. The name is "" if there is no profile.
+// roomOf returns about how many bytes of claims fit in a profile's tokens with a key like spec.
+func roomOf(rules *profile.Rules, spec keySpec) int64 {
+	const wrapperOverhead = 1024 // a JWE's header, wrapped key, nonce and tag, or an opaque token's padding
+	limit := rules.MaxTokenBytes()
+	if rules.Encryption() != nil || rules.Opaque() {
+		limit = (limit - wrapperOverhead) * 3 / 4
+	}
+	return max(0, limit-spec.overhead()) * 3 / 4
+}
+
+// tightestProfile returns the profile that has the least room with a key like spec. The name is "" if there is none.
 func (i *IssuerView) tightestProfile(spec keySpec) (name string, room int64) {
-	const jweOverhead = 1024 // header, wrapped key, nonce and tag
 	for _, candidate := range slices.Sorted(maps.Keys(i.profiles)) {
-		rules, err := i.Rules(candidate)
-		if err != nil {
-			continue
-		}
-		limit := rules.MaxTokenBytes()
-		if rules.Encryption() != nil || rules.Opaque() {
-			limit = (limit - jweOverhead) * 3 / 4
-		}
-		if left := max(0, limit-spec.overhead()) * 3 / 4; name == "" || left < room {
-			name, room = candidate, left
+		if rules, err := i.Rules(candidate); err == nil && (name == "" || roomOf(rules, spec) < room) {
+			name, room = candidate, roomOf(rules, spec)
 		}
 	}
 	return name, room
@@ -132,5 +133,18 @@ func warnOfNextAlg(c *node.Call, issuer string) {
 	}
 	if name, room := i.tightestProfile(next); name != "" && next.overhead() > now.overhead() {
 		warn(", and its tokens are up to %d bytes longer: the profile %s then has room for about %d bytes of claims; raise max_token_bytes if that is too little", i.growth(next), name, room)
+	}
+}
+
+// warnOfRoom warns the writer of a profile whose tokens will hardly fit once the pending version signs.
+func warnOfRoom(c *node.Call, issuer, name string) {
+	i, err := findAnyIssuer(c.View, issuer)
+	if err != nil || i.pending == nil {
+		return
+	}
+	next := i.specOf(i.pending)
+	if rules, err := i.Rules(name); err == nil && i.growth(next) > 0 && roomOf(rules, next) < leastRoom {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d %s and signs with %s, which leaves this profile room for only about %d bytes of claims: raise max_token_bytes by %d",
+			i.pending.Number, i.whenActive(), next.alg, roomOf(rules, next), i.growth(next)))
 	}
 }

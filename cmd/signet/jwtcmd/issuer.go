@@ -20,7 +20,8 @@ func NewIssuerCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("issuer", "create, list, read, configure, rotate and delete issuers of tokens",
 		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerPublicKeyCommand(c), newIssuerConfigCommand(c),
 		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c),
-		newIssuerRotateCommand(c), newIssuerRotationCommand(c), newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
+		newIssuerRotateCommand(c), newIssuerSetVersionCommand(c), newIssuerActivateCommand(c), newIssuerRotationCommand(c),
+		newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
 }
 
 // onJWT makes cmd connect to the server and run the given function with a JWT client.

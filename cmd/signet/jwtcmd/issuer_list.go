@@ -2,6 +2,7 @@ package jwtcmd
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client"
@@ -19,6 +20,9 @@ func listIssuerDetails(ctx context.Context, c *cli.Env, j client.JWT) error {
 		var signs any = i.ActiveVersion
 		if i.ActiveVersion == 0 {
 			signs = "none"
+		}
+		if i.Outbound {
+			i.Issuer = strings.TrimSpace(i.Issuer + " (outbound)")
 		}
 		return cli.Row{i.Issuer, i.Alg, i.LatestVersion, signs, cli.Seconds(int64(i.Rotation.Period.Value/time.Second), "never")}
 	})

@@ -1,6 +1,7 @@
 package jwtcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -35,6 +36,13 @@ func newIssuerRotateCommand(c *cli.Env) *cobra.Command {
 when every verifier has fetched it. The previous version keeps verifying until its
 last token expires, so no request fails.
 
+--alg gives the next version, and those after it, another algorithm. Verifiers with a
+list of algorithms must allow it before it signs. Microsoft Entra's federation takes
+only RS256, and so does kube-apiserver unless --oidc-signing-algs allows more.
+
+An outbound issuer's next version waits until you have registered it with the partner
+and run: signet issuer activate NAME
+
 With --import, the next key is read from a file and wrapped on this machine. Destroy
 the file after the import.
 
@@ -43,37 +51,44 @@ must get the next one in time. Without --import, the command then asks first at 
 terminal. It warns in any case.
 
 To cancel a pending rotation: signet issuer cancel-rotation NAME`,
+		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256",
 	}
+	var req wire.RotateIssuerRequest
+	cmd.Flags().Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm of the next version, such as RS256 or ML-DSA-65 (default: that of the version that signs)")
+	cmd.Flags().Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048, rsa-3072 or rsa-4096 (default: that of the version that signs, or rsa-2048)")
 	var from importFlags
 	from.add(c, cmd)
 	confirm := cli.NewConfirmer(c, cmd)
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
-		key, err := from.wrapped(ctx, cmd, j, func() (bool, error) {
-			old, err := j.ReadIssuer(ctx, issuer)
-			return keyfile.Symmetric(old.KeyType), err
-		})
-		switch {
-		case err != nil:
-			return wire.RotationData{}, err
-		case key == nil:
-			if err := confirm.Ask(ctx, issuer, func() string {
+		var old wire.IssuerData
+		err := refuseEmpty(cmd, "alg", "key-type")
+		if err == nil {
+			req.Import, err = from.wrapped(ctx, cmd, j, func() (secret bool, err error) {
+				old, err = j.ReadIssuer(ctx, issuer)
+				return strings.HasPrefix(cmp.Or(req.Alg.Value, old.Alg), "HS"), err
+			})
+		}
+		if err == nil && req.Import == nil {
+			err = confirm.Ask(ctx, issuer, func() string {
 				old, _ := j.ReadIssuer(ctx, issuer)
-				if slices.ContainsFunc(old.Versions, func(v wire.IssuerVersion) bool { return v.State == wire.StatePending }) {
-					return "" // the server refuses a second rotation
+				if old.Outbound || slices.ContainsFunc(old.Versions, isPending) {
+					return "" // no key is retired, or the server refuses a second rotation
 				}
 				return rotationEffect("this", old)
-			}); err != nil {
-				return wire.RotationData{}, err
-			}
-			return j.Rotate(ctx, issuer)
+			})
 		}
-		data, err := j.RotateTo(ctx, issuer, *key)
-		if err == nil {
+		if err != nil {
+			return wire.RotationData{}, err
+		}
+		data, err := j.RotateWith(ctx, issuer, req)
+		if err == nil && req.Import != nil {
 			keyfile.NoteImported(c, from.file)
 		}
 		return data, err
 	})
 }
+
+func isPending(v wire.IssuerVersion) bool { return v.State == wire.StatePending }
 
 func newIssuerRotationCommand(c *cli.Env) *cobra.Command {
 	return onRotation(c, &cobra.Command{Use: "rotation NAME", Short: "show the past and scheduled events of an issuer's keys"}, client.JWT.Rotation)
@@ -91,7 +106,9 @@ func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
 			active = fmt.Sprint(d.ActiveVersion)
 		}
 		rows := []cli.Row{{"issuer", d.Issuer}, {"signs", active}}
-		if d.PendingVersion != 0 {
+		if d.PendingVersion != 0 && d.ActiveAt.IsZero() {
+			rows = append(rows, cli.Row{"signs next", fmt.Sprintf("%d, once you run: signet issuer activate %s", d.PendingVersion, d.Issuer)})
+		} else if d.PendingVersion != 0 {
 			rows = append(rows, cli.Row{"signs next", fmt.Sprintf("%d, from %s on (%s)", d.PendingVersion, d.ActiveAt.UTC().Format(time.RFC3339), fromNow(d.ActiveAt, now))})
 		}
 		if !d.NextRotation.IsZero() {
@@ -104,10 +121,14 @@ func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
 			return err
 		}
 		rows = []cli.Row{{"TIME", "WHEN", "VERSION", "EVENT", "KID"}}
+		mixed := slices.ContainsFunc(d.Timeline, func(e wire.RotationEvent) bool { return e.Alg != "" && e.Alg != d.Timeline[0].Alg })
 		for _, e := range d.Timeline {
 			event := e.Event
 			if e.Expected {
 				event = "will be " + event
+			}
+			if mixed && e.Alg != "" {
+				e.KID += " (" + e.Alg + ")"
 			}
 			rows = append(rows, cli.Row{e.Time, fromNow(e.Time, now), e.Version, event, e.KID})
 		}
@@ -142,7 +163,8 @@ func newIssuerCompromiseCommand(c *cli.Env) *cobra.Command {
 		Long: `Marks the key version with this kid as compromised, immediately and permanently. It is
 removed from the published keys, all its tokens are rejected regardless of their issue
 time, and another version takes over signing. External verifiers may use their cached
-keys for up to the issuer's --jwks-max-age.
+keys for up to the issuer's --jwks-max-age. No version of an outbound issuer takes over
+until you activate it, and its partner accepts the key until you remove it there.
 
 --dry-run shows the impact without changing anything. It also requires the sudo
 capability.`,
@@ -206,7 +228,8 @@ func newIssuerStateCommand(c *cli.Env) *cobra.Command {
 		Use: "state NAME KID STATE", Short: "suspend, resume or destroy an issuer's key", Args: cli.ExactArgs("NAME", "KID", "STATE"),
 		Long: `Sets the state of the key version with this kid. Use suspended to disable it, active
 or retired to resume it, and destroyed to permanently erase a retired or compromised
-version. For other transitions, use rotate and compromise.`,
+version. Use retired also to end a version of an outbound issuer that no longer signs.
+For other transitions, use rotate, activate and compromise.`,
 		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")

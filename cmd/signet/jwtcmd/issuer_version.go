@@ -1,0 +1,125 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// addVersionFlag adds --version. The function that it returns gives its value, or 0 if it is absent.
+func addVersionFlag(cmd *cobra.Command, usage string) func() (int, error) {
+	version := cmd.Flags().Int("version", 0, usage)
+	return func() (int, error) {
+		if cmd.Flags().Changed("version") && *version < 1 {
+			return 0, cli.Usage(cmd, "--version must be 1 or more")
+		}
+		return *version, nil
+	}
+}
+
+func newIssuerActivateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "activate NAME", Short: "choose the key with which an outbound issuer signs",
+		Long: `Makes the version that waits since signet issuer rotate the one that signs. Register it
+with the partner first.
+
+The former version stays active, so --version goes back to it. Once the partner no
+longer has it on record, end it with signet issuer state: retired, then destroyed.`,
+		Example: "  signet issuer activate github\n  signet issuer activate github --version 1",
+	}
+	given := addVersionFlag(cmd, "the version that shall sign (default: the one that waits)")
+	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
+		version, err := given()
+		if err != nil {
+			return wire.RotationData{}, err
+		}
+		return j.Activate(ctx, issuer, version)
+	})
+}
+
+func newIssuerSetVersionCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "set-version NAME", Short: "set the kid, iss or certificate of an outbound issuer's key", Args: cli.ExactArgs("NAME"),
+		Long: `Stores what the partner has on record for a version of an outbound issuer's key. What
+you leave out stays as it is. For the version that signs, the next token has the change.
+
+--self-sign makes a new certificate, in place of any earlier one. To print it, run:
+signet issuer public-key NAME --form certificate`,
+		Example: "  signet issuer set-version google --kid 0123abcd\n  signet issuer set-version entra --version 2 --certificate entra.crt\n  signet issuer set-version entra --self-sign --ttl 180d",
+	}
+	var req wire.IssuerVersionRequest
+	var made wire.SelfSignedCertificate
+	f, given := cmd.Flags(), addVersionFlag(cmd, "the version to change (default: the one that waits, or else the one that signs)")
+	f.Var(cli.StringFlag{To: &req.KID}, "kid", "the `kid` in its tokens")
+	f.Var(cli.StringFlag{To: &req.Issuer}, "iss", "the `iss` of its tokens, in place of the issuer's")
+	reset := f.StringSlice("clear", nil, "return `kid` or iss to what the version had at first")
+	file := f.String("certificate", "", "PEM `file` with the key's certificate, and then its chain; - for stdin")
+	selfSign := f.Bool("self-sign", false, "make a self-signed certificate")
+	f.Var(cli.StringFlag{To: &made.CommonName}, "common-name", "with --self-sign: the certificate's `name` (default: the issuer's)")
+	f.Var(cli.DurationFlag{To: &made.TTL}, "ttl", "with --self-sign: the certificate's lifetime (default 365d)")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		version, err := given()
+		if err := cmp.Or(err, refuseEmpty(cmd, "kid", "iss", "certificate", "common-name")); err != nil {
+			return err
+		}
+		for _, name := range *reset {
+			to := map[string]*wire.String{"kid": &req.KID, "iss": &req.Issuer}[name]
+			if to == nil || f.Changed(name) {
+				return cli.Usage(cmd, "--clear takes kid or iss, and not one that is also set")
+			}
+			to.Set = true
+		}
+		switch {
+		case *selfSign && *file != "":
+			return cli.Usage(cmd, "either --certificate or --self-sign")
+		case *selfSign:
+			req.SelfSign = &made
+		case made != wire.SelfSignedCertificate{}:
+			return cli.Usage(cmd, "--common-name and --ttl need --self-sign")
+		case *file != "":
+			text, err := c.ReadPEM(*file, "CERTIFICATE", "give the certificate that the partner has on record, which often ends in .crt or .pem")
+			if err != nil {
+				return err
+			}
+			req.Certificate = wire.StringOf(text)
+		case req == wire.IssuerVersionRequest{}:
+			return cli.Usage(cmd, "give --kid, --iss, --certificate, --self-sign or --clear")
+		}
+		if version == 0 {
+			if version, err = versionInHand(ctx, j, args[0]); err != nil {
+				return err
+			}
+		}
+		key, err := j.SetIssuerVersion(ctx, args[0], version, req)
+		if err != nil {
+			return err
+		}
+		var expiry any = key.CertificateExpiry
+		if key.Certificate == "" {
+			expiry = "none"
+		}
+		return c.Print(key, cli.Columns(
+			cli.Row{"version", key.Version}, cli.Row{"state", key.State}, cli.Row{"alg", key.Alg}, cli.Row{"kid", key.KID},
+			cli.Row{"iss", cmp.Or(key.Issuer, "the issuer's")}, cli.Row{"certificate until", expiry},
+		))
+	})
+}
+
+// versionInHand returns the number of the version that waits, or else of the one that signs.
+func versionInHand(ctx context.Context, j client.JWT, name string) (int, error) {
+	issuer, err := j.ReadIssuer(ctx, name)
+	if at := slices.IndexFunc(issuer.Versions, isPending); at >= 0 {
+		return issuer.Versions[at].Version, nil
+	}
+	if err == nil && issuer.ActiveVersion == 0 {
+		err = cli.WithHints(errors.New("no version waits or signs"), "name one with --version")
+	}
+	return issuer.ActiveVersion, err
+}
