@@ -46,6 +46,13 @@ func prepareIssuer(t *testing.T, n *apitest.Node, r tableRoute, name string, del
 		n.Must("jwt/issuers/"+name, settings)
 		n.Must("jwt/rotate/"+name, nil)
 		return nil, true
+	case "/versions/{version}":
+		n.Must("jwt/issuers/"+name, object{"outbound": true})
+		return object{"kid": "K1", "self_sign": object{}}, true
+	case "jwt/rotation/{issuer}/activate":
+		n.Must("jwt/issuers/"+name, object{"outbound": true})
+		n.Must("jwt/rotate/"+name, nil)
+		return nil, true
 	case "jwt/compromise/{issuer}":
 		return object{"kid": versionOf(n.Must("jwt/issuers/"+name, settings), 0)["kid"]}, true
 	}

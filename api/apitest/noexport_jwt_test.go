@@ -27,6 +27,9 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 		n.Must("jwt/issuers/"+name+"/profiles/access", object{})
 		tokens[name] = n.Must("jwt/sign/"+name+"/access", object{"sub": "user:1", "aud": []string{"api"}}).Text("data", "token")
 	}
+	for _, name := range names {
+		n.Must("jwt/issuers/out-"+name, object{"outbound": true, "alg": n.Get("jwt/issuers/"+name, n.Root()).Text("data", "alg")})
+	}
 	scanner := keyScanner(t, n)
 	answered := map[string]bool{}
 	look := func(method, path string, r apitest.Reply) {
@@ -41,6 +44,9 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 		for _, method := range route.methods {
 			for _, name := range names {
 				path := route.fill("{issuer}", name)
+				if route.action == "jwt/versions/write" || route.action == "jwt/rotation/activate" {
+					path = route.fill("{issuer}", "out-"+name)
+				}
 				body, headers := issuerBody(t, n, route.pattern, name, tokens[name]), []string(nil)
 				if _, form := body.(string); form {
 					headers = []string{"Content-Type", formType}
@@ -134,6 +140,10 @@ func rotationBody(n *apitest.Node, pattern, name string) (body any, known bool) 
 	case "jwt/rotate/{issuer}":
 		n.Post("jwt/rotation/"+name+"/cancel", n.Root(), nil)
 		return nil, true
+	case "jwt/issuers/{issuer}/versions/{version}":
+		return object{"self_sign": object{}}, true
+	case "jwt/rotation/{issuer}/activate":
+		return object{"version": 1}, true
 	case "jwt/rotation/{issuer}":
 		return nil, true
 	case "jwt/rotation/{issuer}/cancel":

@@ -138,7 +138,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		return nil, err
 	}
 	if !outbound && c.View.IssuerURLTaken(r.Issuer.Value) {
-		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart; only outbound issuers can share one, with each other")
+		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart")
 	}
 	a.Record.Alg = string(alg)
 	a.Record.Fields = map[string]string{"issuer": r.Issuer.Value, "key_type": string(typ)}

@@ -67,12 +67,8 @@ func TestOutboundAndOrdinaryIssuersShareNothing(t *testing.T) {
 			check := func(m *machine, issTaken bool) {
 				t.Helper()
 				m.refused(withKey(second("c", "free"), "key"), stateerr.ErrKeyOfOtherKind)
-				want := stateerr.ErrIssOfOtherKind
-				if m.s.IssuerURLTaken("team") && !second("", "").Issuer.Outbound {
-					want = stateerr.ErrIssuerTaken
-				}
 				if issTaken {
-					m.refused(second("c", "team/"), want)
+					m.refused(second("c", "team/"), stateerr.ErrIssOfOtherKind)
 				}
 			}
 			check(m, true)

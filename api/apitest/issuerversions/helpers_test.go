@@ -90,7 +90,7 @@ func (s server) sign(issuer string) string {
 // wantVerdict checks the reason that verify gives; "" stands for an active token.
 func (s server) wantVerdict(issuer, token, reason string) {
 	s.t.Helper()
-	if r := s.post("jwt/verify/"+issuer, object{"token": token, "aud": "api"}); r.Text("data", "reason") != reason || r.At("data", "active") != (reason == "") {
+	if r := s.post("jwt/verify/"+issuer, object{"token": token, "audience": "api"}); r.Text("data", "reason") != reason || r.At("data", "active") != (reason == "") {
 		s.t.Errorf("a token with the header %v: %s, want %q", s.part(token, 0), r, reason)
 	}
 }

@@ -46,7 +46,7 @@ func creation(s server) {
 	for _, name := range []string{"one", "two"} {
 		s.issuer(name, object{"outbound": true, "issuer": "https://team.example"})
 	}
-	s.refuses("jwt/issuers/no", object{"issuer": "https://team.example"}, 400, "only outbound issuers can share one")
+	s.refuses("jwt/issuers/no", object{"issuer": "https://team.example"}, 400, "cannot share an iss")
 	s.refuses("jwt/issuers/one", object{"outbound": false}, 400, "'outbound' cannot be changed")
 	s.refuses("jwt/issuers/ordinary", object{"outbound": true}, 400, "'outbound' cannot be changed")
 	s.refuses("jwt/issuers/one", object{"issuer": "other"}, 400, "a version can have its own")
@@ -70,7 +70,7 @@ func onlySigns(s server) {
 	token := s.sign("signs")
 	s.post("identity/applications/shop", object{})
 	for path, body := range map[string]object{
-		"jwt/verify/signs": {"token": token, "aud": "api"}, "jwt/decrypt/signs": {"token": token, "aud": "api"}, "jwt/revoke/signs": {"token": token},
+		"jwt/verify/signs": {"token": token, "audience": "api"}, "jwt/decrypt/signs": {"token": token, "audience": "api"}, "jwt/revoke/signs": {"token": token},
 		"jwt/issuers/signs/clients/shop": {"grant_types": []string{"client_credentials"}, "profiles": []string{"p"}},
 		"jwt/grant/signs/p":              {"client_id": "shop", "sub": "ann"}, "jwt/grants/signs": {"sub": "ann"},
 	} {

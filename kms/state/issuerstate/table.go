@@ -47,11 +47,11 @@ func (s *Table) Profiles(issuer string, fn func(*Profile)) {
 	s.ProfileTree.Root().WalkPrefix(ProfilePath(issuer, ""), func(_ []byte, p *Profile) bool { fn(p); return false })
 }
 
-// IssuerURLTaken reports whether any issuer, even a deleted one, has this URL, ignoring a trailing slash. Two issuers with
+// IssuerURLTaken reports whether an ordinary issuer, even a deleted one, has this URL, ignoring a trailing slash. Two issuers with
 // one URL would publish their documents at the same address, and only the kid would tell their tokens apart.
 func (s *Table) IssuerURLTaken(url string) bool {
 	url = strings.TrimSuffix(url, "/")
-	return slices.ContainsFunc(s.IssuerTree.Values(nil), func(i *Issuer) bool { return strings.TrimSuffix(i.URL, "/") == url })
+	return slices.ContainsFunc(s.IssuerTree.Values(nil), func(i *Issuer) bool { return !i.Outbound && strings.TrimSuffix(i.URL, "/") == url })
 }
 
 // IssuerNamesAfter returns a page of the names of the issuers that are not deleted.
