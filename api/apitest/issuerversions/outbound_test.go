@@ -88,7 +88,7 @@ func onlySigns(s server) {
 		{s.Do("GET", "jwt/authorize/signs?audience=api", s.Root(), nil, "Authorization", "Bearer "+token), 400, why},
 		{s.Do("POST", "jwt/introspect/signs", s.Root(), "token="+token, form...), 400, why},
 		{s.Do("POST", "jwt/revocation/signs", s.Root(), "token="+token, form...), 400, why},
-		{s.Do("POST", "/issuers/signs/token", "", "grant_type=client_credentials&client_id=shop", form...), 401, why},
+		{s.Do("POST", "/issuers/signs/token", "", "grant_type=client_credentials&client_id=shop", form...), 404, why},
 	} {
 		if c.reply.Status != c.status || !strings.Contains(string(c.reply.Body), c.text) {
 			s.t.Errorf("%s, want %d with %q", c.reply, c.status, c.text)

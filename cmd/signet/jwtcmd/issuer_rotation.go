@@ -60,11 +60,10 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 	from.add(c, cmd)
 	confirm := cli.NewConfirmer(c, cmd)
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
-		var old wire.IssuerData
 		err := refuseEmpty(cmd, "alg", "key-type")
 		if err == nil {
-			req.Import, err = from.wrapped(ctx, cmd, j, func() (secret bool, err error) {
-				old, err = j.ReadIssuer(ctx, issuer)
+			req.Import, err = from.wrapped(ctx, cmd, j, func() (bool, error) {
+				old, err := j.ReadIssuer(ctx, issuer)
 				return strings.HasPrefix(cmp.Or(req.Alg.Value, old.Alg), "HS"), err
 			})
 		}

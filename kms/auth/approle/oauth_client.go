@@ -50,7 +50,7 @@ func (s *Service) IdentifyClient(c *node.Call, issuer, id, secret string, use Cl
 		return errs.Stale(err)
 	}
 	if i := c.View.Issuer(issuer); i != nil && i.Outbound && i.Deleted == 0 && errors.Is(err, errs.InvalidCredentials) {
-		return errs.OutboundIssuer(errs.InvalidCredentials, issuer)
+		return errs.OutboundIssuer(errs.NotFound, issuer)
 	}
 	if err == nil && !caller.Public {
 		err = s.quota.LimitToken(c, caller)
