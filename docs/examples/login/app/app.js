@@ -43,4 +43,5 @@ run(async () => {
   $("account").href = config.accountPage;
   client = await Client.discover({ ...config, redirectUri: `${location.origin}/`, log });
   await client.finishLogin();
+  if (client.loggedIn) $("user").textContent = (await client.userInfo()).name;
 });

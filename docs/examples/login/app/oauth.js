@@ -1,5 +1,6 @@
 // An OAuth client for a page: authorization code with PKCE, and refresh. It knows the issuer only by
 // its metadata. Tokens stay in this object's memory, so each tab has its own, and a reload drops them.
+import { DPoP, random, sha256 } from "./dpop.js";
 
 // Refused is a definite refusal by the issuer. After any other error, the tokens may still be good.
 export class Refused extends Error {}
@@ -7,6 +8,7 @@ export class Refused extends Error {}
 export class Client {
   #config;
   #metadata;
+  #dpop;
   #tokens = null;
   #refreshing = null;
 
@@ -17,12 +19,13 @@ export class Client {
     if (!response.ok) throw new Error(`the issuer's metadata is unavailable: status ${response.status}`);
     const metadata = await response.json();
     if (metadata.issuer !== config.issuer) throw new Error("the metadata is another issuer's"); // RFC 8414, section 3.3
-    return new Client(config, metadata);
+    return new Client(config, metadata, await DPoP.open());
   }
 
-  constructor(config, metadata) {
+  constructor(config, metadata, dpop) {
     this.#config = config;
     this.#metadata = metadata;
+    this.#dpop = dpop;
   }
 
   get loggedIn() {
@@ -40,8 +43,9 @@ export class Client {
       redirect_uri: this.#config.redirectUri,
       scope: this.#config.scope,
       state,
-      code_challenge: base64url(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(verifier))),
+      code_challenge: await sha256(verifier),
       code_challenge_method: "S256",
+      dpop_jkt: await this.#dpop.thumbprint(), // binds the code to the key too
     })) url.searchParams.set(name, value);
     location.assign(url);
   }
@@ -70,9 +74,7 @@ export class Client {
   async fetch(url, options = {}) {
     const send = async () => {
       if (!this.loggedIn) throw new Error("not logged in");
-      const headers = new Headers(options.headers);
-      headers.set("Authorization", `Bearer ${this.#tokens.access_token}`);
-      const response = await fetch(url, { credentials: "omit", ...options, headers });
+      const response = await this.#dpop.fetch(url, { credentials: "omit", ...options }, this.#tokens.access_token);
       this.#config.log(`${url}: status ${response.status}`);
       return response;
     };
@@ -81,6 +83,13 @@ export class Client {
     if (response.status !== 401) return response;
     if (this.#tokens === used) await this.refresh(); // otherwise another request has refreshed already
     return send();
+  }
+
+  // userInfo returns the claims about the user that the scopes allow.
+  async userInfo() {
+    const response = await this.fetch(this.#metadata.userinfo_endpoint);
+    if (!response.ok) throw new Error(`status ${response.status}`);
+    return response.json();
   }
 
   // refresh replaces both tokens. Concurrent callers share one request.
@@ -123,7 +132,7 @@ export class Client {
   }
 
   async #post(url, form) {
-    const response = await fetch(url, {
+    const response = await this.#dpop.fetch(url, {
       method: "POST",
       body: new URLSearchParams({ client_id: this.#config.clientId, ...form }),
       credentials: "omit",
@@ -132,15 +141,8 @@ export class Client {
     if (response.ok) return form.grant_type ? response.json() : null; // a revocation has no body
     // A refusal has an OAuth error code (RFC 6749, section 5.2). A proxy's error page has none.
     const { error } = await response.json().catch(() => ({}));
+    if (error === "use_dpop_nonce") throw new Error(error); // the nonce has expired on the way
     if (error && (response.status === 400 || response.status === 401)) throw new Refused(error);
     throw new Error(`status ${response.status}`);
   }
-}
-
-function random() {
-  return base64url(crypto.getRandomValues(new Uint8Array(32)));
-}
-
-function base64url(bytes) {
-  return btoa(String.fromCharCode(...new Uint8Array(bytes))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
