@@ -1,11 +1,9 @@
-package apitest_test
+package relyingparties
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"os/exec"
@@ -19,15 +17,14 @@ import (
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/browser"
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"golang.org/x/oauth2"
 )
-
-const loginExampleDir = "../../docs/examples/login"
 
 // loginExample is the running example from docs/examples/login.
 type loginExample struct {
-	node               *apitest.Node
-	app, login, issuer string // URLs
-	password           string // alice's
+	node                    *apitest.Node
+	app, login, api, issuer string // URLs
+	password                string // alice's
 }
 
 // startLoginExample runs the example's script against a development node, as its README says.
@@ -36,18 +33,17 @@ func startLoginExample(t *testing.T) *loginExample {
 		tool(t, program)
 	}
 	// The test cache tracks only the files that this process reads.
-	must(t, daemon.TrackSources("./docs/examples/login"))
-	for _, name := range []string{"run", "nginx.conf", "app/index.html", "app/app.js", "app/oauth.js", "app/style.css"} {
-		readFile(t, filepath.Join(loginExampleDir, name))
+	must(t, daemon.TrackSources("./docs/examples/login/..."))
+	for _, name := range []string{"run", "nginx.conf", "app/index.html", "app/app.js", "app/oauth.js", "app/dpop.js", "app/style.css"} {
+		readFile(t, filepath.Join(exampleDir, name))
 	}
-	readFile(t, gatewayConfs+"/nginx.conf")
 
 	n, bin := apitest.Dev(t), t.TempDir()
 	must(t, os.Symlink(apitest.Binary(t), filepath.Join(bin, "signet")))
-	cmd := exec.Command(loginExampleDir + "/run")
+	cmd := exec.Command(exampleDir + "/run")
 	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "SIGNET_ADDR="+n.URL(), "SIGNET_TOKEN="+n.Root(), "CGO_ENABLED=0")
 	urls := map[string]string{}
-	for _, name := range []string{"APP", "LOGIN", "GATEWAY", "API"} {
+	for _, name := range []string{"APP", "LOGIN", "API"} {
 		address, err := daemon.ReserveAddress()
 		must(t, err)
 		_, port, _ := net.SplitHostPort(address)
@@ -71,7 +67,7 @@ func startLoginExample(t *testing.T) *loginExample {
 	ready, timeout := regexp.MustCompile(`Open (\S+) and log in as alice with the password (\w+)\n`), time.After(5*time.Minute)
 	for {
 		if m := ready.FindStringSubmatch(log.String()); m != nil {
-			return &loginExample{node: n, app: m[1], login: urls["LOGIN"], issuer: n.URL() + "/issuers/acme", password: m[2]}
+			return &loginExample{node: n, app: m[1], login: urls["LOGIN"], api: urls["API"], issuer: n.URL() + "/issuers/acme", password: m[2]}
 		}
 		select {
 		case <-exited:
@@ -84,10 +80,11 @@ func startLoginExample(t *testing.T) *loginExample {
 }
 
 func TestLoginExample(t *testing.T) {
-	skipIfShort(t, needsProcesses)
+	skipIfShort(t)
 	t.Parallel()
 	x := startLoginExample(t)
 	t.Run("the login server refuses bad requests", x.testRefusals)
+	t.Run("the login server follows OpenID Connect", x.testOpenID)
 	t.Run("the pages work in a browser", x.testPages)
 }
 
@@ -99,7 +96,7 @@ const loginExampleFaults = `{
 	window.faults = [], window.sent = [];
 	window.setTimeout = (f) => realTimeout(f);
 	window.fetch = async (url, options) => {
-		window.bearer = options?.headers?.get("Authorization") ?? window.bearer;
+		window.accessToken = options?.headers?.get("Authorization")?.replace("DPoP ", "") ?? window.accessToken;
 		const token = options?.body?.get("refresh_token");
 		if (!token) return realFetch(url, options);
 		sent.push(token);
@@ -144,14 +141,15 @@ func (x *loginExample) testPages(t *testing.T) {
 	app.Click("Log in")
 	app.Await("The application shop asks to", "See your orders")
 	app.Click("Allow")
-	app.Await("Load orders")
+	app.Await("You are logged in as alice")
 	want("URL after the login", `location.href`, x.app)
 	press("Load orders", "/api/orders: status 200", "Orders of user:alice")
 
 	// Refresh, also through failures that must not log the user out.
 	app.Eval(loginExampleFaults)
-	want("requests for two concurrent refreshes", `for (const _ of [1, 2]) document.getElementById("refresh").click(); sent.length`, "1")
-	app.Await("Refreshed the tokens")
+	app.Eval(`for (const _ of [1, 2]) document.getElementById("refresh").click()`)
+	app.Until(`document.getElementById("log").textContent.split("Refreshed the tokens").length === 3`)
+	want("requests for two concurrent refreshes", `sent.length`, "1")
 	app.Eval(`faults = [503, 409, 400]`)
 	press("Refresh tokens", "Trying again: status 503", "Trying again: status 409", "Trying again: status 400", "Refreshed the tokens")
 	press("Refresh tokens", "Refreshed the tokens")
@@ -161,8 +159,34 @@ func (x *loginExample) testPages(t *testing.T) {
 	want("different refresh tokens sent", `new Set(sent).size`, "4")
 	press("Load orders", "/api/orders: status 200", "Orders of user:alice")
 
+	// The token is opaque and useless without the key, which no script can read. The API does not take it.
+	token := app.Eval(`accessToken`)
+	if !strings.HasPrefix(token, "sgo.") {
+		t.Errorf("the access token is not opaque: %s", token)
+	}
+	for _, at := range []string{x.app + "api/orders", x.api + "/api/orders", x.issuer + "/userinfo"} {
+		for _, scheme := range []string{"Bearer ", "DPoP "} {
+			if r := newVisitor(t, nil).do("GET", at, "", "Authorization", scheme+token, "X-Signet-Token", token); r.StatusCode != http.StatusUnauthorized {
+				t.Errorf("%s with a copied %stoken: %s", at, scheme, r.Status)
+			}
+		}
+	}
+	want("export of the key", `new Promise((resolve) => {
+		indexedDB.open("dpop").onsuccess = (e) => e.target.result.transaction("keys").objectStore("keys").get("key").onsuccess =
+			(e) => resolve(crypto.subtle.exportKey("jwk", e.target.result.privateKey).then(() => "exported", () => "refused"));
+	})`, "refused")
+
+	// With a wrong clock, the page takes the nonces of the gateway and of the token endpoint.
+	app.Eval(`{ const now = Date.now; Date.now = () => now() - 3600_000 }`)
+	press("Load orders", "/api/orders: status 200", "Orders of user:alice")
+	press("Refresh tokens", "Refreshed the tokens")
+	if text := app.Text(); strings.Contains(text, "Trying again") {
+		t.Errorf("a nonce counts as a failure: %s", text)
+	}
+	press("Load orders", "/api/orders: status 200")
+
 	// After a 401, the page refreshes and repeats the request.
-	x.node.Must("jwt/revoke/acme", object{"token": strings.TrimPrefix(app.Eval(`bearer`), "Bearer ")})
+	x.node.Must("jwt/revoke/acme", object{"token": app.Eval(`accessToken`)})
 	press("Load orders", "/api/orders: status 401", "/api/orders: status 200")
 	want("stored data", `localStorage.length + sessionStorage.length + document.cookie.length`, "0")
 
@@ -191,7 +215,7 @@ func (x *loginExample) testPages(t *testing.T) {
 	// Logging out revokes the refresh token, and keeps the grant.
 	beginLogin()
 	app.Click("Allow")
-	app.Await("Load orders")
+	app.Await("You are logged in as alice")
 	press("Log out", "Revoked the tokens", "You are logged out")
 	grants, err := x.node.Client(x.node.Root()).JWT().Grants(t.Context(), "acme", "user:alice")
 	if err != nil || len(grants) != 1 || grants[0].RefreshTokens != 0 {
@@ -199,11 +223,10 @@ func (x *loginExample) testPages(t *testing.T) {
 	}
 }
 
-// loginExampleVisitor sends requests to the login server. It keeps cookies, and follows no redirect.
+// loginExampleVisitor sends requests to the login server.
 type loginExampleVisitor struct {
-	t    *testing.T
-	base string
-	http *http.Client
+	visitor
+	x *loginExample
 }
 
 // send posts the form, or sends a GET if it is empty, and checks the status and the framing headers.
@@ -213,29 +236,39 @@ func (v loginExampleVisitor) send(status int, path, form string, headers ...stri
 	if form == "" {
 		method = http.MethodGet
 	}
-	req, err := http.NewRequestWithContext(v.t.Context(), method, v.base+path, strings.NewReader(form))
-	must(v.t, err)
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	for i := 0; i < len(headers); i += 2 {
-		req.Header.Set(headers[i], headers[i+1])
-	}
-	r, err := v.http.Do(req)
-	must(v.t, err)
-	body, err := io.ReadAll(r.Body)
-	must(v.t, err, r.Body.Close())
+	r := v.do(method, v.x.login+path, form, headers...)
 	if r.StatusCode != status {
-		v.t.Fatalf("%s %s: status %d, want %d: %s", method, path, r.StatusCode, status, body)
+		v.t.Fatalf("%s %s: status %d, want %d: %s", method, path, r.StatusCode, status, r.text)
 	}
 	if r.Header.Get("X-Frame-Options") != "DENY" || !strings.Contains(r.Header.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
 		v.t.Errorf("%s %s can be framed: %v", method, path, r.Header)
 	}
-	return r.Header, string(body)
+	return r.Header, r.text
 }
 
 func (v loginExampleVisitor) sees(text, path, form string) {
 	v.t.Helper()
 	if _, body := v.send(200, path, form); !strings.Contains(body, text) {
 		v.t.Errorf("%s lacks %q: %s", path, text, body)
+	}
+}
+
+// redirected returns the parameters with which the login server sends the browser to the client.
+func (v loginExampleVisitor) redirected(path, form string) url.Values {
+	v.t.Helper()
+	h, _ := v.send(303, path, form)
+	target, query, _ := strings.Cut(h.Get("Location"), "?")
+	q, err := url.ParseQuery(query)
+	if err != nil || target != v.x.app || q.Get("state") != "a&b=<c>" || q.Get("iss") != v.x.issuer {
+		v.t.Errorf("%s redirects to %s", path, h.Get("Location"))
+	}
+	return q
+}
+
+func (v loginExampleVisitor) refused(want, path, form string) {
+	v.t.Helper()
+	if q := v.redirected(path, form); q.Get("error") != want || q.Has("code") {
+		v.t.Errorf("%s: got %v, want the error %s", path, q, want)
 	}
 }
 
@@ -250,12 +283,7 @@ func (x *loginExample) authorize(name string, values ...string) string {
 }
 
 func (x *loginExample) testRefusals(t *testing.T) {
-	jar, err := cookiejar.New(nil)
-	must(t, err)
-	v := loginExampleVisitor{t, x.login, &http.Client{
-		Jar: jar, Timeout: 2 * time.Minute, Transport: &http.Transport{DisableKeepAlives: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
+	v := loginExampleVisitor{newVisitor(t, nil), x}
 	valid, credentials, allow := x.authorize(""), "username=alice&password="+x.password, "decision=allow"
 	fromOtherOrigin := func(path, form string) {
 		t.Helper()
@@ -289,34 +317,29 @@ func (x *loginExample) testRefusals(t *testing.T) {
 	}
 
 	// Other errors go to the client.
-	redirected := func(path, form string) url.Values {
-		t.Helper()
-		h, _ := v.send(303, path, form)
-		target, query, _ := strings.Cut(h.Get("Location"), "?")
-		q, err := url.ParseQuery(query)
-		if err != nil || target != x.app || q.Get("state") != "a&b=<c>" || q.Get("iss") != x.issuer {
-			t.Errorf("%s redirects to %s", path, h.Get("Location"))
-		}
-		return q
-	}
 	for _, c := range []struct{ path, form, want string }{
 		{x.authorize("response_type", "token"), allow, "unsupported_response_type"},
 		{x.authorize("code_challenge"), allow, "invalid_request"},
 		{x.authorize("code_challenge_method", "plain"), allow, "invalid_request"},
 		{x.authorize("scope"), allow, "invalid_scope"},
-		{x.authorize("scope", "orders:read admin"), allow, "invalid_scope"},
+		{x.authorize("scope", "admin"), allow, "invalid_scope"},
+		{x.authorize("request", "e30.e30."), allow, "request_not_supported"},
+		{x.authorize("request_uri", x.app), allow, "request_uri_not_supported"},
+		{x.authorize("response_mode", "fragment"), allow, "invalid_request"},
+		{x.authorize("prompt", "none consent"), "", "invalid_request"},
+		{x.authorize("nonce", strings.Repeat("n", 513)), allow, "invalid_request"},
+		{x.authorize("dpop_jkt", "short"), allow, "invalid_request"},
+		{x.authorize("id_token_hint", "x"), allow, "login_required"},
 		{valid, "decision=deny", "access_denied"},
 	} {
-		if q := redirected(c.path, c.form); q.Get("error") != c.want || q.Has("code") {
-			t.Errorf("%s: got %v, want the error %s", c.path, q, c.want)
-		}
+		v.refused(c.want, c.path, c.form)
 	}
 
 	// Only a POST from the server's own pages gives or withdraws consent.
 	fromOtherOrigin(valid, allow)
 	v.sees("Allow access?", x.authorize("decision", "allow"), "")
 	v.sees("No application has access", "/account", "")
-	if q := redirected(valid, allow); !strings.HasPrefix(q.Get("code"), "sgc.") {
+	if q := v.redirected(valid, allow); !strings.HasPrefix(q.Get("code"), "sgc.") {
 		t.Errorf("no code in %v", q)
 	}
 	fromOtherOrigin("/account", "withdraw=shop")
@@ -328,4 +351,77 @@ func (x *loginExample) testRefusals(t *testing.T) {
 	fromOtherOrigin("/logout", "x=")
 	v.send(303, "/logout", "x=")
 	v.sees("Log in to Acme", "/account", "")
+}
+
+// testOpenID covers OpenID Connect Core 1.0, section 3.1.2, with a client that has a secret.
+func (x *loginExample) testOpenID(t *testing.T) {
+	secret := register(x.node, "wiki", object{"redirect_uris": []string{x.app}})
+	wiki := func(more ...string) string {
+		q := url.Values{"scope": {"openid email offline_access"}}
+		for i := 0; i < len(more); i += 2 {
+			q.Set(more[i], more[i+1])
+		}
+		return strings.Replace(x.authorize("scope"), "client_id=shop", "client_id=wiki", 1) + "&" + q.Encode()
+	}
+	config := oauth2.Config{ClientID: "wiki", ClientSecret: secret, RedirectURL: x.app, Endpoint: oauth2.Endpoint{TokenURL: x.issuer + "/token"}}
+	redeem := func(q url.Values) (*oauth2.Token, object) {
+		t.Helper()
+		token, err := config.Exchange(t.Context(), q.Get("code"), oauth2.VerifierOption("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"))
+		must(t, err)
+		_, claims := decode(t, idTokenOf(token))
+		return token, claims
+	}
+	v := loginExampleVisitor{newVisitor(t, nil), x}
+	credentials, silent := "username=alice&password="+x.password, wiki("prompt", "none")
+
+	// A request may be posted from another site. That is no login and no consent.
+	if h, _ := v.send(303, "/authorize", "client_id=wiki&decision=allow", "Sec-Fetch-Site", "cross-site"); h.Get("Location") != "/authorize?client_id=wiki&decision=allow" {
+		t.Errorf("a posted request continues at %s", h.Get("Location"))
+	}
+
+	v.refused("login_required", silent, "")
+	v.sees(`value="alice"`, wiki("login_hint", "alice"), "")
+	v.send(303, wiki(), credentials)
+	v.refused("consent_required", silent, "")
+	phone, first := redeem(v.redirected(wiki("nonce", "n-1"), "decision=allow"))
+	if first["nonce"] != "n-1" || first["email"] != "alice@example.com" || first["name"] != nil || first["sid"] == nil || phone.Extra("scope") != "openid email" {
+		t.Errorf("the scope is %q, and the ID token has %v", phone.Extra("scope"), first)
+	}
+
+	// Consent is remembered, but not for more scopes, or for a client without a secret.
+	for _, path := range []string{wiki(), silent, wiki("max_age", "3600"), wiki("prompt", "none", "id_token_hint", idTokenOf(phone))} {
+		if _, claims := redeem(v.redirected(path, "")); claims["auth_time"] != first["auth_time"] || claims["sid"] != first["sid"] {
+			t.Errorf("%s: the ID token has %v, and the first had %v", path, claims, first)
+		}
+	}
+	v.sees("Allow access?", wiki("prompt", "consent"), "")
+	v.sees("See your name", wiki("scope", "openid profile"), "")
+	v.redirected(x.authorize(""), "decision=allow")
+	v.refused("consent_required", x.authorize("prompt", "none"), "")
+	bob := x.node.Must("jwt/grant/acme/access", object{"client_id": "wiki", "sub": "user:bob", "scope": "openid"})
+	v.refused("login_required", wiki("id_token_hint", bob.Text("data", "id_token")), "")
+
+	// A client can demand a new login. The session stays the same.
+	v.refused("login_required", wiki("prompt", "none", "max_age", "0"), "")
+	for _, path := range []string{wiki("prompt", "login"), wiki("prompt", "select_account"), wiki("max_age", "0"), wiki("max_age", "soon")} {
+		v.sees("Log in to Acme", path, "decision=allow")
+		began := time.Now().Unix()
+		h, _ := v.send(303, path, credentials)
+		if _, claims := redeem(v.redirected(h.Get("Location"), "")); claims["auth_time"].(float64) < float64(began) || claims["sid"] != first["sid"] {
+			t.Errorf("%s at %d: the ID token has %v", path, began, claims)
+		}
+	}
+
+	// A logout ends the logins of this browser only.
+	other := loginExampleVisitor{newVisitor(t, nil), x}
+	other.send(303, wiki(), credentials)
+	laptop, _ := redeem(other.redirected(wiki(), ""))
+	v.send(303, "/logout", "x=")
+	for token, works := range map[*oauth2.Token]bool{phone: false, laptop: true} {
+		if _, err := config.TokenSource(t.Context(), &oauth2.Token{RefreshToken: token.RefreshToken}).Token(); (err == nil) != works {
+			t.Errorf("a refresh should work: %t; got %v", works, err)
+		}
+	}
+	other.send(303, "/account", "withdraw=wiki")
+	other.send(303, "/account", "withdraw=shop")
 }
