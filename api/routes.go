@@ -76,6 +76,7 @@ func (s *Server) routes() []*route {
 		s.policyRoutes(),
 		s.quotaRoutes(),
 		s.jwtIssuerRoutes(),
+		s.foreignIssuerRoutes(),
 		s.oauthClientRoutes(),
 		s.jwtKeyRoutes(),
 		s.capabilityRoutes(),

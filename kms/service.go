@@ -108,12 +108,12 @@ func Open(cfg Config) (*Service, error) {
 	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
 	s.Scheduler = scheduler.New(n, s.Transit, s.JWT)
 	s.Alarms = alarm.New(n, s.Checkpoints, s.Cosign)
-	s.Alarms.WatchKeys(jwtAuth, oidcAuth)
+	s.Alarms.WatchKeys(&jwtAuth.Issuers, &oidcAuth.Issuers, s.JWT.ForeignKeys)
 
 	n.Replica.ServePeers(n.Audit)
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
-		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, jwtAuth.Run, oidcAuth.Run,
+		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, jwtAuth.Issuers.Run, oidcAuth.Issuers.Run, s.JWT.ForeignKeys.Run,
 	} {
 		n.Go(func() { run(n.Running) })
 	}

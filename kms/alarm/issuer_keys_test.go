@@ -18,7 +18,7 @@ func TestKeysThatCannotBeFetched(t *testing.T) {
 	ref, method := mount.Ref{Kind: mount.AuthMethods, Path: "ci"}, n.JWTAuth["jwt"]
 	n.Succeeds(n.Mounts.Enable(t.Context(), n.RootCall("sys/auth/ci"), ref, wire.EnableMountRequest{Type: wire.StringOf("jwt")}))
 	n.Succeeds(method.WriteConfig(t.Context(), n.RootCall("auth/ci/config"), wire.JWTAuthConfigRequest{JWKSURL: wire.StringOf(server.URL), BoundIssuer: wire.StringOf("i")}))
-	n.Eventually("a fetch fails", func() bool { return len(method.KeyFailures()) == 1 })
+	n.Eventually("a fetch fails", func() bool { return len(method.Issuers.KeyFailures()) == 1 })
 	n.after(time.Minute)
 	n.after(10*time.Minute, "raised issuer_keys_old auth/ci")
 	if !strings.Contains(n.fields["reason"], "certificate") {

@@ -29,6 +29,8 @@ type Service struct {
 	transit  *transit.Service
 	quota    *quota.Service
 
+	ForeignKeys *ForeignKeys
+
 	profileLevels profile.Levels
 	proofs        dpop.Memory // the DPoP proofs that this node has accepted
 }
@@ -45,6 +47,7 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 		transit:  keys,
 		quota:    limits,
 
+		ForeignKeys:   newForeignKeys(n),
 		profileLevels: profile.MemberLevels(),
 	}
 	n.Replica.OnView(carryIssuers)

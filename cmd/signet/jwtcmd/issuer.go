@@ -19,7 +19,7 @@ import (
 func NewIssuerCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("issuer", "create, list, read, configure, rotate and delete issuers of tokens",
 		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerPublicKeyCommand(c), newIssuerConfigCommand(c),
-		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c),
+		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c), newIssuerForeignCommand(c),
 		newIssuerRotateCommand(c), newIssuerSetVersionCommand(c), newIssuerActivateCommand(c), newIssuerRotationCommand(c),
 		newIssuerCancelCommand(c), newIssuerCompromiseCommand(c), newIssuerStateCommand(c))
 }

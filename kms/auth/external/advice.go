@@ -1,7 +1,5 @@
 package external
 
-import "strings"
-
 // advised is a refusal with a second text. Clients compare the first, which is Vault's.
 type advised struct {
 	error
@@ -18,12 +16,4 @@ func WithAdvice(told error, advice string) error { return advised{told, advice} 
 // recognizes the text up to its colon.
 func NoVerdict(told error) error {
 	return WithAdvice(told, "the node could not get a verdict on the credential: a retry may help, and the audit log has the cause")
-}
-
-// NameCA returns the text of a request's error. If the server's CA is unknown, it adds the field that takes it.
-func NameCA(text, field string) string {
-	if strings.Contains(text, "unknown authority") {
-		return text + "; give the server's CA in '" + field + "'"
-	}
-	return text
 }

@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/rawjson"
+	"github.com/signet-kms/signet/kms/internal/claimvalue"
 )
 
 // claims maps the names in a JSON object to their valid JSON. Unlike jose.Claims it needs no exp, and
@@ -40,31 +40,16 @@ func (c claims) find(name string) jsontext.Value {
 	if !strings.HasPrefix(name, "/") {
 		return c[name]
 	}
-	var at jsontext.Value
-	for token := range jsontext.Pointer(name).Tokens() {
-		switch {
-		case at == nil:
-			at = c[token]
-		case at.Kind() == '{':
-			at = membersOf(at)[token]
-		default:
-			i, err := strconv.Atoi(token)
-			list := elements(at)
-			if at.Kind() != '[' || err != nil || i < 0 || i >= len(list) {
-				return nil
-			}
-			at = list[i]
-		}
-		if at.Kind() == 0 || at.Kind() == 'n' {
-			return nil
-		}
+	first, rest := name, ""
+	if at := strings.IndexByte(name[1:], '/'); at >= 0 {
+		first, rest = name[:at+1], name[at+1:]
 	}
-	return at
+	return claimvalue.Find(c[jsontext.Pointer(first).LastToken()], rest)
 }
 
 // text returns a claim that is a string, or "".
 func (c claims) text(name string) string {
-	text, _ := stringOf(c[name])
+	text, _ := claimvalue.String(c[name])
 	return text
 }
 
@@ -75,29 +60,6 @@ func (c claims) date(name string) (unix float64, ok bool) {
 	}
 	unix, err := strconv.ParseFloat(string(c[name]), 64)
 	return unix, err == nil && unix > 0 && unix < 1<<53
-}
-
-func stringOf(v jsontext.Value) (string, bool) {
-	if v.Kind() != '"' {
-		return "", false
-	}
-	return rawjson.Text(v)
-}
-
-// scalar returns a string, or a number or boolean as it is written.
-func scalar(v jsontext.Value) (string, bool) {
-	if kind := v.Kind(); kind == '0' || kind == 't' || kind == 'f' {
-		return string(v), true
-	}
-	return stringOf(v)
-}
-
-// elements returns the elements of a list, or else the value itself.
-func elements(v jsontext.Value) (list []jsontext.Value) {
-	if v.Kind() != '[' || json.Unmarshal(v, &list) != nil {
-		return []jsontext.Value{v}
-	}
-	return list
 }
 
 // show quotes a claim for the detail of a check. It is short, so that the detail has room for the rule too.

@@ -10,11 +10,11 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/stored"
@@ -61,16 +61,16 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 			return err
 		}
 		i := s.newIssuer(config)
-		defer i.close()
-		if i.err != nil {
-			return badRequest("%s: %v", source, i.err)
+		defer i.Close()
+		if i.Err != nil {
+			return badRequest("%s: %v", source, i.Err)
 		}
-		if err := i.keys.Check(ctx); err != nil && config.DiscoveryURL != "" {
-			return badRequest("error checking oidc discovery URL: %s", external.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem"))
+		if err := i.Keys.Check(ctx); err != nil && config.DiscoveryURL != "" {
+			return badRequest("error checking oidc discovery URL: %s", outbound.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem"))
 		} else if err != nil {
-			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+external.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
+			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
 		}
-		if p, _ := i.keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
+		if p, _ := i.Keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
 		}
 		if m, err := s.Mount(c, "config"); err == nil {

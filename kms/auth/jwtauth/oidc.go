@@ -115,7 +115,7 @@ func withoutLoopbackPort(uri string) string {
 
 // authURL returns the authentication request (OpenID Connect Core 1.0, section 3.1.2.1), or "" after a failure.
 func (s *Service) authURL(ctx context.Context, a *external.Attempt, redirectURI, clientNonce string) string {
-	provider, err := s.endpoints(ctx, s.issuer(a.Config.JWT))
+	provider, err := s.endpoints(ctx, s.Issuers.Get(a.Config.JWT))
 	if err != nil {
 		a.Fail("provider", refused("the OpenID provider cannot be reached; the audit log has the cause"), "%v", err)
 		return ""

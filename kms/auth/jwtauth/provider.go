@@ -20,10 +20,10 @@ import (
 
 // endpoints returns the discovery document, if it has what the code flow needs.
 func (s *Service) endpoints(ctx context.Context, i *issuer) (*keysource.Provider, error) {
-	if i.err != nil {
-		return nil, i.err
+	if i.Err != nil {
+		return nil, i.Err
 	}
-	p, err := i.keys.Provider(ctx)
+	p, err := i.Keys.Provider(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ var errorCode = regexp.MustCompile(`^[a-z]+(_[a-z]+){1,4}$`)
 
 // redeem makes the token request (RFC 6749, section 4.1.3).
 func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *flow, code string) *redemption {
-	i := s.issuer(config)
+	i := s.Issuers.Get(config)
 	provider, err := s.endpoints(ctx, i)
 	if err != nil {
 		return &redemption{err: err, outage: true}

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/internal/claimvalue"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -35,11 +36,11 @@ func compile(r *authstate.JWTRule) *rule {
 	}
 	for _, claim := range slices.Sorted(maps.Keys(entries)) {
 		b := bound{claim: claim, written: entries[claim]}
-		values := elements(b.written)
+		values := claimvalue.Elements(b.written)
 		for _, v := range values {
-			if text, ok := stringOf(v); ok {
+			if text, ok := claimvalue.String(v); ok {
 				b.texts = append(b.texts, text)
-			} else if literal, ok := scalar(v); ok {
+			} else if literal, ok := claimvalue.Scalar(v); ok {
 				b.literals = append(b.literals, literal)
 			}
 		}
@@ -53,8 +54,8 @@ func compile(r *authstate.JWTRule) *rule {
 
 // matches reports whether the claim, or one of its elements, is one of b's values and has its type.
 func (b bound) matches(claim jsontext.Value, glob bool) bool {
-	return slices.ContainsFunc(elements(claim), func(v jsontext.Value) bool {
-		text, ok := stringOf(v)
+	return slices.ContainsFunc(claimvalue.Elements(claim), func(v jsontext.Value) bool {
+		text, ok := claimvalue.String(v)
 		switch {
 		case !ok:
 			return slices.Contains(b.literals, string(v))

@@ -181,5 +181,5 @@ func TestKeysGoWithTheirMount(t *testing.T) {
 	}
 	m.Eventually("the node fetches keys before any login", func() bool { return m.issuer.Requests(mockissuer.JWKSPath) == 2 })
 	m.Succeeds(m.Mounts.Disable(t.Context(), m.RootCall("sys/auth/ci"), mount.Ref{Kind: mount.AuthMethods, Path: "ci"}, nil))
-	m.Eventually("the node drops them", func() bool { return m.Issuers() == 0 })
+	m.Eventually("the node drops them", func() bool { return m.Issuers.Len() == 0 })
 }

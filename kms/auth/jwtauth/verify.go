@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/internal/claimvalue"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
@@ -49,11 +50,11 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		return nil
 	}
 	config := a.Config.JWT
-	i, want := s.issuer(config), config.Issuer
-	if err = i.err; err == nil {
-		err = i.keys.Verify(ctx, token)
+	i, want := s.Issuers.Get(config), config.Issuer
+	if err = i.Err; err == nil {
+		err = i.Keys.Verify(ctx, token)
 	}
-	unavailable := i.err != nil || errors.Is(err, keysource.ErrUnavailable)
+	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
 	told := unverified + "no known key successfully validated the token signature"
 	switch {
 	case err == nil:
@@ -72,7 +73,7 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		return v // only discovery knows the issuer's name
 	}
 	if want == "" {
-		provider, err := i.keys.Provider(ctx)
+		provider, err := i.Keys.Provider(ctx)
 		if provider == nil {
 			a.Fail("keys", external.NoVerdict(invalidToken("invalid issuer (iss) claim")), "%v", err)
 			return v
@@ -181,7 +182,7 @@ func (v *verification) checkBoundClaims() {
 
 // nearMiss points out a difference that is only one of type, such as true and "true".
 func (b bound) nearMiss(claim jsontext.Value) string {
-	if text, ok := scalar(claim); ok && slices.Contains(slices.Concat(b.texts, b.literals), text) {
+	if text, ok := claimvalue.Scalar(claim); ok && slices.Contains(slices.Concat(b.texts, b.literals), text) {
 		return "; a string does not match a number or boolean"
 	}
 	return ""
@@ -196,7 +197,7 @@ func (v *verification) identity() *external.Identity {
 	if v.role.UserClaimPointer {
 		user = v.claims.find(v.role.UserClaim)
 	}
-	switch id.Name, _ = scalar(user); {
+	switch id.Name, _ = claimvalue.Scalar(user); {
 	case user == nil:
 		v.Fail("user_claim", refused("claim %q not found in token", v.role.UserClaim), "the token lacks the claim %q%s", v.role.UserClaim, v.remark)
 	case id.Name == "":
@@ -206,7 +207,7 @@ func (v *verification) identity() *external.Identity {
 	}
 	for _, name := range v.rule.mapped {
 		claim := v.claims.find(name)
-		if text, ok := scalar(claim); ok {
+		if text, ok := claimvalue.Scalar(claim); ok {
 			id.Meta[v.role.Mappings[name]] = text
 		} else if claim != nil {
 			v.Fail("claim_mappings."+name, refused("error converting claim '%s' to string", name), "the token has %s, and metadata holds no list or object", show(claim))

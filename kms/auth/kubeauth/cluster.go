@@ -12,7 +12,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -130,7 +129,7 @@ func (a *api) call(ctx context.Context, method, path string, in, out any) (statu
 	resp, err := client.Do(req)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("no answer from the API server: %s", external.NameCA(a.scrub(err.Error()), "kubernetes_ca_cert"))
+		return 0, fmt.Errorf("no answer from the API server: %s", outbound.NameCA(a.scrub(err.Error()), "kubernetes_ca_cert"))
 	case resp.Status/100 != 2:
 		return resp.Status, fmt.Errorf("the API server answers %d to %s", resp.Status, a.bearer.kind)
 	case json.Unmarshal(resp.Body, out) != nil:

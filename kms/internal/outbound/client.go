@@ -146,3 +146,11 @@ func (c *Client) Close() {
 	c.direct.CloseIdleConnections()
 	c.proxied.CloseIdleConnections()
 }
+
+// NameCA returns the text of a request's error. If the server's CA is unknown, it adds the field that takes it.
+func NameCA(text, field string) string {
+	if strings.Contains(text, "unknown authority") {
+		return text + "; give the server's CA in '" + field + "'"
+	}
+	return text
+}

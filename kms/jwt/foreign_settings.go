@@ -1,0 +1,159 @@
+package jwt
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+)
+
+const (
+	subjectPlaceholder = "{{sub}}"
+
+	defaultForeignLeeway = 30 // seconds
+	maxForeignPrefix     = 64 // bytes
+	maxForeignValues     = 64 // audiences, claim rules, and values of one rule
+	maxForeignText       = 2048
+)
+
+// foreignRules checks the settings of a foreign issuer, except for what keysource knows of jwks_url and its CA.
+func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
+	r := &issuerstate.ForeignRules{
+		URLs: req.Issuer, JWKSURL: strings.TrimSpace(req.JWKSURL.Value), JWKSCA: req.JWKSCAPEM.Value, Algs: req.Algs, Audiences: req.Audience,
+		MaxTTL: int64(req.MaxTTL.Value / time.Second), Leeway: defaultForeignLeeway,
+	}
+	if req.Leeway.Set {
+		r.Leeway = int64(req.Leeway.Value / time.Second)
+	}
+	var missing []string
+	for field, given := range map[string]bool{
+		"issuer": len(r.URLs) != 0, "jwks_url": r.JWKSURL != "", "algs": len(r.Algs) != 0, "audience": len(r.Audiences) != 0, "subject": req.Subject.Value != "", "max_ttl": req.MaxTTL.Set,
+	} {
+		if !given {
+			missing = append(missing, field)
+		}
+	}
+	slices.Sort(missing)
+	switch {
+	case missing != nil:
+		return nil, errs.Errorf(errs.BadRequest, "missing: %s; a write replaces all settings of a foreign issuer", strings.Join(missing, ", "))
+	case slices.ContainsFunc(r.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
+		return nil, errs.Errorf(errs.BadRequest, "'algs' must be a list of some of %v", keysource.Algs())
+	case r.MaxTTL < 1 || r.MaxTTL > issuerstate.MaxForeignTTL || req.MaxTTL.Value%time.Second != 0:
+		return nil, errs.Errorf(errs.BadRequest, "'max_ttl' must be whole seconds, from 1 s to 31 days")
+	case r.Leeway < 0 || r.Leeway > jose.MaxLeeway || req.Leeway.Value%time.Second != 0:
+		return nil, errs.Errorf(errs.BadRequest, "'leeway' must be whole seconds, from 0 to %d", jose.MaxLeeway)
+	case len(req.Claims) > maxForeignValues:
+		return nil, errs.Errorf(errs.BadRequest, "'claims' is limited to %d rules", maxForeignValues)
+	}
+	var err error
+	r.Prefix, err = subjectPrefix(req.Subject.Value)
+	err = errs.First(err, checkValues("'issuer'", r.URLs, issuerstate.MaxForeignURLs), checkValues("'jwks_url'", []string{r.JWKSURL}, 1),
+		checkValues("'algs'", r.Algs, maxForeignValues), checkValues("'audience'", r.Audiences, maxForeignValues))
+	for _, pointer := range slices.Sorted(maps.Keys(req.Claims)) {
+		if pointer == "" || !jsontext.Pointer(pointer).IsValid() {
+			return nil, errs.Errorf(errs.BadRequest, "a name in 'claims' is not a JSON pointer: write the claim typ as /typ, and in a claim's name / as ~1 and ~ as ~0")
+		}
+		err = errs.First(err, checkValues("a name in 'claims'", []string{pointer}, 1), checkValues("a rule in 'claims'", req.Claims[pointer], maxForeignValues))
+		r.Claims = append(r.Claims, issuerstate.ClaimRule{Pointer: pointer, Values: req.Claims[pointer]})
+	}
+	return r, err
+}
+
+// checkValues checks texts that are compared with a token's claims, and shown to whoever reads the settings.
+func checkValues(field string, values []string, most int) error {
+	if len(values) == 0 || len(values) > most {
+		return errs.Errorf(errs.BadRequest, "%s must have 1 to %d values", field, most)
+	}
+	for _, text := range values {
+		switch {
+		case text == "" || len(text) > maxForeignText:
+			return errs.Errorf(errs.BadRequest, "%s has a value that is empty or longer than %d bytes", field, maxForeignText)
+		case gate.LooksSecret(text):
+			return errs.Errorf(errs.BadRequest, "%s looks like a token or a share, and the settings are shown in clear", field)
+		case padded(text) || profile.HasHiddenText(text):
+			return errs.Errorf(errs.BadRequest, "%s has white space around a value or an invisible character in it, and values are compared exactly", field)
+		}
+	}
+	return nil
+}
+
+// subjectPrefix returns what a subject setting puts before a token's sub. The prefix also goes before the
+// client_id, and ends with a character that no application's name has.
+func subjectPrefix(form string) (string, error) {
+	prefix, ok := strings.CutSuffix(form, subjectPlaceholder)
+	switch {
+	case !ok || len(prefix) < 2 || len(prefix) > maxForeignPrefix || !strings.ContainsAny(prefix[len(prefix)-1:], ":|/") ||
+		strings.ContainsFunc(prefix, func(r rune) bool { return r <= ' ' || r > '~' || r == '{' || r == '}' }):
+		return "", errs.Errorf(errs.BadRequest, "'subject' must be like corp:{{sub}}: up to %d visible ASCII characters that end with ':', '|' or '/', and then {{sub}}", maxForeignPrefix)
+	case strings.HasPrefix(prefix, "token:"): // see anonymousClient
+		return "", errs.Errorf(errs.BadRequest, "'subject' must not begin with token:, as the client_id of Signet's callers without an application does")
+	}
+	return prefix, nil
+}
+
+// foreignWarnings returns the warnings for a write of r. old may be nil.
+func foreignWarnings(c *node.Call, old *issuerstate.Foreign, r *issuerstate.ForeignRules) (warnings []string) {
+	if r.Claims == nil {
+		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens pass for access tokens if they have one of these audiences")
+	}
+	if old != nil && old.Rules.Prefix != r.Prefix {
+		warnings = append(warnings, "'subject' has changed, so services see every user and client under a new name")
+	}
+	if names := profilesThatSign(c, r.Prefix); names != nil {
+		if len(names) > 3 {
+			names = append(names[:3], "others")
+		}
+		warnings = append(warnings, fmt.Sprintf("these profiles can sign a sub that begins with %s too: %s; behind a gateway that serves both issuers, "+
+			"the two users are one: give the profiles a subject pattern such as ^user:, and this issuer another beginning", r.Prefix, strings.Join(names, ", ")))
+	}
+	return warnings
+}
+
+// profilesThatSign returns the profiles that the caller may read, and whose pattern takes a typical subject
+// with the prefix. A refusal would be wrong: a profile may be meant to sign for the foreign issuer's users.
+func profilesThatSign(c *node.Call, prefix string) (names []string) {
+	c.View.Issuers(func(stored *issuerstate.Issuer) {
+		if stored.Outbound {
+			return
+		}
+		i := viewOf(c.View, stored)
+		for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
+			signs := func(sub string) bool { return !i.RefusesSubject([]string{name}, prefix+sub) }
+			if len(names) <= 3 && c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) &&
+				slices.ContainsFunc([]string{"1", "alice", "alice@example.com", "0b7f3c1e-5a2d-4e8f-9c6b-1d2e3f4a5b6c"}, signs) {
+				names = append(names, i.Name+"/"+name)
+			}
+		}
+	})
+	return names
+}
+
+// foreignData returns the stored part of a foreign issuer's description.
+func foreignData(f *issuerstate.Foreign) wire.ForeignIssuerData {
+	r := &f.Rules
+	out := wire.ForeignIssuerData{Name: f.Name, CreationTime: timeOf(f.Created), UpdateTime: timeOf(f.Updated), Closed: f.Closed, ForeignIssuer: wire.ForeignIssuer{
+		Issuer: r.URLs, JWKSURL: wire.StringOf(r.JWKSURL), Algs: r.Algs, Audience: r.Audiences, Subject: wire.StringOf(r.Prefix + subjectPlaceholder),
+		MaxTTL: secondsOf(r.MaxTTL), Leeway: secondsOf(r.Leeway), Claims: map[string][]string{},
+	}}
+	if r.JWKSCA != "" {
+		out.JWKSCAPEM = wire.StringOf(r.JWKSCA)
+	}
+	for _, rule := range r.Claims {
+		out.Claims[rule.Pointer] = rule.Values
+	}
+	return out
+}
