@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/signet-kms/signet/client/rawjson"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jwt"
 )
@@ -124,6 +125,12 @@ func appendVerdict(b []byte, v *jwt.Verdict) []byte {
 	default:
 		b = append(append(b, `"active":true,"claims":`...), v.Claims...)
 		b = append(append(append(b, `,"header":`...), v.Header...), ',')
+	}
+	if v.Subject != "" {
+		b = append(rawjson.AppendText(append(b, `"subject":`...), v.Subject), ',')
+	}
+	if v.ClientID != "" {
+		b = append(rawjson.AppendText(append(b, `"client_id":`...), v.ClientID), ',')
 	}
 	if v.Bound {
 		b = append(b, `"token_type":"`+wire.TokenTypeDPoP+`",`...)

@@ -165,13 +165,17 @@ func domainsOf(c *node.Call, req wire.AuditHashRequest) (domains []audit.Domain,
 func ownersOf(c *node.Call, path, key string) (owners []hashOwner, _ error) {
 	mounts, err := mountsOfKey(c, path, key)
 	issuer := c.View.Issuer(key)
+	foreign := c.View.Foreign(key)
+	if foreign != nil {
+		owners = append(owners, hashOwner{family: "jwt/", id: foreign.UUID})
+	}
 	for i, m := range mounts {
 		k, destroyed := c.View.Key(m.UUID, key), c.View.Tombstone(m.UUID, key) != nil
 		if issuer != nil && issuer.Mount == m.UUID {
 			if owners = append(owners, hashOwner{family: "jwt/", id: issuer.UUID}); !destroyed {
 				continue
 			}
-		} else if i == 0 {
+		} else if i == 0 && foreign == nil {
 			warnOfUnknownKey(c, m.Name(), key)
 		}
 		owners = append(owners, hashOwner{"transit/", m.UUID + "/" + key, destroyed || k != nil && k.Derived})

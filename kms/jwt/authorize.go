@@ -33,7 +33,7 @@ const (
 // Decision is the response to a gateway. The claims are set only if Access is [Granted].
 type Decision struct {
 	Access                        Access
-	Subject, ClientID, Scope, JTI string // the token's claim values, not sanitized; "" if absent
+	Subject, ClientID, Scope, JTI string // the token's claim values, not sanitized, the first two with a foreign issuer's prefix; "" if absent
 	Expires                       int64  // the token's expiry in Unix seconds, rounded down
 	Claims                        []byte // the token's payload, verbatim
 	JWT                           string // the signed token, with AuthorizeRequest.Unwrap
@@ -46,7 +46,7 @@ type Decision struct {
 // gateway also needs update on jwt/unwrap/:issuer, whatever the token is.
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.BadRequest, q.Err,
-// errs.PermissionDenied, errs.Busy.
+// errs.PermissionDenied, errs.Busy, errs.IssuerUnavailable.
 func (s *Service) Authorize(c *node.Call, issuer string, q *AuthorizeRequest) (Decision, error) {
 	var out Decision
 	err := s.useIssuer(c, node.Operation{Name: "jwt/authorize", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
@@ -93,7 +93,7 @@ func decisionOf(t *checkedToken) Decision {
 	switch t.reason {
 	case jose.ReasonNone:
 		return Decision{
-			Access: Granted, Subject: t.claims.Subject, ClientID: t.claims.ClientID, Scope: t.claims.Scope, JTI: t.claims.JTI,
+			Access: Granted, Subject: t.local(t.claims.Subject), ClientID: t.local(t.claims.ClientID), Scope: t.claims.Scope, JTI: t.claims.JTI,
 			Expires: t.claims.Expires.Unix(), Claims: t.claims.Raw,
 		}
 	case jose.ReasonInsufficientScope:

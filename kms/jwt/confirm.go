@@ -29,6 +29,9 @@ func (w *verifier) requireActive(t *checkedToken) {
 // any has been revoked or no longer fits the required profile. See noLongerActive for the errors.
 func (w *verifier) stillActive(now *node.Call) error {
 	i, err := FindIssuer(now.View, w.issuer.Name)
+	if w.issuer.foreign != nil {
+		i, err = w.issuer, nil // openForeign has required it to be unchanged
+	}
 	if err != nil {
 		return nil // the issuer was deleted, so the key check registered by AcceptsWith fails the request
 	}

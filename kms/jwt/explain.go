@@ -16,6 +16,8 @@ import (
 // It therefore cannot affect the verdict or the audit record. No message quotes the token or the
 // request.
 
+const badSignatureHint = "the signature does not match: the token was changed, or another key signed it"
+
 func passed(name wire.JWTCheckName, message string) wire.JWTCheck {
 	return wire.JWTCheck{Name: name, Result: wire.JWTPassed, Message: message}
 }
@@ -35,6 +37,8 @@ func (w *verifier) explainSigned(text string, t *checkedToken) []wire.JWTCheck {
 		return w.explainVerified(t, passed(wire.JWTCheckForm, "the token is opaque, with a well-formed signed JWT inside"), "the token opens, and a key of this issuer signed its content")
 	case t.verified:
 		return w.explainVerified(t, passed(wire.JWTCheckForm, "the token is a well-formed signed JWT"), "a key of this issuer signed the token")
+	case t.foreign != nil && t.reason != jose.ReasonMalformed:
+		return explainUnverified(t.reason, explainForeignKey(t))
 	case t.opaque && t.token == nil && t.reason == jose.ReasonMalformed:
 		return explainUnverified(t.reason, credential.ErrOpaqueForm.Error())
 	case t.opaque && t.token == nil:
@@ -52,7 +56,7 @@ func (w *verifier) explainSigned(text string, t *checkedToken) []wire.JWTCheck {
 	case jose.ReasonUnknownKey: // one message, because suspended, destroyed and unknown keys must look alike
 		why = "the token names no key that this issuer accepts: it may be from another issuer, or its key is suspended or destroyed"
 	case jose.ReasonBadSignature:
-		why = "the signature does not match: the token was changed, or another key signed it"
+		why = badSignatureHint
 		fits := func(v *keystate.KeyVersion) bool { return w.issuer.algOf(v).Check(&t.token.Header) == nil }
 		if t.version != nil && !fits(t.version) {
 			why = "the token's alg is not the algorithm of the key that it names"
@@ -162,7 +166,7 @@ func lateRefusal(reason jose.Reason) wire.JWTCheck {
 
 func (w *verifier) explainType(t *checkedToken) wire.JWTCheck {
 	switch {
-	case t.claims.Kind() == jose.IDToken:
+	case t.isIDToken():
 		return failed(wire.JWTCheckType, jose.ReasonWrongType, idTokenHint)
 	case w.typs == nil:
 		return notChecked(wire.JWTCheckType, "the request requires no typ and no profile")
@@ -206,7 +210,11 @@ func (w *verifier) explainTime(t *checkedToken) wire.JWTCheck {
 }
 
 func (w *verifier) explainProfile(t *checkedToken) wire.JWTCheck {
-	switch {
+	switch why := t.misfit(w.required.Now); {
+	case why != "":
+		return failed(wire.JWTCheckProfile, jose.ReasonWrongType, why)
+	case t.foreign != nil:
+		return passed(wire.JWTCheckProfile, "the token's claims and lifetime fit the foreign issuer's rules")
 	case w.rules == nil:
 		return notChecked(wire.JWTCheckProfile, "the request requires no profile")
 	case !w.rules.Fits(t.claims):
@@ -243,7 +251,10 @@ func (w *verifier) explainSingleUse(t *checkedToken, found revocation.Status) wi
 }
 
 func explainKey(t *checkedToken) wire.JWTCheck {
-	if t.version.State == keystate.Compromised {
+	if t.foreign != nil {
+		return notChecked(wire.JWTCheckKey, "a foreign issuer withdraws a compromised key itself")
+	}
+	if t.compromised() {
 		return failed(wire.JWTCheckKey, jose.ReasonKeyCompromised, "the key that signed the token is compromised, so anybody may have made it")
 	}
 	return passed(wire.JWTCheckKey, "the key that signed the token is not marked as compromised")

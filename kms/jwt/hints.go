@@ -66,8 +66,10 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 		of("the required audience is not the token's", profile.NearMiss(w.required.Audience, t.claims.Audience))
 	case t.reason == jose.ReasonInsufficientScope:
 		of("the required scope is not the token's", profile.ScopeHint(w.required.Scope, strings.Fields(t.claims.Scope)))
-	case t.reason == jose.ReasonWrongType && t.claims.Kind() == jose.IDToken:
+	case t.reason == jose.ReasonWrongType && t.isIDToken():
 		warning = idTokenHint
+	case t.reason == jose.ReasonWrongType && w.typeMatches(t.token.Header.Typ):
+		warning = t.misfit(w.required.Now)
 	case t.reason == jose.ReasonWrongType && !w.typeMatches(t.token.Header.Typ) && w.typeMatches(profile.DefaultType):
 		warning = "an access token (typ at+jwt) is required, and this is another kind of token, such as an ID token"
 	}

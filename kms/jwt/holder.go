@@ -15,7 +15,7 @@ func (w *verifier) checkProof(t *checkedToken) (jose.Reason, error) {
 	if w.allowBound {
 		return jose.ReasonNone, nil
 	}
-	err := w.s.checkHolder(w.c, boundKey(t.claims), w.proof)
+	err := w.s.checkHolder(w.c, t.boundKey(), w.proof)
 	if errors.Is(err, errs.InvalidDPoPProof) || errors.Is(err, errs.UseDPoPNonce) {
 		t.proofError = err
 		return jose.ReasonBadProof, nil
@@ -34,7 +34,7 @@ func tokenType(claims *jose.Claims) string {
 // explainProof returns the check of a bound token's holder, and none for another token.
 func (w *verifier) explainProof(t *checkedToken) []wire.JWTCheck {
 	switch {
-	case boundKey(t.claims) == "":
+	case t.boundKey() == "":
 		return nil
 	case w.allowBound:
 		return []wire.JWTCheck{notChecked(wire.JWTCheckProof, "the token is bound to the key in its claim cnf: accept it only with a DPoP proof of that key")}

@@ -30,6 +30,8 @@ type IssuerView struct {
 	profiles map[string]*profileView         // name → profile
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
 
+	foreign *foreignView // set for a foreign issuer, which has no key and no profiles
+
 	openIDClients map[string]bool // names of the clients that get ID tokens
 
 	documents      func() *documents                     // returns the JWKS and the other public documents, built on first use
@@ -106,6 +108,9 @@ func findAnyIssuer(v *replica.View, name string) (*IssuerView, error) {
 
 // missingIssuer returns errs.IssuerNotFound, with the remedy if the issuer was lost.
 func missingIssuer(v *replica.View, name string) error {
+	if v.Foreign(name) != nil {
+		return onlyForeign(errs.IssuerNotFound, name)
+	}
 	if wasLost(v, name) {
 		return errs.Errorf(errs.IssuerNotFound, "there is no issuer %s; it was lost when the cluster was rebuilt, and a later backup brings it back unless another takes its name or URL", name)
 	}

@@ -11,16 +11,20 @@ import (
 // derived from the jti. A token signed outside Signet may lack a jti, and is then identified by its
 // payload.
 func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
-	if claims.JTI != "" {
-		return i.issued.Token(claims.JTI)
+	key := &i.issued
+	if i.foreign != nil {
+		key = i.foreign.keyOf(claims.Issuer) // the caller has checked the iss
 	}
-	return i.issued.Payload(claims.Raw)
+	if claims.JTI != "" {
+		return key.Token(claims.JTI)
+	}
+	return key.Payload(claims.Raw)
 }
 
 // revoked checks whether a correctly signed token is used up or revoked. A token can be revoked
 // individually, by subject or by application. All lookups use this node's copy of the state.
 func (s *Service) revoked(c *node.Call, i *IssuerView, claims *jose.Claims) jose.Reason {
-	if claims.ClientID != "" {
+	if claims.ClientID != "" && i.foreign == nil {
 		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
 			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
 		}
@@ -47,6 +51,9 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
 func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims) revocation.Status {
+	if i.foreign != nil {
+		return i.foreign.revocationStatus(v, *claims)
+	}
 	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))

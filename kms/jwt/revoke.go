@@ -3,7 +3,6 @@ package jwt
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -59,9 +58,10 @@ type RevokeResult struct {
 //
 // Revoking by subject or client sets a revoked-before time, and tokens with an earlier iat are
 // rejected. If IssuedBefore is 0, that time is the start of the next second, which covers tokens
-// issued in the current second. Requests for new tokens wait until then.
+// issued in the current second. Requests for new tokens wait until then. For a foreign issuer that
+// time is later by its leeway.
 //
-// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest; errors from [node.Node.Write].
+// Errors: errs.IssuerNotFound, errs.KeyDeleted, errs.BadRequest, errs.IssuerUnavailable; errors from [node.Node.Write].
 func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items []RevokeRequest, batch bool) ([]RevokeResult, error) {
 	v := node.Operation{Name: "jwt/revoke", Need: policy.Update, Action: pass.Verify, FindKey: func() string {
 		if i, err := FindIssuer(c.View, issuer); err == nil && i.key != nil {
@@ -72,7 +72,7 @@ func (s *Service) Revoke(ctx context.Context, c *node.Call, issuer string, items
 	r := &revoker{s: s, c: c, items: items, batch: batch, found: make([]revokeItem, len(items))}
 	_, err := s.node.Write(ctx, c, v, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Issuer = issuer
-		return r.command(a, issuer)
+		return r.command(ctx, a, issuer)
 	})
 	if err != nil {
 		return nil, err
@@ -94,6 +94,8 @@ type revoker struct {
 	batch  bool
 	found  []revokeItem
 	named  []string // client ids in the request
+
+	keyWait context.Context // limits the wait for a foreign issuer's keys; nil if signatures are not checked
 }
 
 // revokeItem holds what one RevokeRequest produces: the entry to store, the result and the audit
@@ -101,29 +103,30 @@ type revoker struct {
 type revokeItem struct {
 	id      revocation.ID
 	entry   issuerstate.Revocation   // entry to store; its ID is empty if there is nothing to revoke
-	more    []issuerstate.Revocation // entries for further logins with the same sid
+	more    []issuerstate.Revocation // entries for further logins with the same sid, or further names of a foreign jti or subject
 	exp     int64                    // the token's expiry in Unix seconds; 0 if unknown
 	out     RevokeResult
 	audited audit.ItemHash
 }
 
 // command returns the command to commit, or nil if there is nothing to revoke.
-func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, error) {
+func (r *revoker) command(ctx context.Context, a *gate.Admission, issuer string) (state.Command, error) {
 	if err := checkBatch(len(r.items), r.batch); err != nil {
 		return nil, err
 	}
-	i, err := FindIssuer(r.c.View, issuer)
-	switch {
-	case err != nil:
-		return nil, err
-	case i.key == nil:
-		return nil, fmt.Errorf("the issuer %s has no key", issuer)
+	if r.keyWait = ctx; r.batch {
+		var cancel context.CancelFunc
+		r.keyWait, cancel = context.WithTimeout(ctx, batchKeyWait)
+		defer cancel()
 	}
-	u, err := r.s.keys.Open(a.Pass(), pass.Verify, i.key.ID())
-	if err != nil {
-		return nil, err
+	var u *keyring.Use
+	if r.c.View.Foreign(issuer) == nil {
+		var err error
+		if _, u, err = r.s.openIssuer(r.c, a, issuer, pass.Verify); err != nil {
+			return nil, err
+		}
+		defer u.Close()
 	}
-	defer u.Close()
 	if err := r.find(issuer, u); err != nil {
 		return nil, err
 	}
@@ -134,11 +137,12 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 		}
 	}
 	if len(cmd.Entries) > issuerstate.MaxRevocations {
-		return nil, errs.Errorf(errs.BadRequest, "the request makes %d revocations, one for each login, and at most %d are allowed: split it", len(cmd.Entries), issuerstate.MaxRevocations)
+		return nil, errs.Errorf(errs.BadRequest, "the request makes %d revocations, one for each login, or for each iss of a foreign issuer, and at most %d are allowed: split it", len(cmd.Entries), issuerstate.MaxRevocations)
 	}
 	r.record(a)
 	warnOfClients(r.c, r.named)
 	r.warnOfItems()
+	r.warnOfForeignSubjects()
 	if len(cmd.Entries) == 0 {
 		return nil, nil
 	}
@@ -148,17 +152,22 @@ func (r *revoker) command(a *gate.Admission, issuer string) (state.Command, erro
 // find fills r.found with a revocation for each requested item. Without a keyring handle, it does
 // not check token signatures.
 func (r *revoker) find(issuer string, u *keyring.Use) (err error) {
-	if r.issuer, err = FindIssuer(r.c.View, issuer); err != nil {
+	if f := r.c.View.Foreign(issuer); f != nil {
+		r.issuer = viewOfForeign(r.c.View, f)
+	} else if r.issuer, err = FindIssuer(r.c.View, issuer); err != nil {
 		return err
 	}
 	for n := range r.items {
 		f := &r.found[n]
 		*f = revokeItem{}
 		if err := f.find(r, u, &r.items[n]); err != nil {
-			if err = translate.Error(err); !r.batch || translate.Outcome(err) != audit.OutcomeRefused {
+			if err = translate.Error(err); !r.batch || !ofOneItem(err) {
 				return err
 			}
 			*f = revokeItem{out: RevokeResult{Err: err}}
+		}
+		if it := &r.items[n]; r.issuer.foreign != nil && it.Token == "" && len(f.entry.ID) != 0 {
+			f.spread(r.issuer.foreign, it)
 		}
 		f.audited.Index, f.audited.Code = n, errs.Code(f.out.Err)
 	}
@@ -180,6 +189,8 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	switch {
 	case it.Err != nil:
 		return it.Err
+	case r.issuer.foreign != nil && (it.ClientID != "" || it.SID != "" || it.Family != "" || it.EmptyLogin):
+		return errs.Errorf(errs.BadRequest, "%s is a foreign issuer, whose clients and logins Signet does not know: revoke by 'token', 'jti' or 'sub'", r.issuer.Name)
 	case it.SID != "" || it.Family != "" || it.EmptyLogin:
 		return f.findLogins(r, it)
 	case named != 1 && !ofGrant:
@@ -206,6 +217,8 @@ func (f *revokeItem) find(r *revoker, u *keyring.Use, it *RevokeRequest) error {
 	case ofGrant:
 		f.findGrant(r, it)
 		return nil
+	case it.Token != "" && r.issuer.foreign != nil:
+		return f.findForeignToken(r, it.Token)
 	case credential.IsGrantToken(it.Token):
 		text, err := r.issuer.JoinWrapped(r.c, it.Token)
 		if err != nil {
@@ -276,15 +289,20 @@ func (f *revokeItem) findToken(r *revoker, u *keyring.Use, text string) error {
 	if err := errs.First(rejectOtherIssuer(r.c, r.issuer, t.claims), refuseIDToken(errs.BadRequest, t.claims)); err != nil {
 		return err
 	}
+	f.setToken(r, t)
+	return nil
+}
+
+// setToken builds the revocation for a token of the issuer.
+func (f *revokeItem) setToken(r *revoker, t *checkedToken) {
 	f.id = r.issuer.entryOf(t.claims)
-	f.out.JTI, f.audited.JTI, f.audited.KeyVersion = t.claims.JTI, t.claims.JTI, t.number()
+	f.out.JTI, f.audited.JTI, f.audited.KeyVersion = t.claims.JTI, t.jti(), t.number()
 	exp := t.claims.Expires.Unix() + 1 // Unix drops any fraction of exp, so add a second to cover the token's whole life
 	if f.exp = exp; expiredEverywhere(r.c, exp) {
 		f.out.Expired = true
-		return nil
+		return
 	}
 	f.entry = issuerstate.Revocation{ID: f.id[:], Exp: min(exp, issuerstate.MaxCutOff)}
-	return nil
 }
 
 // outlivedKey reports whether text claims to be a token of the issuer whose key version is gone, as every

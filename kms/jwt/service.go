@@ -56,10 +56,18 @@ func New(n *node.Node, keys *transit.Service, limits *quota.Service) *Service {
 
 // useIssuer runs a read-only operation with an issuer's key. It opens the key for op.Action and
 // passes the opened key to the callback. The caller is authorized before anything about the issuer
-// is revealed.
+// is revealed. A foreign issuer has no key, and only the operations that check its tokens.
 func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do func(a *gate.Admission, i *IssuerView, u *keyring.Use) error) error {
 	op.FindKey = func() string { return issuerKeyID(c, name) }
 	return s.node.Read(c, op, func(a *gate.Admission) error {
+		if f := c.View.Foreign(name); f != nil && (op.Name == "jwt/verify" || op.Name == "jwt/authorize") {
+			a.Record.Issuer = name
+			i, err := openForeign(c, f)
+			if err != nil {
+				return err
+			}
+			return do(a, i, nil)
+		}
 		i, u, err := s.openIssuer(c, a, name, op.Action)
 		if err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 type checkedToken struct {
 	token   *jose.Token
 	version *keystate.KeyVersion // key version named by the token's kid; without a kid, the one that verifies its signature; may be nil
+	foreign *foreignView         // the issuer, if it is foreign; version is then nil
 	claims  *jose.Claims
 	reason  jose.Reason
 
@@ -36,8 +37,12 @@ func (t *checkedToken) number() uint32 {
 	return t.version.Number
 }
 
+func (t *checkedToken) compromised() bool {
+	return t.version != nil && t.version.State == keystate.Compromised
+}
+
 func (t *checkedToken) jti() string {
-	if t.claims == nil {
+	if t.claims == nil || t.foreign != nil && len(t.claims.JTI) > MaxRevokedName {
 		return ""
 	}
 	return t.claims.JTI

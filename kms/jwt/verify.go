@@ -1,6 +1,8 @@
 package jwt
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,7 +42,10 @@ type Verdict struct {
 	Header []byte          // the token's header, verbatim
 	Checks []wire.JWTCheck // every check and its result, with VerifyOptions.Explain
 	Bound  bool            // the token is bound to a key, and is active or has the reason bad_proof
-	Err    error           // why this token could not be checked; if set, the other fields are zero
+
+	Subject, ClientID string // of a foreign issuer's active token, with the issuer's prefix; "" if absent
+
+	Err error // why this token could not be checked; if set, the other fields are zero
 }
 
 // Verify checks tokens against an issuer's key. The caller needs the update capability. An inactive
@@ -52,7 +57,7 @@ type Verdict struct {
 //
 // Errors: errs.IssuerNotFound, errs.ProfileNotFound, errs.KeyDeleted, errs.Unsupported,
 // errs.BadRequest; errs.VersionState if the key version was disabled during the request; errs.Busy
-// if the token became inactive during the request.
+// if the token became inactive during the request; errs.IssuerUnavailable.
 func (s *Service) Verify(c *node.Call, issuer string, d VerifyOptions, tokens []string, batch bool) ([]Verdict, error) {
 	out := make([]Verdict, len(tokens))
 	err := s.useIssuer(c, node.Operation{Name: "jwt/verify", Need: policy.Update, Action: pass.Verify}, issuer, func(a *gate.Admission, i *IssuerView, u *keyring.Use) error {
@@ -98,6 +103,9 @@ type verifier struct {
 	allowBound bool   // if true, the caller checks the holder of a bound token
 	proof      *Proof // the end user's proof; nil unless the token came with the scheme DPoP
 
+	audience string          // the request's; required.Audience follows each foreign token
+	keyWait  context.Context // limits the wait for a foreign issuer's keys
+
 	profile string        // name of the required profile
 	active  []activeToken // tokens found active, to be checked again before the response is sent
 }
@@ -107,12 +115,15 @@ type verifier struct {
 func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *VerifyOptions) (*verifier, error) {
 	w := &verifier{s: s, c: c, issuer: i, use: u, required: jose.Requirements{
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
-	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound}
+	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound, audience: d.Audience, keyWait: context.Background()}
 	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
 		return nil, errs.Errorf(errs.BadRequest, "max_age must be a non-negative number of whole seconds, not %s", d.MaxAge)
 	}
 	if d.Typ != "" {
 		w.typs = append(w.typs, d.Typ)
+	}
+	if d.Profile != "" && i.foreign != nil {
+		return nil, onlyForeign(errs.ProfileNotFound, i.Name)
 	}
 	if d.Profile != "" {
 		p, err := i.profile(d.Profile)
@@ -144,7 +155,9 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 		reason, err = w.checkClaims(&t)
 	}
 	if err == nil && reason == jose.ReasonNone {
-		w.c.AcceptsWith(t.version) // fail the request if this key version is disabled before the response is sent
+		if t.version != nil {
+			w.c.AcceptsWith(t.version) // fail the request if this key version is disabled before the response is sent
+		}
 		w.requireActive(&t)
 	}
 	t.reason = reason
@@ -155,9 +168,13 @@ func (w *verifier) verifyAnd(text string, more func(t *checkedToken) jose.Reason
 func (w *verifier) record(a *gate.Admission, text string, t *checkedToken) {
 	r := &a.Record
 	r.Input, r.KID, r.KeyVersion, r.JTI = w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(text)), t.kid(), t.number(), t.jti()
-	if t.version != nil {
+	switch {
+	case t.version != nil:
 		r.Alg = w.issuer.AlgOf(t.version)
-	} else {
+	case t.foreign != nil && t.verified: // the record's own kid names only Signet's keys
+		r.Alg = string(t.token.Header.Alg)
+		a.Note("foreign_kid", t.token.Header.KID)
+	default:
 		r.Alg = string(w.issuer.CurrentAlg())
 	}
 	if t.reason != jose.ReasonNone {
@@ -169,6 +186,9 @@ func (w *verifier) record(a *gate.Admission, text string, t *checkedToken) {
 func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 	if credential.IsGrantToken(text) {
 		return checkedToken{}, jose.ReasonWrongType, nil // only the token endpoint takes these
+	}
+	if w.issuer.foreign != nil {
+		return w.signedForeign(text)
 	}
 	// Compromised versions are tried too, so that their tokens get the reason key_compromised.
 	// Pending and suspended versions are not tried, which gives unknown_key.
@@ -188,19 +208,19 @@ func (w *verifier) signed(text string) (checkedToken, jose.Reason, error) {
 // checkClaims runs the remaining checks on a token with a valid signature. A new check also belongs
 // in explainVerified.
 func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
-	if !w.typeMatches(t.token.Header.Typ) || t.claims.Kind() == jose.IDToken {
+	if !w.typeMatches(t.token.Header.Typ) || t.isIDToken() {
 		return jose.ReasonWrongType, nil
 	}
 	if reason := t.claims.CheckValidity(&w.required); reason != jose.ReasonNone {
 		return reason, nil
 	}
-	if w.rules != nil && !w.rules.Fits(t.claims) {
-		return jose.ReasonWrongType, nil // the claims do not fit the required profile
+	if w.rules != nil && !w.rules.Fits(t.claims) || t.misfit(w.required.Now) != "" {
+		return jose.ReasonWrongType, nil // the claims do not fit the required profile, or the foreign issuer's rules
 	}
 	if reason := w.s.revoked(w.c, w.issuer, t.claims); reason != jose.ReasonNone {
 		return reason, nil
 	}
-	if t.version.State == keystate.Compromised {
+	if t.compromised() {
 		return jose.ReasonKeyCompromised, nil
 	}
 	if reason, err := w.checkProof(t); err != nil || reason != jose.ReasonNone {
@@ -254,13 +274,25 @@ func (t *checkedToken) verdict() Verdict {
 	if t.reason != jose.ReasonNone {
 		return Verdict{Reason: string(t.reason), Bound: t.reason == jose.ReasonBadProof}
 	}
-	return Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw, Bound: boundKey(t.claims) != ""}
+	v := Verdict{Active: true, Claims: t.claims.Raw, Header: t.token.Header.Raw, Bound: t.boundKey() != ""}
+	if t.foreign != nil {
+		v.Subject, v.ClientID = t.local(t.claims.Subject), t.local(t.claims.ClientID)
+	}
+	return v
+}
+
+// ofOneItem reports whether a translated error leaves the other items of a batch unaffected.
+func ofOneItem(err error) bool {
+	return translate.Outcome(err) == audit.OutcomeRefused || errors.Is(err, errs.IssuerUnavailable)
 }
 
 // batch checks the tokens in order. Each item gets its own error.
 func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) error {
 	a.Record.Items = len(tokens)
 	audited, bad := make([]audit.ItemHash, len(tokens)), 0
+	var cancel context.CancelFunc
+	w.keyWait, cancel = context.WithTimeout(w.keyWait, batchKeyWait)
+	defer cancel()
 	var stopped error
 	for n, text := range tokens {
 		if stopped = w.c.ClientLeft(a, n); stopped != nil {
@@ -269,8 +301,8 @@ func (w *verifier) batch(a *gate.Admission, tokens []string, out []Verdict) erro
 		}
 		t, err := w.verdict(text, &out[n])
 		if err = translate.Error(err); err != nil {
-			if translate.Outcome(err) != audit.OutcomeRefused {
-				return err // anything but a refusal is the node's failure, not this token's, so abort the batch
+			if !ofOneItem(err) {
+				return err // the node's failure, not this token's, so abort the batch
 			}
 			out[n] = Verdict{Err: err}
 		}

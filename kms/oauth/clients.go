@@ -158,7 +158,8 @@ func (s *Service) DeleteClient(ctx context.Context, c *node.Call, issuer, name s
 			return &state.DeleteClient{IssuerRef: issuerRef(c.View.Issuer(issuer)), Name: name}, nil
 		}
 		if c.View.Issuer(issuer) == nil {
-			return nil, errs.Errorf(errs.IssuerNotFound, "there is no issuer %s", gate.Scrub(issuer))
+			_, err := jwt.FindIssuer(c.View, issuer)
+			return nil, err
 		}
 		return nil, nil
 	})

@@ -37,10 +37,15 @@ func issuerHints(err *client.Error) []string {
 	case wire.ProfileNotFound:
 		return []string{"see the profiles with: signet profile list " + issuer}
 	case wire.IssuerNotFound, wire.NotFound:
+		if strings.HasPrefix(err.Path, "jwt/foreign") {
+			return []string{"see the foreign issuers with: signet issuer foreign list"}
+		}
 		if strings.Contains(err.Path, "/profiles") {
 			return []string{"see the profiles with: signet profile list " + issuer, "see the issuers with: signet issuer list"}
 		}
 		return []string{"see the issuers with: signet issuer list"}
+	case wire.IssuerUnavailable:
+		return []string{"see why with: signet issuer foreign read " + issuer}
 	case wire.BadTransition, wire.NoSigningKey:
 		return []string{"see its keys and their schedule with: signet issuer rotation " + issuer}
 	case wire.KeyDeleted:
@@ -54,7 +59,7 @@ func issuerHints(err *client.Error) []string {
 // issuerCapability returns the policy capability that a failed jwt/ request requires. It returns ""
 // if the HTTP method alone determines the capability.
 func issuerCapability(err *client.Error) string {
-	if !strings.HasPrefix(err.Path, "jwt/issuers") {
+	if !strings.HasPrefix(err.Path, "jwt/issuers") && !strings.HasPrefix(err.Path, "jwt/foreign") {
 		return ""
 	}
 	issuer, profile := parseIssuerPath(err.Path)

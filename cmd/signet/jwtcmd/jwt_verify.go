@@ -73,7 +73,14 @@ func verdictTable(v wire.JWTVerifyData, token string, now time.Time) func(io.Wri
 	if !v.Active {
 		return cli.Columns(cli.Row{"active", "no"}, cli.Row{"reason", string(v.Reason)}, cli.Row{"that is", cmp.Or(DescribeGrantToken(token), opaqueReasonText(token, v.Reason), reasonText(v.Reason))})
 	}
-	return cli.Columns(append([]cli.Row{{"active", "yes"}}, TokenRows(v.Header, v.Claims, now)...)...)
+	rows := []cli.Row{{"active", "yes"}}
+	if v.Subject != "" {
+		rows = append(rows, cli.Row{"subject here", v.Subject})
+	}
+	if v.ClientID != "" {
+		rows = append(rows, cli.Row{"client here", v.ClientID})
+	}
+	return cli.Columns(append(rows, TokenRows(v.Header, v.Claims, now)...)...)
 }
 
 // withChecks adds a table of the checks, if there are any, below a verdict.

@@ -1,0 +1,183 @@
+package jwt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/claimvalue"
+	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
+)
+
+// batchKeyWait limits how long all the tokens of a batch wait for a foreign issuer's keys. Other large
+// requests may be queued behind it.
+const batchKeyWait = 2 * time.Second
+
+// foreignView is the part of an IssuerView that only a foreign issuer has.
+type foreignView struct {
+	*issuerstate.Foreign
+	issued []revocation.Key // for each of Rules.URLs
+}
+
+// viewOfForeign returns f as an issuer without a key or profiles, for the verifier and the revoker.
+func viewOfForeign(v *replica.View, f *issuerstate.Foreign) *IssuerView {
+	view := &foreignView{Foreign: f}
+	for _, owner := range f.RevocationOwners() {
+		view.issued = append(view.issued, v.RevocationKey(owner))
+	}
+	return &IssuerView{foreign: view, issued: view.issued[0], Issuer: &issuerstate.Issuer{
+		Name: f.Name, UUID: f.UUID, URL: f.Rules.URLs[0], Leeway: f.Rules.Leeway, Marks: keystate.Marks{TTL: issuerstate.MaxForeignTTL},
+	}}
+}
+
+// openForeign returns the view of f for verifying, and withholds the response if f changes during the request.
+func openForeign(c *node.Call, f *issuerstate.Foreign) (*IssuerView, error) {
+	c.Require(func(now *node.Call) error {
+		if now.View.Foreign(f.Name) != f {
+			return errs.ChangedMeanwhile("foreign issuer", f.Name)
+		}
+		return nil
+	})
+	return viewOfForeign(c.View, f), checkOpen(f)
+}
+
+func checkOpen(f *issuerstate.Foreign) error {
+	if f.Closed {
+		return errs.Errorf(errs.BadRequest, "a restore has closed the foreign issuer %s: check its settings, and write them again to open it", f.Name)
+	}
+	return nil
+}
+
+// onlyForeign returns the error of an operation that a foreign issuer does not have.
+func onlyForeign(base *errs.Error, name string) error {
+	return errs.Errorf(base, "%s is a foreign issuer, which has no key, profiles or clients here: only jwt/verify, jwt/authorize and jwt/revoke take its name, and its settings are at %s%[1]s", name, foreignPath)
+}
+
+// signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if it lacks
+// the token's. Error: errs.IssuerUnavailable.
+func (s *Service) signedAbroad(ctx context.Context, f *foreignView, text string) (t checkedToken, _ jose.Reason, err error) {
+	t = checkedToken{jwt: text, foreign: f}
+	if t.token, err = jose.Parse(text); err != nil {
+		return t, jose.ReasonMalformed, nil
+	}
+	keys := s.ForeignKeys.Get(f.Foreign)
+	if err = keys.Err; err == nil {
+		err = keys.Keys.Verify(ctx, t.token)
+	}
+	switch {
+	case errors.Is(err, keysource.ErrAlg), errors.Is(err, keysource.ErrSignature):
+		return t, jose.ReasonBadSignature, nil
+	case errors.Is(err, keysource.ErrUnknownKey):
+		return t, jose.ReasonUnknownKey, nil
+	case err != nil: // the cause may describe the node's network, so only a read of the issuer shows it
+		return t, "", errs.Errorf(errs.IssuerUnavailable, "this node lacks the token's key and cannot fetch the keys of the foreign issuer %s, "+
+			"so the token was not judged; try again, and see keys_error at %s%[1]s", f.Name, foreignPath)
+	}
+	if t.claims, err = parseForeignClaims(t.token.Payload); err != nil {
+		return t, jose.ReasonMalformed, nil
+	}
+	return t, jose.ReasonNone, nil
+}
+
+// parseForeignClaims is jose.ParseClaims, but takes the scopes from scp even if the jti looks like Signet's.
+func parseForeignClaims(payload []byte) (*jose.Claims, error) {
+	claims, err := jose.ParseClaims(payload)
+	if err != nil || claims.Scope != "" {
+		return claims, err
+	}
+	if scp := claimvalue.Find(payload, "/scp"); scp != nil {
+		if alone, err := jose.ParseClaims(fmt.Appendf(nil, `{"exp":0,"scope":%s}`, scp)); err == nil {
+			claims.Scope = alone.Scope
+		}
+	}
+	return claims, nil
+}
+
+// signedForeign checks the signature of a foreign token. Of the issuer's values of iss and aud, it then
+// requires one that the token has, or else the first, on which the token fails.
+func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error) {
+	t, reason, err := w.s.signedAbroad(w.keyWait, w.issuer.foreign, text)
+	if t.claims == nil {
+		return t, reason, err
+	}
+	rules := &t.foreign.Rules
+	w.required.Now = nowSeconds(w.c) // the keys may have taken seconds
+	w.required.Issuer = rules.URLs[max(0, slices.Index(rules.URLs, t.claims.Issuer))]
+	w.required.Audience = rules.Audiences[0]
+	if at := slices.IndexFunc(rules.Audiences, func(aud string) bool { return slices.Contains(t.claims.Audience, aud) }); at >= 0 {
+		w.required.Audience = cmp.Or(w.audience, rules.Audiences[at])
+	}
+	return t, reason, err
+}
+
+// misfit says which of its issuer's rules a foreign token breaks, or returns "". They take the place of a
+// profile's. now is in Unix seconds.
+func (t *checkedToken) misfit(now int64) string {
+	if t.foreign == nil {
+		return ""
+	}
+	rules, claims := &t.foreign.Rules, t.claims
+	for _, rule := range rules.Claims {
+		if !slices.ContainsFunc(claimvalue.Elements(claimvalue.Find(claims.Raw, rule.Pointer)), func(v jsontext.Value) bool {
+			text, ok := claimvalue.Scalar(v)
+			return ok && slices.Contains(rule.Values, text)
+		}) {
+			return "the token's claim " + rule.Pointer + " is missing or has none of the foreign issuer's values: it may be an ID token"
+		}
+	}
+	begins := cmp.Or(claims.NotBefore.Unix(), now+rules.Leeway)
+	if claims.IssuedAt.Set() {
+		begins = claims.IssuedAt.Unix()
+	}
+	switch {
+	case claims.Expires.Unix()-begins > rules.MaxTTL:
+		return "the token's lifetime is longer than the foreign issuer's max_ttl"
+	case claims.KeyThumbprint() == "" && claimvalue.Find(claims.Raw, "/cnf") != nil:
+		return "the token's cnf binds it to something else than a DPoP key, such as a certificate, which Signet cannot check"
+	case max(len(claims.JTI), len(rules.Prefix)+len(claims.Subject)) > MaxRevokedName:
+		return fmt.Sprintf("the token's jti or subject is longer than %d bytes, so it could not be revoked", MaxRevokedName)
+	}
+	return ""
+}
+
+// local returns the name that a token's sub or client_id has here.
+func (t *checkedToken) local(name string) string {
+	if t.foreign == nil || name == "" {
+		return name
+	}
+	return t.foreign.Rules.Prefix + name
+}
+
+// isIDToken reports whether the token endpoint made the token as an ID token. The form of a foreign jti means nothing.
+func (t *checkedToken) isIDToken() bool { return t.foreign == nil && t.claims.Kind() == jose.IDToken }
+
+// boundKey returns the thumbprint of the key that the token is bound to, or "".
+func (t *checkedToken) boundKey() string {
+	if t.foreign != nil {
+		return t.claims.KeyThumbprint()
+	}
+	return boundKey(t.claims)
+}
+
+// explainForeignKey says why a foreign token has the reason unknown_key or bad_signature.
+func explainForeignKey(t *checkedToken) string {
+	switch {
+	case !slices.Contains(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
+		return "the token's alg is not one of the foreign issuer's algs"
+	case t.reason == jose.ReasonUnknownKey:
+		return "the foreign issuer publishes no key for the token's kid and alg; this node asks it again at most once in 30 s"
+	}
+	return badSignatureHint
+}
