@@ -187,7 +187,7 @@ func TestIssuerFacts(t *testing.T) {
 	p.Await("https://shop.example/cb")
 	p.Fill("Subject", "user's")
 	p.Press("Enter")
-	p.Await("1 grant.", "shop has the scope “read” and 1 refresh token")
+	p.Await("1 grant.", "shop has the scope “read” and 1 login")
 	p.check("issuers-facts")
 	runIssuersCommand(p, n, "signet grant revoke", "")
 	p.Click("Show grants")

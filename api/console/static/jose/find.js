@@ -78,7 +78,7 @@ function describe(text, found) {
 }
 
 /**
- * Returns the tokens in a text, each { token, start, end, complete, source, name, leftOut }. `name` is
+ * Returns the tokens in a text, each { token, start, end, complete, opaque, source, name, leftOut }. `name` is
  * that of the member, parameter or header. A damaged token is returned as it is.
  */
 export function findTokens(text) {
@@ -99,12 +99,30 @@ export function findTokens(text) {
     const start = text.search(/\S/);
     if (!text.includes("%")) found = [{ token: text.trim(), start, end: start + text.trim().length, gaps: [] }];
   }
-  return found.filter((one) => !opaqueKind(one.token)).map((one) => describe(text, one));
+  found = [...found.filter((one) => !opaqueKind(one.token)), ...findOpaque(text)].sort((a, b) => a.start - b.start);
+  return found.slice(0, maxTokens).map((one) => describe(text, one));
+}
+
+// An opaque access token's length is a multiple of 256. It is joined across gaps, as far as that gives such a length.
+function findOpaque(text) {
+  return [...text.matchAll(/(?<=^|[^\w.-]|%[\dA-Fa-f]{2}|\\[nrt])sgo\.[\w-]+/g)].slice(0, maxTokens).map(({ 0: word, index: start }) => {
+    let best = { token: word, start, end: start + word.length, gaps: [], complete: true, opaque: true }, { token, end, gaps } = best;
+    while (word.length % 256 && gaps.length < 1100) {
+      const skipped = matchAt(gap, text, end), piece = skipped && matchAt(/[\w-]+(?![\w-]|\.\S)/y, text, end + skipped.length);
+      if (!piece) break;
+      token += piece;
+      end += skipped.length + piece.length;
+      gaps = [...gaps, skipped];
+      if (token.length % 256 === 0) best = { ...best, token, end, gaps };
+    }
+    return best;
+  });
 }
 
 const opaque = {
   sgt: "service token", sgb: "batch token", sgw: "wrapping token", sgs: "secret id", sgr: "refresh token", sgc: "authorization code", sgj1: "join token",
+  sgo: "access token",
 };
 
 /** Names the Signet credential in a text, if it has one. These are not JWTs. */
-export const opaqueKind = (text) => opaque[/(?<![\w.-])(sg[tbwsrc]|sgj1)\.[\w-]/.exec(text)?.[1]];
+export const opaqueKind = (text) => opaque[/(?<![\w.-])(sg[tbwsrco]|sgj1)\.[\w-]/.exec(text)?.[1]];

@@ -73,6 +73,9 @@ const claimFaults = ({ fault, longestName, members }) => [
   ...members.map(({ name, value }) => claimFault(name, value)),
 ].filter(Boolean);
 
+/** Returns "id" for an ID token of Signet, "bound" for one of its DPoP-bound tokens, or nothing. The form of the jti tells; see jose.Kind. */
+export const kindOf = (claims) => typeof claims?.jti === "string" ? { id: "id", dpop: "bound" }[/^(id|dpop)~[\w-]{22}$/.exec(claims.jti)?.[1]] : undefined;
+
 /** Returns the claim that makes a token invalid at a Unix time: "exp", "nbf", "iat" or undefined. */
 export function untimely(claims, now) {
   const whole = Math.floor(now);

@@ -44,7 +44,7 @@ export const periodText = (from, to) => `${dateTime(from)} to ${dateTime(to)}`;
 const filters = "key mount key_version kid who application accessor address jti request_id kind operation type outcome code hash node".split(" ");
 const lists = ["text", "exclude"];
 
-const credential = /(sg[tswrcb]|sgj1|hv[sb])\.[\w-]{16}/;
+const credential = /(sg[tswrcbo]|sgj1|hv[sb])\.[\w-]{16}/;
 const share = /[\da-f]{96}|A[A-Za-z\d+/]{63}/;
 export const isSecret = (text) => [credential, share, /eyJ[\w-]{8,}\./].some((form) => form.test(text));
 export const secretRefusal = "This looks like a token or an unseal share, and it was not sent. Search for a token by its accessor, which signet token lookup prints.";
@@ -92,6 +92,7 @@ export const commandFor = (verb, query) => misread(query) ? noCommand : command`
 
 /** Returns the jti of the JWT in a text, or nothing if there is no JWT. The JWT stays in the page. */
 function jtiIn(text) {
+  if (/sgo\.[\w-]{16}/.test(text)) throw new Error("An opaque token hides its jti, and it was not sent. Paste it into Tokens, with the server, and press “What did it do?”.");
   const payload = /eyJ[\w-]{8,}\.([\w-]*)/.exec(text.replace(/\s/g, ""))?.[1];
   if (payload === undefined) return;
   try {

@@ -95,24 +95,31 @@ const callerOf = (r) => r.application && r.display_name && isExternal(r) ? `${r.
 const phrases = new Map(Object.entries({
   "transit/sign": "sign with", "transit/verify": "check a signature with", "transit/hmac": "compute an HMAC with", "transit/encrypt": "encrypt with",
   "transit/decrypt": "decrypt with", "jwt/sign": "issue a JWT by", "jwt/verify": "check a JWT of", "jwt/revoke": "revoke JWTs of", "jwt/rotate": "rotate",
+  "jwt/authorize": "check a request's token of", "jwt/introspect": "introspect a token of", "jwt/userinfo": "fetch UserInfo from", "jwt/grants": "list a user's grants at",
+  "jwt/rotation/activate": "activate", "jwt/versions/read": "read a public key of", "jwt/versions/write": "change the kid, iss or certificate of",
+  "jwt/foreign/list": "list the foreign issuers at",
   "audit/question": "search this log", "alarm/raised": "raise the alarm", "alarm/cleared": "clear the alarm",
   "jwt/status": "look up the history of a JWT of", "auth/token/revoke-prefix": "revoke all tokens of", "audit/tree": "begin a new hash tree after",
   "sys/audit-log/trees": "list the logs' hash trees at", "sys/audit-log/checkpoint": "fetch new checkpoints at", "sys/audit-log/receipt": "fetch a receipt for",
   "sys/audit-log/verify": "run a verification of the logs at", "sys/audit-log/consistency": "fetch a consistency proof at", "sys/audit-log/acknowledge": "acknowledge",
 }));
+const versionOf = (_, r) => r.key_version && `version ${r.key_version} of ${r.key}`;
 // Operation → its object, if the record's fields say more than its path.
 const objects = new Map(Object.entries({
   "auth/token/revoke-prefix": (f) => f.prefix,
   "audit/tree": (f) => f.previous_origin,
+  "jwt/rotation/activate": versionOf, "jwt/versions/write": versionOf,
   "sys/audit-log/receipt": (f) => f.of_seq && `record ${f.of_seq} of node ${f.of_node}`,
   "sys/audit-log/acknowledge": (f) => f.findings && `${f.findings.includes(" ") ? "findings" : "finding"} ${f.findings.replaceAll(" ", ", ")}`,
 }));
 const nouns = new Map(Object.entries({
-  keys: "key", issuers: "issuer", profiles: "a profile of", policy: "a policy at", applications: "an application at", role: "a role at", token: "a token at",
+  keys: "key", issuers: "issuer", foreign: "foreign issuer", profiles: "a profile of", policy: "a policy at", applications: "an application at", role: "a role at", token: "a token at",
 }));
 const irregular = { read: "read", write: "wrote", log: "logged", run: "ran", begin: "began" };
 
 function phraseOf(r) {
+  if (r.fields?.unwrapped) return "fetch the JWT for a token of";
+  if (r.operation === "jwt/revoke" && r.claims?.family) return "end a login at";
   if (/^auth\/[^/]+\/(login|oidc\/callback)$/.test(r.operation)) return "log in at";
   if (/^auth\/[^/]+\/oidc\/auth_url$/.test(r.operation)) return "begin a login at";
   const [, area, verb] = /(\w+)\/(create|read|write|delete|destroy|rotate|import|block|unblock|renew|revoke)$/.exec(r.operation) ?? [];
@@ -128,7 +135,7 @@ function sentenceOf(r) {
   const more = r.fields ?? {}, known = phraseOf(r);
   const name = r.issuer ? [r.issuer, r.profile].filter(Boolean).join("/") : r.key;
   const byName = known && name && /^(transit|jwt)\//.test(r.path); // on another mount, the path says more
-  const object = objects.get(r.operation)?.(more) ?? (byName ? name : r.path ?? name ?? more.alarm) ?? "";
+  const object = objects.get(r.operation)?.(more, r) ?? (byName ? name : r.path ?? name ?? more.alarm) ?? "";
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
     const why = codes.length ? `${count(codes.length, "item")} refused: ${[...new Set(codes)].join(", ")}` : "";
@@ -140,7 +147,8 @@ function sentenceOf(r) {
   const phrase = known ?? (r.method === "GET" ? "read" : "call"), done = ["ok", "withheld"].includes(r.outcome);
   const past = phrase.replace(/^[\w-]+/, (verb) => irregular[verb] ?? verb.replace(/e?$/, "ed"));
   // The request succeeded, but "ok" would read as if the JWT had been accepted.
-  const rejected = r.outcome === "ok" && /^jwt\/(verify|decrypt|authorize|introspect)$/.test(r.operation) && more.reason;
+  const rejected = r.outcome === "ok" && /^jwt\/(verify|decrypt|authorize|introspect|userinfo)$/.test(r.operation) &&
+    (more.reason === "bad_proof" ? "bad_proof: the token and the DPoP proof do not go together" : more.reason);
   const leaked = r.operation === "jwt/status" && more.origin === "never_issued" && "never issued here";
   return {
     did: more.dry_run ? `made a dry run to ${phrase}` : done && !rejected ? past : `asked to ${phrase}`,

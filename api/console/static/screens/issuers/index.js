@@ -1,41 +1,34 @@
-// Issuers and transit keys are two views, so that only one of them refreshes.
-import { Command, Problem } from "../../parts/actions.js";
+// Issuers, foreign issuers and transit keys are three views, so that only one of them refreshes.
+import { Command } from "../../parts/actions.js";
 import { Box, Segments } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
-import { html, useRef } from "../../parts/html.js";
-import { go, href } from "../../parts/route.js";
-import { Text } from "../../parts/text.js";
+import { html } from "../../parts/html.js";
+import { go } from "../../parts/route.js";
 import { duration } from "../../parts/time.js";
+import { ForeignIssuers } from "./foreign.js";
 import { Issuer } from "./issuer.js";
 import { Keys } from "./keys.js";
-import { Deleted, Find, Pages, useListing } from "./listing.js";
+import { Deleted, Picker, useListing, useOpened } from "./listing.js";
+import { certificateTone } from "./outbound.js";
+import { pendingOf, signerOf } from "./rotation.js";
+
+const views = { issuers: [Issuers, {}], foreign: [ForeignIssuers, { show: "foreign" }], keys: [Keys, { mount: "transit" }] };
 
 export default function Screen({ params }) {
-  const view = params.get("mount") || params.get("key") ? "keys" : "issuers";
+  const view = params.get("mount") || params.get("key") ? "keys" : params.get("foreign") || params.get("show") === "foreign" ? "foreign" : "issuers";
   const filters = Object.fromEntries(params);
   return html`
     <${Heading} title="Issuers and keys">
-      <${Segments} label="Show" options=${{ issuers: "Issuers", keys: "Transit keys" }} value=${view}
-        onChange=${(to) => go("issuers", to === "keys" ? { mount: "transit" } : {})} />
+      <${Segments} label="Show" options=${{ issuers: "Issuers", foreign: "Foreign issuers", keys: "Transit keys" }} value=${view}
+        onChange=${(to) => go("issuers", views[to][1])} />
     <//>
-    <${view === "keys" ? Keys : Issuers} filters=${filters} />`;
+    <${views[view][0]} filters=${filters} />`;
 }
 
 function Issuers({ filters }) {
-  const listing = useListing("jwt/issuers", filters, 8);
-  const first = useRef(); // stays open while the list is searched or paged
-  first.current ??= listing.rows?.[0]?.name;
-  const name = filters.issuer || first.current;
+  const listing = useListing("jwt/issuers", filters, 8), name = useOpened(listing, filters.issuer);
   return html`
-    <div class="issuer-picker">
-      ${listing.rows?.map((row) => html`
-        <a key=${row.name} href=${href("issuers", { ...filters, issuer: row.name })} aria-current=${row.name === name} data-row>
-          <b><${Text} value=${row.name} /></b>${row.info && outlook(row.info)}
-        </a>`)}
-      <${Problem} error=${listing.error} />
-      <${Find} label="Find an issuer" field="issuer" filters=${filters} listing=${listing} />
-    </div>
-    <${Pages} filters=${filters} listing=${listing} />
+    <${Picker} label="Find an issuer" field="issuer" name=${name} filters=${filters} listing=${listing} outlook=${outlook} />
     ${name ? html`<${Issuer} key=${name} name=${name} onChange=${listing.reload} />` : listing.empty && html`
       <${Box} title="No issuer yet">
         <div class="pad stack">
@@ -46,10 +39,11 @@ function Issuers({ filters }) {
     ${listing.rows && html`<${Deleted} at="jwt/issuers" kind="issuer" />`}`;
 }
 
-function outlook({ active_version, versions, rotation }) {
-  const pending = versions.find((v) => v.state === "pending");
-  const [tone, text] = !active_version ? ["bad", "issues no tokens"]
-    : pending ? ["muted", `version ${pending.version} is pending`]
-    : rotation.period ? ["muted", `rotates every ${duration(rotation.period)}`] : ["warn", "no automatic rotation"];
-  return html`<span class="small ${tone}">${text}</span>`;
+function outlook(issuer) {
+  const { active_version, rotation, outbound } = issuer, pending = pendingOf(issuer), expiry = certificateTone(signerOf(issuer));
+  if (!active_version) return ["bad", `${outbound ? "outbound, " : ""}issues no tokens`];
+  if (outbound && expiry) return [expiry, `outbound, its certificate ${expiry === "bad" ? "has expired" : "expires soon"}`];
+  if (outbound) return ["muted", pending ? `outbound, version ${pending.version} waits` : "outbound"];
+  if (pending) return ["muted", `version ${pending.version} is pending`];
+  return rotation.period ? ["muted", `rotates every ${duration(rotation.period)}`] : ["warn", "no automatic rotation"];
 }

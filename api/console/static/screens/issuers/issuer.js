@@ -1,7 +1,8 @@
 // One issuer, and its actions.
+import { algorithms } from "../../jose/algorithms.js";
 import { Action, ActionDialog, command, Loaded, Problem, useRights } from "../../parts/actions.js";
 import { get, path, request, useLoad } from "../../parts/api.js";
-import { Field, Notice, Tag } from "../../parts/controls.js";
+import { Button, Field, Notice, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
 import { href } from "../../parts/route.js";
@@ -9,7 +10,8 @@ import { listOf, Text } from "../../parts/text.js";
 import { duration, Time } from "../../parts/time.js";
 import { Facts } from "./facts.js";
 import { Restored } from "./listing.js";
-import { Events, IfRotated, isSymmetric, Lanes, NextRotation, pendingOf, signerOf } from "./rotation.js";
+import { Activate, canActivate, ForPartner, Outlook } from "./outbound.js";
+import { algOf, Events, IfRotated, isPublished, isSymmetric, Lanes, NextRotation, pendingOf, signerOf } from "./rotation.js";
 import { Reason, reasonFlag, StateDialog, useChange, Versions } from "./versions.js";
 
 export function Issuer({ name, onChange }) {
@@ -19,11 +21,11 @@ export function Issuer({ name, onChange }) {
 }
 
 function Details({ issuer, stale, reload }) {
-  const { name, versions } = issuer;
+  const { name, versions, outbound } = issuer;
   // The schedule changes only with the revision, so it needs no refresh of its own.
   const schedule = useLoad((signal) => get(path`jwt/rotation/${name}`, {}, signal), [issuer.revision, stale], { once: true });
   const at = { rotate: path`jwt/rotate/${name}`, cancel: path`jwt/rotation/${name}/cancel`, state: path`jwt/issuers/${name}/state`,
-    compromise: path`jwt/compromise/${name}`, grants: path`jwt/grants/${name}` };
+    compromise: path`jwt/compromise/${name}`, grants: path`jwt/grants/${name}`, revoke: path`jwt/revoke/${name}`, activate: path`jwt/rotation/${name}/activate` };
   const lacks = useRights(Object.values(at));
   const change = useChange(reload);
   const { open, setOpen } = change;
@@ -31,16 +33,29 @@ function Details({ issuer, stale, reload }) {
   const main = pending ? { label: "Cancel the rotation…", lacks: lacks(at.cancel, "update"), run: () => setOpen({ cancel: pending.version }) }
     : { label: "Rotate…", key: "r", lacks: lacks(at.rotate, "update"), run: () => setOpen({ rotate: true }) };
   const compromise = { label: "A key is compromised…", lacks: lacks(at.compromise, "update", "sudo"), run: () => setOpen({ compromise: true }) };
-  useCommands([main, compromise].filter((action) => !action.lacks));
+  const activate = outbound && pending && { label: `Activate version ${pending.version}…`, lacks: lacks(at.activate, "update"), run: () => setOpen({ activate: pending }) };
+  useCommands([activate, main, compromise].filter((action) => action && !action.lacks));
+  const signing = (v) => v.version === issuer.active_version ? "signs now" : canActivate(issuer, v) && (lacks(at.activate, "update") ? "can be activated" : html`
+    <${Button} kind="small nowrap" aria-label="${v.activation_time ? "Go back to" : "Activate"} version ${v.version}" onClick=${() => setOpen({ activate: v })}>
+      ${v.activation_time ? "Go back…" : "Activate…"}
+    <//>`);
+  const columns = {
+    Algorithm: (v) => algOf(issuer, v.version),
+    "Key id": (v) => html`<code><${Text} value=${v.kid} /></code>${v.imported && " (imported)"}`,
+    ...outbound && { Signing: signing },
+  };
+  const events = schedule.data && html`<${Events} issuer=${issuer} timeline=${schedule.data.timeline} />`;
 
   return html`
     <section class="box">
       <div class="pad stack">
-        <${NextRotation} issuer=${issuer} schedule=${schedule.data} />
+        <${outbound ? Outlook : NextRotation} issuer=${issuer} schedule=${schedule.data} />
         ${!issuer.active_version && html`
-          <${Notice} tone="bad">This issuer issues no tokens now: version ${signer?.version} is ${signer?.state}. Re-enable it, or rotate.<//>`}
+          <${Notice} tone="bad">This issuer issues no tokens now${outbound ? ". Activate or re-enable a version whose key the partner has on record."
+            : `: version ${signer?.version} is ${signer?.state}. Re-enable it, or rotate.`}<//>`}
         ${versions.some((v) => v.state === "suspended") && html`<${Restored} key=${issuer.revision} issuer=${name} />`}
         <div class="row">
+          ${activate && html`<${Action} kind="primary" lacks=${activate.lacks} onClick=${activate.run}>${activate.label}<//>`}
           <${Action} kind=${pending ? "" : "primary"} lacks=${main.lacks} shortcut=${main.key} onClick=${main.run}>${main.label}<//>
           <${Action} kind="danger" lacks=${compromise.lacks} onClick=${compromise.run}>${compromise.label}<//>
           <a href=${href("audit", { key: name })}>Who used it?</a>
@@ -48,22 +63,19 @@ function Details({ issuer, stale, reload }) {
         ${change.notice}
         <${Problem} error=${schedule.error} />
       </div>
-      ${schedule.data ? html`<${Lanes} issuer=${issuer} timeline=${schedule.data.timeline} />` : !schedule.error && html`<div class="lanes" aria-busy="true" />`}
+      ${!outbound && (schedule.data ? html`<${Lanes} issuer=${issuer} timeline=${schedule.data.timeline} />`
+        : !schedule.error && html`<div class="lanes" aria-busy="true" />`)}
     </section>
     <div class="columns">
-      <${Facts} issuer=${issuer} lacksGrants=${lacks(at.grants, "update")}>
-        ${schedule.data && html`<${Events} issuer=${issuer} timeline=${schedule.data.timeline} />`}
+      <${Facts} issuer=${issuer} lacks=${lacks}>
+        ${outbound ? html`<${ForPartner} issuer=${issuer} />` : events}
         <${Versions} versions=${versions.slice(-50)} total=${versions.length} lacks=${lacks(at.state, "update")} onMove=${(move) => setOpen({ move })}
-          columns=${{ "Key id": (v) => html`<code><${Text} value=${v.kid} /></code>${v.imported && " (imported)"}` }} />
+          columns=${columns} />
+        ${outbound && events}
       <//>
     </div>
-    ${open?.rotate && html`
-      <${ActionDialog} title="Rotate the key of ${name}" confirm="Rotate" command=${command`signet issuer rotate ${name}`}
-        ...${change.dialog(at.rotate, {}, "The rotation was started.")}>
-        <p><${IfRotated} issuer=${issuer} /> You can cancel the rotation until the new version signs.</p>
-        ${signer?.imported && html`<${Notice} tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
-          Whoever has it on record, and does not fetch the published keys, will refuse the new tokens.<//>`}
-      <//>`}
+    ${open?.rotate && html`<${Rotate} issuer=${issuer} at=${at.rotate} change=${change} />`}
+    ${open?.activate && html`<${Activate} issuer=${issuer} version=${open.activate} at=${at.activate} change=${change} />`}
     ${open?.cancel && html`
       <${ActionDialog} title="Cancel the rotation of ${name}" confirm="Erase version ${open.cancel}" command=${command`signet issuer cancel-rotation ${name}`}
         ...${change.dialog(at.cancel, {}, "The rotation was cancelled.")}>
@@ -73,9 +85,30 @@ function Details({ issuer, stale, reload }) {
     ${open?.move && html`
       <${StateDialog} change=${change} at=${at.state} version=${open.move} back=${[open.move.retirement_time ? "retired" : "active"]}
         commandFor=${(state, reason) => command`signet issuer state ${name} ${open.move.kid} ${state} ${reason}`}>
-        Signet refuses the tokens of this version at once${!isSymmetric(issuer) && ", and other verifiers when their cached key set expires"}.
-        ${open.move.state === "active" && html` <b>The issuer stops issuing tokens.</b>`}
+        ${outbound ? "This version cannot sign while it is suspended. The partner does not learn of it."
+          : `Signet refuses the tokens of this version at once${isPublished(issuer, open.move.version) ? ", and other verifiers when their cached key set expires" : ""}.`}
+        ${open.move.version === issuer.active_version && html` <b>The issuer stops issuing tokens.</b>`}
       <//>`}`;
+}
+
+const algHint = "kube-apiserver's --oidc-* flags and Entra's federation take RS256 only.";
+
+function Rotate({ issuer, at, change }) {
+  const { name, outbound } = issuer, signer = signerOf(issuer);
+  const [alg, setAlg] = useState(issuer.alg);
+  const other = alg !== issuer.alg;
+  const choices = [...algorithms.keys()].filter((one) => outbound || isSymmetric(issuer) || !one.startsWith("HS")); // verifiers could not follow to a shared secret
+  return html`
+    <${ActionDialog} title="Rotate the key of ${name}" confirm="Rotate" command=${command`signet issuer rotate ${name} ${other ? ["--alg", alg] : []}`}
+      ...${change.dialog(at, other ? { alg } : {}, outbound ? "The new version was created." : "The rotation was started.")}>
+      <p>${outbound ? `Version ${issuer.latest_version + 1} is created, and waits. Register its key with the partner, and then activate it.`
+        : html`<${IfRotated} issuer=${issuer} alg=${alg} />`} You can cancel the rotation until the new version signs.</p>
+      <${Field} label="Algorithm of the new version" options=${choices.map((one) => [one, one === issuer.alg ? `${one}, as now` : one])} value=${alg} onChange=${setAlg}
+        hint=${!outbound && algHint} />
+      ${other && !outbound && html`<${Notice} tone="warn">A verifier with a list of algorithms needs both ${issuer.alg} and ${alg} on it before the new version signs.<//>`}
+      ${signer?.imported && !outbound && html`<${Notice} tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
+        ${" "}Whoever has it on record, and does not fetch the published keys, will refuse the new tokens.<//>`}
+    <//>`;
 }
 
 // The button works only after a dry run for the chosen version.
@@ -102,14 +135,15 @@ function Compromise({ issuer, at, change }) {
 
 function Impact({ issuer, answer: { data: impact, warnings } }) {
   const { version, signed_since, next_version, next_unknown, profiles } = impact;
-  const cached = !isSymmetric(issuer);
+  const { outbound } = issuer, cached = isPublished(issuer, version);
   const until = html`<b>until <${Time} value=${impact.cached_until} /></b>`;
   return html`
     <p><${Tag}>Dry run<//> Nothing has changed yet. If you confirm now:</p>
     <ul class="impact">
-      <li>Signet <b>refuses every token of version ${version}</b> at once. ${signed_since
+      <li>${outbound ? html`Version ${version} <b>never signs again</b>.` : html`Signet <b>refuses every token of version ${version}</b> at once.`} ${signed_since
         ? html`It signed from <${Time} value=${signed_since} /> to <${Time} value=${impact.signed_until} />.` : "It has signed nothing here."}</li>
-      <li>${version !== signerOf(issuer)?.version ? (next_version ? `Version ${next_version} goes on signing.` : "No version signs, as before.") : html`
+      <li>${version !== signerOf(issuer)?.version ? (next_version ? `Version ${next_version} goes on signing.` : "No version signs, as before.")
+        : outbound ? html`The issuer <b>issues no tokens</b> until you activate another version.` : html`
         ${next_version ? `Version ${next_version}` : "A new version"} signs at once.
         ${cached && next_unknown && html` Verifiers with a cached key set may <b>refuse its tokens</b> for up to ${duration(issuer.jwks_max_age)}.`}`}</li>
       ${cached && html`<li>Verifiers that do not ask Signet may accept forged tokens ${until}, when their cached key set expires.</li>`}

@@ -1,8 +1,8 @@
 // The lists of issuers and of keys: pages, search, and what was deleted or restored.
-import { Command, command } from "../../parts/actions.js";
+import { Command, command, Problem } from "../../parts/actions.js";
 import { get, list, useLoad } from "../../parts/api.js";
 import { Box, CopyButton, Field, Notice } from "../../parts/controls.js";
-import { html } from "../../parts/html.js";
+import { html, useRef } from "../../parts/html.js";
 import { go, href } from "../../parts/route.js";
 import { count, number, Text } from "../../parts/text.js";
 import { Time } from "../../parts/time.js";
@@ -41,6 +41,28 @@ export const Pages = ({ filters, listing: { rows, found, next } }) => filters.fi
       ${filters.after && html`<a href=${href("issuers", { ...filters, after: "" })}>First page</a>`}
       ${next && html`<a href=${href("issuers", { ...filters, after: next })}>Next page</a>`}
     </p>`;
+
+/** Returns the name that the fragment has, or else the first of the list, which stays open while the list is searched or paged. */
+export function useOpened(listing, named) {
+  const first = useRef();
+  first.current ??= listing.rows?.[0]?.name;
+  return named || first.current;
+}
+
+/** A card for each issuer of the page. outlook(info) gives its tone and a few words. */
+export const Picker = ({ label, field, name, filters, listing, outlook }) => html`
+  <div class="issuer-picker">
+    ${listing.rows?.map((row) => {
+      const [tone, text] = row.info ? outlook(row.info) : [];
+      return html`
+        <a key=${row.name} href=${href("issuers", { ...filters, [field]: row.name })} aria-current=${row.name === name} data-row>
+          <b><${Text} value=${row.name} /></b>${text && html`<span class="small ${tone}">${text}</span>`}
+        </a>`;
+    })}
+    <${Problem} error=${listing.error} />
+    <${Find} label=${label} field=${field} filters=${filters} listing=${listing} />
+  </div>
+  <${Pages} filters=${filters} listing=${listing} />`;
 
 export const mountFlag = (mount) => mount && mount !== "transit" ? ["--mount", mount] : [];
 

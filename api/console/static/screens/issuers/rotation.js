@@ -10,12 +10,23 @@ export const isSymmetric = (issuer) => issuer.alg.startsWith("HS");
 export const pendingOf = (issuer) => issuer.versions.find((v) => v.state === "pending");
 
 /** The version that signs, or would sign if it were not suspended. */
-export const signerOf = (issuer) => issuer.versions.findLast((v) => v.activation_time);
+export const signerOf = ({ versions, active_version }) => versions.find((v) => v.version === active_version)
+  ?? versions.filter((v) => v.activation_time).sort((a, b) => new Date(a.activation_time) - new Date(b.activation_time)).at(-1);
+
+/** A version that does not exist yet has the issuer's algorithm, and so has each version of an older node. */
+export const algOf = (issuer, version) => issuer.versions.find((v) => v.version === version)?.alg ?? issuer.alg;
+
+// Returns the algorithm that a version replaces, if that is another one. Cancelled versions never signed.
+function formerAlg(issuer, version) {
+  const before = issuer.versions.findLast((v) => v.version < version && v.activation_time);
+  return !issuer.outbound && before?.alg !== algOf(issuer, version) && before?.alg;
+}
 
 /** The node reports 0 for the default, which is also the minimum. */
 export const leadTime = (issuer) => duration(Math.max(issuer.rotation.lead_time ?? 0, 2 * issuer.jwks_max_age));
 
-const published = (issuer) => isSymmetric(issuer) ? "created" : "published";
+/** Reports whether a version's public key is, or will be, in the key set. */
+export const isPublished = (issuer, version) => !issuer.outbound && !algOf(issuer, version).startsWith("HS");
 
 // A step of the schedule can be late, but is not over until the node says so.
 function Due({ time }) {
@@ -29,8 +40,8 @@ function Afterwards({ issuer, until }) {
       ${" "}Issued tokens stay valid.`;
 }
 
-export const IfRotated = ({ issuer }) => html`
-  Version ${issuer.latest_version + 1} is ${published(issuer)} first, and takes over signing after the lead time of ${leadTime(issuer)}.
+export const IfRotated = ({ issuer, alg = issuer.alg }) => html`
+  Version ${issuer.latest_version + 1} is ${alg.startsWith("HS") ? "created" : "published"} first, and takes over signing after the lead time of ${leadTime(issuer)}.
   ${" "}<${Afterwards} issuer=${issuer} />`;
 
 /** Answers "what will happen at the next rotation?". Without the schedule, which needs a right of its own, it has fewer times. */
@@ -41,7 +52,9 @@ export function NextRotation({ issuer, schedule }) {
     const removal = schedule?.timeline.find((e) => e.event === "removed" && e.version === issuer.active_version);
     return html`
       <h2 class="lead">${name} is rotating: version ${pending.version} takes over signing <${Due} time=${pending.active_at} />.</h2>
-      <p>The switch is automatic, at <${Time} value=${pending.active_at} />. <${Afterwards} issuer=${issuer} until=${removal?.time} /></p>`;
+      <p>The switch is automatic, at <${Time} value=${pending.active_at} />. <${Afterwards} issuer=${issuer} until=${removal?.time} /></p>
+      ${formerAlg(issuer, pending.version) && html`
+        <p><b>The algorithm changes from ${formerAlg(issuer, pending.version)} to ${pending.alg}.</b> A verifier with a list of algorithms needs both on it by then.</p>`}`;
   }
   const start = next ? html`${name} rotates <${Due} time=${next} />` : period && !schedule && `${name} rotates every ${duration(period)}`;
   return start ? html`
@@ -59,10 +72,11 @@ const eventsOf = (issuer, timeline) => timeline.flatMap((e) =>
 // What an event is called once it has happened and before, and what it means.
 function wordsFor({ event, version }, issuer) {
   const suspended = issuer.versions.find((v) => v.version === version)?.state === "suspended";
-  const keySet = !isSymmetric(issuer);
+  const keySet = isPublished(issuer, version), published = keySet ? "published" : "created", former = formerAlg(issuer, version);
+  const change = former ? `, with ${algOf(issuer, version)} instead of ${former}` : "";
   return {
-    published: [`was ${published(issuer)}`, `is ${published(issuer)}`, keySet && "Verifiers can fetch it before it signs."],
-    active: ["started signing", "starts signing", keySet && `Every cached key set has version ${version} by then.`],
+    published: [`was ${published}`, `is ${published}`, keySet && "Verifiers can fetch it before it signs."],
+    active: [`started signing${change}`, `starts signing${change}`, keySet && `Every cached key set has version ${version} by then.`],
     retired: ["was retired", "is retired", !suspended && `Tokens of version ${version} stay valid.`],
     suspended: ["was suspended"],
     compromised: ["was marked compromised"],
@@ -78,7 +92,7 @@ export function Events({ issuer, timeline }) {
   const coming = all.filter(([e]) => e.expected);
   const rows = [...all.filter(([e]) => !e.expected).slice(-4), ...coming.slice(0, 30)];
   return html`
-    <${Box} title="What happens, exactly"
+    <${Box} title=${issuer.outbound ? "What happened" : "What happens, exactly"}
       tools=${rows.length < all.length && html`<span class="small">All events: <code>signet issuer rotation ${issuer.name}</code></span>`}>
       <table class="cards rotation-events">
         <thead><tr><th>When</th><th>What</th></tr></thead>
@@ -123,6 +137,8 @@ export function Lanes({ issuer, timeline }) {
   const now = useNow();
   const events = eventsOf(issuer, timeline).map((e) => ({ ...e, at: +new Date(e.time) }));
   const all = [...new Set(events.map((e) => e.version))].sort((a, b) => b - a), shown = all.slice(0, mostLanes);
+  const secret = !all.some((version) => isPublished(issuer, version));
+  const mixed = new Set(shown.map((version) => algOf(issuer, version))).size > 1;
   const timesOf = (expected) => events.filter((e) => shown.includes(e.version) && !e.expected === !expected).map((e) => e.at);
   const past = [...new Set(timesOf(false))].slice(-2), coming = timesOf(true);
   const ticks = [...new Set([...past, ...coming])].sort((a, b) => a - b); // each starts a column
@@ -131,8 +147,8 @@ export function Lanes({ issuer, timeline }) {
   const part = column + 1 < ticks.length ? (reached - ticks[column]) / (ticks[column + 1] - ticks[column]) : 0.5;
   const position = (column + 0.08 + 0.84 * part) / ticks.length;
   const keySets = ticks.map((tick) => {
-    const versions = all.filter((v) => ["pending", "signs", "verifies"].includes(phaseAt(events, v, tick))).reverse();
-    return isSymmetric(issuer) ? "nothing: only Signet can verify" : versions.length > 4 ? `${versions.length} versions` : listOf(versions) || "no key";
+    const versions = all.filter((v) => isPublished(issuer, v) && ["pending", "signs", "verifies"].includes(phaseAt(events, v, tick))).reverse();
+    return secret ? "nothing: only Signet can verify" : versions.length > 4 ? `${versions.length} versions` : listOf(versions) || "no key";
   });
   return html`
     <div class="lanes" role="img" aria-label="The rotation as a picture. The table below says the same." style="--columns: ${ticks.length}; --now: ${100 * position}%">
@@ -145,11 +161,12 @@ export function Lanes({ issuer, timeline }) {
       </div>
       ${shown.map((version) => html`
         <div class="lane">
-          <p><b>Version ${version}</b> <${State} state=${issuer.versions.find((v) => v.version === version)?.state ?? "planned"} /></p>
+          <p><b>Version ${version}</b> <${State} state=${issuer.versions.find((v) => v.version === version)?.state ?? "planned"} />
+            ${mixed && html`<span class="muted alg">${algOf(issuer, version)}</span>`}</p>
           <div class="track">${bars(ticks.map((tick) => phaseAt(events, version, tick)), (phase) => `phase-${phase}`)}</div>
         </div>`)}
       <div class="lane">
-        <p><b>Verifiers see</b>${!isSymmetric(issuer) && html` <span class="muted nowrap">up to ${duration(issuer.jwks_max_age)} late</span>`}</p>
+        <p><b>Verifiers see</b>${!secret && html` <span class="muted nowrap">up to ${duration(issuer.jwks_max_age)} late</span>`}</p>
         <div class="track">${bars(keySets, () => "key-set")}</div>
       </div>
       ${events.some((e) => !e.kid) && html`<p class="muted">The old version gets its removal time when the rotation starts.</p>`}

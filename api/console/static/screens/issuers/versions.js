@@ -24,7 +24,7 @@ export function useChange(reload) {
     <${Notice} tone=${result.warnings ? "warn" : ""}>
       ${result.done}${result.warnings?.map((text) => html`<p>Warning: <${Text} value=${text} fold=${2000} /></p>`)}
     <//>`;
-  return { open, setOpen, dialog, notice };
+  return { open, setOpen, dialog, notice, forget: () => setResult() };
 }
 
 export const Reason = (props) => html`<${Field} label="Reason" hint="Goes into the audit log. At most 256 bytes." ...${props} />`;

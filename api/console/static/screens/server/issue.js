@@ -40,9 +40,11 @@ function IssueDialog({ issuer, profile, form, setForm, ...rest }) {
   const rules = useLoad((signal) => get(path`jwt/issuers/${issuer}/profiles/${profile}`, {}, signal), [], { once: true }).data?.profile;
   const rule = (words, values) => values?.length > 0 && html`${words} <code><${Text} value=${[values].flat().join(" ")} /></code> `;
   const field = (name) => ({ value: form[name], onChange: (value) => setForm((old) => ({ ...old, [name]: value })), mono: true });
-  const fields = { sub: form.sub, aud: form.aud.split(" ").filter(Boolean), scope: form.scope.trim(), ttl: form.ttl.trim() };
+  const listed = rules?.scope_format === "list"; // its members may hold spaces
+  const scope = listed ? form.scope.split("\n").map((line) => line.trim()).filter(Boolean) : form.scope.trim();
+  const fields = { sub: form.sub, aud: form.aud.split(" ").filter(Boolean), scope, ttl: form.ttl.trim() };
   const claims = form.claims.trim();
-  const sign = command`signet jwt sign ${issuer} ${profile} ${flags({ ...fields, "claims-file": claims && "claims.json" })}`;
+  const sign = command`signet jwt sign ${issuer} ${profile} ${flags({ ...fields, ...listed && { scope: "", "scope-item": scope }, "claims-file": claims && "claims.json" })}`;
   const { required, allowed, forbidden } = rules?.claims ?? {};
   return html`
     <${ActionDialog} title="Issue a token" confirm="Issue" ...${rest} act=${() => post(path`jwt/sign/${issuer}/${profile}`, bodyOf(fields, claims))}
@@ -50,7 +52,7 @@ function IssueDialog({ issuer, profile, form, setForm, ...rest }) {
       <p>This is a real token of <b><${Text} value=${issuer} /></b> by the profile <b><${Text} value=${profile} /></b>. It replaces the token on this screen.</p>
       <${Field} label="Subject" ...${field("sub")} hint=${rule("Must match", rules?.subject)} />
       <${Field} label="Audience" ...${field("aud")} hint=${rule("Allowed:", rules?.audience) || "Separate several by spaces."} />
-      <${Field} label="Scopes" ...${field("scope")} hint=${rule("Allowed:", rules?.scopes)} />
+      <${Field} label=${listed ? "Scopes, one a line" : "Scopes"} rows=${listed ? 3 : undefined} ...${field("scope")} hint=${rule("Allowed:", rules?.scopes)} />
       <${Field} label="Lifetime" ...${field("ttl")}
         hint=${`Such as 10m.${rules?.ttl ? ` The default is ${duration(rules.ttl)}, the limit ${duration(rules.max_ttl)}.` : ""}`} />
       <${Field} label="Other claims, as a JSON object" rows="3" ...${field("claims")}

@@ -1,7 +1,7 @@
 // The names of issuers and profiles: found by the token, taken from a link, or typed.
 import { list, useLoad } from "../../parts/api.js";
 import { Field } from "../../parts/controls.js";
-import { html, useEffect, useId, useState } from "../../parts/html.js";
+import { html, useEffect, useId, useRef, useState } from "../../parts/html.js";
 
 /** Returns a name from the fragment. Other text is ignored, because a copied command could take it for a flag. */
 export const nameIn = (params, name) => /^\w[\w.@-]*$/.exec(params.get(name) ?? "")?.[0];
@@ -17,28 +17,47 @@ export function NameField({ names, onChange, ...rest }) {
     <datalist id=${id}>${names.map((name) => html`<option value=${name} />`)}</datalist>`;
 }
 
-/** Returns the issuer to ask about a token, and a hint that says where its name came from. */
-export function useIssuer(token, header, claims, params) {
+/**
+ * Returns the issuer to ask about a token, and a hint that says where its name came from. `own` or `foreign` is its
+ * description, if the caller may list it.
+ */
+export function useIssuer({ token, header, claims, opaque }, params) {
   const { data, error } = useLoad((signal) => list("jwt/issuers", { detail: true }, signal), [], { once: true });
   const linked = nameIn(params, "issuer");
   const [chosen, choose] = useState({ name: linked });
   useEffect(() => choose({ name: linked }), [linked]);
-  const names = data?.keys ?? [], issuers = Object.entries(data?.key_info ?? {});
+  const listed = !!(data || error), names = data?.keys ?? [], issuers = Object.entries(data?.key_info ?? {});
   const iss = claims?.iss ?? header?.iss; // an encrypted token may repeat iss in its header
   const byKID = issuers.filter(([, about]) => about.versions.some((version) => version.kid === header?.kid));
-  const byURL = (byKID.length ? byKID : issuers).find(([, about]) => about.issuer === iss); // imported keys may share a kid
+  const hasISS = ([, about]) => [about, ...about.versions].some((one) => one.issuer && one.issuer === iss); // a version of an outbound issuer may have its own
+  const byURL = byKID.find(hasISS) ?? issuers.find(hasISS); // imported keys may share a kid
+
+  // Foreign issuers are listed only once no own one fits, because a denied list counts toward an alarm.
+  const unknownISS = typeof iss === "string" && !byURL, wanted = useRef();
+  wanted.current ||= listed && (unknownISS || !!chosen.name && !names.includes(chosen.name));
+  const others = useLoad(wanted.current && ((signal) => list("jwt/foreign", { detail: true }, signal)), [], { once: true });
+  const foreigners = Object.entries(others.data?.key_info ?? {});
+  const ready = listed && (!unknownISS || !!(others.data || others.error));
+
   const guess = typeof iss === "string" && /\/issuers\/(\w[\w.-]*)$/.exec(iss)?.[1];
   const unmatched = token && iss && issuers.length === names.length && !data?.next && !error;
-  const missing = unmatched ? "No issuer here has the token's kid or iss." : "";
+  const missing = opaque ? "An opaque token does not name its issuer." : !unmatched || !ready ? ""
+    : `No issuer here has the token's kid or iss.${others.error ? " The foreign issuers could not be listed." : ""}`;
+  const possible = opaque ? names.filter((name) => !data.key_info?.[name]?.outbound) : names;
   const [issuer, hint] = [
     [chosen.token === (token ?? "") ? chosen.name : undefined],
     [byURL?.[0], "Found by the token's iss."],
+    [foreigners.find(([, about]) => [about.issuer].flat().includes(iss))?.[0], "A foreign issuer, found by the token's iss."],
     [byKID[0]?.[0], "Found by the token's kid."],
-    [chosen.name || undefined, missing],
+    [(!opaque || !data?.key_info?.[chosen.name]?.outbound) && chosen.name || undefined, missing],
     [!unmatched && guess || undefined, "Taken from the end of the token's iss."],
-    [names.length === 1 ? names[0] : undefined, missing],
+    [possible.length === 1 ? possible[0] : undefined, missing],
     ["", error ? "The issuers could not be listed, so type the name."
       : data && !names.length ? html`There is none yet. Create one with <code>signet issuer create</code>.` : missing],
   ].find(([name]) => name !== undefined);
-  return { issuer, hint, names, ready: !!(data || error), setIssuer: (name, of = token ?? "") => choose({ name, token: of }) };
+  const described = (all) => all.find(([name]) => name === issuer)?.[1];
+  return {
+    issuer, hint, names, foreignNames: others.data?.keys ?? [], ready, own: described(issuers), foreign: described(foreigners),
+    setIssuer: (name, of = token ?? "") => choose({ name, token: of }),
+  };
 }

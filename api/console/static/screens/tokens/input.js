@@ -42,7 +42,8 @@ export function TokenPanel({ text, onText, found, chosen, onChoose, token, onSam
           </p>`}
         <${Overlay} label="Token" value=${text} onChange=${onText} placeholder="eyJhbGciOi…" data-search data-token>
           ${chosen ? html`
-            <span class="muted">${text.slice(0, chosen.start)}</span><${Coloured} text=${text.slice(chosen.start, chosen.end)} />
+            <span class="muted">${text.slice(0, chosen.start)}</span>
+            ${chosen.opaque ? html`<span class="part-claims">${text.slice(chosen.start, chosen.end)}</span>` : html`<${Coloured} text=${text.slice(chosen.start, chosen.end)} />`}
             <span class="muted">${text.slice(chosen.end)}</span>` : text.slice(0, maxText)}
         <//>
         ${token && html`<div class="row"><${Legend} token=${token} /><${CopyButton} kind="small" text=${token.compact}>Copy token<//></div>`}

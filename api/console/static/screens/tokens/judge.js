@@ -2,7 +2,7 @@
 import { maxText, opaqueKind } from "../../jose/find.js";
 import { quote } from "../../jose/json.js";
 import { looksLikeKey } from "../../jose/keys.js";
-import { maxLeeway, seconds, untimely } from "../../jose/token.js";
+import { kindOf, maxLeeway, seconds, untimely } from "../../jose/token.js";
 import { listOf } from "../../parts/text.js";
 import { dateTime, duration } from "../../parts/time.js";
 
@@ -47,7 +47,13 @@ function time({ values, fault }, now) {
   return check("warn", "It has no exp. Signet refuses such tokens, but other verifiers may accept them.", "this token never expires");
 }
 
-function summary(token, checks) {
+/** What a token of each kind is for, where a verdict alone would mislead. */
+export const kindNotes = {
+  id: "An ID token tells the client in its aud who logged in. It is no access token, so every API must refuse it.",
+  bound: "This token is bound to its client's key (DPoP). A request with it also needs a fresh proof of that key, which a token alone cannot show.",
+};
+
+function summary(token, checks, kind) {
   const [, signature] = checks;
   const first = (state) => checks.find((one) => one.state === state);
   const unchecked = checks.filter((one) => one.state === "unknown").map((one) => one.name.toLowerCase().replace("revoked", "revocation"));
@@ -56,25 +62,35 @@ function summary(token, checks) {
   if (token.encrypted) return ["unknown", "This token is encrypted (a JWE).", "Only its header can be read here. If Signet holds its key, the server can decrypt it."];
   if (signature.state === "unknown") return ["unknown", "Decoded, but not verified: anyone could have written this token.", signature.text];
   if (first("warn")) return ["warn", `The signature matches, but ${first("warn").reason}.`, rest];
+  if (kind === "id") return ["good", "This is an ID token with a valid signature, and it has not expired.", rest];
+  if (kind === "bound") return ["warn", "The signature is valid, but the token works only with a proof of its key.", rest];
   return ["good", "The signature is valid, and the token has not expired.", rest];
 }
 
 /** Returns the verdict on a decoded token. `signature` is the result of verify, and `now` a Unix time. */
 export function judge(token, signature, { issuer, audience }, now) {
   const { iss, aud } = token.claims?.values ?? {}, unreadable = !token.claims && check("unknown", "not checked");
+  const kind = kindOf(token.claims?.values);
   const checks = Object.entries({
     Form: form(token),
     Signature: { ...signature, reason: signature.state === "bad" ? "the signature does not verify" : "the key is doubtful" },
     Issuer: unreadable || expectation("issuer", issuer, iss, iss === issuer),
     Audience: unreadable || expectation("audience", audience, aud, [aud].flat().includes(audience)),
     Time: unreadable || time(token.claims, now),
-    Revoked: check("unknown", "only the server knows"),
+    ...kind !== "id" && { Revoked: check("unknown", "only the server knows") },
+    ...kind === "bound" && { Proof: check("unknown", "only a request has one") },
   }).map(([name, result]) => ({ name, ...result }));
-  const [tone, title, text] = summary(token, checks);
+  const [tone, title, text] = summary(token, checks, kind);
   if (signature.state === "unknown") checks[1].text = "not checked";
   if (signature.state === "good") checks[1].text = undefined; // the key's panel has the details
-  return { tone, title, text, checks, token: token.compact };
+  return { tone, title, text, note: kindNotes[kind], checks, token: token.compact };
 }
+
+/** Returns the verdict on an opaque access token. */
+export const judgeOpaque = (token) => ({
+  tone: "unknown", title: "This is an opaque access token of Signet.", checks: [], token,
+  text: "Only the server can open it and check it. Keep it secret: it works like the JWT inside it.",
+});
 
 /** Returns the verdict on a text without a token. */
 export function noToken(text) {

@@ -46,7 +46,7 @@ export function ServerPanel({ token, onServer }) {
     <${Box} title="Ask the server" tools=${html`<${Tag}>needs a log-in<//>`}>
       <div class="pad stack">
         <p>The server has its issuers' keys and knows what was revoked. It can also issue, decrypt and revoke tokens.</p>
-        <p><${Button} onClick=${() => onServer(token?.compact)}>Continue with the server<//></p>
+        <p><${Button} onClick=${onServer}>Continue with the server<//></p>
         ${name && html`<${Command} text=${`signet jwt verify ${name} token.jwt`} />`}
       </div>
     <//>`;

@@ -17,15 +17,16 @@ export const Banner = ({ tone, icon = tone, title, tools, children }) => html`
   </section>`;
 
 // Screen readers are told the checks, because the title may change every second.
-export function Verdict({ tone, title, text, checks = [] }) {
+export function Verdict({ tone, title, text, note, checks = [] }) {
   const isFault = (check) => check.state === "bad" || check.state === "warn";
   const lines = checks.map((check) => `${check.name}: ${states[check.state]}${check.text ? ` (${check.text})` : ""}`);
-  const report = [title, text, ...lines].filter((line) => line && typeof line === "string").map(visible).join("\n");
+  const report = [title, note, text, ...lines].filter((line) => line && typeof line === "string").map(visible).join("\n");
   useCommands([checks.length && { label: "Copy the verdict", key: "y", run: () => copy(report) }]);
   return html`
     <${Banner} tone=${tone} title=${title} tools=${checks.length > 0 && html`<${CopyButton} text=${report} shortcut="y">Copy as text<//>`}>
       ${checks.filter((check) => isFault(check) && check.text && check.text !== text).map((check) => html`
         <p><b>${check.name}:</b> <${Sentence} text=${check.text} /></p>`)}
+      ${note && html`<p>${note}</p>`}
       <p><${Sentence} text=${text} /></p>
       ${checks.length > 0 && html`
         <ul class="checks">

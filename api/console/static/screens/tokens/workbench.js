@@ -14,7 +14,7 @@ import { Decoded } from "./decoded.js";
 import { draftOf, example, newDraft, sample } from "./draft.js";
 import { Editor } from "./editor.js";
 import { TokenPanel } from "./input.js";
-import { judge, noToken } from "./judge.js";
+import { judge, judgeOpaque, noToken } from "./judge.js";
 import { KeyPanel, ServerPanel } from "./keypanel.js";
 import { useResult } from "./result.js";
 import { Verdict } from "./verdict.js";
@@ -51,12 +51,18 @@ function usePaste(take) {
   });
 }
 
-const Side = ({ render, token }) => render({
-  token: token?.compact ?? "",
+const Side = ({ render, token, chosen }) => render({
+  token: chosen?.token ?? "",
+  opaque: !!chosen?.opaque,
   header: isObject(token?.header.value) ? token.header.value : undefined,
   claims: isObject(token?.claims?.value) ? token.claims.value : undefined,
   encrypted: !!token?.encrypted,
 });
+
+const Closed = () => html`
+  <${Box} title="Claims">
+    <p class="pad">An opaque token is a signed JWT that Signet has encrypted. The server shows its claims while it is active.</p>
+  <//>`;
 
 const Samples = ({ onSample }) => html`
   <${Box} title="No token at hand?">
@@ -70,22 +76,24 @@ const Samples = ({ onSample }) => html`
  * Shows the heading and everything below it, for the `text` that the parent holds.
  *
  * `headingTools` go beside the title; a function gets the chosen token and the expected audience. `verdict(local)` may return a
- * replacement for the page's own verdict, which has the chosen token as `token`. `side({ token, header,
- * claims, encrypted })` replaces the right column; without it, `onServer(token, audience)` leads to the server.
+ * replacement for the page's own verdict, which has the chosen token as `token`. Its `opened` is the
+ * content of an opaque token, as a compact JWT. `side({ token, header, claims, encrypted, opaque })`
+ * replaces the right column; without it, `onServer(token, audience)` leads to the server.
  */
 export function Workbench({ text, onText, headingTools, verdict, side, onServer }) {
   const now = useNow() / 1000;
   const [preferred, setPreferred] = useState();
   const found = useMemo(() => findTokens(text), [text]);
-  const chosen = found.find((one) => one.token === preferred) ?? found[0], compact = chosen?.token ?? "";
-  const token = useMemo(() => compact ? decode(compact) : undefined, [compact]);
+  const chosen = found.find((one) => one.token === preferred) ?? found.find((one) => one.name === "access_token") ?? found[0];
+  const compact = chosen?.token ?? "";
+  const token = useMemo(() => compact && !chosen.opaque ? decode(compact) : undefined, [compact]);
   useEffect(() => void (text || (warm ??= warmUp())), []);
 
   const keys = useGiven(token), given = side ? blank : keys.given;
   const key = keys.kind === "secret" ? { secret: given.secret } : { key: given.key };
   const verified = useResult(() => token && verify(token, key), [token, key.secret, key.key]);
   const signature = token && (withoutKey(token) ?? (verified?.state ? verified : { state: "unknown", text: "Checking the signature…" }));
-  const local = token ? judge(token, signature, given, now) : noToken(text);
+  const local = token ? judge(token, signature, given, now) : chosen ? judgeOpaque(compact) : noToken(text);
   const shown = verdict?.(local) ?? local;
 
   // A draft outlives the editor, so that Esc loses no work, but belongs to one token.
@@ -121,7 +129,8 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
   const claims = token?.claims?.values;
   const failed = claims && local.checks.map(({ name, state }) => state === "bad" && { Issuer: "iss", Audience: "aud", Time: untimely(claims, now) }[name]);
   // The table is most of the page. It need not be rendered again for the signature's result or a typed key.
-  const decoded = useMemo(() => token && html`<${Decoded} token=${token} failed=${failed} now=${now} />`, [token, String(failed), Math.floor(now)]);
+  const readable = useMemo(() => shown.opened ? decode(shown.opened) : token, [token, shown.opened]);
+  const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} now=${now} />`, [readable, String(failed), Math.floor(now)]);
   return html`
     <${Heading} title="Tokens">
       ${typeof headingTools === "function" ? headingTools(compact, given.audience) : headingTools}
@@ -142,11 +151,11 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
             </div>
           <//>
         </div>
-        <div class="column">${decoded ?? html`<${Samples} onSample=${showSample} />`}</div>
+        <div class="column">${decoded ?? (chosen ? html`<${Closed} />` : html`<${Samples} onSample=${showSample} />`)}</div>
         <div class="column">
-          ${side ? html`<${Side} render=${side} token=${token} />` : html`
-            <${KeyPanel} ...${keys} signature=${signature} claims=${claims} />
-            <${ServerPanel} token=${token} onServer=${(compact) => onServer(compact, given.audience)} />`}
+          ${side ? html`<${Side} render=${side} token=${token} chosen=${chosen} />` : html`
+            ${!chosen?.opaque && html`<${KeyPanel} ...${keys} signature=${signature} claims=${claims} />`}
+            <${ServerPanel} token=${token} onServer=${() => onServer(compact, given.audience)} />`}
         </div>
       </div>`}`;
 }
