@@ -85,6 +85,7 @@ func TestLoginExample(t *testing.T) {
 	x := startLoginExample(t)
 	t.Run("the login server refuses bad requests", x.testRefusals)
 	t.Run("the login server follows OpenID Connect", x.testOpenID)
+	t.Run("the API checks the JWT itself", x.testAPI)
 	t.Run("the pages work in a browser", x.testPages)
 }
 
@@ -424,4 +425,18 @@ func (x *loginExample) testOpenID(t *testing.T) {
 	}
 	other.send(303, "/account", "withdraw=wiki")
 	other.send(303, "/account", "withdraw=shop")
+}
+
+// The gateway asks for no scope, so only the API can give the 403.
+func (x *loginExample) testAPI(t *testing.T) {
+	v := newVisitor(t, nil)
+	for scope, want := range map[string]int{"orders:read": http.StatusOK, "orders:write": http.StatusForbidden} {
+		token := x.node.Must("jwt/sign/acme/access", object{"sub": "user:carol", "scope": scope}).Text("data", "token")
+		if r := v.do("GET", x.app+"api/orders", "", "Authorization", "Bearer "+token, "X-Signet-Token", "forged"); r.StatusCode != want {
+			t.Errorf("with the scope %s: %s, want %d", scope, r.Status, want)
+		}
+	}
+	if r := v.do("GET", x.api+"/api/orders", "", "X-Signet-Subject", "user:alice"); r.StatusCode != http.StatusUnauthorized {
+		t.Errorf("around the gateway, without a JWT: %s", r.Status)
+	}
 }
