@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"strconv"
 	"strings"
 )
 
@@ -24,5 +25,7 @@ func (rq *request) sendJWT(token []byte) {
 		return
 	}
 	rq.w.Header().Set("Content-Type", mediaJWT)
-	rq.send(http.StatusOK, token)
+	rq.w.Header().Set("Content-Length", strconv.Itoa(len(token)))
+	rq.writeHeader(http.StatusOK)
+	_, _ = rq.w.Write(token) // not by send, whose line break a gateway would copy into a header
 }
