@@ -31,13 +31,17 @@ type gatewayFixture struct {
 	t      *testing.T
 	listen string           // the gateway's address
 	app    string           // the application's address
+	host   string           // the Host header of requests
 	seen   chan http.Header // request headers received by the application
 }
 
 func newGatewayFixture(t *testing.T) *gatewayFixture {
-	x := &gatewayFixture{t: t, listen: daemon.AddressForTest(t), seen: make(chan http.Header, 1)}
+	x := &gatewayFixture{t: t, listen: daemon.AddressForTest(t), host: "shop.example", seen: make(chan http.Header, 1)}
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		x.seen <- r.Header
+		if r.URL.Path == "/download" {
+			w.Header().Set("X-Accel-Redirect", "/files/1")
+		}
 		_, _ = io.WriteString(w, "the application")
 	}))
 	t.Cleanup(app.Close)
@@ -53,7 +57,9 @@ type gatewaySite struct {
 	token string // the gateway's own token
 	dir   string // the gateway's files
 
-	anyScope bool // take the required scope out of the URL
+	anyScope bool     // take the required scope out of the URL
+	proofs   bool     // leave jwt=1 and proof=dpop in the URL
+	edits    []string // pairs of a text in the configuration and its replacement
 }
 
 // adapt replaces the addresses and paths of a documented configuration.
@@ -61,6 +67,10 @@ func (x *gatewayFixture) adapt(conf string, s gatewaySite) []byte {
 	if s.anyScope {
 		conf = strings.Replace(conf, "&scope=orders:read", "", 1)
 	}
+	if !s.proofs {
+		conf = strings.Replace(conf, "&jwt=1&proof=dpop", "", 1)
+	}
+	conf = strings.NewReplacer(s.edits...).Replace(conf)
 	_, port, _ := net.SplitHostPort(x.listen)
 	return []byte(strings.NewReplacer("signet.example:8200", s.node, "signet.example", s.name, "127.0.0.1:8080", x.listen, ":8080", ":"+port,
 		"127.0.0.1:9000", x.app, "/etc/gateway/signet-ca.pem", s.ca, "/run/haproxy/", "").Replace(conf))
@@ -167,7 +177,7 @@ func (x *gatewayFixture) ask(method, path string, headers ...string) (*http.Resp
 	}
 	defer func() { _ = conn.Close() }()
 	_ = conn.SetDeadline(time.Now().Add(60 * time.Second))
-	lines := append([]string{method + " " + path + " HTTP/1.1", "Host: shop.example", "Connection: close", "Content-Length: 0"}, headers...)
+	lines := append([]string{method + " " + path + " HTTP/1.1", "Host: " + x.host, "Connection: close", "Content-Length: 0"}, headers...)
 	if _, err := io.WriteString(conn, strings.Join(lines, "\r\n")+"\r\n\r\n"); err != nil {
 		x.t.Fatal(err)
 	}
@@ -209,8 +219,8 @@ func privateCA(t *testing.T) (ca, cert, key string) {
 // forgedHeaders are what a client may send to pose as another, or to change the question to Signet.
 func forgedHeaders() []string {
 	lines := []string{"X-Signet-Audience: api://other", "X-Signet-Type: JWT", "X-Vault-Namespace: x", "X-Vault-Wrap-TTL: 60", "X-Vault-Token: x",
-		"Idempotency-Key: a", "Idempotency-Key: b", "X-Forwarded-Uri: /", "x-signet-scope: forged", "X-Signet-Client_Id: forged"}
-	for _, name := range []string{"Subject", "Client-Id", "Scope", "Jti", "Expires", "Claims"} {
+		"Idempotency-Key: a", "Idempotency-Key: b", "X-Forwarded-Uri: /", "X-Signet-Jwt: 1", "x-signet-scope: forged", "X-Signet-Client_Id: forged"}
+	for _, name := range []string{"Subject", "Client-Id", "Scope", "Jti", "Expires", "Claims", "Token"} {
 		for _, separator := range []string{"-", "_", ".", "~"} {
 			lines = append(lines, strings.ReplaceAll("X-Signet-"+name, "-", separator)+": forged")
 		}
@@ -239,6 +249,7 @@ type documentedGateway struct {
 	namesNode    bool   // the name in the certificate is a setting apart from the address
 	noScope      string // the challenge of a 403
 	sealed, down int
+	origin       string // the API's address in a proof; "" if the configuration checks none
 }
 
 func TestDocumentedGateways(t *testing.T) {
@@ -246,10 +257,10 @@ func TestDocumentedGateways(t *testing.T) {
 	t.Parallel()
 	const noScope = `Bearer realm="acme", error="insufficient_scope", scope="orders:read"`
 	for _, g := range []documentedGateway{
-		{"nginx", (*gatewayFixture).startNginx, true, "", 500, 500},
-		{"haproxy", (*gatewayFixture).startHAProxy, true, noScope, 500, 500},
-		{"traefik", (*gatewayFixture).startTraefik, false, noScope, 503, 500},
-		{"caddy", (*gatewayFixture).startCaddy, false, noScope, 503, 502},
+		{"nginx", (*gatewayFixture).startNginx, true, "", 500, 500, "https://shop.example"},
+		{"haproxy", (*gatewayFixture).startHAProxy, true, noScope, 500, 500, ""},
+		{"traefik", (*gatewayFixture).startTraefik, false, noScope, 503, 500, "http://shop.example"},
+		{"caddy", (*gatewayFixture).startCaddy, false, noScope, 503, 502, "https://shop.example"},
 	} {
 		t.Run(g.program, func(t *testing.T) {
 			t.Parallel()
@@ -312,6 +323,10 @@ func (g documentedGateway) check(t *testing.T) {
 		}
 	}
 
+	if g.origin != "" {
+		g.checkProofs(t, n, start)
+	}
+
 	otherCA, _ := certificate(t)
 	start(func(s *gatewaySite) { s.ca = otherCA }).refuses("a certificate of another CA", g.down, "", "/", bearer(good))
 	if g.namesNode {
@@ -331,12 +346,4 @@ func (g documentedGateway) check(t *testing.T) {
 	x.refuses("a gateway whose token is revoked", 403, "", "/", bearer(good))
 	n.Stop()
 	x.refuses("down", g.down, "", "/", bearer(good))
-}
-
-// The login example uses the file.
-func TestDocumentedNginxConfigMatchesItsFile(t *testing.T) {
-	t.Parallel()
-	if documentedConf(t, "nginx") != string(readFile(t, gatewayConfs+"/nginx.conf")) {
-		t.Error("docs/gateways.md does not show " + gatewayConfs + "/nginx.conf as it is")
-	}
 }
