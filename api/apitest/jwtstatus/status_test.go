@@ -41,6 +41,7 @@ func TestEveryIssuedTokenIsFound(t *testing.T) {
 	first.Must("transit/keys/box", object{"type": "aes256-gcm96"})
 	first.Must("jwt/issuers/acme/profiles/own", object{"audience": []string{"api"}, "encrypt": object{"transit_key": "box", "alg": "dir", "enc": "A256GCM"}})
 	first.Must("jwt/issuers/acme/profiles/outside", encryptingTo(outside))
+	first.Must("jwt/issuers/acme/profiles/hidden", object{"audience": []string{"api"}, "format": "opaque"})
 	first.Must("identity/applications/shop", nil)
 	first.Must("jwt/issuers/acme/clients/shop", object{
 		"grant_types": []string{"authorization_code", "refresh_token"}, "profiles": []string{"access"}, "redirect_uris": []string{"https://shop.example/cb"},
@@ -73,6 +74,7 @@ func TestEveryIssuedTokenIsFound(t *testing.T) {
 		}
 		add(batch("access", 2*audit.ChunkItems+1))
 		add(issue(t, n, "acme", "own"))
+		add(issue(t, n, "acme", "hidden"))
 		open(issue(t, n, "acme", "outside"))
 		open(batch("outside", 2))
 		add(n.Must("jwt/grant/acme/access", object{"client_id": "shop", "sub": "bob"}).Text("data", "token"))

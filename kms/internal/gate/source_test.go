@@ -59,7 +59,7 @@ func TestCodesAndRefreshTokensAreScrubbed(t *testing.T) {
 	if name := "msgr.notifications-signing-key"; LooksSecret(name) {
 		t.Errorf("%s is taken for a token", name)
 	}
-	for _, prefix := range []string{"sgc.", "sgr."} {
+	for _, prefix := range []string{"sgc.", "sgr.", "sgo."} {
 		for _, token := range []string{prefix + body, prefix + body[:43]} { // also one that was cut short
 			if got := Scrub("jwt/issuers/" + token + "/clients"); got != "jwt/issuers/[redacted]/clients" {
 				t.Error(got)
@@ -80,7 +80,7 @@ func TestCodesAndRefreshTokensAreScrubbed(t *testing.T) {
 	if err := g.log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if log := read(); strings.Contains(log, body[:10]) || strings.Count(log, `"client_id":"[redacted]"`) != 2 {
+	if log := read(); strings.Contains(log, body[:10]) || strings.Count(log, `"client_id":"[redacted]"`) != 3 {
 		t.Errorf("log: %s", log)
 	}
 }
