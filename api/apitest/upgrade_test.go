@@ -2,6 +2,7 @@ package apitest_test
 
 import (
 	"maps"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -26,6 +27,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 	c := apitest.NewCluster(t, 3, apitest.Runs(releasedAtLevel6.Path(t)))
 	load := newSDKLoad(t, c, 1)
 	w := &everyWrite{t: t, c: c, routes: writeRoutes(t), hasMounts: true}
+	logins := newUpgradedLogins(t, c)
 	for i, n := range c.Nodes {
 		if got := levels(t, c.Nodes[2])["cluster"]; got != 6 {
 			t.Errorf("with %d nodes of this build the cluster is at level %d", i, got)
@@ -37,6 +39,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 		c.Settle()
 		if i < 2 {
 			w.under(c.Nodes[1]) // it leads once before its upgrade, and once after
+			logins.during(n)
 		}
 		for _, asked := range c.Nodes {
 			if ids, covered := searchedIDs(t, client.AuditFilter{Operation: "sys/init"}, asked); len(ids) == 0 || covered.Incomplete {
@@ -46,6 +49,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 	}
 	c.Eventually("the level rises", func() bool { return levels(t, c.Nodes[1])["cluster"] == currentLevel })
 	w.under(c.Nodes[2])
+	logins.after()
 	load.awaitCalls(30)
 	load.finish()
 	c.Nodes[0].Restart() // replays a log with entries of both builds
@@ -138,6 +142,82 @@ func grantsDuringUpgrade(t *testing.T, upgraded, old *apitest.Node) {
 	if at := wantStatus(t, acmeMetadata(upgraded), 200).Text("revocation_endpoint"); at != "" {
 		t.Errorf("the metadata names %s, which the old node does not serve", at)
 	}
+}
+
+// upgradedLogins are logins with the scope openid that live through a rolling upgrade from 0.5.0.
+type upgradedLogins struct {
+	t      *testing.T
+	c      *apitest.Cluster
+	tokens []string // the newest refresh token of each
+}
+
+const upgradedProfile = "jwt/issuers/logins/profiles/access"
+
+func newUpgradedLogins(t *testing.T, c *apitest.Cluster) *upgradedLogins {
+	l, n := &upgradedLogins{t: t, c: c}, c.Nodes[0]
+	newIssuer(t, n, "logins", nil)
+	n.Must(upgradedProfile, object{"scopes": []string{"openid"}})
+	wantStatus(t, sampleGrant(n, "logins", "access", "portal"), 200)
+	l.tokens = []string{l.login(n, nil).Text("data", "refresh_token")}
+	return l
+}
+
+func (l *upgradedLogins) login(n *apitest.Node, more object) apitest.Reply {
+	body := sampleLogin("portal")
+	body["scope"], body["claims"] = "openid", object{"sid": "phone"}
+	maps.Copy(body, more)
+	return n.DoRetrying("POST", "jwt/grant/logins/access", n.Root(), body)
+}
+
+func (l *upgradedLogins) token(n *apitest.Node, form url.Values) apitest.Reply {
+	return n.DoRetrying("POST", "/issuers/logins/token", "", form.Encode(), "Content-Type", formType)
+}
+
+// refresh refreshes every login at every node.
+func (l *upgradedLogins) refresh(idTokens bool) {
+	for _, n := range l.c.Nodes {
+		for i, token := range l.tokens {
+			r := wantStatus(l.t, l.token(n, sampleRefresh("portal", token)), 200)
+			if l.tokens[i] = r.Text("refresh_token"); (r.Text("id_token") != "") != idTokens {
+				l.t.Errorf("%s: an ID token is due: %t", n.ID(), idTokens)
+			}
+		}
+	}
+}
+
+// during checks that an upgraded node makes nothing that the last node, which is not upgraded, would misjudge.
+func (l *upgradedLogins) during(n *apitest.Node) {
+	t, old := l.t, l.c.Nodes[2]
+	wantText(t, n.Must(upgradedProfile, object{"scopes": []string{"openid"}}), "gives no ID tokens")
+	bound := sampleClient("access")
+	bound["dpop_bound_access_tokens"] = true
+	wantError(t, n.DoRetrying("POST", "jwt/issuers/logins/clients/portal", n.Root(), bound), 400, "cluster_level")
+	wantError(t, l.login(n, object{"claims": object{"groups": strings.Repeat("g", 2000)}}), 400, "cluster_level")
+
+	verifier, challenge := client.NewPKCE()
+	const redirect = "https://shop.example/cb"
+	code := wantStatus(t, l.login(n, object{"nonce": "n", "redirect_uri": redirect, "code_challenge": challenge}), 200).Text("data", "code")
+	r := l.token(old, url.Values{"grant_type": {"authorization_code"}, "client_id": {"portal"}, "code": {code}, "redirect_uri": {redirect}, "code_verifier": {verifier.Reveal()}})
+	l.tokens = append(l.tokens, wantStatus(t, r, 200).Text("refresh_token"))
+	l.refresh(false)
+
+	lost := wantStatus(t, l.login(n, nil), 200)
+	n.Must("jwt/revoke/logins", object{"sub": "user:2", "family": lost.Text("data", "family")})
+	wantError(t, l.token(old, sampleRefresh("portal", lost.Text("data", "refresh_token"))), 400, "invalid_grant")
+}
+
+// after checks that the logins get ID tokens once their profile is written again, and that any node ends a
+// login that another has just made.
+func (l *upgradedLogins) after() {
+	t, nodes := l.t, l.c.Nodes
+	l.refresh(false)
+	nodes[0].Must(upgradedProfile, object{"scopes": []string{"openid"}})
+	for i, n := range nodes {
+		lost := wantStatus(t, l.login(n, nil), 200).Text("data", "refresh_token")
+		nodes[(i+1)%3].Must("jwt/revoke/logins", object{"sub": "user:2", "sid": "phone"})
+		wantError(t, l.token(n, sampleRefresh("portal", lost)), 400, "invalid_grant")
+	}
+	l.refresh(true) // their sid was not stored
 }
 
 func acmeMetadata(n *apitest.Node) apitest.Reply {

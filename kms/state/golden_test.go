@@ -143,6 +143,10 @@ func goldenCommands() map[string]Command {
 		"revoke-wrapped-owner": &RevokeWrappedOwner{Owner: "o"},
 		"put-quota-items":      &authstate.PutQuota{Quota: authstate.Quota{Name: "q", Per: authstate.QuotaPerToken, Rate: 1, Interval: 1, Items: true}},
 		"turn-refresh":         &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Refresh: true}},
+		"turn-refresh-vouched": &TurnRefresh{acme, grant.Turn{Ref: user, Family: hash("f")[24:], Generation: 7, Vouched: true}},
+		"add-consent-sid":      &AddConsent{acme, grant.Consent{Terms: terms, Family: hash("f")[24:], SID: "phone"}},
+		"put-client-dpop":      &PutClient{acme, grant.Client{Issuer: "acme", Name: "shop", AuthMethod: grant.NoSecret, DPoP: true}},
+		"put-profile-openid":   &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "access", Definition: []byte("{}"), MaxTTL: 1, OpenID: true}},
 		"create-issuer-login":  &issuerstate.CreateIssuer{Issuer: withLogin, Key: key, Version: v},
 		"config-issuer-login":  &issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
 		"revoke-issued-family": &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{

@@ -17,6 +17,8 @@ import (
 const (
 	goldenCode    = "sgc.96ui1uYYOfdBN7VrqiOnwPBIXTu0NAMAaetmeeTIpdljcUhC4dRrqggqospmdOlbTwAYxdidL7IW0q7vVzSSKJw7DD8xXsvcd3y_wVWbUUikGFH9Jb6eh9k1g1_0_WR5NnkSE08cK3vkkaN-O3uTwEUeSP_E_ZL2ZRQ"
 	goldenRefresh = "sgr.PdmD8LwDhCZhamvwkflJHtyyg7dLyo214EyZrpZj4zJqEfZjT9-L29U7x_MjubNpfJpQ4LzNgeVcyZXkI0O47I5t7dALTUJEFOcssWDtAJmP6GHLV_jy9FbZ"
+	goldenBound   = "sgc.feOY6Nydf4aFy-HRbCe1RPKQJ2_mRLGiHSjS9d_ulYlSn_m0N2rpeQt5oJJKe-WOWsjtHdo-K2H5GA6hYwZ34LKy4bcYL4VYDPeV6owvQWg4kQW_B8QvWmzfRAN7lzGlivl3pQ"
+	goldenLate    = "sgr.XJiPgLCNH-4e1paAP7ZwWy-MSDRGuIrfuK9u4wdYSQjA6i7QQ-RQa7l1Thy6bHL-p3p6FekainneJvgC_E2DRKCDq6mzjcA2j6e2mwt_HsUeE-ysnBQNNNa-0bP8fFU"
 	goldenIssuer  = "u-acme"
 )
 
@@ -46,7 +48,10 @@ func TestGoldenGrantTokens(t *testing.T) {
 	t.Parallel()
 	code := refreshToken()
 	code.Generation, code.RedirectURI, code.Challenge = 0, "https://shop.example/cb", "challenge"
-	for want, token := range map[string]*credential.GrantToken{goldenCode: code, goldenRefresh: refreshToken()} {
+	bound, late := refreshToken(), refreshToken()
+	bound.Generation, bound.Nonce, bound.KeyThumbprint = 0, "nonce", "key"
+	late.KeyThumbprint, late.BoundLate = "key", true
+	for want, token := range map[string]*credential.GrantToken{goldenCode: code, goldenRefresh: refreshToken(), goldenBound: bound, goldenLate: late} {
 		if got := sealed(t, token); got != want || !credential.IsGrantToken(got) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
@@ -81,6 +86,17 @@ func TestGrantTokenOpensOnlyAsItWasSealed(t *testing.T) {
 		if opened(text) != nil {
 			t.Errorf("%.200q opens", text)
 		}
+	}
+}
+
+func TestLongestRefreshTokenOpensAfterItIsBound(t *testing.T) {
+	t.Parallel()
+	token := refreshToken()
+	for token.Identity = strings.Repeat("x", 4400); len(sealed(t, token)) < credential.MaxGrantToken; {
+		token.Identity += "x"
+	}
+	if token.KeyThumbprint, token.BoundLate = strings.Repeat("k", 43), true; opened(sealed(t, token)) == nil {
+		t.Error("the refresh that binds it would end the login")
 	}
 }
 

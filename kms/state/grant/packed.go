@@ -88,7 +88,7 @@ func (p packed) check() error {
 		for ; len(sids) > 0 && int(sids[0]) < len(sids); n++ {
 			sids = sids[1+int(sids[0]):]
 		}
-		ok = len(sids) == 0 && n == len(families)/familySize
+		ok = len(sids) == 0 && n == len(families)/familySize && len(texts[4]) > n
 	}
 	if !ok {
 		return stateerr.Corruptf("a grant is malformed, or has a format that this build does not know")

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/btree"
@@ -19,11 +21,32 @@ func sample() *Grant {
 	}}
 }
 
+func sampleWithSID() *Grant {
+	g := sample()
+	g.Families[1].SID = "phone"
+	return g
+}
+
 func TestPackedGrantKeepsEveryField(t *testing.T) {
 	t.Parallel()
-	p := sample().pack()
-	if got := p.unpack(); p.check() != nil || !reflect.DeepEqual(got, sample()) || len(p) != cap(p) {
-		t.Errorf("%+v in %d of %d bytes", got, len(p), cap(p))
+	largest := sample()
+	largest.Families = slices.Repeat([]Family{{SID: strings.Repeat("s", MaxSID)}}, MaxFamilies)
+	for _, g := range []*Grant{sample(), sampleWithSID(), largest} {
+		p := g.pack()
+		if got := p.unpack(); p.check() != nil || !reflect.DeepEqual(got, g) || len(p) != cap(p) {
+			t.Errorf("%+v in %d of %d bytes", got, len(p), cap(p))
+		}
+	}
+}
+
+// Snapshots hold these bytes. Without a sid they are those that members below feature level 10 read.
+func TestGoldenPackedGrants(t *testing.T) {
+	t.Parallel()
+	const head = "\x00\x00\x00\x03\x00\x00\x00\x01\x00\x00\x00\x02\x00\x03ann\x00\x04shop\x00\x03a b\x00\x07{\"r\":1}"
+	plain, named := sample().pack(), sampleWithSID().pack()
+	families := string(plain[len(plain)-3*familySize:])
+	if string(plain) != "\x01"+head+families || string(named) != "\x02"+head+"\x00\x08\x00\x05phone\x00"+families {
+		t.Errorf("%q\n%q", plain, named)
 	}
 }
 
@@ -32,6 +55,7 @@ func FuzzPackedGrant(f *testing.F) {
 	for _, size := range []int{0, headSize, headSize + 3, len(whole) - 1, len(whole)} {
 		f.Add(whole[:size])
 	}
+	f.Add([]byte(sampleWithSID().pack()))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if p := packed(b); p.check() == nil && !bytes.Equal(p.unpack().pack(), b) {
 			t.Fatal("a valid grant packs to other bytes")
@@ -43,6 +67,9 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 	t.Parallel()
 	client, path, good := &Client{Issuer: "acme", Name: "shop"}, pathOf("acme", make([]byte, KeySize)), []byte(sample().pack())
 	crowded := &Grant{Families: make([]Family, MaxFamilies+1)}
+	sids := func(text string) []byte {
+		return bytes.Replace(sampleWithSID().pack(), []byte("\x08\x00\x05phone\x00"), append([]byte{byte(len(text))}, text...), 1)
+	}
 	for name, c := range map[string]struct {
 		clients, grants int
 		records         []any
@@ -53,8 +80,11 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 		"grant missing":     {0, 1, []any{path}},
 		"short key":         {0, 1, []any{path[:len(path)-1], good}},
 		"no issuer":         {0, 1, []any{path[len("acme"):], good}},
-		"newer format":      {0, 1, []any{path, append([]byte{packedFormat + 1}, good[1:]...)}},
+		"newer format":      {0, 1, []any{path, append([]byte{formatWithSIDs + 1}, good[1:]...)}},
 		"part of a family":  {0, 1, []any{path, good[:len(good)-1]}},
+		"too few sids":      {0, 1, []any{path, sids("\x01a\x00")}},
+		"part of a sid":     {0, 1, []any{path, sids("\x00\x00\x02a")}},
+		"only empty sids":   {0, 1, []any{path, sids("\x00\x00\x00")}},
 		"too many families": {0, 1, []any{path, []byte(crowded.pack())}},
 	} {
 		var buf bytes.Buffer

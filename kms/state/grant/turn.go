@@ -3,9 +3,8 @@ package grant
 import "github.com/signet-kms/signet/kms/state/stateerr"
 
 // RepeatWindow is how many seconds a token can be presented again if it was itself given out twice,
-// and is enough to refresh with.
-// That is long enough for the tabs of one page, and too short for a thief who refreshes on his own
-// schedule.
+// unless the turn is Vouched. That is long enough for the tabs of one page, and too short for a thief who
+// refreshes on his own schedule.
 const RepeatWindow = 10
 
 // Turn presents an authorization code or a refresh token. The node has checked that it is genuine.
