@@ -121,7 +121,7 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256); kube-apiserver's --oidc-* flags by default, and Entra's federation, take only RS256")
 	f.Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048 (default), rsa-3072 or rsa-4096")
 	readFile := addIssuerFlags(c, cmd, &req)
-	from := importFlags{creates: &req}
+	var from importFlags
 	from.add(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		if err := readFile(ctx, j, name); err != nil {
@@ -134,7 +134,7 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 			return wire.IssuerData{}, err
 		}
 		var err error
-		if req.Import, err = from.wrapped(ctx, cmd, j, func() (bool, error) { return strings.HasPrefix(req.Alg.Value, "HS"), nil }); err != nil {
+		if req.Import, err = from.wrapped(ctx, cmd, j, func() (*wire.IssuerRequest, error) { return &req, nil }); err != nil {
 			return wire.IssuerData{}, err
 		}
 		issuer, err := j.WriteIssuer(ctx, name, req)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,8 +35,6 @@ type importFlags struct {
 	keys      *keyfile.Reader
 	file, kid string
 	ttl       wire.Duration
-
-	creates *wire.IssuerRequest // the new issuer; nil if the key is for the one that the command's argument names
 }
 
 func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
@@ -46,11 +45,12 @@ func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
 }
 
 // wrapped reads the --import file and returns its key, wrapped for the server. It returns nil
-// without --import. The raw callback reports whether the file holds an HMAC secret.
+// without --import. issuer returns the settings under which the key will sign, which decide how the file is
+// read; those that it lacks are taken from the file.
 //
 // An import cannot use --idempotency-key. Wrapping is randomized, so the server would not recognize
 // a repeated command as the same request.
-func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.JWT, raw func() (bool, error)) (*wire.IssuerImport, error) {
+func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.JWT, issuer func() (*wire.IssuerRequest, error)) (*wire.IssuerImport, error) {
 	switch {
 	case f.file == "" && !cmd.Flags().Changed("import"):
 		switch {
@@ -65,21 +65,16 @@ func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.
 	case cmd.Flags().Changed(cli.IdempotencyFlag):
 		return nil, cli.Usage(cmd, fmt.Sprintf("--%s cannot be used with --import: check whether the import succeeded, and repeat it if not", cli.IdempotencyFlag))
 	}
-	bytes, err := raw()
+	target, err := issuer()
 	if err != nil {
 		return nil, err
 	}
-	target := f.creates
-	if target == nil {
-		old, _ := j.ReadIssuer(ctx, cmd.Flags().Arg(0)) // the rotation itself reports what is wrong
-		target = &wire.IssuerRequest{Outbound: wire.BoolOf(old.Outbound), Issuer: wire.StringOf(old.Issuer)}
-	}
 	var key wire.KeyImport
 	var file keyfile.Details
-	if target.Outbound.Value && !bytes {
+	if secret := strings.HasPrefix(target.Alg.Value, "HS"); target.Outbound.Value && !secret {
 		key, file, err = f.keys.WrapPartnerKey(ctx, j, f.file)
 	} else {
-		key, file.KID, err = f.keys.Wrap(ctx, j, f.file, bytes)
+		key, file.KID, err = f.keys.Wrap(ctx, j, f.file, secret)
 	}
 	if err != nil {
 		return nil, err

@@ -39,23 +39,24 @@ it, or to choose its name and lifetime, use signet issuer set-version.`,
 	}
 	f, form := cmd.Flags(), ""
 	f.Var(cli.ChoiceFlag{To: &form, Choices: []string{"pem", "base64", "fingerprint", "jwk", "jwks", "vapid", "certificate"}}, "form", "`form` to print (default pem, or certificate with --self-sign)")
-	version := f.Int("version", 0, "the version to print (default: the one that signs)")
+	given := addVersionFlag(cmd, "the version to print (default: the one that signs)")
 	next := f.Bool("next", false, "print the version that waits to sign")
 	selfSign := f.Bool("self-sign", false, "make a self-signed certificate if the version has no certificate")
-	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) (err error) {
-		switch given := f.Changed("version"); {
-		case given && *next:
-			return cli.Usage(cmd, "either --version or --next")
-		case given && *version < 1:
-			return cli.Usage(cmd, "--version must be 1 or more")
-		case !given:
-			if *version, err = chooseVersion(ctx, c, j, args[0], *next); err != nil {
-				return err
-			}
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		version, err := given()
+		switch {
+		case err != nil:
+		case version == 0:
+			version, err = chooseVersion(ctx, c, j, args[0], *next)
+		case *next:
+			err = cli.Usage(cmd, "either --version or --next")
 		}
-		key, err := j.IssuerVersion(ctx, args[0], *version)
+		if err != nil {
+			return err
+		}
+		key, err := j.IssuerVersion(ctx, args[0], version)
 		if err == nil && *selfSign && key.Certificate == "" {
-			key, err = j.SetIssuerVersion(ctx, args[0], *version, wire.IssuerVersionRequest{SelfSign: &wire.SelfSignedCertificate{}})
+			key, err = j.SetIssuerVersion(ctx, args[0], version, wire.IssuerVersionRequest{SelfSign: &wire.SelfSignedCertificate{}})
 		}
 		if err != nil {
 			return err
@@ -79,7 +80,7 @@ func chooseVersion(ctx context.Context, c *cli.Env, j client.JWT, name string, n
 	}
 	waits := 0
 	for _, v := range issuer.Versions {
-		if v.State == wire.StatePending {
+		if isPending(v) {
 			waits = v.Version
 		}
 	}

@@ -60,11 +60,12 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 	from.add(c, cmd)
 	confirm := cli.NewConfirmer(c, cmd)
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
+		var old wire.IssuerData
 		err := refuseEmpty(cmd, "alg", "key-type")
 		if err == nil {
-			req.Import, err = from.wrapped(ctx, cmd, j, func() (bool, error) {
-				old, err := j.ReadIssuer(ctx, issuer)
-				return strings.HasPrefix(cmp.Or(req.Alg.Value, old.Alg), "HS"), err
+			req.Import, err = from.wrapped(ctx, cmd, j, func() (_ *wire.IssuerRequest, err error) {
+				old, err = j.ReadIssuer(ctx, issuer)
+				return &wire.IssuerRequest{Outbound: wire.BoolOf(old.Outbound), Issuer: wire.StringOf(old.Issuer), Alg: wire.StringOf(cmp.Or(req.Alg.Value, old.Alg))}, err
 			})
 		}
 		if err == nil && req.Import == nil {
@@ -80,7 +81,9 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 			return wire.RotationData{}, err
 		}
 		data, err := j.RotateWith(ctx, issuer, req)
-		if err == nil && req.Import != nil {
+		if err == nil && req.Import != nil && old.Outbound {
+			noteIssuerImported(c, old, from.file)
+		} else if err == nil && req.Import != nil {
 			keyfile.NoteImported(c, from.file)
 		}
 		return data, err
