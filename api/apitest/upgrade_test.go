@@ -275,6 +275,9 @@ func (w *everyWrite) under(leader *apitest.Node) {
 		if regexp.MustCompile(`^auth/(jwt|oidc|kubernetes|cert)/`).MatchString(route.pattern) && levels(t, n)["cluster"] < currentLevel {
 			continue // these methods cannot be enabled yet
 		}
+		if regexp.MustCompile(`^jwt/(foreign/|.*/versions/\{version\}$|rotation/.*/activate$)`).MatchString(route.pattern) && levels(t, n)["cluster"] < currentLevel {
+			continue // there can be no foreign or outbound issuer yet
+		}
 		for _, method := range route.methods {
 			if method == "PUT" { // the server treats PUT as POST, which is already tested
 				continue
