@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/audit"
 )
 
@@ -96,6 +97,12 @@ func prepareWrite(t *testing.T, n *apitest.Node, r tableRoute, method string, nu
 	case "auth/approle/tidy/secret-id":
 	case "auth/jwt/config", "auth/jwt/role/{role}", "auth/oidc/config", "auth/oidc/role/{role}":
 		w.path, w.body = prepareJWTLogin(t, n, name, w.path, deleting)
+	case "jwt/foreign/{issuer}":
+		idp := mockissuer.Start(t)
+		w.body = object{"issuer": idp.URL, "jwks_url": idp.URL + mockissuer.JWKSPath, "jwks_ca_pem": idp.CA, "algs": []string{"ES256"}, "audience": "a", "subject": name + ":{{sub}}", "max_ttl": "1h"}
+		if deleting {
+			n.Must(w.path, w.body)
+		}
 	case "sys/rotate", "sys/rotate/keyring":
 	case "sys/migrate-seal":
 		w.body = object{"to": "exec"}
@@ -232,7 +239,7 @@ func writeRoutes(t *testing.T) []tableRoute {
 func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"), apitest.SealedBy(rot13()))
+	n := apitest.New(t, apitest.Durability("os"), apitest.SealedBy(rot13()), allowLoopback())
 	effects := func() int {
 		return len(records(t, n, func(r audit.Parsed) bool { return r.Type == audit.TypeIntent }))
 	}

@@ -131,8 +131,8 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if regexp.MustCompile(`^sys/(mounts/|auth/|remount|deleted-mounts/)`).MatchString(route.pattern) {
 			continue // these routes take a mount instead of a key; see scanMountRoutes
 		}
-		if regexp.MustCompile(`^auth/(cert|kubernetes|jwt|oidc)/`).MatchString(route.pattern) {
-			continue // these routes open no key, and have no mount here
+		if regexp.MustCompile(`^(auth/(cert|kubernetes|jwt|oidc)/|jwt/foreign)`).MatchString(route.pattern) {
+			continue // these routes open no key, and have no mount or issuer here
 		}
 		if strings.Contains(route.pattern, "{issuer}") {
 			continue // TestNoIssuerEndpointAnswersAPrivateKey covers the issuer routes

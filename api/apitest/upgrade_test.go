@@ -267,6 +267,9 @@ func (w *everyWrite) under(leader *apitest.Node) {
 		if route.pattern == "sys/audit-log/acknowledge" {
 			continue // it needs a finding, and an upgrade must cause none
 		}
+		if route.pattern == "jwt/foreign/{issuer}" {
+			continue // these nodes may not reach an issuer on loopback
+		}
 		// These requests cannot be prepared below level 6; see wrappingDuringUpgrade and mountsDuringUpgrade.
 		if !w.hasMounts && regexp.MustCompile(`^sys/(wrapping/|mounts/|auth/|remount|deleted-mounts/)|/set-certificate$`).MatchString(route.pattern) {
 			continue

@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -80,7 +81,10 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		if keys.Err != nil {
 			return nil, errs.Errorf(errs.BadRequest, "jwks_url: %v", keys.Err)
 		}
-		if warnings = foreignWarnings(c, old, rules); keys.Keys.Check(ctx) != nil {
+		if old != nil && old.Rules.Prefix != rules.Prefix {
+			warnings = append(warnings, "'subject' has changed, so services see every user and client under a new name")
+		}
+		if keys.Keys.Check(ctx) != nil {
 			keysError = keysErrorText(keys.Failure())
 			warnings = append(warnings, "no token is accepted until the keys can be fetched: "+keysError)
 		}
@@ -99,7 +103,7 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 	if f == nil { // this repeats an earlier request, and the issuer was deleted since
 		return wire.ForeignIssuerData{}, errs.IssuerNotFound
 	}
-	c.Warnings = append(c.Warnings, warnings...)
+	c.Warnings = slices.Concat(c.Warnings, warnings, foreignWarnings(c, &f.Rules))
 	out := foreignData(f)
 	out.KeysError = keysError
 	return out, nil

@@ -105,13 +105,10 @@ func subjectPrefix(form string) (string, error) {
 	return prefix, nil
 }
 
-// foreignWarnings returns the warnings for a write of r. old may be nil.
-func foreignWarnings(c *node.Call, old *issuerstate.Foreign, r *issuerstate.ForeignRules) (warnings []string) {
+// foreignWarnings returns the warnings about settings that were just written.
+func foreignWarnings(c *node.Call, r *issuerstate.ForeignRules) (warnings []string) {
 	if r.Claims == nil {
 		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens pass for access tokens if they have one of these audiences")
-	}
-	if old != nil && old.Rules.Prefix != r.Prefix {
-		warnings = append(warnings, "'subject' has changed, so services see every user and client under a new name")
 	}
 	if names := profilesThatSign(c, r.Prefix); names != nil {
 		if len(names) > 3 {
