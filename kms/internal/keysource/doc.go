@@ -8,5 +8,5 @@
 // 30 s for tokens with an unknown key; all who wait share that fetch. While fetches fail, the last good
 // keys serve for 24 hours.
 //
-// Start reading at [Source.Verify].
+// Start reading at [Source.Verify]. A [Pool] keeps a node's sources in step with the replicated settings.
 package keysource
