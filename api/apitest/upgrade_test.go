@@ -188,7 +188,9 @@ func (l *upgradedLogins) refresh(idTokens bool) {
 // during checks that an upgraded node makes nothing that the last node, which is not upgraded, would misjudge.
 func (l *upgradedLogins) during(n *apitest.Node) {
 	t, old := l.t, l.c.Nodes[2]
-	wantText(t, n.Must(upgradedProfile, object{"scopes": []string{"openid"}}), "gives no ID tokens")
+	if r := n.Must(upgradedProfile, object{"scopes": []string{"openid"}}); !strings.Contains(string(r.Body), "gives no ID tokens") {
+		t.Errorf("no warning in %s", r)
+	}
 	bound := sampleClient("access")
 	bound["dpop_bound_access_tokens"] = true
 	wantError(t, n.DoRetrying("POST", "jwt/issuers/logins/clients/portal", n.Root(), bound), 400, "cluster_level")

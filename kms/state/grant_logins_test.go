@@ -79,7 +79,7 @@ func TestGrantCommandsBelowLevel10(t *testing.T) {
 	} {
 		got := At(c.command, 9)
 		refused := LevelOf(got) == stored.TokensLevel
-		if LevelOf(c.command) != stored.TokensLevel || refused != (c.at9 == nil) || !refused && (!reflect.DeepEqual(got, c.at9) || LevelOf(At(c.command, 6)) != 6) {
+		if LevelOf(c.command) != stored.TokensLevel || refused != (c.at9 == nil) || !refused && (!reflect.DeepEqual(got, c.at9) || LevelOf(At(c.command, 6)) != stored.GrantLevel) {
 			t.Errorf("%T needs level %d, and %d after a downgrade", c.command, LevelOf(c.command), LevelOf(got))
 		}
 	}
