@@ -121,7 +121,7 @@ func TestOutboundIssuer(t *testing.T) {
 	}
 	p.Click("Issue")
 	p.Await("This token is for a partner", "entra is an outbound issuer", "Version 1 signed it", `["GET /v1/apps"]`)
-	p.lacks("Revoke…", "Did we issue it?")
+	p.lacks("scope must be", "Revoke…", "Did we issue it?")
 	p.check("server-outbound")
 	token := p.Value("Token")
 	p.visit("#/tokens")

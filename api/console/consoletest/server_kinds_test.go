@@ -62,7 +62,7 @@ func TestLoginsAndTheirTokens(t *testing.T) {
 	p.lacks("Refused")
 	p.check("server-id-token")
 	p.Click("Revoke…")
-	p.Await("The login with the sid laptop at shop can no longer refresh")
+	p.Await("The login with the sid laptop at shop will no longer refresh")
 	p.lacks("This token")
 	p.Press("Escape")
 	serverPaste(p, access)

@@ -10,7 +10,7 @@ import { useChange } from "./versions.js";
 const firstLogins = 5;
 
 /** What ending a login does, after "The login …" has named it. */
-export const loginEnds = "can no longer refresh. The user's access tokens at that client are revoked too, and their other logins get new ones by refreshing.";
+export const loginEnds = "will no longer refresh. The user's access tokens at that client will be revoked too; their other logins get new ones by refreshing.";
 
 /** Asks for the subject unless `subject` gives it. `lacks` is from useRights, for jwt/grants and jwt/revoke. */
 export function Grants({ issuer, subject, lacks, onEnded }) {

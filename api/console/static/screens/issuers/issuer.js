@@ -35,7 +35,7 @@ function Details({ issuer, stale, reload }) {
   const compromise = { label: "A key is compromised…", lacks: lacks(at.compromise, "update", "sudo"), run: () => setOpen({ compromise: true }) };
   const activate = outbound && pending && { label: `Activate version ${pending.version}…`, lacks: lacks(at.activate, "update"), run: () => setOpen({ activate: pending }) };
   useCommands([activate, main, compromise].filter((action) => action && !action.lacks));
-  const signing = (v) => v.version === issuer.active_version ? "signs now" : canActivate(issuer, v) && (lacks(at.activate, "update") ? "can be activated" : html`
+  const signing = (v) => v.version === issuer.active_version ? "now" : canActivate(issuer, v) && (lacks(at.activate, "update") ? "can be activated" : html`
     <${Button} kind="small nowrap" aria-label="${v.activation_time ? "Go back to" : "Activate"} version ${v.version}" onClick=${() => setOpen({ activate: v })}>
       ${v.activation_time ? "Go back…" : "Activate…"}
     <//>`);

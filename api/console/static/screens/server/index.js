@@ -89,7 +89,7 @@ function Panels({ token, header, claims, encrypted, opaque, params, whole, onVer
   const time = useNow(), forPartner = useOutboundVerdict(own, !opaque && token, audience, time);
   const outdated = time > Math.max(answer?.data.claims?.exp * 1000, answer?.at + 5000); // the server accepts within a leeway
   const verdict = !token ? undefined
-    : own?.outbound ? forPartner ?? undecided("Not checked: an outbound issuer makes no opaque tokens.", "Name the token's issuer.")
+    : own?.outbound ? { ...forPartner ?? undecided("Not checked: an outbound issuer makes no opaque tokens.", "Name the token's issuer."), anyClaims: true }
     : history.data?.origin === "never_issued" ? leakVerdict
     : error ? undecided("Not checked: the server gave no verdict.", sentence(error.message))
     : outdated ? undecided("This token has expired since the server accepted it.", `Press “${label}” to ask again.`)

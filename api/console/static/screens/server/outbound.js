@@ -27,7 +27,9 @@ export function useOutboundVerdict(issuer, compact, audience, now) {
   const note = `${issuer.name} is an outbound issuer: Signet signs its tokens, but neither accepts nor revokes them. The checks are this page's own.`;
   if (!data && !error) return undecided("Checking the signature…");
   if (error || data.state === "unknown") return { ...undecided("Not checked: only the partner accepts this issuer's tokens.", error ? sentence(error.message) : data.text), note };
-  const local = judge(decode(compact), data.compromised ? { state: "bad", text: `Version ${data.version} signed it, and is compromised.` } : data, { audience }, now / 1000);
+  const token = decode(compact);
+  token.claimFaults = [token.claims?.fault].filter(Boolean); // the partner dictates the claims, such as scopes with spaces
+  const local = judge(token, data.compromised ? { state: "bad", text: `Version ${data.version} signed it, and is compromised.` } : data, { audience }, now / 1000);
   const checks = local.checks.filter((check) => !["Issuer", "Revoked"].includes(check.name));
   if (local.tone === "bad") return { ...local, ...data.compromised && { title: "Invalid: its key is compromised." }, note, checks };
   return { tone: "unknown", title: "This token is for a partner, who decides whether to accept it.", text: `Version ${data.version} signed it.`, note, checks };

@@ -124,9 +124,9 @@ function Part({ title, part, children, ...rest }) {
 }
 
 /** `failed` names the claims that fail a check. */
-export const Decoded = ({ token: { header, claims, encrypted }, failed, now }) => html`
+export const Decoded = ({ token: { header, claims, encrypted }, failed, anyClaims, now }) => html`
   ${claims && html`
-    <${Part} title="Claims" part=${claims} colour="claims" explain=${claimInWords} faultOf=${claimFault} failed=${failed}>
+    <${Part} title="Claims" part=${claims} colour="claims" explain=${claimInWords} faultOf=${anyClaims ? () => "" : claimFault} failed=${failed}>
       <${Lifetime} values=${claims.values} now=${now} />
     <//>`}
   <${Part} title="Header" part=${header} colour="header" explain=${headerInWords} faultOf=${(name, value) => headerFault(name, value, encrypted)} />`;

@@ -77,7 +77,7 @@ const Samples = ({ onSample }) => html`
  *
  * `headingTools` go beside the title; a function gets the chosen token and the expected audience. `verdict(local)` may return a
  * replacement for the page's own verdict, which has the chosen token as `token`. Its `opened` is the
- * content of an opaque token, as a compact JWT. `side({ token, header, claims, encrypted, opaque })`
+ * content of an opaque token, as a compact JWT, and `anyClaims` lifts Signet's rules for claims. `side({ token, header, claims, encrypted, opaque })`
  * replaces the right column; without it, `onServer(token, audience)` leads to the server.
  */
 export function Workbench({ text, onText, headingTools, verdict, side, onServer }) {
@@ -130,7 +130,8 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
   const failed = claims && local.checks.map(({ name, state }) => state === "bad" && { Issuer: "iss", Audience: "aud", Time: untimely(claims, now) }[name]);
   // The table is most of the page. It need not be rendered again for the signature's result or a typed key.
   const readable = useMemo(() => shown.opened ? decode(shown.opened) : token, [token, shown.opened]);
-  const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} now=${now} />`, [readable, String(failed), Math.floor(now)]);
+  const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} anyClaims=${shown.anyClaims} now=${now} />`,
+    [readable, String(failed), shown.anyClaims, Math.floor(now)]);
   return html`
     <${Heading} title="Tokens">
       ${typeof headingTools === "function" ? headingTools(compact, given.audience) : headingTools}
