@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/cmd/signet/applycmd"
 	"github.com/signet-kms/signet/cmd/signet/auditcmd"
 	"github.com/signet-kms/signet/cmd/signet/authcmd"
 	"github.com/signet-kms/signet/cmd/signet/benchcmd"
@@ -75,6 +76,7 @@ decrypts with them on request, and records every use of a key.`,
 	add(groupUse, jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
+	add(groupOperate, applycmd.Commands(c)...)
 	add(groupOperate, server.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
 	add(groupOther, buildinfo.NewCommand(c))
 	addCompletion(c, root)
@@ -102,5 +104,6 @@ Environment:
   SIGNET_FORMAT       table or json
 
 Exit codes: 0 done, 1 server or network error, 2 usage, 3 sealed, 4 negative verdict,
-            5 incomplete answer from the audit logs, 6 a key has leaked
+            5 incomplete answer from the audit logs, 6 a key has leaked,
+            7 the cluster differs from the files
 {{end}}`

@@ -22,6 +22,7 @@ const (
 	ExitNegative   = 4
 	ExitIncomplete = 5
 	ExitLeaked     = 6
+	ExitDrift      = 7
 )
 
 // usageError reports an invalid command line, environment or input.
@@ -49,6 +50,17 @@ type hintedError struct {
 func (a *hintedError) Error() string { return a.err.Error() }
 func (a *hintedError) Unwrap() error { return a.err }
 
+// WithPrefix puts what err is about in front of its description.
+func WithPrefix(prefix string, err error) error { return &prefixedError{prefix, err} }
+
+type prefixedError struct {
+	prefix string
+	err    error
+}
+
+func (p *prefixedError) Error() string { return p.prefix + ": " + p.err.Error() }
+func (p *prefixedError) Unwrap() error { return p.err }
+
 // CodeOf returns the server's error code, or "" if err is not a server response.
 func CodeOf(err error) wire.Code {
 	apiErr := (*client.Error)(nil)
@@ -74,6 +86,9 @@ var ErrIncomplete = errors.New("the answer is incomplete")
 // ErrLeaked causes exit code 6. A command returns it after printing that a key was used outside Signet.
 var ErrLeaked = errors.New("a key has leaked")
 
+// ErrDrift causes exit code 7. A dry run returns it after printing how the cluster differs from the files.
+var ErrDrift = errors.New("the cluster differs from the files")
+
 // ErrSealedShown sets exit code 3 after a command has printed that the server is sealed.
 var ErrSealedShown = errors.New("the server is sealed")
 
@@ -89,6 +104,8 @@ func report(stderr io.Writer, err error) int {
 		return ExitIncomplete
 	case errors.Is(err, ErrLeaked):
 		return ExitLeaked
+	case errors.Is(err, ErrDrift):
+		return ExitDrift
 	case errors.Is(err, ErrSealedShown):
 		return ExitSealed
 	}
@@ -122,7 +139,10 @@ func IsUsage(err error) bool {
 func Describe(err error) string {
 	apiErr := (*client.Error)(nil)
 	network := (*client.NetworkError)(nil)
+	prefixed := (*prefixedError)(nil)
 	switch {
+	case errors.As(err, &prefixed):
+		return prefixed.prefix + ": " + Describe(prefixed.err)
 	case errors.Is(err, context.Canceled):
 		return "interrupted" + unknownOutcome(err)
 	case errors.As(err, &apiErr):

@@ -18,6 +18,9 @@ func redact(message string) string {
 	return secretForm.ReplaceAllString(message, "${1}${2}${3}${4}(not shown)")
 }
 
+// HoldsSecret reports whether a text has a credential or a private key in it.
+func HoldsSecret(text string) bool { return secretForm.MatchString(text) }
+
 // looksLikeContent reports whether an argument that should name a file is probably the data itself.
 func looksLikeContent(name string) bool {
 	return strings.ContainsAny(name, "\n=\"") || secretForm.MatchString(name)

@@ -1,0 +1,165 @@
+package applycmd
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/agext/levenshtein"
+
+	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// fault is what is wrong with a setting.
+type fault struct{ name, why string }
+
+func (f *fault) Error() string { return strings.TrimSpace(f.name + " " + f.why) }
+
+// findKind sets the kind of a block. That of a role depends on its auth method, which the files or the cluster have.
+func (r *reader) findKind(c *cluster, o *object) error {
+	if (o.block == "profile" || o.block == "client") && o.parent == "" {
+		r.problem(o.at, `%s needs its issuer: %s "ISSUER/%s"`, o, o.block, o.name)
+		return nil
+	}
+	names := []string{o.name}
+	if slices.Contains([]string{"mount", "auth", "auth_config"}, o.block) {
+		names = strings.Split(o.name, "/")
+	} else if o.parent != "" {
+		names = append(names, strings.Split(o.parent, "/")...)
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return !mountpath.ValidName(name) }) {
+		r.problem(o.at, "%s %+q: a name is 1 to 128 letters, digits, dots, underscores and dashes, and begins with a letter or digit", o.block, o.label())
+		return nil
+	}
+	if o.id == idOf("policy", "root") {
+		r.problem(o.at, "the policy root is built in, and cannot be written")
+		return nil
+	}
+	method, auth := "", idOf("auth", o.parent)
+	if o.block == "auth_config" {
+		auth = idOf("auth", o.name)
+	}
+	if declared := r.byID[auth]; declared != nil && (o.block == "role" || o.block == "auth_config") {
+		method = settings{"type": declared.given["type"].value}.text("type")
+	} else if o.block == "role" || o.block == "auth_config" {
+		methods, err := c.methods()
+		if err != nil {
+			return err
+		}
+		if method = methods[auth.name]; method == "" {
+			r.problem(o.at, "%s needs %s, which is neither in the files nor in the cluster", o, auth)
+			return nil
+		}
+	}
+	for _, k := range c.kinds {
+		if k.block == o.block && (k.methods == nil || slices.Contains(k.methods, method)) {
+			o.kind = k
+			return nil
+		}
+	}
+	r.problem(o.at, "an auth method of type %q has no %s", method, o.block)
+	return nil
+}
+
+// values returns the settings of a block by their types. It reports false if it has found a problem.
+func (r *reader) values(o *object) (settings, bool) {
+	values, before := settings{}, len(r.problems)
+	for _, name := range slices.Sorted(maps.Keys(o.given)) {
+		s, t := o.given[name], o.kind.fields[name]
+		if t == nil {
+			r.problem(s.at, "%s has no setting %s; %s", o, name, o.kind.suggest(name))
+			continue
+		}
+		var err error
+		if values[name], err = normalValue(name, t, s.value); err != nil {
+			r.problem(s.at, "%s: %v", name, err)
+		}
+	}
+	for _, name := range o.kind.required {
+		if isZero(values[name]) && len(r.problems) == before {
+			r.problem(o.at, "%s needs the setting %s", o, name)
+		}
+	}
+	return values, len(r.problems) == before
+}
+
+func (k *kind) suggest(name string) string {
+	if k.fields[name+fromEnvironment] != nil {
+		return "a file holds no secret, so name an environment variable in " + name + fromEnvironment
+	}
+	known := slices.Sorted(maps.Keys(k.fields))
+	for _, other := range known {
+		if other == "token_"+name || strings.HasSuffix(other, "."+name) || levenshtein.Distance(strings.ToLower(name), other, nil) < 3 {
+			return "did you mean " + other + "?"
+		}
+	}
+	return "it has " + strings.Join(known, ", ")
+}
+
+// settle gives a block its normal form. old is the cluster's object, or nil.
+func (r *reader) settle(o *object, values settings, old *object) {
+	if old != nil {
+		for _, name := range o.kind.fixed {
+			if values[name] == nil && old.settings[name] != nil {
+				values[name] = old.settings[name]
+			}
+		}
+	}
+	var err error
+	if o.settings, err = o.normalize(values); err != nil {
+		f := &fault{}
+		errors.As(err, &f)
+		r.problem(o.where(f.name), "%s: %v", o, err)
+		return
+	}
+	if o.settings.text("token_endpoint_auth_method") == wire.AuthNone && values["dpop_bound_access_tokens"] == nil {
+		r.problem(o.at, "%s has no secret, so it needs dpop_bound_access_tokens: true, or false to accept that whoever steals its tokens can use them", o)
+	}
+	if old == nil {
+		return
+	}
+	for _, name := range o.settings.differences(old.settings) {
+		if slices.Contains(o.kind.fixed, name) {
+			remedy := "it cannot change, so use another name"
+			if name == "alg" || name == "key_type" {
+				remedy = "a rotation changes it: signet issuer rotate " + o.name + " --alg ALG"
+			}
+			r.problem(o.where(name), "%s has %s = %s in the cluster; %s", o, name, old.show(name), remedy)
+			return
+		}
+	}
+}
+
+// reference is an object that a block names in a setting, or in its label if that is "".
+type reference struct {
+	id
+	setting string
+}
+
+func (o *object) references() (all []reference) {
+	add := func(setting, block, prefix string, names ...string) {
+		for _, name := range names {
+			if name != "" {
+				all = append(all, reference{idOf(block, prefix+name), setting})
+			}
+		}
+	}
+	s := o.settings
+	add("", o.kind.parent, "", o.parent)
+	add("application", "application", "", s.text("application"))
+	add("encrypt.transit_key", "key", "", s.text("encrypt.transit_key"))
+	add("profiles", "profile", o.parent+"/", s.list("profiles")...)
+	add("approle", "role", "", strings.TrimPrefix(s.text("approle"), "auth/"))
+	for _, setting := range []string{"policies", "token_policies", "allowed_policies"} {
+		add(setting, "policy", "", s.list(setting)...)
+	}
+	switch o.block {
+	case "client":
+		add("", "application", "", o.name)
+	case "auth_config":
+		add("", "auth", "", o.name)
+	}
+	return all
+}

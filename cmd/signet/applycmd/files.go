@@ -1,0 +1,250 @@
+package applycmd
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	hcljson "github.com/hashicorp/hcl/v2/json"
+	"github.com/zclconf/go-cty/cty"
+	"github.com/zclconf/go-cty/cty/function"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// Limits on the size of a file of blocks, and of one that file() reads.
+const (
+	maxFile     = 64 << 20
+	maxIncluded = 1 << 20
+)
+
+// setting is a value as a file has it.
+type setting struct {
+	at    string
+	value jsontext.Value
+}
+
+// reader collects the blocks of files, and all that is wrong with them.
+type reader struct {
+	env      *cli.Env
+	objects  []*object
+	byID     map[id]*object
+	problems cli.ErrorList
+}
+
+func position(r hcl.Range) string {
+	return fmt.Sprintf("%s:%d", cli.InputName(r.Filename), r.Start.Line)
+}
+
+func (r *reader) problem(at, format string, args ...any) {
+	r.problems = append(r.problems, cli.UsageError(at+": "+fmt.Sprintf(format, args...), ""))
+}
+
+// failed reports whether HCL has found an error, and keeps it.
+func (r *reader) failed(diags hcl.Diagnostics) bool {
+	for _, d := range diags {
+		text := strings.ToLower(d.Summary) + ": " + d.Detail
+		if d.Summary == "Variables not allowed" || d.Summary == "Unknown variable" {
+			text = `a text belongs in "straight quotes", and ${ in it is written $${`
+		}
+		r.problem(position(*cmp.Or(d.Subject, &hcl.Range{})), "%s", text)
+	}
+	return diags.HasErrors()
+}
+
+// readFiles parses files, and the .hcl and .json files in directories. The objects have no kind yet.
+func readFiles(env *cli.Env, names []string) (*reader, error) {
+	r := &reader{env: env, byID: map[id]*object{}}
+	for _, name := range names {
+		files := []string{name}
+		if entries, err := os.ReadDir(name); err == nil {
+			files = nil
+			for _, e := range entries {
+				if ext := strings.ToLower(filepath.Ext(e.Name())); (ext == ".hcl" || ext == ".json") && !strings.HasPrefix(e.Name(), ".") {
+					files = append(files, filepath.Join(name, e.Name()))
+				}
+			}
+		}
+		before := len(r.objects) + len(r.problems)
+		for _, file := range files {
+			text, err := env.ReadText(file, maxFile)
+			if err != nil {
+				return nil, err
+			}
+			r.parse(file, bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))
+		}
+		if len(r.objects)+len(r.problems) == before { // with --prune, a wrong path would remove everything
+			r.problem(cli.InputName(name), "there is no block here; of a directory, the files *.hcl and *.json are read, without subdirectories")
+		}
+	}
+	return r, nil
+}
+
+func (r *reader) parse(name string, text []byte) {
+	if n := norm.NFC.QuickSpan(text); !norm.NFC.IsNormal(text[n:]) { // HCL would convert it silently
+		r.problem(fmt.Sprintf("%s:%d", cli.InputName(name), 1+bytes.Count(text[:n], []byte("\n"))), "an accent is a character of its own, here or below; save the file in Unicode's form NFC")
+		return
+	}
+	var file *hcl.File
+	var diags hcl.Diagnostics
+	var functions *hcl.EvalContext // without it, JSON's texts are no templates
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		file, diags = hcljson.Parse(text, name)
+	} else {
+		file, diags = hclsyntax.ParseConfig(text, name, hcl.InitialPos)
+		functions = &hcl.EvalContext{Functions: map[string]function.Function{"file": includeFrom(filepath.Dir(name))}}
+	}
+	if r.failed(diags[:min(len(diags), 1)]) { // the first fault of syntax causes the others
+		return
+	}
+	schema := &hcl.BodySchema{}
+	for _, block := range blockNames() {
+		schema.Blocks = append(schema.Blocks, hcl.BlockHeaderSchema{Type: block, LabelNames: []string{"name"}})
+	}
+	if body, ok := file.Body.(*hclsyntax.Body); ok && len(body.Blocks) != 0 && body.Blocks[0].Type == "path" {
+		r.problem(position(body.Blocks[0].DefRange()), `these are the rules of a policy; move the file to a subdirectory, and name it as in: policy "NAME" { policy = file("policies/NAME.hcl") }`)
+		return
+	}
+	content, diags := file.Body.Content(schema)
+	r.failed(diags)
+	for _, block := range content.Blocks {
+		o := &object{id: idOf(block.Type, block.Labels[0]), at: position(block.LabelRanges[0]), given: map[string]setting{}}
+		if first := r.byID[o.id]; first != nil {
+			r.problem(o.at, "%s is at %s already", o, first.at)
+			continue
+		}
+		r.readBody(o, "", block.Body, functions)
+		r.objects, r.byID[o.id] = append(r.objects, o), o
+	}
+}
+
+// readBody reads the settings of a block. A group, such as rotation, may be written as a block or as an object.
+func (r *reader) readBody(o *object, prefix string, body hcl.Body, functions *hcl.EvalContext) {
+	if native, ok := body.(*hclsyntax.Body); ok {
+		for _, inner := range native.Blocks {
+			if prefix != "" || !o.hasGroup(inner.Type) || len(inner.Labels) != 0 {
+				r.problem(position(inner.DefRange()), "%s has no block %s; a setting is written NAME = VALUE, and each object has a block of its own", o, inner.Type)
+				continue
+			}
+			r.readBody(o, inner.Type+".", inner.Body, functions)
+		}
+		body = &hclsyntax.Body{Attributes: native.Attributes}
+	}
+	attributes, diags := body.JustAttributes()
+	r.failed(diags)
+	for name, a := range attributes {
+		members, diags := hcl.ExprMap(a.Expr)
+		if prefix != "" || !o.hasGroup(name) || diags.HasErrors() {
+			r.set(o, prefix+name, a.Expr, functions)
+			continue
+		}
+		for _, m := range members {
+			r.set(o, name+"."+r.nameOf(m.Key, functions), m.Value, functions)
+		}
+	}
+}
+
+func (i id) hasGroup(name string) bool { return isGroup(name) && i.block != "foreign_issuer" }
+
+func (r *reader) set(o *object, name string, e hcl.Expression, functions *hcl.EvalContext) {
+	s := setting{position(e.Range()), r.valueOf(e, functions)}
+	switch first, twice := o.given[name]; {
+	case twice:
+		r.problem(s.at, "%s is at %s already", name, first.at)
+	case cli.HoldsSecret(string(s.value)):
+		r.problem(s.at, "%s holds a token or a private key, which belongs in no file; replace it if the file was shared", name)
+	}
+	o.given[name] = s
+}
+
+func (r *reader) nameOf(key hcl.Expression, functions *hcl.EvalContext) string {
+	v, diags := key.Value(functions)
+	if r.failed(diags) {
+		return ""
+	}
+	if v.Type() != cty.String || v.IsNull() {
+		r.problem(position(key.Range()), "a name must be a word, or a text in quotes")
+		return ""
+	}
+	return v.AsString()
+}
+
+// valueOf returns an expression's value as JSON. It walks objects itself, because HCL lets a repeated name win.
+func (r *reader) valueOf(e hcl.Expression, functions *hcl.EvalContext) jsontext.Value {
+	if members, diags := hcl.ExprMap(e); !diags.HasErrors() {
+		object := settings{}
+		for _, m := range members {
+			name := r.nameOf(m.Key, functions)
+			if object[name] != nil {
+				r.problem(position(m.Key.Range()), "%q is in this object twice", name)
+			}
+			object[name] = r.valueOf(m.Value, functions)
+		}
+		return encode(object)
+	}
+	if items, diags := hcl.ExprList(e); !diags.HasErrors() {
+		list := make([]jsontext.Value, len(items))
+		for i, item := range items {
+			list[i] = r.valueOf(item, functions)
+		}
+		return encode(list)
+	}
+	v, diags := e.Value(functions)
+	if r.failed(diags) || v.IsNull() {
+		return jsontext.Value("null")
+	}
+	text, err := ctyjson.Marshal(v, v.Type())
+	if err != nil {
+		r.problem(position(e.Range()), "%v", err)
+		return jsontext.Value("null")
+	}
+	return text
+}
+
+// includeFrom returns the function file(). It reads only below dir, since a plan prints what it has read, and
+// may run for anybody's pull request.
+func includeFrom(dir string) function.Function {
+	return function.New(&function.Spec{
+		Params: []function.Parameter{{Name: "path", Type: cty.String}},
+		Type:   function.StaticReturnType(cty.String),
+		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
+			f, err := os.OpenInRoot(dir, args[0].AsString())
+			if err != nil {
+				return cty.NilVal, fmt.Errorf("%w; the path is relative to this file, and must stay below its directory", err)
+			}
+			defer f.Close()
+			raw, err := io.ReadAll(io.LimitReader(f, maxIncluded+1))
+			if err == nil && len(raw) > maxIncluded {
+				err = errors.New("the file is larger than 1 MiB")
+			}
+			if err == nil {
+				raw, err = savedtext.Decode(raw)
+			}
+			return cty.StringVal(string(raw)), err
+		},
+	})
+}
+
+// err returns the problems, at most a screenful, or nil.
+func (r *reader) err() error {
+	const most = 20
+	switch n := len(r.problems); {
+	case n == 0:
+		return nil
+	case n > most:
+		return append(slices.Clone(r.problems[:most]), cli.UsageError(fmt.Sprintf("and %d more; nothing was changed", n-most), ""))
+	}
+	return r.problems
+}

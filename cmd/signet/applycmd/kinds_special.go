@@ -1,0 +1,188 @@
+package applycmd
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/profile"
+)
+
+// This file has the kinds whose defaults depend on each other, or that are more than one path of the API.
+
+func describeBuiltIn(o *object, s settings) error {
+	s.setDefault("description", map[id]string{
+		idOf("mount", "transit"): "keys that sign and encrypt", idOf("auth", "approle"): "logins of machines", idOf("auth", "token"): "tokens",
+	}[o.id])
+	if o.block == "auth" && !slices.Contains([]string{"approle", "jwt", "oidc", "kubernetes", "cert", "token"}, s.text("type")) {
+		return &fault{"type", "must be approle, jwt, oidc, kubernetes or cert"}
+	}
+	return nil
+}
+
+func readMount(c *cluster, o *object) (settings, error) {
+	s, err := c.get(o.path())
+	if err != nil {
+		return nil, err
+	}
+	keys, err := c.get(o.name + "/config/keys")
+	keys["description"] = s["description"]
+	return keys, err
+}
+
+func writeMount(c *cluster, ch *change, body settings) error {
+	own, path := body.pick("description"), ch.path()+"/tune"
+	if ch.old == nil {
+		own["type"], path = encode("transit"), ch.path()
+	}
+	return c.postEach(ch, post{path, own}, post{ch.name + "/config/keys", body})
+}
+
+func completeKey(_ *object, s settings) error {
+	known := []string{
+		wire.KeyECDSAP256, wire.KeyECDSAP384, wire.KeyECDSAP521, wire.KeyEd25519, wire.KeyRSA2048, wire.KeyRSA3072, wire.KeyRSA4096,
+		wire.KeyAES128GCM, wire.KeyAES256GCM, wire.KeyChaCha20, wire.KeyXChaCha20, wire.KeyHMAC, "ml-dsa-44", "ml-dsa-65", "ml-dsa-87",
+	}
+	if !slices.Contains(known, s.text("type")) {
+		return &fault{"type", "must be one of " + strings.Join(known, ", ")}
+	}
+	if s.text("type") == wire.KeyHMAC {
+		s.setDefault("key_size", 32)
+	}
+	return nil
+}
+
+// errIssuersKey marks a key that is part of an issuer.
+var errIssuersKey = errors.New("it is the key of an issuer, and has no block of its own")
+
+func readKey(c *cluster, o *object) (settings, error) {
+	s, err := c.get(o.path())
+	if s.text("issuer") != "" {
+		return nil, errIssuersKey
+	}
+	if set := s.text("parameter_set"); set != "" {
+		s["type"] = encode(s.text("type") + "-" + set)
+	}
+	o.imported = string(s["imported_key"]) == "true"
+	return s, err
+}
+
+func writeKey(c *cluster, ch *change, body settings) error {
+	create := body.pick(ch.kind.fixed...)
+	if ch.old != nil {
+		create = nil
+	}
+	return c.postEach(ch, post{ch.path(), create}, post{ch.path() + "/config", body})
+}
+
+func readAuth(c *cluster, o *object) (settings, error) {
+	s, err := c.get(o.path())
+	if err == nil {
+		err = json.Unmarshal(s["config"], &s)
+	}
+	return s, err
+}
+
+func writeAuth(c *cluster, ch *change, body settings) error {
+	create := body.pick("type")
+	if ch.old != nil {
+		return c.postEach(ch, post{ch.path() + "/tune", body})
+	}
+	create["description"] = encode(body.pick("description").text("description"))
+	create["config"] = body.nested()
+	return c.postEach(ch, post{ch.path(), create})
+}
+
+func completeIssuer(_ *object, s settings) error {
+	s.setDefault("alg", jose.ES256)
+	alg := jose.Alg(s.text("alg"))
+	switch {
+	case !alg.Known():
+		return &fault{"alg", "is not an algorithm such as ES256, RS256 or EdDSA"}
+	case s["issuer"] == nil && isZero(s["outbound"]):
+		return &fault{"issuer", "is missing: the URL that tokens name as their iss"}
+	case alg.Kty() == jose.KtyRSA:
+		s.setDefault("key_type", wire.KeyRSA2048)
+	default:
+		delete(s, "key_type") // it follows from alg
+	}
+	s.setDefault("rotation.lead_time", 2*s.number("jwks_max_age"))
+	if s.text("jwks_uri") == strings.TrimSuffix(s.text("issuer"), "/")+"/jwks.json" {
+		delete(s, "jwks_uri")
+	}
+	return nil
+}
+
+// readIssuer takes the algorithm of a rotation under way, so that the file may change as soon as that has begun.
+func readIssuer(c *cluster, o *object) (settings, error) {
+	s, err := c.get(o.path())
+	var versions []wire.IssuerVersion
+	if err == nil {
+		err = json.Unmarshal(s["versions"], &versions)
+	}
+	for _, v := range versions {
+		if v.State == wire.StatePending && v.Alg != "" {
+			s["alg"], s["key_type"] = encode(v.Alg), encode(v.KeyType)
+		}
+		o.imported = o.imported || v.Imported && v.State == wire.StateActive
+	}
+	return s, err
+}
+
+func readProfile(c *cluster, o *object) (settings, error) {
+	s, err := c.get(o.path())
+	var inner settings
+	if err == nil {
+		err = json.Unmarshal(s["profile"], &inner)
+	}
+	return inner, err
+}
+
+// completeProfile compiles a profile as the server does, and takes the defaults from the result.
+func completeProfile(_ *object, s settings) error {
+	p, err := profile.Parse(s.nested())
+	if err != nil {
+		return profileFault(err)
+	}
+	rules, err := p.Compile()
+	if err != nil {
+		return profileFault(err)
+	}
+	ttl, maxTTL := rules.TTL()
+	s["typ"], s["ttl"], s["max_ttl"], s["max_token_bytes"] = encode(rules.Typ()), encode(ttl), encode(maxTTL), encode(rules.MaxTokenBytes())
+	s["format"] = encode(p.Format)
+	if s["encrypt.recipient"] == nil {
+		return nil
+	}
+	key, err := jose.ParseJWK(p.Encrypt.Recipient)
+	if err != nil {
+		return &fault{"encrypt.recipient", "is refused: " + err.Error()}
+	}
+	spki, err := key.SPKI()
+	if err == nil {
+		s["encrypt.recipient"], err = jose.RecipientJWK(spki, jose.KeyAlg(p.Encrypt.Alg), key.KID)
+	}
+	if err != nil {
+		return &fault{"encrypt.recipient", "is refused: " + err.Error()}
+	}
+	s["encrypt.recipient"] = encode(s["encrypt.recipient"])
+	return nil
+}
+
+func profileFault(err error) error {
+	if wrong := (*profile.Error)(nil); errors.As(err, &wrong) {
+		return &fault{wrong.Field, wrong.Why}
+	}
+	return err
+}
+
+func completeClient(o *object, s settings) error {
+	if s.text("token_endpoint_auth_method") != wire.AuthNone {
+		s.setDefault("approle", o.name)
+	}
+	return nil
+}
