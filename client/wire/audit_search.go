@@ -137,6 +137,7 @@ type AuditKey struct {
 	Name    string    `json:"name"` // begins with the mount's path, unless that is transit/
 	Kind    string    `json:"kind"` // "transit" or "issuer"
 	Created time.Time `json:"created"`
+	Owner   string    `json:"owner,omitzero"` // of a transit key, if it has one
 	// FormerName is the name before the key's mount last moved, if it did.
 	FormerName string `json:"former_name,omitzero"`
 	// Moved is when the key's mount was last moved or undeleted, if the key existed then. Earlier

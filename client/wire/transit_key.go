@@ -46,6 +46,14 @@ type KeyCreateRequest struct {
 	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`     // time between automatic rotations: at least an hour, or 0 to disable them
 	KeySize              Int      `json:"key_size,omitzero"`               // size of an hmac key in bytes: 32 (default) to 512
 	Context              Bytes    `json:"context,omitzero"`
+	KeyLabels
+}
+
+// KeyLabels say what a key is for, and whom to ask about it. They are a Signet extension, and have no effect.
+type KeyLabels struct {
+	Description String `json:"description,omitzero"` // at most 1,024 bytes
+	Owner       String `json:"owner,omitzero"`       // at most 256 bytes
+	Tags        *Map   `json:"tags,omitzero"`        // replaces all tags: at most 64, with names of 128 and values of 256 bytes
 }
 
 // KeyConfigRequest is the body of POST <mount>/keys/:name/config. Absent fields are left unchanged.
@@ -58,6 +66,7 @@ type KeyConfigRequest struct {
 	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
 	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`
 	RotationLeadTime     Duration `json:"rotation_lead_time,omitzero"` // how long a new version stays pending; 0 activates it immediately
+	KeyLabels
 }
 
 // KeyTrimRequest is the body of POST <mount>/keys/:name/trim. The response data is [KeyData].
@@ -121,6 +130,10 @@ type KeyData struct {
 	KeySize              int         `json:"key_size,omitzero"`           // size in bytes; hmac keys only
 	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds that a new version stays pending; absent if new versions are active immediately
 	Issuer               string      `json:"issuer,omitzero"`             // issuer that owns the key; absent for a transit key
+
+	Description string            `json:"description,omitzero"`
+	Owner       string            `json:"owner,omitzero"`
+	Tags        map[string]string `json:"tags,omitempty"`
 
 	// VersionStates maps version numbers to states, for symmetric keys only. (An asymmetric key
 	// reports its states in the Keys field.) Each value is a State constant or VersionSpent. Fully

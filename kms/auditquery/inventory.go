@@ -53,7 +53,7 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 			kind = "issuer"
 		}
 		if k.Deleted == 0 && (issuer == nil || issuer.Deleted == 0) {
-			key := wire.AuditKey{Name: st.Mounts().Label(k.Mount, k.Name), Kind: kind, Created: timeOf(k.Created)}
+			key := wire.AuditKey{Name: st.Mounts().Label(k.Mount, k.Name), Kind: kind, Created: timeOf(k.Created), Owner: k.Labelled().Owner}
 			others := displaced[k.Name]
 			if m := st.Mounts().Find(k.Mount); movedSince(m, k.Created) {
 				key.Moved, others = timeOf(m.Enabled), others-1

@@ -124,6 +124,7 @@ func goldenCommands() map[string]Command {
 		"import-issuer":        &issuerstate.RotateIssuer{Issuer: "acme", Version: imported, KeySize: 64},
 		"create-issuer-former": &issuerstate.CreateIssuer{Issuer: goldenIssuer(), Key: key, Version: former},
 		"rotate-issuer-former": &issuerstate.RotateIssuer{Issuer: "acme", Version: former, KeySize: 64},
+		"config-key-labels":    &keystate.ConfigKey{Mount: testMount, Name: "web", Description: ptr("signs"), Owner: ptr(""), SetTags: true, Tags: map[string]string{"b": "1", "a": ""}},
 		"config-key-lead":      &keystate.ConfigKey{Mount: testMount, Name: "web", Lead: ptr(int64(60))},
 		"config-key":           &keystate.ConfigKey{Mount: testMount, Name: "web", MinDecryption: ptr(uint32(1)), MinEncryption: ptr(uint32(2)), DeletionAllowed: ptr(true), AutoRotate: ptr(int64(3600))},
 		"config-mount":         &ConfigMount{UUID: testMount, Grace: mounts.NoGrace},

@@ -99,6 +99,9 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 		seconds := int64(r.RotationLeadTime.Value / time.Second)
 		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)
 	}
+	if err := changeLabels(cmd, &r.KeyLabels, changed); err != nil {
+		return nil, err
+	}
 	a.Record.Fields = changed
 	if len(changed) == 0 {
 		return nil, nil

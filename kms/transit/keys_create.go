@@ -51,6 +51,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		return s.createCommand(ctx, c, a, keystate.Key{
 			Mount: mount, Name: ref.Name, Type: typ, AutoRotate: int64(req.AutoRotatePeriod.Value / time.Second), KeySize: uint32(size),
 			Derived: req.Derived.Value, Convergent: req.ConvergentEncryption.Value,
+			Labels: keystate.Labels{Description: req.Description.Value, Owner: req.Owner.Value, Tags: tagsOf(&req.KeyLabels)}.OrNil(),
 		})
 	})
 	if err != nil {
@@ -59,6 +60,7 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	switch {
 	case exists && !c.Replayed:
 		warnOfExistingKey(c, old, typ, &req)
+		warnOfKeptLabels(c, old, &req.KeyLabels)
 	case req.Type == string(keystate.HMAC) && req.KeySize.Value == 0:
 		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
 	}
@@ -80,6 +82,9 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 	if k.Convergent {
 		a.Note("convergent_encryption", "true")
 	}
+	if owner := k.Labelled().Owner; owner != "" {
+		a.Note("owner", owner)
+	}
 	v, err := s.Generate(ctx, a, k.Mount, k.Name, c.View.FirstVersion(k.Mount, k.Name), k.Type, int(k.KeySize))
 	if err != nil {
 		return nil, err
@@ -100,7 +105,7 @@ func checkCreate(r *wire.KeyCreateRequest) (keystate.KeyType, error) {
 	if err != nil {
 		return "", err
 	}
-	return typ, errs.First(checkSettings(r), checkDerivation(typ, r.Derived.Value, r.ConvergentEncryption.Value))
+	return typ, errs.First(checkSettings(r), checkLabels(&r.KeyLabels), checkDerivation(typ, r.Derived.Value, r.ConvergentEncryption.Value))
 }
 
 func checkSettings(r *wire.KeyCreateRequest) error {

@@ -34,6 +34,7 @@ func (k KeyInfo) data() *wire.KeyData {
 		Keys: make(wire.KeyVersions, len(k.Versions)), LatestVersion: int(k.Latest), DefaultVersion: int(k.SignerNumber()),
 		MinAvailableVersion: int(k.MinAvailable), MinDecryptionVersion: int(k.MinDecryption), MinEncryptionVersion: int(k.MinEncryption),
 		AutoRotatePeriod: k.AutoRotate, RotationLeadTime: k.Lead,
+		Description: k.Labelled().Description, Owner: k.Labelled().Owner, Tags: k.Labelled().Tags,
 		DeletionAllowed: k.DeletionAllowed, Derived: k.Derived, ImportedKey: k.Imported,
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),
 		SupportsSigning: k.Type.Signs(), SupportsDerivation: k.Type.Derives(),

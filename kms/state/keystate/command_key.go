@@ -111,6 +111,12 @@ type ConfigKey struct {
 	DeletionAllowed *bool   `codec:"x"`
 	AutoRotate      *int64  `codec:"r"`
 	Lead            *int64  `codec:"l,omitempty"`
+
+	// These need feature level 10.
+	Description *string           `codec:"s,omitempty"`
+	Owner       *string           `codec:"o,omitempty"`
+	SetTags     bool              `codec:"g,omitempty"` // replace the tags with Tags
+	Tags        map[string]string `codec:"t,omitempty"`
 }
 
 func (c *ConfigKey) Apply(tx *Txn) error {
@@ -138,9 +144,22 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 	if c.Lead != nil {
 		k.Lead = max(*c.Lead, 0)
 	}
+	labels := k.Labelled()
+	stored.SetIfPresent(&labels.Description, c.Description)
+	stored.SetIfPresent(&labels.Owner, c.Owner)
+	if c.SetTags {
+		labels.Tags = c.Tags
+	}
+	k.Labels = labels.OrNil()
 	tx.putKeyResult(&k)
 	return nil
 }
+
+func (c *ConfigKey) MinLevel() uint64 {
+	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags, stored.TokensLevel)
+}
+
+func (c *ConfigKey) Downgrade(uint64) stored.Command { return c } // refused, rather than done by half
 
 func (c *ConfigKey) ReplayResult(tx *Txn) any { return stored.Result(tx.Key(c.Mount, c.Name)) }
 

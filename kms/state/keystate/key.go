@@ -53,13 +53,41 @@ type Key struct {
 	Derived    bool `codec:"v,omitempty"`
 	Convergent bool `codec:"u,omitempty"`
 
+	Labels *Labels `codec:"b,omitempty"` // nil if there are none; field added in feature level 10
+
 	KeySize   uint32 `codec:"z,omitempty"` // size of an HMAC key in bytes; 0 for other types
 	Deleted   int64  `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
 	DestroyAt int64  `codec:"w,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
 }
 
+// Labels say what a key is for, and whom to ask about it. They have no effect.
+type Labels struct {
+	Description string            `codec:"d,omitempty"`
+	Owner       string            `codec:"o,omitempty"`
+	Tags        map[string]string `codec:"t,omitempty"`
+}
+
+// OrNil returns the labels as a Key holds them.
+func (l Labels) OrNil() *Labels {
+	if l.Description == "" && l.Owner == "" && len(l.Tags) == 0 {
+		return nil
+	}
+	return &l
+}
+
+// Labelled returns the key's labels, which may be empty. The caller must not modify the tags.
+func (k *Key) Labelled() Labels {
+	if k.Labels == nil {
+		return Labels{}
+	}
+	return *k.Labels
+}
+
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
+	if k.Labels != nil {
+		return stored.TokensLevel
+	}
 	if k.Derived || k.Convergent {
 		return stored.VaultLevel
 	}
@@ -126,7 +154,7 @@ func (k *Key) CheckNext(v *KeyVersion) error {
 // MergeSettings sets k's settings during a restore, from the cluster's copy of the key (own) and
 // the backup's (o). The backup's settings win, except where the cluster's are more restrictive.
 func (k *Key) MergeSettings(own, o *Key) {
-	k.AutoRotate, k.Lead = o.AutoRotate, o.Lead
+	k.AutoRotate, k.Lead, k.Labels = o.AutoRotate, o.Lead, o.Labels
 	k.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
 	k.MinDecryption = max(own.MinDecryption, o.MinDecryption)
 	k.MinEncryption = max(own.MinEncryption, o.MinEncryption)
