@@ -53,7 +53,7 @@ func TestNearMissesOfCommandLines(t *testing.T) {
 		"-address=https://a key list":                        "the variable SIGNET_ADDR",
 		"key list --token canary":                            "the variable SIGNET_TOKEN",
 		"status -tls-skip-verify":                            "always checked",
-		"key read web -field=name":                           "--output json",
+		"key read web -json":                                 "--output json",
 		"login -method=oidc role=staff":                      "use the flag --role",
 		"login --role staff":                                 "needs a --method",
 		"login --method cert --jwt-file f":                   "does not apply to the method cert",

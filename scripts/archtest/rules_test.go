@@ -65,6 +65,8 @@ var restricted = []struct {
 			"raftstore/identity.go",                                                                            // handles the node's TLS key
 			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
 			"cmd/signet/tlscmd/issue.go",                                                                       // makes the operator's own TLS keys
+			"cmd/signet/transitcmd/stream.go",                                                                  // encrypts a user's file under a data key
+			"cmd/signet/transitcmd/subject.go",                                                                 // signs a request's template with a throwaway key
 			"client/import.go",                                                                                 // wraps a user's key for import
 			"client/dpop/prover.go",                                                                            // generates a client's own DPoP key
 			"client/verify/key_set.go",                                                                         // verifies ML-DSA, with public keys only

@@ -46,8 +46,8 @@ func (rep *report) sections() []section {
 			}
 			return cli.Row{k.Name, k.Requests, k.Items, k.Last, strings.Join(operations, ", ")}
 		}),
-		sectionOf("unused keys", cli.Row{"name", "kind", "created", "finding"}, rep.UnusedKeys, func(k unusedKey) cli.Row {
-			return cli.Row{k.Name, k.Kind, k.Created, k.Finding}
+		sectionOf("unused keys", cli.Row{"name", "kind", "created", "owner", "finding"}, rep.UnusedKeys, func(k unusedKey) cli.Row {
+			return cli.Row{k.Name, k.Kind, k.Created, k.Owner, k.Finding}
 		}),
 		sectionOf("late rotations", cli.Row{"name", "kind", "step", "due"}, rep.LateRotations, func(l wire.AuditLateRotation) cli.Row {
 			return cli.Row{l.Name, l.Kind, l.Step, l.Due}

@@ -22,6 +22,7 @@ type Env struct {
 	Stdin          *os.File
 	Stdout, Stderr io.Writer
 	output         string // output format from -o; if empty, $SIGNET_FORMAT applies
+	field          string // from --field: print only this member of the JSON
 	hasDashes      bool   // whether the user wrote "--", which WithDashValues may also insert
 	dashesAt       int    // number of arguments before "--", or -1
 
@@ -67,11 +68,18 @@ func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
 // Note writes a progress message or warning to stderr.
 func (c *Env) Note(text string) { _, _ = io.WriteString(c.Stderr, "signet: "+text+"\n") }
 
-// Action sets the function that cmd runs, adds the -o flag and returns cmd. The output format and
+// Action sets the function that cmd runs, adds the flags -o and --field, and returns cmd. The output format and
 // the idempotency key are validated before the function is called.
 func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []string) error) *cobra.Command {
 	cmd.Flags().StringVarP(&c.output, "output", "o", "", "`format`: table or json (default: SIGNET_FORMAT, or table)")
+	ownField := cmd.Flag("field") == nil
+	if ownField {
+		cmd.Flags().StringVar(&c.field, "field", "", "print only the value with this `name` in the JSON output")
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if ownField && cmd.Flags().Changed("field") && c.field == "" {
+			return Usage(cmd, "--field is empty")
+		}
 		ctx, err := commandContext(cmd)
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ func NewConfirmer(c *Env, cmd *cobra.Command) *Confirmer {
 
 // Ask has a person confirm the effect by typing word. effect returns "" if there is nothing to confirm.
 func (q *Confirmer) Ask(ctx context.Context, word string, effect func() string) error {
-	if format, _ := q.c.Format(); q.yes || format == "json" || !q.c.Typed() {
+	if format, _ := q.c.Format(); q.yes || format == "json" && q.c.field == "" || !q.c.Typed() {
 		return nil
 	}
 	if text := effect(); text != "" {

@@ -3,8 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"runtime"
 	"slices"
@@ -41,26 +39,12 @@ func InputName(name string) string {
 // ReadInput reads up to limit bytes from a file, or from stdin if name is "-". Longer input is an
 // error.
 func (c *Env) ReadInput(name string, limit int64) ([]byte, error) {
-	from, shown := c.Stdin, InputName(name)
-	if name != "-" {
-		f, err := os.Open(savedtext.ExpandHome(name))
-		if err != nil {
-			return nil, openError(name, err)
-		}
-		defer func() { _ = f.Close() }()
-		from = f
-	}
-	content, err := io.ReadAll(io.LimitReader(from, limit+1))
+	in, err := c.OpenInput(name)
 	if err != nil {
-		if at := (*fs.PathError)(nil); errors.As(err, &at) {
-			err = at.Err // the message below already names the file
-		}
-		return nil, UsageError(fmt.Sprintf("read %s: %v", shown, err), "")
+		return nil, err
 	}
-	if int64(len(content)) > limit {
-		return nil, tooLargeError{UsageError(fmt.Sprintf("%s is over the %d bytes that one request can carry", shown, limit), "is it the right file?")}
-	}
-	return content, nil
+	defer in.Close()
+	return in.ReadAtMost(limit)
 }
 
 // openError returns the error for an input that cannot be opened.

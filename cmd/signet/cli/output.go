@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -24,10 +25,12 @@ func (c *Env) Format() (string, error) {
 	if format == "" {
 		format, from = savedtext.Getenv("SIGNET_FORMAT"), "SIGNET_FORMAT"
 	}
-	switch format = strings.ToLower(format); format {
-	case "":
+	switch format = strings.ToLower(format); {
+	case c.field != "" && (format == "" || format == "table" || format == "json"):
+		return "json", nil
+	case format == "":
 		return "table", nil
-	case "table", "json":
+	case format == "table" || format == "json":
 		return format, nil
 	}
 	return "", fmt.Errorf("%s is table or json, not %q", from, format)
@@ -56,6 +59,9 @@ func (c *Env) PrintJSON(value any) error {
 	if err != nil {
 		return err
 	}
+	if c.field != "" {
+		return c.printField(text)
+	}
 	out := make([]byte, 0, len(text)+1)
 	for _, r := range string(text) {
 		if r == '\n' || unicode.IsGraphic(r) {
@@ -73,7 +79,7 @@ func (c *Env) PrintJSON(value any) error {
 // PrintVerdict prints the result of a check, like Print. If the check failed (positive is false),
 // it then returns ErrVerdict so that the command exits with a nonzero status.
 func (c *Env) PrintVerdict(value any, positive bool, table func(io.Writer) error) error {
-	if err := c.Print(value, table); err != nil || positive {
+	if err := c.Print(value, table); positive || err != nil && !errors.Is(err, errNoField) {
 		return err
 	}
 	return ErrVerdict
@@ -183,7 +189,7 @@ func (c *Env) Progress() func(step string, done, of int64) {
 		}
 		next = time.Now().Add(time.Second)
 		if of > 0 {
-			step += fmt.Sprintf(": %d of %d MiB", done>>20, of>>20)
+			step += fmt.Sprintf(": %s of %s", Size(done), Size(of))
 		}
 		c.Note(step)
 	}

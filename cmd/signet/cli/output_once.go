@@ -24,7 +24,7 @@ func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) err
 	if f, ok := c.Stderr.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		c.Note("could not write to stdout, so the result is shown here, once:\n")
 		here := *c
-		here.Stdout = f
+		here.Stdout, here.field = f, ""
 		if here.Print(value, table) == nil {
 			return WithHints(err, "the operation succeeded and its result is shown above: save it now")
 		}

@@ -116,9 +116,9 @@ func vaultFlagEquivalent(cmd *cobra.Command, name string) string {
 		return "the variables SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY"
 	case "namespace", "ns":
 		return "a mount for each team, since Signet has no namespaces"
-	case "field", "json":
+	case "json":
 		if cmd.Flag("output") != nil {
-			return "--output json, and a tool such as jq"
+			return "--output json, or --field for one value"
 		}
 	}
 	return ""

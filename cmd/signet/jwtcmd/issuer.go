@@ -81,14 +81,14 @@ func addIssuerFlags(c *cli.Env, cmd *cobra.Command, req *wire.IssuerRequest) fun
 
 func newIssuerCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create NAME {--issuer URL | --outbound}", Short: "create an issuer with its key",
+		Use: "create NAME [--issuer URL]", Short: "create an issuer with its key",
 		Long: `Creates an issuer: the URL that tokens carry as iss, an algorithm, and a key that
 signs only this issuer's tokens. The URL is permanent. A rotation can change the
 algorithm and the key type.
 
 If the URL points to /issuers/NAME on this server, such as
 https://signet.example/issuers/NAME, the server publishes keys and metadata where
-verifiers expect them. For any other URL, publish the documents listed by "signet
+verifiers expect them. That is the default. For any other URL, publish the documents listed by "signet
 issuer read" there yourself, or set --jwks-uri.
 
 --import takes over the key of an existing signer. Set --kid to the kid in its tokens,
@@ -126,6 +126,12 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		if err := readFile(ctx, j, name); err != nil {
 			return wire.IssuerData{}, err
+		}
+		if req.Issuer.Value == "" && !req.Outbound.Value && !cmd.Flags().Changed("issuer") && from.file == "" {
+			if url := defaultIssuerURL(ctx, c, name); url != "" {
+				req.Issuer = wire.StringOf(url)
+				c.Note("the issuer's URL is " + cli.Printable(url) + ", permanently; --issuer sets another")
+			}
 		}
 		if req.Issuer.Value == "" && !req.Outbound.Value {
 			return wire.IssuerData{}, cli.Usage(cmd, "--issuer is missing: the URL that tokens name as their iss")

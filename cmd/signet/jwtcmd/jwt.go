@@ -31,7 +31,7 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 			return cli.Usage(cmd, names[len(args)]+" is missing")
 		case len(args) == len(names)+2 && strings.EqualFold(args[len(names)], "Bearer"):
 			return cli.Usage(cmd, "too many arguments: give the token without the word Bearer")
-		case len(names) > 0 && len(args) <= 2 && (args[0] == "-" || isToken(args[0]) || looksLikeFile(args[0]) && cli.IsFile(args[0])):
+		case len(names) > 0 && len(args) <= 2 && isTokenArgument(args[0]):
 			if len(args) == 2 {
 				return cli.Usage(cmd, names[0]+" comes first, and then the token")
 			}
@@ -140,4 +140,9 @@ func looksLikeFile(text string) bool {
 	known := slices.Contains([]string{".jwt", ".jws", ".jwe", ".txt", ".token", ".json"}, strings.ToLower(filepath.Ext(text)))
 	path := strings.HasPrefix(text, "/") || strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") || strings.HasPrefix(text, "~/")
 	return known && strings.Count(text, ".") < 3 || path
+}
+
+// isTokenArgument reports whether an argument is a token, or says where one is, and so is no name.
+func isTokenArgument(arg string) bool {
+	return arg == "-" || isToken(arg) || looksLikeFile(arg) && cli.IsFile(arg)
 }

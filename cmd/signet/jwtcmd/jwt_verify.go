@@ -16,9 +16,10 @@ import (
 
 func newJWTVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify ISSUER [TOKEN|FILE|-]", Short: "verify a token", Args: TokenArgs("ISSUER"),
+		Use: "verify [ISSUER] [TOKEN|FILE|-]", Short: "verify a token",
 		Long: `Asks the server whether a token is from this issuer and currently valid, and shows its
 content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.
+Without ISSUER, the token's iss chooses among all issuers; a script should name one.
 
 A token that is bound to a key (DPoP) is not valid without --allow-bound, because
 this command does not see the request's proof.` + UntrustedTokenHelp,
@@ -26,10 +27,32 @@ this command does not see the request's proof.` + UntrustedTokenHelp,
 	}
 	var req wire.JWTVerifyRequest
 	requirementFlags(c, cmd, &req)
+	// After --, as in scripts, a missing name is more likely an unset variable than a wish for any issuer.
+	unnamed := func(args []string) bool {
+		return len(args) == 0 || len(args) == 1 && cmd.ArgsLenAtDash() < 0 && isTokenArgument(args[0])
+	}
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if unnamed(args) {
+			return nil
+		}
+		return TokenArgs("ISSUER")(cmd, args)
+	}
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
-		token, err := ReadToken(c, args, 1)
+		at := 1
+		if unnamed(args) {
+			at = 0
+		}
+		token, err := ReadToken(c, args, at)
 		if err != nil {
 			return err
+		}
+		if at == 0 {
+			issuer, err := issuerOfToken(ctx, cmd, j, token)
+			if err != nil {
+				return err
+			}
+			c.Note("its iss is that of the issuer " + cli.Printable(issuer))
+			args = []string{issuer}
 		}
 		req.Token = wire.SecretOf(token)
 		out, err := j.Verify(ctx, args[0], req)

@@ -2,7 +2,6 @@ package operatorcmd
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -69,22 +68,10 @@ func addDetailColumns(rows []cli.Row, servers []wire.RaftServer) {
 		}
 		free := "-"
 		if s.AuditFreeBytes != nil {
-			free = byteSize(float64(*s.AuditFreeBytes))
+			free = cli.Size(*s.AuditFreeBytes)
 		}
 		rows[i+1] = append(rows[i+1], orDash(s.LeaseLeftMs), orDash(s.ClockOffsetMs), free, since, orDash(s.UnsealProgress))
 	}
-}
-
-// byteSize formats a number of bytes as the configuration takes it, such as "1.5GiB".
-func byteSize(n float64) string {
-	if n < 1024 {
-		return fmt.Sprintf("%.0fB", n)
-	}
-	units := "KMGTPE"
-	for n /= 1024; n >= 1023.95 && len(units) > 1; n /= 1024 { // from 1023.95, rounding would show 1024.0
-		units = units[1:]
-	}
-	return fmt.Sprintf("%.1f%ciB", n, units[0])
 }
 
 func orDash[T any](value *T) any {

@@ -34,11 +34,11 @@ to disk. Requires read on sys/storage/raft/snapshot.`,
 		if err != nil {
 			return err
 		}
-		size, err := saveFile(args[0], func(w io.Writer) error { return cl.Raft().Snapshot(ctx, w) })
+		size, err := cli.SaveFile(args[0], func(w io.Writer) error { return cl.Raft().Snapshot(ctx, w) })
 		if err != nil {
 			return err
 		}
-		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%d bytes)", cli.Printable(args[0]), size)))
+		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%s)", cli.Printable(args[0]), cli.Size(size))))
 	})
 }
 

@@ -147,7 +147,7 @@ func reportRestoreProgress(ctx context.Context, c *cli.Env, cl *client.Client, b
 		case <-tick.C:
 		}
 		at := body.at.Load()
-		text := fmt.Sprintf("sent %d of %d bytes", at, size)
+		text := fmt.Sprintf("sent %s of %s", cli.Size(at), cli.Size(size))
 		if at >= size {
 			text = "upload complete; the server is reading the backup"
 			if staged {

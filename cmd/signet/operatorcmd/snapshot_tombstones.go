@@ -28,10 +28,10 @@ cluster. Requires read and sudo on sys/storage/raft/tombstones.`,
 		if err != nil {
 			return err
 		}
-		size, err := saveFile(args[0], func(w io.Writer) error { return cl.Raft().Tombstones(ctx, w) })
+		size, err := cli.SaveFile(args[0], func(w io.Writer) error { return cl.Raft().Tombstones(ctx, w) })
 		if err != nil {
 			return err
 		}
-		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%d bytes)", cli.Printable(args[0]), size)))
+		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%s)", cli.Printable(args[0]), cli.Size(size))))
 	})
 }

@@ -28,9 +28,22 @@ type, has its own HMAC key. To check an HMAC: signet verify --hmac`,
 	var req wire.HMACRequest
 	cmd.Flags().Var(algorithmFlag{to: &req.HashAlgorithm, choices: macHashes()}, "hash", "hash function: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
 	keyVersionFlag(cmd, &req.KeyVersion)
-	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
+	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
+		input, err := readForHMAC(in)
+		if err != nil {
+			return result{}, err
+		}
 		req.Input = wire.BytesOf(input)
 		mac, err := t.HMAC(ctx, key, req)
 		return result{value: wire.HMACData{HMAC: mac}, table: cli.Line(cli.Printable(mac))}, err
 	})
+}
+
+// readForHMAC reads an input that must fit into one request, since only the server can compute an HMAC.
+func readForHMAC(in *cli.Input) ([]byte, error) {
+	input, err := in.ReadAtMost(cli.MaxInput)
+	if cli.IsTooLarge(err) {
+		err = cli.UsageError(err.Error(), "use its hash as the input, both to make the HMAC and to verify it: openssl dgst -sha256 -binary FILE")
+	}
+	return input, err
 }

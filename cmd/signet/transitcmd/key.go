@@ -3,6 +3,7 @@ package transitcmd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -57,6 +58,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 	cli.AddBoolFlag(cmd, &req.Derived, "derived", "derive a key for the --context of each operation (ciphers and ed25519)")
 	cli.AddBoolFlag(cmd, &req.ConvergentEncryption, "convergent", "with --derived: equal plaintexts in one context give equal ciphertexts")
 	cmd.Flags().Var(cli.ChoiceFlag{To: &req.ParameterSet.Value, Choices: []string{"44", "65", "87"}}, "parameter-set", "with --type ml-dsa: 44, 65 or 87")
+	labels := labelFlags(cmd, &req.KeyLabels)
 	size := cmd.Flags().Int("key-size", 0, "with --type hmac: `bytes` of the key, 32 (default) to 512")
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		if req.Type == "" {
@@ -74,6 +76,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 			}
 			req.KeySize = wire.IntOf(*size)
 		}
+		labels()
 		key, err := t.CreateKey(ctx, name, req)
 		if err == nil && key.FullType() != req.Type {
 			// The key already exists with a different type, and the server only warns about that.
@@ -111,7 +114,7 @@ func applyParameterSet(cmd *cobra.Command, req *wire.KeyCreateRequest) error {
 func newKeyListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "list the keys", Args: cli.ExactArgs()}
 	deleted := cmd.Flags().Bool("deleted", false, "list deleted keys that can still be undeleted")
-	detail := cmd.Flags().Bool("detail", false, "show each key's type, versions, state and encryptions")
+	detail := cmd.Flags().Bool("detail", false, "show each key's type, versions, state, encryptions, owner and tags")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, _ []string) error {
 		if *deleted && *detail {
 			return cli.Usage(cmd, "--detail cannot be used with --deleted")
@@ -151,15 +154,42 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 	deletion := f.Bool("deletion-allowed", false, "the key may be deleted")
 	f.Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d (0: never)")
 	f.Var(cli.DurationFlag{To: &req.RotationLeadTime}, "rotation-lead-time", "delay before a new version starts signing, such as 10m (0: none)")
+	labels := labelFlags(cmd, &req.KeyLabels)
+	noTags := f.Bool("no-tags", false, "remove all tags")
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		labelled := labels()
+		if *noTags && req.Tags != nil {
+			return wire.KeyData{}, cli.Usage(cmd, "--tag and --no-tags are mutually exclusive")
+		}
+		cli.SetIfChanged(*noTags, &req.Tags, &wire.Map{})
 		cli.SetIfChanged(f.Changed("min-decryption-version"), &req.MinDecryptionVersion, wire.IntOf(*decryption))
 		cli.SetIfChanged(f.Changed("min-encryption-version"), &req.MinEncryptionVersion, wire.IntOf(*encryption))
 		cli.SetIfChanged(f.Changed("deletion-allowed"), &req.DeletionAllowed, wire.BoolOf(*deletion))
-		if req.MinDecryptionVersion.IsZero() && req.MinEncryptionVersion.IsZero() && req.DeletionAllowed.IsZero() && req.AutoRotatePeriod.IsZero() && req.RotationLeadTime.IsZero() {
+		if req.MinDecryptionVersion.IsZero() && req.MinEncryptionVersion.IsZero() && req.DeletionAllowed.IsZero() && req.AutoRotatePeriod.IsZero() && req.RotationLeadTime.IsZero() && !labelled && !*noTags {
 			return wire.KeyData{}, cli.Usage(cmd, "give at least one setting to change")
 		}
 		return t.ConfigureKey(ctx, name, req)
 	})
+}
+
+// labelFlags adds --description, --owner and --tag. The function that it returns completes to, and reports
+// whether one was given.
+func labelFlags(cmd *cobra.Command, to *wire.KeyLabels) func() bool {
+	cmd.Flags().Var(cli.StringFlag{To: &to.Description}, "description", "what the key is for")
+	cmd.Flags().Var(cli.StringFlag{To: &to.Owner}, "owner", "whom to ask about the key")
+	tags := cli.AddPairsFlag(cmd, "tag", "tags as name=value; may be repeated, and replaces all earlier tags")
+	return func() bool {
+		cli.SetIfChanged(len(tags) != 0, &to.Tags, new(wire.Map(tags)))
+		return to.Description.Set || to.Owner.Set || to.Tags != nil
+	}
+}
+
+// tagList returns tags as sorted name=value pairs.
+func tagList(tags map[string]string) (pairs []string) {
+	for _, name := range slices.Sorted(maps.Keys(tags)) {
+		pairs = append(pairs, name+"="+tags[name])
+	}
+	return pairs
 }
 
 // listDeleted prints the keys that can be undeleted.

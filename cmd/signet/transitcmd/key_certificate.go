@@ -13,15 +13,24 @@ import (
 
 func newKeyCSRCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "csr NAME [--template FILE]", Short: "make a certificate request for a key", Args: cli.ExactArgs("NAME"),
+		Use: "csr NAME [--subject DN | --template FILE]", Short: "make a certificate request for a key", Args: cli.ExactArgs("NAME"),
 		Long: `Prints a certificate request (PKCS #10, PEM) that the key has signed. Its subject and
-extensions come from the template, a request that was made with any key.`,
-		Example: "  openssl req -new -newkey ed25519 -nodes -keyout /dev/null -subj /CN=web | signet key csr web --template -",
+extensions come from --subject and --san, or from a template: a request that was made with any key.`,
+		Example: "  signet key csr web --subject 'CN=web.example,O=Acme' --san web.example",
 	}
 	template := cmd.Flags().String("template", "", "`FILE` with a certificate request in PEM, or - for stdin (default: an empty subject)")
+	subject := cli.AddNonEmptyFlag(cmd, "subject", "`DN` such as CN=web,O=Acme or /O=Acme/CN=web")
+	names := cmd.Flags().StringArray("san", nil, "subject alternative `name`: a DNS name, an IP or mail address, or a URI; may be repeated")
 	return onVersion(c, cmd, func(ctx context.Context, t client.Transit, args []string, version int) (err error) {
 		var text string
-		if cmd.Flags().Changed("template") {
+		switch named := *subject != "" || len(*names) != 0; {
+		case named && cmd.Flags().Changed("template"):
+			return cli.Usage(cmd, "--template cannot be used with --subject or --san")
+		case named:
+			if text, err = requestTemplate(*subject, *names); err != nil {
+				return cli.Usage(cmd, err.Error())
+			}
+		case cmd.Flags().Changed("template"):
 			if text, err = c.ReadPEM(*template, "CERTIFICATE REQUEST", "make one with: openssl req -new"); err != nil {
 				return err
 			}

@@ -16,10 +16,10 @@ func listDetails(ctx context.Context, c *cli.Env, t client.Transit) error {
 	if err != nil {
 		return err
 	}
-	head := cli.Row{"NAME", "TYPE", "LATEST", "IN USE", "STATE", "ENCRYPTIONS", "ROTATES EVERY", "ISSUER"}
+	head := cli.Row{"NAME", "TYPE", "LATEST", "IN USE", "STATE", "ENCRYPTIONS", "ROTATES EVERY", "ISSUER", "OWNER", "TAGS"}
 	return cli.PrintDetails(c, list, "they need the read capability on the key's path", head, func(k wire.KeySummary) cli.Row {
 		inUse := strconv.Itoa(k.DefaultVersion)
 		v := k.VersionInfo[inUse]
-		return cli.Row{k.FullType(), k.LatestVersion, inUse, cmp.Or(k.VersionStates[inUse], v.State), encryptions(v), cli.Seconds(k.AutoRotatePeriod, "never"), k.Issuer}
+		return cli.Row{k.FullType(), k.LatestVersion, inUse, cmp.Or(k.VersionStates[inUse], v.State), encryptions(v), cli.Seconds(k.AutoRotatePeriod, "never"), k.Issuer, k.Owner, tagList(k.Tags)}
 	})
 }

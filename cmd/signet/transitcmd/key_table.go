@@ -30,6 +30,11 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		if key.Issuer != "" {
 			rows[len(rows)-1] = cli.Row{"serves", "the issuer " + key.Issuer + ", and nothing else"}
 		}
+		for _, label := range [][2]string{{"description", key.Description}, {"owner", key.Owner}, {"tags", strings.Join(tagList(key.Tags), ", ")}} {
+			if label[1] != "" {
+				rows = append(rows, cli.Row{label[0], label[1]})
+			}
+		}
 		if key.Derived {
 			rows = append(rows, cli.Row{"derived", true}, cli.Row{"convergent", key.ConvergentEncryption.Value})
 		}

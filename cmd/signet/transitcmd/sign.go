@@ -15,17 +15,22 @@ import (
 func newSignCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "sign KEY FILE|-", Short: "sign a file or stdin",
-		Long:    "Signs a file, or stdin with -, and prints the signature.",
-		Example: "  signet sign web release.tar\n  openssl dgst -sha256 -binary big.iso | signet sign web --prehashed -",
+		Long: `Signs a file, or stdin with -, and prints the signature. With an ECDSA or RSA key the
+file may have any size: above 24 MiB it is hashed here, and only the hash is sent.`,
+		Example: "  signet sign web release.tar",
 	}
 	var req wire.SignRequest
 	signFlags(cmd, &req.SignOptions)
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
-	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
+	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
+		input, explain, err := readToSign(ctx, t, key, in, &req.SignOptions)
+		if err != nil {
+			return result{}, err
+		}
 		req.Input = wire.BytesOf(input)
 		out, err := t.Sign(ctx, key, req)
-		return result{value: out, table: cli.Line(cli.Printable(out.Signature))}, err
+		return result{value: out, table: cli.Line(cli.Printable(out.Signature))}, explain(err)
 	})
 }
 
@@ -57,7 +62,17 @@ use --signature-file or --hmac-file. --signature also takes the name of a regula
 		signature.acceptFileName()
 		return proof.check(cmd, args[1])
 	}
-	return onInput(c, cmd, cli.MaxInput, func(ctx context.Context, t client.Transit, key string, input []byte) (result, error) {
+	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (_ result, err error) {
+		var input []byte
+		explain := func(err error) error { return err }
+		if proof == mac {
+			input, err = readForHMAC(in)
+		} else {
+			input, explain, err = readToSign(ctx, t, key, in, &req.SignOptions)
+		}
+		if err != nil {
+			return result{}, err
+		}
 		// The input is read first. If the file is another name for the same pipe, it is empty now. The
 		// other order would verify an empty input in place of the real one.
 		if err := proof.readFile(c); err != nil {
@@ -65,6 +80,7 @@ use --signature-file or --hmac-file. --signature also takes the name of a regula
 		}
 		req.Input = wire.BytesOf(input)
 		valid, err := t.Verify(ctx, key, req)
+		err = explain(err)
 		if code := cli.CodeOf(err); (code == wire.BadSignatureFormat || code == wire.BadHMACFormat) && !strings.HasPrefix(*proof.value, "vault:") {
 			return result{}, cli.WithHints(err, "--"+proof.name+" takes the value itself; to read a file or a pipe, use --"+proof.name+"-file")
 		}

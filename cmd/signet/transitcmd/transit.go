@@ -53,19 +53,6 @@ func onTransit(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, t cl
 	})
 }
 
-// largeInputHint returns the way out for an input that is too large for cmd, or "" if there is none.
-func largeInputHint(cmd *cobra.Command) string {
-	switch name := cmd.Name(); {
-	case name == "encrypt":
-		return "encrypt it locally with a data key from " + cli.Printable(strings.Trim(cmd.Flag("mount").Value.String(), "/")) + "/datakey/plaintext/KEY, and keep that key's ciphertext beside it"
-	case name == "hmac", cmd.Flags().Changed("hmac"), cmd.Flags().Changed("hmac-file"):
-		return "use its hash as the input, both to make the HMAC and to verify it: openssl dgst -sha256 -binary FILE"
-	case name == "sign", name == "verify":
-		return name + " the hash of it instead, with --prehashed: openssl dgst -sha256 -binary FILE gives it; ed25519 needs -sha512 and --hash sha2-512, and ml-dsa takes the hash without --prehashed"
-	}
-	return ""
-}
-
 // result is the output of a command built with onInput.
 type result struct {
 	value   any                   // value to print in JSON format
@@ -73,20 +60,18 @@ type result struct {
 	verdict error                 // cli.ErrVerdict if a verification failed, otherwise nil
 }
 
-// onInput sets up a command with the arguments KEY and FILE. The command reads at most limit bytes
-// from the file or stdin, passes them to the given function and prints the result.
-func onInput(c *cli.Env, cmd *cobra.Command, limit int64, call func(ctx context.Context, t client.Transit, key string, input []byte) (result, error)) *cobra.Command {
+// onInput sets up a command with the arguments KEY and FILE. It opens the file or stdin, passes it to the given
+// function and prints the result, unless that has no value.
+func onInput(c *cli.Env, cmd *cobra.Command, call func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error)) *cobra.Command {
 	cmd.Args = cli.ExactArgs("KEY", "FILE or - (stdin)")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
-		input, err := c.ReadInput(args[1], limit)
-		if hint := largeInputHint(cmd); hint != "" && cli.IsTooLarge(err) {
-			return cli.UsageError(err.Error(), hint)
-		}
+		in, err := c.OpenInput(args[1])
 		if err != nil {
 			return err
 		}
-		out, err := call(ctx, t, args[0], input)
-		if err != nil {
+		defer in.Close()
+		out, err := call(ctx, t, args[0], in)
+		if err != nil || out.value == nil {
 			return err
 		}
 		if err := c.Print(out.value, out.table); err != nil {

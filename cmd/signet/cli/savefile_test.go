@@ -1,4 +1,4 @@
-package operatorcmd
+package cli
 
 import (
 	"errors"
@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-
-	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 // A saved file appears complete or not at all.
@@ -36,10 +34,10 @@ func TestSaveFile(t *testing.T) {
 		return nil
 	}
 	broken := errors.New("broken")
-	if _, err := saveFile(path, func(w io.Writer) error { return errors.Join(absent(w), broken) }); !errors.Is(err, broken) || files() != 0 {
+	if _, err := SaveFile(path, func(w io.Writer) error { return errors.Join(absent(w), broken) }); !errors.Is(err, broken) || files() != 0 {
 		t.Errorf("%v, and %d files are left", err, files())
 	}
-	size, err := saveFile(path, absent)
+	size, err := SaveFile(path, absent)
 	info, statErr := os.Stat(path)
 	if err != nil || statErr != nil || size != 4 || info.Mode() != 0o600 || files() != 1 {
 		t.Errorf("%d bytes, %v, %v, %v", size, err, statErr, info)
@@ -48,10 +46,10 @@ func TestSaveFile(t *testing.T) {
 		checkPartialCleanup(t, filepath.Join(dir, "c.snapshot"))
 	}
 	called := false
-	if _, err := saveFile(path, func(io.Writer) error { called = true; return nil }); !cli.IsUsage(err) || called {
+	if _, err := SaveFile(path, func(io.Writer) error { called = true; return nil }); !IsUsage(err) || called {
 		t.Errorf("over another file: %v", err)
 	}
-	if _, err := saveFile(filepath.Join(dir, "none", "b"), absent); err == nil {
+	if _, err := SaveFile(filepath.Join(dir, "none", "b"), absent); err == nil {
 		t.Error("into a directory that is not there")
 	}
 }
@@ -76,7 +74,7 @@ func checkPartialCleanup(t *testing.T, path string) {
 	if err := lockPartial(living); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := saveFile(path, func(w io.Writer) error {
+	if _, err := SaveFile(path, func(w io.Writer) error {
 		beside, err := filepath.Glob(path + ".partial-*")
 		if err == nil && len(beside) != 4 {
 			t.Errorf("while it is written: %v", beside)
@@ -114,7 +112,7 @@ func TestSaveFileConcurrently(t *testing.T) {
 			content := strconv.Itoa(i)
 			arrive := sync.OnceFunc(ready.Done)
 			defer arrive() // a save that fails early must not block the others
-			_, err := saveFile(path, func(w io.Writer) error {
+			_, err := SaveFile(path, func(w io.Writer) error {
 				arrive()
 				ready.Wait() // wait until every writer has found that the file does not exist yet
 				_, err := io.WriteString(w, content)
@@ -123,7 +121,7 @@ func TestSaveFileConcurrently(t *testing.T) {
 			switch {
 			case err == nil:
 				saved <- content
-			case !cli.IsUsage(err):
+			case !IsUsage(err):
 				t.Errorf("refused with %v", err)
 			}
 		})

@@ -1,4 +1,4 @@
-package operatorcmd
+package cli
 
 import (
 	"errors"
@@ -9,16 +9,15 @@ import (
 	"runtime"
 
 	"github.com/signet-kms/signet/client/savedtext"
-	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 var errPartialTaken = errors.New("another save has locked or removed the temporary file")
 
-// saveFile creates a file with mode 0600, atomically and durably. If the process is killed, a
+// SaveFile creates a file with mode 0600, atomically and durably. If the process is killed, a
 // temporary file named <path>.partial-N stays behind. The next save to the same path removes it.
-func saveFile(path string, write func(io.Writer) error) (size int64, err error) {
+func SaveFile(path string, write func(io.Writer) error) (size int64, err error) {
 	if path == "-" {
-		return 0, cli.UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
+		return 0, UsageError("this goes into a file, not to stdout", "name a FILE: it appears only once complete and synced, which a pipe cannot guarantee")
 	}
 	path = savedtext.ExpandHome(path)
 	if _, err := os.Lstat(path); err == nil {
@@ -30,7 +29,7 @@ func saveFile(path string, write func(io.Writer) error) (size int64, err error) 
 	removeStale(path + ".partial-")
 	f, err := createPartial(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return 0, fmt.Errorf("there is no directory %s", cli.Printable(dir))
+		return 0, fmt.Errorf("there is no directory %s", Printable(dir))
 	}
 	if err != nil {
 		return 0, err
@@ -92,7 +91,7 @@ func createPartial(path string) (*os.File, error) {
 }
 
 func fileExists(path string) error {
-	return cli.UsageError(cli.Printable(path)+" exists already", "no file is overwritten: choose a new name")
+	return UsageError(Printable(path)+" exists already", "no file is overwritten: choose a new name")
 }
 
 // renameNoReplace renames temp to path. It returns os.ErrExist if path exists.

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package operatorcmd
+package cli
 
 import "os"
 

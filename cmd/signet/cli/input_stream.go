@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/signet-kms/signet/client/savedtext"
+)
+
+// Input is a file or stdin, which may be too large for memory.
+type Input struct {
+	c      *Env
+	name   string
+	file   *os.File
+	r      *bufio.Reader
+	held   []byte // what a ReadAtMost has read in vain; it comes before the rest of r
+	size   int64  // of a regular file; otherwise -1
+	onLine bool   // a progress bar is on the terminal
+}
+
+// OpenInput opens a file, or stdin if name is "-". The caller must close it.
+func (c *Env) OpenInput(name string) (_ *Input, err error) {
+	in := &Input{c: c, name: name, file: c.Stdin, size: -1}
+	if name != "-" {
+		if in.file, err = os.Open(savedtext.ExpandHome(name)); err != nil {
+			return nil, openError(name, err)
+		}
+	}
+	if info, err := in.file.Stat(); err == nil && info.Mode().IsRegular() {
+		in.size = info.Size()
+	}
+	in.r = bufio.NewReader(in.file)
+	return in, nil
+}
+
+// Close closes the file, unless it is stdin, and removes the progress bar.
+func (in *Input) Close() {
+	if in.name != "-" {
+		_ = in.file.Close() // it was only read
+	}
+	if in.onLine {
+		_, _ = io.WriteString(in.c.Stderr, "\r"+strings.Repeat(" ", barLine)+"\r")
+	}
+}
+
+func (in *Input) readError(err error) error {
+	if at := (*fs.PathError)(nil); errors.As(err, &at) {
+		err = at.Err // the message below already names the file
+	}
+	return UsageError(fmt.Sprintf("read %s: %v", InputName(in.name), err), "")
+}
+
+// ReadAtMost returns the whole input. If that is longer than limit, the error satisfies IsTooLarge, and Stream still
+// returns all of it.
+func (in *Input) ReadAtMost(limit int64) (content []byte, err error) {
+	if in.size <= limit || in.name == "-" {
+		if content, err = io.ReadAll(io.LimitReader(in.r, limit+1)); err != nil {
+			return nil, in.readError(err)
+		}
+		if int64(len(content)) <= limit {
+			return content, nil
+		}
+	}
+	in.held = content
+	return nil, tooLargeError{UsageError(fmt.Sprintf("%s is over the %s that one request can carry", InputName(in.name), Size(limit)), "is it the right file?")}
+}
+
+// HasPrefix reports whether the input begins with a short text, without consuming it.
+func (in *Input) HasPrefix(prefix string) bool {
+	start, _ := in.r.Peek(len(prefix)) // a later read reports the error
+	return string(start) == prefix
+}
+
+// ReadLine consumes a line of at most 4 KiB, and returns it with its line break.
+func (in *Input) ReadLine() (string, error) {
+	line, err := in.r.ReadSlice('\n')
+	return string(line), err
+}
+
+// Mark returns a function that takes the input back to where it is now. It is nil unless the input is a regular file.
+func (in *Input) Mark() func() error {
+	at, err := in.file.Seek(0, io.SeekCurrent)
+	if err != nil || in.size < 0 {
+		return nil
+	}
+	at -= int64(in.r.Buffered())
+	return func() error {
+		_, err := in.file.Seek(at, io.SeekStart)
+		in.r.Reset(in.file)
+		return err
+	}
+}
+
+// Stream returns the rest of the input. Reading fails once ctx has ended, and shows a progress bar if stderr is a
+// terminal. doing is the word in front of the bar.
+func (in *Input) Stream(ctx context.Context, doing string) io.Reader {
+	p := &progress{ctx: ctx, in: in, r: io.MultiReader(bytes.NewReader(in.held), in.r), doing: doing}
+	if f, ok := in.c.Stderr.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		p.next = time.Now().Add(barEvery)
+	}
+	in.held = nil
+	return p
+}
+
+// The progress bar's widths in characters, and how often it is drawn.
+const (
+	barWidth = 30
+	barLine  = 72
+	barEvery = 200 * time.Millisecond
+)
+
+type progress struct {
+	ctx   context.Context
+	in    *Input
+	r     io.Reader
+	doing string
+	done  int64
+	next  time.Time // when the bar is drawn again; zero if there is none
+}
+
+func (p *progress) Read(b []byte) (int, error) {
+	if err := p.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := p.r.Read(b)
+	if p.done += int64(n); !p.next.IsZero() && time.Now().After(p.next) {
+		p.next, p.in.onLine = time.Now().Add(barEvery), true
+		fmt.Fprintf(p.in.c.Stderr, "\r%-*s", barLine, bar(p.doing, p.done, p.in.size))
+	}
+	if err != nil && err != io.EOF {
+		err = p.in.readError(err)
+	}
+	return n, err
+}
+
+// bar returns the line that shows progress. size is not positive if it is unknown.
+func bar(doing string, done, size int64) string {
+	if size <= 0 {
+		return doing + " " + Size(done)
+	}
+	full := int(barWidth * min(done, size) / size)
+	return fmt.Sprintf("%s [%-*s] %s of %s", doing, barWidth, strings.Repeat("=", full), Size(done), Size(size))
+}

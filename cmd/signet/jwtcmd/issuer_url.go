@@ -1,0 +1,63 @@
+package jwtcmd
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// defaultIssuerURL returns the URL at which the server publishes an issuer's documents, or "" if no address stands for
+// the whole cluster. The address in use may be a load balancer's. A loopback address is of no use to verifiers, so it
+// gives way to the node's api_addr.
+func defaultIssuerURL(ctx context.Context, c *cli.Env, name string) string {
+	addresses := append(client.FromEnvironment().Addresses, client.DefaultAddress)
+	u, err := url.Parse(addresses[0])
+	if err != nil || len(addresses) > 2 {
+		return ""
+	}
+	if u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback() {
+		if cl, err := c.Connect(); err == nil {
+			if leader, err := cl.Sys().Leader(ctx); err == nil && leader.LeaderAddress != "" {
+				return strings.TrimSuffix(leader.LeaderAddress, "/") + "/issuers/" + name
+			}
+		}
+	}
+	return u.Scheme + "://" + strings.ToLower(u.Host) + "/issuers/" + name
+}
+
+// issuerOfToken returns the name of the own or foreign issuer that a token's iss names.
+func issuerOfToken(ctx context.Context, cmd *cobra.Command, j client.JWT, token string) (string, error) {
+	var claims *jose.Claims
+	t, err := jose.Parse(token)
+	if err == nil {
+		claims, err = jose.ParseClaims(t.Payload)
+	}
+	if err != nil || claims.Issuer == "" {
+		return "", cli.Usage(cmd, "ISSUER is missing, and the token has no iss that can be read here")
+	}
+	const hint = "finding an issuer by iss needs list and read on jwt/issuers and jwt/foreign; or name it before the token"
+	own, err := j.ListIssuerDetails(ctx)
+	if err != nil {
+		return "", cli.WithHints(err, hint)
+	}
+	for name, issuer := range own.KeyInfo {
+		if issuer.Issuer == claims.Issuer && !issuer.Outbound {
+			return name, nil
+		}
+	}
+	names, _ := j.ListForeignIssuers(ctx) // an older server has none, and the error below names the rights
+	for _, name := range names {
+		if issuer, err := j.ReadForeignIssuer(ctx, name); err == nil && slices.Contains(issuer.Issuer, claims.Issuer) {
+			return name, nil
+		}
+	}
+	return "", cli.UsageError("no issuer that you may read has the iss "+cli.Printable(claims.Issuer), hint)
+}
