@@ -53,7 +53,7 @@ type Key struct {
 	Derived    bool `codec:"v,omitempty"`
 	Convergent bool `codec:"u,omitempty"`
 
-	Labels *Labels `codec:"b,omitempty"` // nil if there are none; field added in feature level 10
+	Labels *Labels `codec:"k,omitempty"` // nil if there are none; field added in feature level 10
 
 	KeySize   uint32 `codec:"z,omitempty"` // size of an HMAC key in bytes; 0 for other types
 	Deleted   int64  `codec:"y,omitempty"` // deletion time in Unix nanoseconds; 0 if not deleted
