@@ -96,7 +96,7 @@ func (c *RotateKey) ReplayResult(tx *Txn) any {
 }
 
 func (c *RotateKey) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, stored.VaultLevel), stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel))
+	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, c.Version.MinLevel()), stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel))
 }
 
 // Downgrade keeps the version's fields, as for CreateKey.
@@ -156,7 +156,7 @@ func (c *ConfigKey) Apply(tx *Txn) error {
 }
 
 func (c *ConfigKey) MinLevel() uint64 {
-	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags, stored.TokensLevel)
+	return stored.LevelIf(c.Description != nil || c.Owner != nil || c.SetTags || len(c.Tags) != 0, stored.TokensLevel)
 }
 
 func (c *ConfigKey) Downgrade(uint64) stored.Command { return c } // refused, rather than done by half

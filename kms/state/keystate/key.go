@@ -85,7 +85,7 @@ func (k *Key) Labelled() Labels {
 
 // MinLevel returns the lowest cluster feature level that supports every field set in k.
 func (k *Key) MinLevel() uint64 {
-	if k.Labels != nil {
+	if k.Labels != nil || k.Outbound {
 		return stored.TokensLevel
 	}
 	if k.Derived || k.Convergent {
