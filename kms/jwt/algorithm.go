@@ -114,6 +114,9 @@ func (i *IssuerView) growth(next keySpec) int64 {
 	return max(0, more+99) / 100 * 100
 }
 
+const restartClients = "the issuer's OpenID clients must know its algorithm: restart those that read the algorithms in discovery only once, " +
+	"such as oauth2-proxy and go-oidc, or they will refuse its ID tokens"
+
 // warnOfNextAlg says what must be done before a pending version of another algorithm or size signs.
 func warnOfNextAlg(c *node.Call, issuer string) {
 	i, err := findAnyIssuer(c.View, issuer)
@@ -131,8 +134,25 @@ func warnOfNextAlg(c *node.Call, issuer string) {
 	default:
 		warn(" and signs with %s: verifiers with a list of algorithms must allow it by then, besides %s", next.alg, now.alg)
 	}
+	if now.alg != next.alg && len(i.openIDClients) != 0 {
+		warn(", and by then %s", restartClients)
+	}
 	if name, room := i.tightestProfile(next); name != "" && next.overhead() > now.overhead() {
 		warn(", and its tokens are up to %d bytes longer: the profile %s then has room for about %d bytes of claims; raise max_token_bytes if that is too little", i.growth(next), name, room)
+	}
+}
+
+// warnOfTakeover warns that the compromise of v leaves verifiers no time to prepare for the algorithm of next.
+func (i *IssuerView) warnOfTakeover(c *node.Call, v, next *keystate.KeyVersion) {
+	if i.algOf(next) == i.algOf(v) {
+		return
+	}
+	text := fmt.Sprintf("version %d takes over at once and signs with %s, not %s: verifiers with a list of algorithms must allow it now", next.Number, i.algOf(next), i.algOf(v))
+	if v.Compromised == 0 {
+		text += fmt.Sprintf("; to stay with %s, cancel the rotation first", i.algOf(v))
+	}
+	if c.Warnings = append(c.Warnings, text); len(i.openIDClients) != 0 {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d signs ID tokens too, so %s", next.Number, restartClients))
 	}
 }
 

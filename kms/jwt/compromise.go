@@ -23,7 +23,8 @@ import (
 // before the compromise, because an attacker with the key can backdate iat.
 //
 // If the compromised version was the signing version, the pending version takes over. A new version
-// is generated if none is pending. An outbound issuer signs nothing until an operator activates another. A dry run is audited but changes nothing.
+// is generated if none is pending. An outbound issuer signs nothing until an operator activates
+// another. A dry run is audited but changes nothing.
 //
 // The caller needs the update and sudo capabilities. Errors: errs.IssuerNotFound, errs.KeyDeleted,
 // errs.BadRequest for an unknown kid or a long reason, errs.BadTransition if the version is already
@@ -115,6 +116,9 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 // warnOfCompromise says what is left to do when v is marked compromised.
 func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
 	if transit.WarnOfCopies(c, v); !iv.Outbound {
+		if next, takesOver := successorOf(c, iv, v); takesOver && next != nil {
+			iv.warnOfTakeover(c, v, next)
+		}
 		return
 	}
 	c.Warnings = append(c.Warnings, "the partner accepts this key until you remove it there")
@@ -145,12 +149,7 @@ func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire
 		}
 		return out
 	}
-	next := c.View.Version(iv.Mount, iv.Name, iv.key.SignerNumber())
-	takesOver := next != nil && v.Compromised != 0 && next.Activated == v.Compromised
-	if next != nil && next.Number == v.Number {
-		next, takesOver = iv.pending, true
-	}
-	switch {
+	switch next, takesOver := successorOf(c, iv, v); {
 	case next == nil:
 		out.NextUnknown = true
 	case takesOver:
@@ -159,4 +158,14 @@ func compromiseImpact(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) wire
 		out.NextVersion, out.NextKID = int(next.Number), next.KID
 	}
 	return out
+}
+
+// successorOf returns the version of an ordinary issuer that signs once v is compromised, or nil if it is yet to be
+// made. takesOver is false if it signed already.
+func successorOf(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) (next *keystate.KeyVersion, takesOver bool) {
+	next = c.View.Version(iv.Mount, iv.Name, iv.key.SignerNumber())
+	if next != nil && next.Number == v.Number {
+		return iv.pending, true
+	}
+	return next, next != nil && v.Compromised != 0 && next.Activated == v.Compromised
 }

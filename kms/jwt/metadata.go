@@ -49,7 +49,7 @@ func (i *IssuerView) EndpointURL(name string) string {
 func (i *IssuerView) publishedAlgs() []jose.Alg {
 	algs := []jose.Alg{i.CurrentAlg()}
 	for _, v := range i.versions {
-		if alg := i.algOf(v); v.State.Published() && !slices.Contains(algs, alg) {
+		if alg := i.algOf(v); v.State.Published() && !alg.Symmetric() && !slices.Contains(algs, alg) {
 			algs = append(algs, alg)
 		}
 	}

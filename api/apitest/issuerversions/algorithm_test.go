@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/signet-kms/signet/api/apitest"
 )
 
 func TestAnotherAlgorithm(t *testing.T) {
@@ -17,6 +19,8 @@ func TestAnotherAlgorithm(t *testing.T) {
 		"later versions keep it":        laterVersionsKeepIt,
 		"a cancelled rotation does not": cancelledRotationChangesNothing,
 		"from a shared secret":          fromSharedSecret,
+		"relying parties are named":     relyingPartiesAreNamed,
+		"a compromise cuts it short":    compromiseCutsItShort,
 		"tokens must fit":               tokensMustFit,
 		"refusals":                      refusedRotations,
 	})
@@ -109,9 +113,56 @@ func fromSharedSecret(s server) {
 	if r := s.read("transit/export/public-key/secret"); r.At("data", "keys", "1") != nil || r.Text("data", "keys", "3") == "" {
 		s.t.Errorf("transit exports %s", r)
 	}
+	if got := fmt.Sprint(s.read("/issuers/secret/.well-known/openid-configuration").At("id_token_signing_alg_values_supported")); got != "[ES256]" {
+		s.t.Errorf("discovery lists %s", got)
+	}
 	s.post("jwt/issuers/secret/state", object{"version": 3, "state": "suspended"}) // is no other copy of the secret
 	s.wantVerdict("secret", former, "")
 	s.wantVerdict("secret", longer, "")
+}
+
+// warnsNot checks that no warning has the text.
+func (s server) warnsNot(r apitest.Reply, text string) {
+	s.t.Helper()
+	if strings.Contains(fmt.Sprint(r.At("warnings")), text) {
+		s.t.Errorf("a warning has %q: %s", text, r)
+	}
+}
+
+func relyingPartiesAreNamed(s server) {
+	const restart = "restart those that read the algorithms in discovery only once"
+	s.post("jwt/issuers/openid", object{"issuer": "https://openid.example"})
+	s.post("jwt/issuers/openid/profiles/p", object{"scopes": []string{"openid"}})
+	s.warnsNot(s.post("jwt/rotate/openid", object{"alg": "ES384"}), restart)
+	s.post("identity/applications/wiki", nil)
+	s.post("jwt/issuers/openid/clients/wiki", object{
+		"grant_types": []string{"refresh_token"}, "profiles": []string{"p"}, "token_endpoint_auth_method": "none", "dpop_bound_access_tokens": false,
+	})
+	s.warns(s.read("jwt/rotation/openid"), restart)
+	s.post("jwt/rotation/openid/cancel", nil)
+	s.warnsNot(s.post("jwt/rotate/openid", nil), restart)
+	s.post("jwt/rotation/openid/cancel", nil)
+	s.warns(s.post("jwt/rotate/openid", object{"alg": "EdDSA"}), restart)
+	s.warns(s.post("jwt/compromise/openid", object{"kid": s.read("jwt/issuers/openid/versions/1").Text("data", "kid")}), restart)
+}
+
+func compromiseCutsItShort(s server) {
+	const atOnce = "takes over at once"
+	s.post("jwt/issuers/leaked", object{"issuer": "https://leaked.example"})
+	compromise := func(version string, dryRun bool) apitest.Reply {
+		return s.post("jwt/compromise/leaked", object{"kid": s.read("jwt/issuers/leaked/versions/"+version).Text("data", "kid"), "dry_run": dryRun})
+	}
+	s.post("jwt/rotate/leaked", object{"alg": "EdDSA"})
+	s.warnsNot(compromise("2", true), atOnce)
+	s.warns(compromise("1", true), "version 2 "+atOnce, "EdDSA, not ES256", "cancel the rotation first")
+	s.warns(compromise("1", false), "version 2 "+atOnce, "EdDSA, not ES256")
+
+	s.post("jwt/rotate/leaked", object{"alg": "ES384"})
+	s.post("jwt/rotation/leaked/cancel", nil)
+	s.warnsNot(compromise("2", false), atOnce)
+	if got := s.kinds("leaked"); !strings.HasSuffix(got, "EdDSA ed25519]") {
+		s.t.Errorf("the versions are %s", got)
+	}
 }
 
 func tokensMustFit(s server) {
