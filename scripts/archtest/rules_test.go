@@ -62,6 +62,7 @@ var restricted = []struct {
 			"kms/internal/keyring/",
 			"kms/internal/clusterca/",                                                                          // handles the key of the cluster CA
 			"kms/internal/credential/grant_token.go",                                                           // seals refresh tokens with Tink's AES-SIV
+			"kms/internal/credential/opaque_token.go",                                                          // and opaque access tokens
 			"raftstore/identity.go",                                                                            // handles the node's TLS key
 			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
 			"cmd/signet/tlscmd/issue.go",                                                                       // makes the operator's own TLS keys
@@ -73,6 +74,7 @@ var restricted = []struct {
 			"client/savedtext/file.go",                                                                         // loads the TLS keys of listeners and clients
 			"cmd/signet/keyfile/formats.go",                                                                    // parses a user's key file for import
 			"cmd/signet/keyfile/mldsa.go",                                                                      // does the same for ML-DSA
+			"cmd/signet/keyfile/partner.go",                                                                    // and for the forms that partners issue
 			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
 			"api/apitest/kube/", "api/apitest/mockissuer/", "api/apitest/oidcprovider/", "api/apitest/testca/", // play other people's servers
 		},

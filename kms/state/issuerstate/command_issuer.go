@@ -60,7 +60,7 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 func (c *CreateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer.Name)) }
 
 func (c *CreateIssuer) MinLevel() uint64 {
-	return max(c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel))
+	return max(c.Key.MinLevel(), c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel))
 }
 
 func (c *CreateIssuer) Downgrade(level uint64) stored.Command {

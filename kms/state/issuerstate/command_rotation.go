@@ -210,6 +210,15 @@ func (c *CompromiseVersion) Apply(tx *Txn) error {
 	return nil
 }
 
+func (c *CompromiseVersion) MinLevel() uint64 {
+	if c.Next == nil {
+		return 0
+	}
+	return c.Next.MinLevel()
+}
+
+func (c *CompromiseVersion) Downgrade(uint64) stored.Command { return c } // without its fields it would be another key
+
 func (c *CompromiseVersion) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer)) }
 
 // activate makes v the signing version and retires the previous one.

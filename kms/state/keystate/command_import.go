@@ -19,6 +19,16 @@ type RestoreKey struct {
 // ProofLevel is the feature level from which RestoreKey checks KeyBackup.Unproven itself.
 const ProofLevel uint64 = 7
 
+func (c *RestoreKey) MinLevel() uint64 {
+	level := c.Backup.Key.MinLevel()
+	for i := range c.Backup.Versions {
+		level = max(level, c.Backup.Versions[i].MinLevel())
+	}
+	return level
+}
+
+func (c *RestoreKey) Downgrade(uint64) stored.Command { return c } // as for CreateKey
+
 func (c *RestoreKey) Validate() error { return c.Backup.Validate() }
 
 func (c *RestoreKey) Apply(tx *Txn) error {

@@ -78,6 +78,10 @@ type PutWrappingKey struct {
 	Version KeyVersion `codec:"v"`
 }
 
+func (c *PutWrappingKey) MinLevel() uint64 { return c.Version.MinLevel() }
+
+func (c *PutWrappingKey) Downgrade(uint64) stored.Command { return c } // as for CreateKey
+
 func (c *PutWrappingKey) Apply(tx *Txn) error {
 	if tx.Mounts.Live(c.Version.Mount) == nil {
 		return stateerr.ErrMountMissing
