@@ -16,6 +16,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/audit"
+	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/dpop"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
@@ -163,7 +164,9 @@ func TestForeignTokens(t *testing.T) {
 		{"", fields{"scp": []string{"a", "b"}, "jti": ownForm}, fields{"scope": "b"}},
 		{"", fields{"scp": "a b"}, fields{"scope": "b"}},
 		{"", fields{"cnf": fields{"jkt": "k"}}, fields{"allow_bound": true}},
+		{"", fields{"scp": "b", "jti": "1", "client_id": "shop"}, fields{"scope": "b"}},
 		{"insufficient_scope", fields{"scope": "a", "scp": "b"}, fields{"scope": "b"}},
+		{"insufficient_scope", fields{"scp": "b", "jti": ownForm, "client_id": "shop"}, fields{"scope": "b"}}, // another Signet's
 		{"wrong_issuer", fields{"iss": f.idp.URL + "/"}, nil},
 		{"wrong_issuer", fields{"iss": nil}, nil},
 		{"wrong_audience", fields{"aud": nil}, nil},
@@ -303,6 +306,28 @@ func TestForeignRevocation(t *testing.T) {
 		f.root("POST", "jwt/revoke/renamed", fields{"token": good}, "Idempotency-Key", "0123456789abcdef0123456789abcdef").has("data.effective", "everywhere")
 	}
 	f.judge(good, "revoked")
+}
+
+// Invariant 11: the provider moves to Signet, with its key and its iss.
+func TestForeignRevocationsOutliveAnImport(t *testing.T) {
+	f := newAbroad(t)
+	good, used := f.token(fields{"jti": "good"}), f.token(fields{"jti": "used"})
+	revoked := []string{f.token(fields{"jti": "1"}), f.token(fields{"uti": "no jti"}), f.token(fields{"sub": "bob"})}
+	f.revoke(fields{"batch_input": []fields{{"jti": "1"}, {"token": revoked[1]}, {"sub": "corp:bob"}}}).ok()
+	kid := f.judge(used, "", fields{"single_use": true}).text("data.header.kid")
+	f.root("DELETE", "jwt/foreign/corp", nil).ok()
+
+	wrapped, err := sdk.WrapKey(f.root("GET", "transit/wrapping_key", nil).text("data.public_key"), f.idp.PrivateKey())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ciphertext, _ := wrapped.Ciphertext.Value()
+	f.must("jwt/issuers/corp", fields{"issuer": f.idp.URL, "import": fields{"ciphertext": ciphertext, "kid": kid}})
+	f.judge(good, "")
+	f.judge(used, "replayed")
+	for _, token := range revoked {
+		f.judge(token, "revoked")
+	}
 }
 
 // The attack foreign_sub_collision: a foreign issuer names another issuer's user, or an application.
@@ -453,5 +478,34 @@ func TestForeignVerdictIsCheckedAgain(t *testing.T) {
 				t.Errorf("%d %s", w.Code, w.Body)
 			}
 		})
+	}
+}
+
+// Invariant 5: a caller that is told to try again must not find its token used up.
+func TestForeignSingleUseDuringAWrite(t *testing.T) {
+	f := newAbroad(t)
+	f.judge(f.token(nil), "")
+	f.idp.Rotate()
+	token := f.token(nil)
+	asked, written := make(chan struct{}), make(chan struct{})
+	release := sync.OnceFunc(func() { close(written) })
+	defer release()
+	f.idp.Handle(mockissuer.JWKSPath, func(w http.ResponseWriter, r *http.Request) {
+		f.idp.Handle(mockissuer.JWKSPath, nil)
+		close(asked)
+		<-written
+		f.idp.ServeHTTP(w, r)
+	})
+	waiting := make(chan *httptest.ResponseRecorder, 1)
+	go func() {
+		waiting <- do(f.Server, "POST", "/v1/jwt/verify/corp", rootToken, `{"single_use":true,"token":"`+token+`"}`)
+	}()
+	<-asked
+	f.write(nil).ok()
+	release()
+	if strings.Contains((<-waiting).Body.String(), string(wire.OutcomeUnknown)) {
+		f.judge(token, "replayed")
+	} else { // the write has ended the fetch
+		f.judge(token, "")
 	}
 }

@@ -30,7 +30,7 @@ func (w *verifier) requireActive(t *checkedToken) {
 func (w *verifier) stillActive(now *node.Call) error {
 	i, err := FindIssuer(now.View, w.issuer.Name)
 	if w.issuer.foreign != nil {
-		i, err = w.issuer, nil // openForeign has required it to be unchanged
+		i, err = w.issuer, nil // foreignUnchanged has passed
 	}
 	if err != nil {
 		return nil // the issuer was deleted, so the key check registered by AcceptsWith fails the request

@@ -8,7 +8,6 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
-	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -19,17 +18,6 @@ func (f *foreignView) keyOf(iss string) *revocation.Key {
 		return &f.issued[at]
 	}
 	return nil
-}
-
-// revocationStatus looks a token up under every iss, so that adding one leaves a subject revoked. A foreign
-// client_id names no application.
-func (f *foreignView) revocationStatus(v *replica.View, claims revocation.Claims) (all revocation.Status) {
-	claims.Application = ""
-	for n := range f.issued {
-		one := v.RevocationStatus(&f.issued[n], &claims)
-		all = revocation.Status{Revoked: all.Revoked || one.Revoked, Spent: all.Spent || one.Spent, RevokedBefore: max(all.RevokedBefore, one.RevokedBefore)}
-	}
-	return all
 }
 
 // spread repeats the entry of a jti or subject under every iss, so that removing one revives nothing. A

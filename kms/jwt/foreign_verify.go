@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
@@ -31,26 +32,33 @@ type foreignView struct {
 	issued []revocation.Key // for each of Rules.URLs
 }
 
-// viewOfForeign returns f as an issuer without a key or profiles, for the verifier and the revoker.
+// viewOfForeign returns f as an issuer without a key or profiles, for the verifier and the revoker. Its tokens
+// are looked up under every iss, so that adding one leaves a subject revoked.
 func viewOfForeign(v *replica.View, f *issuerstate.Foreign) *IssuerView {
-	view := &foreignView{Foreign: f}
-	for _, owner := range f.RevocationOwners() {
-		view.issued = append(view.issued, v.RevocationKey(owner))
-	}
-	return &IssuerView{foreign: view, issued: view.issued[0], Issuer: &issuerstate.Issuer{
+	keys := foreignRevocationKeys(v.State, f.Rules.URLs...)
+	return &IssuerView{foreign: &foreignView{f, keys}, issued: keys[0], alsoIssued: keys[1:], Issuer: &issuerstate.Issuer{
 		Name: f.Name, UUID: f.UUID, URL: f.Rules.URLs[0], Leeway: f.Rules.Leeway, Marks: keystate.Marks{TTL: issuerstate.MaxForeignTTL},
 	}}
 }
 
-// openForeign returns the view of f for verifying, and withholds the response if f changes during the request.
-func openForeign(c *node.Call, f *issuerstate.Foreign) (*IssuerView, error) {
-	c.Require(func(now *node.Call) error {
-		if now.View.Foreign(f.Name) != f {
-			return errs.ChangedMeanwhile("foreign issuer", f.Name)
-		}
+// foreignRevocationKeys returns the key under which foreign issuers store the revocations of each iss.
+func foreignRevocationKeys(st *state.State, urls ...string) (keys []revocation.Key) {
+	f := issuerstate.Foreign{Rules: issuerstate.ForeignRules{URLs: urls}}
+	for _, owner := range f.RevocationOwners() {
+		keys = append(keys, st.RevocationKey(owner))
+	}
+	return keys
+}
+
+// foreignUnchanged withholds the response if the foreign issuer was written or deleted during the request.
+func (w *verifier) foreignUnchanged(now *node.Call) error {
+	switch f := w.issuer.foreign; {
+	case now.View.Foreign(f.Name) == f.Foreign:
 		return nil
-	})
-	return viewOfForeign(c.View, f), checkOpen(f)
+	case w.singleUse && w.active != nil:
+		return errs.Errorf(errs.OutcomeUnknown, "the token was used up, but the foreign issuer %s changed during the request; do not accept it", f.Name)
+	}
+	return errs.ChangedMeanwhile("foreign issuer", w.issuer.Name)
 }
 
 func checkOpen(f *issuerstate.Foreign) error {
@@ -92,9 +100,10 @@ func (s *Service) signedAbroad(ctx context.Context, f *foreignView, text string)
 }
 
 // parseForeignClaims is jose.ParseClaims, but takes the scopes from scp even if the jti looks like Signet's.
+// With a client_id as well the token may be another Signet's, where callers can set scp as a custom claim.
 func parseForeignClaims(payload []byte) (*jose.Claims, error) {
 	claims, err := jose.ParseClaims(payload)
-	if err != nil || claims.Scope != "" {
+	if err != nil || claims.Scope != "" || claims.ClientID != "" {
 		return claims, err
 	}
 	if scp := claimvalue.Find(payload, "/scp"); scp != nil {

@@ -30,7 +30,8 @@ type IssuerView struct {
 	profiles map[string]*profileView         // name → profile
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
 
-	foreign *foreignView // set for a foreign issuer, which has no key and no profiles
+	foreign    *foreignView     // set for a foreign issuer, which has no key and no profiles
+	alsoIssued []revocation.Key // further keys like issued, under which a foreign issuer may have revoked these tokens
 
 	openIDClients map[string]bool // names of the clients that get ID tokens
 
@@ -164,6 +165,9 @@ func newIssuerView(st *state.State, i *issuerstate.Issuer) *IssuerView {
 		view.compiled = sync.OnceValues(func() (*compiledProfile, error) { return newCompiledProfile(out, view) })
 		out.profiles[p.Name] = view
 	})
+	if len(out.imported) != 0 && !i.Outbound { // the former signer may have been a foreign issuer here
+		out.alsoIssued = foreignRevocationKeys(st, i.URL)
+	}
 	tokenKey := st.Cluster.TokenKey
 	out.opaqueKey = sync.OnceValues(func() (*credential.OpaqueKey, error) { return credential.NewOpaqueKey(tokenKey, i.UUID) })
 	out.decryptionKeys = sync.OnceValues(func() ([]decryptionKey, error) { return listDecryptionKeys(out, nil) })

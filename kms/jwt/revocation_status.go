@@ -51,12 +51,17 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 
 // revocationStatus looks up the revocations that apply to one of the issuer's tokens.
 func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims) revocation.Status {
-	if i.foreign != nil {
-		return i.foreign.revocationStatus(v, *claims)
+	abroad := *claims
+	if abroad.Application = ""; i.foreign != nil { // a foreign client_id names no application
+		claims = &abroad
 	}
 	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
+	}
+	for n := range i.alsoIssued {
+		one := v.RevocationStatus(&i.alsoIssued[n], &abroad)
+		found = revocation.Status{Revoked: found.Revoked || one.Revoked, Spent: found.Spent || one.Spent, RevokedBefore: max(found.RevokedBefore, one.RevokedBefore)}
 	}
 	return found
 }

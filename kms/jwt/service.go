@@ -62,11 +62,10 @@ func (s *Service) useIssuer(c *node.Call, op node.Operation, name string, do fun
 	return s.node.Read(c, op, func(a *gate.Admission) error {
 		if f := c.View.Foreign(name); f != nil && (op.Name == "jwt/verify" || op.Name == "jwt/authorize") {
 			a.Record.Issuer = name
-			i, err := openForeign(c, f)
-			if err != nil {
+			if err := checkOpen(f); err != nil {
 				return err
 			}
-			return do(a, i, nil)
+			return do(a, viewOfForeign(c.View, f), nil)
 		}
 		i, u, err := s.openIssuer(c, a, name, op.Action)
 		if err != nil {

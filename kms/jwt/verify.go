@@ -122,8 +122,11 @@ func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *Ve
 	if d.Typ != "" {
 		w.typs = append(w.typs, d.Typ)
 	}
-	if d.Profile != "" && i.foreign != nil {
-		return nil, onlyForeign(errs.ProfileNotFound, i.Name)
+	if i.foreign != nil {
+		if d.Profile != "" {
+			return nil, onlyForeign(errs.ProfileNotFound, i.Name)
+		}
+		c.Require(w.foreignUnchanged)
 	}
 	if d.Profile != "" {
 		p, err := i.profile(d.Profile)

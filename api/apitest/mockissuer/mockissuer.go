@@ -123,6 +123,13 @@ func (i *Issuer) PublicKey() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
 }
 
+// PrivateKey returns the current key in PKCS #8.
+func (i *Issuer) PrivateKey() []byte {
+	der, err := x509.MarshalPKCS8PrivateKey(i.currentKey().Key)
+	i.check(err)
+	return der
+}
+
 // Token returns a JWT for [Subject] and [Audience] that lasts for an hour, unless claims say otherwise.
 func (i *Issuer) Token(claims Claims) string {
 	now := time.Now().Unix()
