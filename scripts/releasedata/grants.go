@@ -41,9 +41,13 @@ func (d *server) grants() error {
 }
 
 // logIn makes a grant, replaces its rights and refreshes once, so that the data has each of those
-// commands. It then revokes the grant if r.Ended is set.
-func (d *server) logIn(r refresh) error {
-	terms := map[string]any{"client_id": r.Client, "sub": r.Subject, "scope": "read", "claims": map[string]string{"acr": "mfa", "role": "admin"}}
+// commands. It then revokes the grant if r.Ended is set. more names further claims of the login.
+func (d *server) logIn(r refresh, more ...string) error {
+	claims := map[string]string{"acr": "mfa", "role": "admin"}
+	for _, name := range more {
+		claims[name] = name + "-1"
+	}
+	terms := map[string]any{"client_id": r.Client, "sub": r.Subject, "scope": "read", "claims": claims}
 	first, err := d.text(http.MethodPost, "jwt/grant/"+r.Issuer+"/access", terms, "refresh_token")
 	if err != nil {
 		return err

@@ -18,13 +18,14 @@ type server struct {
 	binary, dir string
 	m           *manifest
 	reads       []string // paths to read at the end of the scenario
+	settings    string   // further lines of the configuration
 	process     *daemon.Process
 	api         *daemon.Client
 	log         daemon.Log // combined output of every run of the server
 }
 
 func (d *server) start() error {
-	config, err := daemon.Config{DataDir: filepath.Join(d.dir, "data"), AuditDir: filepath.Join(d.dir, "audit")}.Write(d.dir)
+	config, err := daemon.Config{DataDir: filepath.Join(d.dir, "data"), AuditDir: filepath.Join(d.dir, "audit"), ExtraHCL: d.settings}.Write(d.dir)
 	if err != nil {
 		return err
 	}
