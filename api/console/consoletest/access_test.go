@@ -194,7 +194,7 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	}
 
 	p := logIn(t, n, n.Root(), "#/access")
-	p.Await("2 applications.", "4 tokens, 2 with the root policy", "root token console session you")
+	p.Await("2 applications.", "4 service tokens, 2 with the root policy", "root token console session you")
 	p.showsMarkupAsText()
 	p.Press("j", "j", "Enter")
 	p.Await("Application shop", "Active.", "constructor = "+markup)
@@ -224,23 +224,23 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	wantCode(deploy, "")
 	p.Click("Revoke…")
 	p.Click("Revoke")
-	p.Await("Revoked, with its children", "3 tokens")
+	p.Await("Revoked, with its children", "3 service tokens")
 	wantCode(deploy, "invalid_token")
 
 	// Root tokens stand first on a page that does not have them.
 	p.visit("#/access?tokens_after=~")
-	p.Await("2 tokens, 2 with the root policy", "root token console session you", "First page")
+	p.Await("2 service tokens, 2 with the root policy", "root token console session you", "First page")
 
 	p.Click("Roles")
 	p.Click("token/jobs")
-	p.Await("allowed_policies ci")
+	p.Await("Allowed policies ci")
 	p.Click("team/eu/till")
-	p.Await("token_ttl 1 hour", "signet approle read till --mount team/eu")
+	p.Await("Token lifetime 1 hour", "signet approle read till --mount team/eu")
 	p.check("access-roles")
 	p.Click("Limits")
 	p.Await("burst transit 10 requests in 1 second token")
 	p.Click("Policies")
-	p.Await("To write a new policy")
+	p.Await("Nothing is allowed unless")
 	p.Fill("Filter, or open by name", "fresh")
 	p.Press("Enter")
 	p.Click("Edit as a draft")

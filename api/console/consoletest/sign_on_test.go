@@ -252,9 +252,9 @@ func TestSingleSignOn(t *testing.T) {
 		p := logIn(t, n, n.Root(), "#/access?part=roles")
 		p.Await("jobs/build JWT", "corp/sso/release OIDC", "pods/shop Kubernetes", "hosts/web certificate")
 		for role, shown := range map[string][]string{
-			"jobs/build":       {`bound_claims ref = "main" or "<img`, "signet auth jwt role read build --mount jobs"},
-			"corp/sso/release": {`bound_claims groups = "release"`, "email → email", "signet auth oidc role read release --mount corp/sso"},
-			"pods/shop":        {"bound_service_account_names till", "signet auth kubernetes role read shop --mount pods"},
+			"jobs/build":       {`Admits the claims ref = "main" or "<img`, "signet auth jwt role read build --mount jobs"},
+			"corp/sso/release": {`Admits the claims groups = "release"`, "email → email", "signet auth oidc role read release --mount corp/sso"},
+			"pods/shop":        {"Admits the service accounts till", "signet auth kubernetes role read shop --mount pods"},
 			"hosts/web":        {"allowed_dns_sans web.example", "BEGIN CERTIFICATE", "signet auth cert role read web --mount hosts"},
 		} {
 			p.Click(role)

@@ -7,7 +7,7 @@ import { Text } from "./text.js";
 
 // The links are relative to /ui/, so that a proxy may put a prefix before it.
 const sections = [
-  { id: "tokens", name: "Tokens", key: "g t", href: "tokens" },
+  { id: "tokens", name: "Tokens", more: " (JWT)", key: "g t", href: "tokens" },
   { id: "issuers", name: "Issuers", more: ", keys", key: "g i", href: "./#/issuers" },
   { id: "audit", name: "Audit", key: "g a", href: "./#/audit" },
   { id: "cluster", name: "Cluster", key: "g c", href: "./#/cluster" },

@@ -2,11 +2,15 @@
 import { Action, ActionDialog, Command, Loaded, Problem, command, useRights } from "../../parts/actions.js";
 import { get, list, path, post, useLoad } from "../../parts/api.js";
 import { Field, Notice, Segments, Tag } from "../../parts/controls.js";
+import { Edit } from "../../parts/form.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useState } from "../../parts/html.js";
+import * as kinds from "../../parts/kinds.js";
 import { go } from "../../parts/route.js";
+import { labelOf } from "../../parts/settings.js";
 import { Text, count } from "../../parts/text.js";
 import { Time, duration, relative } from "../../parts/time.js";
+import { Credentials } from "./credentials.js";
 import { Policy } from "./policy.js";
 import { Facts, Listing, Opened, askAudit, code, link, links, readRole } from "./shared.js";
 import { Why } from "./why.js";
@@ -31,6 +35,7 @@ export default function Access({ params, session }) {
 }
 
 const limit = 500;
+const openRole = (name) => go("access", { part: "roles", name });
 const note = (value) => html`<div class="small muted access-note"><${Text} value=${value} fold=${60} /></div>`;
 const time = (value) => value && html`<${Time} value=${value} />`;
 const pairs = (map) => Object.entries(map ?? {}).map(([name, value]) => ["Metadata", `${name} = ${value}`]);
@@ -48,7 +53,7 @@ const Pages = ({ page, params, cursor }) => page?.partial && html`
     ${params[cursor] && link("First page", { ...params, [cursor]: "" })}${page.next && link("Next page", { ...params, [cursor]: page.next })}</p>`;
 
 function Applications({ params, changes }) {
-  const { data, error } = usePage("identity/applications", params.applications_after, changes);
+  const { data, error, reload } = usePage("identity/applications", params.applications_after, changes);
   const rows = data?.entries.map(([id, a]) => ({
     id, blocked: a?.state === "blocked", note: a && note(a.owner), words: a && [a.owner, a.state, a.policies],
     cells: !a ? ["not readable", "", ""] : [
@@ -57,8 +62,9 @@ function Applications({ params, changes }) {
   const blocked = rows?.filter((row) => row.blocked).length;
   return html`
     <${Listing} title="Applications" from=${{ data: rows && { rows }, error }} params=${params} open="application" label="Filter, or open by name"
-      lead=${rows?.length ? `${count(rows.length, "application")}${blocked ? `, ${blocked} blocked` : ""}.` : "No applications yet. This command registers one."}
-      columns=${["Application", "State", "Own policies", "Roles"]} create="signet application write NAME --owner TEAM --policy POLICY">
+      lead=${rows?.length ? `${count(rows.length, "application")}${blocked ? `, ${blocked} blocked` : ""}.` : "No applications yet. An application names a service, which logs in by a role."}
+      columns=${["Application", "State", "Own policies", "Roles"]}
+      add=${html`<${Edit} look="small" kind=${kinds.application} onDone=${(application) => (reload(), go("access", { application }))}>New application…<//>`}>
       <${Pages} page=${data} params=${params} cursor="applications_after" />
     <//>`;
 }
@@ -66,7 +72,7 @@ function Applications({ params, changes }) {
 function Application({ params, onChange }) {
   const { application: name } = params, at = `identity/applications/${name}`;
   const loaded = useLoad((signal) => get(path`identity/applications/${name}`, {}, signal), [name]);
-  const lacks = useRights([`${at}/block`, `${at}/unblock`]);
+  const lacks = useRights([at, `${at}/block`, `${at}/unblock`]);
   const [verb, setVerb] = useState();
   const [done, setDone] = useState();
   const [reason, setReason] = useState("");
@@ -85,6 +91,9 @@ function Application({ params, onChange }) {
         </div>`}
       <//>
       <div class="pad row">
+        ${loaded.data && html`
+          <${Edit} kind=${kinds.application} name=${name} lacks=${lacks(at, "update")} onDone=${() => (loaded.reload(), onChange())}>Change…<//>
+          <${Edit} kind=${kinds.role} initial=${{ name: loaded.data.roles?.length ? "" : name, application: name }} onDone=${openRole}>New AppRole…<//>`}
         ${offered.map((label) => html`
           <${Action} lacks=${lacks(`${at}/${label.toLowerCase()}`, "update")} onClick=${() => setVerb(label.toLowerCase())}>${label}…<//>`)}
         ${link("What it did", { application: name }, "audit")}${link("Check a path for it", { who: "application", name })}
@@ -127,12 +136,13 @@ function Tokens({ params, session, changes }) {
     cells: t ? [links(t.policies, "policies"), t.expire_time ? relative(t.expire_time) : "never"] : ["not readable, or expired", ""],
   })).sort((a, b) => a.rank - b.rank);
   const root = rows.filter((row) => row.root).length;
-  const lead = count(rows.length, "token") + (roots.error ? ". Root tokens may be missing: finding them all needs read and sudo on sys/audit/inventory."
+  const lead = count(rows.length, "service token") + (roots.error ? ". Root tokens may be missing: finding them all needs read and sudo on sys/audit/inventory."
     : needed && !roots.data ? "." : `, ${root || "none"} with the root policy.`);
   return html`
-    <${Listing} title="Tokens" from=${{ data: (data || roots.data) && { rows }, error }} params=${params} open="accessor" label="Filter, or open by accessor"
+    <${Listing} title="Service tokens" from=${{ data: (data || roots.data) && { rows }, error }} params=${params} open="accessor" label="Filter, or open by accessor"
       lead=${lead} columns=${["Token", "Policies", "Expires"]} create="signet token create --policy POLICY --ttl 12h">
       <${Pages} page=${data} params=${params} cursor="tokens_after" />
+      <p class="small muted">Callers send these to Signet's API. The JWTs that Signet issues are under ${link("Tokens", {}, "tokens")}.</p>
     <//>`;
 }
 
@@ -143,7 +153,7 @@ function Token({ params, session, onChange }) {
   const lacks = useRights(["auth/token/revoke-accessor"])("auth/token/revoke-accessor", "update");
   const gone = state === "revoked" || loaded.error?.code === "token_not_found", token = loaded.data;
   return html`
-    <${Opened} title="Token ${accessor}" back=${{ ...params, accessor: "" }}>
+    <${Opened} title="Service token ${accessor}" back=${{ ...params, accessor: "" }}>
       ${gone ? html`
         <p class="pad lead" role="status">${state === "revoked" ? "Revoked, with its children." : "No valid service token has this accessor."}</p>` : html`
         <${Loaded} from=${loaded}>${(t) => html`
@@ -185,13 +195,23 @@ function Policies({ params, drafts }) {
       <p>${link("Check a path with it", { who: "policies", name })}</p>
     </div>`;
   return html`
-    <${Part} title="Policies" from=${from} params=${params} columns=${["Policy"]} detail=${detail} create="signet policy write NAME FILE"
-      lead="Nothing is allowed unless a rule allows it. To write a new policy, open its name." />`;
+    <${Part} title="Policies" from=${from} params=${params} columns=${["Policy"]} detail=${detail} lead="Nothing is allowed unless a rule allows it."
+      add=${html`<${Edit} look="small" kind=${kinds.policy} onDone=${(name) => (from.reload(), go("access", { part: "policies", name }))}>New policy…<//>`} />`;
 }
 
-// Settings have the API's names, as in the commands' output. Those that are unset, and Vault's old synonyms, are left out.
+// Where a setting's name would not do as its label.
+const labels = new Map([...kinds.role.fields.map(({ name, label }) => [name, label]), ...Object.entries({
+  role_type: "Kind of login", user_claim: "Claim that names the user", groups_claim: "Claim with the groups", bound_audiences: "Admits the audiences",
+  bound_subject: "Admits the subject", bound_claims: "Admits the claims", bound_claims_type: "Claims are matched as", claim_mappings: "Claims kept as metadata",
+  allowed_redirect_uris: "Redirect URIs", oidc_scopes: "Scopes", max_age: "Longest time since signing in", user_claim_json_pointer: "That claim is a JSON pointer",
+  bound_service_account_names: "Admits the service accounts", bound_service_account_namespaces: "Admits the namespaces", alias_name_source: "Callers are named by",
+  allowed_dns_sans: "Allowed DNS names", allowed_uri_sans: "Allowed URIs", allowed_email_sans: "Allowed email addresses",
+  allowed_policies_glob: "Allowed policies, by pattern", disallowed_policies_glob: "Disallowed policies, by pattern", orphan: "Tokens have no parent",
+})]);
+
+// Settings that are unset, and Vault's old synonyms, are left out.
 function shown(name, value) {
-  if (/^(policies|period|(explicit_max_|max_)?ttl|num_uses|bound_cidrs|name|type|inheritable|ocsp_.*|verbose_oidc_logging)$/.test(name) || value?.length === 0) return;
+  if (/^(policies|period|(explicit_max_|max_)?ttl|num_uses|bound_cidrs|name|type|inheritable|local_secret_ids|ocsp_.*|verbose_oidc_logging)$/.test(name) || value?.length === 0) return;
   if (name === "closed") return "A restore brought this role back. It admits nobody until it is written again.";
   if (name === "certificate") return html`<code><${Text} value=${value} lines fold=${92} /></code>`;
   if (name === "application") return link(value, { application: value });
@@ -201,18 +221,20 @@ function shown(name, value) {
     return Object.keys(value).length > 0 && Object.entries(value).map(([claim, wanted]) => html`
       <div><${Text} value=${name === "claim_mappings" ? `${claim} → ${wanted}` : `${claim} = ${[wanted].flat().map((v) => JSON.stringify(v)).join(" or ")}`} /></div>`);
   }
-  return (value || value === false) && String(value);
+  if (name === "token_type" && value === "default" || name === "token_no_default_policy" && !value) return;
+  return typeof value === "boolean" ? (value ? "Yes" : "No") : value && [value].flat().join(", ");
 }
 
 const admits = ([name]) => /^(bound_|allowed_(?!redirect)|required_|audience$|certificate$|closed$)/.test(name);
 
-/** `load` reads an object, and `read` gives the command for it. The rules that say whom a role admits come first. */
-function Settings({ load, read }) {
+/** `load` reads an object, and `read` gives the command for it. The rules that say whom a role admits come first. children(data, reload) may add actions. */
+function Settings({ load, read, children }) {
   const from = useLoad(load, []);
   return html`
     <${Loaded} from=${from}>${(data) => html`
       <div class="pad stack access-settings">
-        <${Facts} rows=${Object.entries(data).sort((a, b) => admits(b) - admits(a)).map(([name, value]) => [name, shown(name, value)])} />
+        <${Facts} rows=${Object.entries(data).sort((a, b) => admits(b) - admits(a)).map(([name, value]) => [labels.get(name) ?? labelOf(name), shown(name, value) || ""])} />
+        ${children?.(data, from.reload)}
         <${Command} text=${read(data)} />
       </div>`}
     <//>`;
@@ -234,6 +256,14 @@ async function allRoles(signal) {
   return { rows: rows.flat(), errors };
 }
 
+function AppRole({ label, onChange, ...rest }) {
+  const at = kinds.role.at("", label), lacks = useRights([at, at + "/role-id", at + "/secret-id"]);
+  return html`
+    <${Credentials} at=${at} lacks=${lacks} ...${rest}>
+      <${Edit} kind=${kinds.role} name=${label} lacks=${lacks(at, "update")} onDone=${onChange}>Change…<//>
+    <//>`;
+}
+
 function Roles({ params }) {
   const from = useLoad(allRoles, [], { once: true }), { rows, errors } = from.data ?? {};
   const detail = (label) => {
@@ -241,10 +271,13 @@ function Roles({ params }) {
     if (mount === "token") return html`<${Settings} load=${(signal) => get(path`auth/token/roles/${name}`, {}, signal)} read=${() => command`signet token role read ${name}`} />`;
     const read = (role, method = role.role_type ?? (role.certificate ? "cert" : role.bound_service_account_names && "kubernetes")) =>
       method ? command`signet auth ${method} role read ${name} --mount ${mount}` : command`signet approle read ${name} --mount ${mount}`;
-    return html`<${Settings} load=${(signal) => readRole(label, signal)} read=${read} />`;
+    return html`<${Settings} load=${(signal) => readRole(label, signal)} read=${read}>
+      ${(role, reload) => "bind_secret_id" in role && html`<${AppRole} label=${label} mount=${mount} name=${name} role=${role} onChange=${reload} />`}
+    <//>`;
   };
   return html`
-    <${Part} title="Roles" from=${from} params=${params} columns=${["Role", "Kind", "Mount"]} detail=${detail} create="signet approle write NAME --application NAME"
+    <${Part} title="Roles" from=${from} params=${params} columns=${["Role", "Kind", "Mount"]} detail=${detail}
+      add=${html`<${Edit} look="small" kind=${kinds.role} onDone=${(name) => (from.reload(), openRole(name))}>New AppRole…<//>`}
       lead=${errors?.length ? "This list is incomplete. Open a role as NAME, MOUNT/NAME or token/NAME." : rows && `${count(rows.length, "role")}.`}>
       ${errors?.map((error) => html`<${Problem} error=${error} />`)}
     <//>`;

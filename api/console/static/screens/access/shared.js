@@ -51,9 +51,10 @@ const step = 20;
 
 /**
  * A table of from.data.rows, each { id, words, cells }, whose ids are values of the fragment's `open`. Its field
- * filters the rows, and Enter opens a typed id, so that it also works where listing is denied.
+ * filters the rows, and Enter opens a typed id, so that it also works where listing is denied. `add` is the button
+ * for a new row, and `create` the command where there is no form.
  */
-export function Listing({ title, from, params, open, label, columns, lead, create, children }) {
+export function Listing({ title, from, params, open, label, columns, lead, add, create, children }) {
   const filter = `${title.split(" ").at(-1).toLowerCase()}_filter`, text = params[filter] ?? "";
   const [most, setMost] = useState(step);
   const [refused, setRefused] = useState(false);
@@ -69,7 +70,8 @@ export function Listing({ title, from, params, open, label, columns, lead, creat
   useEffect(() => void (document.activeElement !== field.current && (field.current.value = text)), [text]); // the fragment lags behind typing
   return html`
     <${Box} title=${title} tools=${html`
-      <form onSubmit=${onSubmit}><input ref=${field} class="input" aria-label=${label} placeholder=${label} data-search onInput=${onInput} ...${verbatim} /></form>`}>
+      <form onSubmit=${onSubmit}><input ref=${field} class="input" aria-label=${label} placeholder=${label} data-search onInput=${onInput} ...${verbatim} /></form>
+      ${add}`}>
       ${refused && html`<p class="pad warn" role="alert">${secretRefused}</p>`}
       <${Loaded} from=${from}>${() => html`
         <p class="pad">${lead}${text && ` ${number(rows.length)} shown for the filter.`}</p>
@@ -84,10 +86,10 @@ export function Listing({ title, from, params, open, label, columns, lead, creat
             </tbody>
           </table>`}`}
       <//>
-      <div class="pad stack">
+      <div class="pad stack access-foot">
         ${rows.length > most && html`<p><${Button} onClick=${() => setMost(most * 5)}>Show more than ${most} of ${number(rows.length)}<//></p>`}
         ${children}
-        <${Command} text=${create} />
+        ${create && html`<p class="small muted">To create one:</p><${Command} text=${create} />`}
       </div>
     <//>`;
 }

@@ -1,28 +1,32 @@
 // An issuer's settings, profiles and OAuth clients.
 import { Loaded } from "../../parts/actions.js";
-import { get, list, path, useLoad } from "../../parts/api.js";
+import { list, path, useLoad } from "../../parts/api.js";
 import { Box, CopyButton } from "../../parts/controls.js";
+import { Edit, readExact } from "../../parts/form.js";
 import { html, useState } from "../../parts/html.js";
+import * as kinds from "../../parts/kinds.js";
 import { href } from "../../parts/route.js";
+import { InWords } from "../../parts/settings.js";
 import { Text } from "../../parts/text.js";
 import { duration } from "../../parts/time.js";
 import { Grants } from "./grants.js";
 import { isSymmetric, leadTime } from "./rotation.js";
 
 /** Renders two columns. The first starts with `children`. */
-export function Facts({ issuer, lacks, children }) {
+export function Facts({ issuer, lacks, onChange, children }) {
   const { name, outbound, rotation: { period } } = issuer;
   return html`
     <div class="column">
       ${children}
-      <${Members} issuer=${name} kind="profile" title="Profiles" about=${!outbound && aboutProfile} example=${outbound ? "PROFILE --audience AUDIENCE" : "access --audience api://orders"}
+      <${Members} issuer=${issuer} kind=${kinds.profile} title="Profiles" about=${!outbound && aboutProfile} empty="None yet. The issuer needs one to issue tokens."
         link=${(profile) => html`<a href=${href("tokens", { issuer: name, profile })}>Issue a token</a>`} />
       ${!outbound && html`
-        <${Members} issuer=${name} kind="client" title="OAuth clients" about=${aboutClient} example="APPLICATION --grant-type client_credentials --profile PROFILE"
+        <${Members} issuer=${issuer} kind=${kinds.client} title="OAuth clients" about=${aboutClient} empty="None yet. A client gets its tokens at the token endpoint."
           link=${(application) => html`<a href=${href("access", { application })}>Application</a>`} />`}
     </div>
     <div class="column">
-      <${Box} title="Settings">
+      <${Box} title="Settings" tools=${html`
+        <${Edit} look="small" label="Change the settings" kind=${kinds.issuer} name=${name} lacks=${lacks(kinds.issuer.at("", name), "update")} onDone=${onChange}>Change…<//>`}>
         <dl class="facts pad">
           <dt>Issuer (iss)</dt><dd>${issuer.issuer ? html`<code><${Text} value=${issuer.issuer} /></code>` : "None"}</dd>
           <dt>Algorithm</dt><dd>${issuer.alg}, ${issuer.key_type}</dd>
@@ -43,23 +47,25 @@ function KeySet({ issuer }) {
 }
 
 // Lists profiles or clients. Each is read only when it is opened.
-function Members({ issuer, kind, title, example, about, link }) {
-  const at = path`jwt/issuers/${issuer}/${kind}s`, most = 30;
+function Members({ issuer: { name: issuer, outbound }, kind, title, empty, about, link }) {
+  const at = path`jwt/issuers/${issuer}/${kind.block}s`, most = 30;
   const names = useLoad((signal) => list(at, {}, signal), [at], { once: true });
   const [open, setOpen] = useState();
-  const read = useLoad(open && ((signal) => get(at + path`/${open}`, {}, signal)), [open], { once: true });
+  const read = useLoad(open && ((signal) => readExact(kind.at(issuer, open), signal)), [open], { once: true });
+  const form = { look: "small", kind, parent: issuer, context: { outbound }, onDone: (name) => (setOpen(name), names.reload(), read.reload()) };
   return html`
-    <${Box} title=${title}>
+    <${Box} title=${title} tools=${html`<${Edit} ...${form}>New ${kind.block}…<//>`}>
       <${Loaded} from=${names}>${({ keys }) => html`
         <div class="pad stack">
-          ${keys.slice(0, most).map((name) => html`
-            <p class="row">
+          ${keys.filter((name, i) => i < most || name === open).map((name) => html`
+            <div class="row" key=${name}>
               <button type="button" class="link" aria-expanded=${name === open} onClick=${() => setOpen(name === open ? "" : name)}><${Text} value=${name} /></button>
               <span class="spacer" />${link(name)}
-            </p>
-            ${name === open && html`<${Loaded} from=${read}>${(data) => html`${about && html`<p>${about(data)}</p>`}<${Settings} of=${data.profile ?? data} />`}<//>`}`)}
-          ${keys.length > most && html`<p>And ${keys.length - most} more: <code>signet ${kind} list ${issuer}</code></p>`}
-          ${!keys.length && html`<p>None yet. Add one with <code>signet ${kind} write ${issuer} ${example}</code></p>`}
+              <${Edit} ...${form} name=${name} label="Change the ${kind.block} ${name}">Change…<//>
+            </div>
+            ${name === open && html`<${Loaded} from=${read}>${(data) => html`${about && html`<p>${about(data)}</p>`}<${InWords} kind=${kind} settings=${kind.settings(data)} />`}<//>`}`)}
+          ${keys.length > most && html`<p>And ${keys.length - most} more: <code>signet ${kind.block} list ${issuer}</code></p>`}
+          ${!keys.length && html`<p>${empty}</p>`}
         </div>`}<//>
     <//>`;
 }
@@ -72,16 +78,3 @@ const aboutProfile = ({ profile, id_tokens, no_id_tokens }) => html`
 
 const aboutClient = (client) => client.dpop_bound_access_tokens ? html`Its tokens are <b>bound to its key</b> (DPoP), so a stolen one is useless.`
   : html`Its tokens are <b>not bound</b> to a key: whoever has one can use it.`;
-
-// JSON.parse has rounded very large numbers by now, so they are not shown as if they were exact.
-const exact = (_, value) => typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER ? `about ${value}` : value;
-const show = (name, value) => /ttl$|nbf$|^backdate$/.test(name) ? duration(value)
-  : Array.isArray(value) && value.length ? value.join(", ") : typeof value === "object" ? JSON.stringify(value, exact, 1) : value;
-
-// Each of a profile's claim rules gets a row.
-const rowsOf = (settings) => Object.entries(settings).flatMap(([name, value]) =>
-  name === "claims" ? Object.entries(value).filter(([, rule]) => rule).map(([rule, is]) => [`claims ${rule}`, is]) : [[name, value]]);
-
-const Settings = ({ of }) => html`
-  <dl class="facts">${rowsOf(of).map(([name, value]) => html`
-    <dt>${name.replaceAll("_", " ")}</dt><dd><code><${Text} value=${show(name, value)} lines /></code></dd>`)}</dl>`;

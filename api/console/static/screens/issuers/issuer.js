@@ -26,7 +26,7 @@ function Details({ issuer, stale, reload }) {
   const schedule = useLoad((signal) => get(path`jwt/rotation/${name}`, {}, signal), [issuer.revision, stale], { once: true });
   const at = { rotate: path`jwt/rotate/${name}`, cancel: path`jwt/rotation/${name}/cancel`, state: path`jwt/issuers/${name}/state`,
     compromise: path`jwt/compromise/${name}`, grants: path`jwt/grants/${name}`, revoke: path`jwt/revoke/${name}`, activate: path`jwt/rotation/${name}/activate` };
-  const lacks = useRights(Object.values(at));
+  const lacks = useRights([...Object.values(at), path`jwt/issuers/${name}`]);
   const change = useChange(reload);
   const { open, setOpen } = change;
   const pending = pendingOf(issuer), signer = signerOf(issuer);
@@ -67,7 +67,7 @@ function Details({ issuer, stale, reload }) {
         : !schedule.error && html`<div class="lanes" aria-busy="true" />`)}
     </section>
     <div class="columns">
-      <${Facts} issuer=${issuer} lacks=${lacks}>
+      <${Facts} issuer=${issuer} lacks=${lacks} onChange=${reload}>
         ${outbound ? html`<${ForPartner} issuer=${issuer} />` : events}
         <${Versions} versions=${versions.slice(-50)} total=${versions.length} lacks=${lacks(at.state, "update")} onMove=${(move) => setOpen({ move })}
           columns=${columns} />

@@ -50,7 +50,7 @@ export function useOpened(listing, named) {
 }
 
 /** A card for each issuer of the page. outlook(info) gives its tone and a few words. */
-export const Picker = ({ label, field, name, filters, listing, outlook }) => html`
+export const Picker = ({ label, field, name, filters, listing, outlook, children }) => html`
   <div class="issuer-picker">
     ${listing.rows?.map((row) => {
       const [tone, text] = row.info ? outlook(row.info) : [];
@@ -61,6 +61,7 @@ export const Picker = ({ label, field, name, filters, listing, outlook }) => htm
     })}
     <${Problem} error=${listing.error} />
     <${Find} label=${label} field=${field} filters=${filters} listing=${listing} />
+    ${children && html`<div class="beside-field">${children}</div>`}
   </div>
   <${Pages} filters=${filters} listing=${listing} />`;
 

@@ -1,0 +1,308 @@
+package consoletest
+
+import (
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/browser"
+)
+
+// awkward has what HCL, JSON or HTML would take for something else.
+const awkward = `${x} $${y} %{z} %%{a} $"q" \n \\ é😀` + "\u202e " + markup + ` $\`
+
+// fill fills fields, given as label and text in turn.
+func (p *page) fill(labelsAndTexts ...string) {
+	p.t.Helper()
+	for i := 0; i < len(labelsAndTexts); i += 2 {
+		p.Fill(labelsAndTexts[i], labelsAndTexts[i+1])
+	}
+}
+
+// refusedAt waits until a refusal with this text stands at the field, which has the focus.
+func (p *page) refusedAt(label, text string) {
+	p.t.Helper()
+	p.Until(fmt.Sprintf(`((e) => e.labels?.[0].textContent === %s && e.ariaInvalid === "true" &&
+		document.getElementById(e.getAttribute("aria-describedby")).textContent.includes(%s))(document.activeElement)`, browser.JS(label), browser.JS(text)))
+}
+
+// submit saves the open form, passes over any warnings, and returns the file that the form showed.
+func (p *page) submit(button string) (file string) {
+	p.t.Helper()
+	p.Until(`document.querySelector(".as-file pre")`)
+	file = p.Eval(`document.querySelector(".as-file pre").textContent`)
+	p.Click(button)
+	p.Until(`!document.querySelector(".object-form")`)
+	if p.Eval(`!!document.querySelector("dialog[open]")`) == "true" {
+		p.Click("Done")
+	}
+	return file
+}
+
+// apply runs signet apply, which must succeed. With --dry-run, that means that nothing differs.
+func apply(t *testing.T, n *apitest.Node, flag string, files ...string) {
+	t.Helper()
+	cmd := exec.Command(apitest.Binary(t), "apply", "-f", "-", flag)
+	cmd.Env = []string{"SIGNET_ADDR=" + n.URL(), "SIGNET_TOKEN=" + n.Root(), "HOME=" + t.TempDir()}
+	cmd.Stdin = strings.NewReader(strings.Join(files, "\n"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("apply %s: %v\n%s\n%s", flag, err, out, strings.Join(files, "\n"))
+	}
+}
+
+// From an empty cluster to a token that verifies, by keyboard alone.
+func TestFirstToken(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	p := logIn(t, n, n.Root(), "#/cluster")
+	press := func(name string) { t.Helper(); p.TabTo(name); p.Press("Enter") }
+	p.Await("This cluster has no issuer yet")
+	p.check("first-cluster")
+	press("Get a first token")
+	p.Await("Four steps")
+	p.check("first-steps")
+	press("Create an issuer…")
+	p.Await("New issuer")
+	p.Press("a", "c", "m", "e")
+	p.Await(`"` + n.URL() + `/issuers/acme"`)
+	p.check("form-issuer")
+	p.Press("Enter")
+	p.Await("The issuer is ready", "acme rotates")
+	if !p.HasFocus("Add a profile…") {
+		t.Error("the next step does not have the focus")
+	}
+	p.check("first-issuer")
+	press("Add a profile…")
+	p.Await("New profile")
+	p.check("form-profile")
+	press("Create")
+	p.Await("The profile is ready")
+	press("Issue the token…")
+	p.Await("This is a real token")
+	p.check("first-token")
+	press("Issue and verify")
+	p.Await("user:1", "the server accepts")
+	p.check("first-verdict")
+}
+
+// What the forms create and change is what their files say, in this cluster and in an empty one.
+func TestFormsAndTheirFiles(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	p := logIn(t, n, n.Root(), "#/access?part=policies")
+	var files []string
+	create := func() { t.Helper(); files = append(files, p.submit("Create")) }
+	save := func() { t.Helper(); apply(t, n, "--dry-run", p.submit("Save")) }
+
+	p.Click("New policy…")
+	p.fill("Name", "Shop", "Rules", `path "a" { capabilities = ["fly"] }`)
+	p.Click("Create")
+	p.refusedAt("Rules", "unknown capability")
+	p.fill("Rules", "path \"jwt/sign/acme/access\" {\n\tcapabilities = [\"update\"] # \\n\n}")
+	p.check("form-policy")
+	create()
+	p.Await("Edit as a draft")
+
+	p.visit("#/access")
+	p.Click("New application…")
+	p.fill("Name", "shop", "Description", awkward, "Own policies", "shop\nmissing", "Metadata", "no pair")
+	p.Click("Create")
+	p.refusedAt("Metadata", "name = value")
+	p.fill("Metadata", "for = a=b\nx.y = "+awkward)
+	files = append(files, p.Eval(`document.querySelector(".as-file pre").textContent`), `policy "missing" { policy = "path \"a\" { capabilities = [\"read\"] }" }`)
+	p.Click("Create")
+	p.Await("saved, with a warning", `no policy of the name "missing"`)
+	p.check("form-warning")
+	p.Click("Done")
+	apply(t, n, "--yes", files[len(files)-1])
+	p.Await("Application shop")
+	p.showsMarkupAsText()
+
+	p.Click("New AppRole…")
+	p.Click("More settings")
+	p.fill("Token lifetime", "20m", "Logins with one secret id", "3", "Tokens work only from", "nowhere")
+	p.Click("More settings")
+	p.Click("Create")
+	p.refusedAt("Tokens work only from", `"nowhere" is not an IP address`)
+	p.check("form-role")
+	p.fill("Tokens work only from", "127.0.0.0/8")
+	create()
+	p.Await("Token lifetime 20 minutes", "Role id")
+	p.check("role")
+	p.Click("New secret id…")
+	p.Click("Create")
+	p.Await("shown only this once")
+	p.check("secret-id")
+	ids := strings.Fields(p.Eval(`[...document.querySelectorAll("dialog .copyable code")].map((e) => e.textContent).join(" ")`))
+	n.Must("auth/approle/login", object{"role_id": ids[0], "secret_id": ids[1]})
+	p.Click("Done")
+	p.Until(`!(document.body.textContent + location.href + JSON.stringify([localStorage, sessionStorage])).includes(` + browser.JS(ids[1]) + `)`)
+
+	p.visit("#/issuers?mount=transit")
+	p.Click("New key…")
+	p.fill("Name", "release", "Type", "ml-dsa-65", "Owner", awkward, "Tags", "env = prod", "Rotate every", "5m")
+	p.Click("Create")
+	p.refusedAt("Rotate every", "at least an hour")
+	p.check("form-key")
+	p.fill("Rotate every", "90d")
+	create()
+	p.Await("Key release", "env = prod")
+	p.Click("All keys")
+	p.Click("New key…")
+	p.fill("Name", "release")
+	p.Click("Create")
+	p.refusedAt("Name", "This name is taken")
+	p.Click("Cancel")
+
+	n.Must("jwt/issuers/partner", object{"outbound": true})
+	p.visit("#/issuers")
+	p.Click("New profile…")
+	p.Click("More settings")
+	p.fill("Name", "api", "Further members of the header", `{"x": "y"}`, "Backdated by", "1m")
+	p.Click("jti")
+	create()
+	p.Click("Change the settings")
+	p.Await("Change the issuer partner", "outbound")
+	files = append(files, p.submit("Save"))
+
+	p.Click("New issuer…")
+	p.Click("More settings")
+	p.fill("Name", "acme", "Algorithm", "PS256", "Tolerated clock skew", "0", "URL", "nowhere")
+	p.Click("Create")
+	p.refusedAt("URL", "a URL")
+	p.fill("URL", "https://login.example")
+	create()
+	p.Await("acme rotates")
+	p.Click("New profile…")
+	p.Click("More settings")
+	p.fill("Name", "access", "Audiences", "api://orders", "Scopes", "read\nwrite", "Subjects", "(", "Claims that callers may set", "[]",
+		"Claims that Signet sets", `{"n": 9007199254740993, "a b": [null, {"null": `+browser.JS(awkward+"\n")+`}]}`)
+	p.Click("Create")
+	p.refusedAt("Subjects", "regular expression")
+	p.fill("Subjects", `^(shop|user:\d+)$`)
+	create()
+	p.Await("Claims that callers may set None", "9007199254740993", "Lifetime 15 minutes")
+	p.Click("New client…")
+	p.fill("Application", "nobody", "Profiles", "access")
+	p.Click("Create")
+	p.refusedAt("Application", "no application")
+	p.fill("Application", "shop")
+	p.check("form-client")
+	create()
+	p.Await("For itself (client credentials)")
+	p.check("issuer-in-words")
+
+	empty := apitest.New(t)
+	apply(t, n, "--dry-run", files...)
+	apply(t, empty, "--yes", files...)
+	apply(t, empty, "--dry-run", files...)
+
+	// A change keeps what the form has no field for, and what somebody changes while it is open.
+	const profile = "jwt/issuers/acme/profiles/access"
+	n.Must("transit/keys/jwe", object{"type": "rsa-2048"})
+	n.Must(profile, object{"merge": true, "encrypt": object{"transit_key": "jwe", "alg": "RSA-OAEP-256", "enc": "A256GCM"}})
+	p.Click("Change the profile access")
+	p.fill("Lifetime", "5m")
+	save()
+	p.Click("Change the profile access")
+	p.fill("Scopes", "")
+	n.Must(profile, object{"merge": true, "audience": []string{"api://meanwhile"}})
+	p.submit("Save")
+	stored := n.Do("GET", profile, n.Root(), nil).String()
+	for _, want := range []string{`"ttl":300`, `"scopes":[]`, "api://meanwhile", "RSA-OAEP-256", "9007199254740993", `"allowed":[]`} {
+		if !strings.Contains(stored, want) {
+			t.Errorf("the profile lacks %s: %s", want, stored)
+		}
+	}
+
+	p.Click("Change the client shop")
+	p.fill("Proves itself with", "none", "Redirect URIs", "https://shop.example/cb")
+	p.Click("For itself (client credentials)")
+	p.Click("For users who log in (authorization code)")
+	save()
+	p.Click("Change the settings")
+	p.Click("More settings")
+	p.fill("Rotate every", "", "Tolerated clock skew", "", "Verifiers cache the keys for", "1m30s")
+	save()
+	p.visit("#/issuers?key=release")
+	p.Click("Change…")
+	p.Click("More settings")
+	p.fill("Owner", "", "Tags", "", "Rotate every", "", "Lead time", "1h")
+	save()
+	p.visit("#/access?application=shop")
+	p.Click("Change…")
+	p.fill("Own policies", "", "Owner", "team")
+	save()
+	p.visit("#/access?part=roles&name=shop")
+	p.Click("Change…")
+	p.Click("More settings")
+	p.fill("Token lifetime", "", "Logins with one secret id", "")
+	p.Click("Needs a secret id")
+	save()
+}
+
+// A key's page: its public half, each operation, and deleting.
+func TestKeyPage(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	kid := n.Must("transit/keys/release", object{"type": "ed25519", "description": markup, "owner": "team-shop", "tags": object{"env": "prod", "pci": ""}}).Text("data", "keys", "1", "kid")
+	n.Must("transit/keys/orders", object{"derived": true})
+	n.Must("transit/keys/hooks", object{"type": "hmac", "key_size": 32})
+	p := logIn(t, n, n.Root(), "#/issuers?mount=transit")
+	p.Await("team-shop env = prod pci")
+	p.check("keys-list")
+	p.Click("release")
+	p.Await("Key release", kid)
+	p.showsMarkupAsText()
+	p.Fill("Message", "é\n")
+	p.Click("Sign with this key")
+	p.Await("vault:v1:")
+	p.check("key-sign")
+	p.Click("Verify")
+	block, _ := pem.Decode([]byte(p.Eval(`document.querySelector(".copyable code").textContent`)))
+	public, err := x509.ParsePKIXPublicKey(block.Bytes)
+	signature, err2 := base64.StdEncoding.DecodeString(strings.TrimPrefix(p.Value("Signature"), "vault:v1:"))
+	must(t, err, err2)
+	if !ed25519.Verify(public.(ed25519.PublicKey), []byte("é\n"), signature) {
+		t.Error("the public key on the page does not verify the signature on the page")
+	}
+	p.Click("Verify with this key")
+	p.Await("The signature is valid")
+	p.Fill("Message", "other")
+	p.lacks("The signature is valid")
+	p.Click("Verify with this key")
+	p.Await("The signature is not valid")
+
+	p.visit("#/issuers?key=hooks")
+	p.Click("Make an HMAC with this key")
+	p.Await("vault:v1:")
+	p.Click("Verify")
+	p.Click("Verify with this key")
+	p.Await("The HMAC is valid")
+
+	p.visit("#/issuers?key=orders")
+	p.Await("Key orders")
+	p.fill("Context", "tenant", "Message", markup)
+	p.Click("Encrypt with this key")
+	p.Await("vault:v1:")
+	p.Click("Decrypt")
+	p.Click("Decrypt with this key")
+	p.Await("Plaintext")
+	p.showsMarkupAsText()
+	p.check("key-decrypt")
+	p.Click("Delete…")
+	p.Fill("Type orders to confirm", "orders")
+	p.Click("Lift its protection against deletion")
+	p.check("key-delete")
+	p.Click("Delete")
+	p.Await("orders Unusable. Can be undeleted")
+
+	p = logIn(t, n, n.Allow("reader", "transit/keys/release", "read"), "#/issuers?key=release")
+	p.Await("Needs update on transit/keys/release/config", "Needs delete on transit/keys/release", "Needs update on transit/sign/release")
+}
