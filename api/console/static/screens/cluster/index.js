@@ -7,6 +7,7 @@ import { html, useRef, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
 import { count, listOf, Text } from "../../parts/text.js";
 import { Logs } from "../audit/logs.js";
+import { Invitation } from "../issuers/invitation.js";
 import { atThisNode, useCluster, useSealStatus } from "./load.js";
 import { needsOf, NOTE, tolerance } from "./needs.js";
 import { Backups, Balancer, Nodes } from "./panels.js";
@@ -76,6 +77,7 @@ export default function Cluster({ node }) {
       ${guide("Add a node")}
       <${Action} kind="danger" lacks=${lacks("sys/seal", "update", "sudo")} onClick=${() => setDialog("seal")}>Seal ${id}…<//>
     <//>
+    ${serves && html`<${Invitation} />`}
     <section class="box needs" aria-label="What needs a person" aria-busy=${busy}>
       <p class="lead pad" role="status">
         ${node.error ? "This node does not answer. Check its process, or open another node." : busy ? "Checking…" : summary(needs, servers, !unchecked.length)}
