@@ -35,9 +35,9 @@ func TestRestoreKeyRechecksItsTarget(t *testing.T) {
 	m.ok(restore("k", 1, 2, false))
 	m.refused(restore("k", 1, 3, false), stateerr.ErrKeyExists)
 	m.refused(restore("k", 3, 4, true), stateerr.ErrVersionConflict)
-	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "k", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2)), Lead: ptr(int64(60))})
+	m.ok(&keystate.ConfigKey{Mount: testMount, Name: "k", MinDecryption: ptr(uint32(2)), MinEncryption: ptr(uint32(2)), Lead: ptr(int64(60)), Owner: ptr("shop")})
 	m.ok(&keystate.TrimKey{Mount: testMount, Name: "k", MinAvailable: 2})
-	if k := m.ok(restore("k", 1, 3, true)).(*keystate.Key); k.Latest != 3 || k.MinAvailable != 2 || k.Lead != 60 || m.s.Version(testMount, "k", 1) != nil {
+	if k := m.ok(restore("k", 1, 3, true)).(*keystate.Key); k.Latest != 3 || k.MinAvailable != 2 || k.Lead != 60 || k.Labelled().Owner != "shop" || m.s.Version(testMount, "k", 1) != nil {
 		t.Errorf("updated to %+v, or a trimmed version came back", k)
 	}
 	for _, to := range []keystate.VersionState{keystate.Retired, keystate.Destroyed} {

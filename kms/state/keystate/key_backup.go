@@ -129,7 +129,7 @@ func (b *KeyBackup) Updated(own *Key) *Key {
 	if o.Latest > k.Latest {
 		k.Latest, k.Signer, k.Imported, k.ImportRotation, k.KeySize = o.Latest, 0, o.Imported, o.ImportRotation, o.KeySize
 	}
-	o.AutoRotate, o.Lead = own.AutoRotate, own.Lead // Vault has no lead time
+	o.AutoRotate, o.Lead, o.Labels = own.AutoRotate, own.Lead, own.Labels // Vault has no lead time and no labels
 	if k.Imported && !k.ImportRotation {
 		o.AutoRotate = 0
 	}
