@@ -27,6 +27,9 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	if err := os.WriteFile(dir+"/secret", []byte(strings.Repeat("0123456789_!", 4)), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(dir+"/role.hcl", []byte(`role "job" {}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	// how is a shell's command line that runs signet as "$@". Only exec leaves it to lead the terminal's
 	// foreground group, as a typed command does.
 	const typedIn = `exec "$@"`
@@ -63,6 +66,7 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 		{client, "grant_types, redirect_uris", "shop"},
 		{login + " --claim org=red", "at the client: org", "shop"},
 		{"issuer config app --rotation-period 30d", "imported key registered", "app"},
+		{"apply -f role.hcl", `+ role "job"  ! may widen access`, "yes"},
 		{"issuer rotate app", "imported key registered", "app"},
 	} {
 		for _, answer := range []struct {

@@ -75,6 +75,8 @@ func (r *reader) values(o *object) (settings, bool) {
 		var err error
 		if values[name], err = normalValue(name, t, s.value); err != nil {
 			r.problem(s.at, "%s: %v", name, err)
+		} else if strings.HasSuffix(name, fromEnvironment) && strings.Trim(values.text(name), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
+			r.problem(s.at, "%s is the name of an environment variable, in capitals, digits and underscores; the secret itself belongs in no file", name)
 		}
 	}
 	for _, name := range o.kind.required {
@@ -151,7 +153,7 @@ func (o *object) references() (all []reference) {
 	add("application", "application", "", s.text("application"))
 	add("encrypt.transit_key", "key", "", s.text("encrypt.transit_key"))
 	add("profiles", "profile", o.parent+"/", s.list("profiles")...)
-	add("approle", "role", "", strings.TrimPrefix(s.text("approle"), "auth/"))
+	add("approle", "role", "", s.text("approle"))
 	for _, setting := range []string{"policies", "token_policies", "allowed_policies"} {
 		add(setting, "policy", "", s.list(setting)...)
 	}

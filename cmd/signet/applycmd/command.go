@@ -109,14 +109,20 @@ it makes new keys.`,
 		if err != nil {
 			return err
 		}
-		var imported []string
+		var imported, closed []string
 		for _, o := range objects {
+			if o.closed {
+				closed = append(closed, o.String())
+			}
 			if o.imported {
 				imported = append(imported, o.String())
 			}
 		}
 		if n := len(imported); n != 0 {
 			c.Note(fmt.Sprintf("warning: %d of the keys were imported, such as that of %s; in another cluster, import them before you apply this file", n, imported[0]))
+		}
+		if n := len(closed); n != 0 {
+			c.Note(fmt.Sprintf("warning: a restore has closed %d of the objects, such as %s; applying this file opens them, so check them first", n, closed[0]))
 		}
 		return c.Print(blocksAsJSON(objects), func(w io.Writer) error { return writeBlocks(w, objects) })
 	})
@@ -137,6 +143,14 @@ func (c *cluster) export() ([]*object, error) {
 		}
 		return o.explain(err)
 	})
+	outbound := map[string]*bool{} // by issuer, which comes before its profiles
+	for _, o := range all {
+		if o.block == "issuer" {
+			outbound[o.name] = new(o.settings["outbound"] != nil)
+		} else if o.block == "profile" {
+			o.outbound = outbound[o.parent]
+		}
+	}
 	return slices.DeleteFunc(all, func(o *object) bool {
 		if o.settings == nil {
 			return true

@@ -39,6 +39,7 @@ type setting struct {
 // reader collects the blocks of files, and all that is wrong with them.
 type reader struct {
 	env      *cli.Env
+	text     []byte // of the file that is being parsed
 	objects  []*object
 	byID     map[id]*object
 	problems cli.ErrorList
@@ -97,6 +98,7 @@ func (r *reader) parse(name string, text []byte) {
 		r.problem(fmt.Sprintf("%s:%d", cli.InputName(name), 1+bytes.Count(text[:n], []byte("\n"))), "an accent is a character of its own, here or below; save the file in Unicode's form NFC")
 		return
 	}
+	r.text = text
 	var file *hcl.File
 	var diags hcl.Diagnostics
 	var functions *hcl.EvalContext // without it, JSON's texts are no templates
@@ -121,6 +123,10 @@ func (r *reader) parse(name string, text []byte) {
 	r.failed(diags)
 	for _, block := range content.Blocks {
 		o := &object{id: idOf(block.Type, block.Labels[0]), at: position(block.LabelRanges[0]), given: map[string]setting{}}
+		if cli.HoldsSecret(block.Labels[0]) {
+			r.problem(o.at, "the name of this %s is a token, which belongs in no file; replace it if the file was shared", o.block)
+			continue
+		}
 		if first := r.byID[o.id]; first != nil {
 			r.problem(o.at, "%s is at %s already", o, first.at)
 			continue
@@ -145,6 +151,9 @@ func (r *reader) readBody(o *object, prefix string, body hcl.Body, functions *hc
 	attributes, diags := body.JustAttributes()
 	r.failed(diags)
 	for name, a := range attributes {
+		if o.hasGroup(name) && string(a.Expr.Range().SliceBytes(r.text)) == "null" {
+			continue
+		}
 		members, diags := hcl.ExprMap(a.Expr)
 		if prefix != "" || !o.hasGroup(name) || diags.HasErrors() {
 			r.set(o, prefix+name, a.Expr, functions)
@@ -204,6 +213,14 @@ func (r *reader) valueOf(e hcl.Expression, functions *hcl.EvalContext) jsontext.
 	v, diags := e.Value(functions)
 	if r.failed(diags) || v.IsNull() {
 		return jsontext.Value("null")
+	}
+	// A number keeps its digits: 1.10 may be a version, and is compared as text.
+	if digits := jsontext.Value(e.Range().SliceBytes(r.text)); v.Type() == cty.Number && digits.Kind() == '0' {
+		if digits.IsValid() {
+			return digits
+		} else if digits[0] == '0' && len(bytes.Trim(digits, "0123456789.")) == 0 {
+			r.problem(position(e.Range()), "a number has no leading zero; a text belongs in quotes")
+		}
 	}
 	text, err := ctyjson.Marshal(v, v.Type())
 	if err != nil {

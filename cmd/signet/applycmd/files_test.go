@@ -26,7 +26,9 @@ func load(t *testing.T, text string) ([]*object, error) {
 		return nil, err
 	}
 	c := newCluster(context.Background(), nil)
-	c.methods = func() (map[string]string, error) { return map[string]string{"approle": "approle", "ci": "jwt"}, nil }
+	c.methods = func() (map[string]string, error) {
+		return map[string]string{"approle": "approle", "ci": "jwt", "k8s": "kubernetes"}, nil
+	}
 	for _, o := range r.objects {
 		if err := r.findKind(c, o); err != nil || o.kind == nil {
 			continue
@@ -114,8 +116,12 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 		`auth_config "ci" { oidc_client_secret = "s" }`: "name an environment variable in oidc_client_secret_env",
 		`profile "a" {}`:                                "needs its issuer",
 		`profile "a/p" { audience = "api://x" }`:        "want a list",
-		"profile \"a/p\" {\n claims = { forced = { a = 1,\n a = 2 } }\n}":   "f.hcl:3: \"a\" is in this object twice",
-		"issuer \"a\" {\n profile \"p\" {}\n}":                              "f.hcl:2: issuer \"a\" has no block profile",
+		"profile \"a/p\" {\n claims = { forced = { a = 1,\n a = 2 } }\n}": "f.hcl:3: \"a\" is in this object twice",
+		"issuer \"a\" {\n profile \"p\" {}\n}":                            "f.hcl:2: issuer \"a\" has no block profile",
+		`{"issuer": {"a": {"outbound": true, "key_type": "rsa-4096"}}}`:   "key_type does not fit the alg ES256",
+		`application "a" { owner = 007 }`:                                 "no leading zero",
+		`auth_config "ci" { oidc_client_secret_env = "s3cr~t" }`:          "the secret itself belongs in no file",
+		`role "sgt.` + strings.Repeat("A", 43) + `" {}`:                   "the name of this role is a token",
 		`issuer "a" {}`:                                                     "issuer is missing",
 		`policy "root" { policy = "x" }`:                                    "built in",
 		`policy "a" { policy = file("../x") }`:                              "must stay below its directory",
@@ -132,6 +138,7 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 func TestWidening(t *testing.T) {
 	t.Parallel()
 	const jwt = "role_type = \"jwt\"\nuser_claim = \"sub\"\n"
+	const k8s = "kubernetes_host = \"https://k\"\n"
 	for _, tt := range []struct {
 		block, before, after string
 		widens               bool
@@ -151,6 +158,8 @@ func TestWidening(t *testing.T) {
 		{`token_role "a"`, `disallowed_policies = ["admin"]`, ``, true},
 		{`auth_config "ci"`, `jwks_url = "https://a"`, `jwks_url = "https://b"`, true},
 		{`auth_config "ci"`, `jwks_pairs = [{jwks_url = "https://a"}]`, `jwks_pairs = [{jwks_url = "https://b"}]`, true},
+		{`auth_config "k8s"`, k8s + `issuer = "a"`, k8s + `issuer = "b"`, true},
+		{`profile "a/p"`, ``, `claims = { forced = { role = "admin" } }`, true},
 		{`rate_limit "a"`, `rate = 5`, `rate = 4`, false},
 		{`rate_limit "a"`, `rate = 5`, `rate = 6`, true},
 		{`profile "a/p"`, `scopes = ["a"]`, ``, false},

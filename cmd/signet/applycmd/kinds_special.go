@@ -18,8 +18,25 @@ func describeBuiltIn(o *object, s settings) error {
 	s.setDefault("description", map[id]string{
 		idOf("mount", "transit"): "keys that sign and encrypt", idOf("auth", "approle"): "logins of machines", idOf("auth", "token"): "tokens",
 	}[o.id])
-	if o.block == "auth" && !slices.Contains([]string{"approle", "jwt", "oidc", "kubernetes", "cert", "token"}, s.text("type")) {
+	return nil
+}
+
+func completeAuth(o *object, s settings) error {
+	if !slices.Contains([]string{"approle", "jwt", "oidc", "kubernetes", "cert", "token"}, s.text("type")) {
 		return &fault{"type", "must be approle, jwt, oidc, kubernetes or cert"}
+	}
+	const systemTTL = 32 * 24 * 3600 // what 0 stands for; a tune does not store it
+	for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
+		if s.number(name) == systemTTL {
+			delete(s, name)
+		}
+	}
+	return errors.Join(completeTokenType(o, s), describeBuiltIn(o, s))
+}
+
+func completeTokenType(_ *object, s settings) error {
+	if s.text("token_type") == "default" {
+		s["token_type"] = encode("default-service")
 	}
 	return nil
 }
@@ -97,7 +114,7 @@ func writeAuth(c *cluster, ch *change, body settings) error {
 	return c.postEach(ch, post{ch.path(), create})
 }
 
-func completeIssuer(_ *object, s settings) error {
+func completeIssuer(o *object, s settings) error {
 	s.setDefault("alg", jose.ES256)
 	alg := jose.Alg(s.text("alg"))
 	switch {
@@ -107,6 +124,8 @@ func completeIssuer(_ *object, s settings) error {
 		return &fault{"issuer", "is missing: the URL that tokens name as their iss"}
 	case alg.Kty() == jose.KtyRSA:
 		s.setDefault("key_type", wire.KeyRSA2048)
+	case o.given["key_type"].value != nil && s["key_type"] != nil && !keyTypeFits(s.text("key_type"), alg):
+		return &fault{"key_type", "does not fit the alg " + string(alg) + "; set alg, and leave key_type out unless that is for RSA"}
 	default:
 		delete(s, "key_type") // it follows from alg
 	}
@@ -115,6 +134,19 @@ func completeIssuer(_ *object, s settings) error {
 		delete(s, "jwks_uri")
 	}
 	return nil
+}
+
+// keyTypeFits reports whether an algorithm that is not RSA's has keys of that type.
+func keyTypeFits(keyType string, alg jose.Alg) bool {
+	switch alg.Kty() {
+	case jose.KtyOKP:
+		return keyType == wire.KeyEd25519
+	case jose.KtyOct:
+		return keyType == wire.KeyHMAC
+	case jose.KtyAKP:
+		return keyType == "ml-dsa" || strings.EqualFold(keyType, string(alg))
+	}
+	return keyType == map[jose.Alg]string{jose.ES256: wire.KeyECDSAP256, jose.ES384: wire.KeyECDSAP384, jose.ES512: wire.KeyECDSAP521}[alg]
 }
 
 // readIssuer takes the algorithm of a rotation under way, so that the file may change as soon as that has begun.
@@ -143,8 +175,11 @@ func readProfile(c *cluster, o *object) (settings, error) {
 }
 
 // completeProfile compiles a profile as the server does, and takes the defaults from the result.
-func completeProfile(_ *object, s settings) error {
+func completeProfile(o *object, s settings) error {
 	p, err := profile.Parse(s.nested())
+	if err == nil && o.outbound != nil {
+		err = p.ForIssuer(*o.outbound)
+	}
 	if err != nil {
 		return profileFault(err)
 	}
@@ -154,7 +189,7 @@ func completeProfile(_ *object, s settings) error {
 	}
 	ttl, maxTTL := rules.TTL()
 	s["typ"], s["ttl"], s["max_ttl"], s["max_token_bytes"] = encode(rules.Typ()), encode(ttl), encode(maxTTL), encode(rules.MaxTokenBytes())
-	s["format"] = encode(p.Format)
+	s["format"], s["scope_format"] = encode(p.Format), encode(p.ScopeFormat)
 	if s["encrypt.recipient"] == nil {
 		return nil
 	}
@@ -183,6 +218,7 @@ func profileFault(err error) error {
 func completeClient(o *object, s settings) error {
 	if s.text("token_endpoint_auth_method") != wire.AuthNone {
 		s.setDefault("approle", o.name)
+		s["approle"] = encode(idOf("role", strings.TrimPrefix(s.text("approle"), "auth/")).label())
 	}
 	return nil
 }

@@ -45,6 +45,7 @@ func makePlan(c *cluster, r *reader, prune bool) ([]*change, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.findOutbound(all, values)
 	for _, ch := range all {
 		r.settle(ch.object, values[ch.id], ch.old)
 	}
@@ -63,6 +64,28 @@ func makePlan(c *cluster, r *reader, prune bool) ([]*change, error) {
 		return nil, err
 	}
 	return append(plan, removals...), r.err()
+}
+
+// findOutbound tells each profile the kind of its issuer, on which its default typ and its rules depend.
+func (c *cluster) findOutbound(all []*change, values map[id]settings) {
+	outbound := map[string]*bool{} // by issuer
+	for _, ch := range all {
+		if ch.block == "issuer" {
+			outbound[ch.name] = new(!isZero(values[ch.id]["outbound"]) || ch.old != nil && ch.old.settings["outbound"] != nil)
+		}
+	}
+	for _, ch := range all {
+		if ch.block != "profile" {
+			continue
+		}
+		if _, asked := outbound[ch.parent]; !asked {
+			outbound[ch.parent] = nil
+			if s, err := c.get("jwt/issuers/" + ch.parent); err == nil { // the token need not read it, and checkPlan finds a missing one
+				outbound[ch.parent] = new(!isZero(s["outbound"]))
+			}
+		}
+		ch.outbound = outbound[ch.parent]
+	}
 }
 
 func (c *cluster) rank(ch *change) int { return slices.Index(c.kinds, ch.kind) }
@@ -93,7 +116,18 @@ func (r *reader) removals(c *cluster) (removals []*change, err error) {
 			removals = append(removals, &change{object: o, remove: true})
 		}
 	}
-	return removals, err
+	if err != nil || removals == nil {
+		return nil, err
+	}
+	// Without its own rights, a run could neither end nor be repeated. A token need not be able to look itself up.
+	self, _ := c.client.Token().LookupSelf(c.ctx)
+	for _, ch := range removals {
+		if ch.block == "policy" && slices.Contains(self.Policies, ch.name) || ch.id == idOf("application", self.Application) ||
+			ch.block == "auth" && self.Path == "auth/"+ch.name+"/login" {
+			r.problem("--prune", "%s is not in the files, and your token depends on it; add it, or use another token", ch)
+		}
+	}
+	return removals, nil
 }
 
 // checkPlan finds what the server would refuse, as far as it can tell without a write.
@@ -110,6 +144,10 @@ func (r *reader) checkPlan(c *cluster, plan, removals []*change) error {
 		}
 	}
 	for _, ch := range plan {
+		role := r.byID[idOf("role", ch.settings.text("approle"))]
+		if role != nil && role.settings.text("application") != ch.name {
+			r.problem(ch.where("approle"), "%s gets its secrets from %s, which needs application = %q", ch, role, ch.name)
+		}
 		for _, ref := range ch.references() {
 			if _, known := exists[ref.id]; known || r.byID[ref.id] != nil || ref.block == "policy" { // the server warns of a policy
 				continue

@@ -170,7 +170,7 @@ func writePlan(w io.Writer, plan []*change) error {
 		}
 		out.WriteString(mark(ch.widens(), "may widen access") + "\n")
 		if ch.old != nil && ch.old.closed {
-			out.WriteString("    a restore has closed it, and it takes logins again\n")
+			out.WriteString("    a restore has closed it, and this opens it again\n")
 		}
 		for _, name := range ch.names {
 			widens, before := mark(slices.Contains(ch.widening, name), "widens"), ""

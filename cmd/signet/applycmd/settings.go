@@ -102,6 +102,9 @@ func normalValue(name string, t reflect.Type, v jsontext.Value) (jsontext.Value,
 	case v.Kind() == '[' && t != reflect.TypeFor[jsontext.Value]() && json.Unmarshal(v, &list) == nil:
 		for i := range list {
 			list[i] = normalText(list[i])
+			if strings.Contains(name, "policies") || strings.HasSuffix(name, "_cidrs") { // as the server reads them
+				list[i] = strings.ToLower(strings.TrimSpace(list[i]))
+			}
 		}
 		if name != "profiles" { // the only list whose order matters
 			slices.Sort(list)

@@ -15,7 +15,8 @@ func widening(ch *change) []string {
 		compared, _ := profile.Compare(old.nested(), now.nested()) // both have been compiled
 		return slices.DeleteFunc(slices.Clone(ch.names), func(name string) bool {
 			group, _, _ := strings.Cut(name, ".")
-			return !slices.Contains(compared.Widened, name) && !slices.Contains(compared.Widened, group)
+			// A further forced claim may be a right, such as a role.
+			return name != "claims.forced" && !slices.Contains(compared.Widened, name) && !slices.Contains(compared.Widened, group)
 		})
 	}
 	adds := func(before, after []string) bool {
@@ -27,7 +28,7 @@ func widening(ch *change) []string {
 		case among("description owner tags auto_rotate_period rotation_lead_time rotation.period rotation.lead_time jwks_max_age " +
 			"listing_visibility display_name path_suffix oidc_scopes"):
 			return true
-		case among("policies token_policies grant_types profiles redirect_uris allowed_redirect_uris algs issuer"): // each item allows something
+		case among("policies token_policies grant_types profiles redirect_uris allowed_redirect_uris algs"): // each item allows something
 			return !adds(old.list(name), now.list(name))
 		case among("disallowed_policies disallowed_policies_glob required_extensions"): // each item forbids something
 			return !adds(now.list(name), old.list(name))
