@@ -15,6 +15,9 @@ import (
 
 var errNoField = errors.New("the result has no field")
 
+// HasField reports whether --field has reduced the output to one value.
+func (c *Env) HasField() bool { return c.field != "" }
+
 // printField prints the value that --field names in a JSON result: a text as it is, a list with an item on each
 // line, and anything else as JSON. Dots lead into objects and lists, as in keys.1.public_key.
 func (c *Env) printField(v jsontext.Value) error {

@@ -48,7 +48,12 @@ func (in *Input) Close() {
 	if in.name != "-" {
 		_ = in.file.Close() // it was only read
 	}
+	in.removeBar()
+}
+
+func (in *Input) removeBar() {
 	if in.onLine {
+		in.onLine = false
 		_, _ = io.WriteString(in.c.Stderr, "\r"+strings.Repeat(" ", barLine)+"\r")
 	}
 }
@@ -119,6 +124,9 @@ const (
 	barEvery = 200 * time.Millisecond
 )
 
+// signalDelay is how long a signal may take to end a command's context.
+const signalDelay = 100 * time.Millisecond
+
 type progress struct {
 	ctx   context.Context
 	in    *Input
@@ -137,10 +145,22 @@ func (p *progress) Read(b []byte) (int, error) {
 		p.next, p.in.onLine = time.Now().Add(barEvery), true
 		fmt.Fprintf(p.in.c.Stderr, "\r%-*s", barLine, bar(p.doing, p.done, p.in.size))
 	}
-	if err != nil && err != io.EOF {
-		err = p.in.readError(err)
+	switch {
+	case err == nil:
+		return n, nil
+	case err != io.EOF:
+		return n, p.in.readError(err)
 	}
-	return n, err
+	p.in.removeBar() // before the result is printed
+	if p.in.size < 0 {
+		// Ctrl-C also ends the program that writes into the pipe. That must not pass for the end of the input.
+		select {
+		case <-p.ctx.Done():
+			return n, p.ctx.Err()
+		case <-time.After(signalDelay):
+		}
+	}
+	return n, io.EOF
 }
 
 // bar returns the line that shows progress. size is not positive if it is unknown.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -18,6 +19,13 @@ import (
 func (c *Env) PrintOnce(value any, table func(io.Writer) error, lost string) error {
 	signal.Ignore(syscall.SIGPIPE) // a closed pipe must cause a write error, not kill the process
 	err := c.Print(value, table)
+	if errors.Is(err, errNoField) { // a misspelt name must not lose the secret
+		whole, missing := *c, err
+		whole.field, whole.output = "", "json"
+		if err = whole.Print(value, table); err == nil {
+			return WithHints(missing, "the result is shown only once, so all of it was printed instead")
+		}
+	}
 	if err == nil {
 		return nil
 	}

@@ -35,6 +35,9 @@ and only while all listed nodes answer that they have no cluster.`,
 		"key-shares": "shares", "key-threshold": "threshold", "recovery-shares": "shares", "recovery-threshold": "threshold", "recovery-pgp-keys": "pgp-keys",
 	}, map[string]string{"status": "see whether the server is initialized with: signet status", "stored-shares": "the server never stores shares: omit the flag"})
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		if c.HasField() {
+			return errFieldLosesShares
+		}
 		req, err := initRequest(cmd, *shares, *threshold)
 		if err != nil {
 			return err

@@ -56,6 +56,8 @@ func (m rekeyCeremony) submitOldShares(ctx context.Context, s wire.RekeyStatus, 
 	err := m.collect(ctx, "old share", func(share client.Secret) (wire.CeremonyStatus, error) {
 		if mayBeLast := !s.VerificationRequired || s.Progress+1 >= s.Required; mayBeLast && isNullDevice(m.c.Stdout) {
 			return s.CeremonyStatus, errDiscarded
+		} else if mayBeLast && m.c.HasField() {
+			return s.CeremonyStatus, errFieldLosesShares
 		}
 		next, err := m.api.Submit(ctx, nonce, share)
 		if err == nil {
@@ -101,6 +103,8 @@ func (m rekeyCeremony) handOut(ctx context.Context, s wire.RekeyStatus) error {
 }
 
 var errDiscarded = cli.UsageError("stdout is "+os.DevNull+", so the new shares would be lost", "write them to a terminal or a file")
+
+var errFieldLosesShares = cli.UsageError("--field would drop the rest of a result that has the shares, and is shown only once", "save all of it with -o json")
 
 func isNullDevice(w io.Writer) bool {
 	f, ok := w.(*os.File)

@@ -61,7 +61,8 @@ func (o *output) stream(binary bool, write func(io.Writer) error) error {
 		return err
 	}
 	if err = write(f); err != nil {
-		if failed := f.Truncate(before.Size()); failed != nil {
+		_, failed := f.Seek(before.Size(), io.SeekStart) // or the next write, such as with 2>&1, restores the length
+		if failed = errors.Join(failed, f.Truncate(before.Size())); failed != nil {
 			return errors.Join(err, failed)
 		}
 	}
