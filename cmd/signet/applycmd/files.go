@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -84,6 +85,9 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 			if err != nil {
 				return nil, err
 			}
+			if !bytes.Contains(text, []byte("\n")) {
+				text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
+			}
 			r.parse(file, bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))
 		}
 		if len(r.objects)+len(r.problems) == before { // with --prune, a wrong path would remove everything
@@ -92,6 +96,9 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 	}
 	return r, nil
 }
+
+// paddedHeredoc matches the beginning of a heredoc that HCL refuses for a reason that nobody can see.
+var paddedHeredoc = regexp.MustCompile(`^<<-?[\w-]+[ \t]+\n`)
 
 func (r *reader) parse(name string, text []byte) {
 	if n := norm.NFC.QuickSpan(text); !norm.NFC.IsNormal(text[n:]) { // HCL would convert it silently
@@ -108,7 +115,14 @@ func (r *reader) parse(name string, text []byte) {
 		file, diags = hclsyntax.ParseConfig(text, name, hcl.InitialPos)
 		functions = &hcl.EvalContext{Functions: map[string]function.Function{"file": includeFrom(filepath.Dir(name))}}
 	}
-	if r.failed(diags[:min(len(diags), 1)]) { // the first fault of syntax causes the others
+	if diags.HasErrors() {
+		first := diags[0] // the first fault of syntax causes the others
+		if first.Subject != nil && paddedHeredoc.Match(text[min(first.Subject.Start.Byte, len(text)):]) {
+			first.Detail = "Remove the white space at the end of this line."
+		} else if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") {
+			first.Summary, first.Detail = "not JSON", "The file must begin with {, without a comment or anything else before it."
+		}
+		r.failed(hcl.Diagnostics{first})
 		return
 	}
 	schema := &hcl.BodySchema{}

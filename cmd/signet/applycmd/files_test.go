@@ -61,7 +61,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
 	for _, text := range []string{
-		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", "\r\n"), string(wide), strings.TrimSpace(clean),
+		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", "\r\n"), strings.ReplaceAll(clean, "\n", "\r"), string(wide), strings.TrimSpace(clean),
 		strings.NewReplacer("true", `"True"`, `"720h"`, `"30d"`, "rotation =", "rotation").Replace(clean),
 		strings.Replace(clean, "rotation", "leeway = 30\nalg = \"ES256\"\njwks_uri = null\nrotation", 1),
 		`{"issuer": {"a": {"issuer": "https://a.example", "deletion_allowed": true, "rotation": {"period": 2592000}}}}`,
@@ -122,6 +122,7 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 		`application "a" { owner = 007 }`:                                 "no leading zero",
 		`auth_config "ci" { oidc_client_secret_env = "s3cr~t" }`:          "the secret itself belongs in no file",
 		`role "sgt.` + strings.Repeat("A", 43) + `" {}`:                   "the name of this role is a token",
+		"policy \"a\" {\n policy = <<EOT \nx\nEOT\n}":                     "f.hcl:2: invalid expression: Remove the white space",
 		`issuer "a" {}`:                                                     "issuer is missing",
 		`policy "root" { policy = "x" }`:                                    "built in",
 		`policy "a" { policy = file("../x") }`:                              "must stay below its directory",
@@ -132,6 +133,15 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 		if _, err := load(t, text); err == nil || !strings.Contains(err.Error(), want) || !cli.IsUsage(err) {
 			t.Errorf("%s\ngot %v, want %s", text, err, want)
 		}
+	}
+}
+
+func TestJSONWithAComment(t *testing.T) {
+	t.Parallel()
+	r := &reader{}
+	r.parse("f.json", []byte("// roles\n{}"))
+	if err := r.err(); err == nil || !strings.Contains(err.Error(), "must begin with {") {
+		t.Errorf("got %v", err)
 	}
 }
 
