@@ -95,10 +95,10 @@ func TestRouteTable(t *testing.T) {
 		if r.timeout <= 0 || r.timeout > time.Minute && r.timeout != streaming {
 			t.Errorf("%s: no time limit", at)
 		}
-		if r.auth != public && r.auth != token && r.auth != client && r.auth != issuerClient && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
+		if r.auth != public && r.auth != token && r.auth != client && r.auth != issuerClient && r.auth != tokenHolder && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient) && r.body > publicBody {
+		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient || r.auth == tokenHolder) && r.body > publicBody {
 			t.Errorf("%s: body limit %d", at, r.body)
 		}
 		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.action) {
@@ -165,6 +165,9 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 				if r.auth == client || r.auth == issuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
 					denied = w.Code == http.StatusUnauthorized && strings.Contains(w.Body.String(), `"error":"invalid_client"`) && w.Header().Get("WWW-Authenticate") != ""
 				}
+				if r.auth == tokenHolder { // no issuer has UserInfo here
+					denied = w.Code == http.StatusNotFound
+				}
 				if (r.auth != public || r.pattern == "sys/metrics") != denied {
 					t.Errorf("%s %s with token %q: %d %s", m, r.pattern, tok, w.Code, w.Body)
 				}
@@ -181,7 +184,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	powerless := regexp.MustCompile(`"client_token":"([^"]+)"`).FindStringSubmatch(w.Body.String())[1]
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	for _, r := range allRoutes(s) {
-		if r.auth == public || r.action == "jwt/token" { // the token endpoint takes no token: see TestClientAuthentication
+		if r.auth == public || r.auth == tokenHolder || r.action == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
 			continue
 		}
 		if strings.HasPrefix(r.pattern, "sys/console/session") { // a session adds no right: see TestSessionsThatAreRefused

@@ -146,7 +146,7 @@ func TestCORSOnlyOnDocumentsAndClientEndpoints(t *testing.T) {
 				continue
 			}
 			r := n.Do(method, path, "", nil, preflight...)
-			if path == "/issuers/acme/token" || path == "/issuers/acme/revoke" {
+			if path == "/issuers/acme/token" || path == "/issuers/acme/revoke" || path == "/issuers/acme/userinfo" {
 				if r.Header.Get("Access-Control-Allow-Origin") != "*" || r.Header.Get("Access-Control-Allow-Credentials") != "" {
 					t.Errorf("%s %s: %v", method, path, r.Header)
 				}

@@ -54,6 +54,10 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 				if route.auth == "gateway" { // the end user's token goes in Authorization
 					headers = []string{"Authorization", "Bearer " + tokens[name]}
 				}
+				if route.auth == "tokenHolder" {
+					n.Must("jwt/issuers/"+name+"/profiles/openid", object{"audience": []string{"api"}, "scopes": []string{"openid"}})
+					body, headers = nil, []string{"Authorization", "Bearer " + n.Must("jwt/sign/"+name+"/openid", object{"sub": "user:1", "scope": "openid"}).Text("data", "token")}
+				}
 				r := n.Do(method, path, n.Root(), body, headers...)
 				if look(method, path, r); r.Status < 300 {
 					answered[route.pattern+" "+method] = true

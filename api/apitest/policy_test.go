@@ -187,6 +187,9 @@ func TestTheDefaultPolicy(t *testing.T) {
 			wantError(t, postForm(n, route.fill(), token, nil), 401, "invalid_credentials")
 			continue
 		}
+		if route.auth == "tokenHolder" { // and here only an end user's access token
+			continue
+		}
 		for _, method := range route.methods {
 			if method == "HEAD" { // a HEAD response has no body to check
 				continue

@@ -224,6 +224,18 @@ func (a *recordedExchange) again(t *testing.T, n *apitest.Node) {
 // missing compares two JSON values. It returns the path of an expected field that is absent or
 // different in the actual value, or "" if all expected fields match.
 func missing(want, have any) string {
+	if list, ok := want.([]any); ok {
+		got, ok := have.([]any)
+		if !ok || len(got) != len(list) {
+			return " "
+		}
+		for i := range list {
+			if where := missing(list[i], got[i]); where != "" {
+				return fmt.Sprint(".", i, strings.TrimSpace(where))
+			}
+		}
+		return ""
+	}
 	object, ok := want.(map[string]any)
 	if !ok {
 		if fmt.Sprint(want) == fmt.Sprint(have) {
