@@ -127,7 +127,7 @@ func TestForeignIssuerSettings(t *testing.T) {
 
 	f.warnsOf(f.write(fields{"claims": nil}), "ID tokens pass")
 	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "under a new name")
-	f.warnsOf(f.write(fields{"jwks_ca_pem": nil}), "give the server's CA in 'jwks_ca_pem'")
+	f.warnsOf(f.write(fields{"jwks_ca_pem": nil}), "give the server's CA in 'jwks_ca_pem' (signet issuer foreign write --jwks-ca)")
 	f.write(nil).notes("subject", "corp:{{sub}}", "issuer", f.idp.URL)
 
 	read := f.root("GET", "jwt/foreign/corp", nil).has("data.name", "corp", "data.subject", "corp:{{sub}}", "data.claims./typ.0", "Bearer", "data.keys_error", "")

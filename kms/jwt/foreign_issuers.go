@@ -114,7 +114,11 @@ func keysErrorText(failure *keysource.Failure) string {
 	if failure == nil {
 		return "the fetch has not finished"
 	}
-	return outbound.NameCA(gate.Scrub(failure.Err.Error()), "jwks_ca_pem")
+	text := gate.Scrub(failure.Err.Error())
+	if named := outbound.NameCA(text, "jwks_ca_pem"); named != text {
+		return named + " (signet issuer foreign write --jwks-ca)"
+	}
+	return text
 }
 
 // describeForeign returns a foreign issuer's settings, and the state of its keys on this node.
@@ -170,7 +174,7 @@ func (s *Service) DeleteForeign(ctx context.Context, c *node.Call, name string) 
 		a.Record.Issuer = name
 		switch {
 		case c.View.Issuer(name) != nil:
-			return nil, errs.Errorf(errs.BadRequest, "%s is no foreign issuer: delete it at jwt/issuers/%[1]s", name)
+			return nil, errs.Errorf(errs.BadRequest, "%s is no foreign issuer: delete it at jwt/issuers/%[1]s (signet issuer delete %[1]s)", name)
 		case c.View.Foreign(name) == nil:
 			return nil, nil
 		}

@@ -108,7 +108,7 @@ func subjectPrefix(form string) (string, error) {
 // foreignWarnings returns the warnings about settings that were just written.
 func foreignWarnings(c *node.Call, r *issuerstate.ForeignRules) (warnings []string) {
 	if r.Claims == nil {
-		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens pass for access tokens if they have one of these audiences")
+		warnings = append(warnings, "without a rule in 'claims', the issuer's ID tokens pass for access tokens if they have one of these audiences; add one (--claim)")
 	}
 	if names := profilesThatSign(c, r.Prefix); names != nil {
 		if len(names) > 3 {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -51,7 +52,7 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), i)
 	switch {
 	case errors.Is(err, keyring.ErrImport): // add the requested alg, since the error names only the key type
-		return nil, 0, fmt.Errorf("%w (alg is %s)", err, spec.alg)
+		return nil, 0, fmt.Errorf("%w (alg is %s)%s", err, spec.alg, fittingAlg(err))
 	case err != nil:
 		return nil, 0, err
 	case issuerstate.KIDTakenFor(&c.View.KeyTable, outbound, v):
@@ -66,6 +67,17 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		v.Certificates, err = transit.ChainFor(c, a, v, i.Certificate.Value)
 	}
 	return v, size, err
+}
+
+// fittingAlg returns a hint for an imported key of another kind than the algorithm needs, or "". Only the
+// keyring's refusal says what the key is.
+func fittingAlg(refusal error) string {
+	for kind, alg := range map[string]string{"an RSA key": "RS256", "P-256": "ES256", "P-384": "ES384", "P-521": "ES512", "an ed25519 key": "EdDSA"} {
+		if strings.Contains(refusal.Error(), kind+", and type is") {
+			return "; name an 'alg' that fits the key, such as with --alg " + alg
+		}
+	}
+	return ""
 }
 
 func errKIDTaken(issuer string) error {

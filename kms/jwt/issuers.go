@@ -168,7 +168,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 		return nil, deletedIssuer(c.View, old)
 	}
 	if r.Import != nil {
-		return nil, errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; import the next version with jwt/rotate/%s", old.Name, old.Name)
+		return nil, errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; import the next version with jwt/rotate/%[1]s (signet issuer rotate %[1]s --import FILE)", old.Name)
 	}
 	if err := checkFixedFields(r, viewOf(c.View, old)); err != nil {
 		return nil, err
@@ -210,9 +210,9 @@ func checkFixedFields(r *wire.IssuerRequest, i *IssuerView) error {
 	if named, _, err := keyTypeFor(alg, keyType); err == nil && keyType != "" {
 		keyType = string(named) // an ML-DSA type has several spellings
 	}
-	create, rotate := "create another issuer", "a rotation can give the next version another: jwt/rotate/"+i.Name
+	create, rotate := "create another issuer", "a rotation can give the next version another: jwt/rotate/"+i.Name+" (signet issuer rotate)"
 	if i.Outbound {
-		create = "a version can have its own: jwt/issuers/" + i.Name + "/versions/N"
+		create = "a version can have its own: jwt/issuers/" + i.Name + "/versions/N (signet issuer set-version --iss)"
 	}
 	for _, f := range []struct{ name, is, requested, remedy string }{
 		{"issuer", i.URL, r.Issuer.Value, create}, {"alg", string(alg), r.Alg.Value, rotate}, {"key_type", string(i.current().Type), keyType, rotate},

@@ -30,7 +30,7 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 	case it.Subject == "" || it.Token != "" || it.JTI != "" || it.Expires != 0 || it.IssuedBefore != 0:
 		return errs.Errorf(errs.BadRequest, "'sid' and 'family' go with 'sub', and optionally 'client_id', and with nothing else")
 	case it.Family != "" && (err != nil || len(hash) != len(grant.FamilyHash{})):
-		return errs.Errorf(errs.BadRequest, "'family' must be 16 hexadecimal digits, as jwt/grants lists it")
+		return errs.Errorf(errs.BadRequest, "'family' must be 16 hexadecimal digits, as jwt/grants lists it (signet grant list)")
 	case max(len(it.Subject), len(it.ClientID)) > MaxRevokedName || len(it.SID) > grant.MaxSID:
 		return errs.Errorf(errs.BadRequest, "'sub' and 'client_id' must be at most %d bytes, and 'sid' at most %d", MaxRevokedName, grant.MaxSID)
 	}
@@ -59,7 +59,7 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 		if c.Replayed { // the first request may have ended it
 			text = "this repeats an earlier request, and the user has no such login now"
 		} else if withoutSID {
-			text += "; some logins have no sid on record, so end them by the 'family' that jwt/grants lists"
+			text += "; some logins have no sid on record, so end them by the 'family' that jwt/grants lists (signet grant list)"
 		}
 		if !slices.Contains(c.Warnings, text) {
 			c.Warnings = append(c.Warnings, text)

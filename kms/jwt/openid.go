@@ -65,7 +65,7 @@ func warnOfOpenID(c *node.Call, issuer, name string) {
 	if why := i.WhyNoIDTokens(name); why != "" {
 		c.Warnings = append(c.Warnings, "the scope openid gives no ID tokens: "+why)
 	} else if alg := i.CurrentAlg(); i.MakesIDTokens(name) && alg != jose.RS256 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg'", alg, issuer))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg' (signet issuer rotate %[2]s --alg RS256)", alg, issuer))
 	}
 	if !i.MakesIDTokens(name) {
 		return

@@ -51,7 +51,7 @@ func (s *Service) Activate(ctx context.Context, c *node.Call, name string, req w
 				return nil, err
 			}
 		case v == nil:
-			return nil, errs.Errorf(errs.BadTransition, "no version of the issuer %s waits; rotate its key for a new one, or name an earlier one in 'version'", name)
+			return nil, errs.Errorf(errs.BadTransition, "no version of the issuer %s waits; rotate its key for a new one, or name an earlier one in 'version' (--version)", name)
 		}
 		a.Record.KeyVersion, a.Record.KID, a.Record.Alg = v.Number, v.TokenKID(), i.AlgOf(v)
 		a.Note("former_version", fmt.Sprint(i.key.SignerNumber()))
@@ -75,7 +75,8 @@ func (i *IssuerView) checkActivation(c *node.Call, v *keystate.KeyVersion) error
 	}
 	for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
 		if rules, err := i.Rules(name); err == nil && rules.NeedsCertificate() != "" && len(v.Certificates) == 0 && len(now.Certificates) != 0 {
-			return errs.Errorf(errs.BadRequest, "the profile %s takes the header's %s from a certificate, and version %d has none; set it first at jwt/issuers/%s/versions/%[3]d",
+			return errs.Errorf(errs.BadRequest, "the profile %s takes the header's %s from a certificate, and version %d has none; set it first at jwt/issuers/%s/versions/%[3]d "+
+				"(signet issuer set-version %[4]s --version %[3]d, with --certificate FILE or --self-sign)",
 				name, rules.NeedsCertificate(), v.Number, i.Name)
 		}
 	}
@@ -89,7 +90,7 @@ func (i *IssuerView) checkActivation(c *node.Call, v *keystate.KeyVersion) error
 		}
 	}
 	if lacks != nil {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d has no %s of its own, unlike version %d: set what the partner has on record, or activate version %[3]d again",
+		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d has no %s of its own, unlike version %d: set what the partner has on record (signet issuer set-version), or activate version %[3]d again",
 			v.Number, strings.Join(lacks, " and no "), now.Number))
 	}
 	return nil

@@ -55,7 +55,7 @@ func (r *revoker) warnOfItems() {
 	if !r.c.Caller.Allow("jwt/grants/"+r.issuer.Name, policy.Update) {
 		return
 	}
-	r.warnOfUsers("the user had no grant to this client: check 'sub' and 'client_id' at jwt/grants/:issuer; matching tokens are revoked anyway", func(it *RevokeRequest) bool {
+	r.warnOfUsers("the user had no grant to this client: check 'sub' and 'client_id' at jwt/grants/:issuer (signet grant list); matching tokens are revoked anyway", func(it *RevokeRequest) bool {
 		if it.ClientID == "" || r.issuer.Grant(r.c, r.c.View.Grants.Client(r.issuer.Name, it.ClientID), it.Subject) != nil {
 			return false
 		}

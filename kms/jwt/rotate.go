@@ -51,7 +51,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 		case from != 0 && (iv.key.SignerNumber() != from || !rotationDue(c, iv)):
 			return nil, nil // another request has replaced version "from", has started to, or has changed the period
 		case iv.pending != nil:
-			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; cancel it to start again", name, iv.pending.Number, iv.whenActive())
+			return nil, errs.Errorf(errs.BadTransition, "a rotation of the issuer %s is under way: version %d %s; cancel it to start again (signet issuer cancel-rotation %[1]s)", name, iv.pending.Number, iv.whenActive())
 		}
 		spec, err := iv.requestedSpec(req)
 		if err == nil && !spec.sameKind(iv.specOf(iv.current())) {
@@ -81,6 +81,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 	})
 	if err == nil {
 		warnOfImportedKey(c, name)
+		warnOfGeneratedKey(c, name)
 		warnOfImportedKID(c, name, i)
 		warnOfNextAlg(c, name)
 	}
@@ -90,7 +91,7 @@ func (s *Service) RotateFrom(ctx context.Context, c *node.Call, name string, fro
 // whenActive completes a sentence about the pending version.
 func (i *IssuerView) whenActive() string {
 	if i.Outbound {
-		return "waits for jwt/rotation/" + i.Name + "/activate"
+		return "waits for jwt/rotation/" + i.Name + "/activate (signet issuer activate " + i.Name + ")"
 	}
 	return "becomes active after " + clock.Format(i.pending.ActiveAt)
 }
@@ -136,6 +137,15 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 			when = "at " + clock.Format(max(activate, c.Now()+iv.LeadTime(c.Now()))) + ", automatic rotation"
 		}
 		warn(when, last, "set the rotation period to 0, and cancel a rotation that has begun")
+	}
+}
+
+// warnOfGeneratedKey warns if a generated key waits to follow an outbound issuer's imported one. Partners
+// such as GitHub and Apple take only keys that they have made.
+func warnOfGeneratedKey(c *node.Call, issuer string) {
+	if i, err := findAnyIssuer(c.View, issuer); err == nil && i.Outbound && i.pending != nil && !i.pending.Imported && i.current().Imported {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d was generated here, but version %d was imported; if the partner makes the keys, cancel the rotation "+
+			"(signet issuer cancel-rotation %s) and rotate with 'import' (signet issuer rotate %[3]s --import FILE)", i.pending.Number, i.current().Number, issuer))
 	}
 }
 

@@ -117,7 +117,7 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
 	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
-		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out; 'dpop_bound_access_tokens' binds them")
+		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out; 'dpop_bound_access_tokens' binds them (--dpop)")
 	}
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)

@@ -130,7 +130,7 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 		list := gate.Scrub(strings.Join(names, ", "))
 		a.Note("changed_rights", list)
 		w.c.Warnings = append(w.c.Warnings, "all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: "+list+
-			"; list a claim in the profile's claims.per_login to keep it with its login")
+			"; list a claim in the profile's claims.per_login to keep it with its login (signet profile update --per-login)")
 	}
 }
 
@@ -236,7 +236,7 @@ func (w *session) takeKey(thumbprint string, code bool) error {
 	case w.client.DPoP:
 		w.token.KeyThumbprint, w.thumbprint = thumbprint, thumbprint
 	case thumbprint != "":
-		w.warn("'dpop_jkt' has no effect: the client's 'dpop_bound_access_tokens' is false")
+		w.warn("'dpop_jkt' has no effect: the client's 'dpop_bound_access_tokens' is false (signet client write --dpop)")
 	}
 	return nil
 }

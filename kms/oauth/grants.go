@@ -111,7 +111,7 @@ func (s *Service) noteTerms(a *gate.Admission, i *jwt.IssuerView, scope string, 
 	a.Note("rights", s.node.Gate.Hash(audit.Domain{Kind: gate.HashClaim, Key: i.UUID}, rights))
 }
 
-var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this client; a login at jwt/grant/:issuer/:profile creates one")
+var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this client; a login at jwt/grant/:issuer/:profile creates one (signet grant create)")
 
 // termsOf validates a grant's new scope and rights against the client's profiles. Errors:
 // errs.BadRequest, *profile.ClaimError.

@@ -91,6 +91,11 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 	if err := w.minter.Check(a, q, at); err != nil {
 		return err
 	}
+	if w.login && jose.ScopeIn(w.granted, profile.OpenID) {
+		for _, text := range w.minter.MistypedClaims(q, at) {
+			w.warn(text)
+		}
+	}
 	return w.minter.CheckIDToken(a, q, at, w.token.Nonce)
 }
 

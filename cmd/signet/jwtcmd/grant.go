@@ -48,8 +48,11 @@ Requires update on jwt/grant/ISSUER/PROFILE, with which one can log anybody in.
 The scope is added to the user's grant. Identity claims, such as email and auth_time,
 and the profile's per-login claims stay with this login. All other claims are rights,
 and replace those of the grant. If that changes the user's other logins, the command
-asks first at a terminal, and warns otherwise.`,
-		Example: "  signet grant create acme access --sub user:1 --client-id shop --scope orders:read --claim role=clerk",
+asks first at a terminal, and warns otherwise.
+
+Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
+		Example: "  signet grant create acme access --sub user:1 --client-id shop --scope orders:read --claim role=clerk\n" +
+			"  signet grant create acme login --sub user:1 --client-id shop --scope 'openid email' --claim email_verified:=true",
 	}
 	var req wire.ConsentRequest
 	var claims claimFlags

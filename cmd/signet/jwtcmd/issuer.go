@@ -202,6 +202,11 @@ func newIssuerListCommand(c *cli.Env) *cobra.Command {
 		if *deleted && *detail {
 			return cli.Usage(cmd, "--detail cannot be used with --deleted")
 		}
+		if !*deleted && c.Interactive() {
+			if foreign, _ := j.ListForeignIssuers(ctx); len(foreign) > 0 {
+				c.Note("there are also foreign issuers; see them with: signet issuer foreign list")
+			}
+		}
 		if *detail {
 			return listIssuerDetails(ctx, c, j)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -48,7 +49,8 @@ the file after the import.
 
 An imported key that is replaced can never sign again, and whoever has it on record
 must get the next one in time. Without --import, the command then asks first at a
-terminal. It warns in any case.
+terminal. It warns in any case. An outbound issuer's imported key stays usable, so
+there the command only warns.
 
 To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256",
@@ -159,6 +161,25 @@ func fromNow(at, now time.Time) string {
 	return "in " + word(d)
 }
 
+const kidHelp = `
+
+KID may also be a version's number, if no kid is spelled so and you may read the issuer.`
+
+// kidOf returns the kid that an argument stands for: that of the version with this number, or else itself.
+func kidOf(ctx context.Context, c *cli.Env, j client.JWT, issuer, word string) string {
+	number, err := strconv.Atoi(word)
+	if err != nil || strconv.Itoa(number) != word {
+		return word
+	}
+	i, _ := j.ReadIssuer(ctx, issuer) // without it, the server judges the word as a kid
+	at := slices.IndexFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.Version == number })
+	if at < 0 || slices.ContainsFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.KID == word }) {
+		return word
+	}
+	c.Note("version " + word + " has the kid " + cli.Printable(i.Versions[at].KID))
+	return i.Versions[at].KID
+}
+
 func newIssuerCompromiseCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "compromise NAME KID [--dry-run]", Short: "mark an issuer's key as compromised", Args: cli.ExactArgs("NAME", "KID"),
@@ -169,7 +190,7 @@ keys for up to the issuer's --jwks-max-age. No version of an outbound issuer tak
 until you activate it, and its partner accepts the key until you remove it there.
 
 --dry-run shows the impact without changing anything. It also requires the sudo
-capability.`,
+capability.` + kidHelp,
 		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "show the impact without changing anything")
@@ -181,12 +202,14 @@ capability.`,
 			return cli.Usage(cmd, "either --dry-run or --yes")
 		case !*dry && !*yes && !c.Interactive():
 			return cli.UsageError("this invalidates every token signed by the key, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
-		case !*dry && !*yes:
+		}
+		kid := kidOf(ctx, c, j, args[0], args[1])
+		if !*dry && !*yes {
 			if err := c.Confirm(ctx, "this permanently invalidates every token that "+cli.Printable(args[0])+" signed with this kid", args[0]); err != nil {
 				return err
 			}
 		}
-		data, err := j.CompromiseWithReason(ctx, args[0], args[1], *reason, *dry)
+		data, err := j.CompromiseWithReason(ctx, args[0], kid, *reason, *dry)
 		if err != nil {
 			return err
 		}
@@ -231,12 +254,12 @@ func newIssuerStateCommand(c *cli.Env) *cobra.Command {
 		Long: `Sets the state of the key version with this kid. Use suspended to disable it, active
 or retired to resume it, and destroyed to permanently erase a retired or compromised
 version. Use retired also to end a version of an outbound issuer that no longer signs.
-For other transitions, use rotate, activate and compromise.`,
-		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'",
+For other transitions, use rotate, activate and compromise.` + kidHelp,
+		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'\n  signet issuer state github 1 retired",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		issuer, err := j.SetIssuerVersionState(ctx, args[0], args[1], args[2], *reason)
+		issuer, err := j.SetIssuerVersionState(ctx, args[0], kidOf(ctx, c, j, args[0], args[1]), args[2], *reason)
 		if err != nil {
 			return err
 		}

@@ -66,6 +66,9 @@ token endpoint, or the output of signet grant create or refresh.` + UntrustedTok
 		if err != nil {
 			return err
 		}
+		if out.Expired && req.Family+req.SID != "" {
+			return c.Print(out, cli.Columns(cli.Row{"ended", "no login: the user has no such login now"}))
+		}
 		return c.Print(out, revokedTable(out))
 	})
 }
