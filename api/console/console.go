@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 	"sync"
 )
 
@@ -78,6 +79,8 @@ func (f *file) send(w http.ResponseWriter, r *http.Request) {
 	h, body := w.Header(), f.plain
 	if f.policy != "" {
 		h.Set("Content-Security-Policy", f.policy)
+		// Tokens can send no request, and this is the one header of its document that a script can read.
+		h.Set("Server-Timing", "now;desc="+strconv.FormatInt(time.Now().Unix(), 10))
 	} else {
 		h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}

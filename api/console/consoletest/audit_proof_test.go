@@ -241,7 +241,7 @@ func TestAuditRowsInWords(t *testing.T) {
 	n.Must("sys/audit-log/checkpoint", object{})
 	n.Must("sys/leases/revoke-prefix/auth/approle", object{})
 	p := logIn(t, n, n.Root(), "#/audit?reads=show")
-	p.auditShows("fetched new checkpoints at", "revoked all tokens of auth/approle")
+	p.auditShows("fetched new checkpoints", "revoked all tokens of auth/approle")
 
 	// These are records of earlier releases, and of rare events.
 	p.rewrite("sys/audit/search", `({ data }) => data.records = [
@@ -251,7 +251,7 @@ func TestAuditRowsInWords(t *testing.T) {
 		{ type: "node", operation: "alarm/raised", outcome: "ok", fields: { alarm: "audit_records_missing" } },
 	].map((r, i) => ({ node: "n1", seq: i + 1, line: JSON.stringify({ node: "n1", seq: i + 1, time: "2026-01-01T00:00:00.000Z", ...r }) }))`)
 	p.Click("Search")
-	p.auditShows("called transit/keys ok", "asked to call no/role not_found refused", "began a new hash tree after signet/c/n1/1")
+	p.auditShows("listed the keys at transit/keys ok", "asked to list the secret ids of no/role not_found refused", "began a new hash tree after signet/c/n1/1")
 	p.Press("j", "Enter")
 	p.Await("Record 1 of node n1")
 	p.lacks("Why was it denied?")

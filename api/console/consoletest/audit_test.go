@@ -153,10 +153,10 @@ func TestAuditExplorer(t *testing.T) {
 	p := logIn(t, n, n.Root(), "#/audit")
 	p.auditShows("Older records are not read yet", "1 item refused")
 	p.Click("Read older records")
-	p.auditShows("created key web", "asked to check a JWT of acme", "wrong_audience rejected", "blocked an application")
-	p.lacks("Older records", "sys/audit", "sys/capabilities-self", "intent")
+	p.auditShows("created key web", "asked to check a JWT of acme", "wrong_audience rejected", "blocked application app0")
+	p.lacks("Older records", "this log", "its own rights", "intent")
 	p.Click("Include successful reads")
-	p.auditShows("sys/audit/count")
+	p.auditShows("counted records of this log")
 
 	p.Click("What was refused, and why?")
 	p.auditShows("permission_denied 1 refused")
@@ -214,7 +214,7 @@ func TestAuditExplorer(t *testing.T) {
 	p.auditShows("1 request in the whole log", "signed with web")
 
 	p.Click("Who changed something?")
-	p.auditShows("blocked an application")
+	p.auditShows("blocked application app0")
 	p.lacks("signed with")
 	p.checkDialog("audit-save", "Save as CSV")
 	p.visit("#/audit?exclude=kind:node&exclude=kind:login")

@@ -34,7 +34,9 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
 	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	p := logIn(t, n3, n3.Root(), "#/cluster")
-	p.reloadUntil("3 of 3 nodes serve, and 1 voter may fail.", "No backups are scheduled")
+	p.reloadUntil("Nothing needs a person. 3 of 3 nodes serve, and 1 voter may fail.", "No backups are scheduled")
+	p.check("cluster-new")
+	offered := p.Eval(`document.querySelector(".needs pre").textContent`)
 
 	// Local storage belongs to one port. Behind a load balancer all nodes would share it.
 	other := watch(t, p.NewTab(), n2.URL(), "#/cluster")
@@ -60,6 +62,15 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	other.reloadUntil("n3 needs a person", "n3 does not answer.", "No failure tolerance.")
 	n1.Stop()
 	other.reloadUntil("The cluster needs a person", "n2 does not serve.", "no_leader", "--preview", "Not checked: nodes, backups", "503 n2")
+
+	// What the note about backups offers makes it go away.
+	single := apitest.NewCluster(t, 1).Nodes[0]
+	single.Configure(strings.Replace(offered, "/var/backups/signet", t.TempDir(), 1))
+	single.Restart()
+	single.Unseal()
+	p = logIn(t, single, single.Root(), "#/cluster")
+	p.reloadUntil("Nothing needs a person.", "every 6 hours, keeps 28")
+	p.lacks("No backups are scheduled")
 }
 
 func TestClusterScreenShowsBackupsAlarmsAndCeremonies(t *testing.T) {

@@ -68,7 +68,7 @@ func TestTokensSendNothing(t *testing.T) {
 	p.Click("Sample")
 	p.Await(jwtValid, "a throw-away key")
 	p.Click("JSON")
-	p.Await(`"scope": "orders:read",`)
+	p.Await(`"kid": "throw-away",`)
 	p.pasteOnPage(jwtOf(t, jose.ES256, key, jwtClaims))
 	p.Await("Decoded, but not verified") // the sample's key and expectations are gone
 	if requests := p.Requests()[loaded:]; len(requests) > 0 {

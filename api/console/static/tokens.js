@@ -4,6 +4,7 @@ import { Frame } from "./parts/frame.js";
 import { html, start } from "./parts/html.js";
 import { useStored } from "./parts/storage.js";
 import { Text } from "./parts/text.js";
+import { takeDocumentTime } from "./screens/tokens/clock.js";
 import { Tokens } from "./screens/tokens/index.js";
 
 function Page() {
@@ -15,4 +16,5 @@ function Page() {
   return html`<${Frame} section="tokens" where=${where} me=${me}><${Tokens} /><//>`;
 }
 
+takeDocumentTime();
 start(Page);

@@ -115,6 +115,21 @@ export async function readKeys(text) {
   return /^[{[]/.test(trimmed) && !(trimmed.includes("-----BEGIN") && !trimmed.includes('"kty"')) ? readJWKs(trimmed) : readPEM(trimmed);
 }
 
+/**
+ * Resolves to { text, fault } if the text holds a private key. Its `text` has the public keys as JWKs,
+ * and is empty if they cannot be read, for the reason in `fault`.
+ */
+export async function publicHalf(text) {
+  try {
+    const keys = await readKeys(text), secrets = ["d", "p", "q", "dp", "dq", "qi", "oth", "priv", "key_ops", "ext", "label"];
+    if (!keys.some((jwk) => jwk.d || jwk.priv)) return;
+    const halves = keys.map((jwk) => Object.fromEntries(Object.entries(jwk).filter(([name]) => !secrets.includes(name))));
+    return { text: JSON.stringify(halves.length > 1 ? { keys: halves } : halves[0], null, 1) };
+  } catch (error) {
+    return /PRIVATE KEY|"(d|priv)"\s*:/.test(text) ? { text: "", fault: error.message } : undefined;
+  }
+}
+
 // The y coordinates of the Ed25519 points of small order, with their non-canonical forms.
 const smallOrder = new RegExp("^(0[01](00){31}|e[cde](ff){30}7f|26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05"
   + "|c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a)$");

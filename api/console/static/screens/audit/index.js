@@ -3,6 +3,7 @@ import { Action, Problem, useRights } from "../../parts/actions.js";
 import { Button, CopyButton, Notice, Segments, Tag } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useEffect, useMemo, useRef, useState } from "../../parts/html.js";
+import { Phrase, named } from "../../parts/phrase.js";
 import { go, href } from "../../parts/route.js";
 import { Text, count, number } from "../../parts/text.js";
 import { dateTime, duration, now } from "../../parts/time.js";
@@ -135,7 +136,7 @@ function Answer({ q, by, period, answer, tallies }) {
   if (q.kind === "use" && q.key && by === "who" && chipsOf(q).length === 2 && (users || !tallies.get("")?.ok)) {
     return html`
       <p class="lead">
-        ${users ? atLeast + count(users, "caller") : "Nobody"} used <${Text} value=${q.key} /> ${period.words}${users ? "" : where}.
+        ${users ? atLeast + count(users, "caller") : "Nobody"} used <${Phrase} value=${named(q.key)} /> ${period.words}${users ? "" : where}.
         ${others > 0 && ` ${count(others, users ? "other" : "caller")} tried without success.`}
       </p>`;
   }
@@ -162,6 +163,7 @@ export default function Audit({ params, node }) {
   const q = questionOf(params), time = timeOf(q), by = Object.hasOwn(groupings, q.by) ? q.by : "who";
   const [round, setRound] = useState(0);
   const [format, setFormat] = useState("");
+  const [unfolded, setUnfolded] = useState(false); // a narrow screen begins with the records
   const lacks = useRights(["sys/audit/search", "sys/audit-hash", ...Object.values(logPaths)]);
   const logs = useLogs(node, lacks);
   const hasSecret = [...params.values()].some(isSecret);
@@ -203,11 +205,13 @@ export default function Audit({ params, node }) {
       <${Coverage} pages=${pages} />
       <span class="spacer" />
       ${["CSV", "JSONL"].map((name) => html`
-        <${Action} lacks=${name === "JSONL" && lacks("sys/audit/search", "read", "sudo")}
-          disabled=${!query || !!refusal} onClick=${() => setFormat(name)}>Save as ${name}<//>`)}
+        <span class=${unfolded ? "" : "wide-only"}>
+          <${Action} lacks=${name === "JSONL" && lacks("sys/audit/search", "read", "sudo")}
+            disabled=${!query || !!refusal} onClick=${() => setFormat(name)}>Save as ${name}<//>
+        </span>`)}
     <//>
     <${Logs} folded source=${logs} node=${node} lacks=${lacks} />
-    <${Search} q=${q} ask=${ask} lacks=${lacks} />
+    <${Search} q=${q} ask=${ask} lacks=${lacks} unfolded=${unfolded} onUnfold=${setUnfolded} />
     ${!query ? html`<${Notice} tone="bad">This is no period. ${periodForms}<//>` : refusal ? html`
       ${refusal.status === 403 && html`<p class="lead">Your token may not search the audit log. It needs read and sudo on sys/audit/*.</p>`}
       <${Problem} error=${refusal} />` : html`
@@ -220,7 +224,7 @@ export default function Audit({ params, node }) {
       </div>
       ${missing.length > 0 && html`<${Notice} tone="warn"><b>This answer is incomplete.</b><${Sentences} list=${missing} /><//>`}
       ${notes.length > 0 && html`<${Notice}><${Sentences} list=${notes} /><//>`}
-      <section key="counts" class="box audit-counts" aria-label="Counts">
+      <section key="counts" class="box audit-counts ${unfolded ? "" : "wide-only"}" aria-label="Counts">
         <${Chart} answer=${timed} period=${period} from=${from} to=${to} step=${step} onNarrow=${(text) => ask({ ...q, time: text })} />
         <${Ranking} answer=${ranked} tallies=${tallies} by=${by} onBy=${(name) => location.replace(link({ by: name }))} onPick=${onPick} />
       </section>

@@ -135,7 +135,7 @@ function Chip({ name, value, onRemove }) {
 }
 
 /** `ask` shows a question, and throws if it holds a secret. */
-export function Search({ q, ask, lacks }) {
+export function Search({ q, ask, lacks, unfolded, onUnfold }) {
   const [typed, setTyped] = useState("");
   const [form, setForm] = useState("");
   const input = useRef(), time = timeOf(q);
@@ -163,7 +163,8 @@ export function Search({ q, ask, lacks }) {
         <${Button} type="submit" kind="primary" shortcut="/">Search<//>
       </form>
       <${Problem} error=${submit.error} />
-      <div class="row">
+      <button type="button" class="link check narrow-only" aria-expanded=${unfolded} onClick=${() => onUnfold(!unfolded)}>Questions, counts and saving</button>
+      <div class="row ${unfolded ? "" : "wide-only"}">
         ${Object.entries(questions).map(([label, run]) => html`<button type="button" class="link check" onClick=${run}>${label}</button>`)}
         <span class="spacer" />
         <${Checkbox} label="Include successful reads" value=${showsReads(q)} onChange=${(on) => ask({ ...q, reads: on ? "show" : "hide" })} />

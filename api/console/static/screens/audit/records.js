@@ -3,11 +3,13 @@ import { Command, Problem } from "../../parts/actions.js";
 import { request, useLoad } from "../../parts/api.js";
 import { Box, Button, CopyButton, Dialog, Notice, Segments, Tag, download } from "../../parts/controls.js";
 import { html, useEffect, useMemo, useRef, useState } from "../../parts/html.js";
+import { Phrase, named, phrase } from "../../parts/phrase.js";
 import { href } from "../../parts/route.js";
 import { Text, count, number, visible } from "../../parts/text.js";
-import { dateTime } from "../../parts/time.js";
+import { dateTime, timeOfDay } from "../../parts/time.js";
 import { Pick, commandFor } from "./question.js";
 import { alarmTexts } from "./trees.js";
+import { deedOf, keyOf } from "./words.js";
 
 /** Reads one page. It waits its turn, because other tabs and abandoned requests share the token's limit. */
 async function readPage(verb, query, signal) {
@@ -92,67 +94,29 @@ function fieldsOf({ line, request }) {
 const isExternal = (r) => Object.keys(r.fields ?? {}).some((name) => name.startsWith("metadata."));
 const callerOf = (r) => r.application && r.display_name && isExternal(r) ? `${r.display_name} (${r.application})` : r.application ?? r.display_name ?? r.accessor;
 
-const phrases = new Map(Object.entries({
-  "transit/sign": "sign with", "transit/verify": "check a signature with", "transit/hmac": "compute an HMAC with", "transit/encrypt": "encrypt with",
-  "transit/decrypt": "decrypt with", "jwt/sign": "issue a JWT by", "jwt/verify": "check a JWT of", "jwt/revoke": "revoke JWTs of", "jwt/rotate": "rotate",
-  "jwt/authorize": "check a request's token of", "jwt/introspect": "introspect a token of", "jwt/userinfo": "fetch UserInfo from", "jwt/grants": "list a user's grants at",
-  "jwt/rotation/activate": "activate", "jwt/versions/read": "read a public key of", "jwt/versions/write": "change the kid, iss or certificate of",
-  "jwt/foreign/list": "list the foreign issuers at",
-  "audit/question": "search this log", "alarm/raised": "raise the alarm", "alarm/cleared": "clear the alarm",
-  "jwt/status": "look up the history of a JWT of", "auth/token/revoke-prefix": "revoke all tokens of", "audit/tree": "begin a new hash tree after",
-  "sys/audit-log/trees": "list the logs' hash trees at", "sys/audit-log/checkpoint": "fetch new checkpoints at", "sys/audit-log/receipt": "fetch a receipt for",
-  "sys/audit-log/verify": "run a verification of the logs at", "sys/audit-log/consistency": "fetch a consistency proof at", "sys/audit-log/acknowledge": "acknowledge",
-}));
-const versionOf = (_, r) => r.key_version && `version ${r.key_version} of ${r.key}`;
-// Operation → its object, if the record's fields say more than its path.
-const objects = new Map(Object.entries({
-  "auth/token/revoke-prefix": (f) => f.prefix,
-  "audit/tree": (f) => f.previous_origin,
-  "jwt/rotation/activate": versionOf, "jwt/versions/write": versionOf,
-  "sys/audit-log/receipt": (f) => f.of_seq && `record ${f.of_seq} of node ${f.of_node}`,
-  "sys/audit-log/acknowledge": (f) => f.findings && `${f.findings.includes(" ") ? "findings" : "finding"} ${f.findings.replaceAll(" ", ", ")}`,
-}));
-const nouns = new Map(Object.entries({
-  keys: "key", issuers: "issuer", foreign: "foreign issuer", profiles: "a profile of", policy: "a policy at", applications: "an application at", role: "a role at", token: "a token at",
-}));
-const irregular = { read: "read", write: "wrote", log: "logged", run: "ran", begin: "began" };
-
-function phraseOf(r) {
-  if (r.fields?.unwrapped) return "fetch the JWT for a token of";
-  if (r.operation === "jwt/revoke" && r.claims?.family) return "end a login at";
-  if (/^auth\/[^/]+\/(login|oidc\/callback)$/.test(r.operation)) return "log in at";
-  if (/^auth\/[^/]+\/oidc\/auth_url$/.test(r.operation)) return "begin a login at";
-  const [, area, verb] = /(\w+)\/(create|read|write|delete|destroy|rotate|import|block|unblock|renew|revoke)$/.exec(r.operation) ?? [];
-  return phrases.get(r.operation) ?? (nouns.has(area) ? `${verb} ${nouns.get(area)}` : undefined);
-}
-
 /** An empty list, which releases up to 0.5.0 recorded as refused. See Record.IsRefusedEmptyList in the server. */
 const isEmptyList = (r) => r.code === "not_found" && r.operation && (r.method === "LIST" || r.operation.endsWith("/list")) && !r.fields?.role;
 
-/** Returns { did, object, outcome, why }, such as "signed with", "web", "ok". Only what happened is in the past tense. */
+/** Returns { did, outcome, why }, such as "signed with web" and "ok". Only what happened is in the past tense. */
 function sentenceOf(r) {
   if (isEmptyList(r)) return sentenceOf({ ...r, outcome: "ok", code: undefined });
-  const more = r.fields ?? {}, known = phraseOf(r);
-  const name = r.issuer ? [r.issuer, r.profile].filter(Boolean).join("/") : r.key;
-  const byName = known && name && /^(transit|jwt)\//.test(r.path); // on another mount, the path says more
-  const object = objects.get(r.operation)?.(more, r) ?? (byName ? name : r.path ?? name ?? more.alarm) ?? "";
+  const more = r.fields ?? {};
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
     const why = codes.length ? `${count(codes.length, "item")} refused: ${[...new Set(codes)].join(", ")}` : "";
-    return { did: `${count(r.hashes?.length ?? 0, "item")} of a batch for`, object, outcome: why ? "refused" : "items", why };
+    return { did: phrase`${count(r.hashes?.length ?? 0, "item")} of a batch for ${keyOf(r)}`, outcome: why ? "refused" : "items", why };
   }
-  if (r.type === "summary") return { did: `${count(r.count ?? 0, "request")}, only counted, as`, object: r.operation, outcome: r.outcome };
-  if (!known && !r.path) return { did: "recorded", object: r.operation, outcome: r.outcome ?? r.type, why: r.code };
+  if (r.type === "summary") return { did: phrase`${count(r.count ?? 0, "request")}, only counted, as ${named(r.operation)}`, outcome: r.outcome };
+  const deed = deedOf(r), done = ["ok", "withheld"].includes(r.outcome);
+  if (!deed) return { did: phrase`recorded ${named(r.operation)}`, outcome: r.outcome ?? r.type, why: r.code };
 
-  const phrase = known ?? (r.method === "GET" ? "read" : "call"), done = ["ok", "withheld"].includes(r.outcome);
-  const past = phrase.replace(/^[\w-]+/, (verb) => irregular[verb] ?? verb.replace(/e?$/, "ed"));
   // The request succeeded, but "ok" would read as if the JWT had been accepted.
   const rejected = r.outcome === "ok" && /^jwt\/(verify|decrypt|authorize|introspect|userinfo)$/.test(r.operation) &&
     (more.reason === "bad_proof" ? "bad_proof: the token and the DPoP proof do not go together" : more.reason);
   const leaked = r.operation === "jwt/status" && more.origin === "never_issued" && "never issued here";
+  const did = more.dry_run ? phrase`made a dry run to ${deed}` : done && !rejected ? deedOf(r, true) : phrase`asked to ${deed}`;
   return {
-    did: more.dry_run ? `made a dry run to ${phrase}` : done && !rejected ? past : `asked to ${phrase}`,
-    object: object + (r.items ? `, ${count(r.items, "item")}` : ""),
+    did: r.items ? phrase`${did}, ${count(r.items, "item")}` : did,
     outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || leaked || [r.code, ...r.code === "invalid_credentials" ? [more.cause, more.detail] : []].filter(Boolean).join(": "),
   };
 }
@@ -183,13 +147,13 @@ export function Records({ title, tools, answer, open, linkTo, fold, empty, child
           <thead><tr><th>Time, UTC</th><th>Node</th><th>Who</th><th>Did what</th><th>Outcome</th></tr></thead>
           <tbody>
             ${rows.map(({ record, r }) => {
-              const { did, object, outcome, why } = sentenceOf(r), id = idOf(record);
+              const { did, outcome, why } = sentenceOf(r), id = idOf(record);
               return html`
                 <tr key=${id} class=${id === open ? "open" : ""} onClick=${follow}>
-                  <td><a class="mono nowrap" data-row href=${linkTo(id)} aria-current=${id === open || undefined}>${dateTime(r.time)}${r.time.slice(19, 23)}</a></td>
+                  <td><a class="mono nowrap" data-row href=${linkTo(id)} aria-current=${id === open || undefined}><span>${dateTime(r.time).slice(0, -9)}</span> ${timeOfDay(r.time)}${r.time.slice(19, 23)}</a></td>
                   <td data-label="node"><${Text} value=${r.node} /></td>
                   <td><${Caller} r=${r} /></td>
-                  <td class="full">${did} <span class="muted"><${Text} value=${object} /></span><p class="warn"><${Text} value=${why} /></p></td>
+                  <td class="full"><${Phrase} value=${did} /><p class="warn"><${Text} value=${why} /></p></td>
                   <td><${Outcome} value=${outcome} /></td>
                 </tr>`;
             })}
@@ -230,12 +194,12 @@ export function Detail({ record, aroundLink, onPick, onClose, children }) {
   useEffect(() => element.current.focus(), [idOf(record)]);
   const toRow = () => (document.querySelector("[data-row][aria-current]") ?? document.querySelector("main")).focus();
   const close = () => (toRow(), onClose());
-  const r = fieldsOf(record), { did, object, outcome, why } = sentenceOf(r), { seq, time, ...rest } = r;
+  const r = fieldsOf(record), { did, outcome, why } = sentenceOf(r), { seq, time, ...rest } = r;
   return html`
     <div ref=${element} class="audit-detail" tabindex="-1" onKeyDown=${(e) => e.key === "Escape" ? close() : ["j", "k"].includes(e.key) && toRow()}>
       <${Box} title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${close}>Close<//>`}>
         <div class="pad stack">
-          <p><${Caller} r=${r} /> ${did} <${Text} value=${object} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
+          <p><${Caller} r=${r} /> <${Phrase} value=${did} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
           ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`<p>${alarmTexts.get(r.fields.alarm)}</p>`}
           <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
           ${children}
@@ -247,7 +211,7 @@ export function Detail({ record, aroundLink, onPick, onClose, children }) {
           ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
             <dl class="facts">
               ${valuesOf(rest).map(([label, value, filter]) => html`
-                <dt><${Text} value=${label} /></dt>
+                <dt>${label.split(/(?<=\.)/).map((piece) => html`<${Text} value=${piece} /><wbr />`)}</dt>
                 <dd><code><${Text} value=${value} /></code>${filter && html`<${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
             </dl>`}
         </div>

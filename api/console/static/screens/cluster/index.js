@@ -1,11 +1,12 @@
 // The Cluster screen: first what needs a person, then the facts.
 import { Action, ActionDialog, Command } from "../../parts/actions.js";
 import { post } from "../../parts/api.js";
-import { Button, Dialog, Tag } from "../../parts/controls.js";
+import { Button, CopyButton, Dialog, Tag } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useRef, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
-import { count, listOf, Text } from "../../parts/text.js";
+import { Phrase, joined, named, phrase } from "../../parts/phrase.js";
+import { count, listOf } from "../../parts/text.js";
 import { Logs } from "../audit/logs.js";
 import { Invitation } from "../issuers/invitation.js";
 import { atThisNode, useCluster, useSealStatus } from "./load.js";
@@ -14,24 +15,26 @@ import { Backups, Balancer, Nodes } from "./panels.js";
 
 const urgencies = [["bad", "Now"], ["warn", "Soon"], ["", "Note"]];
 
-const Need = ({ urgency, title, text, link, command }) => html`
+const Need = ({ urgency, title, text, link, command, configuration }) => html`
   <li>
     <${Tag} tone=${urgencies[urgency][0]}>${urgencies[urgency][1]}<//>
     <div class="stack">
-      <p><b><${Text} value=${title} /></b> <span class="muted"><${Text} value=${text} fold=${500} /></span></p>
+      <p><b><${Phrase} value=${title} /></b> <span class="muted"><${Phrase} value=${text} fold=${500} /></span></p>
       ${link && html`<p><a class="button small ${urgency ? "" : "primary"}" href=${link.href} data-row>${link.text}</a></p>`}
       ${command && html`<${Command} text=${command} />`}
+      ${configuration && html`<div class="row command"><pre class="spacer">${configuration}</pre><${CopyButton} kind="small" text=${configuration} /></div>`}
     </div>
   </li>`;
 
 function summary(needs, servers, complete) {
   const pressing = needs.filter((n) => n.urgency < NOTE);
   const nodes = [...new Set(pressing.flatMap((n) => n.node ?? []))];
-  const who = nodes.length ? `${listOf(nodes)} ${nodes.length > 1 ? "need" : "needs"} a person.`
+  const names = joined(nodes.flatMap((id, i) => [i === 0 ? "" : i < nodes.length - 1 ? ", " : " and ", named(id)]));
+  const who = nodes.length ? phrase`${names} ${nodes.length > 1 ? "need" : "needs"} a person.`
     : pressing.length ? "The cluster needs a person." : complete ? "Nothing needs a person." : "Nothing was found, but not everything was checked.";
   if (!servers) return who;
   const serving = servers.filter((s) => s.serving).length, spare = tolerance(servers);
-  return `${who} ${serving} of ${count(servers.length, "node")} ${serving === 1 ? "serves" : "serve"}, and ${spare ? count(spare, "voter") : "no voter"} may fail.`;
+  return phrase`${who} ${serving} of ${count(servers.length, "node")} ${serving === 1 ? "serves" : "serve"}, and ${spare ? count(spare, "voter") : "no voter"} may fail.`;
 }
 
 // These take shares, files or access to another machine, so they stay commands.
@@ -80,13 +83,13 @@ export default function Cluster({ node }) {
     ${serves && html`<${Invitation} />`}
     <section class="box needs" aria-label="What needs a person" aria-busy=${busy}>
       <p class="lead pad" role="status">
-        ${node.error ? "This node does not answer. Check its process, or open another node." : busy ? "Checking…" : summary(needs, servers, !unchecked.length)}
+        ${node.error ? "This node does not answer. Check its process, or open another node." : busy ? "Checking…" : html`<${Phrase} value=${summary(needs, servers, !unchecked.length)} />`}
       </p>
-      <ul>${needs.map((n) => html`<${Need} key=${n.title} ...${n} />`)}</ul>
+      <ul>${needs.map((n) => html`<${Need} key=${String(n.title)} ...${n} />`)}</ul>
       ${!busy && html`
         <p class="pad small muted">
           ${unchecked.length > 0 && html`<b>Not checked: ${listOf(unchecked)}.</b> `}
-          Ceremonies, seal settings and alarms older than a day show only for ${id}.
+          Ceremonies, seal settings and alarms older than a day show only for <${Phrase} value=${health.node_id ? named(id) : id} />.
         </p>`}
     </section>
     <${Nodes} source=${sources.nodes} lastSeen=${lastSeen.current} here=${id} serves=${serves} />

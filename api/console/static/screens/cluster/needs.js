@@ -1,5 +1,6 @@
-// Decides what needs a person. A need is { urgency, title, text } with an optional node id, command and link.
+// Decides what needs a person. A need is { urgency, title, text } with an optional node id, command, configuration and link.
 import { command } from "../../parts/actions.js";
+import { named, phrase } from "../../parts/phrase.js";
 import { href } from "../../parts/route.js";
 import { capital, count, listOf } from "../../parts/text.js";
 import { relative } from "../../parts/time.js";
@@ -35,25 +36,25 @@ function* ofServer(s, servers, seal) {
   const link = (text) => consoleOf(s) && { text, href: consoleOf(s) };
   const address = command`SIGNET_ADDR=${s.api_address || "NODE_URL"}`;
   if (!s.reachable) {
-    return yield need(NOW, `${id} does not answer.`, "Check its process and its cluster port. If it is lost, “signet operator raft remove” it and add another node.",
+    return yield need(NOW, phrase`${named(id)} does not answer.`, "Check its process and its cluster port. If it is lost, “signet operator raft remove” it and add another node.",
       { command: `${address} signet status` });
   }
   if (s.sealed) {
     const since = s.sealed_since ? `It was started or sealed ${relative(s.sealed_since)}, and has ${s.unseal_progress} of ${seal?.t ?? "the"} shares. ` : "";
-    yield need(NOW, `${id} is sealed.`, since + "It keeps the log, but serves nobody.",
+    yield need(NOW, phrase`${named(id)} is sealed.`, since + "It keeps the log, but serves nobody.",
       { link: link(`Unseal ${id} at its console`), command: `${address} signet operator unseal` });
   } else if (!s.serving && s.healthy && !(offset > clockLimit)) {
-    yield need(NOW, `${id} does not serve.`, "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
+    yield need(NOW, phrase`${named(id)} does not serve.`, "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
   }
-  if (!s.healthy) yield need(NOW, `${id} cannot write to its disk.`, "Free or repair its audit and data disks.");
+  if (!s.healthy) yield need(NOW, phrase`${named(id)} cannot write to its disk.`, "Free or repair its audit and data disks.");
   if (offset > clockWarning) {
-    yield need(offset > clockLimit ? NOW : SOON, `The clock of ${id} is ${(offset / 1000).toFixed(1)} s ${s.clock_offset_ms > 0 ? "ahead" : "behind"}.`,
+    yield need(offset > clockLimit ? NOW : SOON, phrase`The clock of ${named(id)} is ${(offset / 1000).toFixed(1)} s ${s.clock_offset_ms > 0 ? "ahead" : "behind"}.`,
       "Beyond 5 s a node does not serve. Check its time synchronization.");
   }
   if (s.audit_free_bytes < lowDisk) {
-    yield need(SOON, `The audit disk of ${id} has ${bytes(s.audit_free_bytes)} left.`, "When it is full, the node refuses requests. Add space, or lower keep_size.");
+    yield need(SOON, phrase`The audit disk of ${named(id)} has ${bytes(s.audit_free_bytes)} left.`, "When it is full, the node refuses requests. Add space, or lower keep_size.");
   }
-  if (lag > longLag) yield need(SOON, `${id} is ${count(lag, "entry", "entries")} behind.`, "If it does not catch up, check its disk and network.");
+  if (lag > longLag) yield need(SOON, phrase`${named(id)} is ${count(lag, "entry", "entries")} behind.`, "If it does not catch up, check its disk and network.");
 }
 
 function* ofServers(servers, seal) {
@@ -68,14 +69,17 @@ function* ofServers(servers, seal) {
 }
 
 function* ofBackups({ status, leader, failures, current_at, too_large }) {
-  const save = { command: "signet operator snapshot save signet.snapshot" };
+  const save = { command: "signet operator snapshot save signet.snapshot" }, meanwhile = "This command saves one meanwhile, but does not mend the schedule.";
   if (status === "failing") {
     const { error } = failures.find((f) => f.node_id === leader);
-    yield need(NOW, `Backups fail on ${leader}.`, `${error}. Fix that; it tries again within a minute.`, { node: leader, ...save });
+    yield need(NOW, phrase`Backups fail on ${named(leader)}.`, `${error}. Fix that; it tries again within a minute. ${meanwhile}`, { node: leader, ...save });
   }
-  if (status === "not_scheduled") yield need(SOON, "No backups are scheduled.", `The leader, ${leader}, has no snapshots block. Configure one on each voter.`, save);
-  if (status === "missing") yield need(SOON, "No scheduled backup exists.", `Check the backup directory of ${leader}.`, save);
-  if (status === "overdue") yield need(NOW, "Backups are overdue.", `The last was current ${relative(current_at)}. Check the server log of ${leader}.`, save);
+  if (status === "not_scheduled") { // as in every new cluster, and where another program saves the backups
+    yield need(NOTE, "No backups are scheduled.", "To have the leader write them, add this to each voter's configuration file, and restart the nodes one at a time.",
+      { configuration: 'snapshots {\n  directory = "/var/backups/signet"\n  every     = "6h"\n  keep      = 28\n}' });
+  }
+  if (status === "missing") yield need(SOON, "No scheduled backup exists.", phrase`Check the backup directory of ${named(leader)}. ${meanwhile}`, save);
+  if (status === "overdue") yield need(NOW, "Backups are overdue.", phrase`The last was current ${relative(current_at)}. Check the server log of ${named(leader)}. ${meanwhile}`, save);
   if (too_large) yield need(NOTE, "The last backup is too large for a running cluster.", "It can be restored only into an empty data directory.");
 }
 
@@ -86,13 +90,13 @@ function* ofLogs({ logs = [], at }) {
     const own = logs.filter((log) => log.node_id === id), open = own.flatMap(openFindings);
     if (open.length) {
       const gravest = open.toSorted((a, b) => findingAlarms.indexOf(alarmOf(a)) - findingAlarms.indexOf(alarmOf(b)))[0];
-      yield needOf(NOW, alarmOf(gravest), `The audit log of ${id} has ${count(open.length, "open finding")}.`, `${capital(problemText(gravest))}.`,
+      yield needOf(NOW, alarmOf(gravest), phrase`The audit log of ${named(id)} has ${count(open.length, "open finding")}.`, `${capital(problemText(gravest))}.`,
         { node: own.some((log) => log.state === "active") ? id : undefined, command: "signet audit verify" });
     }
     for (const log of own.filter((log) => log.state === "active")) {
-      if (isCheckpointOld(log, at)) yield needOf(SOON, "audit_checkpoint_old", `The checkpoint of ${id} is overdue.`, `The last was made ${relative(log.time)}.`, { node: id });
+      if (isCheckpointOld(log, at)) yield needOf(SOON, "audit_checkpoint_old", phrase`The checkpoint of ${named(id)} is overdue.`, `The last was made ${relative(log.time)}.`, { node: id });
       for (const w of silentWitnesses(log, at)) {
-        yield needOf(SOON, "audit_witness_silent", `The witness ${w.name} of ${id} is silent.`, `A checkpoint was first offered ${relative(w.waiting)}.`, { node: id });
+        yield needOf(SOON, "audit_witness_silent", phrase`The witness ${named(w.name)} of ${named(id)} is silent.`, `A checkpoint was first offered ${relative(w.waiting)}.`, { node: id });
       }
     }
   }
@@ -103,9 +107,9 @@ function* ofLogs({ logs = [], at }) {
 function* ofAlarms(records, raisedHere, here, told) {
   const seen = new Set(), alarms = new Map();
   const add = (raised, alarm, place, detail) => {
-    const title = `Alarm ${alarm} ${raised ? "is raised" : "has cleared"}.`;
-    if (!alarms.has(title)) alarms.set(title, { raised, alarm, detail, places: [] });
-    alarms.get(title).places.push(place);
+    const title = phrase`Alarm ${named(alarm)} ${raised ? "is raised" : "has cleared"}.`, key = String(title);
+    if (!alarms.has(key)) alarms.set(key, { title, raised, alarm, detail, places: [] });
+    alarms.get(key).places.push(place);
   };
   for (const { node, time, line } of records) {
     const { operation, detail, fields: { alarm, subject } } = JSON.parse(line);
@@ -114,7 +118,7 @@ function* ofAlarms(records, raisedHere, here, told) {
     seen.add(key);
   }
   for (const alarm of raisedHere) if (!alarms.has(`Alarm ${alarm} is raised.`)) add(true, alarm, here);
-  for (const [title, { raised, alarm, detail, places }] of alarms) {
+  for (const { title, raised, alarm, detail, places } of alarms.values()) {
     if (raised && told.includes(alarm)) continue;
     const finding = raised && findingAlarms.includes(alarm);
     const advice = raised && alarmTexts.get(alarm) || `docs/monitoring/alarms.md#${alarm} says what to do.`;
@@ -125,14 +129,14 @@ function* ofAlarms(records, raisedHere, here, told) {
 
 function* ofThisNode({ node_id: id, reason, why }, seal) {
   const noMajority = reason === "no_leader" && !/clock|removed/.test(why); // the fault is then probably on other nodes
-  if (reason) yield need(NOW, `${id} does not serve.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
+  if (reason) yield need(NOW, phrase`${named(id)} does not serve.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
   if (noMajority) {
     yield need(NOW, "Check the other voters and the network.", "A leader needs a majority. Only if that is lost permanently, stop this node and preview a recovery.",
       { command: "signet operator recover --config /etc/signet/signet.hcl --preview" });
   }
-  if (seal?.seal_warning) yield need(SOON, `The seal token of ${id} needs attention.`, `${seal.seal_warning}. Auto-unseal fails without it.`, { node: id });
+  if (seal?.seal_warning) yield need(SOON, phrase`The seal token of ${named(id)} needs attention.`, `${seal.seal_warning}. Auto-unseal fails without it.`, { node: id });
   if (seal?.migration) {
-    yield need(SOON, "A seal migration is pending.", `The seals in the configuration of ${id} are not those that protect the root key.`,
+    yield need(SOON, "A seal migration is pending.", phrase`The seals in the configuration of ${named(id)} are not those that protect the root key.`,
       { command: atThisNode("operator migrate-seal") });
   }
 }
@@ -153,7 +157,7 @@ export function needsOf(health, seal, data) {
   for (const name of ["rekey", "generate-root"]) {
     const { started, node, started_by, progress, required } = data[name] ?? {};
     if (!started) continue;
-    needs.push(need(SOON, `A ${name} ceremony is running on ${node}.`,
+    needs.push(need(SOON, phrase`A ${name} ceremony is running on ${named(node)}.`,
       `Started by ${started_by}, with ${progress} of ${required} shares. If it is unexpected, end it with --cancel.`,
       { node, command: atThisNode(`operator ${name} --status`) }));
   }

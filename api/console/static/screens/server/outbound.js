@@ -2,6 +2,7 @@
 import { decode } from "../../jose/token.js";
 import { verify } from "../../jose/verify.js";
 import { get, path, useLoad } from "../../parts/api.js";
+import { named, phrase } from "../../parts/phrase.js";
 import { judge } from "../tokens/judge.js";
 import { sentence, undecided } from "./verdict.js";
 
@@ -24,7 +25,7 @@ export function useOutboundVerdict(issuer, compact, audience, now) {
   const applies = issuer?.outbound && compact;
   const { data, error } = useLoad(applies && ((signal) => signatureOf(decode(compact), issuer, signal)), [issuer?.name, compact], { once: true });
   if (!applies) return;
-  const note = `${issuer.name} is an outbound issuer: Signet signs its tokens, but neither accepts nor revokes them. The checks are this page's own.`;
+  const note = phrase`${named(issuer.name)} is an outbound issuer: Signet signs its tokens, but neither accepts nor revokes them. The checks are this page's own.`;
   if (!data && !error) return undecided("Checking the signature…");
   if (error || data.state === "unknown") return { ...undecided("Not checked: only the partner accepts this issuer's tokens.", error ? sentence(error.message) : data.text), note };
   const token = decode(compact);

@@ -2,11 +2,12 @@
 import { algorithms } from "../../jose/algorithms.js";
 import { format } from "../../jose/json.js";
 import { claimFault, headerFault, seconds } from "../../jose/token.js";
-import { Box, CopyButton, Segments } from "../../parts/controls.js";
+import { Box, Button, CopyButton, Segments, Tag } from "../../parts/controls.js";
 import { html, useEffect, useState } from "../../parts/html.js";
 import { Text, count } from "../../parts/text.js";
 import { dateTime, relative } from "../../parts/time.js";
-import { looksLikeMilliseconds } from "./judge.js";
+import { skew } from "./clock.js";
+import { looksLikeMilliseconds, ownKeys } from "./judge.js";
 
 const firstRows = 12, maxRows = 200;
 
@@ -79,19 +80,19 @@ function Lifetime({ values, now }) {
   const clock = (at) => dateTime(at * 1000).replace(dateTime(now * 1000).slice(0, 11), "");
   return html`
     <div class="lifetime" aria-hidden="true">
-      <p style=${near(now)}>now <b>${clock(now)}</b> UTC</p>
+      <p style=${near(now)}>now <b>${clock(now)}</b> UTC, by ${skew() ? "the node's" : "this browser's"} clock</p>
       <div><i style=${{ left: share(start - from), width: share(end - start) }} /><b style=${{ left: share(now - from) }} /></div>
       <p style=${near((start + end) / 2)}>valid from <b>${clock(start)}</b> until <b>${clock(end)}</b></p>
     </div>`;
 }
 
-function Members({ part, colour, explain, faultOf, failed, limit }) {
+function Members({ part, colour, explain, faultOf, failed, doubtful, limit }) {
   const rows = part.members.slice(0, limit).map(({ name, value, valueStart, end }) => {
     const twice = part.members.some((other) => other.name === name && other.end !== end);
     const fault = twice ? "This name occurs more than once." : faultOf(name, value);
     const plain = typeof value === "string" && !/^(|\s.*|.*\s|-?[\d.]+|true|false|null|["[{].*)$/s.test(value); // other strings need their quotes
     return html`
-      <tr class=${fault || failed?.includes(name) ? "faulty" : ""}>
+      <tr class=${fault || failed?.includes(name) ? "faulty" : doubtful?.includes(name) ? "doubtful" : ""}>
         <th scope="row" class="mono part-${colour}"><${Text} value=${name} fold=${80} /></th>
         <td class="mono"><${Text} value=${plain ? value : format(part.text.slice(valueStart, end))} /></td>
         <td><${Text} value=${fault || explain(name, value)} /></td>
@@ -106,17 +107,25 @@ function Members({ part, colour, explain, faultOf, failed, limit }) {
     ${limit === maxRows && part.members.length > maxRows && html`<p class="pad muted">The JSON view has ${count(part.members.length - maxRows, "more member")}.</p>`}`;
 }
 
-function Part({ title, part, children, ...rest }) {
+// On a narrow screen, a part with a `summary` shows only that until it is unfolded.
+function Part({ title, part, example, summary, children, ...rest }) {
+  const [unfolded, setUnfolded] = useState(false);
   const [view, setView] = useState("words");
   const [limit, setLimit] = useState(firstRows); // the verdict need not wait for rows far below it
   useEffect(() => setLimit(maxRows), []);
   const words = view === "words" && part.members.length > 0;
+  const folded = summary && !unfolded;
   const tools = html`
-    <${Segments} label=${`View of the ${title.toLowerCase()}`} options=${{ words: "In words", json: "JSON" }} value=${view} onChange=${setView} />
-    <${CopyButton} kind="small" text=${part.text} title="Copies the exact text">Copy<//>`;
+    ${example && html`<${Tag} tone="accent">example<//>`}
+    ${summary && html`
+      <span class="narrow-only"><${Button} kind="small" aria-expanded=${unfolded} onClick=${() => setUnfolded(!unfolded)}>${unfolded ? "Fold" : summary}<//></span>`}
+    <span class="row ${folded || example ? "wide-only" : ""}">
+      <${Segments} label=${`View of the ${title.toLowerCase()}`} options=${{ words: "In words", json: "JSON" }} value=${view} onChange=${setView} />
+      <${CopyButton} kind="small" text=${part.text} title="Copies the exact text">Copy<//>
+    </span>`;
   return html`
-    <${Box} title=${title} tools=${tools}>
-      ${words && html`${children}<${Members} part=${part} limit=${limit} ...${rest} />`}
+    <${Box} title=${title} class=${folded ? "part folded" : "part"} tools=${tools}>
+      ${words && html`<${Members} part=${part} limit=${limit} ...${rest} />${children}`}
       ${part.error && html`<p class="pad small muted">${part.text ? "This is not valid JSON. It decodes to:" : "This part is empty."}</p>`}
       ${(!words || part.error) && html`
         <pre class="pad part-${rest.colour}"><${Text} value=${part.error ? part.text : format(part.text, 2)} lines fold=${10000} /></pre>`}
@@ -124,9 +133,10 @@ function Part({ title, part, children, ...rest }) {
 }
 
 /** `failed` names the claims that fail a check. */
-export const Decoded = ({ token: { header, claims, encrypted }, failed, anyClaims, now }) => html`
+export const Decoded = ({ token: { header, claims, encrypted }, failed, anyClaims, example, now }) => html`
+  <${Part} title="Header" part=${header} colour="header" explain=${headerInWords} faultOf=${(name, value) => headerFault(name, value, encrypted)}
+    doubtful=${ownKeys(header)} example=${example} summary=${claims && algorithms.has(header.values.alg) && `${header.values.alg}, show all`} />
   ${claims && html`
-    <${Part} title="Claims" part=${claims} colour="claims" explain=${claimInWords} faultOf=${anyClaims ? () => "" : claimFault} failed=${failed}>
+    <${Part} title="Claims" part=${claims} colour="claims" explain=${claimInWords} faultOf=${anyClaims ? () => "" : claimFault} failed=${failed} example=${example}>
       <${Lifetime} values=${claims.values} now=${now} />
-    <//>`}
-  <${Part} title="Header" part=${header} colour="header" explain=${headerInWords} faultOf=${(name, value) => headerFault(name, value, encrypted)} />`;
+    <//>`}`;

@@ -63,6 +63,12 @@ export async function signDraft(draft, own, fault) {
   return { token, verifier: await verifierKey(key, values) };
 }
 
+/** Returns the token that an empty screen explains. Its signature is none. */
+export function placeholder() {
+  const { header, claims } = newDraft("ES256");
+  return `${signingInput(withMember(header, "kid", "example"), withMember(claims, "sub", "user:1027"))}.${base64url(new Uint8Array(64))}`;
+}
+
 /** Resolves to a sample like signDraft. A page without cryptography gets one that can at least be decoded. */
 export function sample(alg) {
   const draft = newDraft(alg);

@@ -77,7 +77,7 @@ export function Editor({ start, draft, onDraft, original, onBack, onInspect }) {
   };
   const editors = useRef(), settled = useRef();
   settled.current = result ?? settled.current; // the key's panel does not flicker while the next token is signed
-  useLayoutEffect(() => editors.current.querySelector("textarea").focus({ preventScroll: true }), []);
+  useLayoutEffect(() => editors.current.lastElementChild.querySelector("textarea").focus({ preventScroll: true }), []);
   useCommands([{ label: "Leave the editor", key: "Escape", run: onBack }, token && { label: "Copy the signed token", key: "c", run: () => copy(token) }]);
 
   const [title, text] = headline(result, key, fault);
@@ -103,8 +103,8 @@ export function Editor({ start, draft, onDraft, original, onBack, onInspect }) {
         <//>
       </div>
       <div class="column" ref=${editors}>
-        <${JSONEditor} title="Claims" ...${part("claims")} tools=${html`<${Button} kind="small" onClick=${renew}>Make it valid for an hour<//>`} />
         <${JSONEditor} title="Header" ...${part("header")} />
+        <${JSONEditor} title="Claims" ...${part("claims")} tools=${html`<${Button} kind="small" onClick=${renew}>Make it valid for an hour<//>`} />
       </div>
       <div class="column">
         <${Signer} alg=${alg} onAlg=${(value) => part("header").onChange(withMember(draft.header, "alg", value))}

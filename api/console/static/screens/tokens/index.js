@@ -17,6 +17,6 @@ export function Tokens() {
   const [text, setText] = useState(takeOver);
   const tools = (token, audience) => html`
     <${Segments} label="Where tokens are checked" options=${modes} value="page" onChange=${(mode) => mode === "server" && toServer(token, audience)} />
-    <${Tag} tone="good"><${Icon} name="lock" size="13" weight="1.9" />Nothing leaves this page; your browser enforces that<//>`;
+    <${Tag} tone="good"><${Icon} name="lock" size="13" weight="1.9" /><span>Nothing leaves this page<span class="wide-only">; your browser enforces that</span></span><//>`;
   return html`<${Workbench} text=${text} onText=${setText} headingTools=${tools} onServer=${toServer} />`;
 }

@@ -27,10 +27,13 @@ const Legend = ({ token: { encrypted } }) => html`
   </p>`;
 
 export function TokenPanel({ text, onText, found, chosen, onChoose, token, onSample }) {
-  const tools = html`<${Button} kind="small" onClick=${onSample}>Sample<//><${Button} kind="small" onClick=${() => onText("")}>Clear<//>`;
+  const tools = html`
+    <${Button} kind="small" onClick=${onSample}>Sample<//>
+    ${token && html`<span class="narrow-only"><${CopyButton} kind="small" text=${token.compact} /></span>`}
+    <${Button} kind="small" onClick=${() => onText("")}>Clear<//>`;
   const options = found.map((one, i) => [i, `${i + 1}: ${one.name ?? "token"}, ending in ${one.token.slice(-6)}`]);
   return html`
-    <${Box} title="Token" tools=${tools}>
+    <${Box} title="Token" class="token" tools=${tools}>
       <div class="pad stack">
         ${found.length > 1 && html`
           <${Field} label=${`${found.length === maxTokens ? "The first" : "Found"} ${found.length} tokens`} options=${options}
@@ -40,13 +43,13 @@ export function TokenPanel({ text, onText, found, chosen, onChoose, token, onSam
             ${chosen.source && html`<b>Found in ${chosen.source}. </b>`}<span class="muted">Left out: ${listOf(chosen.leftOut)}. </span>
             <button type="button" class="link" onClick=${() => onText(chosen.token)}>Keep only the token</button>
           </p>`}
-        <${Overlay} label="Token" value=${text} onChange=${onText} placeholder="eyJhbGciOi…" data-search data-token>
+        <${Overlay} label="Token" value=${text} onChange=${onText} placeholder="Paste a token here: eyJhbGciOi…" data-search data-token>
           ${chosen ? html`
             <span class="muted">${text.slice(0, chosen.start)}</span>
             ${chosen.opaque ? html`<span class="part-claims">${text.slice(chosen.start, chosen.end)}</span>` : html`<${Coloured} text=${text.slice(chosen.start, chosen.end)} />`}
             <span class="muted">${text.slice(chosen.end)}</span>` : text.slice(0, maxText)}
         <//>
-        ${token && html`<div class="row"><${Legend} token=${token} /><${CopyButton} kind="small" text=${token.compact}>Copy token<//></div>`}
+        ${token && html`<div class="row wide-only"><${Legend} token=${token} /><${CopyButton} kind="small" text=${token.compact}>Copy token<//></div>`}
       </div>
     <//>`;
 }

@@ -47,6 +47,13 @@ function time({ values, fault }, now) {
   return check("warn", "It has no exp. Signet refuses such tokens, but other verifiers may accept them.", "this token never expires");
 }
 
+/** Returns the members of a header that bring a key, or say where to fetch one. */
+export const ownKeys = (header) => ["jwk", "x5c", "jku", "x5u"].filter((name) => name in header.values);
+
+/** Returns what every verdict on a token says about such members, whoever has judged it. */
+export const cautionOf = ({ header }) => ownKeys(header).length > 0
+  && `The header offers a key in ${listOf(ownKeys(header))}. It was not used: a forger would offer theirs, so a verifier must get the key from the issuer.`;
+
 /** What a token of each kind is for, where a verdict alone would mislead. */
 export const kindNotes = {
   id: "An ID token tells the client in its aud who logged in. It is no access token, so every API must refuse it.",

@@ -1,5 +1,5 @@
 // The right column of the page without a server: the key, and what the token is expected to say.
-import { Box, Button, CopyButton, Field, Segments, Tag } from "../../parts/controls.js";
+import { Box, Button, CopyButton, Field, Notice, Segments, Tag } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
 import { Text } from "../../parts/text.js";
 
@@ -24,7 +24,7 @@ function IssuerKeys({ iss }) {
 }
 
 /** `given` holds the fields, and `onChange` gets those that change. */
-export function KeyPanel({ given, kind, onKind, onChange, signature, claims }) {
+export function KeyPanel({ given, kind, onKind, onChange, warning, signature, claims }) {
   const field = (name) => ({ mono: true, value: given[name], onChange: (value) => onChange({ [name]: value }) });
   return html`
     <${Box} title="Check it with" tools=${given.sample && html`<${Tag} tone="accent">a throw-away key<//>`}>
@@ -33,6 +33,7 @@ export function KeyPanel({ given, kind, onKind, onChange, signature, claims }) {
         ${kind === "issuer" && html`<${IssuerKeys} iss=${given.issuer || claims?.iss} />`}
         ${kind === "secret" ? html`<${Field} key="secret" label="Secret" rows="3" hint="Text, base64, base64url and hex are all tried." ...${field("secret")} />`
           : html`<${Field} key="key" label="Public key" rows="8" hint="A PEM key, a certificate, a JWK or a key set (JWKS)." ...${field("key")} />`}
+        ${warning && html`<${Notice} tone="warn"><${Text} value=${warning} /><//>`}
         ${signature && html`<p class=${signature.state === "unknown" ? "" : signature.state}><b><${Text} value=${signature.text} /></b></p>`}
         <${Field} label="Expected issuer" placeholder="Not checked if empty" ...${field("issuer")} />
         <${Field} label="Expected audience" placeholder="Not checked if empty" ...${field("audience")} />

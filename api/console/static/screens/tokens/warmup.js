@@ -3,7 +3,6 @@ import { findTokens } from "../../jose/find.js";
 import { decode } from "../../jose/token.js";
 import { verify } from "../../jose/verify.js";
 import { html, render } from "../../parts/html.js";
-import { Decoded } from "./decoded.js";
 import { example, sample } from "./draft.js";
 import { judge } from "./judge.js";
 import { Verdict } from "./verdict.js";
@@ -16,10 +15,10 @@ export async function warmUp() {
   const signed = await sample("ES256");
   const token = decode(findTokens(signed.token)[0].token), now = Date.now() / 1000;
   const verdict = judge(token, await verify(token, { key: signed.verifier?.jwks }), example, now);
-  if (document.querySelector(".members")) return; // the user was quicker
+  if (document.querySelector("[data-check]")) return; // the user was quicker
   const stage = document.body.appendChild(document.createElement("div"));
   try {
-    render(html`<${Verdict} ...${verdict} /><${Decoded} token=${token} now=${now} />`, stage);
+    render(html`<${Verdict} ...${verdict} />`, stage);
     stage.getBoundingClientRect();
   } finally {
     render(null, stage);

@@ -1,20 +1,21 @@
 // The Tokens screen of both documents. It sends no request.
-import { isSymmetric, supported } from "../../jose/algorithms.js";
+import { isSymmetric } from "../../jose/algorithms.js";
 import { findTokens } from "../../jose/find.js";
 import { isObject } from "../../jose/json.js";
-import { looksLikeKey } from "../../jose/keys.js";
+import { looksLikeKey, publicHalf } from "../../jose/keys.js";
 import { decode, untimely } from "../../jose/token.js";
 import { verify, withoutKey } from "../../jose/verify.js";
-import { Box, Button } from "../../parts/controls.js";
+import { Box, Button, Notice } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../parts/html.js";
 import { isTyping, useCommands } from "../../parts/keyboard.js";
 import { useNow } from "../../parts/time.js";
+import { Clock } from "./clock.js";
 import { Decoded } from "./decoded.js";
-import { draftOf, example, newDraft, sample } from "./draft.js";
+import { draftOf, example, newDraft, placeholder, sample } from "./draft.js";
 import { Editor } from "./editor.js";
 import { TokenPanel } from "./input.js";
-import { judge, judgeOpaque, noToken } from "./judge.js";
+import { cautionOf, judge, judgeOpaque, noToken } from "./judge.js";
 import { KeyPanel, ServerPanel } from "./keypanel.js";
 import { useResult } from "./result.js";
 import { Verdict } from "./verdict.js";
@@ -23,6 +24,19 @@ import { warmUp } from "./warmup.js";
 const blank = { secret: "", key: "", issuer: "", audience: "" };
 let warm; // once for each document
 
+// Calls replace(text, warning) with the public half, if the text holds a private key.
+function usePublicHalf(text, replace) {
+  useLayoutEffect(() => {
+    let current = true;
+    if (text) {
+      publicHalf(text).then((half) => current && half && replace(half.text, half.text
+        ? "That was a private key. Only its public half is kept here, and nothing was sent. It may still be on your clipboard."
+        : `That was a private key, so it was removed. ${half.fault}`));
+    }
+    return () => void (current = false);
+  }, [text]);
+}
+
 // Holds the key and the expectations. Those of a sample go away with it, or the next token would fail for no reason of its own.
 function useGiven(token) {
   const [held, setGiven] = useState(blank);
@@ -30,8 +44,10 @@ function useGiven(token) {
   const given = !held.sample || held.sample.split(".").some((segment, i) => i > 0 && segment === token?.segments[i]) ? held : blank;
   const symmetric = isSymmetric(token?.header.values.alg);
   const kind = choice.symmetric === symmetric ? choice.kind : symmetric ? "secret" : "key";
+  const [reduced, setReduced] = useState({});
+  usePublicHalf(given.key, (key, warning) => (setGiven((old) => ({ ...old, key })), setReduced({ key, warning })));
   return {
-    given, kind,
+    given, kind, warning: kind !== "secret" && reduced.key === given.key && reduced.warning,
     onKind: (kind) => setChoice({ kind, symmetric }),
     onChange: (fields) => setGiven({ ...given, ...fields, sample: "key" in fields || "secret" in fields ? undefined : given.sample }),
     replace: (fields) => (setGiven({ ...blank, ...fields }), setChoice({})),
@@ -62,14 +78,6 @@ const Side = ({ render, token, chosen }) => render({
 const Closed = () => html`
   <${Box} title="Claims">
     <p class="pad">An opaque token is a signed JWT that Signet has encrypted. The server shows its claims while it is active.</p>
-  <//>`;
-
-const Samples = ({ onSample }) => html`
-  <${Box} title="No token at hand?">
-    <div class="pad stack">
-      <p>Start with a sample, signed here with a throw-away key.</p>
-      <div class="row">${supported.map((alg) => html`<${Button} kind="small" onClick=${() => onSample(alg)}>${alg}<//>`)}</div>
-    </div>
   <//>`;
 
 /**
@@ -123,40 +131,45 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
     keys.onKind("key");
     keys.onChange({ key: pasted });
   });
+  const [reduced, setReduced] = useState({});
+  usePublicHalf(!chosen && looksLikeKey(text) && text, (text, warning) => (setText(text), setReduced({ text, warning })));
   const editLabel = token?.claims ? "Make a copy to edit" : "Write a new token";
   useCommands(editing ? [] : [{ label: editLabel, key: "e", run: edit }, { label: "Show a sample token", run: () => showSample("ES256") }]);
 
   const claims = token?.claims?.values;
   const failed = claims && local.checks.map(({ name, state }) => state === "bad" && { Issuer: "iss", Audience: "aud", Time: untimely(claims, now) }[name]);
   // The table is most of the page. It need not be rendered again for the signature's result or a typed key.
-  const readable = useMemo(() => shown.opened ? decode(shown.opened) : token, [token, shown.opened]);
-  const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} anyClaims=${shown.anyClaims} now=${now} />`,
+  const empty = !text.trim(), explained = useMemo(() => empty && decode(placeholder()), [empty, Math.floor(now / 1800)]); // it never expires on screen
+  const readable = useMemo(() => shown.opened ? decode(shown.opened) : token ?? explained, [token, shown.opened, explained]);
+  const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} anyClaims=${shown.anyClaims} example=${empty} now=${now} />`,
     [readable, String(failed), shown.anyClaims, Math.floor(now)]);
   return html`
     <${Heading} title="Tokens">
       ${typeof headingTools === "function" ? headingTools(compact, given.audience) : headingTools}
       <span class="spacer" /><span class="small muted wide-only">Paste anywhere <kbd>Ctrl V</kbd> · All commands <kbd>Ctrl K</kbd></span>
     <//>
+    <${Clock} />
     ${editing ? html`
       <${Editor} start=${work.start} draft=${work.draft} onDraft=${(draft) => setWork({ ...work, draft })}
         original=${claims && { ...shown, token: compact }} onBack=${close} onInspect=${inspect} />` : html`
-      <${Verdict} ...${shown} />
-      <div class="workbench" aria-busy=${!!token && !verified}>
+      <${Verdict} ...${shown} caution=${token && cautionOf(token)} />
+      ${reduced.text === text && html`<${Notice} tone="warn">${reduced.warning}<//>`}
+      <div class="workbench reading" aria-busy=${!!token && !verified}>
         <div class="column">
           <${TokenPanel} text=${text} onText=${setText} found=${found} chosen=${chosen} onChoose=${setPreferred} token=${token}
             onSample=${() => showSample("ES256")} />
-          <${Box} title=${claims ? "Change it and sign a copy" : "Make a token"}>
-            <div class="pad stack">
-              <p class="wide-only">Edit header and claims, and sign with a throw-away key or your own.${claims && " What you pasted stays as it is."}</p>
-              <p><${Button} shortcut="e" onClick=${edit}>${editLabel}<//></p>
-            </div>
-          <//>
+          ${decoded || chosen && html`<${Closed} />`}
         </div>
-        <div class="column">${decoded ?? (chosen ? html`<${Closed} />` : html`<${Samples} onSample=${showSample} />`)}</div>
         <div class="column">
           ${side ? html`<${Side} render=${side} token=${token} chosen=${chosen} />` : html`
             ${!chosen?.opaque && html`<${KeyPanel} ...${keys} signature=${signature} claims=${claims} />`}
             <${ServerPanel} token=${token} onServer=${() => onServer(compact, given.audience)} />`}
+          <${Box} title=${claims ? "Change it and sign a copy" : "Make a token"}>
+            <div class="pad stack">
+              <p class="wide-only">Edit header and claims, and sign with any algorithm, by a throw-away key or your own.${claims && " What you pasted stays as it is."}</p>
+              <p><${Button} shortcut="e" onClick=${edit}>${editLabel}<//></p>
+            </div>
+          <//>
         </div>
       </div>`}`;
 }
