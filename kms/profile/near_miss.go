@@ -66,7 +66,7 @@ func ScopeHint(list string, granted []string) string {
 	case strings.Contains(list, "+"), strings.Contains(list, "%20"):
 		return "; scopes are separated by spaces: a + or %20 between them was encoded once too often"
 	case list == "openid":
-		return "; Signet issues no ID tokens, so use the library's plain OAuth mode"
+		return "; there are no ID tokens here: they need a user's login, under a profile with the scope openid"
 	case list == "offline_access":
 		return "; a client with the grant type refresh_token gets refresh tokens without it"
 	}
