@@ -32,8 +32,8 @@ The blocks are ` + strings.Join(blockNames()[:7], ", ") + ",\n" + strings.Join(b
 Their settings are those of the API; "signet export" prints examples.
 
 With --dry-run, the exit code is 7 if the cluster differs from the files.`,
-		Example: `  signet export >signet.hcl
-  signet apply -f signet.hcl
+		Example: `  signet export >setup.hcl
+  signet apply -f setup.hcl
   signet apply -f config/ --prune --dry-run`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 0 || len(files) == 0 {

@@ -59,7 +59,7 @@ func (r *reader) failed(diags hcl.Diagnostics) bool {
 	for _, d := range diags {
 		text := strings.ToLower(d.Summary) + ": " + d.Detail
 		if d.Summary == "Variables not allowed" || d.Summary == "Unknown variable" {
-			text = `a text belongs in "straight quotes", and ${ in it is written $${`
+			text = `a text belongs in "straight quotes", and ${ in it is written $${; there are no variables`
 		}
 		r.problem(position(*cmp.Or(d.Subject, &hcl.Range{})), "%s", text)
 	}

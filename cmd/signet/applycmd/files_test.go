@@ -55,14 +55,14 @@ func printed(t *testing.T, text string) string {
 
 func TestFilesAsPeopleWriteThem(t *testing.T) {
 	t.Parallel()
-	const clean = "issuer \"a\" {\n  issuer           = \"https://a.example\"\n  deletion_allowed = true\n  rotation = {\n    period = \"720h\"\n  }\n}\n"
+	const clean = "issuer \"a\" {\n  issuer           = \"https://a.example\"\n  deletion_allowed = true\n  rotation = {\n    period = \"30d\"\n  }\n}\n"
 	wide := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(clean)) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
 	for _, text := range []string{
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", "\r\n"), strings.ReplaceAll(clean, "\n", "\r"), string(wide), strings.TrimSpace(clean),
-		strings.NewReplacer("true", `"True"`, `"720h"`, `"30d"`, "rotation =", "rotation").Replace(clean),
+		strings.NewReplacer("true", `"True"`, `"30d"`, `"720h"`, "rotation =", "rotation").Replace(clean),
 		strings.Replace(clean, "rotation", "leeway = 30\nalg = \"ES256\"\njwks_uri = null\nrotation", 1),
 		`{"issuer": {"a": {"issuer": "https://a.example", "deletion_allowed": true, "rotation": {"period": 2592000}}}}`,
 	} {

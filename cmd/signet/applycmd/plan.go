@@ -2,9 +2,12 @@ package applycmd
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -111,10 +114,19 @@ func (r *reader) removals(c *cluster) (removals []*change, err error) {
 			implied[ref.id] = implied[ref.id] || ref.block == "auth"
 		}
 	}
-	for _, o := range slices.Backward(listed) {
+	var staying []string
+	issuerKeys := map[id]bool{}
+	for _, o := range slices.Backward(listed) { // an issuer comes before its key
+		issuerKeys[idOf("key", o.name)] = issuerKeys[idOf("key", o.name)] || o.block == "issuer"
 		if r.byID[o.id] == nil && !o.kind.kept && !o.builtIn() && !implied[o.id] {
 			removals = append(removals, &change{object: o, remove: true})
 		}
+		if r.byID[o.id] == nil && (o.block == "issuer" || o.block == "key" && !issuerKeys[o.id]) {
+			staying = append(staying, o.String())
+		}
+	}
+	if len(staying) != 0 { // a misspelt label would otherwise only show as a new key
+		r.env.Note(fmt.Sprintf("keys and issuers that are not in the files stay: %d, such as %s", len(staying), staying[0]))
 	}
 	if err != nil || removals == nil {
 		return nil, err
@@ -149,14 +161,18 @@ func (r *reader) checkPlan(c *cluster, plan, removals []*change) error {
 			r.problem(ch.where("approle"), "%s gets its secrets from %s, which needs application = %q", ch, role, ch.name)
 		}
 		for _, ref := range ch.references() {
-			if _, known := exists[ref.id]; known || r.byID[ref.id] != nil || ref.block == "policy" { // the server warns of a policy
+			if _, known := exists[ref.id]; known || r.byID[ref.id] != nil {
 				continue
 			}
 			k := c.kinds[slices.IndexFunc(c.kinds, func(k *kind) bool { return k.block == ref.block })]
 			found, err := c.read(k, ref.id)
 			if exists[ref.id] = true; found == nil && cli.CodeOf(err) != wire.PermissionDenied { // then the write will tell
-				if err != nil {
+				if err != nil && !errors.Is(err, client.ErrBadName) {
 					return ch.explain(err)
+				}
+				if ref.block == "policy" { // the server allows it, so an export may have it
+					r.env.Note(fmt.Sprintf("warning: %s: %s is neither in the files nor in the cluster, and grants nothing", ch.where(ref.setting), cli.Printable(ref.String())))
+					continue
 				}
 				r.problem(ch.where(ref.setting), "%s needs %s, which is neither in the files nor in the cluster", ch, ref)
 			}

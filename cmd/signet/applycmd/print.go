@@ -32,6 +32,9 @@ func (k *kind) readable(s settings) settings {
 					text = text[:len(text)-2]
 				}
 			}
+			if day := 24 * time.Hour; d > day && d%day == 0 {
+				text = fmt.Sprintf("%dd", d/day)
+			}
 			s[name] = encode(text)
 		}
 	}

@@ -43,7 +43,7 @@ func (o *output) canDiscard() bool {
 // stream runs write, and discards its output if it fails and canDiscard. binary keeps the output from a terminal.
 func (o *output) stream(binary bool, write func(io.Writer) error) error {
 	if format, _ := o.c.Format(); format == "json" && (*o.path == "" || o.cmd.Flags().Changed("output") || o.cmd.Flags().Changed("field")) {
-		return cli.Usage(o.cmd, "a stream and the file of --out are bytes, not JSON; use -o table")
+		return cli.Usage(o.cmd, "a stream and the file of --out are bytes, not JSON; leave out --field, and use -o table")
 	}
 	if *o.path != "" {
 		_, err := cli.SaveFile(*o.path, write)
