@@ -166,10 +166,10 @@ func TestInputAsPeopleBringIt(t *testing.T) {
 	}
 }
 
-func TestOversizedInputToSignSuggestsItsHash(t *testing.T) {
+func TestEndlessInputToSignIsRefused(t *testing.T) {
 	cannedServer(t)
 	var out strings.Builder
-	if code := run([]string{"sign", "web", "/dev/zero"}, nil, &out, &out); code != cli.ExitUsage || !strings.Contains(out.String(), "--prehashed") {
+	if code := run([]string{"sign", "web", "/dev/zero"}, nil, &out, &out); code != cli.ExitUsage || !strings.Contains(out.String(), "is it the right file?") {
 		t.Errorf("exit %d: %s", code, &out)
 	}
 }
