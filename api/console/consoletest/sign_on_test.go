@@ -255,7 +255,7 @@ func TestSingleSignOn(t *testing.T) {
 			"jobs/build":       {`Admits the claims ref = "main" or "<img`, "signet auth jwt role read build --mount jobs"},
 			"corp/sso/release": {`Admits the claims groups = "release"`, "email → email", "signet auth oidc role read release --mount corp/sso"},
 			"pods/shop":        {"Admits the service accounts till", "signet auth kubernetes role read shop --mount pods"},
-			"hosts/web":        {"allowed_dns_sans web.example", "BEGIN CERTIFICATE", "signet auth cert role read web --mount hosts"},
+			"hosts/web":        {"Allowed DNS names web.example", "BEGIN CERTIFICATE", "signet auth cert role read web --mount hosts"},
 		} {
 			p.Click(role)
 			p.Await(shown...)
