@@ -37,6 +37,7 @@ const phrases = new Map(Object.entries({
   "jwt/foreign/write": "write foreign issuer {key}", "jwt/foreign/delete": "delete foreign issuer {key}",
 
   "auth/*/login": "log in at {path}", "auth/*/oidc/auth_url": "begin a login at {path}", "auth/*/explain": "test a login at {path}",
+  "auth/*/oidc/callback": "log in at {path}",
   "auth/*/config/read": "read the login settings at {path}", "auth/*/config/write": "change the login settings at {path}",
   "auth/*/role/list": "list the roles at {path}", "auth/*/role/read": "read {type} role {name}", "auth/*/role/write": "write {type} role {name}",
   "auth/*/role/delete": "delete {type} role {name}", "auth/*/role/set": "change a setting of role {name}", "auth/*/role/clear": "reset a setting of role {name}",
