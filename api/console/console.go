@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
 	"sync"
+	"time"
 )
 
 // The policies of the two documents differ only in connect-src. Trusted Types without any policy
