@@ -15,7 +15,7 @@ func TestCommandsThatTakeAnIdempotencyKey(t *testing.T) {
 	t.Parallel()
 	want := []string{
 		"key create", "key rotate", "key config", "key delete", "key undelete", "key trim", "key state", "issuer rotate", "issuer cancel-rotation", "issuer compromise", "issuer state",
-		"key restore", "key set-certificate", "issuer activate", "issuer set-version",
+		"key restore", "key set-certificate", "issuer activate", "issuer set-version", "issuer foreign write", "issuer foreign delete",
 		"issuer create", "issuer config", "issuer delete", "issuer undelete", "profile write", "profile update", "profile delete",
 		"token create", "token renew", "token revoke", "policy write", "policy delete",
 		"jwt revoke", "client write", "client delete", "grant create", "grant replace", "grant revoke",

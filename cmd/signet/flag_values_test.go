@@ -40,7 +40,7 @@ func TestFlagsOfOneTypeAreReadAlike(t *testing.T) {
 		}
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			kind := f.Value.Type()
-			if f.Name == "claim" || f.Name == "bound-claim" || f.Name == "context" || f.Name == "scope-item" { // their values are any text
+			if f.Name == "claim" || f.Name == "bound-claim" || f.Name == "context" || f.Name == "scope-item" || f.Name == "file" { // their values are any text
 				return
 			}
 			if forms[kind] == nil && (strings.HasPrefix(kind, "uint") || strings.HasPrefix(kind, "int") || strings.Contains(kind, "Slice") || strings.HasPrefix(kind, "stringTo")) {
