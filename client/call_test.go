@@ -46,6 +46,7 @@ func TestEveryCall(t *testing.T) {
 		{"verify share", data(`{"index":2,"generation":1}`), func(c *Client) (any, error) { return c.Sys().VerifyShare(ctx, secret) }, seen{"PUT", "/v1/sys/verify-share", "", `{"key":"other"}`}, "{2 1}"},
 		{"seal", reply(204, ""), func(c *Client) (any, error) { return nil, c.Sys().Seal(ctx) }, seen{"PUT", "/v1/sys/seal", canary, ""}, "<nil>"},
 		{"health", reply(503, `{"initialized":true,"sealed":true,"reason":"sealed"}`), func(c *Client) (any, error) { h, err := c.Sys().Health(ctx); return h.Reason, err }, seen{"GET", "/v1/sys/health", "", ""}, "sealed"},
+		{"raw", data(`{"a":1}`), func(c *Client) (any, error) { r, err := c.Raw(ctx, "POST", "a/b", wire.Keys{}); return r.Data, err }, seen{"POST", "/v1/a/b", canary, `{"keys":[]}`}, `{"a":1}`},
 		{"leader", reply(200, `{"ha_enabled":true,"is_self":true}`), func(c *Client) (any, error) { l, err := c.Sys().Leader(ctx); return l.IsSelf, err }, seen{"GET", "/v1/sys/leader", "", ""}, "true"},
 		{"mounts", data(`{"transit/":{"type":"transit"}}`), func(c *Client) (any, error) { m, err := c.Sys().Mounts(ctx); return m["transit/"].Type, err }, seen{"GET", "/v1/sys/mounts", canary, ""}, "transit"},
 		{"metrics", reply(200, "# HELP x\n"), func(c *Client) (any, error) { b, err := c.Sys().Metrics(ctx); return string(b), err }, seen{"GET", "/v1/sys/metrics", canary, ""}, "# HELP x\n"},
@@ -340,6 +341,8 @@ func TestNamesThatChangeThePathAreRefused(t *testing.T) {
 		errs = append(errs, err)
 		if name != "" {
 			_, err = c.Transit(name+"/..").ReadKey(ctx, "web")
+			errs = append(errs, err)
+			_, err = c.Raw(ctx, "GET", "sys/"+name+"/..", nil)
 			errs = append(errs, err)
 		}
 		for i, err := range errs {

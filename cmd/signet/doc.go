@@ -8,6 +8,7 @@
 //	authcmd      login, token, policy, quota, application, approle
 //	operatorcmd  operator, status, audit rotate
 //	auditcmd     audit search, tail, count, report
+//	applycmd     apply, export
 //	benchcmd     bench, which uses loadgen
 //	tlscmd       tls, which makes a CA and certificates
 //	keyfile      key files for the import commands
@@ -17,8 +18,8 @@
 //
 // Results go to stdout and everything else to stderr. The exit code is 0 only on success, 1 for a
 // server or network error, 2 for a usage error, 3 if the server is sealed, 4 for a negative
-// verdict, 5 for an incomplete answer from the audit logs, and 6 for a token that shows that its key
-// has leaked.
+// verdict, 5 for an incomplete answer from the audit logs, 6 for a token that shows that its key
+// has leaked, and 7 for a cluster that differs from the files of apply.
 //
 // Start reading at main.go. DESIGN.md explains how to add a command.
 package main
