@@ -33,7 +33,7 @@ func TestDisasterRestoreEndsFamiliesAndKeepsGrants(t *testing.T) {
 	back.RestoreFrom(old, backup, "--tombstones", tombstones)
 	back.Must("sys/storage/raft/restored/enable", object{"name": "acme"})
 
-	before[0]["refresh_tokens"] = 0
+	before[0]["refresh_tokens"], before[0]["logins"] = 0, []any{}
 	if after := guardGrants(back, "ann"); fmt.Sprint(after) != fmt.Sprint(before) {
 		t.Errorf("want the grants %v, got %v", before, after)
 	}

@@ -148,7 +148,7 @@ func rotationBody(n *apitest.Node, pattern, name string) (body any, known bool) 
 		return object{"self_sign": object{}}, true
 	case "jwt/rotation/{issuer}/activate":
 		return object{"version": 1}, true
-	case "jwt/rotation/{issuer}":
+	case "jwt/rotation/{issuer}", "/issuers/{issuer}/userinfo":
 		return nil, true
 	case "jwt/rotation/{issuer}/cancel":
 		n.Post("jwt/rotate/"+name, n.Root(), nil)

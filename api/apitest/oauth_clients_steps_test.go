@@ -96,7 +96,7 @@ func (r *oauthLibRun) introspect() string {
 		r.t.Fatalf("introspection of an access token: %+v", got)
 	}
 	req.Token = r.latest.RefreshToken
-	if got := r.succeed(req); got.Active == nil || *got.Active {
+	if got := r.succeed(req); got.Active == nil || !*got.Active || got.Subject != r.user {
 		r.t.Fatalf("introspection of a refresh token: %+v", got)
 	}
 	return "ok"

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/client"
@@ -166,11 +167,23 @@ func (l *upgradedLogins) login(n *apitest.Node, more object) apitest.Reply {
 	body := sampleLogin("portal")
 	body["scope"], body["claims"] = "openid", object{"sid": "phone"}
 	maps.Copy(body, more)
-	return n.DoRetrying("POST", "jwt/grant/logins/access", n.Root(), body)
+	return afterRevocation(func() apitest.Reply { return n.DoRetrying("POST", "jwt/grant/logins/access", n.Root(), body) })
 }
 
 func (l *upgradedLogins) token(n *apitest.Node, form url.Values) apitest.Reply {
-	return n.DoRetrying("POST", "/issuers/logins/token", "", form.Encode(), "Content-Type", formType)
+	return afterRevocation(func() apitest.Reply {
+		return n.DoRetrying("POST", "/issuers/logins/token", "", form.Encode(), "Content-Type", formType)
+	})
+}
+
+// afterRevocation repeats a request while its user's revocation is dated ahead, as it is for up to 12 seconds after a
+// change of leader.
+func afterRevocation(ask func() apitest.Reply) apitest.Reply {
+	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+		if r := ask(); !strings.Contains(string(r.Body), "revoked a moment ago") || time.Now().After(end) {
+			return r
+		}
+	}
 }
 
 // refresh refreshes every login at every node.
