@@ -412,7 +412,7 @@ func TestJWKSFetchLimits(t *testing.T) {
 
 	for cause, serve := range map[string]http.HandlerFunc{
 		"redirect": func(w http.ResponseWriter, r *http.Request) {
-			http.Redirect(w, r, stranger.idp.URL+mockissuer.JWKSPath, 302)
+			http.Redirect(w, r, stranger.idp.URL+mockissuer.JWKSPath, http.StatusFound)
 		},
 		"more than 256 KiB": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) },
 		"more than 100 keys": func(w http.ResponseWriter, _ *http.Request) {

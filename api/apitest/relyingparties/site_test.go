@@ -45,7 +45,11 @@ func startSite(t *testing.T) *site {
 	login, dir := daemon.AddressForTest(t), t.TempDir()
 	mux := http.NewServeMux()
 	mux.Handle("/authorize", httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: login}))
-	mux.Handle("/", &httputil.ReverseProxy{Director: func(*http.Request) {}, Transport: s.balancer})
+	mux.Handle("/", &httputil.ReverseProxy{Transport: s.balancer, Rewrite: func(r *httputil.ProxyRequest) {
+		for _, name := range []string{"X-Forwarded-Host", "X-Forwarded-Proto"} { // a gateway's, which the proxy drops
+			r.Out.Header[name] = r.In.Header[name]
+		}
+	}})
 	s.front = httptest.NewTLSServer(mux)
 	t.Cleanup(s.front.Close)
 	s.issuer = s.front.URL + "/issuers/acme"

@@ -37,7 +37,7 @@ func requestTemplate(subject string, names []string) (string, error) {
 		case dnsName.MatchString(name):
 			req.DNSNames = append(req.DNSNames, name)
 		default:
-			return "", fmt.Errorf("--san %+q is no DNS name in ASCII, IP or mail address, or URI; leave out a label such as DNS:", name)
+			return "", fmt.Errorf("--san %+q is no DNS name in ASCII, IP or mail address, or URI; leave out a label such as DNS: in front", name)
 		}
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
