@@ -317,7 +317,7 @@ func TestForeignRevocationsOutliveAnImport(t *testing.T) {
 	kid := f.judge(used, "", fields{"single_use": true}).text("data.header.kid")
 	f.root("DELETE", "jwt/foreign/corp", nil).ok()
 
-	wrapped, err := sdk.WrapKey(f.root("GET", "transit/wrapping_key", nil).text("data.public_key"), f.idp.PrivateKey())
+	wrapped, err := sdk.WrapKey(awaitWrappingKey(t, f.Server), f.idp.PrivateKey())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -188,10 +189,22 @@ func TestTransitMessagesNameTheCause(t *testing.T) {
 	})
 }
 
+func awaitWrappingKey(t *testing.T, s *Server) string {
+	t.Helper()
+	key, err := daemon.AwaitWrappingKey(func() (int, []byte, error) {
+		w := do(s, "GET", "/v1/"+daemon.WrappingKeyPath, rootToken, "")
+		return w.Code, w.Body.Bytes(), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
 func TestImportOfTextAsKeyBytes(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	wrapping := ask(t, s, "GET", "transit/wrapping_key", "", 200)["public_key"].(string)
+	wrapping := awaitWrappingKey(t, s)
 	wrapped := func(typ, key string) string {
 		w, err := sdk.WrapKey(wrapping, []byte(key))
 		if err != nil {

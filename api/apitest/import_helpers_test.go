@@ -33,8 +33,7 @@ func (o importer) wrap(key any) []byte {
 	if !symmetric {
 		raw = mustPKCS8(o.t, key)
 	}
-	public := wantStatus(o.t, o.n.Get("transit/wrapping_key", o.n.Root()), 200).Text("data", "public_key")
-	wrapped, err := client.WrapKey(public, raw)
+	wrapped, err := client.WrapKey(o.n.WrappingKey(o.t), raw)
 	if err != nil {
 		o.t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func copyImportTemplate(t *testing.T) apitest.ExistingData {
 	defer template.Unlock()
 	if template.root == "" {
 		n := apitest.New(t)
-		wantStatus(t, n.Get("transit/wrapping_key", n.Root()), 200)
+		n.WrappingKey(t)
 		n.Stop()
 		template.data, template.audit = readTree(t, n.DataDir()), readTree(t, n.AuditDir())
 		template.root, template.shares = n.Root(), n.Shares()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
@@ -106,6 +107,19 @@ func (n *Node) Must(path string, body any) Reply {
 		n.t.Fatalf("POST %s: %s", path, r)
 	}
 	return r
+}
+
+// WrappingKey returns the PEM key for imports, as [daemon.AwaitWrappingKey] does.
+func (n *Node) WrappingKey(t testing.TB) string {
+	t.Helper()
+	key, err := daemon.AwaitWrappingKey(func() (int, []byte, error) {
+		r, err := n.Send(http.MethodGet, daemon.WrappingKeyPath, n.root, nil)
+		return r.Status, r.Body, err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
 }
 
 // ReplaceShares tells the harness which shares unseal the nodes after a rekey.

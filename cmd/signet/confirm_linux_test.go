@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/signet-kms/signet/api/apitest/daemon"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
 )
@@ -22,6 +23,9 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 	address, stop, err := startDaemon(dir, "--dev", "--dev-root-token", "root", "--listen", "127.0.0.1:0")
 	t.Cleanup(stop)
 	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := daemon.NewClient(address, "root").WrappingKey(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(dir+"/secret", []byte(strings.Repeat("0123456789_!", 4)), 0o600); err != nil {

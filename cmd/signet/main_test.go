@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -50,6 +51,7 @@ func TestDaemonScript(t *testing.T) {
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"daemon": daemonCommand, "node": nodeCommand, "reserve": reserveCommand, "until": untilCommand, "trim": trimCommand, "code": codeCommand,
+			"wrappingkey": wrappingKeyCommand,
 		},
 	})
 }
@@ -139,6 +141,17 @@ func daemonCommand(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Defer(stop)
 	ts.Check(err)
 	ts.Setenv("SIGNET_ADDR", address)
+}
+
+// wrappingKeyCommand waits until the server at SIGNET_ADDR has generated its key for imports:
+//
+//	wrappingkey TOKEN
+func wrappingKeyCommand(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: wrappingkey TOKEN")
+	}
+	_, err := daemon.NewClient(ts.Getenv("SIGNET_ADDR"), args[0]).WrappingKey(context.Background())
+	ts.Check(err)
 }
 
 // startDaemon runs `signet server` with args in dir until stop is called. It returns the address

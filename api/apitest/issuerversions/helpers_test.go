@@ -15,6 +15,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/client"
 )
 
 type object = map[string]any
@@ -132,7 +133,7 @@ func (s server) imported(key any) object {
 		raw, err = x509.MarshalPKCS8PrivateKey(key)
 		must(s.t, err)
 	}
-	wrapped, err := s.Client(s.Root()).JWT().Wrap(s.t.Context(), raw)
+	wrapped, err := client.WrapKey(s.WrappingKey(s.t), raw)
 	must(s.t, err)
 	ciphertext, err := wrapped.Ciphertext.Value()
 	must(s.t, err)

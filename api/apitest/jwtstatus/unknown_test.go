@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/raftstore/testhook"
 )
@@ -26,7 +28,7 @@ func TestUnknownForABareJTIAndAnImportedKey(t *testing.T) {
 	must(t, err)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
-	wrapped, err := n.Client(n.Root()).JWT().Wrap(t.Context(), der)
+	wrapped, err := client.WrapKey(n.WrappingKey(t), der)
 	must(t, err)
 	_, err = n.Client(n.Root()).JWT().WriteIssuer(t.Context(), "old", wire.IssuerRequest{
 		Issuer: wire.StringOf("https://old.example"), Alg: wire.StringOf("ES256"), Import: &wire.IssuerImport{Ciphertext: wrapped.Ciphertext},
@@ -154,8 +156,11 @@ func TestUnknownAfterTheLogWasReplaced(t *testing.T) {
 func TestUnknownAfterPruning(t *testing.T) {
 	c, n := newCluster(t, 1, apitest.Durability("os"), apitest.AuditBlock(`rotate_size = "256KiB"`, `keep_size = "1MiB"`))
 	genuine := issue(t, n, "acme", "access")
-	c.Eventually("the first segment is pruned", func() bool {
+	// Filling the log is bounded by work, not by time: 100 batches are several times keep_size, even compressed.
+	for batches := 0; batches < 100 && !strings.Contains(n.Log(), "pruned a segment"); batches++ {
 		n.Must("jwt/sign/acme/access", object{"batch_input": slices.Repeat([]object{{"sub": "ann"}}, 1000)})
+	}
+	c.Eventually("the first segment is pruned", func() bool {
 		records, err := n.Audit()
 		return err == nil && records[0].Seq > 1
 	})

@@ -38,6 +38,7 @@ func TestRecipes(t *testing.T) {
 		script += block[1] + block[2]
 	}
 	n, dir := apitest.Dev(t), t.TempDir()
+	n.WrappingKey(t)
 	must(t, os.Symlink(apitest.Binary(t), filepath.Join(dir, "signet")))
 	shell := func(t *testing.T, script string) string {
 		t.Helper()

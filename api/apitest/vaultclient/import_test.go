@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/api/apitest/daemon"
 )
 
 // opensslWrap wraps a key for import. It uses openssl, so that the server is tested against an
@@ -39,6 +41,7 @@ func TestImport(t *testing.T) {
 		t.Skip(err)
 	}
 	c := dev(t)
+	must[string](t)(daemon.NewClient(c.Address(), devToken).WrappingKey(t.Context()))
 	l := c.Logical()
 	public, _ := must[*secret](t)(l.Read("transit/wrapping_key")).Data["public_key"].(string)
 	key := func() []byte {

@@ -33,7 +33,7 @@ type sender struct {
 func sendAll(t *testing.T, vectors []*vector) {
 	t.Helper()
 	n := apitest.New(t, apitest.Durability("os"))
-	s := sender{n, n.Get("transit/wrapping_key", n.Root()).Text("data", "public_key")}
+	s := sender{n, n.WrappingKey(t)}
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, 8) // concurrent imports share the syncs of the raft log
 	for i, same := range groupBy(vectors, func(v *vector) key { return v.key }) {

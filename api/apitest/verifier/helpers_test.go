@@ -101,15 +101,11 @@ func (n node) importIssuer(t *testing.T, name, iss, alg, kid string, key crypto.
 	if !encoded {
 		raw = must(x509.MarshalPKCS8PrivateKey(key))
 	}
-	var wrapping struct {
-		Data struct {
-			PublicKey string `json:"public_key"`
-		}
-	}
-	if err := n.api.Call(t.Context(), "GET", "transit/wrapping_key", nil, &wrapping); err != nil {
+	public, err := n.api.WrappingKey(t.Context())
+	if err != nil {
 		t.Fatal(err)
 	}
-	wrapped, err := client.WrapKey(wrapping.Data.PublicKey, raw)
+	wrapped, err := client.WrapKey(public, raw)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,47 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+)
+
+// WrappingKeyPath is the path, below /v1/, of the key for imports into transit/ and into issuers.
+const WrappingKeyPath = "transit/wrapping_key"
+
+// wrappingKeyReads limits AwaitWrappingKey to about five minutes of the server's timeouts.
+const wrappingKeyReads = 7
+
+// AwaitWrappingKey returns the PEM key in the response of get, which reads [WrappingKeyPath]. A test
+// that imports keys calls it first, so that no client with a timeout makes the first read.
+//
+// The first read generates an RSA-4096 key, which takes a random time. On a busy machine that can
+// outlast the server's timeout. The server then stores nothing and answers "overloaded", the only
+// failure after which get is called again.
+func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, error) {
+	for reads := 1; ; reads++ {
+		status, body, err := get()
+		if err != nil {
+			return "", err
+		}
+		var out struct {
+			Code string `json:"code"`
+			Data struct {
+				PublicKey string `json:"public_key"`
+			} `json:"data"`
+		}
+		_ = json.Unmarshal(body, &out) // any other body is reported below
+		if status == http.StatusOK && out.Data.PublicKey != "" {
+			return out.Data.PublicKey, nil
+		}
+		if out.Code != "overloaded" || reads == wrappingKeyReads {
+			return "", fmt.Errorf("GET %s: %w", WrappingKeyPath, NewStatusError(status, body))
+		}
+	}
+}
+
+// WrappingKey is [AwaitWrappingKey] for the client's server.
+func (c *Client) WrappingKey(ctx context.Context) (string, error) {
+	return AwaitWrappingKey(func() (int, []byte, error) { return c.Do(ctx, http.MethodGet, WrappingKeyPath, nil) })
+}
