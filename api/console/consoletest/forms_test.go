@@ -146,7 +146,10 @@ func TestFormsAndTheirFiles(t *testing.T) {
 
 	p.visit("#/issuers?mount=transit")
 	p.Click("New key…")
-	p.fill("Name", "release", "Type", "ml-dsa-65", "Owner", awkward, "Tags", "env = prod", "Rotate every", "5m")
+	p.fill("Name", "release", "Type", "ml-dsa-65", "Owner", awkward, "Tags", strings.Repeat("long ", 30)+"= x")
+	p.Click("Create")
+	p.refusedAt("Tags", "tag's name")
+	p.fill("Tags", "env = prod", "Rotate every", "5m")
 	p.Click("Create")
 	p.refusedAt("Rotate every", "at least an hour")
 	p.check("form-key")
@@ -164,7 +167,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	p.visit("#/issuers")
 	p.Click("New profile…")
 	p.Click("More settings")
-	p.fill("Name", "api", "Further members of the header", `{"x": "y"}`, "Backdated by", "1m")
+	p.fill("Name", "api", "Further members of the header", `{"x": "y"}`, "Backdated by", "1m", "Type in the header", "at+jwt") // not the default here
 	p.Click("jti")
 	create()
 	p.Click("Change the settings")
@@ -245,6 +248,31 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	p.fill("Token lifetime", "", "Logins with one secret id", "")
 	p.Click("Needs a secret id")
 	save()
+}
+
+// A list is read as it was meant, or refused. An item with a comma survives a change of its list.
+func TestFormLists(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	const profile = "jwt/issuers/acme/profiles/access"
+	n.Must("jwt/issuers/acme", object{"issuer": "https://login.example"})
+	n.Must(profile, object{"audience": []string{"CN=api,O=acme"}})
+	p := logIn(t, n, n.Root(), "#/issuers")
+	p.Click("Change the profile access")
+	p.Click("More settings")
+	for _, text := range []string{"admin, role", `"admin"`, "role\n'admin'"} {
+		p.Fill("Forbidden claims", text)
+		p.Click("Save")
+		p.refusedAt("Forbidden claims", "one item a line")
+	}
+	p.fill("Forbidden claims", `["admin", "role"]`, "Audiences", strings.Replace(p.Value("Audiences"), "]", `, "api://orders"]`, 1))
+	apply(t, n, "--dry-run", p.submit("Save"))
+	stored := n.Get(profile, n.Root()).String()
+	for _, want := range []string{`"forbidden":["admin","role"]`, `"CN=api,O=acme"`, `"api://orders"`} {
+		if !strings.Contains(stored, want) {
+			t.Errorf("the profile lacks %s: %s", want, stored)
+		}
+	}
 }
 
 // A key's page: its public half, each operation, and deleting.

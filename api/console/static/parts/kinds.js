@@ -46,7 +46,7 @@ export const key = {
   fields: [
     { name: "type", label: "Type", options: keyTypes, initial: "ecdsa-p256", fixed: true },
     ...labels,
-    { name: "tags", label: "Tags", type: "pairs" },
+    { name: "tags", label: "Tags", type: "pairs", called: "tag" },
     { name: "auto_rotate_period", label: "Rotate every", type: "duration", placeholder: "never", hint: "Such as 90d." },
     ...more([
       { name: "key_size", label: "Size in bytes", type: "number", default: 32, fixed: true, when: ({ type }) => type === "hmac" },
@@ -114,7 +114,7 @@ export const profile = {
       { name: "claims.schema", label: "JSON Schema of the claims", type: "json", mono: true, zeroCounts: () => true },
       { name: "audit_claims", label: "Claims audited in clear", type: "lines", mono: true },
       { name: "format", label: "Format", options: [["jwt", "JWT"], ["opaque", "Opaque: only Signet can read the claims"]], default: "jwt" },
-      { name: "typ", label: "Type in the header", mono: true, default: "at+jwt" },
+      { name: "typ", label: "Type in the header", mono: true, placeholder: "at+jwt, or JWT if the issuer is outbound" },
       { name: "max_nbf", label: "Latest start after issuing", type: "duration", placeholder: "at once" },
       { name: "max_token_bytes", label: "Largest size in bytes", type: "number", default: 8192 },
       { name: "omit", label: "Left out of tokens", type: "checks", options: ["client_id", "nbf", "jti", "iat", "kid", "typ"], when: forPartner },

@@ -28,6 +28,18 @@ function readJSON(text) {
   }
 }
 
+// Elsewhere a comma separates and quotes enclose (docs/values.md). Here either would become part of an item.
+const isAmbiguous = (item) => /,|^["'[]/.test(item);
+
+function readList(text) {
+  if (text.trim()[0] === "[") return readJSON(text);
+  if (linesOf(text).some(isAmbiguous)) throw new Error('write one item a line, without commas or quotes; if they belong to an item, write a JSON list such as ["a,b", "c"]');
+  return linesOf(text);
+}
+
+// A list that would not read back from lines is typed as JSON.
+const typeList = (list) => list.length && list.every((item) => linesOf(item)[0] === item && !isAmbiguous(item)) ? list.join("\n") : stringify(list, 2);
+
 function readPairs(text) {
   if (text.trim()[0] === "{") return readJSON(text);
   const pairs = linesOf(text).map((line) => /^([^=]+?)\s*=\s*(.*)$/s.exec(line)?.slice(1));
@@ -45,7 +57,7 @@ export const types = {
   text: { zero: "", type: String, read: (text) => text, say: (value) => html`<${Text} value=${value} />` },
   duration: { zero: 0, type: short, read: (text) => text.trim(), say: (seconds) => duration(seconds) },
   number: { zero: 0, type: String, read: (text) => /^\d{1,15}$/.test(text.trim()) ? +text : text, say: String },
-  lines: { zero: [], rows: 2, how: "One a line.", type: (list) => list.join("\n"), read: linesOf, say: each },
+  lines: { zero: [], rows: 2, how: "One a line.", type: typeList, read: readList, say: each },
   pairs: { zero: {}, rows: 2, how: "One name = value a line.", type: typePairs, read: readPairs, say: (map) => each(pairLines(map)) },
   json: { rows: 3, type: (value) => stringify(value, 2), read: readJSON, say: (value) => html`<code><${Text} value=${stringify(value, 2)} lines /></code>` },
   check: { zero: false, say: (on) => on ? "Yes" : "No" },
@@ -53,7 +65,7 @@ export const types = {
 };
 
 // For an allow-list, no list allows all, and an empty one nothing.
-types.allowed = { ...types.lines, type: (list) => list.join("\n") || "[]", read: (text) => text.trim() === "[]" ? [] : linesOf(text), say: (list) => list.length ? each(list) : "None" };
+types.allowed = { ...types.lines, say: (list) => list.length ? each(list) : "None" };
 
 export const typeOf = (field) => types[field?.type ?? "text"];
 const isGroup = (name) => name === "rotation" || name === "claims";
