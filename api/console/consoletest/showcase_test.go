@@ -125,7 +125,7 @@ func TestPictures(t *testing.T) {
 	must(t, os.MkdirAll(dir, 0o755))
 	s := newShowcase(t)
 	n := s.Nodes[0]
-	p := logIn(t, n, s.operator, "#/login")
+	p := logIn(t, n, s.operator, "#/audit?key=web")
 	take := func(name, theme string, texts ...string) {
 		p.Await(texts...)
 		p.Until(`!document.querySelector("[aria-busy=true]")`)
@@ -138,7 +138,6 @@ func TestPictures(t *testing.T) {
 		}
 	}
 	token := n.Post("jwt/sign/web/access", s.apps["storefront"], object{"sub": "user:8041", "scope": "orders:write", "ttl": "1s", "claims": object{"role": "clerk"}}).Text("data", "token")
-	p.visit("#/audit?key=web")
 	take("audit", "dark", "storefront", "batch-mailer")
 	p.visit("#/issuers?issuer=web")
 	take("issuers", "light", "is rotating")
