@@ -75,7 +75,7 @@ const flag = /(?<= )(--[a-z-]{1,30})/; // broken after its hyphens, a flag would
 /** Shows a command, which must hold no secret. */
 export const Command = ({ text }) => html`
   <div class="row command">
-    <code class="spacer">${text.split(flag).map((part, i) => i % 2 ? html`<span class="nowrap">${part}</span>` : html`<${Text} value=${part} lines fold=${2000} />`)}</code>
+    <code class="spacer">${text?.split(flag).map((part, i) => i % 2 ? html`<span class="nowrap">${part}</span>` : html`<${Text} value=${part} lines fold=${2000} />`)}</code>
     ${text !== noCommand && html`<${CopyButton} kind="small" text=${text}>Copy as command<//>`}
   </div>`;
 
