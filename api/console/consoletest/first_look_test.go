@@ -2,6 +2,7 @@ package consoletest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +49,7 @@ func TestTokensAtFirstSight(t *testing.T) {
 		p.lacks(kept)
 		p.Fill("Public key", private)
 		p.Await(kept, jwtValid)
-		if left := p.Value("Public key"); strings.Contains(left, "PRIVATE") || strings.Contains(left, `"d`) || strings.Contains(left, `"p"`) {
+		if left := p.Value("Public key"); strings.Contains(left, "PRIVATE") || regexp.MustCompile(`"(d[pq]?|p|qi?)"`).MatchString(left) {
 			t.Errorf("the field has %s", left)
 		}
 	}
