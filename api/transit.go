@@ -48,7 +48,9 @@ func sign(rq *request, in *wire.SignRequest) (any, error) {
 	} else {
 		rq.warnOutsideBatch(sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
-	results, err := rq.s.kms.Transit.Sign(rq.call, rq.key(), rq.options(&in.SignOptions), items, batch)
+	options := rq.options(&in.SignOptions)
+	options.AuditClaims = in.AuditClaims
+	results, err := rq.s.kms.Transit.Sign(rq.call, rq.key(), options, items, batch)
 	if err != nil {
 		return nil, err
 	}

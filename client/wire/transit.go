@@ -93,6 +93,10 @@ type SignRequest struct {
 	Context    Bytes           `json:"context,omitzero"`
 	KeyVersion Int             `json:"key_version,omitzero"` // 0 means the latest version
 	BatchInput Batch[SignItem] `json:"batch_input,omitzero"`
+
+	// AuditClaims names up to 8 claims that the audit record shows in clear. Input must then be a JWT
+	// without its signature. It is a Signet extension.
+	AuditClaims StringList `json:"audit_claims,omitzero"`
 }
 
 // SignItem is one input in a batch.

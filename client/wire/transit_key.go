@@ -152,6 +152,10 @@ type KeyVersionInfo struct {
 	Lost            bool   `json:"lost,omitzero"`             // the state is destroyed because a rebuild of the cluster lost the version; a later backup brings it back
 	Encryptions     Int    `json:"encryptions,omitzero"`      // upper bound on the encryptions made: nodes reserve them in blocks, in advance
 	EncryptionLimit Int    `json:"encryption_limit,omitzero"` // count at which the version stops encrypting, even if it is active
+
+	// ActivationTime is when an asymmetric version became active, whatever its state is now. It is absent
+	// if the version never did, in lists, and from servers of earlier releases.
+	ActivationTime time.Time `json:"activation_time,omitzero"`
 }
 
 // ExportPublicKey and [ExportCertificateChain] are the kinds that <mount>/export/:kind/:name allows.

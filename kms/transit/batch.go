@@ -60,6 +60,7 @@ type keyOperation struct {
 	batch     bool
 	notFound  string    // error message if the key does not exist
 	hashKinds [2]string // labels for hashing an item's input and output in the audit log
+	claims    []string  // see SignOptions.AuditClaims
 	check     func(k *keystate.Key) error
 	process   func(u *keyring.Use, k *keystate.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
 }
@@ -110,9 +111,14 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			}
 			return err
 		}
+		if len(t.claims) > 0 {
+			if err := s.recordClaims(&a.Record, t.op.Key, &t.items[0], t.claims); err != nil {
+				return err
+			}
+		}
 		var audited [2][]byte
 		results[0], audited, err = t.process(use, k, &t.items[0])
-		a.Record.KeyVersion, a.Record.Claims = results[0].Version, s.auditContext(t, k, &t.items[0])
+		a.Record.KeyVersion, a.Record.Claims = results[0].Version, append(s.auditContext(t, k, &t.items[0]), a.Record.Claims...)
 		if v := c.View.Version(k.Mount, k.Name, results[0].Version); v != nil {
 			a.Record.KID = v.KID
 		}

@@ -62,6 +62,9 @@ func (k KeyInfo) data() *wire.KeyData {
 		}
 		if k.withVersionInfo {
 			info := wire.KeyVersionInfo{State: string(v.State), Lost: v.IsLost()}
+			if at := v.ActiveSince(); at != 0 && v.Type.Asymmetric() && !k.summary {
+				info.ActivationTime = time.Unix(0, at).UTC()
+			}
 			if v.Type.ShortNonce() && !k.Convergent {
 				info.Encryptions = wire.Int{Value: int64(v.Encryptions), Set: true}
 				info.EncryptionLimit = wire.Int{Value: keystate.MaxEncryptions, Set: true}

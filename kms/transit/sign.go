@@ -22,6 +22,8 @@ type SignOptions struct {
 	Padding    string // RSA padding: "pss" (the default) or "pkcs1v15"
 	Marshaling string // signature format: "asn1" (the default) or "jws"
 	Salt       string // PSS salt length: "auto" (the default), "hash", "empty" or a number of bytes
+
+	AuditClaims []string // Sign only: the input is an unsigned JWT, and its record shows these claims
 }
 
 const zeroSalt = "salt_length=0 means auto, as in Vault, not an empty salt; to verify that the salt is empty, use salt_length=empty"
@@ -66,7 +68,8 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
 	return s.run(c, &keyOperation{
-		op: node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
+		claims: opts.AuditClaims,
+		op:     node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
 		notFound:  "signing key not found",
 		hashKinds: [2]string{gate.HashSigned, gate.HashSignature},
 		check: func(k *keystate.Key) (err error) {
@@ -76,7 +79,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
-			return o.CheckSign(k.Type)
+			return errs.First(o.CheckSign(k.Type), opts.checkAuditClaims(k, batch))
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("input", "sign")

@@ -182,7 +182,10 @@ func details(f fields, jti string) string {
 	for _, code := range slices.Sorted(maps.Keys(codes)) {
 		pairs = append(pairs, fmt.Sprintf("%s=%d", cli.Printable(code), codes[code]))
 	}
-	var more fields
+	var claims, more fields
+	if f.text("operation") == "transit/sign" && json.Unmarshal(f["claims"], &claims) == nil {
+		add(claims, "sub") // see wire.SignRequest.AuditClaims
+	}
 	_ = json.Unmarshal(f["fields"], &more) // most records have none
 	add(more, slices.Sorted(maps.Keys(more))...)
 	return strings.Join(pairs, " ")

@@ -73,6 +73,14 @@ func (v *KeyVersion) IsPlaceholder() bool {
 	return v.State == Destroyed && len(v.Public) == 0 && v.Alg == "" && v.ActiveAt == 0 && v.Activated == 0
 }
 
+// ActiveSince returns when v first became active, in Unix nanoseconds, or 0 if it never did or that is unknown.
+func (v *KeyVersion) ActiveSince() int64 {
+	if v.Activated != 0 || v.ActiveAt != 0 || v.State == Pending || v.State == Destroyed && len(v.Public) == 0 {
+		return v.Activated
+	}
+	return v.Created
+}
+
 // EncodedSize returns the number of bytes that v takes in a command or snapshot.
 func (v *KeyVersion) EncodedSize() int {
 	b, _ := msgpack.Encode(v) // cannot fail: the fields are numbers and strings
