@@ -147,7 +147,7 @@ verdict() {
 # and gets its build flags. These modules hold dependencies that signet must not have.
 each_nested() {
 	local module modules=(scripts/tinkold scripts/interop.d/go api/apitest/tlogjudges api/apitest/vaultclient 'api/apitest/vaultclient -tags=openbao')
-	modules+=(cmd/signet-seal-cloud)
+	modules+=(cmd/signet-kube cmd/signet-seal-cloud)
 	CGO_ENABLED=1 attempt "$1 cmd/signet-seal-pkcs11" in_directory "$2" cmd/signet-seal-pkcs11
 	# These take a minute to compile.
 	[[ -z ${SIGNET_TEST_LONG:-} ]] || modules+=(api/apitest/vaultsdk 'api/apitest/vaultsdk -tags=openbao')

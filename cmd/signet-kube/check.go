@@ -1,0 +1,63 @@
+//go:build linux || darwin
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+)
+
+// check does with each key what the sockets would, and prints the result. It touches no directory, so it
+// can run beside the service.
+func check(ctx context.Context, c *config, signet *client.Client, out io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	var errs []error
+	if c.signingKey != (keyName{}) {
+		errs = append(errs, checkSigning(ctx, c, signet.Transit(c.signingKey.mount), out))
+		if errors.Is(errs[0], client.ErrUnavailable) {
+			return errs[0]
+		}
+	}
+	if c.encryptionKey != (keyName{}) {
+		errs = append(errs, checkEncryption(ctx, c, signet, out))
+	}
+	return errors.Join(errs...)
+}
+
+func checkSigning(ctx context.Context, c *config, transit client.Transit, out io.Writer) error {
+	key, err := readSigningKey(ctx, transit, c)
+	if err != nil {
+		return explain(err)
+	}
+	now := time.Now()
+	v := c.schedule().signer(key, now)
+	if err := key.check(v, c); err != nil {
+		return err
+	}
+	// A token that has expired, and names no service account.
+	if _, err := sign(ctx, transit, c.signingKey, v, []byte(`{"sub":"signet-kube --check","exp":1}`)); err != nil {
+		return err
+	}
+	alg, _, _ := v.alg()
+	published := keySet{keys: c.schedule().published(key, now)}
+	_, err = fmt.Fprintf(out, "signing: ok, version %d of %s, %s with kid %s; published: %s\n", v.number, c.signingKey, alg, v.kid(), published.kids())
+	return err
+}
+
+func checkEncryption(ctx context.Context, c *config, signet *client.Client, out io.Writer) error {
+	id, err := readKeyID(ctx, signet, c.encryptionKey)
+	if err != nil {
+		return explain(err)
+	}
+	if _, err := encrypt(ctx, signet, id, []byte(probeText)); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "encryption: ok, version %d of %s, with key id %s\n", id.version, id.key, id)
+	return err
+}

@@ -1,0 +1,128 @@
+//go:build linux || darwin
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+const usage = `usage: signet-kube [--signing-key KEY] [--encryption-key KEY] [flags]
+
+Serves kube-apiserver's sockets for service account tokens and for Secrets, with keys
+in Signet. KEY is NAME, or MOUNT/NAME for another mount than transit.
+
+%s
+Environment:
+  SIGNET_ADDR          the addresses of all Signet nodes, with commas between them
+  SIGNET_CACERT        PEM file that verifies their certificates
+  SIGNET_CLIENT_CERT   with SIGNET_CLIENT_KEY: PEM files to log in with, unless AppRole is used
+  SIGNET_ROLE          the role of that login (default: any that admits the certificate)
+  SIGNET_AUTH_MOUNT    path of the auth method (default: cert or approle)
+
+Exit codes: 0 stopped by a signal, or the check passed; 1 failed; 2 wrong usage.
+`
+
+type config struct {
+	signingKey, encryptionKey keyName // a zero one is not served
+	roleIDFile, secretIDFile  string
+	socketDir, stateDir       string
+	listen                    string
+	maxLifetime               time.Duration
+	publicKeys                []publicKey // from --public-key-file
+	refresh, grace            time.Duration
+	check                     bool
+}
+
+// parseConfig reads the command line. It returns pflag.ErrHelp after it has printed the help or the version.
+func parseConfig(args []string, stdout io.Writer) (*config, error) {
+	c := &config{}
+	flags := pflag.NewFlagSet("signet-kube", pflag.ContinueOnError)
+	flags.SortFlags = false
+	flags.Usage = func() { fmt.Fprintf(stdout, usage, flags.FlagUsages()) }
+	duration := func(to *time.Duration, name, byDefault, help string) {
+		*to, _ = wire.ParseDuration(byDefault)
+		flags.Func(name, help+" (default "+byDefault+")", func(text string) (err error) {
+			*to, err = wire.ParseDuration(text)
+			return err
+		})
+	}
+	flags.Func("signing-key", "sign service account tokens with this `KEY`, on "+signerSocket, c.signingKey.set)
+	flags.Func("encryption-key", "protect Secrets with this `KEY`, on "+secretsSocket, c.encryptionKey.set)
+	flags.StringVar(&c.roleIDFile, "role-id-file", "", "log in by AppRole, with the role id in this `file`")
+	flags.StringVar(&c.secretIDFile, "secret-id-file", "", "`file` with the secret id, read again when it changes")
+	flags.StringVar(&c.socketDir, "socket-dir", "/run/signet-kube", "`directory` of the sockets")
+	flags.StringVar(&c.stateDir, "state-dir", "/var/lib/signet-kube", "`directory` for public keys and key ids")
+	flags.StringVar(&c.listen, "listen", "127.0.0.1:8210", "`address` of /livez, /readyz and /metrics")
+	duration(&c.maxLifetime, "max-token-lifetime", "365d", "longest `time` that a token is valid")
+	flags.Func("public-key-file", "also accept tokens of the keys in this PEM `file`; may be repeated", func(path string) error {
+		keys, err := readPublicKeys(path)
+		if err == nil && len(keys) == 0 {
+			err = errors.New("the file is empty")
+		}
+		c.publicKeys = append(c.publicKeys, keys...)
+		return err
+	})
+	duration(&c.refresh, "refresh", "30s", "`time` between two reads of a key")
+	duration(&c.grace, "grace", "1m", "`time` for which a failure of Signet leaves kube-apiserver ready")
+	flags.BoolVar(&c.check, "check", false, "log in, use each key once, print the result and exit")
+	showVersion := flags.Bool("version", false, "print the version")
+	if err := flags.Parse(args); err != nil {
+		return nil, err
+	}
+	if *showVersion {
+		fmt.Fprintln(stdout, "signet-kube", version)
+		return nil, pflag.ErrHelp
+	}
+	signs, encrypts := c.signingKey != keyName{}, c.encryptionKey != keyName{}
+	switch {
+	case flags.NArg() > 0:
+		return nil, errors.New("there are flags only, and no arguments")
+	case !signs && !encrypts:
+		return nil, errors.New("nothing to serve: give --signing-key, --encryption-key or both")
+	case !signs && (flags.Changed("max-token-lifetime") || flags.Changed("public-key-file")):
+		return nil, errors.New("--max-token-lifetime and --public-key-file need --signing-key")
+	case !encrypts && flags.Changed("grace"):
+		return nil, errors.New("--grace needs --encryption-key")
+	case c.secretIDFile != "" && c.roleIDFile == "":
+		return nil, errors.New("--secret-id-file needs --role-id-file")
+	case c.maxLifetime < 10*time.Minute || c.maxLifetime > 100*365*24*time.Hour:
+		return nil, errors.New("--max-token-lifetime must be from 10m, which kube-apiserver demands, to 100 years")
+	case c.refresh < time.Second || c.refresh > time.Hour:
+		return nil, errors.New("--refresh must be from 1s to 1h")
+	case c.grace < 0:
+		return nil, errors.New("--grace must not be negative")
+	case strings.HasSuffix(c.socketDir, ".sock") || strings.HasPrefix(c.socketDir, "@") || strings.HasPrefix(c.socketDir, "unix:"):
+		return nil, fmt.Errorf("--socket-dir takes the path of a directory; the sockets in it are %s and %s", signerSocket, secretsSocket)
+	}
+	return c, nil
+}
+
+// keyName names a transit key.
+type keyName struct{ mount, name string }
+
+func (k keyName) String() string { return k.mount + "/" + k.name }
+
+// set parses NAME, MOUNT/NAME or the key's path in the API, MOUNT/keys/NAME.
+func (k *keyName) set(text string) error {
+	if *k != (keyName{}) {
+		return errors.New("a socket has one key")
+	}
+	text = strings.Trim(savedtext.Plain(text), `/"' `)
+	k.mount, k.name = "transit", text
+	if i := strings.LastIndexByte(text, '/'); i >= 0 {
+		k.mount, k.name = strings.TrimSuffix(text[:i], "/keys"), text[i+1:]
+	}
+	if k.name == "" {
+		return errors.New("want the name of a key")
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+//go:build linux || darwin
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// request makes a request to Signet, and once more if the login's token has ended early. The SDK logs in for that.
+func request[T any](send func() (T, error)) (T, error) {
+	out, err := send()
+	if errors.Is(err, client.ErrInvalidToken) {
+		return send()
+	}
+	return out, err
+}
+
+// readKey returns a key with its newest versions.
+func readKey(ctx context.Context, transit client.Transit, key keyName, versions int) (*wire.KeyData, error) {
+	data, err := request(func() (wire.KeyData, error) { return transit.ReadKeyNewest(ctx, key.name, versions) })
+	if refusal, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, client.ErrNotFound) && refusal.Method == "GET" {
+		err = fmt.Errorf("there is no key %s: %w", key, err)
+	}
+	return &data, err
+}
+
+// explain puts the cause of a failed request first, since kube-apiserver's messages are long already.
+func explain(err error) error {
+	switch {
+	case errors.Is(err, client.ErrSealed):
+		return fmt.Errorf("waiting for an unseal, since Signet is sealed: %w", err)
+	case errors.Is(err, client.ErrUnavailable):
+		return fmt.Errorf("no Signet node is available: %w", err)
+	case errors.Is(err, client.ErrPermissionDenied) && !errors.Is(err, client.ErrInvalidToken):
+		return fmt.Errorf("the policies of the login do not allow this: %w", err)
+	}
+	return err
+}
+
+// kindOf returns a text that is the same for failures with the same cause. Messages differ in request id and node.
+func kindOf(err error) string {
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		return fmt.Sprint(refusal.Path, refusal.Status, refusal.Code)
+	}
+	if errors.Is(err, client.ErrUnavailable) {
+		return "unavailable"
+	}
+	return err.Error()
+}
