@@ -196,3 +196,16 @@ func (n *Node) Configure(lines ...string) {
 		n.t.Fatal(err)
 	}
 }
+
+// AskForClientCertificates configures the listener of a node with [TLS] to ask for them from its next start.
+func (n *Node) AskForClientCertificates() {
+	n.t.Helper()
+	n.Configure()
+	text, err := os.ReadFile(n.ConfigFile())
+	if err == nil {
+		err = os.WriteFile(n.ConfigFile(), []byte(strings.Replace(string(text), "tls_cert_file", "tls_request_client_cert = true\n  tls_cert_file", 1)), 0o600)
+	}
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}

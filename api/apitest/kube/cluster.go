@@ -19,6 +19,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -38,10 +41,17 @@ type Cluster struct {
 	Kubeconfig string // path of a file for kubectl and helm, with AdminToken
 
 	client *http.Client
+	dir    string
+	store  string             // etcd's URL
+	etcd   []string           // its flags
+	flags  []string           // those of kube-apiserver that never change
+	exited [2]<-chan struct{} // closed when etcd or kube-apiserver has exited
+	kill   [2]func()
 }
 
 // Start starts a cluster that ends with the test, and waits until it is ready. flags are added to those of
-// kube-apiserver. The test is skipped under -short, and if a program is not on the PATH.
+// kube-apiserver. If they name a signing key or endpoint for service accounts, PublicKey is not in use.
+// The test is skipped under -short, and if a program is not on the PATH.
 func Start(t testing.TB, flags ...string) *Cluster {
 	t.Helper()
 	if testing.Short() {
@@ -61,30 +71,19 @@ func Start(t testing.TB, flags ...string) *Cluster {
 	store, peer, address := "http://"+daemon.AddressForTest(t), "http://"+daemon.AddressForTest(t), daemon.AddressForTest(t)
 	host, port, _ := net.SplitHostPort(address)
 	private, public := newKeyPair(t)
-	c := &Cluster{URL: "https://" + address, PublicKey: public, AdminToken: rand.Text()}
-
-	etcdExited := run(t, "etcd", "--data-dir="+filepath.Join(dir, "etcd"), "--listen-client-urls="+store, "--advertise-client-urls="+store,
-		"--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer, "--initial-cluster=default="+peer)
-	serverExited := run(t, "kube-apiserver", append([]string{
+	c := &Cluster{URL: "https://" + address, PublicKey: public, AdminToken: rand.Text(), dir: dir, store: store}
+	write("sa.pub", public)
+	write("sa.key", private)
+	c.etcd = []string{"--data-dir=" + filepath.Join(dir, "etcd"), "--listen-client-urls=" + store, "--advertise-client-urls=" + store,
+		"--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=default=" + peer}
+	c.flags = []string{
 		"--etcd-servers=" + store, "--bind-address=" + host, "--secure-port=" + port, "--advertise-address=" + host,
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=127.77.0.0/24", "--cert-dir=" + dir,
 		"--authorization-mode=RBAC", "--token-auth-file=" + write("tokens.csv", c.AdminToken+",admin,1,system:masters\n"),
-		"--service-account-issuer=" + c.URL, "--service-account-key-file=" + write("sa.pub", public),
-		"--service-account-signing-key-file=" + write("sa.key", private),
-	}, flags...)...)
-
-	caFile := filepath.Join(dir, "apiserver.crt") // the API server makes it
-	for deadline := time.After(timeout); !c.ready(caFile); {
-		select {
-		case <-etcdExited:
-			t.Fatal("etcd exited")
-		case <-serverExited:
-			t.Fatal("kube-apiserver exited")
-		case <-deadline:
-			t.Fatalf("kube-apiserver was not ready after %s", timeout)
-		case <-time.After(200 * time.Millisecond):
-		}
+		"--service-account-issuer=" + c.URL,
 	}
+	c.Launch(t, flags...)
+	c.Await(t, "/readyz")
 	t.Cleanup(c.client.CloseIdleConnections)
 	c.Kubeconfig = write("kubeconfig", fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -92,25 +91,72 @@ current-context: test
 clusters: [{name: test, cluster: {server: %q, certificate-authority: %q}}]
 users: [{name: admin, user: {token: %q}}]
 contexts: [{name: test, context: {cluster: test, user: admin}}]
-`, c.URL, caFile, c.AdminToken))
+`, c.URL, c.caFile(), c.AdminToken))
 	return c
 }
 
-// ready reports whether the API server is ready. If so, c has its CA and a client.
-func (c *Cluster) ready(caFile string) bool {
-	ca, _ := os.ReadFile(caFile)
+func (c *Cluster) caFile() string { return filepath.Join(c.dir, "apiserver.crt") } // the API server makes it
+
+// Kill kills kube-apiserver and etcd. No other method may be running.
+func (c *Cluster) Kill() {
+	c.kill[1]()
+	c.kill[0]()
+	c.client.CloseIdleConnections()
+}
+
+// Launch starts a killed cluster with its data and with flags as in [Start]. It does not wait.
+func (c *Cluster) Launch(t testing.TB, flags ...string) {
+	t.Helper()
+	if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--service-account-signing-") }) {
+		flags = append(slices.Clip(flags), "--service-account-key-file="+filepath.Join(c.dir, "sa.pub"), "--service-account-signing-key-file="+filepath.Join(c.dir, "sa.key"))
+	}
+	c.exited[0], c.kill[0] = run(t, "etcd", c.etcd...)
+	c.exited[1], c.kill[1] = run(t, "kube-apiserver", slices.Concat(c.flags, flags)...)
+}
+
+// Await waits until a GET of path succeeds.
+func (c *Cluster) Await(t testing.TB, path string) {
+	t.Helper()
+	for deadline := time.After(timeout); ; {
+		var body []byte
+		if c.client != nil || c.connect() {
+			status, response, err := c.Send(http.MethodGet, path, nil)
+			if body = response; err == nil && status == http.StatusOK {
+				return
+			}
+		}
+		select {
+		case <-c.exited[0]:
+			t.Fatal("etcd exited")
+		case <-c.exited[1]:
+			t.Fatal("kube-apiserver exited")
+		case <-deadline:
+			t.Fatalf("%s did not succeed in %s: %s", path, timeout, body)
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
+}
+
+// connect reports whether the API server has written its certificates. If so, c has its CA and a client.
+func (c *Cluster) connect() bool {
+	// The key is written after the certificates.
+	if _, err := os.Stat(filepath.Join(c.dir, "apiserver.key")); err != nil {
+		return false
+	}
+	ca, _ := os.ReadFile(c.caFile())
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(ca) {
 		return false
 	}
 	c.CA, c.client = string(ca), &http.Client{Timeout: timeout, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	defer c.client.CloseIdleConnections()
-	status, _, err := c.send(http.MethodGet, "/readyz", nil)
-	return err == nil && status == http.StatusOK
+	return true
 }
 
+// Client returns a client that trusts the API server, and sends no token.
+func (c *Cluster) Client() *http.Client { return c.client }
+
 // run starts a program that is killed when the test ends. The channel is closed when it has exited.
-func run(t testing.TB, program string, args ...string) <-chan struct{} {
+func run(t testing.TB, program string, args ...string) (_ <-chan struct{}, kill func()) {
 	t.Helper()
 	log, exited := &daemon.Log{}, make(chan struct{})
 	cmd := exec.Command(program, args...)
@@ -121,7 +167,7 @@ func run(t testing.TB, program string, args ...string) <-chan struct{} {
 		_ = cmd.Wait()
 		close(exited)
 	}()
-	t.Cleanup(func() {
+	kill = sync.OnceFunc(func() {
 		select {
 		case <-exited:
 			log.PrintIfFailed(t, program)
@@ -130,7 +176,8 @@ func run(t testing.TB, program string, args ...string) <-chan struct{} {
 			<-exited
 		}
 	})
-	return exited
+	t.Cleanup(kill)
+	return exited, kill
 }
 
 // newKeyPair returns a key for service account tokens, as PEM.

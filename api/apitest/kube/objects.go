@@ -12,8 +12,8 @@ import (
 // Object is a JSON object.
 type Object = map[string]any
 
-// send makes a request as the administrator. The body of a PATCH is a merge patch (RFC 7386).
-func (c *Cluster) send(method, path string, body Object) (status int, response []byte, err error) {
+// Send makes a request as the administrator. The body of a PATCH is a merge patch (RFC 7386).
+func (c *Cluster) Send(method, path string, body Object) (status int, response []byte, err error) {
 	var text []byte
 	if body != nil {
 		if text, err = json.Marshal(body); err != nil {
@@ -42,7 +42,7 @@ func (c *Cluster) send(method, path string, body Object) (status int, response [
 // That of a PATCH is a merge patch (RFC 7386).
 func (c *Cluster) Do(t testing.TB, method, path string, body Object) (out Object) {
 	t.Helper()
-	status, response, err := c.send(method, path, body)
+	status, response, err := c.Send(method, path, body)
 	if err != nil || status/100 != 2 {
 		t.Fatalf("%s %s: %d %s, %v", method, path, status, response, err)
 	}
@@ -112,4 +112,19 @@ func (c *Cluster) AwaitRefusal(t testing.TB, token string, audiences ...string) 
 			t.Fatalf("the token is still accepted after %s", timeout)
 		}
 	}
+}
+
+// Stored returns the bytes that etcd holds under a key, such as /registry/secrets/default/db.
+func (c *Cluster) Stored(t testing.TB, key string) []byte {
+	t.Helper()
+	request, _ := json.Marshal(Object{"key": []byte(key)})
+	resp, err := c.client.Post(c.store+"/v3/kv/range", "application/json", bytes.NewReader(request))
+	check(t, err)
+	defer resp.Body.Close()
+	var found struct{ Kvs []struct{ Value []byte } }
+	check(t, json.NewDecoder(resp.Body).Decode(&found))
+	if len(found.Kvs) != 1 {
+		t.Fatalf("etcd has no key %s", key)
+	}
+	return found.Kvs[0].Value
 }

@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -32,10 +31,7 @@ func withTLS(t *testing.T) apitest.Option {
 // restartAsking restarts all nodes with a listener that asks for client certificates.
 func restartAsking(t *testing.T, c *apitest.Cluster) {
 	for _, n := range c.Nodes {
-		n.Configure()
-		text, err := os.ReadFile(n.ConfigFile())
-		must(t, err)
-		must(t, os.WriteFile(n.ConfigFile(), bytes.Replace(text, []byte("tls_cert_file"), []byte("tls_request_client_cert = true\n  tls_cert_file"), 1), 0o600))
+		n.AskForClientCertificates()
 		n.Restart()
 		c.Unseal(n)
 		c.Settle()
