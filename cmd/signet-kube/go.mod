@@ -3,6 +3,7 @@ module github.com/signet-kms/signet/cmd/signet-kube
 go 1.26.0
 
 require (
+	github.com/go-jose/go-jose/v4 v4.1.8
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/prometheus/client_golang v1.25.0
 	github.com/signet-kms/signet v0.0.0

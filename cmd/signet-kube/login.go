@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -105,7 +106,10 @@ func readID(path, label string, private bool) (id client.Secret, err error) {
 		return id, fmt.Errorf("%s: %w", path, err)
 	}
 	ids := savedtext.Labelled(string(text), label)
-	if ids == nil {
+	if members := map[string]any{}; json.Unmarshal(text, &members) == nil {
+		member, _ := members[label].(string)
+		ids = strings.Fields(member)
+	} else if ids == nil {
 		ids = strings.Fields(savedtext.Secret(string(text)))
 	}
 	if len(ids) != 1 {
