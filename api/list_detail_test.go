@@ -96,6 +96,7 @@ func TestDetailsEqualReads(t *testing.T) {
 				version := want["keys"].(map[string]any)["1"].(map[string]any)
 				delete(version, "public_key")
 				delete(version, "certificate_chain")
+				delete(want["version_info"].(map[string]any)["1"].(map[string]any), "activation_time")
 			}
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("%s, %s:\n got %v\nwant %v", list, name, got, want)

@@ -78,7 +78,11 @@ func TestMonitoring(t *testing.T) {
 		}
 	}
 	for _, name := range names {
-		if !strings.Contains(page, "| `"+name+"` |") {
+		if strings.HasPrefix(name, "signet_kube_") { // another program, with a page of its own
+			if !strings.Contains(string(readFile(t, "../../docs/control-plane.md")), "`"+name) {
+				t.Errorf("control-plane.md lacks %s", name)
+			}
+		} else if !strings.Contains(page, "| `"+name+"` |") {
 			t.Errorf("metrics.md lacks %s: make this cluster serve it, or add it to raftmetrics.All", name)
 		}
 	}

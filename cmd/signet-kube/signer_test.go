@@ -49,7 +49,7 @@ func (r *rig) wantSignature(alg string, index, count int) {
 	}
 	public, err := x509.ParsePKIXPublicKey(keys[index].GetKey())
 	must(r.t, err)
-	token, err := gojose.ParseSigned(signed.GetHeader()+"."+claims.GetClaims()+"."+signed.GetSignature(), []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(alg)})
+	token, err := gojose.ParseSignedCompact(signed.GetHeader()+"."+claims.GetClaims()+"."+signed.GetSignature(), []gojose.SignatureAlgorithm{gojose.SignatureAlgorithm(alg)})
 	must(r.t, err)
 	_, err = token.Verify(public)
 	must(r.t, err)
