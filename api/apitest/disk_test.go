@@ -234,7 +234,8 @@ func TestTheAuditLogIsDeletedPermanently(t *testing.T) {
 	t.Parallel()
 	n := nodeWithKeys(t)
 	n.Tampers()
-	must(t, os.RemoveAll(n.AuditDir()))
+	// The node may write a hash tile into a directory that was just emptied.
+	eventually(t, "the directory is removed", func() bool { return os.RemoveAll(n.AuditDir()) == nil })
 	wantUnavailable(t, n, "removed, renamed or replaced")
 	n.Stop()
 	n.Forget()
