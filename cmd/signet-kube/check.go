@@ -45,15 +45,19 @@ func checkSigning(ctx context.Context, c *config, transit client.Transit, out io
 		return err
 	}
 	alg, _, _ := v.alg()
-	published := keySet{keys: c.schedule().published(key, now)}
-	_, err = fmt.Fprintf(out, "signing: ok, version %d of %s, %s with kid %s; published: %s\n", v.number, c.signingKey, alg, v.kid(), published.kids())
+	published := keySet{versions: c.schedule().published(key, now), withdrawn: key.withdrawn(c.publicKeys, nil)}
+	_, err = fmt.Fprintf(out, "signing: ok, version %d of %s, %s with kid %s; published: %s\n", v.number, c.signingKey, alg, v.kid(), kids(published.keys(c)))
 	return err
 }
 
 func checkEncryption(ctx context.Context, c *config, signet *client.Client, out io.Writer) error {
-	id, err := readKeyID(ctx, signet, c.encryptionKey)
+	data, err := readKey(ctx, signet.Transit(c.encryptionKey.mount), c.encryptionKey, cipherVersions)
 	if err != nil {
 		return explain(err)
+	}
+	id, err := defaultID(data, c.encryptionKey)
+	if err != nil {
+		return err
 	}
 	if _, err := encrypt(ctx, signet, id, []byte(probeText)); err != nil {
 		return err

@@ -63,14 +63,7 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 	flags.StringVar(&c.stateDir, "state-dir", "/var/lib/signet-kube", "`directory` for public keys and key ids")
 	flags.StringVar(&c.listen, "listen", "127.0.0.1:8210", "`address` of /livez, /readyz and /metrics")
 	duration(&c.maxLifetime, "max-token-lifetime", "365d", "longest `time` that a token is valid")
-	flags.Func("public-key-file", "also accept tokens of the keys in this PEM `file`; may be repeated", func(path string) error {
-		keys, err := readPublicKeys(path)
-		if err == nil && len(keys) == 0 {
-			err = errors.New("the file is empty")
-		}
-		c.publicKeys = append(c.publicKeys, keys...)
-		return err
-	})
+	keyFiles := flags.StringArray("public-key-file", nil, "also accept tokens of the keys in this PEM `file`; may be repeated")
 	duration(&c.refresh, "refresh", "30s", "`time` between two reads of a key")
 	duration(&c.grace, "grace", "1m", "`time` for which a failure of Signet leaves kube-apiserver ready")
 	flags.BoolVar(&c.check, "check", false, "log in, use each key once, print the result and exit")
@@ -102,6 +95,16 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 		return nil, errors.New("--grace must not be negative")
 	case strings.HasSuffix(c.socketDir, ".sock") || strings.HasPrefix(c.socketDir, "@") || strings.HasPrefix(c.socketDir, "unix:"):
 		return nil, fmt.Errorf("--socket-dir takes the path of a directory; the sockets in it are %s and %s", signerSocket, secretsSocket)
+	}
+	for _, path := range *keyFiles { // not while parsing, whose errors quote the value, which may be a key
+		keys, err := readPublicKeys(path)
+		if err == nil && len(keys) == 0 {
+			err = errors.New("the file is empty")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--public-key-file: %w", err)
+		}
+		c.publicKeys = append(c.publicKeys, keys...)
 	}
 	return c, nil
 }

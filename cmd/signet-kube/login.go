@@ -30,11 +30,12 @@ func connect(c *config, log hclog.Logger) (*client.Client, error) {
 		return nil, errors.New("set SIGNET_ADDR to the addresses of all Signet nodes, with commas between them")
 	}
 	var warned sync.Map // a warning would otherwise come with every token
-	settings.Warn = func(warning string) {
+	warn := func(warning string) {
 		if _, seen := warned.LoadOrStore(warning, nil); !seen {
-			log.Warn("Signet warns: " + warning)
+			log.Warn(warning)
 		}
 	}
+	settings.Warn = func(warning string) { warn("Signet warns: " + warning) }
 	// Retry for as long as kube-apiserver waits, also if the one address is a load balancer's.
 	settings.Retry = client.Retry{Attempts: math.MaxInt, MaxWait: time.Second}
 	var source client.TokenSource
@@ -45,7 +46,7 @@ func connect(c *config, log hclog.Logger) (*client.Client, error) {
 	}
 	switch {
 	case c.roleIDFile != "" && (login.Method == "" || login.Method == "approle"):
-		source, err = appRoleSource(signet.AppRoleAt(cmp.Or(login.Mount, "approle")), c)
+		source, err = appRoleSource(signet.AppRoleAt(cmp.Or(login.Mount, "approle")), c, warn)
 	case c.roleIDFile == "" && settings.ClientCert != "" && (login.Method == "" || login.Method == "cert"):
 		source = signet.CertAuth(login.Mount).TokenSource(login.Role)
 	default:
@@ -55,7 +56,7 @@ func connect(c *config, log hclog.Logger) (*client.Client, error) {
 }
 
 // appRoleSource logs in with the ids that are in the files at the time, so that they can be replaced.
-func appRoleSource(method client.AppRole, c *config) (client.TokenSource, error) {
+func appRoleSource(method client.AppRole, c *config, warn func(string)) (client.TokenSource, error) {
 	var (
 		mu               sync.Mutex
 		roleID, secretID client.Secret // those of source
@@ -74,8 +75,15 @@ func appRoleSource(method client.AppRole, c *config) (client.TokenSource, error)
 	}
 	_, err := current()
 	return func(ctx context.Context) (client.Secret, error) {
-		source, _ := current() // while a file is being replaced, the last ids serve
-		return source(ctx)
+		source, unread := current() // while a file is being replaced, the last ids serve
+		token, err := source(ctx)
+		switch {
+		case unread != nil && err != nil:
+			err = fmt.Errorf("%v; with the former ids: %w", unread, err)
+		case unread != nil:
+			warn(fmt.Sprint("the former ids stay in use: ", unread))
+		}
+		return token, err
 	}, err
 }
 

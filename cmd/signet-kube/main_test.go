@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -39,6 +40,15 @@ func TestUsage(t *testing.T) {
 		if got := fmt.Sprint(code, " ", out.String()); !strings.Contains(got, want) || code == 1 {
 			t.Errorf("%q: got %s, want %q", args, got, want)
 		}
+	}
+}
+
+func TestAKeyInPlaceOfItsFileIsNotPrinted(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	code := run(t.Context(), []string{"--signing-key=a", "--public-key-file=" + pemOf("PRIVATE KEY", []byte("secret"))}, &out, &out)
+	if code != 2 || strings.Contains(out.String(), "c2VjcmV0") {
+		t.Errorf("exit code %d and %s", code, &out)
 	}
 }
 
@@ -119,12 +129,25 @@ func TestTheLoginIsRepeated(t *testing.T) {
 	old, err := os.ReadFile(r.path("secret-id"))
 	must(t, err)
 	r.post("auth/approle/role/kube/secret-id/destroy", object{"secret_id": string(old)})
-	r.write("secret-id", r.newSecretID())
+	second := r.newSecretID()
+	r.write("secret-id", second)
 	endTokens()
 	r.wantSeed(stored)
 	must(t, os.Remove(r.path("secret-id")))
 	endTokens()
 	r.wantSeed(stored)
+
+	// A file that cannot be used is named, at first in the log.
+	r.eventually(func() error {
+		if !strings.Contains(r.log.String(), "the former ids stay in use: cannot open the file with the secret_id") {
+			return errors.New("the log lacks a warning")
+		}
+		return nil
+	})
+	r.post("auth/approle/role/kube/secret-id/destroy", object{"secret_id": second})
+	endTokens()
+	_, err = r.kms.Decrypt(r.ctx(), stored)
+	wantError(t, err, "cannot open the file with the secret_id")
 }
 
 // pluginAccessor returns the accessor of the one token besides root's.

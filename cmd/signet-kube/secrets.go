@@ -56,6 +56,7 @@ type secrets struct {
 
 	key      *watcher[keyID]                // Signet's default version
 	reported atomic.Pointer[reading[keyID]] // the id of the last Status, and why it is not yet the default version
+	lost     atomic.Pointer[keyID]          // a reported version that Signet no longer has
 
 	turn    sync.Mutex // held by Status, also while it waits for Signet
 	history []keyID    // all ids that were reported, oldest first
@@ -63,7 +64,7 @@ type secrets struct {
 
 func newSecrets(c *config, signet *client.Client, state stateDir, log hclog.Logger) (_ *secrets, err error) {
 	s := &secrets{config: c, signet: signet, state: state, log: log.With("key", c.encryptionKey.String())}
-	s.key = newWatcher(c.encryptionKey, s.log, func(ctx context.Context) (keyID, error) { return readKeyID(ctx, signet, c.encryptionKey) })
+	s.key = newWatcher(c.encryptionKey, s.log, s.load)
 	if s.history, err = state.readKeyIDs(); err != nil {
 		return nil, err
 	}
@@ -74,12 +75,42 @@ func newSecrets(c *config, signet *client.Client, state stateDir, log hclog.Logg
 	return s, nil
 }
 
-// readKeyID returns the id of the key's default version, if that can protect Secrets.
-func readKeyID(ctx context.Context, signet *client.Client, key keyName) (keyID, error) {
-	data, err := readKey(ctx, signet.Transit(key.mount), key, 100)
+// cipherVersions is how many versions of the encryption key one read returns.
+const cipherVersions = 100
+
+// load returns the id of the key's default version, and notes whether the reported one still exists.
+func (s *secrets) load(ctx context.Context) (keyID, error) {
+	key, reported := s.config.encryptionKey, s.reported.Load().value
+	data, err := readKey(ctx, s.signet.Transit(key.mount), key, cipherVersions)
 	if err != nil {
 		return keyID{}, err
 	}
+	id, err := defaultID(data, key)
+	if reported.key == key && reported.isLostIn(data) {
+		if s.lost.Swap(&reported) == nil {
+			s.log.Error(lossOf(reported).Error())
+		}
+		if err != nil {
+			err = lossOf(reported)
+		}
+	}
+	return id, err
+}
+
+// isLostIn reports whether a key lacks the version although nobody has trimmed or destroyed it.
+func (id keyID) isLostIn(data *wire.KeyData) bool {
+	number := strconv.Itoa(id.version)
+	version, found := data.Keys[number]
+	return id.version > data.LatestVersion || data.VersionInfo[number].Lost || found && version.CreationTime.Unix() != id.created
+}
+
+func lossOf(id keyID) error {
+	return fmt.Errorf("restart no API server, since only their caches hold the Secrets of version %d of the key %s, which Signet has lost: "+
+		"enable and rotate the key, rewrite all Secrets, and then restart signet-kube", id.version, id.key)
+}
+
+// defaultID returns the id of the key's default version, if that can protect Secrets.
+func defaultID(data *wire.KeyData, key keyName) (keyID, error) {
 	number := strconv.Itoa(data.DefaultVersion)
 	version, found := data.Keys[number]
 	switch {
@@ -97,6 +128,9 @@ func (s *secrets) health() keyHealth {
 	h := keyHealth{version: cmp.Or(reported.value.version, read.value.version), read: read.at, err: read.err}
 	if h.err == nil && read.value != reported.value {
 		h.err = reported.err
+	}
+	if lost := s.lost.Load(); lost != nil { // also after a rotation: nothing tells when the Secrets have been rewritten
+		h.err = lossOf(*lost)
 	}
 	return h
 }
@@ -141,16 +175,18 @@ func (s *secrets) advance(ctx context.Context) *reading[keyID] {
 // adopt adds id to the history. kube-apiserver answers a new id with an Encrypt, and is not ready if
 // that fails, so the version must have worked a moment ago.
 func (s *secrets) adopt(ctx context.Context, id keyID) error {
-	if slices.Contains(s.history, id) {
-		return fmt.Errorf("the key id would go back from %s to %s, as after a rebuild from an old backup: rotate the key, then rewrite all Secrets before kube-apiserver restarts", s.history[len(s.history)-1], id)
+	last := s.reported.Load().value
+	if slices.Contains(s.history, id) || id.key == last.key && id.version < last.version && id.created <= last.created {
+		return fmt.Errorf("the key id would go back from %s to %s, as after a rebuild from an old backup: rotate the key, then rewrite all Secrets before kube-apiserver restarts", last, id)
 	}
 	if _, err := encrypt(ctx, s.signet, id, []byte(probeText)); err != nil {
 		return err
 	}
-	s.history = append(s.history, id)
-	if err := s.state.writeKeyIDs(s.history); err != nil {
-		s.log.Error("the key ids cannot be saved", "error", err)
+	history := append(slices.Clip(s.history), id)
+	if err := s.state.writeKeyIDs(history); err != nil { // after a restart the id could go back
+		return fmt.Errorf("the new key id cannot be saved: %w", err)
 	}
+	s.history = history
 	s.log.Info("encrypting", "key_id", id.String())
 	return nil
 }

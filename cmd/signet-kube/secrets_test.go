@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -131,6 +132,24 @@ func TestAKeyIDNeverGoesBack(t *testing.T) {
 	_ = r.plugin.Wait()
 	r.write("state/"+keyIDsFile, "v2")
 	r.wantExit(1, "key-ids is damaged: remove it")
+}
+
+// The plugin remembers a version 2 that the key lacks, as after a rebuild without tombstones.
+func TestALostVersionIsReportedUntilARestart(t *testing.T) {
+	r := newRig(t)
+	const lost, warning = "signet:v2:4000000000:transit/box", "restart no API server, since only their caches hold the Secrets of version 2"
+	must(t, os.Mkdir(r.path("state"), 0o700))
+	r.write("state/"+keyIDsFile, lost)
+	r.start("--refresh=1s", "--grace=0")
+	r.awaitStatus(lost, "the key id would go back")
+	r.post("transit/keys/box/state", object{"version": 1, "state": "suspended"})
+	r.awaitStatus(lost, warning)
+	r.post("transit/keys/box/rotate", nil)
+	r.start("--refresh=1s", "--grace=0") // the number is the same now, but not the time
+	r.awaitStatus("signet:v2:", "ok")
+	r.await("/readyz", "503", warning)
+	r.start()
+	r.await("/readyz", "200")
 }
 
 func TestTheMountMayMove(t *testing.T) {

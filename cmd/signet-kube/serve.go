@@ -65,7 +65,10 @@ func serve(ctx context.Context, c *config, signet *client.Client, log hclog.Logg
 		return nil
 	}
 	if c.signingKey != (keyName{}) {
-		s := newSigner(c, signet, stateDir(c.stateDir), log)
+		s, err := newSigner(c, signet, stateDir(c.stateDir), log)
+		if err != nil {
+			return err
+		}
 		m.add("signing", c.signingKey, s.health)
 		if err := open(signerSocket, &externaljwt.ExternalJWTSigner_ServiceDesc, s, s.key.run); err != nil {
 			return err

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -32,25 +33,41 @@ type signer struct {
 	log     hclog.Logger
 
 	key       *watcher[*signingKey]
-	published atomic.Pointer[keySet] // nil until the key or the state directory has been read
+	published atomic.Pointer[keySet] // its time is zero until the key, or the saved keys, have been read
 }
 
 // A keySet is what FetchKeys answers.
 type keySet struct {
-	keys     []publicKey
-	at       time.Time               // when Signet confirmed it
-	appeared map[publicKey]time.Time // see keyVersion.appeared
+	versions  []publicKey             // the published versions of Signet's key
+	withdrawn []publicKey             // keys of --public-key-file that Signet has withdrawn
+	at        time.Time               // when Signet confirmed it
+	appeared  map[publicKey]time.Time // see keyVersion.appeared
+	unsaved   error                   // why the state directory lacks it
 }
 
-func newSigner(c *config, signet *client.Client, state stateDir, log hclog.Logger) *signer {
+// keys returns the versions, and then the keys of --public-key-file.
+func (set *keySet) keys(c *config) []publicKey {
+	keys := slices.Clone(set.versions)
+	for _, key := range c.publicKeys {
+		if !slices.Contains(keys, key) && !slices.Contains(set.withdrawn, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func newSigner(c *config, signet *client.Client, state stateDir, log hclog.Logger) (_ *signer, err error) {
 	s := &signer{config: c, transit: signet.Transit(c.signingKey.mount), state: state, log: log.With("key", c.signingKey.String())}
 	s.key = newWatcher(c.signingKey, s.log, s.load)
-	if saved, err := state.readPublicKeys(); err != nil {
-		s.log.Warn("the saved public keys are not used", "error", err)
-	} else {
-		s.published.Store(saved)
+	saved := &keySet{}
+	if saved.withdrawn, _, err = state.readKeys(withdrawnFile); err != nil {
+		return nil, fmt.Errorf("%w: remove it, and every --public-key-file whose key has leaked", err)
 	}
-	return s
+	if saved.versions, saved.at, err = state.readKeys(publicKeysFile); err != nil {
+		s.log.Warn("the saved public keys are not used", "error", err)
+	}
+	s.published.Store(saved)
+	return s, nil
 }
 
 // load reads the key and publishes its versions. So no version signs before FetchKeys has it.
@@ -61,20 +78,26 @@ func (s *signer) load(ctx context.Context) (*signingKey, error) {
 		return nil, err
 	}
 	old := s.published.Load()
-	set := &keySet{keys: s.config.schedule().published(key, now), at: now, appeared: map[publicKey]time.Time{}}
+	set := &keySet{
+		versions: s.config.schedule().published(key, now), withdrawn: key.withdrawn(s.config.publicKeys, old.withdrawn),
+		at: now, appeared: map[publicKey]time.Time{},
+	}
+	before := old.keys(s.config)
 	for i := range key.versions {
-		if v := &key.versions[i]; old != nil {
-			if v.appeared = time.Now(); slices.Contains(old.keys, v.publicKey) {
+		if v := &key.versions[i]; !old.at.IsZero() {
+			if v.appeared = time.Now(); slices.Contains(before, v.publicKey) {
 				v.appeared = old.appeared[v.publicKey]
 			}
 			set.appeared[v.publicKey] = v.appeared
 		}
 	}
-	if s.published.Store(set); old == nil || !slices.Equal(old.keys, set.keys) {
-		s.log.Info("publishing", "kids", set.kids())
+	if err := s.state.writeKeySet(set); err != nil {
+		if set.unsaved = fmt.Errorf("tokens are signed, but the public keys cannot be saved: %w", err); old.unsaved == nil {
+			s.log.Error(set.unsaved.Error())
+		}
 	}
-	if err := s.state.writePublicKeys(set.keys); err != nil {
-		s.log.Error("the public keys cannot be saved", "error", err)
+	if s.published.Store(set); old.at.IsZero() || !slices.Equal(before, set.keys(s.config)) {
+		s.log.Info("publishing", "kids", kids(set.keys(s.config)))
 	}
 	return key, nil
 }
@@ -87,9 +110,9 @@ func readSigningKey(ctx context.Context, transit client.Transit, c *config) (*si
 	return parseSigningKey(data)
 }
 
-func (set *keySet) kids() string {
+func kids(keys []publicKey) string {
 	var kids []string
-	for _, k := range set.keys {
+	for _, k := range keys {
 		kids = append(kids, k.kid())
 	}
 	return strings.Join(kids, ",")
@@ -102,7 +125,7 @@ func (s *signer) health() keyHealth {
 	if r.value != nil {
 		v := s.config.schedule().signer(r.value, time.Now())
 		if h.version = v.number; h.err == nil {
-			h.err = r.value.check(v, s.config)
+			h.err = cmp.Or(r.value.check(v, s.config), s.published.Load().unsaved)
 		}
 	}
 	return h
@@ -110,6 +133,9 @@ func (s *signer) health() keyHealth {
 
 // check returns what an operator has to mend about the key, whose version v signs.
 func (k *signingKey) check(v *keyVersion, c *config) error {
+	if newest := k.versions[0]; !v.signs && newest.pending {
+		return fmt.Errorf("version %d of the key %s cannot sign, and version %d is pending: destroy the pending one, set the key's lead time to 0, and rotate it", v.number, c.signingKey, newest.number)
+	}
 	if !v.signs {
 		return fmt.Errorf("version %d of the key %s cannot sign: rotate the key", v.number, c.signingKey)
 	}
@@ -128,17 +154,18 @@ func (s *signer) Metadata(context.Context, *externaljwt.MetadataRequest) (*exter
 // sends. With an empty cache it waits, since an error at its start makes kube-apiserver exit.
 func (s *signer) FetchKeys(ctx context.Context, _ *externaljwt.FetchKeysRequest) (*externaljwt.FetchKeysResponse, error) {
 	set := s.published.Load()
-	for ; set == nil && ctx.Err() == nil; set = s.published.Load() {
+	for ; set.at.IsZero() && ctx.Err() == nil; set = s.published.Load() {
 		sleep(ctx, 100*time.Millisecond)
 	}
+	keys := set.keys(s.config)
 	switch {
-	case set == nil:
-		return nil, s.key.last().err
-	case len(set.keys) == 0:
+	case set.at.IsZero():
+		return nil, cmp.Or(s.key.last().err, ctx.Err())
+	case len(keys) == 0:
 		return nil, fmt.Errorf("no version of the key %s may verify, and kube-apiserver keeps its last keys until one does: rotate the key", s.config.signingKey)
 	}
 	out := &externaljwt.FetchKeysResponse{DataTimestamp: timestamppb.New(set.at), RefreshHintSeconds: int64(s.config.refresh / time.Second)}
-	for _, k := range set.keys {
+	for _, k := range keys {
 		out.Keys = append(out.Keys, &externaljwt.Key{KeyId: k.kid(), Key: []byte(k)})
 	}
 	return out, nil

@@ -9,6 +9,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -91,9 +92,64 @@ func TestAWithdrawalIsNoticedAtTheNextToken(t *testing.T) {
 	r.post("transit/keys/sa/rotate", nil)
 	r.post("transit/keys/sa/state", object{"version": 1, "state": "compromised"})
 	r.wantSignature("ES256", 0, 2)
-	if slices.ContainsFunc(r.keys(), func(k *externaljwt.Key) bool { return k.GetKeyId() == leaked }) {
+	if r.publishes(leaked) {
 		t.Error("the compromised key is published")
 	}
+
+	r.post("transit/keys/sa/config", object{"min_decryption_version": 2, "min_encryption_version": 2})
+	r.post("transit/keys/sa/trim", object{"min_available_version": 2})
+	r.start("--refresh=1h", "--public-key-file=sa.pub")
+	if r.wantSignature("ES256", 0, 1); r.publishes(leaked) {
+		t.Error("a trim brings the compromised key back")
+	}
+	must(t, r.plugin.Process.Kill())
+	_ = r.plugin.Wait()
+	r.write("state/"+withdrawnFile, "-----BEGIN PUBLIC")
+	r.wantExit(1, "remove it, and every --public-key-file whose key has leaked")
+}
+
+func (r *rig) publishes(kid string) bool {
+	return slices.ContainsFunc(r.keys(), func(k *externaljwt.Key) bool { return k.GetKeyId() == kid })
+}
+
+func TestKeyFilesNeedNoSignet(t *testing.T) {
+	r := newRig(t)
+	removed, text := newPublicKey(t)
+	r.write("removed.pub", text)
+	added, text := newPublicKey(t)
+	r.write("added.pub", text)
+	r.start("--public-key-file=removed.pub")
+	r.wantSignature("ES256", 0, 2)
+	r.sealFor("/")
+	r.start("--public-key-file=added.pub")
+	if len(r.keys()) != 2 || r.publishes(removed.kid()) || !r.publishes(added.kid()) {
+		t.Errorf("published are %v", r.keys())
+	}
+}
+
+func TestNothingStaleIsLeftOnAFullDisk(t *testing.T) {
+	r := newRig(t)
+	r.start("--refresh=1s", "--grace=0")
+	first := r.awaitStatus("signet:v1:", "ok")
+	r.await("/readyz", "200")
+	blocked := []string{r.path("state", publicKeysFile+".new"), r.path("state", keyIDsFile+".new")}
+	for _, path := range blocked {
+		must(t, os.Mkdir(path, 0o700))
+	}
+	r.post("transit/keys/box/rotate", nil)
+	r.post("transit/keys/sa/rotate", nil)
+	r.post("transit/keys/sa/state", object{"version": 1, "state": "compromised"})
+	r.wantSignature("ES256", 0, 1)
+	r.awaitStatus(first, "the new key id cannot be saved")
+	r.await("/readyz", "503", "signing: tokens are signed, but the public keys cannot be saved")
+	if _, err := os.Stat(r.path("state", publicKeysFile)); err == nil {
+		t.Error("the compromised key is still saved")
+	}
+	for _, path := range blocked {
+		must(t, os.Remove(path))
+	}
+	r.awaitStatus("signet:v2:", "ok")
+	r.await("/readyz", "200")
 }
 
 func TestMinimumVersionsCount(t *testing.T) {
@@ -116,6 +172,11 @@ func TestAKeyWithoutAUsableVersion(t *testing.T) {
 	wantError(t, err, "compromised")
 	_, err = r.signer.FetchKeys(r.ctx(), &externaljwt.FetchKeysRequest{})
 	wantError(t, err, "no version of the key transit/sa may verify")
+	r.post("transit/keys/sa/config", object{"rotation_lead_time": "1h"})
+	r.post("transit/keys/sa/rotate", nil)
+	r.await("/readyz", "503", "version 2 is pending: destroy the pending one, set the key's lead time to 0, and rotate")
+	r.post("transit/keys/sa/state", object{"version": 2, "state": "destroyed"})
+	r.post("transit/keys/sa/config", object{"rotation_lead_time": 0})
 	r.post("transit/keys/sa/rotate", nil)
 	r.await("/readyz", "200")
 	r.wantSignature("ES256", 0, 1)

@@ -11,37 +11,55 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // Files in the state directory. None holds a secret.
 const (
-	publicKeysFile = "service-account.pub" // the published keys, in the form of --service-account-key-file
+	publicKeysFile = "service-account.pub" // the published versions, in the form of --service-account-key-file
+	withdrawnFile  = "withdrawn-keys"      // keySet.withdrawn, in the same form
 	keyIDsFile     = "key-ids"             // every key id that Status has reported, a line each
 )
 
 // stateDir is the path of the directory with what the plugin remembers across restarts.
 type stateDir string
 
-// readPublicKeys returns nil if there are none.
-func (d stateDir) readPublicKeys() (*keySet, error) {
-	path := filepath.Join(string(d), publicKeysFile)
+// readKeys returns the public keys in a file, and when it was written. The time is zero if there are none.
+func (d stateDir) readKeys(name string) (keys []publicKey, at time.Time, err error) {
+	path := filepath.Join(string(d), name)
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, at, nil
 	}
-	keys, readErr := readPublicKeys(path)
-	if err = errors.Join(err, readErr); err != nil || len(keys) == 0 {
-		return nil, err
+	if err == nil {
+		keys, err = readPublicKeys(path)
 	}
-	return &keySet{keys: keys, at: info.ModTime()}, nil
+	if err != nil {
+		return nil, at, fmt.Errorf("%s: %w", path, err)
+	}
+	if len(keys) > 0 {
+		at = info.ModTime()
+	}
+	return keys, at, nil
 }
 
-func (d stateDir) writePublicKeys(keys []publicKey) error {
-	var text []byte
-	for _, key := range keys {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte(key)})...)
+// writeKeySet saves a set. If it cannot, it removes the former one, which may trust a key that has leaked.
+func (d stateDir) writeKeySet(set *keySet) error {
+	write := func(name string, keys []publicKey) error {
+		var text []byte
+		for _, key := range keys {
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: []byte(key)})...)
+		}
+		return d.write(name, text)
 	}
-	return d.write(publicKeysFile, text)
+	err := write(withdrawnFile, set.withdrawn)
+	if err == nil {
+		err = write(publicKeysFile, set.versions)
+	}
+	if err != nil {
+		_ = os.Remove(filepath.Join(string(d), publicKeysFile))
+	}
+	return err
 }
 
 func (d stateDir) readKeyIDs() (ids []keyID, err error) {
@@ -68,7 +86,7 @@ func (d stateDir) writeKeyIDs(ids []keyID) error {
 	return d.write(keyIDsFile, text)
 }
 
-// write replaces a file atomically, unless it has that text already.
+// write replaces a file atomically and durably, unless it has that text already.
 func (d stateDir) write(name string, text []byte) error {
 	path := filepath.Join(string(d), name)
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, text) {
@@ -82,5 +100,12 @@ func (d stateDir) write(name string, text []byte) error {
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	dir, err := os.Open(string(d))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -22,6 +22,7 @@ type keyVersion struct {
 	created, activated time.Time // activated is zero if it never was, or if the server does not tell
 	appeared           time.Time // when this plugin began to publish it; zero if that was before its start
 	verifies, signs    bool      // whether Signet allows it
+	pending            bool
 }
 
 // signingKey holds the versions of the signing key, newest first.
@@ -45,6 +46,7 @@ func parseSigningKey(data *wire.KeyData) (*signingKey, error) {
 			number: n, created: v.CreationTime, activated: data.VersionInfo[strconv.Itoa(n)].ActivationTime,
 			verifies: inUse && slices.Contains([]string{wire.StatePending, wire.StateActive, wire.StateRetired}, v.State),
 			signs:    inUse && n >= data.MinEncryptionVersion && v.State == wire.StateActive && !v.PublicOnly,
+			pending:  v.State == wire.StatePending,
 		}
 		if block, _ := pem.Decode([]byte(v.PublicKey)); block != nil {
 			next.publicKey = publicKey(block.Bytes)
@@ -66,9 +68,8 @@ func parseSigningKey(data *wire.KeyData) (*signingKey, error) {
 // A schedule decides which version signs and which are published. It goes by the times in the key, so
 // the plugins on all hosts agree without talking to each other.
 type schedule struct {
-	lead  time.Duration // a version is published for this long before it signs
-	tail  time.Duration // and for this long after the next one was due to
-	extra []publicKey   // these are published too, unless Signet has withdrawn them
+	lead time.Duration // a version is published for this long before it signs
+	tail time.Duration // and for this long after the next one was due to
 }
 
 // maxDelay is how long a version may sign later than is due, because a plugin learned of it late.
@@ -77,7 +78,7 @@ const maxDelay = 10 * time.Minute
 func (c *config) schedule() schedule {
 	// A new version takes one refresh to reach another plugin, and one to reach its API server and the
 	// caches of the JWKS. A plugin signs from a reading that is up to two old. The minutes are for clocks.
-	return schedule{lead: 3 * c.refresh, tail: maxDelay + c.maxLifetime + 2*c.refresh + 5*time.Minute, extra: c.publicKeys}
+	return schedule{lead: 3 * c.refresh, tail: maxDelay + c.maxLifetime + 2*c.refresh + 5*time.Minute}
 }
 
 // signer returns Signet's default version, or while that is too new, the one before it. If that one
@@ -100,15 +101,10 @@ func (s schedule) signer(k *signingKey, now time.Time) *keyVersion {
 
 // published returns the keys that verify tokens, newest first.
 func (s schedule) published(k *signingKey, now time.Time) (keys []publicKey) {
-	add := func(key publicKey) {
-		if !slices.Contains(keys, key) {
-			keys = append(keys, key)
-		}
-	}
 	var replaced time.Time // when the version above began to sign; zero if none did
 	for i, v := range k.versions {
-		if v.verifies && (replaced.IsZero() || now.Before(replaced.Add(s.tail))) {
-			add(v.publicKey)
+		if v.verifies && (replaced.IsZero() || now.Before(replaced.Add(s.tail))) && !slices.Contains(keys, v.publicKey) {
+			keys = append(keys, v.publicKey)
 		}
 		if i >= k.current && !v.activated.IsZero() {
 			if replaced = v.created.Add(s.lead); v.activated.After(replaced) {
@@ -116,10 +112,20 @@ func (s schedule) published(k *signingKey, now time.Time) (keys []publicKey) {
 			}
 		}
 	}
-	for _, key := range s.extra {
-		if !slices.ContainsFunc(k.versions, func(v keyVersion) bool { return v.publicKey == key && !v.verifies }) {
-			add(key)
+	return keys
+}
+
+// withdrawn returns those of keys that must not verify. For one that is no version, an earlier verdict
+// stands, since a trim leaves no trace of a compromise.
+func (k *signingKey) withdrawn(keys, earlier []publicKey) (out []publicKey) {
+	for _, key := range slices.Concat(earlier, keys) {
+		refused := slices.Contains(earlier, key)
+		if i := slices.IndexFunc(k.versions, func(v keyVersion) bool { return v.publicKey == key }); i >= 0 {
+			refused = !k.versions[i].verifies
+		}
+		if refused && !slices.Contains(out, key) {
+			out = append(out, key)
 		}
 	}
-	return keys
+	return out
 }

@@ -70,8 +70,10 @@ func TestSchedule(t *testing.T) {
 			}
 			key.versions = append(key.versions, next)
 		}
-		schedule, published := (&config{refresh: 30 * s, maxLifetime: day, publicKeys: c.extra}).schedule(), ""
-		for _, k := range schedule.published(key, now) {
+		settings := &config{refresh: 30 * s, maxLifetime: day, publicKeys: c.extra}
+		schedule, published := settings.schedule(), ""
+		set := keySet{versions: schedule.published(key, now), withdrawn: key.withdrawn(c.extra, nil)}
+		for _, k := range set.keys(settings) {
 			published += string(k)
 		}
 		if signs := schedule.signer(key, now).number; signs != c.signs || published != c.wantsPublished {

@@ -27,7 +27,7 @@ const (
 	password = "correct-horse-battery-staple"
 )
 
-// The whole page, on one control plane: the move, rotations, a sealed Signet and the way back.
+// The whole page, on one control plane: the move, rotations, a sealed Signet, a rebuilt one, and the way back.
 func TestControlPlane(t *testing.T) {
 	if !testing.Short() && os.Geteuid() != 0 {
 		t.Skip("kubeadm needs root")
@@ -48,6 +48,7 @@ func TestControlPlane(t *testing.T) {
 	if out := h.follow("2. Start the plugin on each host"); strings.Count(out, ": ok") != 2 {
 		t.Errorf("--check: %s", out)
 	}
+	h.kube.ServiceAccount(t, "kube-system", "default")
 	pod := h.staticPod()
 	h.startPlugin(pod, "--refresh=2s")
 	h.awaitPlugin(pod.ReadinessProbe.HTTPGet.Path, http.StatusOK, "signing: ok")
@@ -64,6 +65,7 @@ func TestControlPlane(t *testing.T) {
 	h.wantRecord(tokens["of a Pod"], `"pod":{"name":"cart-7"`)
 	h.follow("4. Encrypt the Secrets")
 	h.wantStored("signet:v1:")
+	h.shell("signet operator snapshot save before-rotation.snapshot")
 
 	t.Log("rotations and a kill of the leader, under load")
 	first := h.signet.Nodes[0] // the one that the plugin uses
@@ -109,6 +111,23 @@ func TestControlPlane(t *testing.T) {
 	h.wantValid(tokens)
 	h.wantSecrets()
 
+	t.Log("a rebuild of Signet that loses the new versions")
+	h.rebuildSignet("before-rotation.snapshot")
+	h.shell("cp /var/lib/signet-kube/service-account.pub /etc/signet-kube")
+	h.kill()
+	h.startPlugin(h.staticPod(), "--refresh=2s", h.local("--public-key-file=/etc/signet-kube/service-account.pub"))
+	h.follow("After a rebuild of Signet")
+	h.awaitPlugin("/readyz", http.StatusServiceUnavailable, "version 2 of the key transit/kube-secrets, which Signet has lost")
+	await(t, func() error { // the API server asks for the key id once a minute, or when it is asked for its readiness
+		_, _, _ = h.kube.Send(http.MethodGet, "/readyz", nil)
+		if h.follow("4. Encrypt the Secrets"); !bytes.Contains(h.kube.Stored(t, "/registry/secrets/shop/db"), []byte("signet:v3:")) {
+			return errors.New("the Secrets are not under the new version")
+		}
+		return nil
+	})
+	tokens["from after the rebuild"] = h.shell("kubectl -n shop create token web")
+	h.wantValid(tokens)
+
 	t.Log("the way back")
 	h.swapProviders()
 	h.restartAPIServer()
@@ -116,6 +135,7 @@ func TestControlPlane(t *testing.T) {
 	h.wantStored(password)
 	h.kill()
 	h.configureKubeadm(false)
+	h.shell("cat /etc/signet-kube/service-account.pub >> /etc/kubernetes/pki/sa.pub")
 	h.follow("The way back")
 	h.restartAPIServer()
 	tokens["from after the way back"] = h.shell("kubectl -n shop create token web")

@@ -73,7 +73,7 @@ func newHost(t *testing.T, nodes int, programs ...string) *host {
 
 	h.signet = &apitest.Cluster{}
 	h.shell(`signet tls ca --dir nodes; signet tls cert node 127.0.0.1 --dir nodes; cp nodes/ca.crt .`)
-	h.signet = apitest.NewCluster(t, nodes, apitest.TLS(h.path("nodes/node.crt"), h.path("nodes/node.key")), apitest.Durability("os"))
+	h.signet = apitest.NewCluster(t, nodes, h.nodeOptions()...)
 	var urls []string
 	for _, n := range h.signet.Nodes {
 		urls = append(urls, n.URL())
@@ -83,6 +83,22 @@ func newHost(t *testing.T, nodes int, programs ...string) *host {
 		h.edit(name, h.local)
 	}
 	return h
+}
+
+func (h *host) nodeOptions() []apitest.Option {
+	return []apitest.Option{apitest.TLS(h.path("nodes/node.crt"), h.path("nodes/node.key")), apitest.Durability("os")}
+}
+
+// rebuildSignet replaces the Signet nodes by one that is made from a backup and the newest tombstones.
+func (h *host) rebuildSignet(backup string) {
+	h.t.Helper()
+	h.shell("signet operator snapshot tombstones now.tombstones")
+	for _, n := range h.signet.Nodes {
+		n.Kill()
+	}
+	rebuilt := h.signet.Add("rebuilt", h.nodeOptions()...)
+	h.signet = rebuilt.RestoreFrom(h.signet.Nodes[0], h.path(backup), "--tombstones", h.path("now.tombstones"))
+	h.addresses = rebuilt.URL()
 }
 
 func (h *host) path(name string) string { return filepath.Join(h.root, name) }
@@ -176,7 +192,6 @@ type container struct {
 // staticPod returns the example's container, as the API server accepts it, and makes its directories as a kubelet does.
 func (h *host) staticPod() container {
 	h.t.Helper()
-	h.kube.ServiceAccount(h.t, "kube-system", "default")
 	var pod struct {
 		Spec struct {
 			Containers []container
