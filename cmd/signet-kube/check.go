@@ -27,7 +27,29 @@ func check(ctx context.Context, c *config, signet *client.Client, out io.Writer)
 	if c.encryptionKey != (keyName{}) {
 		errs = append(errs, checkEncryption(ctx, c, signet, out))
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return checkAddresses(ctx, out)
+}
+
+// checkAddresses warns of each address that does not answer, which otherwise shows only when it is needed.
+func checkAddresses(ctx context.Context, out io.Writer) error {
+	settings := client.FromEnvironment()
+	for _, address := range settings.Addresses {
+		settings.Addresses, settings.Retry = []string{address}, client.Retry{Attempts: 1}
+		node, err := client.New(settings)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
+		if _, err := node.Sys().Health(ctx); err != nil {
+			fmt.Fprintf(out, "warning: %s of SIGNET_ADDR cannot be used: %v\n", address, err)
+		}
+		cancel()
+		node.Close()
+	}
+	return nil
 }
 
 func checkSigning(ctx context.Context, c *config, transit client.Transit, out io.Writer) error {
@@ -46,6 +68,9 @@ func checkSigning(ctx context.Context, c *config, transit client.Transit, out io
 	}
 	alg, _, _ := v.alg()
 	published := keySet{versions: c.schedule().published(key, now), withdrawn: key.withdrawn(c.publicKeys, nil)}
+	if warning := published.leftOut(c); warning != "" {
+		fmt.Fprintln(out, "warning:", warning)
+	}
 	_, err = fmt.Fprintf(out, "signing: ok, version %d of %s, %s with kid %s; published: %s\n", v.number, c.signingKey, alg, v.kid(), kids(published.keys(c)))
 	return err
 }

@@ -5,7 +5,10 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"syscall"
@@ -100,7 +103,16 @@ func TestLoginSettings(t *testing.T) {
 	if out := r.wantExit(1, "cannot open the file with the secret_id", "--check", "--secret-id-file="+id); strings.Contains(out, id) {
 		t.Error("the message has the secret id")
 	}
+	withTLS := httptest.NewUnstartedServer(nil)
+	withTLS.Config.ErrorLog = log.New(io.Discard, "", 0)
+	withTLS.StartTLS()
+	t.Cleanup(withTLS.Close)
+	plain := "http://" + withTLS.Listener.Addr().String()
+	r.env = []string{address + "," + plain}
+	r.wantExit(0, "warning: "+plain+" of SIGNET_ADDR cannot be used", "--check")
 	for _, c := range []struct{ env, want string }{
+		{"SIGNET_ADDR=" + withTLS.URL, "set SIGNET_CACERT"},
+		{"SIGNET_ADDR=" + plain, "write https://"},
 		{"SIGNET_TOKEN=root", "set SIGNET_ADDR"},
 		{address + " SIGNET_AUTH_METHOD=kubernetes", "no login"},
 		{address + " SIGNET_AUTH_MOUNT=elsewhere", "auth/elsewhere/login"},

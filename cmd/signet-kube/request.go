@@ -4,8 +4,10 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
@@ -31,13 +33,20 @@ func readKey(ctx context.Context, transit client.Transit, key keyName, versions 
 
 // explain puts the cause of a failed request first, since kube-apiserver's messages are long already.
 func explain(err error) error {
+	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
 	switch {
+	case err == nil:
+		return nil
+	case unknownCA:
+		return fmt.Errorf("set SIGNET_CACERT to the file with the CA certificate of the Signet nodes: %w", err)
+	case strings.Contains(err.Error(), "HTTP request to an HTTPS server"): // net/http's refusal, which has no code
+		return fmt.Errorf("write https:// in SIGNET_ADDR: %w", err)
 	case errors.Is(err, client.ErrSealed):
-		return fmt.Errorf("waiting for an unseal, since Signet is sealed: %w", err)
+		return fmt.Errorf("an unseal is needed, since Signet is sealed: %w", err)
 	case errors.Is(err, client.ErrUnavailable):
 		return fmt.Errorf("no Signet node is available: %w", err)
 	case errors.Is(err, client.ErrPermissionDenied) && !errors.Is(err, client.ErrInvalidToken):
-		return fmt.Errorf("the policies of the login do not allow this: %w", err)
+		return fmt.Errorf("the policies of the login do not allow this, or the key has another name: %w", err)
 	}
 	return err
 }

@@ -75,7 +75,7 @@ func TestEncryptFollowsStatus(t *testing.T) {
 		}
 		return nil
 	})
-	r.await("/readyz", "503", "encryption: waiting for an unseal")
+	r.await("/readyz", "503", "encryption: an unseal is needed")
 	r.fault.Store(nil)
 	r.encrypt(first.GetKeyId())
 	r.wantSeed(r.encrypt(r.awaitStatus("signet:v2:", "ok")))
@@ -100,7 +100,7 @@ func TestStatusRidesOutAFailure(t *testing.T) {
 	id := r.awaitStatus("signet:v1:", "ok")
 
 	r.sealFor("/")
-	r.await("/readyz", "encryption: waiting for an unseal")
+	r.await("/readyz", "encryption: an unseal is needed")
 	r.awaitStatus(id, "ok")
 	r.start("--refresh=1s", "--grace=1h")
 	r.awaitStatus(id, "ok")
@@ -169,5 +169,5 @@ func TestNothingIsEncryptedThatCannotBeDecrypted(t *testing.T) {
 	r.awaitStatus("signet:v1:", "ok")
 	r.allow(allowAll + "\n" + `path "transit/decrypt/box" { capabilities = ["deny"] }`)
 	_, err := r.kms.Encrypt(r.ctx(), &kms.EncryptRequest{Plaintext: []byte(seed)})
-	wantError(t, err, "the policies of the login do not allow this: POST transit/decrypt/box")
+	wantError(t, err, "the policies of the login do not allow this, or the key has another name: POST transit/decrypt/box")
 }

@@ -56,6 +56,15 @@ func (set *keySet) keys(c *config) []publicKey {
 	return keys
 }
 
+// leftOut returns a warning if a key of --public-key-file is not published.
+func (set *keySet) leftOut(c *config) string {
+	keys := slices.DeleteFunc(slices.Clone(c.publicKeys), func(k publicKey) bool { return !slices.Contains(set.withdrawn, k) })
+	if len(keys) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the kid %s of --public-key-file is not published, since its version is compromised, suspended, destroyed or below min_decryption_version", kids(keys))
+}
+
 func newSigner(c *config, signet *client.Client, state stateDir, log hclog.Logger) (_ *signer, err error) {
 	s := &signer{config: c, transit: signet.Transit(c.signingKey.mount), state: state, log: log.With("key", c.signingKey.String())}
 	s.key = newWatcher(c.signingKey, s.log, s.load)
@@ -84,12 +93,12 @@ func (s *signer) load(ctx context.Context) (*signingKey, error) {
 	}
 	before := old.keys(s.config)
 	for i := range key.versions {
-		if v := &key.versions[i]; !old.at.IsZero() {
-			if v.appeared = time.Now(); slices.Contains(before, v.publicKey) {
-				v.appeared = old.appeared[v.publicKey]
-			}
-			set.appeared[v.publicKey] = v.appeared
+		v := &key.versions[i]
+		v.appeared = old.appeared[v.publicKey]
+		if !old.at.IsZero() && !slices.Contains(before, v.publicKey) && slices.Contains(set.versions, v.publicKey) {
+			v.appeared = time.Now()
 		}
+		set.appeared[v.publicKey] = v.appeared
 	}
 	if err := s.state.writeKeySet(set); err != nil {
 		if set.unsaved = fmt.Errorf("tokens are signed, but the public keys cannot be saved: %w", err); old.unsaved == nil {
@@ -98,6 +107,9 @@ func (s *signer) load(ctx context.Context) (*signingKey, error) {
 	}
 	if s.published.Store(set); old.at.IsZero() || !slices.Equal(before, set.keys(s.config)) {
 		s.log.Info("publishing", "kids", kids(set.keys(s.config)))
+		if warning := set.leftOut(s.config); warning != "" {
+			s.log.Warn(warning)
+		}
 	}
 	return key, nil
 }

@@ -95,6 +95,7 @@ func TestAWithdrawalIsNoticedAtTheNextToken(t *testing.T) {
 	if r.publishes(leaked) {
 		t.Error("the compromised key is published")
 	}
+	r.wantExit(0, "warning: the kid "+leaked+" of --public-key-file is not published", "--check", "--public-key-file=sa.pub")
 
 	r.post("transit/keys/sa/config", object{"min_decryption_version": 2, "min_encryption_version": 2})
 	r.post("transit/keys/sa/trim", object{"min_available_version": 2})
@@ -110,6 +111,18 @@ func TestAWithdrawalIsNoticedAtTheNextToken(t *testing.T) {
 
 func (r *rig) publishes(kid string) bool {
 	return slices.ContainsFunc(r.keys(), func(k *externaljwt.Key) bool { return k.GetKeyId() == kid })
+}
+
+func TestALeakBringsNoOlderVersionBack(t *testing.T) {
+	r := newRig(t)
+	r.post("transit/keys/sa/rotate", nil)
+	r.start("--refresh=2s")
+	r.await("/metrics", `signet_kube_key_version{use="signing"} 2`)
+	r.post("transit/keys/sa/rotate", nil)
+	r.post("transit/keys/sa/state", object{"version": 2, "state": "compromised"})
+	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(200 * time.Millisecond) { // through two more reads
+		r.wantSignature("ES256", 0, 2)
+	}
 }
 
 func TestKeyFilesNeedNoSignet(t *testing.T) {
@@ -213,7 +226,7 @@ func TestKeysComeFromTheCache(t *testing.T) {
 		t.Errorf("after a restart without Signet: %v, %v", fetched, metadata)
 	}
 	_, err = r.signer.Sign(r.ctx(), claimsFor(time.Hour))
-	wantError(t, err, "Unavailable desc = signet-kube: waiting for an unseal, since Signet is sealed")
+	wantError(t, err, "Unavailable desc = signet-kube: an unseal is needed, since Signet is sealed")
 	r.await("/metrics", `signet_kube_calls_total{call="Sign",outcome="failed"} 1`, `signet_kube_key_ready{use="signing"} 0`, `signet_kube_key_read_timestamp_seconds{use="signing"} 0`)
 
 	r.fault.Store(nil)

@@ -88,6 +88,8 @@ func TestControlPlane(t *testing.T) {
 	}
 	h.wantStored("signet:v1:")
 
+	h.follow("5. Retire sa.key")
+
 	t.Log("a restart of everything, after which Signet is sealed")
 	h.kube.Kill()
 	h.kill()
