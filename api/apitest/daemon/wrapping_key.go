@@ -17,8 +17,8 @@ const wrappingKeyReads = 7
 // that imports keys calls it first, so that no client with a timeout makes the first read.
 //
 // The first read generates an RSA-4096 key, which takes a random time. On a busy machine that can
-// outlast the server's timeout. The server then stores nothing and answers "overloaded", the only
-// failure after which get is called again.
+// outlast the server's timeout. The server then stores nothing and answers "overloaded", or
+// "outcome_unknown" if the time ran out while it stored the key. Only after these is get called again.
 func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, error) {
 	for reads := 1; ; reads++ {
 		status, body, err := get()
@@ -35,7 +35,7 @@ func AwaitWrappingKey(get func() (status int, body []byte, err error)) (string, 
 		if status == http.StatusOK && out.Data.PublicKey != "" {
 			return out.Data.PublicKey, nil
 		}
-		if out.Code != "overloaded" || reads == wrappingKeyReads {
+		if out.Code != "overloaded" && out.Code != "outcome_unknown" || reads == wrappingKeyReads {
 			return "", fmt.Errorf("GET %s: %w", WrappingKeyPath, NewStatusError(status, body))
 		}
 	}

@@ -2,7 +2,7 @@ package daemon
 
 import "testing"
 
-func TestOnlyAnOverloadedServerIsAskedAgainForItsWrappingKey(t *testing.T) {
+func TestOnlyASlowServerIsAskedAgainForItsWrappingKey(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		code            string
@@ -11,6 +11,7 @@ func TestOnlyAnOverloadedServerIsAskedAgainForItsWrappingKey(t *testing.T) {
 	}{
 		{"overloaded", 2, 3, "pem"},
 		{"overloaded", wrappingKeyReads, wrappingKeyReads, ""},
+		{"outcome_unknown", 1, 2, "pem"},
 		{"sealed", 1, 1, ""},
 	} {
 		reads := 0
