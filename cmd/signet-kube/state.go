@@ -56,8 +56,11 @@ func (d stateDir) writeKeySet(set *keySet) error {
 	if err == nil {
 		err = write(publicKeysFile, set.versions)
 	}
-	if err != nil {
-		_ = os.Remove(filepath.Join(string(d), publicKeysFile))
+	if err == nil {
+		return nil
+	}
+	if stays := unless(os.Remove(filepath.Join(string(d), publicKeysFile)), fs.ErrNotExist); stays != nil {
+		return fmt.Errorf("%w; the saved ones are out of date, and stay: %w", err, stays)
 	}
 	return err
 }

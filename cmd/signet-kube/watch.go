@@ -55,17 +55,15 @@ func (w *watcher[V]) run(ctx context.Context, every time.Duration) {
 	}
 }
 
-// fresh returns a value that is younger than maxAge. It reads the key if it has none.
+// fresh returns a value whose read began at most maxAge before the call. It reads the key if it has none.
 func (w *watcher[V]) fresh(ctx context.Context, maxAge time.Duration) (V, error) {
-	old := w.last()
-	if !old.at.IsZero() && time.Since(old.at) < maxAge {
-		return old.value, nil
+	r, oldest := w.last(), time.Now().Add(-maxAge)
+	for r.at.Before(oldest) { // twice if it joins a read that began too early
+		if r = w.refresh(ctx); r.at.Before(oldest) && (r.err != nil || ctx.Err() != nil) {
+			return r.value, cmp.Or(r.err, ctx.Err())
+		}
 	}
-	r := w.refresh(ctx)
-	if r.at.After(old.at) {
-		return r.value, nil
-	}
-	return r.value, cmp.Or(r.err, ctx.Err(), context.DeadlineExceeded)
+	return r.value, nil
 }
 
 // refresh reads the key, or joins a read that is under way, and returns the latest reading. The read goes
