@@ -147,12 +147,12 @@ func (c *boltCheck) bucketRoot(value []byte) error {
 	if end != len(inline) || elements.kind != boltLeaf {
 		return errors.New("damaged inline page")
 	}
-	return c.leaf(elements, nil, 0)
+	return c.leaf(elements, 0)
 }
 
-// page walks the subtree rooted at page id. No key may be below min, and every leaf element must
-// have the given flags.
-func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
+// page walks the subtree rooted at page id. It must begin with the key first, unless that is nil,
+// and every leaf element must have the given flags.
+func (c *boltCheck) page(id uint64, first []byte, flags uint32) error {
 	buf, err := c.read(id)
 	if err != nil {
 		return err
@@ -166,11 +166,16 @@ func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 	if int64(end) <= int64(len(buf))-c.pageSize {
 		return fmt.Errorf("page %d: longer than its content", id)
 	}
+	// bbolt gives a parent the first key of each child. Another key means that a damaged id leads to a
+	// free page, whose old records are otherwise in order.
+	if first != nil && (len(elements.list) == 0 || !bytes.Equal(elements.list[0].key, first)) {
+		return fmt.Errorf("page %d: does not begin with the key that its parent has", id)
+	}
 	if elements.kind == boltLeaf {
-		return c.leaf(elements, min, flags)
+		return c.leaf(elements, flags)
 	}
 	for _, e := range elements.list {
-		if c.last != nil && bytes.Compare(e.key, c.last) <= 0 || bytes.Compare(e.key, min) < 0 {
+		if c.last != nil && bytes.Compare(e.key, c.last) <= 0 {
 			return fmt.Errorf("page %d: keys out of order", id)
 		}
 		if err := c.page(e.child, e.key, flags); err != nil {
@@ -181,12 +186,12 @@ func (c *boltCheck) page(id uint64, min []byte, flags uint32) error {
 }
 
 // leaf calls visit for each record of a leaf page.
-func (c *boltCheck) leaf(elements boltElements, min []byte, flags uint32) error {
+func (c *boltCheck) leaf(elements boltElements, flags uint32) error {
 	for _, e := range elements.list {
 		switch {
 		case e.flags != flags:
 			return errors.New("unexpected element type")
-		case c.last != nil && bytes.Compare(e.key, c.last) <= 0 || bytes.Compare(e.key, min) < 0:
+		case c.last != nil && bytes.Compare(e.key, c.last) <= 0:
 			return errors.New("keys out of order")
 		}
 		c.last = e.key

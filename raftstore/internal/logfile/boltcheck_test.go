@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -110,6 +111,20 @@ func TestEveryFlippedBitIsNoticed(t *testing.T) {
 	t.Logf("%d of %d flips noticed, the others change no record", noticed, len(offsets))
 	if noticed == 0 {
 		t.Error("nothing noticed")
+	}
+}
+
+// Free pages hold old records with good checksums, and a damaged page id can lead to one.
+func TestAChildMustBeginWithItsParentsKey(t *testing.T) {
+	t.Parallel()
+	file, size := aLogFile(t), os.Getpagesize()
+	for at := 2 * size; at < len(file); at += size {
+		if elements, _, err := parseElements(file[at : at+size]); err == nil && elements.kind == boltBranch {
+			clear(elements.list[0].key) // still in order
+		}
+	}
+	if _, err := dump(file); err == nil || !strings.Contains(err.Error(), "does not begin with the key that its parent has") {
+		t.Errorf("got %v", err)
 	}
 }
 
