@@ -43,10 +43,10 @@ func TestRefusalsAreAudited(t *testing.T) {
 		}
 	}
 	// Skip the routes that would end the test early, and the slow generation of an RSA key. The token
-	// endpoint takes no token: see TestTokenEndpointErrors.
+	// endpoint and UserInfo take no Signet token, and such a refusal does not wait for its record.
 	skip := []string{"sys/seal", "auth/token/revoke-self", "{mount}/wrapping_key"}
 	for _, r := range allRoutes(s) {
-		if r.auth == public || r.action == "jwt/token" || slices.Contains(skip, r.pattern) {
+		if r.auth == public || r.action == "jwt/token" || r.action == "jwt/userinfo" || slices.Contains(skip, r.pattern) {
 			continue
 		}
 		for _, body := range []string{"{", "{}"} {
