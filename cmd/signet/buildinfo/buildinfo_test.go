@@ -1,9 +1,34 @@
 package buildinfo
 
 import (
+	"os"
+	"regexp"
 	"runtime/debug"
+	"strings"
 	"testing"
+
+	"golang.org/x/mod/semver"
 )
+
+// A build with unreleased changes must not report the version of a release, or an operator could not
+// tell a patched node from a vulnerable one.
+func TestVersionMatchesChangelog(t *testing.T) {
+	t.Parallel()
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	unreleased := regexp.MustCompile(`(?mi)^## unreleased`).Match(changelog)
+	newest := string(regexp.MustCompile(`(?m)^## (\d\S*)`).FindSubmatch(changelog)[1])
+	switch next, dev := strings.CutSuffix(Version, "-dev"); {
+	case dev != unreleased:
+		t.Errorf("the version is %s, but it must end in -dev exactly when CHANGELOG.md has an Unreleased section", Version)
+	case dev && semver.Compare("v"+next, "v"+newest) <= 0:
+		t.Errorf("the version is %s, but %s is already released", Version, newest)
+	case !dev && Version != newest:
+		t.Errorf("the version is %s, but the newest release in CHANGELOG.md is %s", Version, newest)
+	}
+}
 
 // signet version finds the commit for each way of building the binary.
 func TestCommitOfTheBuild(t *testing.T) {
