@@ -14,7 +14,7 @@ import (
 const (
 	olderLevel   = 6
 	itemsLevel   = 7
-	currentLevel = 10
+	currentLevel = 11
 )
 
 func olderRelease() apitest.Option { return apitest.Limit(testhook.FeatureLevel, olderLevel) }

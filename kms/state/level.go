@@ -25,7 +25,8 @@ import (
 //	9  the auth methods jwt, oidc, kubernetes and cert; standing join tokens
 //	10 outbound and foreign issuers; an algorithm for each version; ID tokens, opaque tokens and DPoP; the sid
 //	   of a login
-const Level uint64 = 10
+//	11 0.6.0: see stored.Release06Level
+const Level uint64 = 11
 
 // CallerLevel is the feature level that introduced Numbered.Caller.
 const CallerLevel uint64 = 1

@@ -39,6 +39,9 @@ const PlatformLevel uint64 = 9
 // ID tokens, opaque tokens and DPoP.
 const TokensLevel uint64 = 10
 
+// Release06Level is the feature level of the formats and command effects that release 0.6.0 adds to level 10.
+const Release06Level uint64 = 11
+
 // GrantLevel is the feature level that introduced clients and grants. Their rules are in package grant.
 const GrantLevel uint64 = 5
 
