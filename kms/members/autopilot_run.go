@@ -107,14 +107,23 @@ func (p *autopilot) promote(ctx context.Context, id string) {
 	if m := p.service.activeMember(id); m == nil || m.Suffrage != raftstore.Voter {
 		return
 	}
-	if err := p.node.Store.Promote(ctx, id); err != nil {
+	record := func(outcome string) *audit.Record {
+		return &audit.Record{Type: audit.TypeNode, Operation: "cluster/promote", Outcome: outcome, Fields: map[string]string{"node_id": id}}
+	}
+	err := p.node.Audit.Append(record(outcomeBegun))
+	if err == nil {
+		err = p.node.Store.Promote(ctx, id)
+		p.node.Audit.AppendLate(record(translate.Outcome(translate.Error(err))))
+	}
+	if err != nil {
 		p.node.Log.Warn("could not promote a node, retrying", "node", id, "error", err)
 		return
 	}
 	p.node.Log.Info("a node has caught up and votes now", "node", id)
-	rec := &audit.Record{Type: audit.TypeNode, Operation: "cluster/promote", Outcome: audit.OutcomeOK, Fields: map[string]string{"node_id": id}}
-	p.node.Audit.AppendLate(rec)
 }
+
+// outcomeBegun marks the audit record that precedes a membership change that no request asked for.
+const outcomeBegun = "begun"
 
 // removeDead removes a dead member, as RemoveMember does. The audit records name autopilot as the
 // caller.

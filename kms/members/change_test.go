@@ -1,12 +1,14 @@
 package members_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/random"
@@ -23,6 +25,23 @@ func TestAutopilotDoesNotPromoteRemovedNode(t *testing.T) {
 	n.Members.AutopilotPromote(ctx, "removed")
 	if servers, err := n.Core.Store.Servers(); err != nil || len(servers) != 1 {
 		t.Errorf("raft has the nodes %+v, %v", servers, err)
+	}
+}
+
+// A promotion is on record before it happens, so a crash cannot leave a voter that the log doesn't explain.
+func TestAutopilotRecordsPromotionFirst(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	n.Members.AutopilotPromote(t.Context(), n.Core.Store.Identity().NodeID)
+	var outcomes []string
+	n.Succeeds(audit.Read(bytes.NewReader(n.AuditLog()), func(_ []byte, r audit.Parsed) error {
+		if r.Operation == "cluster/promote" {
+			outcomes = append(outcomes, r.Outcome)
+		}
+		return nil
+	}))
+	if got := strings.Join(outcomes, " "); got != "begun ok" {
+		t.Errorf("the records have the outcomes %q", got)
 	}
 }
 

@@ -29,14 +29,11 @@ import (
 //
 // Errors: errs.Initialized, errs.BadRequest, errs.Busy, and the callback's errors.
 func (s *Service) Join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
-	err := s.join(ctx, o.Source(), token, send)
+	err := s.join(ctx, o, token, send)
 	if err != nil { // unauthenticated callers could flood the audit log with failed joins, so record them with the rate-limited Reject
 		s.node.Reject(o, nil, err)
 		return err
 	}
-	rec := s.node.NewRecord(o, "sys/storage/raft/join")
-	rec.Outcome = audit.OutcomeOK
-	s.audit.AppendLate(rec)
 	s.replica.Await(ctx, replica.ContactWait, func() bool { return s.machine.SharesRecord() != nil })
 	return nil
 }
@@ -49,7 +46,7 @@ func (s *Service) WillVote() bool {
 
 var errHasState = errs.Errorf(errs.Initialized, "this node has cluster state already: join with an empty data directory")
 
-func (s *Service) join(ctx context.Context, source, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
+func (s *Service) join(ctx context.Context, o node.Origin, token string, send func(context.Context, *AdmitRequest) (*AdmitResponse, error)) error {
 	tokenID, secret, pin, err := parseJoinToken(token)
 	if err != nil {
 		return err
@@ -70,7 +67,7 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 	}
 	key := joinHash(tokenID, secret)
 	req.Proof = req.proof(key)
-	callCtx, release, err := s.joins.acquire(ctx, source, time.Now())
+	callCtx, release, err := s.joins.acquire(ctx, o.Source(), time.Now())
 	if err != nil {
 		return err
 	}
@@ -108,5 +105,9 @@ func (s *Service) join(ctx context.Context, source, token string, send func(cont
 		return translate.Error(err)
 	}
 	s.replica.Replayed.Store(false)
+	// Record the join while holding the lock, so that auto-unseal cannot open the node first.
+	rec := s.node.NewRecord(o, "sys/storage/raft/join")
+	rec.Outcome = audit.OutcomeOK
+	s.audit.AppendLate(rec)
 	return nil
 }

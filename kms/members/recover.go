@@ -58,7 +58,7 @@ func (r *Recovery) RemoveDead(dead []string) (_ *raftstore.MemberList, err error
 			"given_up": strings.Join(dead, ", "), "cluster_epoch": fmt.Sprint(planned.Epoch),
 		}}
 	}
-	if err := log.Append(record("begun")); err != nil {
+	if err := log.Append(record(outcomeBegun)); err != nil {
 		return nil, translate.Error(err)
 	}
 	membership, err := r.store.RemoveDead(dead)

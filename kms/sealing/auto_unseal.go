@@ -8,11 +8,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
-	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/seal"
 )
 
@@ -62,12 +62,12 @@ func (s *Service) AutoUnseal(ctx context.Context) {
 			break
 		}
 		reason := err.Error()
-		s.autoUnseal.setReason(reason)
 		if tried++; reason != lastLogged || tried&(tried-1) == 0 {
 			lastLogged = reason
 			s.logUnsealFailure(err, wait)
-			s.auditAutoUnseal(nil, err)
+			s.recordUnseal(s.autoUnsealRecord(), err)
 		}
+		s.autoUnseal.setReason(reason) // last, so that a failure is on record once the status shows it
 		s.awaitRecord(ctx, newest, wait)
 		wait = min(2*wait, maxUnwrapWait)
 	}
@@ -149,19 +149,14 @@ func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *
 		opened.Wipe()
 		return nil
 	}
-	err := s.open(ctx, opened)
+	rec := s.autoUnsealRecord()
+	rec.Fields = map[string]string{"seal": w.Type(), "name": w.Name()}
+	err := s.open(ctx, opened, rec)
 	if s.replica.View() == nil {
 		s.log.Error("the root key was unwrapped, but unsealing failed", "error", err)
 		return err
 	}
-	// The node is now unsealed, so discard any shares that operators have submitted.
-	if s.ceremony.unsealing != nil {
-		s.ceremony.unsealing.Reset()
-		s.ceremony.unsealing = nil
-		s.progress.Store(nil)
-	}
-	s.autoUnseal.reason.Store(nil)
-	s.auditAutoUnseal(w, nil)
+	s.discardShares()
 	s.log.Info("unsealed", "seal", w.Type(), "name", w.Name())
 	if record := s.machine.SealRecord(); s.migrationDue(record) {
 		s.log.Warn("the root key is not wrapped by the configured seals: run 'signet operator migrate-seal'")
@@ -169,15 +164,11 @@ func (s *Service) finishAutoUnseal(ctx context.Context, w seal.Wrapper, opened *
 	return nil
 }
 
-// auditAutoUnseal records the outcome of an auto-unseal attempt. w is nil if all seals failed.
-func (s *Service) auditAutoUnseal(w seal.Wrapper, err error) {
+// autoUnsealRecord returns the audit record of an auto-unseal attempt, without its outcome.
+func (s *Service) autoUnsealRecord() *audit.Record {
 	rec := s.node.NewRecord(node.Origin{RequestID: random.UUID(), Path: "sys/unseal", Remote: "local"}, "sys/unseal")
-	rec.Outcome, rec.Code = translate.Outcome(err), errs.Code(err)
 	rec.DisplayName = "unattended"
-	if w != nil {
-		rec.Fields = map[string]string{"seal": w.Type(), "name": w.Name()}
-	}
-	s.audit.AppendLate(rec)
+	return rec
 }
 
 // UnwrapCollector returns the counter of failed auto-unseal attempts.

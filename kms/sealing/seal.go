@@ -63,6 +63,11 @@ func (s *Service) sealNow() error {
 	if !s.stopServing() {
 		return nil
 	}
+	return s.encryptState()
+}
+
+// encryptState encrypts the state of a node that is not serving, and wipes the root key.
+func (s *Service) encryptState() error {
 	opened, err := s.machine.Seal()
 	opened.Wipe()
 	s.audit.SetHashKey(nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/raftstore"
@@ -44,8 +45,8 @@ func (w *wrongShares) add(now time.Time) error {
 // Unseal submits one share. At the threshold it unseals the node and waits until the node is
 // serving. An invalid share is reported and audited, and does not count towards the threshold.
 //
-// Errors: errs.NotInitialized, errs.RateLimited, the errs.Share* errors, and errs.NoLeader if the
-// node cannot judge the share yet, or is unsealed but cannot serve yet.
+// Errors: errs.NotInitialized, errs.RateLimited, errs.AuditUnavailable, the errs.Share* errors, and
+// errs.NoLeader if the node cannot judge the share yet, or is unsealed but cannot serve yet.
 func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (SealStatus, error) {
 	behind := s.awaitSharesRecord(ctx, share)
 	s.node.Lifecycle.Lock()
@@ -78,25 +79,39 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	if err == nil || errors.Is(err, errs.ShareRepeated) {
 		s.ceremony.sources.add(o.Source(), err == nil)
 	}
-	if opened != nil {
-		s.ceremony.unsealing = nil
-		s.progress.Store(nil)
-		if err = s.open(ctx, opened); s.replica.View() != nil {
-			s.autoUnseal.reason.Store(nil)
-		}
-	}
 	rec := s.node.NewRecord(o, "sys/unseal")
-	rec.Outcome, rec.Code = translate.Outcome(err), errs.Code(err)
 	rec.Fields = map[string]string{"progress": fmt.Sprintf("%d/%d", progress.Submitted, progress.Threshold)}
 	if infoErr == nil {
 		rec.Fields["share"] = fmt.Sprint(info.Index)
 	}
-	// Unseal must work while the audit log is unwritable, so the record may be written later.
-	s.audit.AppendLate(rec)
+	if opened != nil {
+		s.discardShares()
+		err = s.open(ctx, opened, rec)
+	}
+	if rec.Outcome == "" { // open has not recorded an unseal
+		s.recordUnseal(rec, err)
+	}
 	if err != nil {
 		return SealStatus{}, err
 	}
 	return s.SealStatus(), nil
+}
+
+// recordUnseal writes the audit record of an unseal attempt, and reports whether the log kept it.
+// Unsealing must work while the log is unwritable. The record then waits in memory, and the node
+// rejects requests until the log has recovered and written it.
+func (s *Service) recordUnseal(rec *audit.Record, err error) (kept bool) {
+	rec.Outcome, rec.Code = translate.Outcome(err), errs.Code(err)
+	return s.audit.AppendLate(rec)
+}
+
+// discardShares wipes the shares that operators have submitted. The caller must hold node.Lifecycle.
+func (s *Service) discardShares() {
+	if s.ceremony.unsealing != nil {
+		s.ceremony.unsealing.Reset()
+	}
+	s.ceremony.unsealing = nil
+	s.progress.Store(nil)
 }
 
 // unsealProgress is the public part of an unseal attempt. It does not change once it is published.
@@ -118,32 +133,52 @@ func (s *Service) publishProgress(progress seal.Progress, number int) {
 	s.progress.Store(next)
 }
 
-// open decrypts the state, applies the entries received while sealed, and waits until the node is
-// serving.
-func (s *Service) open(ctx context.Context, opened *seal.Opened) (err error) {
+// open unseals the node, records that as rec, and then waits until the node is serving. The
+// record comes first, so that no key is used under an unseal that a crash could erase from the log.
+// If the log cannot keep the record, the node stays sealed.
+func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Record) error {
+	v, err := s.decrypt(opened)
+	if err != nil {
+		return s.explainMissedRekey(err)
+	}
+	s.audit.SetHashKey(v.Cluster.AuditKey)
+	s.auditDisasterRestore(v.State)
+	if !s.recordUnseal(rec, nil) {
+		return errs.First(s.encryptState(), errUnsealNotRecorded)
+	}
+	s.autoUnseal.reason.Store(nil)
+	bar := opened.Barrier()
+	s.keys.Unseal(bar)
+	return s.explainMissedRekey(s.proposer.StartServing(ctx, v, bar))
+}
+
+var errUnsealNotRecorded = errs.Errorf(errs.AuditUnavailable,
+	"the node stays sealed, because its audit log cannot record the unseal: repair the audit log's disk, and unseal again")
+
+// decrypt decrypts the state and applies the entries received while sealed.
+func (s *Service) decrypt(opened *seal.Opened) (*replica.View, error) {
 	s.completeSelfSeal()
-	defer func() {
-		if errors.Is(err, seal.ErrRootUnknown) {
-			s.machine.AwaitCallbacks()
-			err = errs.Errorf(errs.ShareGeneration, "%s", s.missedRekeyReason())
-		}
-	}()
 	if err := s.machine.Unseal(opened); err != nil {
 		opened.Wipe()
 		if fatal := (*raftstore.Fatal)(nil); errors.As(err, &fatal) {
 			s.node.Fail(err)
 		}
-		return err
+		return nil, err
 	}
 	v := s.replica.View()
 	if v == nil { // the next log entry was a rekey
-		return seal.ErrRootUnknown
+		return nil, seal.ErrRootUnknown
 	}
-	s.audit.SetHashKey(v.Cluster.AuditKey)
-	s.auditDisasterRestore(v.State)
-	bar := opened.Barrier()
-	s.keys.Unseal(bar)
-	return s.proposer.StartServing(ctx, v, bar)
+	return v, nil
+}
+
+// explainMissedRekey replaces seal.ErrRootUnknown with an error that names the shares that the node needs.
+func (s *Service) explainMissedRekey(err error) error {
+	if !errors.Is(err, seal.ErrRootUnknown) {
+		return err
+	}
+	s.machine.AwaitCallbacks()
+	return errs.Errorf(errs.ShareGeneration, "%s", s.missedRekeyReason())
 }
 
 // VerifyShare validates and identifies a share without submitting it. Errors: errs.NotInitialized,

@@ -56,12 +56,10 @@ func (s *Service) ResetUnseal(o node.Origin, nonce, share string) (SealStatus, e
 		s.node.Count("sys/unseal-reset")
 		return s.SealStatus(), nil
 	}
-	s.ceremony.unsealing.Reset() // wipes the submitted shares from memory
-	s.ceremony.unsealing = nil
-	s.progress.Store(nil)
 	rec := s.node.NewRecord(o, "sys/unseal-reset")
 	rec.Outcome = audit.OutcomeOK
 	s.audit.AppendLate(rec)
+	s.discardShares()
 	return s.SealStatus(), nil
 }
 

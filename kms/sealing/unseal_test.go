@@ -43,6 +43,40 @@ func TestWrongSharesAreSlowedDown(t *testing.T) {
 	}
 }
 
+func TestUnsealIsRecordedBeforeTheNodeServes(t *testing.T) {
+	t.Parallel()
+	for name, unseal := range map[string]func(*kmstest.Node){
+		"shares":      (*kmstest.Node).Unseal,
+		"auto-unseal": func(n *kmstest.Node) { n.Sealing.AutoUnseal(t.Context()) },
+	} {
+		n := newSealedNode(t, reversingSeal{"a"})
+		var atRecord []error
+		n.Core.Audit.Observe(func(r *audit.Record) { // runs before the record is written
+			if r.Operation == "sys/unseal" {
+				_, err := n.Core.Begin(node.Origin{})
+				atRecord = append(atRecord, err)
+			}
+		})
+		unseal(n)
+		if len(atRecord) != 1 || !errors.Is(atRecord[0], errs.Sealed) {
+			t.Errorf("%s: a request just before the unseal's record got %v, want one rejection", name, atRecord)
+		}
+		if h := n.Sys.Health(); !h.Serving {
+			t.Errorf("%s: %+v", name, h)
+		}
+	}
+}
+
+func TestNodeStaysSealedIfTheUnsealCannotBeRecorded(t *testing.T) {
+	t.Parallel()
+	n := newSealedNode(t, reversingSeal{"a"})
+	n.Succeeds(n.Core.Audit.Close())
+	if _, err := n.Sealing.Unseal(t.Context(), node.Origin{}, n.Share); !errors.Is(err, errs.AuditUnavailable) || !n.Sealing.Sealed() {
+		t.Errorf("sealed is %t, with the error %v", n.Sealing.Sealed(), err)
+	}
+	n.Restart()
+}
+
 func TestNoOpUnsealResetsDoNotFillAuditLog(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
