@@ -24,13 +24,17 @@ const (
 )
 
 func main() {
-	listSkips := flag.Bool("list-skips", false, "list the skipped tests")
-	noSkips := flag.Bool("no-skips", false, "fail if a test is skipped, unless its reason names a SIGNET_ variable that turns it on")
+	var o options
+	flag.BoolVar(&o.listSkips, "list-skips", false, "list the skipped tests")
+	flag.BoolVar(&o.noSkips, "no-skips", false, "fail if a test is skipped, unless its reason names a SIGNET_ variable that turns it on")
+	flag.BoolVar(&o.rates, "rates", false, "list how often each test failed, if the input has several runs")
 	flag.Parse()
-	if !summarize(os.Stdin, os.Stdout, *listSkips, *noSkips) {
+	if !summarize(os.Stdin, os.Stdout, o) {
 		os.Exit(1)
 	}
 }
+
+type options struct{ listSkips, noSkips, rates bool }
 
 // event is a line of go test -json; see go doc test2json.
 type event struct{ Action, Package, Test, Output string }
@@ -40,9 +44,10 @@ type summary struct {
 	running          map[string]map[string][]string // package → unfinished test → its output; "" is the package's own
 	passed, packages int
 	skips, failures  []string
+	runs, failed     map[string]int // a package, or a package and a test → how often it ran, and failed
 }
 
-func summarize(in io.Reader, out io.Writer, listSkips, noSkips bool) (ok bool) {
+func summarize(in io.Reader, out io.Writer, o options) (ok bool) {
 	lines := make(chan []byte)
 	go func() {
 		defer close(lines)
@@ -53,7 +58,7 @@ func summarize(in io.Reader, out io.Writer, listSkips, noSkips bool) (ok bool) {
 			}
 		}
 	}()
-	s := summary{out: out, running: map[string]map[string][]string{}}
+	s := summary{out: out, running: map[string]map[string][]string{}, runs: map[string]int{}, failed: map[string]int{}}
 	start, progress := time.Now(), time.NewTicker(quiet)
 	defer progress.Stop()
 	for {
@@ -66,7 +71,7 @@ func summarize(in io.Reader, out io.Writer, listSkips, noSkips bool) (ok bool) {
 			fmt.Fprintf(out, "... %s, %d passed, %s\n", time.Since(start).Round(time.Second), s.passed, doing)
 		case line, more := <-lines:
 			if !more {
-				return s.finish(listSkips, noSkips)
+				return s.finish(o)
 			}
 			var e event
 			if json.Unmarshal(line, &e) != nil {
@@ -93,10 +98,20 @@ func (s *summary) add(e event) {
 		}
 	case e.Action != "pass" && e.Action != "fail" && e.Action != "skip":
 	case e.Test == "":
+		s.count(e)
 		s.endPackage(e)
 	default:
+		s.count(e)
 		s.endTest(e, tests[e.Test])
 		delete(tests, e.Test)
+	}
+}
+
+// count notes that a test or a package has ended.
+func (s *summary) count(e event) {
+	name := strings.TrimSpace(strings.Replace(e.Package, module, "./", 1) + " " + e.Test)
+	if s.runs[name]++; e.Action == "fail" {
+		s.failed[name]++
 	}
 }
 
@@ -138,15 +153,25 @@ func (s *summary) endPackage(e event) {
 	}
 }
 
-func (s *summary) finish(listSkips, noSkips bool) (ok bool) {
+func (s *summary) finish(o options) (ok bool) {
 	fmt.Fprintln(s.out)
+	if o.rates { // each run has reported the same skips
+		slices.Sort(s.skips)
+		s.skips = slices.Compact(s.skips)
+	}
 	for _, skip := range s.skips {
-		if noSkips && !strings.Contains(skip, "SIGNET_") {
+		if o.noSkips && !strings.Contains(skip, "SIGNET_") {
 			s.failures = append(s.failures, "FAIL\t--no-skips: "+skip)
-		} else if listSkips {
+		} else if o.listSkips {
 			fmt.Fprint(s.out, skip)
 		}
 	}
-	fmt.Fprintf(s.out, "%stests passed: %d, skipped: %d, packages: %d\n", strings.Join(s.failures, ""), s.passed, len(s.skips), s.packages)
+	fmt.Fprint(s.out, strings.Join(s.failures, ""))
+	if o.rates {
+		for _, name := range slices.Sorted(maps.Keys(s.failed)) {
+			fmt.Fprintf(s.out, "failed in %d of %d runs: %s\n", s.failed[name], s.runs[name], name)
+		}
+	}
+	fmt.Fprintf(s.out, "tests passed: %d, skipped: %d, packages: %d\n", s.passed, len(s.skips), s.packages)
 	return len(s.failures) == 0 && len(s.running) == 0 && s.packages > 0
 }

@@ -41,10 +41,20 @@ func TestVerdicts(t *testing.T) {
 		{"cut off", passing + `{"Action":"start","Package":"q"}`, "packages: 1", false},
 	} {
 		var out strings.Builder
-		ok := summarize(strings.NewReader(c.in), &out, true, true)
+		ok := summarize(strings.NewReader(c.in), &out, options{listSkips: true, noSkips: true})
 		if ok != c.ok || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "chatter") {
 			t.Errorf("%s: ok is %v, with\n%s", c.name, ok, &out)
 		}
+	}
+}
+
+func TestRatesOfFailures(t *testing.T) {
+	t.Parallel()
+	passing, failing := stream("", "pass", "pass", "ok"), stream("wrong", "fail", "fail", "FAIL")
+	var out strings.Builder
+	ok := summarize(strings.NewReader(passing+failing+passing), &out, options{rates: true})
+	if want := "failed in 1 of 3 runs: p\nfailed in 1 of 3 runs: p TestA\ntests passed: 2,"; ok || !strings.Contains(out.String(), want) {
+		t.Errorf("ok is %v, with\n%s", ok, &out)
 	}
 }
 
@@ -59,7 +69,7 @@ func TestProgressWhileAllIsQuiet(t *testing.T) {
 			_ = w.Close()
 		}()
 		var out strings.Builder
-		summarize(r, &out, false, false)
+		summarize(r, &out, options{})
 		if want := "... 15s, 0 passed, compiling\n... 30s, 0 passed, testing api\n"; !strings.HasPrefix(out.String(), want) {
 			t.Errorf("got\n%s", &out)
 		}
