@@ -10,10 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
 
-// stall is a time in which this node's tree has not grown, although records wait for it.
+// stall is a time in which this node has published no checkpoint, although records wait for one.
 type stall struct {
-	since time.Time // on the monotonic clock; zero if there is no stall
-	head  uint64    // number of the head at that time
+	since   time.Time // on the monotonic clock; zero if there is no stall
+	waiting time.Time // the value of checkpoint.Service.Waiting, which changes with any progress
 }
 
 func (s stall) length() time.Duration {
@@ -88,21 +88,17 @@ func (s *Service) ownTree() *auditstate.Tree {
 }
 
 // checkCheckpoints adds a finding if this node's records have waited too long for a checkpoint. The
-// time begins again with each new head, so an adoption may take as long as it needs.
+// time starts again with each published checkpoint, so an adoption may take as long as it needs.
 func (s *Service) checkCheckpoints(found map[key]finding) {
-	var head uint64
-	if t := s.ownTree(); t != nil {
-		head = t.Head.Number
-	}
-	v := s.node.Replica.View()
-	waits := v != nil && v.AtLevel(auditstate.Level) && !s.checkpoints.Waiting().IsZero()
+	v, waiting := s.node.Replica.View(), s.checkpoints.Waiting()
+	waits := v != nil && v.AtLevel(auditstate.Level) && !waiting.IsZero()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case !waits:
 		s.stall = stall{}
-	case s.stall.since.IsZero() || head != s.stall.head:
-		s.stall = stall{time.Now(), head}
+	case !waiting.Equal(s.stall.waiting):
+		s.stall = stall{time.Now(), waiting}
 	case s.stall.length() >= s.maxStall:
 		found[key{Alarm: checkpointOld}] = finding{true, map[string]string{"waiting_since": s.stall.since.UTC().Format(time.RFC3339)}}
 	}

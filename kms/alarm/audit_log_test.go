@@ -120,6 +120,11 @@ func TestAnOldCheckpoint(t *testing.T) {
 	n.after(quiet)
 	n.Alarms.SetMaxStall(0)
 	n.after(time.Second, "raised audit_checkpoint_old")
+	// The alarm's own record gives the tree a new head. That is no progress while it cannot be published.
+	if _, err := n.Checkpoints.Checkpoint(t.Context()); err == nil {
+		t.Fatal("the checkpoint was published")
+	}
+	n.after(time.Second)
 	if stalled, _ := n.gauge("signet_audit_checkpoint_stalled_seconds"); stalled <= 0 {
 		t.Errorf("stalled for %v seconds", stalled)
 	}

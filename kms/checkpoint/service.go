@@ -71,7 +71,7 @@ func New(n *node.Node) *Service {
 
 // Run makes a checkpoint every ten seconds while the log grows, and one at once after an unseal.
 func (s *Service) Run(ctx context.Context) {
-	var serving uint64
+	var serving, head uint64
 	var due time.Time
 	var logged string
 	for ; ctx.Err() == nil; clock.Sleep(ctx, poll) {
@@ -101,12 +101,16 @@ func (s *Service) Run(ctx context.Context) {
 		case t.Last() >= want:
 			s.waiting.Store(0)
 			logged, due = "", time.Now().Add(period)
+		case t.Head.Number != head: // one step of a long adoption
+			head = t.Head.Number
+			s.waiting.Store(clock.Now().UnixNano())
 		}
 	}
 }
 
 // Waiting returns since when this node, while unsealed, has tried in vain to get all its records into
-// a checkpoint, or the zero time. It is also set while the records on disk are being adopted.
+// a checkpoint, or the zero time. While the records on disk are being adopted, it is the time of the
+// latest step.
 func (s *Service) Waiting() time.Time {
 	if at := s.waiting.Load(); at != 0 && s.node.Replica.ServingPeriod.Load() != 0 {
 		return time.Unix(0, at)
