@@ -86,7 +86,11 @@ func bindings(role *authstate.ExternalRole) []external.Binding {
 		all = append(all, external.Binding{Name: "bound_subject", Values: []string{r.Subject}})
 	}
 	for _, b := range compile(r).bounds {
-		all = append(all, external.Binding{Name: "bound_claims." + b.claim, Values: slices.Concat(b.texts, b.literals), Glob: r.Glob})
+		values := b.texts
+		for _, literal := range b.literals { // true and "true" admit different tokens
+			values = append(values, literal+" (not a string)")
+		}
+		all = append(all, external.Binding{Name: "bound_claims." + b.claim, Values: values, Glob: r.Glob})
 	}
 	return all
 }

@@ -29,6 +29,7 @@ func TestUpdateThatWidensOrCannotMatchIsWarnedOf(t *testing.T) {
 		text          string
 	}{
 		{binds(object{"id": 1, "ref": "main"}), binds(object{"ref": "next"}), `bound_claims.id is no longer bound; bound_claims.ref now admits "next"`},
+		{binds(object{"id": "1"}), binds(object{"id": 1}), `bound_claims.id now admits "1 (not a string)"`},
 		{binds(object{"id": 1}), object{"bound_subject": ""}, "bound_subject is no longer bound"},
 		{nil, object{"bound_audiences": "other"}, `bound_audiences now admits "other"`},
 		{binds(object{"ref": "v*"}), object{"bound_claims_type": "glob"}, `ref now admits "v*"`},
