@@ -102,6 +102,8 @@ Environment:
   SIGNET_CLIENT_CERT  PEM file of a client certificate
   SIGNET_CLIENT_KEY   PEM file of its key
   SIGNET_FORMAT       table or json
+  SIGNET_MIN_STREAM_VERSION
+                      2 makes decrypt and rewrap reject streams of version 1
 
 Exit codes: 0 done, 1 server or network error, 2 usage, 3 sealed, 4 negative verdict,
             5 incomplete answer from the audit logs, 6 a key has leaked,

@@ -33,22 +33,22 @@ that key is sent. The result is binary. "signet decrypt" takes both forms.`,
 	stream := cmd.Flags().Bool("stream", false, "encrypt under a data key, whatever the size")
 	to := outFlag(c, cmd)
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
-		encrypt := func(plaintext []byte) (wire.EncryptData, error) {
-			req.Plaintext = wire.BytesOf(plaintext)
-			return t.Encrypt(ctx, key, req)
-		}
 		var input []byte
 		var err error
 		if !*stream {
 			input, err = in.ReadAtMost(cli.MaxInput)
 		}
 		if *stream || cli.IsTooLarge(err) {
-			return result{}, to.stream(true, func(w io.Writer) error { return encryptStream(w, in.Stream(ctx, "encrypting"), encrypt) })
+			return result{}, encryptStream(ctx, to, streamKey{t, key, req.AssociatedData, req.Context, req.KeyVersion}, func(w io.Writer) error {
+				_, err := io.Copy(w, in.Stream(ctx, "encrypting"))
+				return err
+			})
 		}
 		if err != nil {
 			return result{}, err
 		}
-		out, err := encrypt(input)
+		req.Plaintext = wire.BytesOf(input)
+		out, err := t.Encrypt(ctx, key, req)
 		return to.save(result{value: out, table: cli.Line(cli.Printable(out.Ciphertext))}, err)
 	})
 }
@@ -60,24 +60,34 @@ func newDecryptCommand(c *cli.Env) *cobra.Command {
 plaintext byte for byte. With -o json the plaintext is base64-encoded.
 
 A stream may have any size. If it was changed or cut, no output is left that looks
-complete; only between two pipes must the reader check the exit code.`,
+complete; only between two pipes must the reader check the exit code.
+
+A stream of version 1 can be forged, so it is decrypted with a warning. Convert such
+streams with "signet rewrap --upgrade-stream", then set --min-stream-version 2.`,
 	}
 	var req wire.DecryptRequest
 	aadFlag(cmd, &req.AssociatedData)
 	contextFlag(cmd, &req.Context)
+	minStreamFlag(cmd)
 	to := outFlag(c, cmd)
-	return onInput(c, cli.Wrappable(cmd), func(ctx context.Context, t client.Transit, key string, in *cli.Input) (_ result, err error) {
-		var stream bool
-		if req.Ciphertext, stream, err = readCiphertext(cmd, in); err != nil {
+	return onInput(c, cli.Wrappable(cmd), func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
+		ciphertext, stream, err := readCiphertext(cmd, in)
+		if err != nil {
 			return result{}, err
 		}
-		if cmd.Flags().Changed(cli.WrapFlag) && (stream || cmd.Flags().Changed("out")) {
+		if cmd.Flags().Changed(cli.WrapFlag) && (stream != nil || cmd.Flags().Changed("out")) {
 			return result{}, cli.Usage(cmd, "--"+cli.WrapFlag+" cannot be used with a stream, or with --out")
 		}
-		plaintext, err := t.Decrypt(ctx, key, req)
-		if stream && err == nil {
-			return result{}, decryptStream(ctx, to, in, plaintext)
+		if stream != nil {
+			dataKey, err := streamKey{transit: t, name: key, aad: req.AssociatedData, context: req.Context}.open(ctx, *stream)
+			if err != nil {
+				return result{}, err
+			}
+			warnOfOldStream(c, stream)
+			return result{}, decryptStream(ctx, to, in, *stream, dataKey)
 		}
+		req.Ciphertext = ciphertext
+		plaintext, err := t.Decrypt(ctx, key, req)
 		return to.save(result{value: wire.DecryptData{Plaintext: wire.BytesOf(plaintext)}, table: func(w io.Writer) error {
 			_, err := w.Write(plaintext)
 			return err
@@ -90,44 +100,60 @@ func newRewrapCommand(c *cli.Env) *cobra.Command {
 		Use: "rewrap KEY FILE|-", Short: "re-encrypt a ciphertext with a newer key version",
 		Long: `Reads a ciphertext from a file, or from stdin with -, and prints it re-encrypted with
 the latest version of the key. The plaintext never leaves the server. Of a stream, only
-the data key is re-encrypted, and the rest is copied unchecked.`,
-		Example: "  signet key rotate box\n  signet rewrap box secret.enc",
+the data key is re-encrypted, and the rest is copied unchecked.
+
+With --upgrade-stream, a stream of version 1 is instead decrypted here and encrypted
+again as version 2. That needs permission to decrypt and to encrypt. Other input is
+rewrapped as usual.`,
+		Example: "  signet key rotate box\n  signet rewrap box secret.enc\n  signet rewrap box old.enc --upgrade-stream --out new.enc",
 	}
 	var req wire.RewrapRequest
 	aadFlag(cmd, &req.AssociatedData)
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
+	minStreamFlag(cmd)
+	upgrade := cmd.Flags().Bool("upgrade-stream", false, "convert a stream of version 1 to version 2")
 	to := outFlag(c, cmd)
-	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (_ result, err error) {
-		var stream bool
-		if req.Ciphertext, stream, err = readCiphertext(cmd, in); err != nil {
+	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
+		ciphertext, stream, err := readCiphertext(cmd, in)
+		if err != nil {
 			return result{}, err
 		}
-		out, err := t.Rewrap(ctx, key, req)
-		if stream && err == nil {
-			return result{}, to.stream(true, func(w io.Writer) error {
-				_, err := io.Copy(w, io.MultiReader(strings.NewReader(streamHeader(out.Ciphertext)), in.Stream(ctx, "copying")))
-				return err
-			})
+		if stream != nil {
+			k := streamKey{t, key, req.AssociatedData, req.Context, req.KeyVersion}
+			if *upgrade && stream.format == streamV1 {
+				return result{}, upgradeStream(ctx, to, in, *stream, k)
+			}
+			warnOfOldStream(c, stream)
+			return result{}, rewrapStream(ctx, to, in, *stream, k)
 		}
+		req.Ciphertext = ciphertext
+		out, err := t.Rewrap(ctx, key, req)
 		return to.save(result{value: out, table: cli.Line(cli.Printable(out.Ciphertext))}, err)
 	})
 }
 
-// readCiphertext returns the ciphertext in the input. For a stream that is the data key's, and the input then
-// continues after its first line.
-func readCiphertext(cmd *cobra.Command, in *cli.Input) (ciphertext string, stream bool, err error) {
+// readCiphertext returns either the ciphertext in the input, or the header of a stream. The input then continues
+// after the header. cmd must have the flag of minStreamFlag.
+func readCiphertext(cmd *cobra.Command, in *cli.Input) (ciphertext string, stream *streamHeader, err error) {
+	acceptV1, err := acceptsStreamV1(cmd)
+	if err != nil {
+		return "", nil, err
+	}
 	if in.HasPrefix(streamName) {
-		ciphertext, err = readStreamHeader(in)
-		return ciphertext, true, err
+		h, err := readStreamHeader(in)
+		if h.format == streamV1 && !acceptV1 {
+			err = errStreamTooOld
+		}
+		return "", &h, err
 	}
 	input, err := in.ReadAtMost(maxCiphertext)
 	if err != nil {
-		return "", false, err
+		return "", nil, err
 	}
 	if text, _ := savedtext.Decode(input[:min(len(input), 2*len(streamName)+2)&^1]); strings.HasPrefix(string(text), streamName) {
-		return "", false, errStreamAsText
+		return "", nil, errStreamAsText
 	}
 	ciphertext, err = ciphertextIn(cmd, input)
-	return ciphertext, false, err
+	return ciphertext, nil, err
 }

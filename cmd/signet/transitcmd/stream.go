@@ -2,24 +2,23 @@ package transitcmd
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/tink-crypto/tink-go/v2/streamingaead/subtle"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 // A stream is a line of text, followed by Tink's AES-GCM-HKDF streaming AEAD. The line has the format's name and
 // version, and the data key as a transit ciphertext. Only name and version are associated data, so that a rewrap can
-// replace the ciphertext; another data key fails at the first segment. docs/keys.md has the parameters.
+// replace the ciphertext; another data key fails at the first segment. docs/keys.md describes both versions.
 const (
 	streamName    = "signet-stream-"
-	streamFormat  = streamName + "v1"
-	dataKeySize   = 32
+	streamV1      = streamName + "v1" // is read and rewrapped, but never created; see binding
+	streamV2      = streamName + "v2"
 	streamSegment = 1 << 20
 )
 
@@ -29,85 +28,130 @@ var (
 		"PowerShell's > and some transfers do that: write a stream with --out, and copy it as binary")
 )
 
-func streamHeader(ciphertext string) string { return streamFormat + " " + ciphertext + "\n" }
+// A streamHeader is the first line of a stream.
+type streamHeader struct {
+	format     string
+	binding    binding // empty in version 1
+	ciphertext string
+}
+
+func (h streamHeader) line() string {
+	if h.format == streamV1 {
+		return h.format + " " + h.ciphertext + "\n"
+	}
+	return h.format + " " + string(h.binding) + " " + h.ciphertext + "\n"
+}
+
+// readStreamHeader consumes a stream's first line.
+func readStreamHeader(in *cli.Input) (streamHeader, error) {
+	line, err := in.ReadLine()
+	format, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+	switch {
+	case err != nil:
+		return streamHeader{}, errStreamDamaged
+	case strings.HasSuffix(rest, "\r"):
+		return streamHeader{}, errStreamAsText
+	case format == streamV1:
+		return streamHeader{format: format, ciphertext: rest}, nil
+	case format != streamV2:
+		return streamHeader{}, errors.New("the stream has a format that this program does not know; a newer one may")
+	}
+	name, ciphertext, _ := strings.Cut(rest, " ")
+	if !slices.Contains([]binding{bindAAD, bindContext, bindRSA}, binding(name)) {
+		return streamHeader{}, errStreamDamaged
+	}
+	return streamHeader{format, binding(name), ciphertext}, nil
+}
 
 func streamCipher(dataKey []byte) (*subtle.AESGCMHKDF, error) {
 	return subtle.NewAESGCMHKDF(dataKey, "SHA256", dataKeySize, streamSegment, 0)
 }
 
-// encryptStream writes a stream under a new data key. The key is made here and sent to encrypt, so that a stream
-// needs the same policy as a small file.
-func encryptStream(w io.Writer, plaintext io.Reader, encrypt func([]byte) (wire.EncryptData, error)) error {
-	dataKey := make([]byte, dataKeySize)
-	_, _ = rand.Read(dataKey) // never fails: crypto/rand crashes the process instead
-	wrapped, err := encrypt(dataKey)
-	if err != nil {
-		return err
-	}
+// writeStream writes a header, and then encrypts what fill writes.
+func writeStream(w io.Writer, h streamHeader, dataKey []byte, fill func(io.Writer) error) error {
 	cipher, err := streamCipher(dataKey)
 	if err != nil {
 		return err
 	}
-	if _, err := io.WriteString(w, streamHeader(wrapped.Ciphertext)); err != nil {
+	if _, err := io.WriteString(w, h.line()); err != nil {
 		return err
 	}
-	sealed, err := cipher.NewEncryptingWriter(w, []byte(streamFormat))
+	sealed, err := cipher.NewEncryptingWriter(w, []byte(h.format))
 	if err != nil {
 		return err
 	}
-	if _, err := io.Copy(sealed, plaintext); err != nil {
+	if err := fill(sealed); err != nil {
 		return err // without Close, which would mark what was written as complete
 	}
 	return sealed.Close()
 }
 
-// readStreamHeader consumes a stream's first line, and returns the ciphertext of its data key.
-func readStreamHeader(in *cli.Input) (string, error) {
-	line, err := in.ReadLine()
-	format, ciphertext, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-	switch {
-	case err != nil:
-		return "", errStreamDamaged
-	case strings.HasSuffix(ciphertext, "\r"):
-		return "", errStreamAsText
-	case format != streamFormat:
-		return "", errors.New("the stream has a format that this program does not know; a newer one may")
-	}
-	return ciphertext, nil
+// encryptStream writes what fill writes as a stream, under a new data key.
+func encryptStream(ctx context.Context, to *output, key streamKey, fill func(io.Writer) error) error {
+	return to.stream(true, func(w io.Writer) error {
+		h, dataKey, err := key.generate(ctx)
+		if err != nil {
+			return err
+		}
+		return writeStream(w, h, dataKey, fill)
+	})
 }
 
-// decryptStream writes the plaintext of the segments after a stream's first line. What has gone into a pipe cannot be
-// taken back, so for a pipe a file is first checked to its end.
-func decryptStream(ctx context.Context, to *output, in *cli.Input, dataKey []byte) error {
+// decryptSegments writes the plaintext of the segments that follow the header h.
+func decryptSegments(w io.Writer, segments io.Reader, h streamHeader, dataKey []byte) error {
 	cipher, err := streamCipher(dataKey)
 	if err != nil {
-		return errStreamDamaged
+		return err
 	}
-	decrypt := func(w io.Writer, doing string) error {
-		source := &watchedReader{r: in.Stream(ctx, doing)}
-		opened, err := cipher.NewDecryptingReader(source, []byte(streamFormat))
-		if err == nil {
-			plain := &watchedReader{r: opened}
-			if _, err := io.Copy(w, plain); plain.err == nil {
-				return err // nil, or that of w
-			}
+	source := &watchedReader{r: segments}
+	opened, err := cipher.NewDecryptingReader(source, []byte(h.format))
+	if err == nil {
+		plain := &watchedReader{r: opened}
+		if _, err := io.Copy(w, plain); plain.err == nil {
+			return err // nil, or that of w
 		}
-		if source.err != nil {
-			return source.err
-		}
-		return errStreamDamaged
 	}
+	if source.err != nil {
+		return source.err
+	}
+	return errStreamDamaged
+}
+
+// decryptStream writes the plaintext of the input after its header. What has gone into a pipe cannot be taken back,
+// so for a pipe a file is first checked to its end.
+func decryptStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, dataKey []byte) error {
 	return to.stream(false, func(w io.Writer) error {
 		if back := in.Mark(); back != nil && !to.canDiscard() {
-			if err := decrypt(io.Discard, "checking"); err != nil {
+			if err := decryptSegments(io.Discard, in.Stream(ctx, "checking"), h, dataKey); err != nil {
 				return err
 			}
 			if err := back(); err != nil {
 				return err
 			}
 		}
-		return decrypt(w, "decrypting")
+		return decryptSegments(w, in.Stream(ctx, "decrypting"), h, dataKey)
 	})
+}
+
+// rewrapStream copies the input after its header, behind a header with the data key's new ciphertext.
+func rewrapStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, key streamKey) error {
+	h, err := key.rewrap(ctx, h)
+	if err != nil {
+		return err
+	}
+	return to.stream(true, func(w io.Writer) error {
+		_, err := io.Copy(w, io.MultiReader(strings.NewReader(h.line()), in.Stream(ctx, "copying")))
+		return err
+	})
+}
+
+// upgradeStream decrypts the input after its header, and encrypts it again in the current format.
+func upgradeStream(ctx context.Context, to *output, in *cli.Input, h streamHeader, key streamKey) error {
+	dataKey, err := key.open(ctx, h)
+	if err != nil {
+		return err
+	}
+	return encryptStream(ctx, to, key, func(w io.Writer) error { return decryptSegments(w, in.Stream(ctx, "upgrading"), h, dataKey) })
 }
 
 // watchedReader keeps a reader's error, to tell a failed read from a failed check or write.

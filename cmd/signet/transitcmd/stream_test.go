@@ -3,11 +3,11 @@ package transitcmd
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -18,10 +18,10 @@ func TestStreamOpensOnlyWhole(t *testing.T) {
 	for _, size := range []int{0, 1, streamSegment - tinkHeader - tag, 2*streamSegment + 5} {
 		plaintext := bytes.Repeat([]byte{7}, size)
 		var sealed bytes.Buffer
-		var dataKey []byte
-		if err := encryptStream(&sealed, bytes.NewReader(plaintext), func(key []byte) (wire.EncryptData, error) {
-			dataKey = key
-			return wire.EncryptData{Ciphertext: "vault:v1:x"}, nil
+		header, dataKey := streamHeader{streamV2, bindAAD, "vault:v1:x"}, make([]byte, dataKeySize)
+		if err := writeStream(&sealed, header, dataKey, func(w io.Writer) error {
+			_, err := w.Write(plaintext)
+			return err
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -37,12 +37,13 @@ func TestStreamOpensOnlyWhole(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer in.Close()
-			if _, err = readStreamHeader(in); err == nil {
-				err = decryptStream(t.Context(), &output{c: c, path: new("")}, in, dataKey)
+			h, err := readStreamHeader(in)
+			if err == nil {
+				err = decryptStream(t.Context(), &output{c: c, path: new("")}, in, h, dataKey)
 			}
 			return out.Bytes(), err
 		}
-		whole, line := sealed.Bytes(), len(streamHeader("vault:v1:x"))
+		whole, line := sealed.Bytes(), len(header.line())
 		if got, err := open(whole); err != nil || !bytes.Equal(got, plaintext) {
 			t.Fatalf("%d bytes: got %d, %v", size, len(got), err)
 		}

@@ -1,0 +1,41 @@
+package transitcmd
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+const (
+	minStreamName     = "min-stream-version"
+	minStreamVariable = "SIGNET_MIN_STREAM_VERSION"
+)
+
+var errStreamTooOld = cli.WithHints(errors.New("the stream has version 1, which can be forged, and the minimum stream version is 2"),
+	"if you trust this file, convert it with: signet rewrap KEY FILE --upgrade-stream --"+minStreamName+" 1 --out NEW")
+
+func minStreamFlag(cmd *cobra.Command) {
+	cli.AddNonEmptyFlag(cmd, minStreamName, "reject streams below this `version`: 1 or 2 (default: "+minStreamVariable+", or 1)")
+}
+
+// acceptsStreamV1 reads the minimum stream version from the flag or the environment.
+func acceptsStreamV1(cmd *cobra.Command) (bool, error) {
+	version, from := cmd.Flag(minStreamName).Value.String(), "--"+minStreamName
+	if version == "" {
+		version, from = savedtext.Getenv(minStreamVariable), minStreamVariable
+	}
+	if version != "" && version != "1" && version != "2" {
+		return false, cli.Usage(cmd, from+" must be 1 or 2, not "+cli.Printable(version))
+	}
+	return version != "2", nil
+}
+
+func warnOfOldStream(c *cli.Env, h *streamHeader) {
+	if h.format == streamV1 {
+		c.Note("warning: this stream has version 1, which can be forged; " +
+			"if you trust it, convert it with 'signet rewrap --upgrade-stream', and then set " + minStreamVariable + "=2")
+	}
+}
