@@ -112,6 +112,33 @@ func TestExternalRoleEndsAsAnAppRoleDoes(t *testing.T) {
 	m.refused(externalConfig("a"), stateerr.ErrMountMissing)
 }
 
+func TestNarrowingWriteEndsOnlyUnprovenRenewals(t *testing.T) {
+	t.Parallel()
+	role, config := externalRole("other", 60), externalConfig("b")
+	role.EndUnproven, config.EndUnproven = true, true
+	for _, write := range []Command{role, config} {
+		m := withExternalRole(t)
+		unproven, ofOtherRole := m.externalLogin("unproven"), m.externalLogin("of other role")
+		unproven.Proof, ofOtherRole.Proof, ofOtherRole.Token.Meta[authstate.LoginRole] = nil, nil, "other"
+		older := At(write, stored.Release06Level-1)
+		if LevelOf(write) != stored.Release06Level || LevelOf(older) != stored.PlatformLevel {
+			t.Errorf("%T: levels %d and %d", write, LevelOf(write), LevelOf(older))
+		}
+		for _, c := range []Command{m.externalLogin("proven"), unproven, ofOtherRole, older} {
+			m.ok(c)
+		}
+		if !m.s.Token(hash("unproven")).Renewable {
+			t.Errorf("%T ends renewals below its level", write)
+		}
+		m.ok(write)
+		for name, want := range map[string]bool{"proven": true, "unproven": false, "of other role": write == role} {
+			if got := m.s.Token(hash(name)).Renewable; got != want {
+				t.Errorf("%T: the token %q has renewable %t", write, name, got)
+			}
+		}
+	}
+}
+
 func TestExternalMountNeedsItsLevel(t *testing.T) {
 	t.Parallel()
 	for _, typ := range []string{mounts.JWTMount, mounts.OIDCMount, mounts.KubernetesMount, mounts.CertMount} {

@@ -167,9 +167,11 @@ func goldenCommands() map[string]Command {
 		"rotate-issuer-alg":      &issuerstate.RotateIssuer{Issuer: "acme", Version: rsaVersion("acme", 2, "RS256")},
 		"delete-foreign":         &issuerstate.DeleteForeign{Name: "corp"},
 
-		"put-external-config":  externalConfig("https://ci.example"),
-		"put-external-role":    externalRole("main", 60),
-		"delete-external-role": &authstate.DeleteExternalRole{Name: "ci/deploy"},
+		"put-external-config":    externalConfig("https://ci.example"),
+		"put-external-role":      externalRole("main", 60),
+		"narrow-external-config": &authstate.PutExternalConfig{Config: externalConfig("b").Config, EndUnproven: true},
+		"narrow-external-role":   &authstate.PutExternalRole{Role: externalRole("other", 60).Role, EndUnproven: true},
+		"delete-external-role":   &authstate.DeleteExternalRole{Name: "ci/deploy"},
 		"login-external": &authstate.LoginExternal{Role: "ci/deploy", RoleIndex: 1, ConfigIndex: 2, Batch: true,
 			Token: authstate.Token{Hash: hash("t"), Accessor: "a"}, Proof: stored.Secret("p")},
 	}

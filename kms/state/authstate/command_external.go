@@ -13,6 +13,18 @@ import (
 type PutExternalConfig struct {
 	Config ExternalConfig `codec:"c"`
 	stored.Basis
+
+	EndUnproven bool `codec:"e,omitempty"` // as in PutExternalRole, for all roles of the mount
+}
+
+func (c *PutExternalConfig) MinLevel() uint64 {
+	return stored.LevelIf(c.EndUnproven, stored.Release06Level)
+}
+
+func (c *PutExternalConfig) Downgrade(uint64) stored.Command {
+	d := *c
+	d.EndUnproven = false
+	return &d
 }
 
 func (c *PutExternalConfig) Apply(tx *Txn) error {
@@ -25,6 +37,9 @@ func (c *PutExternalConfig) Apply(tx *Txn) error {
 	}
 	config.Index = tx.Index
 	tx.externalConfigs.Insert([]byte(m.UUID), &config)
+	if c.EndUnproven {
+		tx.endRenewals(unproven(m, ""))
+	}
 	return nil
 }
 
@@ -32,11 +47,21 @@ func (c *PutExternalConfig) Apply(tx *Txn) error {
 type PutExternalRole struct {
 	Role ExternalRole `codec:"r"`
 	stored.Basis
+
+	// EndUnproven makes the role's tokens that have no Proof non-renewable. It is set if the write narrows the
+	// role, because a renewal cannot check such a token against the new rule.
+	EndUnproven bool `codec:"e,omitempty"`
 }
 
+func (c *PutExternalRole) MinLevel() uint64 {
+	return stored.LevelIf(c.EndUnproven, stored.Release06Level)
+}
+
+func (c *PutExternalRole) Downgrade(uint64) stored.Command { d := *c; d.EndUnproven = false; return &d }
+
 func (c *PutExternalRole) Apply(tx *Txn) error {
-	r := c.Role
-	if m := mountOfRole(tx, r.Name); m == nil || !m.IsExternal() {
+	r, m := c.Role, mountOfRole(tx, c.Role.Name)
+	if m == nil || !m.IsExternal() {
 		return stateerr.ErrMountMissing
 	}
 	if err := stored.CheckBasis(c.Basis, tx.ExternalRole(r.Name)); err != nil {
@@ -47,6 +72,9 @@ func (c *PutExternalRole) Apply(tx *Txn) error {
 	}
 	r.Index = tx.Index
 	tx.externalRoles.Insert([]byte(r.Name), &r)
+	if c.EndUnproven {
+		tx.endRenewals(unproven(m, r.ShortName()))
+	}
 	return nil
 }
 

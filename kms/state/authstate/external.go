@@ -1,6 +1,8 @@
 package authstate
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -105,6 +107,32 @@ type JWTConfig struct {
 	ResponseTypes      []string `codec:"t,omitempty"`
 }
 
+// IssuerName returns the issuer whose JWTs the mount accepts, without a final slash. A discovery document
+// must name its own URL as the issuer unless one is bound, so the name is known without a fetch.
+func (c *JWTConfig) IssuerName() string {
+	return cmp.Or(strings.TrimSuffix(c.Issuer, "/"), c.DiscoveryBase())
+}
+
+// DiscoveryBase returns DiscoveryURL without the optional well-known path and final slash.
+func (c *JWTConfig) DiscoveryBase() string {
+	return strings.TrimSuffix(strings.TrimSuffix(c.DiscoveryURL, "/.well-known/openid-configuration"), "/")
+}
+
+// KeySources returns the pasted keys and the URLs that supply keys, sorted.
+func (c *JWTConfig) KeySources() (sources []string) {
+	if c.DiscoveryURL != "" {
+		sources = append(sources, c.DiscoveryBase())
+	}
+	for _, set := range c.JWKS {
+		sources = append(sources, set.URL)
+	}
+	for _, key := range c.Keys {
+		sources = append(sources, strings.TrimSpace(key))
+	}
+	slices.Sort(sources)
+	return sources
+}
+
 // JWKSSource is the URL of a JWK Set.
 type JWKSSource struct {
 	URL string `codec:"u"`
@@ -149,6 +177,27 @@ func (s *Table) RenewalBasis(m *mounts.Mount, r *ExternalRole) stored.Basis {
 
 func (s *Table) revisions(m *mounts.Mount, r *ExternalRole) *[]uint64 {
 	return &[]uint64{r.Index, s.ExternalConfig(m).Revision()}
+}
+
+// unproven selects the renewable tokens of m's logins that have no Proof. Unless role is "", they must be
+// of the role with that short name.
+func unproven(m *mounts.Mount, role string) func(*Token) bool {
+	path := m.LoginPath()
+	return func(t *Token) bool {
+		return t.Path == path && t.Renewable && len(t.Proof) == 0 && (role == "" || t.Meta[LoginRole] == role)
+	}
+}
+
+// CountUnproven counts the unexpired tokens that a command with EndUnproven would make non-renewable. role is
+// a short name, or "" for all roles of m. It scans all tokens.
+func (s *Table) CountUnproven(m *mounts.Mount, role string, now int64) (n int) {
+	selected := unproven(m, role)
+	for _, t := range s.TokenTree.Values(nil) {
+		if selected(t) && !t.Expired(now) {
+			n++
+		}
+	}
+	return n
 }
 
 // ShortName returns the role's name within its mount.
