@@ -53,6 +53,7 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.JWTAuthConfigData, err err
 
 // WriteConfig replaces the mount's settings, and every node drops the keys that it has fetched. The keys
 // are fetched once as a test. As in Vault, failed discovery is an error; a failed JWKS URL gets a warning.
+// So does failed discovery at the stored URL, or nobody could drop a withdrawn key during an outage.
 func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAuthConfigRequest) error {
 	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, stored *authstate.ExternalConfig) error {
 		config := configOf(&req)
@@ -65,27 +66,54 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 		if i.Err != nil {
 			return badRequest("%s: %v", source, i.Err)
 		}
-		if err := i.Keys.Check(ctx); err != nil && config.DiscoveryURL != "" {
-			return badRequest("error checking oidc discovery URL: %s", outbound.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem"))
-		} else if err != nil {
-			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
-		}
-		if p, _ := i.Keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
+		if err := s.tryIssuer(ctx, c, i, stored.JWT, config); err != nil {
+			return err
 		}
 		if m, err := s.Mount(c, "config"); err == nil {
 			warnOfPublicIssuer(c, config, c.View.ExternalRoles(m)...)
-		}
-		if config.ClientID != "" {
-			if _, err := s.endpoints(ctx, i); err != nil {
-				return badRequest("error checking oidc discovery URL: %v", err)
-			}
 		}
 		a.Note("key_source", source)
 		a.Note("bound_issuer", cmp.Or(config.Issuer, config.DiscoveryURL))
 		stored.JWT = config
 		return nil
 	})
+}
+
+// tryIssuer fetches the keys and endpoints of i, the issuer of config. It returns an error only if discovery
+// fails with settings that differ from old, which may be nil. Other failures get a warning.
+func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, config *authstate.JWTConfig) error {
+	err := i.Keys.Check(ctx)
+	if config.DiscoveryURL == "" {
+		if err != nil {
+			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
+		}
+		return nil
+	}
+	known := old != nil && old.DiscoveryBase() == config.DiscoveryBase() && old.IssuerName() == config.IssuerName() &&
+		strings.TrimSpace(old.DiscoveryCA) == strings.TrimSpace(config.DiscoveryCA)
+	failing := "logins fail until the keys can be fetched"
+	if err == nil {
+		if p, _ := i.Keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, "+
+				"whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
+		}
+		if config.ClientID != "" {
+			_, err = s.endpoints(ctx, i)
+			known, failing = known && old.ClientID != "", "logins in the browser fail until the provider's endpoints can be used"
+		}
+	}
+	if err == nil {
+		return nil
+	}
+	cause := outbound.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem")
+	switch {
+	case known:
+		c.Warnings = append(c.Warnings, "every node has dropped the issuer's old keys, and "+failing+": "+cause)
+		return nil
+	case old != nil:
+		cause += "; the old settings and keys are still in use: to drop the keys, write the current settings again"
+	}
+	return badRequest("error checking oidc discovery URL: %s", cause)
 }
 
 func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {

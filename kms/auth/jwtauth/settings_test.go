@@ -64,6 +64,7 @@ func TestConfigRefusals(t *testing.T) {
 		_, err := m.tryConfig(c.base, c.body)
 		wantBadRequest(t, c.body, err, c.text)
 	}
+	m.configure(pasted) // at the stored URL, a failure would only be a warning
 	for members, text := range map[string]string{
 		`"issuer":"https://other.example"`:                                   "neither its own URL nor the bound issuer",
 		`"issuer":"` + i.URL + `","authorization_endpoint":"javascript:a()"`: "authorization_endpoint",
@@ -73,6 +74,35 @@ func TestConfigRefusals(t *testing.T) {
 		_, err := m.tryConfig(i.Config())
 		wantBadRequest(t, object{"discovery": members}, err, text)
 	}
+}
+
+func TestConfigWriteDropsKeysDuringAnOutage(t *testing.T) {
+	m := newMethod(t)
+	i := m.issuer
+	m.role("r", jobRole())
+	withdrawn := i.Token(nil)
+	m.want("before the outage", m.login("r", withdrawn), "", "")
+	i.Rotate()
+	i.Handle(mockissuer.DiscoveryPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+
+	for _, change := range []object{{"oidc_discovery_url": i.URL + "/other"}, {"oidc_discovery_ca_pem": ""}, {"bound_issuer": "other"}} {
+		_, err := m.tryConfig(i.Config(), change)
+		wantBadRequest(t, change, err, "to drop the keys, write the current settings again")
+	}
+	m.want("after rejected writes", m.login("r", withdrawn), "", "")
+
+	for _, change := range []object{nil, {"oidc_discovery_url": i.URL + "/", "oidc_client_secret": "new"}} {
+		warnings, err := m.tryConfig(i.Config(), change)
+		wantWarning(t, change, warnings, err, "every node has dropped the issuer's old keys")
+		m.want("after the write", m.login("r", withdrawn), "keys", "could not be fetched")
+	}
+
+	i.Handle(mockissuer.DiscoveryPath, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"issuer":%q,"jwks_uri":%q}`, i.URL, i.URL+mockissuer.JWKSPath)
+	})
+	warnings, err := m.tryConfig(i.Config())
+	wantWarning(t, nil, warnings, err, "logins in the browser fail")
+	m.want("without endpoints", m.login("r", withdrawn), "signature", "no known key")
 }
 
 func TestEverySourceOfKeys(t *testing.T) {
