@@ -66,7 +66,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		if trusted.pinned != nil && !forClients(trusted.pinned) {
 			return errs.Errorf(errs.BadRequest, "nonCA certificates should have TLS client authentication set as an extended key usage")
 		}
-		warnOfRule(c, &r, trusted)
+		warnOfRule(c, &r, trusted, &req)
 		role.Cert = &r
 		return nil
 	})
@@ -137,7 +137,7 @@ func isOID(text string) bool {
 }
 
 // warnOfRule warns of a role that admits fewer or more clients than it seems to.
-func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors) {
+func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.CertRoleRequest) {
 	if slices.ContainsFunc(r.Names, func(name string) bool { return strings.Contains(name, "://") }) {
 		c.Warnings = append(c.Warnings, "allowed_names is compared with no URI; put a SPIFFE id into allowed_uri_sans")
 	}
@@ -148,6 +148,21 @@ func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors) {
 	}
 	constrained := slices.ContainsFunc(nameConstraints(r, &x509.Certificate{}), func(n nameConstraint) bool { return n.allowed != nil })
 	if trusted.pinned == nil && !constrained && r.RequiredExtensions == nil {
-		c.MinorWarnings = append(c.MinorWarnings, "the role admits every client certificate of its CA; narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
+		warnings := &c.MinorWarnings
+		if meantToConstrain(req) { // Vault's CLI shows no warning that is in a header
+			warnings = &c.Warnings
+		}
+		*warnings = append(*warnings, "the role admits every client certificate of its CA; "+
+			"narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
 	}
+}
+
+// meantToConstrain reports whether a request names a constraint, even an empty one, as a script does whose
+// variable is not set. Clients such as hvac always send all four kinds of names, so that doesn't count.
+func meantToConstrain(req *wire.CertRoleRequest) bool {
+	named := func(list wire.StringList) bool { return list != nil }
+	names := []wire.StringList{req.AllowedCommonNames, req.AllowedDNSSANs, req.AllowedEmailSANs, req.AllowedURISANs}
+	others := []wire.StringList{req.AllowedNames, req.AllowedOrganizationalUnits, req.AllowedOrganizations, req.RequiredExtensions}
+	sendsDefaults := !slices.ContainsFunc(names, func(list wire.StringList) bool { return !named(list) })
+	return !sendsDefaults && slices.ContainsFunc(append(names, others...), named)
 }

@@ -1,6 +1,7 @@
 package certauth_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -29,6 +30,26 @@ func TestUpdateThatWidensIsWarnedOf(t *testing.T) {
 		f.role("web", f.ca.PEM(), "allowed_dns_sans", "*.shop", "required_extensions", "1.2.3:a")
 		c, err := f.writeRole("web", body)
 		wantWarning(t, c, err, text)
+	}
+}
+
+// A warning in c.Warnings gets a response body, which is all that Vault's CLI shows.
+func TestEmptyConstraintIsWarnedOfInTheBody(t *testing.T) {
+	f := newFixture(t)
+	const open = "admits every client certificate"
+	for i, c := range []struct {
+		body object
+		text string
+	}{
+		{object{"allowed_uri_sans": ""}, open},
+		{object{"required_extensions": []string{}}, open},
+		{object{"allowed_uri_sans": "", "allowed_dns_sans": "web"}, ""},
+		{object{}, ""},
+		{object{"allowed_common_names": "", "allowed_dns_sans": "", "allowed_email_sans": "", "allowed_uri_sans": ""}, ""},
+	} {
+		c.body["certificate"] = f.ca.PEM()
+		call, err := f.writeRole("r"+strconv.Itoa(i), c.body)
+		wantWarning(t, call, err, c.text)
 	}
 }
 

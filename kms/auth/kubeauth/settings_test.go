@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -53,6 +54,17 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 	}
 	if _, err := f.writeConfig(object{"use_annotations_as_alias_metadata": true}); !says(err, errs.Unsupported, "aliases") {
 		t.Errorf("annotations: %v", err)
+	}
+}
+
+// A warning in c.Warnings gets a response body, which is all that Vault's CLI shows.
+func TestShortLivedReviewerIsWarnedOfInTheBody(t *testing.T) {
+	f := newFixture(t)
+	for life, inBody := range map[time.Duration]bool{time.Hour: true, 365 * 24 * time.Hour: false} {
+		c, err := f.writeConfig(object{"token_reviewer_jwt": jwt(object{"exp": time.Now().Add(life).Unix()})})
+		if err != nil || len(c.Warnings)+len(c.MinorWarnings) != 1 || (len(c.Warnings) == 1) != inBody {
+			t.Errorf("%s: got %v, %q in the body, and %q in a header", life, err, c.Warnings, c.MinorWarnings)
+		}
 	}
 }
 
