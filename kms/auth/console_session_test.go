@@ -3,12 +3,34 @@ package auth_test
 import (
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
+	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
+
+func TestNoRenewalLiftsTheIdleLimitOfASession(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	token, _ := n.Token(auth.TokenRequest{})
+	session, opened, err := n.Auth.OpenSession(t.Context(), n.Call(token, "POST", authstate.SessionPath), false)
+	n.Succeeds(err)
+	for c, ref := range map[*node.Call]auth.TokenRef{
+		n.Call(session.Reveal(), "POST", "auth/token/renew-self"): {Self: true},
+		n.RootCall("auth/token/renew-accessor"):                   {Accessor: opened.Accessor},
+	} {
+		info, err := n.Auth.RenewToken(t.Context(), c, ref, 8*time.Hour)
+		if err != nil || info.Left > 30*time.Minute || len(c.Warnings) != 1 {
+			t.Errorf("%s: got %v, a TTL of %s, and the warnings %q", c.Path, err, info.Left, c.Warnings)
+		}
+	}
+	if n.AdvanceTime(31 * time.Minute); n.Authenticates(session.Reveal()) {
+		t.Error("the session has outlived its idle limit")
+	}
+}
 
 func TestConcurrentLoginsKeepTheLimitOnSessions(t *testing.T) {
 	t.Parallel()

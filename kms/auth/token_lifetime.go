@@ -65,7 +65,8 @@ func grantTTL(m *mounts.Mount, limit, requested, period, explicit, age time.Dura
 
 // RenewToken resets a token's remaining lifetime to the given increment; 0 means the token's
 // original TTL. The total lifetime is capped by MaxTTL and the explicit max TTL. A periodic token
-// is always renewed for its period. The caller needs the update capability.
+// is always renewed for its period, and a console session for at most its idle limit. The caller needs
+// the update capability.
 func (s *Service) RenewToken(ctx context.Context, c *node.Call, ref TokenRef, increment time.Duration) (TokenInfo, error) {
 	result, err := s.node.Write(ctx, c, node.Operation{Name: "auth/token/renew", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		t, err := s.resolve(c, ref)
@@ -93,7 +94,7 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 	case t.Batch() != nil:
 		return nil, errBatchRenewed
 	case !t.Renewable && t.FromLogin():
-		return nil, errs.Errorf(errs.TokenNotRenewable, "the role of the login was deleted; log in with another role")
+		return nil, errs.Errorf(errs.TokenNotRenewable, "the role of the login was deleted, or the role or its auth method was narrowed; log in again")
 	case t.Role != "" && c.View.TokenRole(t.Role) == nil:
 		return nil, errs.Errorf(errs.TokenNotRenewable, "original token role %s could not be found, not renewing", stateerr.Quote(t.Role))
 	case t.Expire == 0:
@@ -116,6 +117,10 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 	}
 	if increment = asked; increment == 0 {
 		increment = clock.Seconds(limits.ttl)
+	}
+	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
+		c.Warnings = append(c.Warnings, fmt.Sprintf("increment is cut to %s, the time for which a console session may be idle", sessionIdleTTL))
+		increment = sessionIdleTTL
 	}
 	now := c.Now()
 	ttl, warnings := grantTTL(limits.mount, clock.Seconds(limits.maxTTL), increment, clock.Seconds(limits.period), clock.Seconds(t.ExplicitMax), time.Duration(now-t.Created))
