@@ -59,6 +59,38 @@ func TestCRLMatchesByIssuerAndSerial(t *testing.T) {
 	}
 }
 
+func TestCRLReachesTheCAsAboveTheIssuer(t *testing.T) {
+	f := newFixture(t)
+	mid, otherRoot := f.ca.CA(t, "Mid"), testca.Root(t, "Other")
+	issuing := mid.CA(t, "Issuing")
+	sameKey := func(c *testca.Cert) { c.Key = mid.Key }
+	expired := func(c *testca.Cert) { c.NotAfter = time.Now().Add(-time.Minute) }
+	client, sibling := issuing.Client(t, "web"), f.ca.CA(t, "Sibling")
+	f.Succeeds(f.writeCRL("root", f.ca.CRL(t, mid)))
+	for name, c := range map[string]struct {
+		cause string
+		cas   []*testca.Cert
+	}{
+		"whole-chain":     {"crls", []*testca.Cert{issuing, mid, f.ca}},
+		"reversed":        {"crls", []*testca.Cert{f.ca, mid, issuing}},
+		"without-root":    {"crls", []*testca.Cert{issuing, mid}},
+		"same-name":       {"crls", []*testca.Cert{issuing, mid, f.ca.CA(t, "Mid"), f.ca}},
+		"expired-reissue": {"crls", []*testca.Cert{issuing, mid, f.ca.CA(t, "Mid", sameKey, expired), f.ca}},
+		"cycle":           {"crls", []*testca.Cert{issuing, mid, issuing.CA(t, "Mid", sameKey)}},
+		"reissued":        {"", []*testca.Cert{issuing, mid, f.ca.CA(t, "Mid", sameKey), f.ca}},
+		"cross-signed":    {"", []*testca.Cert{issuing, mid, otherRoot.CA(t, "Mid", sameKey), otherRoot}},
+		"issuer-alone":    {"", []*testca.Cert{issuing}}, // nothing in the role says that Mid is above it
+	} {
+		bundle := sibling.PEM()
+		for _, ca := range c.cas {
+			bundle += ca.PEM()
+		}
+		f.role(name, bundle)
+		f.want(c.cause, name, client.Chain()[:1])
+		f.want("", name, sibling.Client(t, "web").Chain())
+	}
+}
+
 func TestCRLIsRefusedOrWarnedOf(t *testing.T) {
 	f := newFixture(t)
 	entry := pkix.RevokedCertificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 150), RevocationTime: time.Unix(0, 0).UTC()}

@@ -108,7 +108,7 @@ func (s *Service) verify(a *external.Attempt, name string, presented []*x509.Cer
 	for _, cert := range v.chain[:max(1, len(v.chain)-1)] {
 		proof = append(proof, cert.Raw...)
 	}
-	return &external.Identity{Name: displayName(a.Role), Meta: metadata(a.Role, presented[0]), Proof: proof}
+	return &external.Identity{Name: displayName(a.Role), Meta: metadata(a.Role, presented[0]), Proof: func() []byte { return proof }}
 }
 
 // verdict is what the roles of a mount make of a certificate.
@@ -135,7 +135,8 @@ func (s *Service) judge(c *node.Call, config *authstate.ExternalConfig, roles []
 				continue
 			}
 			for _, chain := range found.to(trusted) {
-				v := verdict{role, chain, slices.Concat(general, []result{{rule: "certificate"}, {"crls", revoked.check(chain)}}, checkConstraints(role.Cert, found.leaf))}
+				trust := []result{{rule: "certificate"}, {"crls", trusted.checkRevoked(chain, revoked, now)}}
+				v := verdict{role, chain, slices.Concat(general, trust, checkConstraints(role.Cert, found.leaf))}
 				if firstFailure(v.results) == nil && !role.Closed {
 					return v
 				}

@@ -46,6 +46,7 @@ type anchors struct {
 	pinned  *x509.Certificate
 	issuers []*x509.Certificate // the CAs that follow pinned; CRLs apply to them, and they admit nobody
 	cas     []*x509.Certificate
+	signers [][]int // for each of cas, the indexes of the others that signed it; set by anchorsOf
 }
 
 func readAnchors(text string) (anchors, error) {
@@ -64,8 +65,62 @@ func readAnchors(text string) (anchors, error) {
 func (s *Service) anchorsOf(role *authstate.ExternalRole) anchors {
 	return s.anchors.Get(role.Cert, func(r *authstate.CertRule) anchors {
 		trusted, _ := readAnchors(r.Certificate) // one that can no longer be read trusts nobody
+		trusted.signers = signersAmong(trusted.cas)
 		return trusted
 	})
+}
+
+// signersAmong returns for each CA the indexes of those that signed it. A self-signed CA has none.
+func signersAmong(cas []*x509.Certificate) [][]int {
+	signers := make([][]int, len(cas))
+	for i, ca := range cas {
+		signed := func(by *x509.Certificate) bool {
+			return bytes.Equal(ca.RawIssuer, by.RawSubject) && by.CheckSignature(ca.SignatureAlgorithm, ca.RawTBSCertificate, ca.Signature) == nil
+		}
+		if signed(ca) {
+			continue
+		}
+		for j, other := range cas {
+			if signed(other) {
+				signers[i] = append(signers[i], j)
+			}
+		}
+	}
+	return signers
+}
+
+// checkRevoked returns an error if a certificate of the chain is revoked, or one of the role's CAs above it.
+// A CA that was reissued or cross-signed has several paths to a root. It stays trusted while one of them
+// has no revoked or expired certificate.
+func (t anchors) checkRevoked(chain []*x509.Certificate, revoked revocations, now time.Time) error {
+	if err := revoked.check(chain); err != nil || t.pinned != nil || len(revoked.listed) == 0 {
+		return err
+	}
+	end := slices.IndexFunc(t.cas, chain[len(chain)-1].Equal)
+	above, _ := t.climb(end, func(*x509.Certificate) bool { return true })
+	err := revoked.check(above)
+	if err == nil {
+		return nil
+	}
+	sound := func(ca *x509.Certificate) bool {
+		return !now.After(ca.NotAfter) && revoked.check([]*x509.Certificate{ca}) == nil
+	}
+	if _, top := t.climb(end, sound); top {
+		return nil
+	}
+	return err
+}
+
+// climb follows the signers of t.cas[from] upward, through the CAs that pass. It returns those that it
+// reached, and whether one of them has no signer in the role.
+func (t anchors) climb(from int, passes func(*x509.Certificate) bool) (reached []*x509.Certificate, top bool) {
+	for queue := []int{from}; len(queue) != 0; queue = queue[1:] {
+		if i := queue[0]; !slices.Contains(reached, t.cas[i]) && passes(t.cas[i]) {
+			reached, top = append(reached, t.cas[i]), top || len(t.signers[i]) == 0
+			queue = append(queue, t.signers[i]...)
+		}
+	}
+	return reached, top
 }
 
 // forClients reports whether the extended key usage of cert, if it has one, allows client authentication.

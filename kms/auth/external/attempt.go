@@ -26,7 +26,7 @@ type Verify func(*Attempt) *Identity
 type Identity struct {
 	Name  string            // follows the mount's name in the token's display name
 	Meta  map[string]string // the token's metadata, which profiles and the audit log trust
-	Proof []byte            // kept with a service token for auth.Renewer; never shown
+	Proof func() []byte     // returns what a service token keeps for auth.Renewer; it is never shown
 }
 
 // Attempt is one login, or the explanation of one.
@@ -64,6 +64,9 @@ func (a *Attempt) Fail(rule string, told error, detail string, args ...any) {
 
 // Failed reports whether a rule has failed.
 func (a *Attempt) Failed() bool { return a.refusal != nil }
+
+// FailedRule returns the first rule that has failed, or "".
+func (a *Attempt) FailedRule() string { return a.failed.Rule }
 
 // UseRole sets a.Role to the named role, and reports whether it exists. If not, the attempt fails with told.
 // Vault's names are in lower case, so that spelling is tried too.

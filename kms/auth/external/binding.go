@@ -38,23 +38,37 @@ func widening(old, next *authstate.ExternalRole, bindings Bindings) []string {
 		return nil
 	}
 	of := func(r *authstate.ExternalRole) []Binding {
-		return slices.DeleteFunc(append(bindings(r), Binding{Name: "token_bound_cidrs", Values: r.TokenCIDRs}), func(b Binding) bool { return len(b.Values) == 0 })
+		return append(bindings(r), Binding{Name: "token_bound_cidrs", Values: r.TokenCIDRs})
 	}
+	changes := loosened(of(old), of(next))
+	if changes == nil {
+		return nil
+	}
+	return []string{"the role may admit more than before: " + shorten(gate.Scrub(strings.Join(changes, "; ")), 2<<10) +
+		"; a write replaces each list or map that it has, so repeat what is to stay"}
+}
+
+// narrows reports whether the bindings of next may reject a credential that those of old admit.
+func narrows(old, next *authstate.ExternalRole, bindings Bindings) bool {
+	return old != nil && loosened(bindings(next), bindings(old)) != nil
+}
+
+// loosened describes each condition of old that next may no longer enforce.
+func loosened(old, next []Binding) (changes []string) {
 	now := map[string][]Binding{}
-	for _, b := range of(next) {
-		now[b.Name] = append(now[b.Name], b)
+	for _, b := range next {
+		if len(b.Values) != 0 {
+			now[b.Name] = append(now[b.Name], b)
+		}
 	}
-	var changes []string
-	for _, was := range of(old) {
+	for _, was := range old {
 		switch same := now[was.Name]; {
+		case len(was.Values) == 0:
 		case same == nil:
 			changes = append(changes, was.Name+" is no longer bound")
 		case !slices.ContainsFunc(same, func(b Binding) bool { return b.beyond(was) < 0 }):
 			changes = append(changes, fmt.Sprintf("%s now admits %.200q", was.Name, same[0].Values[same[0].beyond(was)]))
 		}
 	}
-	if changes == nil {
-		return nil
-	}
-	return []string{"the role may admit more than before: " + shorten(gate.Scrub(strings.Join(changes, "; ")), 2<<10) + "; a write replaces each list or map that it has, so repeat what is to stay"}
+	return changes
 }

@@ -69,7 +69,7 @@ func (a *Attempt) login(id *Identity) *auth.Login {
 		Command: func(t authstate.Token, batch bool) state.Command {
 			cmd := &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
 			if !batch {
-				cmd.Proof = id.Proof
+				cmd.Proof = id.Proof()
 			}
 			return cmd
 		},

@@ -86,7 +86,8 @@ func (x *Method) WriteConfig(ctx context.Context, c *node.Call, rest, operation 
 		if err := change(a, &config); err != nil {
 			return nil, err
 		}
-		return &authstate.PutExternalConfig{Config: config, Basis: stored.BasedOn(old)}, nil
+		end := old != nil && narrowsTrust(old.JWT, config.JWT) && endsUnproven(c, m, "")
+		return &authstate.PutExternalConfig{Config: config, Basis: stored.BasedOn(old), EndUnproven: end}, nil
 	})
 	return err
 }

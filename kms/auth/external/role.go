@@ -99,7 +99,8 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		r.Application, r.Policies, r.NoDefault, r.TokenType, r.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
 		r.Uses, r.TTL, r.MaxTTL, r.ExplicitMax, r.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
 		c.Warnings = append(c.Warnings, widening(old, &r, bindings)...)
-		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old)}, err
+		end := err == nil && narrows(old, &r, bindings) && endsUnproven(c, m, name)
+		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old), EndUnproven: end}, err
 	})
 	return err
 }

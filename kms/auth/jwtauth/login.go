@@ -58,7 +58,11 @@ func (s *Service) verifyJWT(ctx context.Context, role string, jwt wire.Secret) e
 		v.checkSubject()
 		v.checkAudience()
 		v.checkDates()
-		return v.identity()
+		id := v.identity()
+		if id != nil {
+			id.Proof = func() []byte { return v.proof(s.signerOf(a.Config.JWT, text)) }
+		}
+		return id
 	}
 }
 

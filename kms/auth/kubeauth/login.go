@@ -65,8 +65,7 @@ func (s *Service) verify(ctx context.Context, role string, text wire.Secret) ext
 // trial is an attempt that remembers its first failure, which a renewal reports in its own way.
 type trial struct {
 	*external.Attempt
-	rule string
-	err  error
+	err error
 }
 
 // check notes the result of a rule, and reports whether it is met.
@@ -79,7 +78,7 @@ func (t *trial) check(rule string, told, err error) bool {
 		told = external.NoVerdict(told)
 	}
 	if t.Fail(rule, told, "%v", err); t.err == nil {
-		t.rule, t.err = rule, err
+		t.err = err
 	}
 	return false
 }
@@ -173,7 +172,7 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	if pod := who.Extra["authentication.kubernetes.io/pod-name"]; len(pod) == 1 {
 		meta["pod_name"] = pod[0]
 	}
-	return &external.Identity{Name: acc.namespace + "-" + acc.name, Meta: meta, Proof: []byte(jwt)}
+	return &external.Identity{Name: acc.namespace + "-" + acc.name, Meta: meta, Proof: func() []byte { return []byte(jwt) }}
 }
 
 // answers are what the API server has told one request. They serve each evaluation of the request that
@@ -225,8 +224,8 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	switch {
 	case errors.As(t.err, &noVerdict{}):
 		return errs.Errorf(errs.Busy, "the Kubernetes API server gave no verdict on the JWT of the login; the token keeps its TTL, so try again shortly")
-	case t.rule == "expiry":
+	case t.FailedRule() == "expiry":
 		return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login has expired; log in again with the Pod's current one")
 	}
-	return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login is no longer accepted: it fails the rule %q", t.rule)
+	return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login is no longer accepted: it fails the rule %q", t.FailedRule())
 }

@@ -1,0 +1,167 @@
+package jwtauth_test
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/signet-kms/signet/api/apitest/mockissuer"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// The table in kms/auth/withdrawal_test.go has the ways to withdraw access. These tests cover what is
+// particular to the proof of a JWT.
+
+func (m *method) renew(token string) error {
+	_, err := m.Auth.RenewToken(m.T.Context(), m.Call(token, "POST", "auth/token/renew-self"), auth.TokenRef{Self: true}, 0)
+	return err
+}
+
+// wantRenewal checks that a renewal is rejected with text, or succeeds if that is "".
+func (m *method) wantRenewal(what any, token, text string) {
+	m.T.Helper()
+	err := m.renew(token)
+	if (err == nil) != (text == "") || err != nil && (!errors.Is(err, errs.TokenNotRenewable) || !strings.Contains(err.Error(), text)) {
+		m.T.Errorf("%.200v: got %v, want %q", what, err, text)
+	}
+}
+
+// loginWithProof logs in to a role with the given proof. Without one, it does what releases before 0.6.0 did.
+func (m *method) loginWithProof(role string, proof []byte) string {
+	m.T.Helper()
+	token, _, err := m.Method.Login(m.T.Context(), m.Begin("POST", m.path+"login", "127.0.0.1"), "login", func(a *external.Attempt) *external.Identity {
+		a.UseRole(role, errs.LoginRefused)
+		return &external.Identity{Name: "job", Proof: func() []byte { return proof }}
+	})
+	m.Succeeds(err)
+	return token.Reveal()
+}
+
+func TestRenewalOutlastsTheJWTAndARestart(t *testing.T) {
+	m := newMethod(t)
+	m.role("r", jobRole())
+	jwt := m.issuer.Token(object{"team": "shop"})
+	token := m.login("r", jwt).token
+	proof := m.Core.Replica.View().Token(credential.TokenFrom(token).Hash()).Proof
+	if signature := jwt[strings.LastIndex(jwt, ".")+1:]; strings.Contains(string(proof), signature) {
+		t.Error("the token keeps a credential that could log in")
+	}
+	m.Restart()
+	m.Service = m.JWTAuth["jwt"]
+	m.AdvanceTime(2 * time.Hour)
+	m.role("r", binds(object{"team": "shop"}))
+	m.wantRenewal("after the JWT has expired", token, "")
+	m.role("r", binds(object{"team": "bank"}))
+	m.wantRenewal("another team", token, `"bound_claims.team"`)
+	m.role("r", binds(object{"team": "shop"}))
+	m.wantRenewal("admitted again", token, "")
+	m.wantRenewal("a damaged proof", m.loginWithProof("r", []byte("{")), "cannot be checked")
+	m.CloseRole(m.path, "r")
+	m.wantRenewal("a closed role", token, `"closed"`)
+}
+
+func TestClaimThatIsTooLargeToKeepEndsRenewalsOnlyAfterAChange(t *testing.T) {
+	m := newMethod(t)
+	m.role("person", personRole(), binds(object{"groups": "ops"}))
+	m.issuer.SetPerson(nil, object{"groups": append(slices.Repeat([]string{"another group"}, 2000), "ops"), "team": "shop"})
+	token := m.callback(m.consent()).token
+	if size := len(m.Core.Replica.View().Token(credential.TokenFrom(token).Hash()).Proof); size > 17<<10 {
+		t.Errorf("the token keeps %d bytes", size)
+	}
+	m.role("person", object{"token_ttl": "1h"})
+	m.wantRenewal("the same bindings", token, "")
+	m.role("person", binds(object{"team": "shop"}))
+	m.wantRenewal("a small claim", token, "")
+	m.role("person", binds(object{"team": "shop", "groups": "ops"}))
+	m.wantRenewal("the large claim", token, `"bound_claims.groups"`)
+}
+
+func TestRenewalFindsTheKeyAtItsNewSource(t *testing.T) {
+	m := newMethod(t)
+	i := m.issuer
+	m.role("r", jobRole())
+	token := m.login("r", i.Token(nil)).token
+	jwks := object{"jwks_url": i.URL + mockissuer.JWKSPath, "jwks_ca_pem": i.CA, "bound_issuer": i.URL}
+	for _, config := range []object{
+		jwks,
+		{"jwt_validation_pubkeys": []string{mockissuer.Start(t).PublicKey(), i.PublicKey()}, "bound_issuer": i.URL, "jwt_supported_algs": "ES256"},
+	} {
+		m.configure(config)
+		m.wantRenewal(config, token, "")
+	}
+	i.Handle(mockissuer.JWKSPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+	if m.configure(jwks); !errors.Is(m.renew(token), errs.Busy) {
+		t.Errorf("a new source that is down: %v", m.renew(token))
+	}
+}
+
+func TestTokenOfAnEarlierReleaseRenewsUntilAccessIsNarrowed(t *testing.T) {
+	m := newMethod(t)
+	i := m.issuer
+	both := binds(object{"repository": []string{"shop", "old"}})
+	for _, c := range []struct {
+		role, config object
+		ends         bool
+	}{
+		{role: both},
+		{role: object{"token_ttl": "1h", "token_policies": "other"}},
+		{role: binds(object{"repository": []string{"shop", "old", "new"}})},
+		{role: globs(object{"repository": "*"})},
+		{role: binds(object{"repository": "shop"}), ends: true},
+		{role: binds(object{"repository": []string{"shop", "old"}, "ref": "main"}), ends: true},
+		{role: object{"bound_subject": "other"}, ends: true},
+		{role: object{"bound_audiences": "other"}, ends: true},
+		{role: object{"role_type": "oidc", "allowed_redirect_uris": redirectURI}, ends: true},
+		{config: object{}},
+		{config: object{"default_role": "r", "oidc_client_secret": "new", "oidc_discovery_url": i.URL + "/", "bound_issuer": i.URL}},
+		{config: object{"bound_issuer": "https://other.example"}, ends: true},
+		{config: object{"oidc_client_id": "other"}, ends: true},
+		{config: object{"jwt_supported_algs": "RS256"}, ends: true},
+		{config: object{"oidc_discovery_url": mockissuer.Start(t).URL + mockissuer.DiscoveryPath}, ends: true},
+	} {
+		m.configure(i.Config())
+		m.role("r", jobRole(), both, object{"bound_claims_type": "string"})
+		m.role("other", jobRole())
+		token, ofOtherRole := m.loginWithProof("r", nil), m.loginWithProof("other", nil)
+		if c.config != nil {
+			m.configure(i.Config(), c.config)
+		} else {
+			m.role("r", c.role)
+			m.wantRenewal("another role's token", ofOtherRole, "")
+		}
+		m.wantRenewal(c, token, map[bool]string{true: "was narrowed"}[c.ends])
+	}
+}
+
+func TestNarrowingWarnsOfTokensOfAnEarlierRelease(t *testing.T) {
+	m := newMethod(t)
+	narrow := func(issuer string, level uint64) (body, header string) {
+		c := m.RootCall(m.path + "config")
+		st := *c.View.State
+		st.Membership.Level = level
+		c.View = c.View.WithState(&st)
+		m.Succeeds(m.WriteConfig(t.Context(), c, decode[wire.JWTAuthConfigRequest](m.issuer.Config(), object{"bound_issuer": issuer})))
+		return strings.Join(c.Warnings, "\n"), strings.Join(c.MinorWarnings, "\n")
+	}
+	m.role("r", jobRole())
+	m.login("r", m.issuer.Token(nil))
+	if body, header := narrow("a", stored.Release06Level-1); strings.Contains(body+header, "earlier release") {
+		t.Errorf("without such tokens: %q, %q", body, header)
+	}
+	token := m.loginWithProof("r", nil)
+	if body, _ := narrow("b", stored.Release06Level-1); !strings.Contains(body, "signet token revoke --path auth/ci/login") {
+		t.Errorf("during an upgrade: %q", body)
+	}
+	m.wantRenewal("during an upgrade", token, "")
+	if _, header := narrow("c", stored.Release06Level); !strings.Contains(header, "(1 found) can no longer be renewed") {
+		t.Errorf("after the upgrade: %q", header)
+	}
+}
