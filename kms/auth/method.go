@@ -29,7 +29,8 @@ type Method interface {
 	Role(c *node.Call, m *mounts.Mount, name string) (*Role, stored.Basis)
 }
 
-// Renewer is a [Method] whose credentials can be withdrawn elsewhere, so that each renewal checks them again.
+// Renewer is a [Method] that checks a login's credential again at each renewal, because the credential may have
+// been revoked or the role narrowed since.
 type Renewer interface {
 	// CheckRenewal returns errs.TokenNotRenewable if the credential in t.Proof would no longer log in to t's
 	// role, which exists at m. It runs after the policy check, and may ask another server.

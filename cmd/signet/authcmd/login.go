@@ -26,8 +26,9 @@ server. With --method, gets a new one:
   kubernetes  with a service account's JWT, by default the Pod's
   cert        with SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY
 
-The token is stored in ~/.signet-token, readable only by you, and is sent only to the
-addresses that are now in SIGNET_ADDR. Logins at other servers are kept.
+The token is stored in ~/.signet-token, readable only by you. Later commands use it
+whenever SIGNET_ADDR lists one of the addresses that it lists now, and may then send it
+to any address in that list. Logins at other servers are kept.
 
 A CI job or a Pod needs no login step: without a token, each command logs in with
 SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in signet --help.`,

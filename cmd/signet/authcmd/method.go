@@ -24,7 +24,7 @@ func newAuthCommand(c *cli.Env) *cobra.Command {
 				"    --claim-mapping run_id=run --policy signer --token-type batch --ttl 10m"),
 		newJWTMethodCommand(c, "oidc", "let people log in at a single sign-on provider",
 			"--oidc-discovery-url https://sso.example \\\n    --oidc-client-id signet --oidc-client-secret-file - --default-role staff",
-			"staff --allowed-redirect-uri http://localhost:8250"+callbackPath+" \\\n    --bound-claim groups=security --user-claim email --oidc-scope email --policy admin --ttl 8h"),
+			"staff --allowed-redirect-uri http://localhost:8250"+callbackPath+" \\\n    --bound-claim groups=security --user-claim email --oidc-scope email --policy admin \\\n    --ttl 8h --max-ttl 8h"),
 		newKubernetesMethodCommand(c), newCertMethodCommand(c), newExplainCommand(c))
 	group.AddCommand(mountcmd.AuthCommands(c)...)
 	return group
