@@ -16,6 +16,8 @@
 //	server       server, operator recover, restore into an empty directory
 //	buildinfo    version
 //
+// apply and server read HCL through internal/hclfile, which limits its nesting and expansion.
+//
 // Results go to stdout and everything else to stderr. The exit code is 0 only on success, 1 for a
 // server or network error, 2 for a usage error, 3 if the server is sealed, 4 for a negative
 // verdict, 5 for an incomplete answer from the audit logs, 6 for a token that shows that its key
