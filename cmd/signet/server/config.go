@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"net/url"
@@ -102,10 +103,26 @@ func loadServerConfig(f serverFlags) (*serverConfig, error) {
 	return c, c.refuseDevData()
 }
 
+// maxConfigSize limits the configuration file, because parsing takes about 100 times its size in memory.
+const maxConfigSize = 1 << 20
+
+func readConfigFile(name string) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxConfigSize+1))
+	if len(text) > maxConfigSize {
+		return nil, fmt.Errorf("%s is over the limit of %d MiB; check that it is the right file", name, maxConfigSize>>20)
+	}
+	return text, err
+}
+
 // read decodes the file, applies defaults and validates it. Field errors are returned together as
 // a cli.ErrorList.
 func (c *serverConfig) read() error {
-	text, err := os.ReadFile(c.file)
+	text, err := readConfigFile(c.file)
 	if errors.Is(err, syscall.EISDIR) {
 		return fmt.Errorf("configuration: %s is a directory; a node reads one file, so name that, and join several into one", c.file)
 	}

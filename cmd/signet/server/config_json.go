@@ -3,32 +3,34 @@
 package server
 
 import (
-	"bytes"
 	"fmt"
 	"reflect"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 )
 
 // parseConfig parses HCL, or HCL's JSON form. JSON becomes the syntax tree of the same settings in
 // HCL, with its own positions, so that both have the same variables, errors and warnings.
 func parseConfig(text []byte, file string) (*hclsyntax.Body, hcl.Diagnostics) {
-	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) { // no HCL begins so
-		parsed, problems := hclsyntax.ParseConfig(text, file, hcl.InitialPos)
-		return parsed.Body.(*hclsyntax.Body), problems
+	var r jsonReader
+	if !hclfile.IsJSON(text) {
+		return hclfile.ParseConfig(text, file, &r.budget)
 	}
-	root, problems := hcljson.ParseExpression(text, file)
+	root, problems := hclfile.ParseJSON(text, file)
 	if problems.HasErrors() {
 		return nil, problems
 	}
-	var r jsonReader
 	return r.body(root, reflect.TypeFor[serverConfig]()), r.problems
 }
 
-type jsonReader struct{ problems hcl.Diagnostics }
+type jsonReader struct {
+	problems hcl.Diagnostics
+	budget   hclfile.Budget
+}
 
 func (r *jsonReader) refuse(at hcl.Range, summary, format string, args ...any) {
 	r.problems = append(r.problems, &hcl.Diagnostic{Severity: hcl.DiagError, Summary: summary, Detail: fmt.Sprintf(format, args...), Subject: &at})
@@ -102,7 +104,7 @@ func (r *jsonReader) value(expr hcl.Expression) hclsyntax.Expression {
 	if value.Type() != cty.String {
 		return &hclsyntax.LiteralValueExpr{Val: value, SrcRange: at}
 	}
-	template, problems := hclsyntax.ParseTemplate([]byte(value.AsString()), at.Filename, at.Start)
+	template, problems := hclfile.ParseTemplate([]byte(value.AsString()), at, &r.budget)
 	r.problems = append(r.problems, problems...)
 	return template
 }

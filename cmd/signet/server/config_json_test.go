@@ -62,3 +62,22 @@ func TestJSONErrorsNameTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestConfigurationHasLimits(t *testing.T) {
+	t.Parallel()
+	loops := strings.Repeat("%{for a in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]}", 9) + strings.Repeat("%{endfor}", 9)
+	for text, want := range map[string]string{
+		"\nnode_id = " + strings.Repeat("[", 30000):             ":2: limit exceeded; brackets and templates are nested more than 64",
+		"\nnode_id = " + strings.Repeat("!", 30000) + "true":    ":2: limit exceeded; the block that begins here has more than 10000",
+		"\nnode_id = 1e999999999":                               ":2: limit exceeded; a number has",
+		"\nnode_id = \"" + loops + `"`:                          ":2: limit exceeded; expressions produce more than 16 MiB",
+		"{\n\"node_id\": " + strings.Repeat("[", 30000):         ":2: limit exceeded; brackets and templates are nested more than 64",
+		"{\n\"node_id\": \"${" + strings.Repeat("(", 99) + `"}`: ":2: limit exceeded; brackets and templates are nested more than 64",
+		"{\n\"node_id\": \"" + loops + `"}`:                     ":2: limit exceeded; expressions produce more than 16 MiB",
+		strings.Repeat("\n", maxConfigSize+1):                   "over the limit of 1 MiB",
+	} {
+		if _, err := readConfig(t, text); !strings.Contains(fmt.Sprint(flattenErrors(err)), want) {
+			t.Errorf("%.60q: %.300v, want %q", text, err, want)
+		}
+	}
+}

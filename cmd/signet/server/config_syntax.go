@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 )
 
 // otherFormat returns an error if a file that does not parse is in another language.
@@ -50,6 +51,8 @@ func (c *serverConfig) syntaxErrors(text []byte, all hcl.Diagnostics) (out []err
 		switch unknown := d.Summary == "Unsupported argument" || d.Summary == "Unsupported block type"; {
 		case strings.HasSuffix(detail, "value must be known") && len(out) > 0:
 			continue // it follows from the error before it
+		case d.Summary == hclfile.LimitSummary:
+			return []error{&lineError{c.file, line, errors.New(message + detail)}} // the other errors follow from it
 		case odd[line] != "":
 			message = odd[line]
 		case unknown:
