@@ -42,7 +42,7 @@ func (r *reader) findKind(c *cluster, o *object) error {
 		auth = idOf("auth", o.name)
 	}
 	if declared := r.byID[auth]; declared != nil && (o.block == "role" || o.block == "auth_config") {
-		method = settings{"type": declared.given["type"].value}.text("type")
+		method = settings{"type": declared.setting("type").value}.text("type")
 	} else if o.block == "role" || o.block == "auth_config" {
 		methods, err := c.methods()
 		if err != nil {
@@ -63,11 +63,29 @@ func (r *reader) findKind(c *cluster, o *object) error {
 	return nil
 }
 
-// values returns the settings of a block by their types. It reports false if it has found a problem.
-func (r *reader) values(o *object) (settings, bool) {
-	values, before := settings{}, len(r.problems)
-	for _, name := range slices.Sorted(maps.Keys(o.given)) {
-		s, t := o.given[name], o.kind.fields[name]
+// checkEarly stops the reading of a generated file that misspells a setting in every block. Fewer mistakes wait for makePlan, which
+// reports them together with those of roles, whose settings depend on the cluster.
+func (r *reader) checkEarly(o *object) {
+	i := slices.IndexFunc(r.kinds, func(k *kind) bool { return k.block == o.block && k.methods == nil })
+	if i < 0 || !slices.ContainsFunc(o.given, func(s setting) bool { return r.kinds[i].fields[s.name] == nil }) {
+		return
+	}
+	r.misspelled = append(r.misspelled, &object{id: o.id, kind: r.kinds[i], at: o.at, given: o.given})
+	if len(r.misspelled) == maxProblems {
+		for _, o := range r.misspelled {
+			r.checkValues(o)
+		}
+	}
+}
+
+// checkValues reads the settings of a block by their types, and keeps the results. It reports false if it has found a problem.
+func (r *reader) checkValues(o *object) bool {
+	values, before := settings{}, r.problems
+	for i, s := range o.given {
+		name, t := s.name, o.kind.fields[s.name]
+		if r.gaveUp() {
+			return false
+		}
 		if t == nil {
 			r.problem(s.at, "%s has no setting %s; %s", o, name, o.kind.suggest(name))
 			continue
@@ -77,14 +95,16 @@ func (r *reader) values(o *object) (settings, bool) {
 			r.problem(s.at, "%s: %v", name, err)
 		} else if strings.HasSuffix(name, fromEnvironment) && strings.Trim(values.text(name), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
 			r.problem(s.at, "%s is the name of an environment variable, in capitals, digits and underscores; the secret itself belongs in no file", name)
+		} else {
+			o.given[i].value = values[name]
 		}
 	}
 	for _, name := range o.kind.required {
-		if isZero(values[name]) && len(r.problems) == before {
+		if isZero(values[name]) && r.problems == before {
 			r.problem(o.at, "%s needs the setting %s", o, name)
 		}
 	}
-	return values, len(r.problems) == before
+	return r.problems == before
 }
 
 func (k *kind) suggest(name string) string {
@@ -101,7 +121,11 @@ func (k *kind) suggest(name string) string {
 }
 
 // settle gives a block its normal form. old is the cluster's object, or nil.
-func (r *reader) settle(o *object, values settings, old *object) {
+func (r *reader) settle(o, old *object) {
+	values := settings{}
+	for _, s := range o.given {
+		values[s.name] = s.value
+	}
 	if old != nil {
 		for _, name := range o.kind.fixed {
 			if values[name] == nil && old.settings[name] != nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -12,6 +14,9 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
+
+// softMemoryLimit makes the garbage collector work harder as apply approaches 1 GiB, instead of letting the heap double.
+const softMemoryLimit = 768 << 20
 
 // Commands returns apply and export.
 func Commands(c *cli.Env) []*cobra.Command {
@@ -48,6 +53,9 @@ With --dry-run, the exit code is 7 if the cluster differs from the files.`,
 	cmd.Flags().BoolVar(&prune, "prune", false, "remove what the files do not have, except keys, issuers and mounts")
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		if os.Getenv("GOMEMLIMIT") == "" {
+			debug.SetMemoryLimit(softMemoryLimit)
+		}
 		r, err := readFiles(c, files)
 		if err != nil {
 			return err
@@ -155,7 +163,6 @@ func (c *cluster) export() ([]*object, error) {
 		if o.settings == nil {
 			return true
 		}
-		implied := o.block == "auth_config" || o.id == idOf("mount", "transit") || o.block == "auth" && o.builtIn()
-		return implied && len(o.withoutDefaults()) == len(o.kind.required) && o.settings["kubernetes_host"] == nil
+		return o.implicit() && len(o.withoutDefaults()) == len(o.kind.required) && o.settings["kubernetes_host"] == nil
 	}), err
 }

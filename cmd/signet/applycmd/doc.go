@@ -6,5 +6,5 @@
 // An object's settings have one normal form, in which defaults are written out. Files and responses are both
 // brought into it, so that equal forms mean that a write would change nothing.
 //
-// Start reading at the table in kinds.go, then makePlan in plan.go.
+// Start reading at the table in kinds.go, then makePlan in plan.go. widen.go lists the changes that are safe.
 package applycmd

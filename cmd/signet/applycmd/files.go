@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,7 +16,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
@@ -23,6 +23,7 @@ import (
 
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 )
 
 // Limits on the size of a file of blocks, and of one that file() reads.
@@ -31,19 +32,31 @@ const (
 	maxIncluded = 1 << 20
 )
 
+// Limits on how many problems a run prints, and after how many it stops looking for more.
+const (
+	shownProblems = 20
+	maxProblems   = 1000
+)
+
 // setting is a value as a file has it.
 type setting struct {
-	at    string
+	name  string
+	at    string // file and line
 	value jsontext.Value
 }
 
 // reader collects the blocks of files, and all that is wrong with them.
 type reader struct {
 	env      *cli.Env
-	text     []byte // of the file that is being parsed
+	text     []byte // what the ranges of the current part refer to
+	budget   hclfile.Budget
 	objects  []*object
 	byID     map[id]*object
-	problems cli.ErrorList
+	problems int
+	shown    cli.ErrorList // the first problems
+
+	kinds      []*kind
+	misspelled []*object // blocks with an unknown setting; see checkEarly
 }
 
 func position(r hcl.Range) string {
@@ -51,12 +64,20 @@ func position(r hcl.Range) string {
 }
 
 func (r *reader) problem(at, format string, args ...any) {
-	r.problems = append(r.problems, cli.UsageError(at+": "+fmt.Sprintf(format, args...), ""))
+	if r.problems++; r.problems <= shownProblems {
+		r.shown = append(r.shown, cli.UsageError(at+": "+fmt.Sprintf(format, args...), ""))
+	}
 }
+
+// gaveUp reports whether looking for further problems is pointless.
+func (r *reader) gaveUp() bool { return r.problems >= maxProblems || r.budget.Exceeded != nil }
 
 // failed reports whether HCL has found an error, and keeps it.
 func (r *reader) failed(diags hcl.Diagnostics) bool {
 	for _, d := range diags {
+		if r.budget.Exceeded != nil { // err reports it once, and the rest follows from it
+			break
+		}
 		text := strings.ToLower(d.Summary) + ": " + d.Detail
 		if d.Summary == "Variables not allowed" || d.Summary == "Unknown variable" {
 			text = `a text belongs in "straight quotes", and ${ in it is written $${; there are no variables`
@@ -68,7 +89,7 @@ func (r *reader) failed(diags hcl.Diagnostics) bool {
 
 // readFiles parses files, and the .hcl and .json files in directories. The objects have no kind yet.
 func readFiles(env *cli.Env, names []string) (*reader, error) {
-	r := &reader{env: env, byID: map[id]*object{}}
+	r := &reader{env: env, kinds: kinds(), byID: map[id]*object{}}
 	for _, name := range names {
 		files := []string{name}
 		if entries, err := os.ReadDir(name); err == nil {
@@ -79,7 +100,7 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 				}
 			}
 		}
-		before := len(r.objects) + len(r.problems)
+		before := len(r.objects) + r.problems
 		for _, file := range files {
 			text, err := env.ReadText(file, maxFile)
 			if err != nil {
@@ -89,8 +110,11 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 				text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 			}
 			r.parse(file, bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))
+			if r.gaveUp() {
+				return r, nil
+			}
 		}
-		if len(r.objects)+len(r.problems) == before { // with --prune, a wrong path would remove everything
+		if len(r.objects)+r.problems == before { // with --prune, a wrong path would remove everything
 			r.problem(cli.InputName(name), "there is no block here; of a directory, the files *.hcl and *.json are read, without subdirectories")
 		}
 	}
@@ -105,60 +129,72 @@ func (r *reader) parse(name string, text []byte) {
 		r.problem(fmt.Sprintf("%s:%d", cli.InputName(name), 1+bytes.Count(text[:n], []byte("\n"))), "an accent is a character of its own, here or below; save the file in Unicode's form NFC")
 		return
 	}
-	r.text = text
-	var file *hcl.File
-	var diags hcl.Diagnostics
-	var functions *hcl.EvalContext // without it, JSON's texts are no templates
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		file, diags = hcljson.Parse(text, name)
-	} else {
-		file, diags = hclsyntax.ParseConfig(text, name, hcl.InitialPos)
+	var functions *hcl.EvalContext // without it, JSON's strings are not templates
+	if !hclfile.IsJSON(text) {
 		functions = &hcl.EvalContext{Functions: map[string]function.Function{"file": includeFrom(filepath.Dir(name))}}
-	}
-	if diags.HasErrors() {
-		first := diags[0] // the first fault of syntax causes the others
-		if first.Subject != nil && paddedHeredoc.Match(text[min(first.Subject.Start.Byte, len(text)):]) {
-			first.Detail = "Remove the white space at the end of this line."
-		} else if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") {
-			first.Summary, first.Detail = "not JSON", "The file must begin with {, without a comment or anything else before it."
-		}
-		r.failed(hcl.Diagnostics{first})
-		return
 	}
 	schema := &hcl.BodySchema{}
 	for _, block := range blockNames() {
 		schema.Blocks = append(schema.Blocks, hcl.BlockHeaderSchema{Type: block, LabelNames: []string{"name"}})
 	}
-	if body, ok := file.Body.(*hclsyntax.Body); ok && len(body.Blocks) != 0 && body.Blocks[0].Type == "path" {
-		r.problem(position(body.Blocks[0].DefRange()), `these are the rules of a policy; move the file to a subdirectory, and name it as in: policy "NAME" { policy = file("policies/NAME.hcl") }`)
-		return
-	}
-	content, diags := file.Body.Content(schema)
-	r.failed(diags)
-	for _, block := range content.Blocks {
-		o := &object{id: idOf(block.Type, block.Labels[0]), at: position(block.LabelRanges[0]), given: map[string]setting{}}
-		if cli.HoldsSecret(block.Labels[0]) {
-			r.problem(o.at, "the name of this %s is a token, which belongs in no file; replace it if the file was shared", o.block)
-			continue
+	seenBlock := false
+	for part, diags := range hclfile.Parts(text, name, &r.budget) {
+		if diags.HasErrors() {
+			first := diags[0] // the first syntax error causes the others
+			if first.Subject != nil && paddedHeredoc.Match(text[min(first.Subject.Start.Byte, len(text)):]) {
+				first.Detail = "Remove the white space at the end of this line."
+			} else if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") && first.Summary != hclfile.LimitSummary {
+				first.Summary, first.Detail = "not JSON", "The file must begin with {, without a comment or anything else before it."
+			}
+			r.failed(hcl.Diagnostics{first})
+			return
 		}
-		if first := r.byID[o.id]; first != nil {
-			r.problem(o.at, "%s is at %s already", o, first.at)
-			continue
+		if body, ok := part.Body.(*hclsyntax.Body); ok && len(body.Blocks) != 0 && !seenBlock {
+			if seenBlock = true; body.Blocks[0].Type == "path" {
+				r.problem(position(body.Blocks[0].DefRange()), `these are the rules of a policy; move the file to a subdirectory, and name it as in: policy "NAME" { policy = file("policies/NAME.hcl") }`)
+				return
+			}
 		}
-		r.readBody(o, "", block.Body, functions)
-		r.objects, r.byID[o.id] = append(r.objects, o), o
+		r.text = part.Text
+		content, diags := part.Body.Content(schema)
+		r.failed(slices.DeleteFunc(diags, func(d *hcl.Diagnostic) bool { return d.Subject != nil && d.Subject.Start.Byte < part.Repeated }))
+		for _, block := range content.Blocks {
+			r.readBlock(block, functions)
+		}
+		if r.gaveUp() {
+			return
+		}
 	}
 }
 
+func (r *reader) readBlock(block *hcl.Block, functions *hcl.EvalContext) {
+	o := &object{id: idOf(block.Type, block.Labels[0]), at: position(block.LabelRanges[0])}
+	if cli.HoldsSecret(block.Labels[0]) {
+		r.problem(o.at, "the name of this %s is a token, which belongs in no file; replace it if the file was shared", o.block)
+		return
+	}
+	if first := r.byID[o.id]; first != nil {
+		r.problem(o.at, "%s is at %s already", o, first.at)
+		return
+	}
+	r.budget.BeginBlock()
+	given := map[string]setting{}
+	r.readBody(o.id, given, "", block.Body, functions)
+	o.given = slices.AppendSeq(make([]setting, 0, len(given)), maps.Values(given))
+	slices.SortFunc(o.given, func(a, b setting) int { return cmp.Compare(a.name, b.name) })
+	r.objects, r.byID[o.id] = append(r.objects, o), o
+	r.checkEarly(o)
+}
+
 // readBody reads the settings of a block. A group, such as rotation, may be written as a block or as an object.
-func (r *reader) readBody(o *object, prefix string, body hcl.Body, functions *hcl.EvalContext) {
+func (r *reader) readBody(o id, given map[string]setting, prefix string, body hcl.Body, functions *hcl.EvalContext) {
 	if native, ok := body.(*hclsyntax.Body); ok {
 		for _, inner := range native.Blocks {
 			if prefix != "" || !o.hasGroup(inner.Type) || len(inner.Labels) != 0 {
 				r.problem(position(inner.DefRange()), "%s has no block %s; a setting is written NAME = VALUE, and each object has a block of its own", o, inner.Type)
 				continue
 			}
-			r.readBody(o, inner.Type+".", inner.Body, functions)
+			r.readBody(o, given, inner.Type+".", inner.Body, functions)
 		}
 		body = &hclsyntax.Body{Attributes: native.Attributes}
 	}
@@ -170,26 +206,26 @@ func (r *reader) readBody(o *object, prefix string, body hcl.Body, functions *hc
 		}
 		members, diags := hcl.ExprMap(a.Expr)
 		if prefix != "" || !o.hasGroup(name) || diags.HasErrors() {
-			r.set(o, prefix+name, a.Expr, functions)
+			r.set(given, prefix+name, a.Expr, functions)
 			continue
 		}
 		for _, m := range members {
-			r.set(o, name+"."+r.nameOf(m.Key, functions), m.Value, functions)
+			r.set(given, name+"."+r.nameOf(m.Key, functions), m.Value, functions)
 		}
 	}
 }
 
 func (i id) hasGroup(name string) bool { return isGroup(name) && i.block != "foreign_issuer" }
 
-func (r *reader) set(o *object, name string, e hcl.Expression, functions *hcl.EvalContext) {
-	s := setting{position(e.Range()), r.valueOf(e, functions)}
-	switch first, twice := o.given[name]; {
+func (r *reader) set(given map[string]setting, name string, e hcl.Expression, functions *hcl.EvalContext) {
+	s := setting{name, position(e.Range()), r.valueOf(e, functions)}
+	switch first, twice := given[name]; {
 	case twice:
 		r.problem(s.at, "%s is at %s already", name, first.at)
 	case cli.HoldsSecret(string(s.value)):
 		r.problem(s.at, "%s holds a token or a private key, which belongs in no file; replace it if the file was shared", name)
 	}
-	o.given[name] = s
+	given[name] = s
 }
 
 func (r *reader) nameOf(key hcl.Expression, functions *hcl.EvalContext) string {
@@ -270,12 +306,17 @@ func includeFrom(dir string) function.Function {
 
 // err returns the problems, at most a screenful, or nil.
 func (r *reader) err() error {
-	const most = 20
-	switch n := len(r.problems); {
-	case n == 0:
-		return nil
-	case n > most:
-		return append(slices.Clone(r.problems[:most]), cli.UsageError(fmt.Sprintf("and %d more; nothing was changed", n-most), ""))
+	all := slices.Clone(r.shown)
+	if d := r.budget.Exceeded; d != nil {
+		all = append(all, cli.UsageError(position(*d.Subject)+": "+strings.ToLower(d.Summary)+": "+d.Detail, ""))
 	}
-	return r.problems
+	switch more := r.problems - len(r.shown); {
+	case len(all) == 0:
+		return nil
+	case r.problems >= maxProblems:
+		return append(all, cli.UsageError(fmt.Sprintf("and at least %d more; nothing was changed", more), ""))
+	case more > 0:
+		return append(all, cli.UsageError(fmt.Sprintf("and %d more; nothing was changed", more), ""))
+	}
+	return all
 }

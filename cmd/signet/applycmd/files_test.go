@@ -3,6 +3,7 @@ package applycmd
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,14 +28,14 @@ func load(t *testing.T, text string) ([]*object, error) {
 	}
 	c := newCluster(context.Background(), nil)
 	c.methods = func() (map[string]string, error) {
-		return map[string]string{"approle": "approle", "ci": "jwt", "k8s": "kubernetes"}, nil
+		return map[string]string{"approle": "approle", "ci": "jwt", "k8s": "kubernetes", "cert": "cert"}, nil
 	}
 	for _, o := range r.objects {
 		if err := r.findKind(c, o); err != nil || o.kind == nil {
 			continue
 		}
-		if values, ok := r.values(o); ok {
-			r.settle(o, values, nil)
+		if r.checkValues(o) {
+			r.settle(o, nil)
 		}
 	}
 	return r.objects, r.err()
@@ -64,6 +65,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", "\r\n"), strings.ReplaceAll(clean, "\n", "\r"), string(wide), strings.TrimSpace(clean),
 		strings.NewReplacer("true", `"True"`, `"30d"`, `"720h"`, "rotation =", "rotation").Replace(clean),
 		strings.Replace(clean, "rotation", "leeway = 30\nalg = \"ES256\"\njwks_uri = null\nrotation", 1),
+		strings.NewReplacer("true", "1 < 2 ? true : false", `"30d"`, `"%{ for n in [3, 0] }${n}%{ endfor }d"`).Replace(clean),
 		`{"issuer": {"a": {"issuer": "https://a.example", "deletion_allowed": true, "rotation": {"period": 2592000}}}}`,
 	} {
 		if got := printed(t, text); got != clean {
@@ -145,44 +147,47 @@ func TestJSONWithAComment(t *testing.T) {
 	}
 }
 
-func TestWidening(t *testing.T) {
+// A large file is parsed in parts, which must not show in the lines or the number of its problems.
+func TestProblemsOfLargeFiles(t *testing.T) {
 	t.Parallel()
-	const jwt = "role_type = \"jwt\"\nuser_claim = \"sub\"\n"
-	const k8s = "kubernetes_host = \"https://k\"\n"
+	var native, json strings.Builder
+	for i := range 2000 {
+		fmt.Fprintf(&native, "application \"a%d\" {\r\n}\r\n", i)
+		fmt.Fprintf(&json, "\"a%d\": {\n},\n", i)
+	}
 	for _, tt := range []struct {
-		block, before, after string
-		widens               bool
+		text, want string
+		count      int
 	}{
-		{`role "a"`, `token_policies = ["a"]`, `token_policies = ["a", "b"]`, true},
-		{`role "a"`, `token_policies = ["a", "b"]`, `token_policies = ["a"]`, false},
-		{`role "a"`, ``, `token_bound_cidrs = ["10.0.0.0/8"]`, false},
-		{`role "a"`, `token_bound_cidrs = ["10.0.0.0/8"]`, ``, true},
-		{`role "a"`, `token_max_ttl = "1h"`, `token_max_ttl = "1m"`, false},
-		{`role "a"`, `token_max_ttl = "1h"`, ``, true},
-		{`role "a"`, ``, `token_max_ttl = "1h"`, false},
-		{`role "a"`, ``, `bind_secret_id = false`, true},
-		{`role "ci/a"`, jwt, jwt + `bound_subject = "x"`, false},
-		{`role "ci/a"`, jwt + `bound_subject = "y"`, jwt + `bound_subject = "x"`, true},
-		{`role "ci/a"`, jwt, jwt + `bound_audiences = ["x"]`, true}, // without any, only tokens without aud pass
-		{`token_role "a"`, ``, `allowed_policies = ["admin"]`, true},
-		{`token_role "a"`, `disallowed_policies = ["admin"]`, ``, true},
-		{`auth_config "ci"`, `jwks_url = "https://a"`, `jwks_url = "https://b"`, true},
-		{`auth_config "ci"`, `jwks_pairs = [{jwks_url = "https://a"}]`, `jwks_pairs = [{jwks_url = "https://b"}]`, true},
-		{`auth_config "k8s"`, k8s + `issuer = "a"`, k8s + `issuer = "b"`, true},
-		{`profile "a/p"`, ``, `claims = { forced = { role = "admin" } }`, true},
-		{`rate_limit "a"`, `rate = 5`, `rate = 4`, false},
-		{`rate_limit "a"`, `rate = 5`, `rate = 6`, true},
-		{`profile "a/p"`, `scopes = ["a"]`, ``, false},
-		{`profile "a/p"`, `audience = ["a"]`, ``, true},
-		{`application "a"`, ``, `owner = "x"`, false},
+		{native.String() + `application "a7" {}`, `f.hcl:4001: application "a7" is at `, 1},
+		{native.String() + `path "a" {}`, "f.hcl:4001: unsupported block type", 1},
+		{native.String() + `application "b" {`, "f.hcl:4001: unclosed", 1},
+		{`{"application": {` + json.String() + `"b": {"onwer": 1.10}}}`, `f.hcl:4001: application "b" has no setting onwer`, 1},
+		{`{"applications": {` + json.String() + `"b": {}}}`, "f.hcl:1: extraneous", 1},
+		{strings.ReplaceAll(native.String(), "}", "onwer = 1\n}") + "unread {", "f.hcl:2: application \"a0\" has no setting onwer", shownProblems + 1},
+		{strings.ReplaceAll(native.String(), "application", "app"), "and at least ", shownProblems + 1},
 	} {
-		before, err1 := load(t, tt.block+" {\n"+tt.before+"\n}")
-		after, err2 := load(t, tt.block+" {\n"+tt.after+"\n}")
-		if err1 != nil || err2 != nil {
-			t.Fatal(err1, err2)
+		_, err := load(t, tt.text)
+		if list, _ := err.(cli.ErrorList); len(list) != tt.count || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("got %v, want %s", err, tt.want)
 		}
-		if ch := (&change{object: after[0], old: before[0]}); !ch.compare() || ch.widens() != tt.widens {
-			t.Errorf("%s from %s to %s: changed %v, widens %t", tt.block, tt.before, tt.after, ch.names, ch.widens())
+	}
+}
+
+func TestLimitsAreReportedOnceWithFileAndLine(t *testing.T) {
+	t.Parallel()
+	const ten = "[for a in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] : "
+	loops := strings.Repeat(ten, 9) + "1" + strings.Repeat("]", 9)
+	for value, want := range map[string]string{
+		strings.Repeat("[", 30000): "brackets and templates are nested more than 64 levels deep",
+		"1e999999999":              "a number has more than 1000 digits, or an exponent above 999",
+		loops:                      "expressions produce more than 16 MiB",
+		`true ? "a" : ` + loops:    "expressions produce more than 16 MiB",
+		"[" + strings.Repeat(`file("f.hcl"), `, 1200) + "]": "expressions produce more than 16 MiB",
+	} {
+		_, err := load(t, "application \"a\" {\n owner = "+value+"\n}\napplication \"b\" { owner = -1 }\n")
+		if list, _ := err.(cli.ErrorList); len(list) != 1 || !strings.Contains(err.Error(), "f.hcl:2: limit exceeded: "+want) || !cli.IsUsage(err) {
+			t.Errorf("%.60s\ngot %.300v, want %s", value, err, want)
 		}
 	}
 }

@@ -22,7 +22,6 @@ type kind struct {
 	fixed    []string       // cannot change after creation; a file that omits one accepts what the cluster has
 	replaces bool           // a write replaces the whole object, instead of changing the given settings
 	kept     bool           // never removed
-	grants   bool           // a new one gives somebody access
 
 	// complete fills in the defaults that depend on other settings, and checks what it can. It may be nil.
 	complete func(o *object, s settings) error
@@ -85,28 +84,28 @@ func kinds() []*kind {
 		},
 		{block: "auth_config", methods: []string{"cert"}, path: "auth/NAME/config", fields: fieldsOf("", wire.CertConfigRequest{}), kept: true},
 		{
-			block: "role", methods: []string{"approle"}, parent: "auth", path: "auth/PARENT/role/NAME", grants: true,
+			block: "role", methods: []string{"approle"}, parent: "auth", path: "auth/PARENT/role/NAME",
 			fields:   fieldsOf("role_id bound_cidr_list local_secret_ids"+oldTokenNames, wire.AppRoleRequest{}),
 			defaults: map[string]any{"bind_secret_id": true, "token_type": "default"},
 		},
 		{
-			block: "role", methods: jwt, parent: "auth", path: "auth/PARENT/role/NAME", grants: true,
+			block: "role", methods: jwt, parent: "auth", path: "auth/PARENT/role/NAME",
 			fields: fieldsOf("verbose_oidc_logging"+oldTokenNames, wire.JWTRoleRequest{}), required: []string{"role_type", "user_claim"},
 			defaults: map[string]any{"bound_claims_type": "string", "token_type": "default"},
 		},
 		{
-			block: "role", methods: []string{"kubernetes"}, parent: "auth", path: "auth/PARENT/role/NAME", grants: true,
+			block: "role", methods: []string{"kubernetes"}, parent: "auth", path: "auth/PARENT/role/NAME",
 			fields: fieldsOf(oldTokenNames, wire.KubernetesRoleRequest{}), required: []string{"bound_service_account_names"},
 			defaults: map[string]any{"alias_name_source": "serviceaccount_uid", "token_type": "default"},
 		},
 		{
-			block: "role", methods: []string{"cert"}, parent: "auth", path: "auth/PARENT/certs/NAME", grants: true,
+			block: "role", methods: []string{"cert"}, parent: "auth", path: "auth/PARENT/certs/NAME",
 			fields: fieldsOf("ocsp_enabled ocsp_fail_open ocsp_query_all_servers"+oldTokenNames, wire.CertRoleRequest{}), required: []string{"certificate"},
 			defaults: map[string]any{"token_type": "default"},
 			complete: func(o *object, s settings) error { s.setDefault("display_name", o.name); return nil },
 		},
 		{
-			block: "token_role", path: "auth/token/roles/NAME", grants: true,
+			block: "token_role", path: "auth/token/roles/NAME",
 			fields:   fieldsOf("token_max_ttl token_policies allowed_entity_aliases"+oldTokenNames, wire.TokenRoleRequest{}),
 			defaults: map[string]any{"renewable": true, "token_type": "default-service"}, complete: completeTokenType,
 		},
@@ -116,16 +115,16 @@ func kinds() []*kind {
 			complete: completeIssuer, read: readIssuer,
 		},
 		{
-			block: "profile", parent: "issuer", path: "jwt/issuers/PARENT/profiles/NAME", fields: fieldsOf("", wire.Profile{}), replaces: true, grants: true,
+			block: "profile", parent: "issuer", path: "jwt/issuers/PARENT/profiles/NAME", fields: fieldsOf("", wire.Profile{}), replaces: true,
 			complete: completeProfile, read: readProfile,
 		},
 		{
-			block: "client", parent: "issuer", path: "jwt/issuers/PARENT/clients/NAME", fields: fieldsOf("", wire.OAuthClient{}), replaces: true, grants: true,
+			block: "client", parent: "issuer", path: "jwt/issuers/PARENT/clients/NAME", fields: fieldsOf("", wire.OAuthClient{}), replaces: true,
 			required: []string{"profiles"}, complete: completeClient,
 			defaults: map[string]any{"grant_types": []string{wire.GrantAuthorizationCode}, "token_endpoint_auth_method": wire.AuthSecretBasic},
 		},
 		{
-			block: "foreign_issuer", path: "jwt/foreign/NAME", fields: fieldsOf("", wire.ForeignIssuer{}), replaces: true, grants: true,
+			block: "foreign_issuer", path: "jwt/foreign/NAME", fields: fieldsOf("", wire.ForeignIssuer{}), replaces: true,
 			required: []string{"issuer", "jwks_url", "algs", "audience", "subject", "max_ttl"}, defaults: map[string]any{"leeway": 30},
 		},
 		{
@@ -176,6 +175,11 @@ func (i id) builtIn() bool {
 	return slices.Contains([]id{idOf("policy", "default"), idOf("policy", "root"), idOf("auth", "token"), idOf("auth", "approle")}, i)
 }
 
+// implicit reports whether the object exists without having been created. Export omits it while it has only defaults.
+func (i id) implicit() bool {
+	return i.block == "auth_config" || i == idOf("mount", "transit") || i.block == "auth" && i.builtIn()
+}
+
 // object is a block of a file, or what the cluster has under that name.
 type object struct {
 	id
@@ -184,8 +188,8 @@ type object struct {
 	outbound *bool    // for a profile: whether its issuer is outbound; nil if that is not known
 
 	// Only a block of a file has these.
-	at    string             // file and line
-	given map[string]setting // as written
+	at    string    // file and line
+	given []setting // sorted by name; a map would double the memory for a file of small blocks
 
 	// Only the cluster's object has these.
 	closed   bool // a role or foreign issuer that a restore brought back, and that waits for a write
@@ -196,8 +200,16 @@ func (o *object) path() string {
 	return strings.NewReplacer("PARENT", o.parent, "NAME", o.name).Replace(o.kind.path)
 }
 
+// setting returns a setting of a block, or zero if the block omits it.
+func (o *object) setting(name string) setting {
+	if i := slices.IndexFunc(o.given, func(s setting) bool { return s.name == name }); i >= 0 {
+		return o.given[i]
+	}
+	return setting{}
+}
+
 // where returns the file and line of a setting, or else of the block.
-func (o *object) where(name string) string { return cmp.Or(o.given[name].at, o.at) }
+func (o *object) where(name string) string { return cmp.Or(o.setting(name).at, o.at) }
 
 // fields maps the name of each setting to its type in the request. A nested one has a name such as rotation.period.
 type fields map[string]reflect.Type

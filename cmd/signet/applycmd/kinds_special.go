@@ -21,11 +21,13 @@ func describeBuiltIn(o *object, s settings) error {
 	return nil
 }
 
+// systemTTL is the lease, in seconds, of an auth method that isn't tuned. The server doesn't store a tuned lease of this length.
+const systemTTL = 32 * 24 * 3600
+
 func completeAuth(o *object, s settings) error {
 	if !slices.Contains([]string{"approle", "jwt", "oidc", "kubernetes", "cert", "token"}, s.text("type")) {
 		return &fault{"type", "must be approle, jwt, oidc, kubernetes or cert"}
 	}
-	const systemTTL = 32 * 24 * 3600 // what 0 stands for; a tune does not store it
 	for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
 		if s.number(name) == systemTTL {
 			delete(s, name)
@@ -124,7 +126,7 @@ func completeIssuer(o *object, s settings) error {
 		return &fault{"issuer", "is missing: the URL that tokens name as their iss"}
 	case alg.Kty() == jose.KtyRSA:
 		s.setDefault("key_type", wire.KeyRSA2048)
-	case o.given["key_type"].value != nil && s["key_type"] != nil && !keyTypeFits(s.text("key_type"), alg):
+	case o.setting("key_type").value != nil && s["key_type"] != nil && !keyTypeFits(s.text("key_type"), alg):
 		return &fault{"key_type", "does not fit the alg " + string(alg) + "; set alg, and leave key_type out unless that is for RSA"}
 	default:
 		delete(s, "key_type") // it follows from alg

@@ -20,75 +20,89 @@ type change struct {
 	names    []string // the settings that differ
 	widening []string // those of them that may widen access
 	warnings []string // of the server
+	reset    bool     // the files have no block for this built-in object, so --prune restores its defaults
 }
 
 // makePlan compares the files with the cluster, and returns the changes in the order in which they can be made. It
 // writes nothing, and fails with every problem that it finds.
 func makePlan(c *cluster, r *reader, prune bool) ([]*change, error) {
-	var all []*change
-	values := map[id]settings{}
 	for _, o := range r.objects {
 		if err := r.findKind(c, o); err != nil {
 			return nil, err
 		}
-		if o.kind == nil {
-			continue
+		if o.kind != nil {
+			r.checkValues(o)
 		}
-		if v, ok := r.values(o); ok {
-			all, values[o.id] = append(all, &change{object: o}), v
+		if r.gaveUp() {
+			break
 		}
 	}
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	err := inParallel(all, func(ch *change) (err error) {
-		ch.old, err = c.read(ch.kind, ch.id)
-		return ch.explain(err)
-	})
+	plan, err := r.writes(c)
 	if err != nil {
 		return nil, err
 	}
-	c.findOutbound(all, values)
-	for _, ch := range all {
-		r.settle(ch.object, values[ch.id], ch.old)
-	}
-	if err := r.err(); err != nil {
-		return nil, err
-	}
-	plan := slices.DeleteFunc(all, func(ch *change) bool { return !ch.compare() })
-	slices.SortStableFunc(plan, func(a, b *change) int { return cmp.Compare(c.rank(a), c.rank(b)) })
-	var removals []*change
+	var resets, removals []*change
 	if prune {
-		if removals, err = r.removals(c); err != nil {
+		if resets, removals, err = r.prune(c); err != nil {
 			return nil, err
 		}
 	}
+	plan = append(plan, resets...)
+	slices.SortStableFunc(plan, func(a, b *change) int { return cmp.Compare(c.rank(a), c.rank(b)) })
 	if err := r.checkPlan(c, plan, removals); err != nil {
 		return nil, err
 	}
 	return append(plan, removals...), r.err()
 }
 
-// findOutbound tells each profile the kind of its issuer, on which its default typ and its rules depend.
-func (c *cluster) findOutbound(all []*change, values map[id]settings) {
+// writes returns the blocks that differ from the cluster. It reads the cluster in batches, so that it keeps only the objects that change.
+func (r *reader) writes(c *cluster) (plan []*change, err error) {
+	const batchSize = 1000
 	outbound := map[string]*bool{} // by issuer
-	for _, ch := range all {
-		if ch.block == "issuer" {
-			outbound[ch.name] = new(!isZero(values[ch.id]["outbound"]) || ch.old != nil && ch.old.settings["outbound"] != nil)
+	for objects := range slices.Chunk(r.objects, batchSize) {
+		batch := make([]*change, len(objects))
+		for i, o := range objects {
+			batch[i] = &change{object: o}
 		}
-	}
-	for _, ch := range all {
-		if ch.block != "profile" {
-			continue
+		err := inParallel(batch, func(ch *change) (err error) {
+			ch.old, err = c.read(ch.kind, ch.id)
+			return ch.explain(err)
+		})
+		if err != nil {
+			return nil, err
 		}
-		if _, asked := outbound[ch.parent]; !asked {
-			outbound[ch.parent] = nil
-			if s, err := c.get("jwt/issuers/" + ch.parent); err == nil { // the token need not read it, and checkPlan finds a missing one
-				outbound[ch.parent] = new(!isZero(s["outbound"]))
+		for _, ch := range batch {
+			if ch.block == "profile" {
+				if _, known := outbound[ch.parent]; !known {
+					outbound[ch.parent] = r.isOutbound(c, ch.parent)
+				}
+				ch.outbound = outbound[ch.parent]
+			}
+			if r.settle(ch.object, ch.old); r.problems == 0 && ch.compare() {
+				plan = append(plan, ch)
 			}
 		}
-		ch.outbound = outbound[ch.parent]
+		if r.gaveUp() {
+			break
+		}
 	}
+	return plan, r.err()
+}
+
+// isOutbound returns whether an issuer is outbound, or nil if that is unknown. A profile's default typ and its rules depend on it.
+func (r *reader) isOutbound(c *cluster, issuer string) *bool {
+	declared := r.byID[idOf("issuer", issuer)]
+	if declared != nil && !isZero(declared.setting("outbound").value) {
+		return new(true)
+	}
+	s, err := c.get("jwt/issuers/" + issuer)
+	if err == nil || declared != nil && isMissing(err) {
+		return new(!isZero(s["outbound"]))
+	}
+	return nil // the token need not be able to read the issuer, and checkPlan finds a missing one
 }
 
 func (c *cluster) rank(ch *change) int { return slices.Index(c.kinds, ch.kind) }
@@ -97,63 +111,23 @@ func (c *cluster) rank(ch *change) int { return slices.Index(c.kinds, ch.kind) }
 func (ch *change) compare() bool {
 	if ch.old == nil {
 		ch.names = ch.withoutDefaults().differences(nil)
-		return true
+	} else if ch.names = ch.settings.differences(ch.old.settings); len(ch.names) == 0 && !ch.old.closed {
+		return false
 	}
-	ch.names = ch.settings.differences(ch.old.settings)
+	for name := range ch.settings { // every write replaces the secrets too
+		if strings.HasSuffix(name, fromEnvironment) && !slices.Contains(ch.names, name) {
+			ch.names = append(ch.names, name)
+		}
+	}
 	ch.widening = widening(ch)
-	return len(ch.names) != 0 || ch.old.closed
-}
-
-// removals returns what the cluster has and the files do not, in the reverse order of kinds. An auth method stays if the
-// files have its roles or its configuration.
-func (r *reader) removals(c *cluster) (removals []*change, err error) {
-	listed, err := c.listAll()
-	implied := map[id]bool{}
-	for _, o := range r.objects {
-		for _, ref := range o.references() {
-			implied[ref.id] = implied[ref.id] || ref.block == "auth"
-		}
-	}
-	var staying []string
-	issuerKeys := map[id]bool{}
-	for _, o := range slices.Backward(listed) { // an issuer comes before its key
-		issuerKeys[idOf("key", o.name)] = issuerKeys[idOf("key", o.name)] || o.block == "issuer"
-		if r.byID[o.id] == nil && !o.kind.kept && !o.builtIn() && !implied[o.id] {
-			removals = append(removals, &change{object: o, remove: true})
-		}
-		if r.byID[o.id] == nil && (o.block == "issuer" || o.block == "key" && !issuerKeys[o.id]) {
-			staying = append(staying, o.String())
-		}
-	}
-	if len(staying) != 0 { // a misspelt label would otherwise only show as a new key
-		r.env.Note(fmt.Sprintf("keys and issuers that are not in the files stay: %d, such as %s", len(staying), staying[0]))
-	}
-	if err != nil || removals == nil {
-		return nil, err
-	}
-	// Without its own rights, a run could neither end nor be repeated. A token need not be able to look itself up.
-	self, _ := c.client.Token().LookupSelf(c.ctx)
-	for _, ch := range removals {
-		if ch.block == "policy" && slices.Contains(self.Policies, ch.name) || ch.id == idOf("application", self.Application) ||
-			ch.block == "auth" && self.Path == "auth/"+ch.name+"/login" {
-			r.problem("--prune", "%s is not in the files, and your token depends on it; add it, or use another token", ch)
-		}
-	}
-	return removals, nil
+	return true
 }
 
 // checkPlan finds what the server would refuse, as far as it can tell without a write.
 func (r *reader) checkPlan(c *cluster, plan, removals []*change) error {
 	exists := map[id]bool{}
 	for _, ch := range removals {
-		exists[ch.id] = false
-	}
-	for _, o := range r.objects {
-		for _, ref := range o.references() {
-			if there, known := exists[ref.id]; known && !there {
-				r.problem(o.where(ref.setting), "%s names %s, which is not in the files, and which --prune would remove", o, ref)
-			}
-		}
+		exists[ch.id] = false // prune has reported the blocks that need it
 	}
 	for _, ch := range plan {
 		role := r.byID[idOf("role", ch.settings.text("approle"))]

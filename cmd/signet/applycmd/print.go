@@ -175,6 +175,9 @@ func writePlan(w io.Writer, plan []*change) error {
 		if ch.old != nil && ch.old.closed {
 			out.WriteString("    a restore has closed it, and this opens it again\n")
 		}
+		if ch.reset {
+			out.WriteString("    the files have no block for it, so --prune restores its defaults\n")
+		}
 		for _, name := range ch.names {
 			widens, before := mark(slices.Contains(ch.widening, name), "widens"), ""
 			if ch.old != nil {
@@ -185,7 +188,9 @@ func writePlan(w io.Writer, plan []*change) error {
 				fmt.Fprintf(&out, "    %s:%s\n", name, widens)
 				writeChangedLines(&out, before, after)
 			case ch.old == nil:
-				fmt.Fprintf(&out, "    %s = %s\n", name, ch.show(name))
+				fmt.Fprintf(&out, "    %s = %s%s\n", name, ch.show(name), widens)
+			case strings.HasSuffix(name, fromEnvironment) && before != "" && after != "": // the old variable is unknown
+				fmt.Fprintf(&out, "    %s = (replaced from $%s)%s\n", strings.TrimSuffix(name, fromEnvironment), after, widens)
 			default:
 				fmt.Fprintf(&out, "    %s = %s -> %s%s\n", name, ch.old.show(name), ch.show(name), widens)
 			}
@@ -232,17 +237,24 @@ type plannedSetting struct {
 	Widens bool           `json:"widens,omitzero"`
 }
 
-func planAsJSON(plan []*change) jsontext.Value {
-	all := make([]plannedChange, len(plan))
+// planAsJSON encodes a plan only if it is printed as JSON, and then one change at a time.
+type planAsJSON []*change
+
+func (plan planAsJSON) MarshalJSON() ([]byte, error) {
+	out := []byte(`{"changes":[`)
 	for i, ch := range plan {
-		all[i] = plannedChange{ch.action(), ch.block, ch.label(), ch.widens(), map[string]plannedSetting{}}
+		planned := plannedChange{ch.action(), ch.block, ch.label(), ch.widens(), map[string]plannedSetting{}}
 		for _, name := range ch.names {
 			s := plannedSetting{To: ch.settings[name], Widens: slices.Contains(ch.widening, name)}
-			if ch.old != nil {
+			if ch.old != nil && (s.To == nil || !strings.HasSuffix(name, fromEnvironment)) { // the old variable is unknown
 				s.From = ch.old.settings[name]
 			}
-			all[i].Settings[name] = s
+			planned.Settings[name] = s
 		}
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = append(out, encode(planned)...)
 	}
-	return encode(map[string]any{"changes": all})
+	return append(out, "]}"...), nil
 }

@@ -70,7 +70,7 @@ func (c *cluster) change(ch *change) error {
 // body returns the settings to send. A write that keeps absent settings also gets those that it must reset.
 func (ch *change) body() settings {
 	body := ch.withoutDefaults()
-	if ch.given["typ"].value != nil { // its default depends on an issuer that the token may not read
+	if ch.setting("typ").value != nil { // its default depends on an issuer that the token may not read
 		body["typ"] = ch.settings["typ"]
 	}
 	if ch.old != nil && !ch.kind.replaces {
