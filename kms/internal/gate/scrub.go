@@ -19,11 +19,10 @@ import (
 //	a join token     "sgj1.", its id, and two times 43 characters, with dots between them
 //	a signed token   base64url of a JSON object, a dot, and more base64url
 //	a share, hex     96 digits
-//	a share, base64  64 characters, the first an A, mixed case; any may be a slash
-var (
-	tokenOrHex  = regexp.MustCompile(`sg[tsw]\.[A-Za-z0-9_-]{20,}|sg[rcbo]\.[A-Za-z0-9_-]{43,}|sgj1\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]{20,}|eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]+|[0-9a-fA-F]{96}`)
-	base64Share = regexp.MustCompile(`A[A-Za-z0-9+/]{63}`)
-)
+//
+// share.go recognizes shares in base64, and damaged shares.
+var tokenOrHex = regexp.MustCompile(`sg[tsw]\.[A-Za-z0-9_-]{20,}|sg[rcbo]\.[A-Za-z0-9_-]{43,}|` +
+	`sgj1\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]{20,}|eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]+|[0-9a-fA-F]{96}`)
 
 const (
 	// shortestSecret is the length below which strings are not scanned.
@@ -40,7 +39,7 @@ func Scrub(s string) string {
 	}
 	segments := strings.Split(s, "/")
 	for i, segment := range segments {
-		if tokenOrHex.MatchString(segment) || shareAt(segment) >= 0 {
+		if tokenOrHex.MatchString(segment) || wholeShareIn(segment) >= 0 {
 			segments[i] = redacted
 		}
 	}
@@ -63,7 +62,7 @@ func ScrubPath(path string) string { return shorten(scrubWholePath(path), maxPat
 
 func scrubWholePath(path string) string {
 	// A path has lost its trailing slash, which is the last character of one share in 64.
-	if len(path) >= shortestShare-1 && shareAt(path+"/") >= 0 {
+	if len(path) >= shortestShare && shareAt(path+"/") >= 0 {
 		path = strings.TrimSuffix(Scrub(path+"/"), "/")
 	}
 	return Scrub(path)
@@ -80,8 +79,7 @@ func shorten(s string, most int) string {
 	return s[:most] + "..."
 }
 
-// shareAt returns the offset in s of text that looks like a base64 unseal share, or -1. Text that
-// is all lower case or all upper case, such as a hex hash, does not count.
+// shareAt returns the offset in s of text that looks like an unseal share, or -1.
 //
 // A path's mount and the rest are searched apart, because long names can add up to a share's length.
 func shareAt(s string) int {
@@ -98,24 +96,10 @@ func shareAt(s string) int {
 	return -1
 }
 
-func shareIn(s string) int {
-	for _, m := range base64Share.FindAllStringIndex(s, -1) {
-		run := s[m[0]:m[1]]
-		if strings.ToLower(run) != run && strings.ToUpper(run) != run {
-			return m[0]
-		}
-	}
-	return -1
-}
-
 // LooksSecret reports whether Scrub would change s.
 func LooksSecret(s string) bool {
 	return mayBeSecret(s) && (tokenOrHex.MatchString(s) || shareAt(s) >= 0)
 }
-
-// shortestShare is the length of an unseal share in base64, the shorter of its two encodings. The
-// other is hex.
-const shortestShare = 64
 
 // mayBeSecret is a cheap prefilter. It avoids running the regular expressions on ordinary names and
 // paths.

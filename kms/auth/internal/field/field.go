@@ -201,7 +201,8 @@ func CheckMetadata(meta map[string]string) error {
 	for k, v := range meta {
 		size += len(k) + len(v)
 		if gate.LooksSecret(k) || gate.LooksSecret(v) {
-			return errs.Errorf(errs.BadRequest, "metadata looks like a token, a secret id or a share, and is stored and shown in clear")
+			return errs.Errorf(errs.BadRequest,
+				"metadata looks like a token, a secret id or a share, and is stored and shown in clear; check the entry %.64q", gate.Scrub(k))
 		}
 	}
 	if len(meta) > MaxMeta || size > MaxMetaBytes {

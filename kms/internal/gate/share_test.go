@@ -1,0 +1,72 @@
+package gate
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"math/rand/v2"
+	"strings"
+	"testing"
+)
+
+const longProject = "AcmeCorporation/PlatformEngineering/PaymentServices/SettlementGateway"
+
+func TestLongNamesAreNotShares(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{
+		longProject,
+		"project_path:" + longProject + ":ref_type:branch:ref:main",
+		"refs/heads/feature/AddRetriesToTheSettlementGatewayWhenTheUpstreamBankIsDownForMaintenance",
+		"refs/heads/JIRA1234/Allow/customers/to/export/their/invoices/as/spreadsheets/and/documents",
+		"ACMECORPORATION/PLATFORMENGINEERING/payments/services/settlement/gateway",
+		"Acme/IT/CloudInfrastructure/EU/KubernetesOperators/CertificateRenewalV2/deploy",
+		"Acme/builds/da39a3ee5e6b4b0d3255bfef95601890afd80709/artifacts/linux/amd64",
+		"Acme/Networking/dns/AAAA/records/for/the/internal/load/balancers/in/every/region",
+		strings.Repeat("0", 40) + "..da39a3ee5e6b4b0d3255bfef95601890afd80709",
+	} {
+		if got := ScrubPath(name); LooksSecret(name) || got != name {
+			t.Errorf("%s became %s", name, got)
+		}
+	}
+}
+
+// Every single typo, and a few lost characters at either end, must leave a share recognizable.
+func TestDamagedSharesAreRedacted(t *testing.T) {
+	t.Parallel()
+	random := rand.NewChaCha8([32]byte{})
+	for i := range 24 {
+		raw := make([]byte, 48)
+		_, _ = random.Read(raw)
+		raw[0] = 1
+		copy(raw[7:], []byte{0, 0, 0, byte(1 + i%15), byte(1 + i)}) // the generation and the index
+		for _, share := range []string{base64.StdEncoding.EncodeToString(raw), hex.EncodeToString(raw)} {
+			damaged := []string{share, share[4:], share[:len(share)-4], share[:32] + "\r\n  " + share[32:]}
+			for at := range len(share) - 1 {
+				before, after := share[:at], share[at+1:]
+				damaged = append(damaged, before+after, before+"b"+after, before+"-"+after, before+" "+share[at:], before+"b"+share[at:],
+					before+after[:1]+share[at:at+1]+after[1:])
+			}
+			for _, text := range damaged {
+				for _, prefix := range []string{"", longProject} {
+					got := Scrub(prefix + text)
+					for at := len(share) / 4; at+8 <= len(share); at += 4 {
+						if strings.Contains(got, share[at:at+8]) {
+							t.Fatalf("%q became %q", prefix+text, got)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestASharesZerosOrItsRandomnessSuffice(t *testing.T) {
+	t.Parallel()
+	for _, share := range []string{
+		"ARjVmUEwDwxxxxECd8+fBGauj2XkDbhL4VVHLlvGvQNFt3aIESTDq2VNQgXGHc35",
+		"ArjvmuewdwAxxAecd8+fbgauj2xkdbhl4vvhllvgvqnft3aiestdq2vnqgxghc35",
+	} {
+		if got := Scrub(share); got != redacted {
+			t.Errorf("%s became %s", share, got)
+		}
+	}
+}
