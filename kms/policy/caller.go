@@ -13,6 +13,8 @@ type Caller struct {
 	DisplayName string
 	// Identity is the metadata of the external login from which the token descends, or nil. The audit log shows it.
 	Identity map[string]string
+	// LoginName is the display name of that login's token, if the caller's token is one of its descendants.
+	LoginName string
 	// Application names the application the token belongs to, or is empty.
 	Application string
 	// Policies are the canonical names of the token's policies.

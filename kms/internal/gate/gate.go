@@ -59,6 +59,7 @@ type Admission struct {
 	pass       *pass.Pass
 	further    map[Right]*pass.Pass // passes for Request.Further; nil if it was empty
 	identity   map[string]string    // Caller.Identity
+	loginName  string               // Caller.LoginName
 	started    time.Time
 	intent     bool
 	deferAudit bool
@@ -73,7 +74,9 @@ func (g *Gate) Admit(r *Request) (*Admission, error) {
 		// The audit log is unwritable, so no result could be sent. Fail before any key is used.
 		return nil, err
 	}
-	a := &Admission{gate: g, identity: r.Caller.Identity, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source}
+	a := &Admission{
+		gate: g, identity: r.Caller.Identity, loginName: r.Caller.LoginName, started: time.Now(), deferAudit: r.DeferAudit, source: r.Source,
+	}
 	a.Record = audit.Record{
 		Type: audit.TypeRequest, RequestID: r.RequestID, Operation: r.Operation, Method: r.Method, Path: r.Path,
 		Accessor: r.Caller.Accessor, DisplayName: r.Caller.DisplayName, Application: r.Caller.Application,
@@ -153,8 +156,20 @@ func (a *Admission) Close(outcome, code string) error {
 
 // complete makes the record ready to be written. The identity comes last, since an operation may replace Fields.
 func (a *Admission) complete() {
-	a.Record.Fields = WithIdentity(a.Record.Fields, a.identity)
+	a.Record.Fields = WithLogin(a.Record.Fields, a.identity, a.loginName)
 	scrub(&a.Record)
+}
+
+// WithLogin is WithIdentity for a token that may descend from the login. It also adds the display name of
+// the login's token as "login", unless that name is empty.
+func WithLogin(fields, metadata map[string]string, name string) map[string]string {
+	if name != "" {
+		if fields == nil {
+			fields = make(map[string]string, len(metadata)+1)
+		}
+		fields["login"] = name
+	}
+	return WithIdentity(fields, metadata)
 }
 
 // WithIdentity adds the metadata of an external login to a record's fields, which may be nil, as "metadata.KEY".

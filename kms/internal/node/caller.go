@@ -149,24 +149,27 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Call
 }
 
 func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Caller {
+	metadata, loginName := identityOf(v, t)
 	return policy.Caller{
-		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: identityOf(v, t),
+		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: metadata, LoginName: loginName,
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
 	}
 }
 
-// identityOf returns the metadata of t's oldest ancestor if that is a login at an external method. An
-// issuer vouched for that metadata, while the creator of a child chooses its own.
-func identityOf(v *replica.View, t *authstate.Token) map[string]string {
-	for t != nil && len(t.Parent) != 0 {
-		t = v.Token(t.Parent)
-	}
-	if t != nil {
-		if m := t.LoginMount(v.Mounts()); m != nil && m.IsExternal() {
-			return t.Meta
+// identityOf returns the metadata and the display name of t's oldest ancestor, if that is a login at an
+// external method. An issuer vouched for both, while the creator of a child token chooses its own. The
+// name is empty if t is the login's token itself.
+func identityOf(v *replica.View, t *authstate.Token) (metadata map[string]string, loginName string) {
+	for len(t.Parent) != 0 {
+		if t = v.Token(t.Parent); t == nil {
+			return nil, ""
 		}
+		loginName = t.DisplayName
 	}
-	return nil
+	if m := t.LoginMount(v.Mounts()); m == nil || !m.IsExternal() {
+		return nil, ""
+	}
+	return t.Meta, loginName
 }
 
 // Authority returns the hash of the token that must still exist when this call's command is

@@ -44,12 +44,14 @@ func (n *Node) Reject(o Origin, c *Call, err error) {
 		}
 		if c != nil && c.refusedToken != nil { // the refused token may be stolen, so record its owner
 			rec.Accessor, rec.DisplayName, rec.Application = c.refusedToken.Accessor, c.refusedToken.DisplayName, c.refusedToken.Application
+			metadata, loginName := identityOf(c.View, c.refusedToken)
+			rec.Fields = gate.WithLogin(rec.Fields, metadata, loginName)
 		}
 		n.Audit.Refuse(rec, sourceOf(o.Remote))
 		return
 	}
 	rec.Accessor, rec.DisplayName, rec.Policies, rec.Application = c.Caller.Accessor, c.Caller.DisplayName, c.Caller.Policies, c.Caller.Application
-	rec.Fields = gate.WithIdentity(nil, c.Caller.Identity)
+	rec.Fields = gate.WithLogin(nil, c.Caller.Identity, c.Caller.LoginName)
 	if c.Caller.Public {
 		n.Audit.Refuse(rec, c.anonymousSource())
 		return
