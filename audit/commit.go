@@ -219,6 +219,8 @@ func (j *journal) write(b []byte, n int, asked *rotation) (first uint64, err err
 		if asked.active = j.file.end.segment; isFatal(asked.err) {
 			err = asked.err
 		}
+	} else {
+		j.file.noteAppended(err)
 	}
 	j.mu.Lock()
 	if err != nil {

@@ -42,6 +42,8 @@ type file struct {
 	leaves   leafQueue
 	position positionFile
 
+	appended atomic.Uint64 // see Log.Appended
+
 	startupHeader  header    // header for a rotation that Open scheduled; its reason is "" if none is pending
 	skipTo         uint64    // highest seq that lost records may have used; numbering resumes after it
 	rotationFailed time.Time // when a rotation triggered by size, age or an operator most recently failed
@@ -260,6 +262,18 @@ func (f *file) rollback() {
 		return // keep f.tail, so that f.heal retries the truncation
 	}
 	f.tail = 0
+}
+
+// noteAppended runs while the log is failing. If the file at the log's path is longer than what this
+// process wrote, it remembers where the foreign lines begin. It looks at the path and not at the open
+// file, because the path is what the next Open reads.
+func (f *file) noteAppended(failure error) {
+	if isFatal(failure) {
+		return // the write that failed may still be in the file
+	}
+	if _, size, err := statPath(f.path); err == nil && size > f.end.size+f.tail {
+		f.appended.Store(max(f.end.seq, f.skipTo) + 1)
+	}
 }
 
 // heal tries to make the log writable again.

@@ -65,6 +65,9 @@ func (j *journal) recover() {
 	}
 	j.mu.Unlock()
 	err := j.file.heal()
+	if err != nil {
+		j.file.noteAppended(err)
+	}
 	j.mu.Lock()
 	if err != nil || j.dead {
 		j.fail(err)

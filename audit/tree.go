@@ -60,6 +60,14 @@ func (d *directory) applyTreeAccess() error {
 // process's own.
 func (l *Log) Found() uint64 { return l.found }
 
+// Appended returns the seq that was next when this process last found that another program had made the
+// active segment longer, or 0. The log stops at that point, so the file's lines from that seq on are not
+// this process's records, although the next Open accepts them if they are well formed.
+func (l *Log) Appended() uint64 { return l.journal.file.appended.Load() }
+
+// Inspect checks the active segment for outside changes now. An idle log otherwise does so once a second.
+func (l *Log) Inspect() { l.journal.inspect() }
+
 // Sync makes the committed records survive a power failure, and returns the last seq that will.
 func (l *Log) Sync() uint64 {
 	j := l.journal

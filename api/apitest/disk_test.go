@@ -254,6 +254,7 @@ func TestAuditLogModifiedExternally(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	n.Tampers()
 	appendTo(t, n.AuditLog(), "{\"seq\":99,\"forged\":true}\n")
 	wantUnavailable(t, n, "cut or extended by someone else")
 	n.Stop()
@@ -266,7 +267,6 @@ func TestAuditLogModifiedExternally(t *testing.T) {
 	n.Start()
 	n.Unseal()
 	wantResumed(t, n)
-	n.Tampers()
 	if err := os.Truncate(n.AuditLog(), 100); err != nil {
 		t.Fatal(err)
 	}

@@ -204,6 +204,14 @@ func (s Store) WriteNote(name string, text []byte) error {
 	return s.Root.Rename(path.Join(s.Dir, temporary), path.Join(s.Dir, name))
 }
 
+// RenameNote gives such a file another name. It does nothing if there is no such file.
+func (s Store) RenameNote(name, to string) error {
+	if err := s.Root.Rename(path.Join(s.Dir, name), path.Join(s.Dir, to)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
 // keepDir has an empty file for each tile of leaves that Prune must leave, named by its number.
 const keepDir = "keep"
 

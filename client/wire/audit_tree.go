@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -121,11 +122,23 @@ type AuditFinding struct {
 	AuditProblem
 	Detail       string                `json:"detail,omitempty"`
 	Acknowledged *AuditAcknowledgement `json:"acknowledged,omitempty"`
+	Repaired     *AuditRepair          `json:"repaired,omitempty"`
+}
+
+// AuditRepair lists the seqs of a finding that have since matched the checkpoint again. For AuditForked, it
+// means that all witnesses have cosigned again. Another problem with any of these seqs is a new finding.
+type AuditRepair struct {
+	Time time.Time   `json:"time"` // when seqs were last added
+	Seqs []AuditSeqs `json:"seqs"` // ascending
 }
 
 // Explains reports whether f accounts for p, which a comparison of the given seqs has found: p lies within
-// f, and has the same lines. These cannot be compared if the comparison had only a part of f.
+// f, has the same lines, and includes no seq that was repaired. The lines cannot be compared if the comparison
+// had only a part of f.
 func (f AuditFinding) Explains(p AuditProblem, compared AuditSeqs) bool {
+	if f.Repaired != nil && slices.ContainsFunc(f.Repaired.Seqs, func(s AuditSeqs) bool { return s.From <= p.To && p.From <= s.To }) {
+		return false
+	}
 	same := f.Digest == "" || f.Digest == p.Digest || f.From < compared.From || compared.To < f.To
 	return f.Has(p.From) && f.Has(p.To) && (f.Kind == p.Kind && same || f.Kind == AuditReplaced)
 }

@@ -9,13 +9,9 @@ import (
 	"slices"
 	"strconv"
 
-	"golang.org/x/mod/sumdb/note"
-
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/merkle"
-	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/random"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/internal/translate"
@@ -138,21 +134,6 @@ func (s *Service) firstTree(v *replica.View) (*auditstate.BeginTree, error) {
 		begin.Adopted = 0
 	}
 	return begin, nil
-}
-
-// stated returns the signed statement on disk about t, or an empty one. After a disaster restore it is
-// newer than the state, and in a directory that was put back it is older.
-func (s *Service) stated(v *replica.View, t *auditstate.Tree) *wire.AuditTree {
-	key, err := keyring.NewLogKey(v.Cluster.AuditKey, origin(v.Cluster.ID, t.Node, t.ID))
-	if err != nil {
-		return new(wire.AuditTree)
-	}
-	signed, _ := s.log.Tree(t.ID).ReadNote(auditproof.StatementFile) // without it, the next call fails
-	stated, err := auditproof.OpenStatement(signed, note.VerifierList(key.Verifier))
-	if err != nil {
-		return new(wire.AuditTree)
-	}
-	return stated
 }
 
 // nextTree plans the tree that follows t, and writes its first record. It takes no record from disk,

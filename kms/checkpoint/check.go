@@ -50,12 +50,14 @@ type Check struct {
 }
 
 // Check compares this node's files with one of its Local trees, repairs the tiles, and has the cluster
-// record new problems as findings. If that fails, the result is returned with the error.
+// record new problems as findings. After a full comparison, the cluster also records which findings were
+// repaired. If recording fails, the result is returned with the error.
 func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Check, error) {
 	v, err := s.view()
 	if err != nil {
 		return nil, err
 	}
+	held := cmp.Or(v.Trees.ByID(t.ID), t) // its findings may be newer than those of t, and are older than the comparison
 	c, err := s.compare(ctx, v, t, o)
 	if err == nil && o.From > t.First && !c.derived {
 		o.From = 0 // the fault may lie in the tiles that it started from
@@ -67,7 +69,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 	if c.tilesErr != nil {
 		s.say.Warn("hash tiles of the audit log cannot be read or repaired", "tree", t.ID, "error", c.tilesErr)
 	}
-	if len(unknown(t, c.Seqs, c.Problems...)) > 0 {
+	if len(unknown(held, c.Seqs, c.Problems...)) > 0 {
 		// A finding is permanent, so rule out that logrotate or pruning moved a file under the reader.
 		// The state must be the leader's too, since it says what was pruned.
 		if v, err = s.latest(ctx); err != nil {
@@ -81,16 +83,17 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 			return !slices.ContainsFunc(c.Problems, func(q wire.AuditProblem) bool { return p.From <= q.To && q.From <= p.To })
 		})
 		c = again
-		if err := s.Report(ctx, t, unknown(t, c.Seqs, c.Problems...)...); err != nil {
+		if err := s.Report(ctx, held, unknown(held, c.Seqs, c.Problems...)...); err != nil {
 			return c, err
 		}
 	}
-	if o.From <= t.First && o.To == 0 {
-		s.mu.Lock()
-		s.checked[t.ID] = c
-		s.mu.Unlock()
+	if o.From > t.First || o.To != 0 {
+		return c, nil
 	}
-	return c, nil
+	s.mu.Lock()
+	s.checked[t.ID] = c
+	s.mu.Unlock()
+	return c, s.reportRepairs(ctx, t, repairs(held.Findings, c))
 }
 
 // Repair rebuilds the tiles of a Local tree, unless the last comparison showed that it cannot. That may
@@ -132,9 +135,7 @@ func (s *Service) LastCheck(id string) *Check {
 // unknown returns the problems that no finding explains, of a comparison of the given seqs.
 func unknown(t *auditstate.Tree, compared wire.AuditSeqs, problems ...wire.AuditProblem) (fresh []auditstate.Problem) {
 	for _, p := range problems {
-		if !slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool {
-			return wire.AuditFinding{AuditProblem: describeProblem(f.Problem)}.Explains(p, compared)
-		}) {
+		if !slices.ContainsFunc(t.Findings, func(f auditstate.Finding) bool { return describeFinding(f).Explains(p, compared) }) {
 			fresh = append(fresh, storeProblem(p))
 		}
 	}
@@ -165,7 +166,7 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 	if current == nil {
 		current = t
 	}
-	heads := auditproof.Heads(Describe(v.State, InPlace(t)))
+	heads := auditproof.Heads(s.described(v, t))
 	for o.To != 0 && len(heads) > 1 && t.First+uint64(heads[len(heads)-2].N) > o.To {
 		heads = heads[:len(heads)-1]
 	}
@@ -236,19 +237,21 @@ func (s *Service) markMissing(ctx context.Context, r *merkle.Result) error {
 	return ctx.Err()
 }
 
-// RunChecks compares the files with the trees after each unseal, when the log notices a loss, and
-// then again and again, with about one percent of one core.
+// RunChecks compares the files with the trees after each unseal, when the log notices a loss, when the
+// cluster can first record repairs, and otherwise periodically, with about one percent of one core.
 func (s *Service) RunChecks(ctx context.Context) {
 	type cause struct {
 		serving, missing uint64
 		damaged          int
+		repairs          bool
 	}
 	var last cause
 	var due time.Time
 	for ; ctx.Err() == nil; clock.Sleep(ctx, retry) {
 		stats := s.log.Stats()
-		now := cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged}
-		if _, err := s.view(); err != nil || now == last && time.Now().Before(due) {
+		v, err := s.view()
+		now := cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged, err == nil && v.AtLevel(auditstate.RepairLevel)}
+		if err != nil || now == last && time.Now().Before(due) {
 			continue
 		}
 		began := time.Now()

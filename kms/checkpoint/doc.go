@@ -7,5 +7,5 @@
 // synced records. A tree that cannot be continued ends with a finding.
 //
 // Start reading at [Service.Checkpoint]. begin.go starts a tree, check.go compares the files with it,
-// and sign.go has what leaves the node. DESIGN.md has the reasons.
+// sign.go has what leaves the node, and publish.go writes it to disk. DESIGN.md has the reasons.
 package checkpoint

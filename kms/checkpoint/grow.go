@@ -34,9 +34,16 @@ func (s *Service) step(ctx context.Context) (*auditstate.Tree, error) {
 		return nil, err
 	}
 	t := s.current(v)
-	if t == nil || t != s.published || t.Last() < s.log.Committed() || t.Pruned < min(s.pruning.Load(), t.Last()) {
+	if t == nil || t != s.published || t.Last() < s.log.Committed() || t.Pruned < min(s.pruning.Load(), t.Last()) ||
+		s.appended != s.log.Appended() {
 		if v, err = s.latest(ctx); err == nil {
+			v, err = s.reportAppended(ctx, v)
+		}
+		if err == nil {
 			v, err = s.grow(ctx, v)
+		}
+		if err == nil {
+			v, err = s.reconcile(ctx, v)
 		}
 		if err != nil {
 			return nil, err
@@ -88,18 +95,26 @@ func (s *Service) grow(ctx context.Context, v *replica.View) (*replica.View, err
 }
 
 // addLeaves extends edge to the last synced record: after a power cut, later seqs are used again. It
-// returns the seqs that it had to read from disk, apart from adopted ones.
+// returns the seqs that were not in memory, apart from adopted ones. It reads those from disk, unless
+// another program is known to have written there: then they get placeholders.
 func (s *Service) addLeaves(ctx context.Context, t *auditstate.Tree, edge *merkle.Edge, store merkle.Store) (readBack []auditstate.Seqs, err error) {
-	last, budget := s.log.Sync(), uint64(maxReadBack)
+	last, budget, foreign := s.log.Sync(), uint64(maxReadBack), foreignFrom(t)
 	next := func() uint64 { return t.First + uint64(edge.Size()) }
 	for _, run := range append(s.log.Leaves(t.Last()), audit.Leaves{First: last + 1}) {
-		if from, to := next(), min(run.First-1, last, next()+budget-1); from <= to {
+		from, end := next(), min(run.First-1, last)
+		if to := min(end, from+budget-1, foreign-1); from <= to {
 			if err := s.readBack(ctx, audit.Span{From: from, To: to}, edge, store); err != nil {
 				return nil, err
 			}
-			if budget -= to - from + 1; to > t.Adopted {
-				readBack = append(readBack, auditstate.Seqs{From: max(from, t.Adopted+1), To: to})
+			budget -= to - from + 1
+		}
+		for foreign <= next() && next() <= end {
+			if err := edge.Add(tlog.RecordHash(merkle.Placeholder(next())), store.Save); err != nil {
+				return nil, err
 			}
+		}
+		if to := next() - 1; from <= to && to > t.Adopted {
+			readBack = append(readBack, auditstate.Seqs{From: max(from, t.Adopted+1), To: to})
 		}
 		for next() >= run.First && next()-run.First < uint64(len(run.Hashes)) && next() <= last {
 			if err := edge.Add(run.Hashes[next()-run.First], store.Save); err != nil {

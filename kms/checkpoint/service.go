@@ -48,6 +48,7 @@ type Service struct {
 	resumed   string        // id of the tree that this process is known to continue
 	beginning *auditstate.BeginTree
 	published *auditstate.Tree
+	appended  uint64           // the value of audit.Log.Appended that the cluster has on record
 	tilesFrom map[string]int64 // tree's id → index of the first leaf whose tile may still be there
 
 	pruning atomic.Uint64 // highest seq that this process has wanted to prune
@@ -69,9 +70,11 @@ func New(n *node.Node) *Service {
 	return s
 }
 
-// Run makes a checkpoint every ten seconds while the log grows, and one at once after an unseal.
+// Run makes a checkpoint every ten seconds while the log grows. It makes one immediately after an unseal,
+// and when the log fails, because the node may then be restarted and forget what it wrote.
 func (s *Service) Run(ctx context.Context) {
-	var serving, head uint64
+	var serving, head, appended uint64
+	var failing bool
 	var due time.Time
 	var logged string
 	for ; ctx.Err() == nil; clock.Sleep(ctx, poll) {
@@ -79,6 +82,9 @@ func (s *Service) Run(ctx context.Context) {
 		if now != serving {
 			serving, due, logged = now, time.Time{}, ""
 			s.waiting.Store(0)
+		}
+		if seq, fails := s.log.Appended(), s.log.Err() != nil; seq != appended || fails != failing {
+			appended, failing, due = seq, fails, time.Time{}
 		}
 		if serving == 0 || time.Now().Before(due) {
 			continue
@@ -124,6 +130,7 @@ func (s *Service) Waiting() time.Time {
 //
 // Errors: errs.Sealed, errs.ClusterLevel, those of a write, and file system errors.
 func (s *Service) Checkpoint(ctx context.Context) (*auditstate.Tree, error) {
+	s.log.Inspect()
 	want := s.log.Committed()
 	t, err := s.step(ctx)
 	if err == nil && t.Last() < want {

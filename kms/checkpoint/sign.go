@@ -1,13 +1,11 @@
 package checkpoint
 
 import (
-	"errors"
 	"time"
 
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/keyring"
-	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
@@ -16,7 +14,6 @@ func origin(cluster, node, id string) string { return "signet/" + cluster + "/" 
 
 // Describe returns a tree of st as clients see it. Its State is left empty.
 func Describe(st *state.State, t *auditstate.Tree) *wire.AuditTree {
-	at := func(nanos int64) time.Time { return time.Unix(0, nanos).UTC() }
 	head := func(h auditstate.Head) wire.AuditTreeHead {
 		return wire.AuditTreeHead{Size: h.Size, Root: h.Root, Time: at(h.Time)}
 	}
@@ -31,11 +28,23 @@ func Describe(st *state.State, t *auditstate.Tree) *wire.AuditTree {
 		d.ReadBack = append(d.ReadBack, wire.AuditSeqs(seqs))
 	}
 	for _, f := range t.Findings {
-		finding := wire.AuditFinding{Number: f.Number, Time: at(f.Time), AuditProblem: describeProblem(f.Problem), Detail: f.Problem.Detail}
-		if a := f.Acknowledged; a != nil {
-			finding.Acknowledged = &wire.AuditAcknowledgement{Time: at(a.Time), By: a.By, Reason: a.Reason}
+		d.Findings = append(d.Findings, describeFinding(f))
+	}
+	return d
+}
+
+func at(nanos int64) time.Time { return time.Unix(0, nanos).UTC() }
+
+func describeFinding(f auditstate.Finding) wire.AuditFinding {
+	d := wire.AuditFinding{Number: f.Number, Time: at(f.Time), AuditProblem: describeProblem(f.Problem), Detail: f.Problem.Detail}
+	if a := f.Acknowledged; a != nil {
+		d.Acknowledged = &wire.AuditAcknowledgement{Time: at(a.Time), By: a.By, Reason: a.Reason}
+	}
+	if r := f.Repaired; r != nil {
+		d.Repaired = &wire.AuditRepair{Time: at(r.Time)}
+		for _, seqs := range r.Seqs {
+			d.Repaired.Seqs = append(d.Repaired.Seqs, wire.AuditSeqs(seqs))
 		}
-		d.Findings = append(d.Findings, finding)
 	}
 	return d
 }
@@ -56,7 +65,7 @@ type Signed struct {
 }
 
 // Sign signs the head of a tree of st. Any node can do that for any tree. If edit is not nil, it may
-// shorten the statement first.
+// change the statement first.
 func Sign(st *state.State, t *auditstate.Tree, edit func(*wire.AuditTree)) (*Signed, error) {
 	d := Describe(st, t)
 	key, err := keyring.NewLogKey(st.Cluster.AuditKey, d.Origin)
@@ -72,30 +81,4 @@ func Sign(st *state.State, t *auditstate.Tree, edit func(*wire.AuditTree)) (*Sig
 	}
 	s.Statement, err = auditproof.SignStatement(d, key)
 	return s, err
-}
-
-// publish puts the checkpoint and the statement of each local tree beside its tiles, so that a copy of
-// the directory can be verified without the cluster.
-func (s *Service) publish(v *replica.View, current *auditstate.Tree) error {
-	if current == s.published {
-		return nil
-	}
-	for _, t := range s.Local(v) {
-		signed, err := Sign(v.State, t, nil)
-		if err != nil {
-			return err
-		}
-		store := s.log.Tree(t.ID)
-		err = store.WriteNote(auditproof.StatementFile, signed.Statement)
-		if s.OnCheckpoint != nil {
-			err = errors.Join(err, s.OnCheckpoint(t, signed.Checkpoint))
-		} else {
-			err = errors.Join(err, store.WriteNote(auditproof.CheckpointFile, signed.Checkpoint))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	s.published = current
-	return nil
 }

@@ -206,6 +206,22 @@ func TestWitnessCausesOneFindingWhateverItClaims(t *testing.T) {
 	}
 }
 
+func TestASecondForkAfterTheWitnessWasResetIsANewFinding(t *testing.T) {
+	t.Parallel()
+	n := newNode(t, "a")
+	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), auditstate.RepairLevel))
+	for number := range uint64(2) {
+		n.outside[0].answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "100000", http.StatusConflict) })
+		if l := n.until("this log was shorter"); len(l.Findings) != int(number+1) {
+			t.Fatalf("after fork %d: %+v", number+1, l.Findings)
+		}
+		req := wire.AuditAcknowledgeRequest{Findings: []uint64{number + 1}, Reason: "the witness was reset"}
+		n.Succeeds(n.Proof.Acknowledge(t.Context(), n.RootCall("sys/audit-log/acknowledge"), req))
+		n.outside[0].answer(nil)
+		n.Eventually("the fork is marked", func() bool { return n.until("").Findings[number].Repaired != nil })
+	}
+}
+
 func TestWitnessThatKeepsChangingItsSizeIsGivenUp(t *testing.T) {
 	t.Parallel()
 	n := newNode(t, "a")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ func (s *Service) exchange(ctx context.Context, l *log, h *head, i int) {
 		k.retry = time.Now().Add(k.pause)
 	}
 	k.busy = false
+	byAll := !slices.ContainsFunc(h.lines, func(line []byte) bool { return line == nil })
 	s.mu.Unlock()
 
 	switch name := s.witnesses[i].Name; {
@@ -56,6 +58,9 @@ func (s *Service) exchange(ctx context.Context, l *log, h *head, i int) {
 		if err := errors.Join(s.writeKept(t.ID, l), s.writeCheckpoint(t.ID, l)); err != nil {
 			s.say.Warn("a cosignature could not be written to the audit directory", "tree", t.ID, "error", err)
 		}
+	}
+	if byAll {
+		_ = s.checkpoints.ReportCosigned(ctx, t) // if that fails, the next checkpoint tries again
 	}
 }
 

@@ -133,7 +133,7 @@ func (s *Service) receipt(ctx context.Context, t *auditstate.Tree, seq uint64, l
 	case err != nil:
 		return out, err
 	case leaf == tlog.RecordHash(merkle.Placeholder(seq)):
-		return receiptAnswer{Absent: "was lost before it was hashed, so nothing proves the line that stands there now"}, nil
+		return receiptAnswer{Absent: "was lost before it was hashed, or another program appended it, so nothing proves that line"}, nil
 	case leaf != tlog.RecordHash(line):
 		_ = s.checkpoints.ReportChanged(ctx, t, seq, line) // if that fails, the next comparison finds it again
 		return receiptAnswer{Contradicted: "was changed since it was hashed"}, nil

@@ -248,6 +248,41 @@ func TestFindingsAreNumberedAndAcknowledged(t *testing.T) {
 	}
 }
 
+func TestRepairsAreMergedAndBounded(t *testing.T) {
+	t.Parallel()
+	m := withTree(t, newHashedLog(1, -1), 1)
+	repair := func(number, from, to uint64) *auditstate.AddFindings {
+		seqs := []auditstate.Seqs{{From: from, To: to}}
+		return &auditstate.AddFindings{Tree: "log", Repairs: []auditstate.Repaired{{Finding: number, Seqs: seqs}}}
+	}
+	m.ok(found("log", problem("removed", 1, 1000)))
+	before := m.s
+	for _, c := range []*auditstate.AddFindings{repair(1, 8, 9), repair(1, 2, 3), repair(1, 4, 5), repair(99, 6, 7)} {
+		m.ok(c)
+	}
+	tree := reread(t, m.s).Trees.ByID("log")
+	if r := tree.Findings[0].Repaired; fmt.Sprint(r.Seqs) != "[{2 5} {8 9}]" || before.Trees.ByID("log").Findings[0].Repaired != nil {
+		t.Errorf("the repair is %+v, or an earlier state was changed", r)
+	}
+	if !tree.Knows(problem("removed", 6, 7)) || tree.Knows(problem("removed", 7, 8)) {
+		t.Error("the finding should explain exactly the seqs that were not repaired")
+	}
+	for seq := uint64(100); seq < 400; seq += 3 {
+		m.ok(repair(1, seq, seq))
+	}
+	if r := m.s.Trees.ByID("log").Findings[0].Repaired; len(r.Seqs) != 16 || !r.Covers(auditstate.Seqs{From: 250, To: 250}) {
+		t.Errorf("after many repairs: %+v", r)
+	}
+	if c := repair(1, 1, 1); LevelOf(c) != 11 || LevelOf(At(c, 10)) != auditstate.Level {
+		t.Error("a repair must not reach a member below feature level 11")
+	}
+	for _, c := range []*auditstate.AddFindings{repair(1, 0, 1), repair(1, 2, 1), {Repairs: make([]auditstate.Repaired, 1)}} {
+		if c.Validate() == nil {
+			t.Errorf("%+v is accepted", c)
+		}
+	}
+}
+
 // A flood of findings neither grows the state without bound, nor hides a later one behind an acknowledgement.
 func TestFindingsBeyondTheLimitWidenTheLast(t *testing.T) {
 	t.Parallel()

@@ -161,6 +161,8 @@ func goldenCommands() map[string]Command {
 		"add-findings": &auditstate.AddFindings{Tree: "log", Problems: []auditstate.Problem{{Kind: "changed", Seqs: auditstate.Seqs{From: 6, To: 7}, Detail: "d"}}},
 		"acknowledge":  &auditstate.Acknowledge{Numbers: []uint64{1, 2}, By: "root", Reason: "r"},
 
+		"add-repairs": &auditstate.AddFindings{Tree: "log", Repairs: []auditstate.Repaired{{Finding: 1, Seqs: []auditstate.Seqs{{From: 6, To: 7}}}}},
+
 		"put-foreign":            putForeign("corp", "corp:", "https://idp.example"),
 		"register-version":       &issuerstate.RegisterVersion{Issuer: "acme", Number: 2, KID: ptr("K2"), Iss: ptr(""), Certificates: [][]byte{{1}}},
 		"create-outbound-issuer": createOutbound("apple", "TEAM"),

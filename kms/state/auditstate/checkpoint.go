@@ -96,7 +96,7 @@ func (c *Checkpoint) Apply(tx *Txn) error {
 		t.Earlier = slices.DeleteFunc(append(slices.Clone(old.Earlier), old.Head), func(h Head) bool { return !h.keptAt(t.Head.Number) })
 	}
 	t.Pruned = max(t.Pruned, min(c.Pruned, t.Last()))
-	t.ReadBack = addReadBack(old.ReadBack, c.ReadBack, t.Pruned)
+	t.ReadBack = joinSeqs(slices.Concat(old.ReadBack, c.ReadBack), t.Pruned, maxReadBack)
 	tx.put(&t)
 	quiet := &tx.table.Quiet
 	*quiet = Quiet{tx.table.LastChange(tx.Previous), tx.Index}
@@ -112,17 +112,17 @@ func (h Head) keptAt(latest uint64) bool {
 // maxReadBack bounds Tree.ReadBack. Each start of a node adds a range.
 const maxReadBack = 128
 
-// addReadBack drops what is pruned. If ranges are left over it joins the closest, which errs on the
-// side of calling a record read back.
-func addReadBack(old, added []Seqs, pruned uint64) (all []Seqs) {
-	for _, s := range slices.Concat(old, added) {
+// joinSeqs merges ascending ranges, and drops those that are pruned. If more than limit are left, it joins
+// the closest ones, so the result may include seqs that were in no range.
+func joinSeqs(ranges []Seqs, pruned uint64, limit int) (all []Seqs) {
+	for _, s := range ranges {
 		if n := len(all) - 1; n >= 0 && s.From <= all[n].To+1 {
 			all[n].To = max(all[n].To, s.To)
 		} else if s.To > pruned {
 			all = append(all, s)
 		}
 	}
-	for len(all) > maxReadBack {
+	for len(all) > limit {
 		closest := 1
 		for i := 2; i < len(all); i++ {
 			if all[i].From-all[i-1].To < all[closest].From-all[closest-1].To {

@@ -114,9 +114,24 @@ func (l *Log) headline() string {
 	return "the files match the checkpoint now, but the log has findings"
 }
 
+// describeRepair says which part of a finding was repaired.
+func describeRepair(f wire.AuditFinding) string {
+	switch {
+	case f.Kind == wire.AuditForked:
+		return "the witnesses cosigned again"
+	case slices.Contains(f.Repaired.Seqs, f.AuditSeqs):
+		return "repaired"
+	}
+	var ranges []string
+	for _, seqs := range f.Repaired.Seqs {
+		ranges = append(ranges, seqs.String())
+	}
+	return strings.Join(ranges, ", ") + " repaired"
+}
+
 func (l *Log) details(add func(label, format string, args ...any)) {
 	for _, p := range l.Problems {
-		if !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool { return f.AuditProblem == p }) {
+		if !slices.ContainsFunc(l.Findings, func(f wire.AuditFinding) bool { return f.AuditProblem == p && f.Repaired == nil }) {
 			add("problem", "%s", p)
 		}
 	}
@@ -131,11 +146,14 @@ func (l *Log) details(add func(label, format string, args ...any)) {
 		if slices.Contains(l.Supplied, f.Number) {
 			state = "these files have the records; " + state
 		}
-		if slices.Contains(l.Problems, f.AuditProblem) {
+		if f.Repaired == nil && slices.Contains(l.Problems, f.AuditProblem) {
 			state = "still so; " + state
 		}
 		if f.Detail != "" {
 			state = f.Detail + "; " + state
+		}
+		if r := f.Repaired; r != nil {
+			state += fmt.Sprintf("; %s at %s", describeRepair(f), cli.Cell(r.Time))
 		}
 		add(fmt.Sprint("finding ", f.Number), "%s; found at %s; %s", f.AuditProblem, cli.Cell(f.Time), state)
 	}
