@@ -26,6 +26,7 @@ type keySource struct {
 	remote  *remote
 	issuer  string
 	current atomic.Pointer[fetchedKeys] // never nil
+	fetched func()                      // called after each successful fetch; must not block
 
 	discovery, jwks document // only the running fetch uses them; discovery.url is empty with JWKSURL
 
@@ -43,8 +44,8 @@ type fetchedKeys struct {
 	until time.Time // when they stop serving
 }
 
-func newKeySource(r *remote, issuer, jwksURL string) *keySource {
-	s := &keySource{remote: r, issuer: issuer, jwks: document{url: jwksURL}}
+func newKeySource(r *remote, issuer, jwksURL string, fetched func()) *keySource {
+	s := &keySource{remote: r, issuer: issuer, fetched: fetched, jwks: document{url: jwksURL}}
 	if jwksURL == "" {
 		s.discovery.url = below(issuer, ".well-known/openid-configuration")
 	}
@@ -168,6 +169,7 @@ func (s *keySource) fetch() error {
 	})
 	if err == nil {
 		s.current.Store(&fetchedKeys{set, time.Now().Add(maxStale)})
+		s.fetched()
 		return nil
 	}
 	s.discovery.expires = time.Time{} // the keys may have moved

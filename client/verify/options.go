@@ -85,7 +85,8 @@ func MaxAge(d time.Duration) Option {
 }
 
 // JWKSURL says where the issuer's keys are, in place of discovery. It suits a service that reaches Signet at
-// an internal address, and an issuer whose iss is no URL.
+// an internal address, and an issuer whose iss is no URL. With [CheckRevocation], such a service also needs
+// Revocation.URL.
 func JWKSURL(url string) Option {
 	return func(s *settings) error {
 		s.jwksURL = url
@@ -197,6 +198,13 @@ func checkURL(what, text string) error {
 		return fmt.Errorf("%s must begin with https://; http:// is allowed only for a loopback host", what)
 	}
 	return nil
+}
+
+// sameOrigin reports whether two URLs have the same scheme, host and port.
+func sameOrigin(a, b string) bool {
+	u, errA := url.Parse(a)
+	v, errB := url.Parse(b)
+	return errA == nil && errB == nil && u.Scheme == v.Scheme && strings.EqualFold(u.Host, v.Host)
 }
 
 // below returns the URL of a document or an endpoint of the issuer.

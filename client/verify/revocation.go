@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -27,7 +28,8 @@ type Revocation struct {
 	CacheFor time.Duration
 	// WhenDown has no default.
 	WhenDown Outage
-	// URL is the introspection endpoint. The default is the issuer's URL and "/introspect".
+	// URL is the introspection endpoint. The default is the issuer's URL and "/introspect", even with [JWKSURL],
+	// so set it if the service reaches Signet at an internal address.
 	URL string
 }
 
@@ -36,6 +38,9 @@ type Outage int
 
 // The choices. Signet is down if it cannot be reached, takes more than 2 seconds, or answers 429 or 5xx.
 // Other failures, such as wrong credentials, always give [ErrUnavailable].
+//
+// A wrong address looks like an outage that never ends. So if Revocation.URL is on another host than the one
+// that the Verifier gets its keys from, Accept applies only after that URL has responded once.
 const (
 	Refuse Outage = iota + 1 // the token gets ErrUnavailable
 	Accept                   // the token passes, unless Signet's last answer was that it is revoked
@@ -60,6 +65,7 @@ type revocations struct {
 	authorize func(*http.Request) error // a closure, so that fmt cannot print the credentials
 	cacheFor  time.Duration
 	whenDown  Outage
+	reached   atomic.Bool // url is known to be reachable, so a failure to reach it is an outage
 
 	mu      sync.Mutex
 	answers map[tokenHash]answer
@@ -83,7 +89,8 @@ type question struct {
 // errDown marks the failures to which Revocation.WhenDown applies.
 var errDown = errors.New("no answer from Signet")
 
-func newRevocations(remote *remote, issuer string, r Revocation) (*revocations, error) {
+// newRevocations takes keysFrom, the URL at which the Verifier starts to look for its keys.
+func newRevocations(remote *remote, issuer, keysFrom string, r Revocation) (*revocations, error) {
 	id, secret := strings.TrimSpace(r.RoleID), strings.TrimSpace(r.SecretID) // they tend to come from files
 	switch {
 	case r.WhenDown != Refuse && r.WhenDown != Accept:
@@ -110,10 +117,43 @@ func newRevocations(remote *remote, issuer string, r Revocation) (*revocations, 
 		req.Header.Set("Authorization", "Bearer "+token)
 		return nil
 	}
-	return &revocations{
+	made := &revocations{
 		remote: remote, url: r.URL, authorize: authorize, cacheFor: r.CacheFor, whenDown: r.WhenDown,
 		answers: map[tokenHash]answer{}, open: map[tokenHash]*question{},
-	}, checkURL("Revocation.URL", r.URL)
+	}
+	made.reached.Store(sameOrigin(r.URL, keysFrom)) // no token is valid until that host has responded
+	return made, checkURL("Revocation.URL", r.URL)
+}
+
+// probe asks about a text that is no token, if Accept depends on whether the URL is reachable. It returns the
+// question to wait for, or nil.
+func (r *revocations) probe() *question {
+	if r == nil || r.whenDown != Accept || r.reached.Load() {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if q := r.open[tokenHash{}]; q != nil {
+		return q
+	}
+	return r.begin(tokenHash{}, "probe")
+}
+
+// ready returns ErrUnavailable if Accept does not apply yet, because the URL has never responded.
+func (r *revocations) ready(ctx context.Context) error {
+	q := r.probe()
+	if q == nil {
+		return nil
+	}
+	if err := r.remote.wait(ctx, q.done); err != nil || r.reached.Load() {
+		return err
+	}
+	return r.neverReached(q.err)
+}
+
+func (r *revocations) neverReached(cause error) error {
+	return unavailable(fmt.Errorf("asking about revocation: %s has never responded; if the service reaches Signet at another address, "+
+		"set Revocation.URL: %w", r.url, cause))
 }
 
 // check returns nil if a token with a valid signature may pass.
@@ -132,6 +172,8 @@ func (r *revocations) check(ctx context.Context, token string) error {
 	switch {
 	case last.revoked:
 		return refuse(Revoked, "Signet says that it is not active")
+	case errors.Is(err, errDown) && !r.reached.Load():
+		return r.neverReached(err)
 	case err == nil, r.whenDown == Accept && errors.Is(err, errDown):
 		return nil
 	}
@@ -152,13 +194,18 @@ func (r *revocations) lookUp(hash tokenHash, token string) (answer, *question, e
 	case q != nil && now.Sub(q.asked) < r.cacheFor: // the answer to an older one could miss a revocation
 		return last, q, nil
 	}
-	q = &question{answer: answer{asked: now}}
+	return last, r.begin(hash, token), nil
+}
+
+// begin starts a question. The caller holds r.mu.
+func (r *revocations) begin(hash tokenHash, token string) *question {
+	q := &question{answer: answer{asked: time.Now()}}
 	r.open[hash] = q
 	q.done = r.remote.spawn(func() {
 		q.revoked, q.err = r.ask(token)
 		r.finish(hash, q)
 	})
-	return last, q, nil
+	return q
 }
 
 func (r *revocations) finish(hash tokenHash, q *question) {
@@ -200,6 +247,9 @@ func (r *revocations) introspect(ctx context.Context, token string) (revoked boo
 	// Without a token the request is still sent: its fate shows whether the login failed because Signet is down.
 	noToken := r.authorize(req)
 	_, body, err := r.remote.send(req)
+	if !isOutage(err) || isFromSignet(err) {
+		r.reached.Store(true)
+	}
 	switch {
 	case isOutage(err):
 		return false, fmt.Errorf("%w: %w", errDown, err)
@@ -215,6 +265,12 @@ func (r *revocations) introspect(ctx context.Context, token string) (revoked boo
 		return false, fmt.Errorf("%s is not an introspection endpoint", r.url)
 	}
 	return !*response.Active, nil
+}
+
+// isFromSignet reports whether an error is a response of Signet itself, and not one of a proxy.
+func isFromSignet(err error) bool {
+	e, ok := errors.AsType[*statusError](err)
+	return ok && e.code != ""
 }
 
 // isOutage tells an outage from a mistake in the settings, which must not turn the check off permanently.

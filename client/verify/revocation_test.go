@@ -162,3 +162,67 @@ func TestRevocationWithASignetToken(t *testing.T) {
 		want(t, v, i.token(), nil)
 	})
 }
+
+// viaInternalAddress returns a Verifier that gets its keys at an internal address, and accepts tokens in an outage.
+func (i *issuer) viaInternalAddress(introspectAt string) *verify.Verifier {
+	return i.verifier(verify.JWKSURL("https://internal.example/jwks.json"),
+		verify.CheckRevocation(verify.Revocation{RoleID: "role", SecretID: "secret", WhenDown: verify.Accept, URL: introspectAt}))
+}
+
+func TestAnAddressThatNeverRespondedIsNoOutage(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		url    string
+		answer http.HandlerFunc
+	}{
+		"the public URL hangs":      {"", hang},
+		"a proxy has no backend":    {"", respond(502, "")},
+		"a misspelled internal URL": {"https://intrenal.example/introspect", hang},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, i *issuer) {
+				i.answer(introspect, c.answer)
+				v := i.viaInternalAddress(c.url)
+				mentions(t, v.Ready(t.Context()), "set Revocation.URL")
+				mentions(t, want(t, v, i.token(), verify.ErrUnavailable), "set Revocation.URL")
+				i.answer(introspect, nil)
+				if err := v.Ready(t.Context()); err != nil {
+					t.Error(err)
+				}
+				i.answer(introspect, c.answer)
+				want(t, v, i.token(), nil)
+			})
+		})
+	}
+}
+
+// A service that has had no request yet, and never calls Ready, still accepts tokens in its first outage.
+func TestAcceptAppliesToAnAddressThatWorks(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		url     string
+		atStart http.HandlerFunc
+		probes  int
+	}{
+		"the host of the keys":     {"https://internal.example/introspect", hang, 0},
+		"another host":             {"", nil, 1},
+		"Signet says it is sealed": {"", respond(503, `{"code":"sealed"}`), 2},
+		"it works after the start": {"", respond(502, ""), 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, i *issuer) {
+				i.answer(introspect, c.atStart)
+				v := i.viaInternalAddress(c.url)
+				i.answer(introspect, nil)
+				if sleep(time.Hour); i.count(introspect) != c.probes {
+					t.Errorf("%d questions, want %d", i.count(introspect), c.probes)
+				}
+				i.answer(introspect, hang)
+				want(t, v, i.token(), nil)
+				if err := v.Ready(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}

@@ -31,7 +31,7 @@ func New(issuer string, options ...Option) (*Verifier, error) {
 	}
 	v := &Verifier{settings: s, remote: newRemote(s.client, s.log.With("issuer", issuer))}
 	if s.revocation != nil {
-		if v.revocations, err = newRevocations(v.remote, issuer, *s.revocation); err != nil {
+		if v.revocations, err = newRevocations(v.remote, issuer, cmp.Or(s.jwksURL, issuer), *s.revocation); err != nil {
 			v.remote.close()
 			return nil, fmt.Errorf("verify: %w", err)
 		}
@@ -40,7 +40,7 @@ func New(issuer string, options ...Option) (*Verifier, error) {
 		v.proofs = newProofs(s.nonceKey)
 	}
 	v.revocation, v.nonceKey = nil, nil // they hold secrets, which fmt would print
-	v.keys = newKeySource(v.remote, issuer, s.jwksURL)
+	v.keys = newKeySource(v.remote, issuer, s.jwksURL, func() { v.revocations.probe() })
 	return v, nil
 }
 
@@ -65,6 +65,8 @@ func (v *Verifier) usable() error {
 
 // Ready returns nil if the Verifier has keys. Otherwise it waits for one attempt to fetch them, and returns an
 // [ErrUnavailable] with the cause. It suits a readiness probe, and shows a wrong URL at the start.
+//
+// With [Accept], Ready also fails as long as the introspection endpoint has never responded; see [Outage].
 func (v *Verifier) Ready(ctx context.Context) error {
 	if err := v.usable(); err != nil {
 		return err
@@ -73,7 +75,10 @@ func (v *Verifier) Ready(ctx context.Context) error {
 	if err == nil && !found {
 		err = unavailable(errors.New("the issuer publishes no keys; if it signs with a shared secret, only Signet can verify its tokens"))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return v.revocations.ready(ctx)
 }
 
 // Verify returns the claims of a bearer token that is valid and has all the scopes. Otherwise the error has a
