@@ -116,8 +116,8 @@ func Compare(old, next []byte) (c Change, err error) {
 	member("typ", !jose.TypeEqual(was.typ, is.typ), false)
 	member("ttl", false, is.ttl != was.ttl && b.TTL == 0)
 	member("max_ttl", is.maxTTL > was.maxTTL, is.maxTTL != was.maxTTL && b.MaxTTL == 0)
-	member("audience", len(a.Audience) != 0 && (len(b.Audience) == 0 || adds(a.Audience, b.Audience)), false)
-	member("subject", a.Subject != "" && b.Subject != a.Subject, false)
+	member("audience", len(a.Audience) != 0 && !is.omits("aud") && (len(b.Audience) == 0 || adds(a.Audience, b.Audience)), false)
+	member("subject", a.Subject != "" && !is.omits("sub") && b.Subject != a.Subject, false)
 	member("scopes", adds(a.Scopes, b.Scopes), emptied(a.Scopes, b.Scopes))
 	member("claims.forced", unforced, false)
 	member("claims.required", adds(b.Claims.Required, a.Claims.Required), false)
@@ -130,7 +130,10 @@ func Compare(old, next []byte) (c Change, err error) {
 	member("encrypt", a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader()), false)
 	member("format", was.opaque && !is.opaque, false)
 	member("audit_claims", adds(a.AuditClaims, b.AuditClaims), emptied(a.AuditClaims, b.AuditClaims))
-	member("omit", adds(a.Omit, b.Omit), emptied(a.Omit, b.Omit)) // a partner checks less without jti or nbf
+	// A partner checks less without jti or nbf. For sub and aud it is the reverse: callers can set them unless they are omitted.
+	member("omit", slices.ContainsFunc(omittable(), func(name string) bool {
+		return was.omits(name) != is.omits(name) && is.omits(name) != isTarget(name)
+	}), emptied(a.Omit, b.Omit))
 	member("backdate", is.backdate > was.backdate, was.backdate != 0 && is.backdate == 0)
 	member("scope_format", is.scopeList && !was.scopeList, was.scopeList && !is.scopeList)
 	sameHeader := maps.EqualFunc(a.Header, b.Header, sameJSON)

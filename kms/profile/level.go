@@ -1,10 +1,17 @@
 package profile
 
-import "github.com/signet-kms/signet/client/rawjson"
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/client/rawjson"
+)
 
 // Levels maps each member of a definition, such as "claims.allowed", to the feature level from which
 // every node knows it. A node cannot sign with a stored profile that has a member it does not know.
 type Levels map[string]uint64
+
+// omitTargetsLevel is the feature level from which omit may have sub and aud.
+const omitTargetsLevel = 11
 
 // MemberLevels returns the levels of all members. DESIGN.md has the steps for a new one.
 func MemberLevels() Levels {
@@ -39,7 +46,7 @@ func MemberLevels() Levels {
 }
 
 // Of returns the lowest feature level at which a definition may be stored: that of its newest member,
-// whatever the member's value. definition must come from [Profile.Canonical].
+// or of a newer value of one. definition must come from [Profile.Canonical].
 func (l Levels) Of(definition []byte) uint64 { return l.below("", definition) }
 
 func (l Levels) below(prefix string, object []byte) (level uint64) {
@@ -50,6 +57,11 @@ func (l Levels) below(prefix string, object []byte) (level uint64) {
 		}
 		name := prefix + string(rawjson.Name(quoted))
 		need, isMember := l[name] // names inside forced claims, a schema or a JWK are not members
+		if name == "omit" {
+			if omitted, _ := rawjson.Texts(value); slices.ContainsFunc(omitted, isTarget) {
+				need = max(need, omitTargetsLevel)
+			}
+		}
 		if level = max(level, need); isMember && value[0] == '{' {
 			level = max(level, l.below(name+".", value))
 		}

@@ -101,7 +101,7 @@ func only(all Levels, name string) Levels {
 func TestGoldenDefinitions(t *testing.T) {
 	t.Parallel()
 	unused := slices.Concat(EncryptionAlgs(), EncryptionEncs())
-	for _, level := range slices.Compact(slices.Sorted(maps.Values(MemberLevels()))) {
+	for _, level := range slices.Compact(append(slices.Sorted(maps.Values(MemberLevels())), omitTargetsLevel)) {
 		for _, definition := range golden(t, level) {
 			p := parsedProfile(t, string(definition))
 			if e := rules(t, p).Encryption(); e != nil {
@@ -126,6 +126,9 @@ func TestADefinitionNeedsTheLevelOfItsNewestMember(t *testing.T) {
 	levels["claims.allowed"], levels["encrypt.transit_key"] = 8, 9
 	for text, want := range map[string]uint64{
 		`{}`:                        0,
+		`{"omit":["jti"]}`:          10,
+		`{"omit":["jti","sub"]}`:    11,
+		`{"omit":["aud"]}`:          11,
 		`{"claims":{"allowed":[]}}`: 8,
 		`{"claims":{"allowed":["a"]},"encrypt":{"transit_key":"box"}}`:                    9,
 		`{"encrypt":{"recipient":{"transit_key":"box"}}}`:                                 0,

@@ -14,8 +14,13 @@ const (
 	ScopeList    = "list" // the ScopeFormat of a JSON list
 )
 
-// omittable returns what a profile may omit: four claims, and two members of the header.
-func omittable() []string { return []string{"client_id", "nbf", "jti", "iat", "kid", "typ"} }
+// omittable returns what a profile may omit: six claims, and two members of the header.
+func omittable() []string {
+	return []string{"sub", "aud", "client_id", "nbf", "jti", "iat", "kid", "typ"}
+}
+
+// isTarget reports whether a claim is one of the two in omittable that the caller supplies, and not the server.
+func isTarget(name string) bool { return name == "sub" || name == "aud" }
 
 // outboundMember returns the name of a member that is set and is only for outbound issuers, or "".
 func (p *Profile) outboundMember() string {
@@ -74,6 +79,12 @@ func (r *Rules) compileOutbound(p *Profile) error {
 		return profileError("max_nbf", "must be 0 if nbf is omitted: a postdated token would be valid at once")
 	case r.omits("typ") && !jose.TypeEqual(r.typ, OutboundType):
 		return profileError("typ", "is given and omitted")
+	case r.omits("sub") && p.Subject != "":
+		return profileError("subject", "is a pattern for sub, which the profile omits")
+	case r.omits("aud") && len(p.Audience) != 0:
+		return profileError("audience", "lists values for aud, which the profile omits")
+	case r.access && slices.ContainsFunc(r.omit, isTarget):
+		return profileError("omit", "cannot have sub or aud if typ is at+jwt, because an access token needs both (RFC 9068, section 2.2)")
 	}
 	return nil
 }

@@ -101,6 +101,10 @@ func TestOutboundProfileRefusals(t *testing.T) {
 	for definition, want := range map[string]string{
 		`{"omit":["exp"]}`:                                     "every token expires",
 		`{"omit":["iss"]}`:                                     "created without 'issuer'",
+		`{"omit":["sub"],"subject":"^a$"}`:                     "is a pattern for sub",
+		`{"omit":["aud"],"audience":["a"]}`:                    "lists values for aud",
+		`{"omit":["aud"],"typ":"at+jwt"}`:                      "needs both",
+		`{"omit":["sub"],"claims":{"required":["sub"]}}`:       "is omitted as well",
 		`{"omit":["alg"]}`:                                     "is not one of",
 		`{"omit":["jti","jti"]}`:                               "appears twice",
 		`{"omit":["jti"],"claims":{"required":["jti"]}}`:       "is omitted as well",
@@ -175,5 +179,33 @@ func attackHeaderInjection(t *testing.T) {
 	}
 	if _, err := (&Profile{Header: Forced{"a": []byte(`1,"alg":"none"`)}}).Compile(); err == nil {
 		t.Error("a value that is more than one is accepted")
+	}
+}
+
+func TestCallersCannotSetAnOmittedSubOrAud(t *testing.T) {
+	t.Parallel()
+	r := mustOutbound(t, `{"omit":["sub","aud"]}`)
+	if _, err := r.Build(&Request{}, facts()); err != nil {
+		t.Error(err)
+	}
+	for _, q := range []Request{{Subject: "a"}, {Audience: []string{"a"}}, {Claims: []byte(`{"sub":"a"}`)}, {Claims: []byte(`{"AUD":"a"}`)}} {
+		if _, err := r.Build(&q, facts()); err == nil || !strings.Contains(err.Error(), "omits it") {
+			t.Errorf("%+v: %v", q, err)
+		}
+	}
+}
+
+func TestOmittingSubOrAudNarrows(t *testing.T) {
+	t.Parallel()
+	const omitted = `{"omit":["jti","sub","aud"]}`
+	for _, c := range []struct{ old, next, want string }{
+		{`{"omit":["jti"]}`, omitted, ""},
+		{`{"omit":["jti"],"subject":"^a$","audience":["a"]}`, omitted, ""},
+		{omitted, `{"omit":["jti","aud"]}`, "widens omit"},
+		{omitted, `{"omit":["jti","sub"],"audience":["a"]}`, "widens omit"},
+	} {
+		if got, err := Compare([]byte(c.old), []byte(c.next)); err != nil || got.String() != c.want {
+			t.Errorf("%s to %s: %q, %v; want %q", c.old, c.next, got, err, c.want)
+		}
 	}
 }

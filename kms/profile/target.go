@@ -12,6 +12,8 @@ const (
 	maxScopes   = 256 // maximum number of scopes in a request
 )
 
+const whyLeftOut = "cannot be set, because the profile omits it"
+
 // writeTargets writes sub, aud and scope from their dedicated request fields.
 func (r *Rules) writeTargets(w *payload, q *Request) error {
 	if err := r.checkSubject(q); err != nil {
@@ -59,6 +61,9 @@ func (r *Rules) checkSubject(q *Request) error {
 		}
 		return nil
 	}
+	if r.omits("sub") {
+		return refuse("sub", whyLeftOut)
+	}
 	if !validTokenText(q.Subject) {
 		return refuse("sub", "must be 1 to 1024 characters in UTF-8 without control characters")
 	}
@@ -80,6 +85,8 @@ func (r *Rules) audienceOf(q *Request) ([]string, error) {
 		return nil, refuse("aud", "is required in an access token (RFC 9068, section 2.2)")
 	case q.Audience == nil:
 		return nil, nil
+	case r.omits("aud"):
+		return nil, refuse("aud", whyLeftOut)
 	case len(q.Audience) == 0 || len(q.Audience) > maxAudience:
 		return nil, refuse("aud", "must be 1 to 64 audiences")
 	}

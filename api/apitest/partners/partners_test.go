@@ -71,6 +71,22 @@ func TestRecipes(t *testing.T) {
 		}
 	})
 
+	t.Run("no caller can choose sub or aud", func(t *testing.T) {
+		t.Parallel()
+		for _, sign := range regexp.MustCompile(`\$\((signet jwt sign .*)\)`).FindAllStringSubmatch(script, -1) {
+			for _, claim := range []string{"sub", "aud"} {
+				if claim == "aud" && strings.Contains(sign[1], "--aud") {
+					continue // each push service is another audience
+				}
+				command := "account=backup@acme.iam.gserviceaccount.com app=aaaaaaaa-0000-1111-2222-bbbbbbbbbbbb; " + sign[1]
+				command = regexp.MustCompile(` --`+claim+` \S+`).ReplaceAllString(command, "") + " --" + claim + " other"
+				if out := shell(t, command+" 2>&1 || true"); !strings.HasPrefix(out, "signet: ") || !strings.Contains(out, claim) {
+					t.Errorf("%s: %s", command, out)
+				}
+			}
+		}
+	})
+
 	t.Run("oidc-provider accepts an assertion once", func(t *testing.T) {
 		t.Parallel()
 		provider := oidcprovider.StartWithKeys(t, "billing-client", []byte(shell(t, "cat jwks.json")))

@@ -166,7 +166,7 @@ func addProfileFlags(cmd *cobra.Command, p *wire.Profile) {
 	f.StringArrayVar(&p.AuditClaims, "audit-claim", nil, "`claim` to record unhashed in the audit log (repeatable)")
 	f.StringArrayVar(&p.Claims.PerLogin, "per-login", nil, "`claim` that stays with the login that got it, instead of being a right of the grant (repeatable)")
 	f.Var(cli.StringFlag{To: &p.Format}, "format", "`format` of the tokens: jwt, or opaque if only Signet may read their claims (default jwt)")
-	f.StringArrayVar(&p.Omit, "omit", nil, "`name` to leave out: the claim client_id, nbf, jti or iat, or the header's kid or typ (repeatable)")
+	f.StringArrayVar(&p.Omit, "omit", nil, "`name` to leave out: the claim sub, aud, client_id, nbf, jti, or iat, or the header's kid or typ (repeatable)")
 	f.Var(cli.DurationFlag{To: &p.Backdate}, "backdate", "how far iat lies in the past, at most 5m (default 0)")
 	f.Var(cli.StringFlag{To: &p.ScopeFormat}, "scope-format", "`format` of the claim scope: string or list (default string)")
 	f.Var(forcedFlag{to: &p.Header, noun: "member"}, "header", "`member=JSON` to add to the header; true for x5t, x5t#S256 or x5c takes the value from the key's certificate (repeatable)")

@@ -117,7 +117,7 @@ export const profile = {
       { name: "typ", label: "Type in the header", mono: true, placeholder: "at+jwt, or JWT if the issuer is outbound" },
       { name: "max_nbf", label: "Latest start after issuing", type: "duration", placeholder: "at once" },
       { name: "max_token_bytes", label: "Largest size in bytes", type: "number", default: 8192 },
-      { name: "omit", label: "Left out of tokens", type: "checks", options: ["client_id", "nbf", "jti", "iat", "kid", "typ"], when: forPartner },
+      { name: "omit", label: "Left out of tokens", type: "checks", options: ["sub", "aud", "client_id", "nbf", "jti", "iat", "kid", "typ"], when: forPartner },
       { name: "backdate", label: "Backdated by", type: "duration", when: forPartner },
       { name: "scope_format", label: "Form of the scope", options: [["", "Words with spaces between them"], ["list", "A JSON list"]], when: forPartner },
       { name: "header", label: "Further members of the header", type: "json", mono: true, when: forPartner },
