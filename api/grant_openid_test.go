@@ -73,14 +73,17 @@ func TestIDTokens(t *testing.T) {
 	login := openIDLoginOf("ann").with(fields{"nonce": "n-1", "redirect_uri": callback, "code_challenge": pkceChallenge})
 	first := p.form("token", exchangeOf(p.must(consentAt, login).warnedOf("").has("data.id_token", "").text("data.code"))).ok()
 	id := first.payloadAt("id_token").has("iss", "https://signet.example/issuers/acme", "sub", "ann", "aud", "shop", "nonce", "n-1", "sid", "s1",
+		"auth_time", "", // only the login server knows it
 		"email", "a@example.com", "groups", "[staff]", "name", "", "role", "", "scope", "", "client_id", "", "exp", first.payloadAt("access_token").text("exp"))
-	if r := first.notes("id_token_jti", id.text("jti")).record(); len(r.Hashes) != 1 || r.Hashes[0].JTI != id.text("jti") || id.text("auth_time") == "" {
+	if r := first.notes("id_token_jti", id.text("jti")).record(); len(r.Hashes) != 1 || r.Hashes[0].JTI != id.text("jti") {
 		t.Errorf("the ID token %s is recorded as %+v", id.Body, r)
 	}
 	next := p.refresh(first.text("refresh_token")).ok()
-	next.payloadAt("id_token").has("nonce", "", "sub", "ann", "aud", "shop", "auth_time", id.text("auth_time"))
+	next.payloadAt("id_token").has("nonce", "", "sub", "ann", "aud", "shop", "auth_time", "")
 	p.form("token", refreshOf(next.text("refresh_token")).with(fields{"scope": "orders:read"})).ok().has("id_token", "")
-	p.must(consentAt, openIDLoginOf("bob").with(fields{"nonce": "n-2", "claims": fields{"auth_time": 17}})).payloadAt("data.id_token").has("nonce", "n-2", "auth_time", "17")
+	dated := p.must(consentAt, openIDLoginOf("bob").with(fields{"nonce": "n-2", "claims": fields{"auth_time": 17}}))
+	dated.payloadAt("data.id_token").has("nonce", "n-2", "auth_time", "17")
+	p.refresh(dated.text("data.refresh_token")).ok().payloadAt("id_token").has("auth_time", "17")
 	p.own(fields{"scope": "openid"}).ok().has("id_token", "")
 
 	// Both tokens of one record are found, and count as uses of the key.
@@ -245,4 +248,22 @@ func TestUserInfoOfHiddenTokens(t *testing.T) {
 		login.payloadAt("data.id_token").has("email", "a@example.com")
 		p.userInfo(login.text("data.token")).ok().has("sub", "ann", "email", "a@example.com")
 	}
+}
+
+func TestAnAudienceThatIsAnOpenIDClientGetsAWarning(t *testing.T) {
+	t.Parallel()
+	const warning, stockAt = "shop is both an OpenID client and an audience of the profile stock", "jwt/issuers/acme/profiles/stock"
+	p := newProvider(t)
+	if a := p.must(stockAt, fields{"audience": []string{"shop"}}); strings.Contains(a.text("warnings"), "OpenID") {
+		t.Errorf("shop gets no ID tokens yet: %s", a.Body)
+	}
+	p.must(accessProfileAt, openIDProfile()).warnedOf(warning)
+	p.must(stockAt, fields{"audience": []string{"shop"}}).warnedOf(warning)
+	p.must(stockAt, fields{"merge": true, "ttl": 60}).warnedOf(warning)
+	p.must(clientsAt+"shop", publicClient()).warnedOf(warning)
+	p.must("jwt/issuers/acme/profiles/unrelated", ordersProfile()).warnedOf("")
+
+	p.policy("clients", `path "jwt/issuers/acme/clients/*" { capabilities = ["create", "update"] }`)
+	token := p.must("auth/token/create", fields{"policies": "clients"}).text("auth.client_token")
+	p.send("POST", "/v1/"+clientsAt+"shop", string(mustMarshal(t, publicClient())), wire.HeaderToken, token).ok().warnedOf("an audience of a profile,")
 }

@@ -97,7 +97,11 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *
 		return "", jose.ReasonUnknownKey, err
 	}
 	if !a.EnsureRecord() {
-		return "", jose.ReasonNone, &errs.Limited{After: time.Second, Text: "too many requests without a credential have failed: try again later, or revoke the refresh token"}
+		text := "too many requests without a credential have failed: try again later"
+		if c.Caller.Application != "" { // a public client that is revoking a token, and not a caller of UserInfo
+			text += ", or revoke the refresh token"
+		}
+		return "", jose.ReasonNone, &errs.Limited{After: time.Second, Text: text}
 	}
 	v := from.version
 	c.AcceptsWith(v)

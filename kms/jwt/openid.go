@@ -56,7 +56,8 @@ func (i *IssuerView) listOpenIDClients(st *state.State) map[string]bool {
 	return names
 }
 
-// warnOfOpenID warns the writer of a profile with the scope openid of what relying parties will miss.
+// warnOfOpenID warns the writer of a profile about what relying parties will miss, and about audiences that
+// ID tokens have too.
 func warnOfOpenID(c *node.Call, issuer, name string) {
 	i, err := FindIssuer(c.View, issuer)
 	if err != nil {
@@ -67,18 +68,48 @@ func warnOfOpenID(c *node.Call, issuer, name string) {
 	} else if alg := i.CurrentAlg(); i.MakesIDTokens(name) && alg != jose.RS256 {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg' (signet issuer rotate %[2]s --alg RS256)", alg, issuer))
 	}
-	if !i.MakesIDTokens(name) {
-		return
+	var clients []string // those that get ID tokens under this profile
+	for _, k := range c.View.Grants.Clients(issuer) {
+		if i.MakesIDTokens(name) && i.openIDClients[k.Name] && slices.Contains(k.Profiles, name) {
+			clients = append(clients, k.Name)
+		}
 	}
-	if slices.ContainsFunc(c.View.Grants.Clients(issuer), func(k *grant.Client) bool { return i.openIDClients[k.Name] && slices.Contains(k.Profiles, name) }) {
+	if clients != nil {
 		i.warnOfLostAudience(c, "the profile's clients")
 	}
+	i.warnOfSharedAudience(c, func(lister, client string) bool { return lister == name || slices.Contains(clients, client) })
 }
 
-// WarnOfOpenIDClient warns the writer of a client that gets ID tokens of the profiles that can no longer name it.
+// WarnOfOpenIDClient warns the writer of a client that gets ID tokens about the profiles that can no longer
+// name the client, and about those that have its name as their audience.
 func (i *IssuerView) WarnOfOpenIDClient(c *node.Call, client string) {
 	if i.openIDClients[client] {
 		i.warnOfLostAudience(c, client)
+		i.warnOfSharedAudience(c, func(_, listed string) bool { return listed == client })
+	}
+}
+
+// warnOfSharedAudience warns if a profile lists an OpenID client as its audience, so that ID tokens and access
+// tokens have the same iss and aud. It considers the pairs of profile and client that the write concerns, and
+// names the profile only to a caller who may read it.
+func (i *IssuerView) warnOfSharedAudience(c *node.Call, concerns func(lister, client string) bool) {
+	for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
+		rules, err := i.Rules(name)
+		if err != nil {
+			continue
+		}
+		for _, audience := range rules.Audiences() {
+			if !i.openIDClients[audience] || !concerns(name, audience) {
+				continue
+			}
+			lister := "a profile"
+			if c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) {
+				lister = "the profile " + name
+			}
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%s is both an OpenID client and an audience of %s, so a service that checks only iss and aud "+
+				"accepts the client's ID tokens as access tokens; have the service check typ, or give it another audience", audience, lister))
+			return
+		}
 	}
 }
 
@@ -107,7 +138,7 @@ func (w *Minter) CheckIDToken(a *gate.Admission, q *profile.Request, at int64, n
 	if err != nil {
 		return w.refuseClaim(a, err)
 	}
-	claims, err := profile.IDToken(access, profile.Login{Nonce: nonce, Time: at}, newJTI(jose.IDToken))
+	claims, err := profile.IDToken(access, nonce, newJTI(jose.IDToken))
 	if err != nil {
 		return err
 	}
@@ -131,9 +162,9 @@ func refuseIDToken(kind *errs.Error, claims *jose.Claims) error {
 
 // MintIDToken issues the ID token that goes with the latest token of Mint. The audit record has it as an
 // item, so that searches and jwt/status find it like a token of a batch.
-func (w *Minter) MintIDToken(a *gate.Admission, login profile.Login) ([]byte, error) {
+func (w *Minter) MintIDToken(a *gate.Admission, nonce string) ([]byte, error) {
 	jti, v := newJTI(jose.IDToken), w.issuer.signer
-	claims, err := profile.IDToken(w.minted, login, jti)
+	claims, err := profile.IDToken(w.minted, nonce, jti)
 	if err != nil {
 		return nil, err
 	}

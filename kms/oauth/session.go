@@ -165,12 +165,12 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends
 	}
-	return w.addIDToken(a, r)
+	return w.addIDToken(a)
 }
 
 // addIDToken issues an ID token if the access token has the scope openid. A refresh token has no nonce (OpenID
 // Connect Core 1.0, section 12.2).
-func (w *session) addIDToken(a *gate.Admission, r *grant.Result) error {
+func (w *session) addIDToken(a *gate.Admission) error {
 	if !jose.ScopeIn(w.granted, profile.OpenID) {
 		return nil
 	}
@@ -178,7 +178,7 @@ func (w *session) addIDToken(a *gate.Admission, r *grant.Result) error {
 		w.warnOfNoIDToken()
 		return nil
 	}
-	token, err := w.minter.MintIDToken(a, profile.Login{Nonce: w.token.Nonce, Time: r.Begun})
+	token, err := w.minter.MintIDToken(a, w.token.Nonce)
 	w.out.IDToken = wire.SecretOf(string(token))
 	return err
 }

@@ -76,15 +76,10 @@ func UserInfo(access *jose.Claims) []byte {
 	return append(w.buf, '}')
 }
 
-// Login is what an ID token says beyond its access token.
-type Login struct {
-	Nonce string // empty after a refresh
-	Time  int64  // in Unix seconds; the auth_time, unless the login has that claim
-}
-
 // IDToken returns the claims of the ID token that goes with an access token (OpenID Connect Core 1.0, section
-// 2). They are taken from that token, and so have passed its profile's rules.
-func IDToken(access *Issued, login Login, jti string) ([]byte, error) {
+// 2). They are taken from that token, and so have passed its profile's rules. That includes auth_time, because
+// only the login server knows when the user authenticated. nonce is empty after a refresh.
+func IDToken(access *Issued, nonce, jti string) ([]byte, error) {
 	claims, err := jose.ParseClaims(access.Payload)
 	if err != nil {
 		return nil, err
@@ -96,13 +91,10 @@ func IDToken(access *Issued, login Login, jti string) ([]byte, error) {
 	w.number("iat", claims.IssuedAt.Unix())
 	w.number("exp", access.Expires)
 	w.text("jti", jti)
-	if login.Nonce != "" {
-		w.text("nonce", login.Nonce)
+	if nonce != "" {
+		w.text("nonce", nonce)
 	}
 	w.copyClaims(claims, func(name string) bool { return isAuthentication(name) || reveals(claims, name) })
-	if !slices.ContainsFunc(w.marks, func(m mark) bool { return m.name == "auth_time" }) {
-		w.number("auth_time", login.Time)
-	}
 	return append(w.buf, '}'), nil
 }
 

@@ -40,7 +40,6 @@ type Result struct {
 	Outcome    Outcome
 	At         int64  // the command's time in Unix seconds, and the iat of the access token
 	Generation uint32 // of the code or refresh token to give out
-	Begun      int64  // when the login began, in Unix seconds
 	Ends       int64  // when that token expires, in Unix seconds
 	Shared     int    // after Repeat: how many tokens in a row were given out twice
 	Scope      string // the grant's
@@ -58,7 +57,7 @@ func Ends(result any) bool {
 }
 
 func (i *Issuer) result(o Outcome, g *Grant, f *Family, generation uint32) *Result {
-	return &Result{Outcome: o, At: int64(i.now()), Generation: generation, Begun: int64(f.Begun), Ends: int64(f.Ends()), Scope: g.Scope, Rights: g.Rights}
+	return &Result{Outcome: o, At: int64(i.now()), Generation: generation, Ends: int64(f.Ends()), Scope: g.Scope, Rights: g.Rights}
 }
 
 // Turn decides on a presented token. After Reuse, the caller must revoke the user's access tokens at
