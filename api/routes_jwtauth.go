@@ -23,7 +23,7 @@ func (s *Server) jwtAuthRoutes() (routes []*route) {
 			{"POST PUT", "auth/" + typ + "/oidc/auth_url", jwtLoginBody, making, public, vaultAPI, "auth/" + typ + "/oidc/auth_url",
 				"Begin a person's login: get the provider's URL for the browser.", beforeLogin(k.AuthURL)},
 			{"GET", "auth/" + typ + "/oidc/callback", noBody, making, public, vaultAPI, "auth/" + typ + "/login",
-				"Finish a person's login with `state`, `code` and `client_nonce` in the query.", callbackInQuery(k.Callback)},
+				"Finish a person's login with `state`, `code`, `client_nonce`, and the provider's `iss` in the query.", callbackInQuery(k.Callback)},
 			{"POST PUT", "auth/" + typ + "/oidc/callback", jwtLoginBody, making, public, vaultAPI, "auth/" + typ + "/login",
 				"Finish a person's login.", login(k.Callback)},
 			{"POST PUT", "auth/" + typ + "/explain", controlBody, making, token, signetAPI, "auth/" + typ + "/explain",
@@ -66,6 +66,9 @@ func callbackInQuery(method func(context.Context, *kms.Call, wire.OIDCCallbackRe
 		q := rq.query()
 		q.Get("id_token") // always sent, and empty in the code flow
 		in := wire.OIDCCallbackRequest{State: wire.SecretOf(q.Get("state")), Code: wire.SecretOf(q.Get("code")), ClientNonce: wire.SecretOf(q.Get("client_nonce"))}
+		if q.Has("iss") {
+			in.Issuer = wire.StringOf(q.Get("iss"))
+		}
 		return login(func(ctx context.Context, c *kms.Call, _ nothing) (kms.Token, auth.TokenInfo, error) {
 			return method(ctx, c, in)
 		})(rq)

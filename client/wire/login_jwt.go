@@ -115,4 +115,5 @@ type OIDCCallbackRequest struct {
 	State       Secret `json:"state,omitzero"`
 	Code        Secret `json:"code,omitzero"`
 	ClientNonce Secret `json:"client_nonce,omitzero"`
+	Issuer      String `json:"iss,omitzero"` // the iss parameter that came with the code, if any (RFC 9207)
 }

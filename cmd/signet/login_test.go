@@ -66,9 +66,13 @@ func TestLoginScript(t *testing.T) {
 	})
 }
 
-// browserMain is the program "browser", which follows the redirects of a URL.
+// browserMain is the program "browser", which follows the redirects of a URL. It appends $REDIRECT_QUERY to each.
 func browserMain() {
-	if resp, err := http.Get(os.Args[1]); err == nil {
+	browser := &http.Client{CheckRedirect: func(r *http.Request, _ []*http.Request) error {
+		r.URL.RawQuery += os.Getenv("REDIRECT_QUERY")
+		return nil
+	}}
+	if resp, err := browser.Get(os.Args[1]); err == nil {
 		_ = resp.Body.Close()
 	}
 }

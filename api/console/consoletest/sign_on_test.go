@@ -189,6 +189,9 @@ func TestSingleSignOn(t *testing.T) {
 		if slices.ContainsFunc(p.Requests(), func(r string) bool { return strings.HasPrefix(r, "POST ") && strings.HasSuffix(r, "/callback") }) {
 			t.Error("the page sent a code that it had not asked for")
 		}
+		mixedUp := s.redirectURI("corp/sso") + "?code=c&iss=https://other.example&state=" + begin()
+		p.Go(mixedUp)
+		p.Await("comes from another provider")
 		s.wantTokens(t, 0)
 	})
 

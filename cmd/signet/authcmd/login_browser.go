@@ -77,8 +77,10 @@ func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTA
 	}
 
 	state := parsed.Query().Get("state")
-	callback := newCallback(state, func(code string) (*wire.Auth, error) {
-		return method.OIDCCallback(ctx, wire.OIDCCallbackRequest{State: wire.SecretOf(state), Code: wire.SecretOf(code), ClientNonce: nonce})
+	callback := newCallback(state, func(response url.Values) (*wire.Auth, error) {
+		req := wire.OIDCCallbackRequest{State: wire.SecretOf(state), Code: wire.SecretOf(response.Get("code")), ClientNonce: nonce}
+		cli.SetIfChanged(response.Has("iss"), &req.Issuer, wire.StringOf(response.Get("iss")))
+		return method.OIDCCallback(ctx, req)
 	})
 	server := &http.Server{Handler: callback, ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0)}
 	defer func() { _ = server.Close() }()
@@ -152,7 +154,7 @@ func openBrowser(target string) error {
 // with the login's state has an effect.
 type callback struct {
 	state  string
-	redeem func(code string) (*wire.Auth, error)
+	redeem func(response url.Values) (*wire.Auth, error)
 	used   atomic.Bool
 	done   chan callbackResult
 }
@@ -162,7 +164,7 @@ type callbackResult struct {
 	err  error
 }
 
-func newCallback(state string, redeem func(code string) (*wire.Auth, error)) *callback {
+func newCallback(state string, redeem func(response url.Values) (*wire.Auth, error)) *callback {
 	return &callback{state: state, redeem: redeem, done: make(chan callbackResult, 1)}
 }
 
@@ -183,7 +185,7 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case query.Get("code") == "":
 		result.err = errors.New("the provider sent neither a code nor an error")
 	default:
-		result.auth, result.err = c.redeem(query.Get("code"))
+		result.auth, result.err = c.redeem(query)
 	}
 	if result.err != nil {
 		writePage(w, http.StatusForbidden, "The login failed", cli.Describe(result.err))

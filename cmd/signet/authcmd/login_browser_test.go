@@ -37,8 +37,8 @@ func TestCallbackEscapesProviderErrors(t *testing.T) {
 func TestCallbackAcceptsOnlyItsStateOnce(t *testing.T) {
 	t.Parallel()
 	var redeemed []string
-	c := newCallback("ours", func(code string) (*wire.Auth, error) {
-		redeemed = append(redeemed, code)
+	c := newCallback("ours", func(response url.Values) (*wire.Auth, error) {
+		redeemed = append(redeemed, response.Get("code"))
 		return &wire.Auth{}, nil
 	})
 	for _, step := range []struct {

@@ -144,12 +144,14 @@ func (s *Service) authURL(ctx context.Context, a *external.Attempt, redirectURI,
 	return u.String()
 }
 
+var errExchange = refused("Vault login failed. Error exchanging oidc code; the audit log has the cause.")
+
 // Callback finishes a person's login, on any node. It redeems the code at the provider, once. A refusal
 // is errs.LoginRefused; [external.Method.Login] has the other errors.
 func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallbackRequest) (credential.Token, auth.TokenInfo, error) {
 	return s.Method.Login(ctx, c, "oidc/callback", func(a *external.Attempt) *external.Identity {
 		f := s.resume(a, &req)
-		if f == nil {
+		if f == nil || !s.checkResponseIssuer(ctx, a, req.Issuer.Value) {
 			return nil
 		}
 		// A request is evaluated again if this node was behind, and the provider takes a code only once.
@@ -159,7 +161,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 			c.Kept = r
 		}
 		if r.err != nil {
-			told := refused("Vault login failed. Error exchanging oidc code; the audit log has the cause.")
+			told := errExchange
 			if r.outage {
 				told = external.NoVerdict(told)
 			}

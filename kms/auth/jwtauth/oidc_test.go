@@ -203,3 +203,32 @@ func TestClientSecretGoesIntoTheFormIfTheHeaderIsRefused(t *testing.T) {
 	})
 	m.want("client_secret_post", m.callback(m.consent()), "", "")
 }
+
+// The mix-up attack of RFC 9700, section 4.4: the mount's provider has sent the browser on to another one.
+func TestACodeOfAnotherProviderIsNotSent(t *testing.T) {
+	m := newMethod(t)
+	m.role("person", personRole())
+	response := m.consent()
+	m.want("another iss", m.callback(response, object{"iss": "https://other.example"}), "iss", "another provider")
+	if n := m.issuer.Requests(mockissuer.TokenPath); n != 0 {
+		t.Errorf("the provider got %d token requests", n)
+	}
+	m.want("its own iss", m.callback(response, object{"iss": m.issuer.URL}), "", "")
+}
+
+func TestARedirectURIOfTwoProvidersGetsAWarning(t *testing.T) {
+	corp := newMethod(t)
+	corp.role("person", personRole())
+	partner := enable(corp.Node, "partner")
+	warns := func(uri string) bool {
+		warnings, err := partner.tryRole("person", personRole(), object{"allowed_redirect_uris": uri})
+		partner.Succeeds(err)
+		return strings.Contains(fmt.Sprint(warnings), "the role person at auth/ci uses another provider")
+	}
+	if !warns("http://localhost:1/oidc/callback") || warns("https://signet.example/partner") {
+		t.Error("want a warning for the shared URI, and for no other")
+	}
+	if partner.configure(corp.issuer.Config()); warns(redirectURI) {
+		t.Error("two mounts of one provider get a warning")
+	}
+}

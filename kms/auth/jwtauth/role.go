@@ -73,6 +73,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		role.JWT = &r
 		if config := c.View.ExternalConfig(m); config != nil {
 			warnOfPublicIssuer(c, config.JWT, role)
+			s.warnOfSharedRedirectURI(c, config.JWT, &r)
 		}
 		return nil
 	})

@@ -48,7 +48,7 @@ export async function finishSignOn({ params, begun }) {
     throw advised(new Error(`the provider refused: ${[params.get("error"), params.get("error_description")].filter(Boolean).join(": ")}`),
       "Try again, or ask the provider's administrator whether your account may use Signet.");
   }
-  const body = { state: begun.state, code: params.get("code") ?? "", client_nonce: begun.nonce };
+  const body = { state: begun.state, code: params.get("code") ?? "", client_nonce: begun.nonce, iss: params.get("iss") ?? undefined };
   const { auth: { client_token: token } } = await request("POST", path`auth/${begun.mount.split("/")}/oidc/callback`, { body, token: "" }).catch(refused);
   await logIn(token, { own: true }).catch(async (error) => {
     await request("POST", "auth/token/revoke-self", { token }).catch(() => {}); // if that fails too, nobody has the token, and it expires
