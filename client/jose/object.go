@@ -11,8 +11,8 @@ import (
 // readHeader enforces the header limits and passes each member of the header to the callback. It
 // returns ErrMalformed or the callback's error.
 func readHeader(raw []byte, member func(name []byte, value jsontext.Value) error) error {
-	if len(raw) > MaxHeader {
-		return malformed("its header is longer than 16 KiB")
+	if fault := headerOverLimit(raw); fault != "" {
+		return malformed("its header " + fault)
 	}
 	known, err := readObject(raw, maxHeaderDepth, member)
 	if !known && err == nil {
