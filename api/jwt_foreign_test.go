@@ -328,6 +328,7 @@ func TestForeignRevocationsOutliveAnImport(t *testing.T) {
 	for _, token := range revoked {
 		f.judge(token, "revoked")
 	}
+	f.must("jwt/status/corp", fields{"jti": "1"}).has("data.state", "revoked")
 }
 
 // The attack foreign_sub_collision: a foreign issuer names another issuer's user, or an application.

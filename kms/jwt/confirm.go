@@ -57,7 +57,7 @@ func (w *verifier) stillActive(now *node.Call) error {
 // revokedSince reports whether a token was revoked, or used up by another request, after this
 // request verified it.
 func (w *verifier) revokedSince(now *node.Call, i *IssuerView, claims *jose.Claims) bool {
-	reason := w.s.revoked(now, i, claims)
+	reason := i.revoked(now, claims)
 	if reason == jose.ReasonReplayed && w.singleUse { // not a replay: this request used the token up itself, so check only the revoked-before time
 		return issuedBefore(claims, i.RevokedBefore(now.View, claims.Subject, claims.ClientID))
 	}

@@ -137,7 +137,7 @@ func (w *verifier) explainVerified(t *checkedToken, form wire.JWTCheck, signed s
 	})
 	stateChecks := []wire.JWTCheck{w.explainRevoked(t, found), w.explainSingleUse(t, found)}
 	if t.reason == jose.ReasonReplayed && stateChecks[0].Result == wire.JWTFailed {
-		slices.Reverse(stateChecks) // a use counts before a revoked-before time; see Service.revoked
+		slices.Reverse(stateChecks) // a use counts before a revoked-before time; see IssuerView.revoked
 	}
 	checks := slices.Concat(
 		[]wire.JWTCheck{form, passed(wire.JWTCheckSignature, signed), w.explainType(t), w.explainIssuer(t), w.explainAudience(t), w.explainTime(t), w.explainProfile(t)},
@@ -230,7 +230,7 @@ func (w *verifier) explainRevoked(t *checkedToken, found revocation.Status) wire
 		why = "this token was revoked"
 	case issuedBefore(t.claims, found.RevokedBefore):
 		why = "the tokens of its subject or client were revoked after it was issued"
-	case w.s.revoked(w.c, w.issuer, t.claims) == jose.ReasonRevoked:
+	case w.issuer.revoked(w.c, t.claims) == jose.ReasonRevoked:
 		why = "the token's application is blocked"
 	default:
 		return passed(wire.JWTCheckRevoked, "no revocation applies to the token, its subject or its client")
@@ -251,7 +251,7 @@ func (w *verifier) explainSingleUse(t *checkedToken, found revocation.Status) wi
 }
 
 func explainKey(t *checkedToken) wire.JWTCheck {
-	if t.foreign != nil {
+	if t.foreign != nil && !t.compromised() {
 		return notChecked(wire.JWTCheckKey, "a foreign issuer withdraws a compromised key itself")
 	}
 	if t.compromised() {

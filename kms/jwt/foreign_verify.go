@@ -33,10 +33,15 @@ type foreignView struct {
 }
 
 // viewOfForeign returns f as an issuer without a key or profiles, for the verifier and the revoker. Its tokens
-// are looked up under every iss, so that adding one leaves a subject revoked.
+// are looked up under every iss, so that adding one leaves a subject revoked. They are also looked up where an
+// issuer of Signet with that iss would have stored its revocations.
 func viewOfForeign(v *replica.View, f *issuerstate.Foreign) *IssuerView {
 	keys := foreignRevocationKeys(v.State, f.Rules.URLs...)
-	return &IssuerView{foreign: &foreignView{f, keys}, issued: keys[0], alsoIssued: keys[1:], Issuer: &issuerstate.Issuer{
+	others := slices.Clone(keys[1:])
+	for _, url := range f.Rules.URLs {
+		others = append(others, v.RevocationKey(url))
+	}
+	return &IssuerView{foreign: &foreignView{f, keys}, issued: keys[0], alsoIssued: others, Issuer: &issuerstate.Issuer{
 		Name: f.Name, UUID: f.UUID, URL: f.Rules.URLs[0], Leeway: f.Rules.Leeway, Marks: keystate.Marks{TTL: issuerstate.MaxForeignTTL},
 	}}
 }
@@ -82,7 +87,7 @@ func (s *Service) signedAbroad(ctx context.Context, f *foreignView, text string)
 	}
 	keys := s.ForeignKeys.Get(f.Foreign)
 	if err = keys.Err; err == nil {
-		err = keys.Keys.Verify(ctx, t.token)
+		t.foreignKey, err = keys.Keys.Signer(ctx, t.token)
 	}
 	switch {
 	case errors.Is(err, keysource.ErrAlg), errors.Is(err, keysource.ErrSignature):
@@ -121,6 +126,7 @@ func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error)
 	if t.claims == nil {
 		return t, reason, err
 	}
+	t.foreignKeyBad = w.c.View.KeyCompromised(t.foreignKey)
 	rules := &t.foreign.Rules
 	w.required.Now = nowSeconds(w.c) // the keys may have taken seconds
 	w.required.Issuer = rules.URLs[max(0, slices.Index(rules.URLs, t.claims.Issuer))]
@@ -153,13 +159,16 @@ func (t *checkedToken) misfit(now int64) string {
 	switch {
 	case claims.Expires.Unix()-begins > rules.MaxTTL:
 		return "the token's lifetime is longer than the foreign issuer's max_ttl"
-	case claims.KeyThumbprint() == "" && claimvalue.Find(claims.Raw, "/cnf") != nil:
+	case claims.KeyThumbprint() == "" && t.hasConfirmation():
 		return "the token's cnf binds it to something else than a DPoP key, such as a certificate, which Signet cannot check"
 	case max(len(claims.JTI), len(rules.Prefix)+len(claims.Subject)) > MaxRevokedName:
 		return fmt.Sprintf("the token's jti or subject is longer than %d bytes, so it could not be revoked", MaxRevokedName)
 	}
 	return ""
 }
+
+// hasConfirmation reports whether the token has a cnf claim (RFC 7800), which binds a foreign token to a key.
+func (t *checkedToken) hasConfirmation() bool { return claimvalue.Find(t.claims.Raw, "/cnf") != nil }
 
 // local returns the name that a token's sub or client_id has here.
 func (t *checkedToken) local(name string) string {

@@ -20,7 +20,8 @@ var accessCredential = regexp.MustCompile(`^sg[tbws]\.[\w-]{43,}$`)
 var opaqueToken = regexp.MustCompile(`\bsgo\.[\w-]`)
 
 // DescribeNonJWT says what text is, if its form shows that it is something else than a bare JWT or
-// opaque token. It returns "" otherwise. The answer depends on no state, so anybody may see it.
+// opaque token, or names the size limit that it exceeds. It returns "" otherwise. The answer depends on no
+// state, so anybody may see it.
 func DescribeNonJWT(text string) string {
 	scheme, _, labelled := strings.Cut(text, " ")
 	switch {
@@ -31,7 +32,6 @@ func DescribeNonJWT(text string) string {
 	case labelled && (strings.EqualFold(scheme, "Bearer") || strings.EqualFold(scheme, "Authorization:")):
 		return "the token has 'Bearer ' in front: send only what follows it"
 	case !strings.Contains(text, "eyJ") && !opaqueToken.MatchString(text):
-		return ""
 	case strings.ContainsFunc(text, func(r rune) bool { return r == ' ' || profile.Invisible(r) }):
 		return "the token has white space, a line break or an invisible character in or around it: send it alone, on one line"
 	case strings.ContainsAny(text, `"'`):
@@ -39,7 +39,7 @@ func DescribeNonJWT(text string) string {
 	case credential.IsOpaqueToken(text) && !credential.HasOpaqueLen(text):
 		return credential.ErrOpaqueForm.Error()
 	}
-	return ""
+	return jose.ExceededLimit(text)
 }
 
 const idTokenHint = "this is an ID token, which tells a client who has logged in and gives no access: send the access token"

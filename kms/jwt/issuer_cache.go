@@ -31,7 +31,7 @@ type IssuerView struct {
 	issued   revocation.Key                  // key for deriving the IDs under which revoked and used tokens are stored
 
 	foreign    *foreignView     // set for a foreign issuer, which has no key and no profiles
-	alsoIssued []revocation.Key // further keys like issued, under which a foreign issuer may have revoked these tokens
+	alsoIssued []revocation.Key // further keys like issued, under which another issuer with the same iss may have revoked these tokens
 
 	openIDClients map[string]bool // names of the clients that get ID tokens
 

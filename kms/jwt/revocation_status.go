@@ -23,7 +23,7 @@ func (i *IssuerView) entryOf(claims *jose.Claims) revocation.ID {
 
 // revoked checks whether a correctly signed token is used up or revoked. A token can be revoked
 // individually, by subject or by application. All lookups use this node's copy of the state.
-func (s *Service) revoked(c *node.Call, i *IssuerView, claims *jose.Claims) jose.Reason {
+func (i *IssuerView) revoked(c *node.Call, claims *jose.Claims) jose.Reason {
 	if claims.ClientID != "" && i.foreign == nil {
 		if app := c.View.Application(claims.ClientID); app != nil && app.Blocked != 0 {
 			return jose.ReasonRevoked // an application's tokens count as revoked while it is blocked
@@ -49,18 +49,15 @@ func issuedBefore(claims *jose.Claims, revokedBefore int64) bool {
 	return revokedBefore != 0 && (!claims.IssuedAt.Set() || claims.IssuedAt.Unix() < revokedBefore)
 }
 
-// revocationStatus looks up the revocations that apply to one of the issuer's tokens.
+// revocationStatus looks up the revocations that apply to one of the issuer's tokens, including those that an
+// earlier issuer with the same iss stored.
 func (i *IssuerView) revocationStatus(v *replica.View, claims *revocation.Claims) revocation.Status {
-	abroad := *claims
-	if abroad.Application = ""; i.foreign != nil { // a foreign client_id names no application
-		claims = &abroad
-	}
 	found := v.RevocationStatus(&i.issued, claims)
 	if len(i.imported) != 0 { // an imported key may have signed tokens for an application that was deleted before this issuer was created
 		found.RevokedBefore = max(found.RevokedBefore, v.ApplicationDeleted(claims.Application))
 	}
 	for n := range i.alsoIssued {
-		one := v.RevocationStatus(&i.alsoIssued[n], &abroad)
+		one := v.RevocationStatus(&i.alsoIssued[n], claims)
 		found = revocation.Status{Revoked: found.Revoked || one.Revoked, Spent: found.Spent || one.Spent, RevokedBefore: max(found.RevokedBefore, one.RevokedBefore)}
 	}
 	return found

@@ -18,6 +18,9 @@ type checkedToken struct {
 
 	verified bool // true if the verifier accepted the form, key and signature
 
+	foreignKey    []byte // public key that verified a foreign token, as SPKI DER
+	foreignKeyBad bool   // true if that key was marked as compromised while this cluster had it
+
 	jwt        string // the compact JWS
 	opaque     bool   // true if it was presented in its opaque form
 	proofError error  // the cause of the reason bad_proof
@@ -38,7 +41,7 @@ func (t *checkedToken) number() uint32 {
 }
 
 func (t *checkedToken) compromised() bool {
-	return t.version != nil && t.version.State == keystate.Compromised
+	return t.foreignKeyBad || t.version != nil && t.version.State == keystate.Compromised
 }
 
 func (t *checkedToken) jti() string {

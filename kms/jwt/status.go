@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/revocation"
 )
 
 // OperationStatus names the operation of Examine in audit records.
@@ -70,10 +71,10 @@ func (s *Service) Examine(c *node.Call, issuer, token, jti string, trace func(*g
 }
 
 func (i *IssuerView) stateOfJTI(c *node.Call, jti string) string {
-	switch revoked, used := c.View.Issued(i.issued.Token(jti)); {
-	case revoked:
+	switch found := i.revocationStatus(c.View, &revocation.Claims{JTI: jti}); {
+	case found.Revoked:
 		return wire.JWTStateRevoked
-	case used:
+	case found.Spent:
 		return wire.JWTStateUsed
 	}
 	return wire.JWTStateUnknown

@@ -220,7 +220,7 @@ func (w *verifier) checkClaims(t *checkedToken) (jose.Reason, error) {
 	if w.rules != nil && !w.rules.Fits(t.claims) || t.misfit(w.required.Now) != "" {
 		return jose.ReasonWrongType, nil // the claims do not fit the required profile, or the foreign issuer's rules
 	}
-	if reason := w.s.revoked(w.c, w.issuer, t.claims); reason != jose.ReasonNone {
+	if reason := w.issuer.revoked(w.c, t.claims); reason != jose.ReasonNone {
 		return reason, nil
 	}
 	if t.compromised() {

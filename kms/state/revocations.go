@@ -29,6 +29,13 @@ func (s *State) NeedsKID(k *revocation.Key, v *keystate.KeyVersion) bool {
 	return barred
 }
 
+// KeyCompromised reports whether the key with this public half, in SPKI DER, was ever marked as compromised in
+// the cluster. The mark outlives the key and its issuer.
+func (s *State) KeyCompromised(public []byte) bool {
+	banned, _ := s.Issued(keystate.CompromisedKeyID(s.RevocationKey(""), "", public))
+	return banned
+}
+
 // Issued reports whether a JWT is revoked and, for a single-use one, whether it has been used.
 func (s *State) Issued(id revocation.ID) (revoked, spent bool) {
 	_, mark, _ := s.revocations.Get(&id)

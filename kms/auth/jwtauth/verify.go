@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/internal/keysource"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -32,7 +33,7 @@ type verification struct {
 
 func invalidToken(why string) error { return refused("error validating token: %s", why) }
 
-// verifyToken checks a token's form, signature and issuer. It returns nil if no further check is of
+// verifyToken checks a token's form, signature, issuer and revocation. It returns nil if no further check is of
 // use: for a login after a bad signature, and for an explanation only if there are no claims.
 func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text string) *verification {
 	const unverified = "error verifying token signature: "
@@ -42,13 +43,15 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		v.claims, err = parseClaims(token.Payload)
 	}
 	if err != nil {
-		a.Fail("jwt", invalidToken(unverified+"the token is not a well-formed signed JWT"), "the token is not a signed JWT with a JSON object of claims: %v", err)
+		why := cmp.Or(jose.ExceededLimit(text), "the token is not a well-formed signed JWT")
+		a.Fail("jwt", invalidToken(unverified+why), "the token is not a signed JWT with a JSON object of claims: %v", err)
 		return nil
 	}
 	config := a.Config.JWT
 	i, want := s.Issuers.Get(config), config.Issuer
+	var signer []byte
 	if err = i.Err; err == nil {
-		err = i.Keys.Verify(ctx, token)
+		signer, err = i.Keys.Signer(ctx, token)
 	}
 	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
 	told := unverified + "no known key successfully validated the token signature"
@@ -80,6 +83,11 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		a.Fail("bound_issuer", invalidToken("invalid issuer (iss) claim"), "the token has %s, and the mount wants %q", show(v.claims["iss"]), want)
 	} else {
 		a.Pass("bound_issuer")
+	}
+	if signer != nil { // an explanation must not tell whether a forged token would count as revoked
+		if reason, why := jwt.CheckLogin(a.Call, jwt.Credential{Token: token, Signer: signer, FromProvider: v.role.OIDC}); reason != jose.ReasonNone {
+			a.Fail(string(reason), invalidToken(why), "%s", why)
+		}
 	}
 	return v
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
+	issuers "github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -125,9 +126,10 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	}
 	k, r, claims, now := t.Config.Kubernetes, t.Role.Kubernetes, acc.claims, time.Unix(0, t.Call.Now())
 	server := s.apiFor(k, jwt, now)
+	cred := issuers.Credential{Token: acc.token}
 	if len(k.Keys) != 0 {
 		if err = server.cluster.err; err == nil {
-			err = server.cluster.keys.Verify(ctx, acc.token)
+			cred.Signer, err = server.cluster.keys.Signer(ctx, acc.token)
 		}
 		t.check("pem_keys", errs.LoginDenied, err)
 	}
@@ -153,6 +155,9 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	}
 	if !t.check("token_review", errs.LoginDenied, err) {
 		return nil
+	}
+	if reason, why := issuers.CheckLogin(t.Call, cred); reason != jose.ReasonNone {
+		t.check(string(reason), errs.LoginDenied, errors.New(why))
 	}
 	if !listed && r.NamespaceSelector != "" {
 		labels, err := kept.labels.get(func() (map[string]string, error) { return server.labels(ctx, acc.namespace) })

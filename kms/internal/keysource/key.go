@@ -24,6 +24,7 @@ const maxKeys = 100
 type key struct {
 	kid      string
 	public   *jose.JWK // nil if unusable
+	spki     []byte    // public, as SPKI DER
 	unusable error
 }
 
@@ -106,9 +107,13 @@ func fromMembers(kid string, members map[string]any) key {
 	}
 	public, err := jose.ParseJWK(raw)
 	if err == nil && !slices.ContainsFunc(Algs(), func(a jose.Alg) bool { return public.CheckVerify(a) == nil }) {
-		public, err = nil, errors.New("its use, key_ops or alg is not that of a supported signature")
+		err = errors.New("its use, key_ops or alg is not that of a supported signature")
 	}
-	return key{kid: kid, public: public, unusable: err}
+	if err != nil {
+		return key{kid: kid, unusable: err}
+	}
+	spki, _ := x509.MarshalPKIXPublicKey(public.Key()) // cannot fail for the key types of Algs
+	return key{kid: kid, public: public, spki: spki}
 }
 
 // addKey sets the members of a JWK that hold the public key of a PEM block.

@@ -151,17 +151,23 @@ func (s *Source) Provider(ctx context.Context) (*Provider, error) {
 // Verify checks a token's signature. It waits for a fetch only if it lacks the token's key.
 // Errors: [ErrAlg], [ErrUnknownKey], [ErrSignature], [ErrUnavailable].
 func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
+	_, err := s.Signer(ctx, t)
+	return err
+}
+
+// Signer is like Verify, and also returns the public key that signed the token, as SPKI DER.
+func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
 	if !slices.Contains(s.algs, t.Header.Alg) {
-		return fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
+		return nil, fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
 	}
 	if len(s.feeds) == 0 {
-		_, err := verify(t, s.pasted)
-		return err
+		signer, _, err := verify(t, s.pasted)
+		return signer, err
 	}
 	seen := s.snapshot()
-	named, err := verify(t, s.keysOf(seen))
+	signer, named, err := verify(t, s.keysOf(seen))
 	if err == nil || named {
-		return err
+		return signer, err
 	}
 	fetches := make([]<-chan struct{}, len(s.feeds))
 	for i, f := range s.feeds {
@@ -171,16 +177,16 @@ func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
 	for i, f := range s.feeds {
 		failed = cmp.Or(failed, f.await(ctx, fetches[i]), f.held.Load().err)
 		if latest := s.snapshot(); !slices.Equal(latest, seen) {
-			if named, err = verify(t, s.keysOf(latest)); err == nil || named {
-				return err
+			if signer, named, err = verify(t, s.keysOf(latest)); err == nil || named {
+				return signer, err
 			}
 			seen = latest
 		}
 	}
 	if failed != nil {
-		return fmt.Errorf("%w: %w", ErrUnavailable, failed)
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed)
 	}
-	return err
+	return signer, err
 }
 
 func (s *Source) snapshot() []*held {
@@ -203,7 +209,7 @@ func (s *Source) keysOf(all []*held) (keys []key) {
 
 // verify tries the keys that may be the token's: where both have a kid, it must be the same. named
 // reports whether the token's kid is among them, so that a fetch would not help.
-func verify(t *jose.Token, keys []key) (named bool, err error) {
+func verify(t *jose.Token, keys []key) (signer []byte, named bool, err error) {
 	kid, tried := t.Header.KID, false
 	var unfit error
 	for _, k := range keys {
@@ -216,15 +222,15 @@ func verify(t *jose.Token, keys []key) (named bool, err error) {
 			problem = k.public.CheckVerify(t.Header.Alg)
 		}
 		if problem == nil && k.public.Verifies(t) {
-			return named, nil
+			return k.spki, named, nil
 		}
 		tried, unfit = tried || problem == nil, cmp.Or(unfit, problem)
 	}
 	switch {
 	case tried:
-		return named, fmt.Errorf("%w: no key of the issuer verifies it", ErrSignature)
+		return nil, named, fmt.Errorf("%w: no key of the issuer verifies it", ErrSignature)
 	case unfit != nil:
-		return named, fmt.Errorf("%w: no key of the issuer fits alg %s and kid %q: %w", ErrUnknownKey, t.Header.Alg, kid, unfit)
+		return nil, named, fmt.Errorf("%w: no key of the issuer fits alg %s and kid %q: %w", ErrUnknownKey, t.Header.Alg, kid, unfit)
 	}
-	return named, fmt.Errorf("%w: none of the issuer's %d keys has the kid %q", ErrUnknownKey, len(keys), kid)
+	return nil, named, fmt.Errorf("%w: none of the issuer's %d keys has the kid %q", ErrUnknownKey, len(keys), kid)
 }

@@ -35,7 +35,13 @@ func (tx *Txn) BanCompromisedKeys(versions *btree.Node[*KeyVersion]) {
 }
 
 func (tx *Txn) compromisedKeyID(v *KeyVersion, mount string) revocation.ID {
-	all, sum := tx.RevocationKey(""), sha256.Sum256(append([]byte(mount), v.Identity()...))
+	return CompromisedKeyID(tx.RevocationKey(""), mount, v.Identity())
+}
+
+// CompromisedKeyID returns the ID of the entry that BanKey stores for a key. all is the revocation key of the whole
+// cluster, and mount is empty unless the ban holds on only one mount.
+func CompromisedKeyID(all revocation.Key, mount string, identity []byte) revocation.ID {
+	sum := sha256.Sum256(append([]byte(mount), identity...))
 	return all.Banned(string(sum[:]))
 }
 
