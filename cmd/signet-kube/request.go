@@ -25,10 +25,16 @@ func request[T any](send func() (T, error)) (T, error) {
 // readKey returns a key with its newest versions.
 func readKey(ctx context.Context, transit client.Transit, key keyName, versions int) (*wire.KeyData, error) {
 	data, err := request(func() (wire.KeyData, error) { return transit.ReadKeyNewest(ctx, key.name, versions) })
-	if refusal, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, client.ErrNotFound) && refusal.Method == "GET" {
+	if isMissingKey(err) {
 		err = fmt.Errorf("there is no key %s: %w", key, err)
 	}
 	return &data, err
+}
+
+// isMissingKey reports whether the read of a key, rather than the login before it, found nothing.
+func isMissingKey(err error) bool {
+	refusal, ok := errors.AsType[*client.Error](err)
+	return ok && errors.Is(err, client.ErrNotFound) && refusal.Method == "GET"
 }
 
 // explain puts the cause of a failed request first, since kube-apiserver's messages are long already.

@@ -57,6 +57,8 @@ type secrets struct {
 	key      *watcher[keyID]                // Signet's default version
 	reported atomic.Pointer[reading[keyID]] // the id of the last Status, and why it is not yet the default version
 	lost     atomic.Pointer[keyID]          // a reported version that Signet no longer has
+	// withdrawn is the reported version if Signet's last answer showed that it does not decrypt. An outage doesn't clear it.
+	withdrawn atomic.Pointer[keyID]
 
 	turn    sync.Mutex // held by Status, also while it waits for Signet
 	history []keyID    // all ids that were reported, oldest first
@@ -78,10 +80,15 @@ func newSecrets(c *config, signet *client.Client, state stateDir, log hclog.Logg
 // cipherVersions is how many versions of the encryption key one read returns.
 const cipherVersions = 100
 
-// load returns the id of the key's default version, and notes whether the reported one still exists.
+// load returns the id of the key's default version, and notes whether the reported one still exists and decrypts.
 func (s *secrets) load(ctx context.Context) (keyID, error) {
 	key, reported := s.config.encryptionKey, s.reported.Load().value
 	data, err := readKey(ctx, s.signet.Transit(key.mount), key, cipherVersions)
+	if reported.key == key && (isMissingKey(err) || err == nil && reported.isWithdrawnIn(data)) {
+		s.withdrawn.Store(&reported)
+	} else if err == nil {
+		s.withdrawn.Store(nil)
+	}
 	if err != nil {
 		return keyID{}, err
 	}
@@ -102,6 +109,13 @@ func (id keyID) isLostIn(data *wire.KeyData) bool {
 	number := strconv.Itoa(id.version)
 	version, found := data.Keys[number]
 	return id.version > data.LatestVersion || data.VersionInfo[number].Lost || found && version.CreationTime.Unix() != id.created
+}
+
+// isWithdrawnIn reports whether Signet would refuse to decrypt with the version.
+func (id keyID) isWithdrawnIn(data *wire.KeyData) bool {
+	state := data.VersionStates[strconv.Itoa(id.version)]
+	return id.isLostIn(data) || id.version < max(data.MinDecryptionVersion, data.MinAvailableVersion) ||
+		state == wire.StateSuspended || state == wire.StateCompromised || state == wire.StateDestroyed
 }
 
 func lossOf(id keyID) error {
@@ -137,6 +151,9 @@ func (s *secrets) health() keyHealth {
 
 // Status reports the key id. During a failure it stays "ok" for the grace period, with the last id,
 // because anything else takes kube-apiserver out of its load balancer.
+//
+// kube-apiserver keeps writing Secrets under every key ID that Status returns, whatever Healthz says. So after the
+// grace period, Status returns an error instead of a withdrawn version's ID. Writes stop within three minutes.
 func (s *secrets) Status(ctx context.Context, _ *kms.StatusRequest) (*kms.StatusResponse, error) {
 	r := s.advance(ctx)
 	out := &kms.StatusResponse{Version: "v2", Healthz: "ok", KeyId: r.value.String()}
@@ -144,6 +161,9 @@ func (s *secrets) Status(ctx context.Context, _ *kms.StatusRequest) (*kms.Status
 	case r.value == keyID{}:
 		return nil, r.err
 	case r.err != nil && time.Since(r.since) >= s.config.grace:
+		if id := s.withdrawn.Load(); id != nil && *id == r.value {
+			return nil, fmt.Errorf("writes of Secrets are stopped, because Signet no longer decrypts with the key ID %s: %w", id, r.err)
+		}
 		out.Healthz = r.err.Error()
 	}
 	return out, nil

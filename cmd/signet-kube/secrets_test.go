@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -19,13 +20,26 @@ func (r *rig) awaitStatus(id, health string) (keyID string) {
 	r.t.Helper()
 	r.eventually(func() error {
 		out, err := r.kms.Status(r.ctx(), &kms.StatusRequest{})
-		must(r.t, err)
+		if err != nil {
+			return err
+		}
 		if keyID = out.GetKeyId(); out.GetVersion() != "v2" || !strings.Contains(keyID, id) || !strings.Contains(out.GetHealthz(), health) || health == "ok" && out.GetHealthz() != health {
 			return errors.New(out.String())
 		}
 		return nil
 	})
 	return keyID
+}
+
+// awaitWithdrawn waits until Status fails with this text, and so returns no key ID.
+func (r *rig) awaitWithdrawn(text string) {
+	r.t.Helper()
+	r.eventually(func() error {
+		if out, err := r.kms.Status(r.ctx(), &kms.StatusRequest{}); err == nil || !strings.Contains(err.Error(), text) {
+			return fmt.Errorf("got %v, %v", out, err)
+		}
+		return nil
+	})
 }
 
 // encrypt returns the request that decrypts the seed again. The key id must be the given one.
@@ -108,9 +122,49 @@ func TestStatusRidesOutAFailure(t *testing.T) {
 	r.awaitStatus(id, "Signet is sealed")
 	r.fault.Store(nil)
 	r.awaitStatus(id, "ok")
+}
 
-	r.post("transit/keys/box/state", object{"version": 1, "state": "suspended"})
-	r.awaitStatus(id, "version 1 of the key transit/box is suspended")
+// kube-apiserver writes Secrets for as long as Status returns a key ID, even with a bad health.
+func TestStatusOmitsAWithdrawnKeyID(t *testing.T) {
+	r := newRig(t)
+	setState := func(version int, state string) {
+		r.post("transit/keys/box/state", object{"version": version, "state": state})
+	}
+	r.start("--refresh=1s", "--grace=1h")
+	first := r.awaitStatus("signet:v1:", "ok")
+	setState(1, "suspended")
+	r.await("/readyz", "503", "is suspended")
+	r.awaitStatus(first, "ok")
+
+	r.start("--refresh=1s", "--grace=0")
+	r.awaitWithdrawn("version 1 of the key transit/box is suspended")
+	r.sealFor("/")
+	r.awaitWithdrawn("Signet is sealed")
+	r.fault.Store(nil)
+	setState(1, "active")
+	r.awaitStatus(first, "ok")
+	r.sealFor("/")
+	r.awaitStatus(first, "Signet is sealed") // an outage alone doesn't stop writes
+	r.fault.Store(nil)
+
+	setState(1, "compromised")
+	r.awaitWithdrawn("is compromised")
+	r.post("transit/keys/box/rotate", nil)
+	second := r.awaitStatus("signet:v2:", "ok")
+
+	// The key has a usable version, but the plugin cannot switch to it.
+	r.sealFor("/encrypt/")
+	r.post("transit/keys/box/rotate", nil)
+	r.awaitStatus(second, "Signet is sealed")
+	r.post("transit/keys/box/config", object{"min_decryption_version": 3})
+	r.awaitWithdrawn("no longer decrypts with the key ID " + second)
+	r.fault.Store(nil)
+	r.awaitStatus("signet:v3:", "ok")
+
+	r.post("transit/keys/box/config", object{"deletion_allowed": true})
+	_, _, err := r.root.Do(r.ctx(), http.MethodDelete, "transit/keys/box", nil)
+	must(t, err)
+	r.awaitWithdrawn("there is no key transit/box")
 }
 
 func TestAKeyIDNeverGoesBack(t *testing.T) {
@@ -141,9 +195,9 @@ func TestALostVersionIsReportedUntilARestart(t *testing.T) {
 	must(t, os.Mkdir(r.path("state"), 0o700))
 	r.write("state/"+keyIDsFile, lost)
 	r.start("--refresh=1s", "--grace=0")
-	r.awaitStatus(lost, "the key id would go back")
+	r.awaitWithdrawn("the key id would go back")
 	r.post("transit/keys/box/state", object{"version": 1, "state": "suspended"})
-	r.awaitStatus(lost, warning)
+	r.awaitWithdrawn(warning)
 	r.post("transit/keys/box/rotate", nil)
 	r.start("--refresh=1s", "--grace=0") // the number is the same now, but not the time
 	r.awaitStatus("signet:v2:", "ok")
