@@ -26,7 +26,7 @@ func TestSignRecordsTheNamedClaims(t *testing.T) {
 		}
 	})
 	input := unsignedJWT(fmt.Sprintf(`{"sub":"w\u0065b","jti":"j-1","aud":["a"],"email":"x@example.com","long":%q,"fake":"%s00","token":"sgt.%s"}`,
-		strings.Repeat("x", 1025), audit.HashPrefix, strings.Repeat("a", 43)))
+		strings.Repeat("x", 2049), audit.HashPrefix, strings.Repeat("a", 43)))
 
 	signature := c.post("sign/k", `{"input":%q,"audit_claims":"sub, jti, aud, sub, absent, token"}`, input)["signature"]
 	want := []audit.Claim{{Name: "sub", Value: "web"}, {Name: "aud", Value: `["a"]`}, {Name: "token", Value: "[redacted]"}}
@@ -42,6 +42,14 @@ func TestSignRecordsTheNamedClaims(t *testing.T) {
 		if value := r.Claims[i].Value; !strings.HasPrefix(value, audit.HashPrefix) || len(value) != len(r.Input) {
 			t.Errorf("%s is recorded as %.40q", r.Claims[i].Name, value)
 		}
+	}
+
+	// This is the claim of a Pod's token with the longest names that Kubernetes allows.
+	object := fmt.Sprintf(`{"name":%q,"uid":%q}`, strings.Repeat("n", 253), strings.Repeat("0", 36))
+	pod := fmt.Sprintf(`{"namespace":%q,"node":%[2]s,"pod":%[2]s,"serviceaccount":%[2]s,"warnafter":1798354816}`, strings.Repeat("n", 63), object)
+	c.post("sign/k", `{"input":%q,"audit_claims":["kubernetes.io"]}`, unsignedJWT(`{"kubernetes.io":`+pod+`}`))
+	if r := <-records; r.Claims[0].Value != pod {
+		t.Errorf("a claim of %d bytes is recorded as %.40q", len(pod), r.Claims[0].Value)
 	}
 
 	c.post("sign/k", `{"input":%q}`, input)

@@ -16,11 +16,12 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
-// Limits of SignOptions.AuditClaims, with which a record stays well below audit.MaxRecord.
+// Limits of SignOptions.AuditClaims, with which a record of ordinary text stays below audit.MaxRecord.
 const (
 	maxAuditClaims = 8
 	maxClaimName   = 128
-	maxClaimValue  = 1024 // a longer value is recorded as a keyed hash
+	// A longer value is recorded as a keyed hash. The claim kubernetes.io must fit, and can have about 1,100 bytes.
+	maxClaimValue = 2048
 )
 
 // hashClaim is the label of the keyed hash of a claim that is not recorded in clear.
