@@ -89,9 +89,9 @@ func run(args []string, stdin io.Reader, stdout io.Writer) error {
 	if len(in) == 0 || len(in) > maxInput {
 		return fail(exitRejected, "the input is empty or too long")
 	}
-	operation := session.decrypt
+	operation := unwrap
 	if args[0] == "wrap" {
-		operation = session.encrypt
+		operation = wrap
 	}
 	var out []byte
 	err = withKey(*module, *token, *key, pin, func(s session) (err error) {

@@ -1,18 +1,11 @@
 package main
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/miekg/pkcs11"
-)
-
-// A wrapping is the nonce, the ciphertext and the tag of AES-GCM, without associated data.
-const (
-	nonceSize = 12
-	tagSize   = 16
 )
 
 // A session is a login to a token, and the key to use there.
@@ -106,38 +99,29 @@ func (s session) findKey(label string) (pkcs11.ObjectHandle, error) {
 	return keys[0], nil
 }
 
-func (s session) encrypt(plaintext []byte) ([]byte, error) {
-	nonce := make([]byte, nonceSize)
-	rand.Read(nonce)
+func (s session) encrypt(nonce, plaintext []byte) (nonceAfter, output []byte, err error) {
 	params := pkcs11.NewGCMParams(nonce, nil, 8*tagSize)
 	defer params.Free()
 	if err := s.module.EncryptInit(s.handle, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)}, s.key); err != nil {
-		return nil, explain(err)
+		return nil, nil, err
 	}
-	ciphertext, err := s.module.Encrypt(s.handle, plaintext)
-	if err != nil {
-		return nil, explain(err)
+	if output, err = s.module.Encrypt(s.handle, plaintext); len(nonce) > 0 { // otherwise there is no buffer to read
+		nonceAfter = params.IV()
 	}
-	return append(params.IV(), ciphertext...), nil // some tokens replace the nonce with their own
+	return nonceAfter, output, err
 }
 
-func (s session) decrypt(wrapping []byte) ([]byte, error) {
-	if len(wrapping) <= nonceSize+tagSize {
-		return nil, fail(exitRejected, "the input is too short")
-	}
-	params := pkcs11.NewGCMParams(wrapping[:nonceSize], nil, 8*tagSize)
+func (s session) decrypt(nonce, ciphertext []byte) ([]byte, error) {
+	params := pkcs11.NewGCMParams(nonce, nil, 8*tagSize)
 	defer params.Free()
 	if err := s.module.DecryptInit(s.handle, []*pkcs11.Mechanism{pkcs11.NewMechanism(pkcs11.CKM_AES_GCM, params)}, s.key); err != nil {
-		return nil, explain(err)
+		return nil, err
 	}
-	plaintext, err := s.module.Decrypt(s.handle, wrapping[nonceSize:])
+	plaintext, err := s.module.Decrypt(s.handle, ciphertext)
 	if errors.Is(err, pkcs11.Error(pkcs11.CKR_GENERAL_ERROR)) { // SoftHSM's answer to a wrong tag
 		err = pkcs11.Error(pkcs11.CKR_ENCRYPTED_DATA_INVALID)
 	}
-	if err != nil {
-		return nil, explain(err)
-	}
-	return plaintext, nil
+	return plaintext, err
 }
 
 // explain gives a token's error an exit status and a first line in plain words. The server masks
@@ -150,7 +134,7 @@ func explain(err error) error {
 	case pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED:
 		return fail(exitDenied, "the key may not encrypt and decrypt\n%w", err)
 	case pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID:
-		return fail(exitUsage, "the token does not offer AES-GCM with the caller's nonce\n%w", err)
+		return fail(exitUsage, "the token does not offer AES-GCM with these parameters\n%w", err)
 	case pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE:
 		return fail(exitRejected, "the input was wrapped with another key\n%w", err)
 	case pkcs11.CKR_DEVICE_ERROR, pkcs11.CKR_DEVICE_REMOVED, pkcs11.CKR_TOKEN_NOT_PRESENT:
