@@ -25,7 +25,7 @@ func Merge(s, backup *State, caller []byte) (*State, []clusterstate.Change) {
 // merge modifies neither the current State nor the backup b.
 func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
 	report := new(clusterstate.Report)
-	tx.mounts.Merge(b.mounts, report)
+	tx.mounts.Merge(b.mounts, tx.Membership.Level, report)
 	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts}
 	tx.issuers.Merge(issuerstate.Backup{Table: &b.IssuerTable, Keys: keys, Grants: b.Grants, Revocations: b.revocations}, report)
 	tx.auth.Merge(authstate.Backup{Table: &b.AuthTable, Mounts: b.mounts}, caller, report)

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestRestoredRateLimitsFollowTheirMount(t *testing.T) {
@@ -27,6 +29,41 @@ func TestRestoredRateLimitsFollowTheirMount(t *testing.T) {
 				t.Errorf("the limit for %q is at %q", q.Name[1:], q.Path)
 			}
 		})
+	}
+}
+
+func TestRestoredGracePeriodFollowsItsMount(t *testing.T) {
+	t.Parallel()
+	const month = int64(30 * 24 * time.Hour)
+	move := func(m *machine) { m.ok(&MoveMount{UUID: "a", To: "b/", Basis: m.basisOf("a")}) }
+	disable := func(m *machine) { m.ok(&DeleteMount{UUID: "a", Grace: month, Basis: m.basisOf("a")}) }
+	shorten := func(m *machine) { m.ok(&ConfigMount{UUID: "a", Grace: mounts.NoGrace}) }
+	for name, steps := range map[string]struct{ before, after []func(*machine) }{
+		"moved":     {nil, []func(*machine){move, shorten}},
+		"disabled":  {nil, []func(*machine){shorten, disable}},
+		"undeleted": {[]func(*machine){disable}, []func(*machine){move, shorten}},
+	} {
+		for level, want := range map[uint64]int64{stored.Release06Level - 1: mounts.NoGrace, stored.Release06Level: month} {
+			m := AtLevel(t, level)
+			m.ok(enable("a", "a/", mounts.TransitMount))
+			m.ok(keyAt("a", "web"))
+			m.ok(&ConfigMount{UUID: "a", Grace: month})
+			for _, step := range steps.before {
+				step(m)
+			}
+			backup := backupOf(t, m.s)
+			for _, step := range steps.after {
+				step(m)
+			}
+			merged, changes := Merge(m.s, backup, hash("root"))
+			own, got := m.s.mounts.Find("a"), merged.mounts.Find("a")
+			if got.Grace != want || got.Path != own.Path || got.Deleted != own.Deleted {
+				t.Errorf("%s at level %d: got %+v, want the grace period %d", name, level, got, want)
+			}
+			if reported := changeOf(changes, "settings").Changed.Count == 1; reported != (want == month) {
+				t.Errorf("%s at level %d: reported as changed: %v", name, level, reported)
+			}
+		}
 	}
 }
 
