@@ -36,7 +36,7 @@ func handleRewritten[Req, Resp any](rewrite func([]byte) ([]byte, error), do fun
 		rq.warnOfQuery(&in)
 		out, err := do(rq, &in)
 		if err != nil {
-			return err
+			return nameLargestField(err, &in)
 		}
 		rq.reply(out)
 		return nil

@@ -44,12 +44,17 @@ func Outcome(err error) string {
 type translated struct {
 	base *errs.Error
 	text string
-	from error // the original error; Unwrap does not return it, so errors.Is does not match it
+	from error // the original error, which Unwrap does not return
 }
 
 func (t *translated) Error() string { return t.text }
 
 func (t *translated) Unwrap() error { return t.base }
+
+// Is exposes only raftstore.ErrTooLarge, which the API explains by naming the request's largest field.
+func (t *translated) Is(target error) bool {
+	return target == raftstore.ErrTooLarge && t.from == target
+}
 
 // Refusal returns the reason why the state machine rejected a command, or "" if err is not such a
 // rejection.
