@@ -39,8 +39,8 @@ func newCACommand(c *cli.Env) *cobra.Command {
 		Use:   "ca",
 		Short: "make a CA: ca.crt and ca.key",
 		Long: `Makes a certificate authority with an ECDSA P-256 key. Clients and nodes need ca.crt.
-ca.key is needed only by 'signet tls cert': whoever has it can pose as a node, so keep it
-off the nodes. No file is overwritten.`,
+ca.key is needed only by 'signet tls cert' and to sign CRLs. Whoever has it can pose as a
+node, so keep it off the nodes. No file is overwritten.`,
 		Example: "  signet tls ca --dir tls",
 		Args:    cli.ExactArgs(),
 	}
@@ -51,7 +51,7 @@ off the nodes. No file is overwritten.`,
 			return err
 		}
 		template.Subject = pkix.Name{CommonName: "Signet CA " + rand.Text()[:8]} // clients tell CAs apart by name
-		template.IsCA, template.MaxPathLenZero, template.KeyUsage = true, true, x509.KeyUsageCertSign
+		template.IsCA, template.MaxPathLenZero, template.KeyUsage = true, true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
 		files, err := filesOf(*dir, "ca")
 		if err != nil {
 			return err

@@ -1,6 +1,8 @@
 package tlscmd
 
 import (
+	"crypto/x509"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -19,5 +21,23 @@ func TestExpiredCAIsRefused(t *testing.T) {
 	}
 	if _, err := readCA(&cli.Env{}, dir); err == nil || !strings.Contains(err.Error(), "expired at") {
 		t.Error(err)
+	}
+}
+
+// A proxy that checks client certificates rejects a CRL unless its CA has this key usage.
+func TestCAMaySignCRLs(t *testing.T) {
+	t.Parallel()
+	dir, c := t.TempDir(), &cli.Env{Stdout: io.Discard}
+	cmd := newCACommand(c)
+	cmd.SetArgs([]string{"--dir", dir})
+	if err := cmd.Execute(); err != nil {
+		t.Fatal(err)
+	}
+	ca, err := readCA(c, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ca.cert.KeyUsage != x509.KeyUsageCertSign|x509.KeyUsageCRLSign {
+		t.Errorf("the key usage is %b", ca.cert.KeyUsage)
 	}
 }
