@@ -76,7 +76,7 @@ func (in *Input) ReadAtMost(limit int64) (content []byte, err error) {
 			return content, nil
 		}
 	}
-	err = UsageError(fmt.Sprintf("%s is over the %s that one request can carry", InputName(in.name), Size(limit)), "is it the right file?")
+	err = UsageError(fmt.Sprintf("%s is larger than %s, the most that this command reads", InputName(in.name), Size(limit)), "is it the right file?")
 	if info, _ := in.file.Stat(); info != nil && info.Mode()&fs.ModeCharDevice != 0 {
 		return nil, err // a device such as /dev/zero never ends, so nobody is to stream it
 	}
