@@ -46,8 +46,8 @@ func (rep *report) sections() []section {
 			}
 			return cli.Row{k.Name, k.Requests, k.Items, k.Last, strings.Join(operations, ", ")}
 		}),
-		sectionOf("unused keys", cli.Row{"name", "kind", "created", "owner", "finding"}, rep.UnusedKeys, func(k unusedKey) cli.Row {
-			return cli.Row{k.Name, k.Kind, k.Created, k.Owner, k.Finding}
+		sectionOf("unused keys", cli.Row{"name", "kind", "created", "finding", "owner"}, rep.UnusedKeys, func(k unusedKey) cli.Row {
+			return cli.Row{k.Name, k.Kind, k.Created, k.Finding, k.Owner}
 		}),
 		sectionOf("late rotations", cli.Row{"name", "kind", "step", "due"}, rep.LateRotations, func(l wire.AuditLateRotation) cli.Row {
 			return cli.Row{l.Name, l.Kind, l.Step, l.Due}
@@ -87,9 +87,13 @@ func (r *run) printReport(rep *report) error {
 	return nil
 }
 
-// oneTable joins sections into a table that has all their columns, after a column for the title.
+// oneTable joins sections into a table that has all their columns, after a column for the title. Scripts depend on
+// the order of the listed columns, so a section's new column goes after them.
 func oneTable(sections []section) []cli.Row {
-	columns := cli.Row{"section", "name", "who"}
+	columns := cli.Row{
+		"section", "name", "who", "from", "to", "finding", "requests", "items", "last", "operation",
+		"kind", "created", "step", "due", "accessor", "expires", "policies", "code", "owner",
+	}
 	for _, s := range sections {
 		for _, name := range s.rows[0] {
 			if !slices.Contains(columns, name) {

@@ -172,9 +172,16 @@ func Printable(s string) string {
 	return s
 }
 
+// ToTerminal reports whether stdout is a terminal. If it is not, a script may be reading the output, whose existing
+// columns, labels and units must not change.
+func (c *Env) ToTerminal() bool {
+	f, ok := c.Stdout.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
 // Verbatim returns text unchanged for a pipe or file, and makes it Printable for a terminal.
 func (c *Env) Verbatim(text string) string {
-	if f, ok := c.Stdout.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+	if c.ToTerminal() {
 		return Printable(text)
 	}
 	return text

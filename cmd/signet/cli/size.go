@@ -2,7 +2,8 @@ package cli
 
 import "fmt"
 
-// Size formats a number of bytes as the configuration takes it, such as "1.5GiB".
+// Size formats a number of bytes as the configuration takes it, such as "1.5GiB". Use it on stdout only if
+// [Env.ToTerminal], because scripts need the exact number.
 func Size[N int | int64 | uint64](bytes N) string {
 	n := float64(bytes)
 	if n < 1024 {

@@ -88,11 +88,13 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 	}
 	for _, damage := range r.Damage {
 		v.Damage = append(v.Damage, damage.Error())
+		label, text := "damaged", damage.Error()
 		if d, ok := errors.AsType[*audit.DifferenceError](damage); ok {
-			rows = append(rows, cli.Row{"conflict", d.Error() + "; " + whichIsTrue(d, trees.Logs)})
-		} else {
-			rows = append(rows, cli.Row{"damaged", damage.Error()})
+			if text = d.Error() + "; " + whichIsTrue(d, trees.Logs); c.ToTerminal() { // scripts look for "damaged"
+				label = "conflict"
+			}
 		}
+		rows = append(rows, cli.Row{label, text})
 	}
 	for i, gap := range r.Missing {
 		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})

@@ -52,22 +52,22 @@ SHARES        number of valid shares it has received, if it is sealed`,
 		}
 		rows := memberRows(out.Servers)
 		if *detail {
-			addDetailColumns(rows, out.Servers)
+			addDetailColumns(c, rows, out.Servers)
 		}
 		return c.Print(out, cli.Columns(rows...))
 	})
 }
 
 // addDetailColumns extends the result of memberRows.
-func addDetailColumns(rows []cli.Row, servers []wire.RaftServer) {
+func addDetailColumns(c *cli.Env, rows []cli.Row, servers []wire.RaftServer) {
 	rows[0] = append(rows[0], "LEASE MS", "CLOCK MS", "AUDIT FREE", "SEALED SINCE", "SHARES")
 	for i, s := range servers {
 		since := "-"
 		if !s.SealedSince.IsZero() {
 			since = utc(s.SealedSince)
 		}
-		free := "-"
-		if s.AuditFreeBytes != nil {
+		free := orDash(s.AuditFreeBytes)
+		if s.AuditFreeBytes != nil && c.ToTerminal() {
 			free = cli.Size(*s.AuditFreeBytes)
 		}
 		rows[i+1] = append(rows[i+1], orDash(s.LeaseLeftMs), orDash(s.ClockOffsetMs), free, since, orDash(s.UnsealProgress))

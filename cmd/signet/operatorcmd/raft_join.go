@@ -141,7 +141,11 @@ forwards the request to the leader. No auth token is needed.`,
 		if s, err := cl.Sys().SealStatus(ctx); err == nil && s.RecoverySeal && !s.Migration {
 			next = "it unseals by itself: see signet status"
 		}
-		return c.Print(wire.JoinResponse{Joined: true}, cli.Line("joined"+targetSuffix()+"; "+next))
+		joined := "joined"
+		if c.ToTerminal() {
+			joined += targetSuffix()
+		}
+		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(joined+"; "+next))
 	})
 }
 

@@ -38,7 +38,7 @@ to disk. Requires read on sys/storage/raft/snapshot.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%s)", cli.Printable(args[0]), cli.Size(size))))
+		return printSaved(c, args[0], size)
 	})
 }
 
@@ -105,4 +105,12 @@ func snapshotRows(s *wire.SnapshotReport) []cli.Row {
 		{"barrier term", s.Term}, {"written by", s.Node + ", version " + s.Software}, {"opens with", opens},
 		{"keys", s.Keys}, {"key versions", s.Versions}, {"tokens", s.Tokens}, {"policies", s.Policies}, {"issuers", s.Issuers},
 	}
+}
+
+func printSaved(c *cli.Env, file string, size int64) error {
+	text := fmt.Sprintf("%d bytes", size)
+	if c.ToTerminal() {
+		text = cli.Size(size)
+	}
+	return c.Print(map[string]any{"file": file, "size": size}, cli.Line("saved: "+cli.Printable(file)+" ("+text+")"))
 }

@@ -27,9 +27,16 @@ can answer. The schedule's status, the next attempt and the last failure go to s
 		if err != nil {
 			return err
 		}
-		rows := []cli.Row{{"TIME", "NODE", "SIZE", "INDEX", "SHARE GENERATION", "PATH"}}
+		rows := []cli.Row{{"TIME", "NODE", "BYTES", "INDEX", "SHARE GENERATION", "PATH"}}
+		if c.ToTerminal() {
+			rows[0][2] = "SIZE"
+		}
 		for _, s := range out.Snapshots {
-			rows = append(rows, cli.Row{utc(s.Time), s.NodeID, cli.Size(s.Bytes), s.Index, s.ShareGeneration, s.Path})
+			var size any = s.Bytes
+			if c.ToTerminal() {
+				size = cli.Size(s.Bytes)
+			}
+			rows = append(rows, cli.Row{utc(s.Time), s.NodeID, size, s.Index, s.ShareGeneration, s.Path})
 		}
 		if err := c.Print(out, cli.Columns(rows...)); err != nil {
 			return err

@@ -2,7 +2,6 @@ package operatorcmd
 
 import (
 	"context"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -32,6 +31,6 @@ cluster. Requires read and sudo on sys/storage/raft/tombstones.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(map[string]any{"file": args[0], "size": size}, cli.Line(fmt.Sprintf("saved: %s (%s)", cli.Printable(args[0]), cli.Size(size))))
+		return printSaved(c, args[0], size)
 	})
 }
