@@ -66,7 +66,11 @@ func (l *Log) Found() uint64 { return l.found }
 func (l *Log) Appended() uint64 { return l.journal.file.appended.Load() }
 
 // Inspect checks the active segment for outside changes now. An idle log otherwise does so once a second.
-func (l *Log) Inspect() { l.journal.inspect() }
+func (l *Log) Inspect() {
+	if l.journal.settle() != nil {
+		l.journal.recover() // a failed log checks its file only when it tries to recover
+	}
+}
 
 // Sync makes the committed records survive a power failure, and returns the last seq that will.
 func (l *Log) Sync() uint64 {
