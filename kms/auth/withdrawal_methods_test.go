@@ -25,6 +25,7 @@ type identity struct {
 	certificates []*x509.Certificate
 
 	secretID string
+	jwt      string
 	issuer   *mockissuer.Issuer
 	client   *testca.Cert
 }
@@ -109,6 +110,15 @@ func claimRows(own ...row) []row {
 	)...)
 }
 
+// revokeAtSignet registers the holder's issuer as a foreign issuer, and revokes JWTs there.
+func (h *holder) revokeAtSignet(which object) {
+	h.must("PUT", "jwt/foreign/"+h.name, object{
+		"issuer": h.issuer.URL, "jwks_url": h.issuer.URL + mockissuer.JWKSPath, "jwks_ca_pem": h.issuer.CA, "algs": []string{"ES256"},
+		"audience": []string{mockissuer.Audience}, "subject": h.name + ":{{sub}}", "max_ttl": "1h",
+	})
+	h.must("POST", "jwt/revoke/"+h.name, which)
+}
+
 func jwtMethod() loginMethod {
 	withKeys := func(source func(other *mockissuer.Issuer) object) func(*holder) {
 		return func(h *holder) {
@@ -123,7 +133,8 @@ func jwtMethod() loginMethod {
 				"role_type": "jwt", "user_claim": "sub", "bound_audiences": mockissuer.Audience,
 				"bound_claims": object{"team": []string{"shop", "bank"}},
 			})
-			h.logsInWith(object{"role": "r", "jwt": h.issuer.Token(object{"team": "shop", "site": "north"})})
+			h.jwt = h.issuer.Token(object{"team": "shop", "site": "north"})
+			h.logsInWith(object{"role": "r", "jwt": h.jwt})
 		},
 		rows: claimRows(
 			row{way: narrowRole, name: "type", effect: endsRenewals, change: setRole(object{"role_type": "oidc", "allowed_redirect_uris": redirectURI})},
@@ -133,6 +144,9 @@ func jwtMethod() loginMethod {
 			row{way: changeConfig, name: "JWKS URL", effect: endsRenewals, change: withKeys(func(other *mockissuer.Issuer) object {
 				return object{"jwks_url": other.URL + mockissuer.JWKSPath, "jwks_ca_pem": other.CA}
 			})},
+			row{way: revokeCredential, name: "JWT revoked at Signet", effect: endsRenewals, change: func(h *holder) {
+				h.revokeAtSignet(object{"token": h.jwt})
+			}},
 			row{
 				way: revokeCredential, name: "key withdrawn by the issuer", effect: endsLogins,
 				exception: "a withdrawal looks like a routine rotation, which must not end renewals; revoke the mount's tokens",
@@ -167,6 +181,10 @@ func oidcMethod() loginMethod {
 			row{way: keepAccess, name: "provider rotates its key", change: func(h *holder) { h.issuer.Rotate(); h.writeConfig(nil) }},
 			row{way: narrowRole, name: "type", effect: endsRenewals, change: setRole(object{"role_type": "jwt", "bound_audiences": mockissuer.ClientID})},
 			row{way: changeConfig, name: "client ID", effect: endsRenewals, change: setConfig(object{"oidc_client_id": "another"})},
+			row{way: revokeCredential, name: "subject revoked at Signet", effect: endsRenewals, change: func(h *holder) {
+				h.issuer.SetPerson(object{"iat": time.Now().Add(-time.Minute).Unix()}, object{"team": "shop"}) // later ID tokens would be valid
+				h.revokeAtSignet(object{"sub": "alice"})
+			}},
 			row{
 				way: revokeCredential, name: "removed from the team at the provider", effect: endsLogins,
 				exception: "Signet keeps no refresh token with which to ask the provider again; token_max_ttl limits the renewals",

@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -28,13 +29,13 @@ type proof struct {
 	Keys   string `json:"k"`           // digest of the settings that said which signatures count
 	Signer signer `json:"s,omitzero"`
 	Rule   string `json:"r"` // digest of the role's bindings
-	Claims claims `json:"c"`
+	Claims string `json:"c"` // a JSON object
 }
 
 // signer identifies the key that signed the JWT of a login. It is empty for a person's login.
 type signer struct {
-	Thumbprint string `json:"t"`
-	Alg        string `json:"a"`
+	Key []byte `json:"k"` // SPKI DER
+	Alg string `json:"a"`
 }
 
 func digestOf(values ...any) string {
@@ -50,54 +51,71 @@ func ruleDigest(r *authstate.JWTRule) string {
 	return digestOf(r.Audiences, r.Subject, r.Claims, r.Glob)
 }
 
-// signerOf identifies the key of a JWT that has just been verified under config.
-func (s *Service) signerOf(config *authstate.JWTConfig, text string) signer {
+// signerOf returns the signer and the payload of a JWT that has just been verified under config.
+func (s *Service) signerOf(ctx context.Context, config *authstate.JWTConfig, text string) (signer, []byte) {
 	token, err := jose.Parse(text)
 	if i := s.Issuers.Get(config); err == nil && i.Err == nil {
-		return signer{i.Keys.SignerOf(token), string(token.Header.Alg)}
+		key, _ := i.Keys.Signer(ctx, token) // nil if the issuer has withdrawn it this instant
+		return signer{key, string(token.Header.Alg)}, token.Payload
 	}
-	return signer{}
+	return signer{}, nil
 }
 
 // proof encodes the proof of a successful login. It keeps all claims, because the role may later bind one
-// that it ignores now. If they exceed maxKeptClaims, it leaves out the largest.
-func (v *verification) proof(by signer) []byte {
+// that it ignores now. payload is nil if the claims don't come from one JWT. It is kept byte for byte if it
+// fits, since a JWT without a jti is revoked by the hash of its payload.
+func (v *verification) proof(by signer, payload []byte) []byte {
+	if payload == nil || len(payload) > maxKeptClaims {
+		payload = v.claims.smallest(maxKeptClaims)
+	}
 	config := v.Config.JWT
-	p := proof{Issuer: config.IssuerName(), Keys: keysDigest(config), Signer: by, Rule: ruleDigest(v.role), Claims: claims{}}
+	p := proof{Issuer: config.IssuerName(), Keys: keysDigest(config), Signer: by, Rule: ruleDigest(v.role), Claims: string(payload)}
 	if v.role.OIDC {
 		p.Client = config.ClientID
 	}
-	size := func(name string) int { return len(name) + len(v.claims[name]) }
-	room := maxKeptClaims
-	for _, name := range slices.SortedFunc(maps.Keys(v.claims), func(a, b string) int { return cmp.Or(size(a)-size(b), cmp.Compare(a, b)) }) {
+	text, _ := json.Marshal(p) // parseClaims has checked that the claims are UTF-8
+	return text
+}
+
+// smallest returns the claims as a JSON object. If their names and values have more than room bytes, it leaves
+// out the largest.
+func (c claims) smallest(room int) []byte {
+	size := func(name string) int { return len(name) + len(c[name]) }
+	bySize := func(a, b string) int { return cmp.Or(size(a)-size(b), cmp.Compare(a, b)) }
+	kept := claims{}
+	for _, name := range slices.SortedFunc(maps.Keys(c), bySize) {
 		if room -= size(name); room >= 0 {
-			p.Claims[name] = v.claims[name]
+			kept[name] = c[name]
 		}
 	}
-	text, _ := json.Marshal(p) // parseClaims has checked the claims
-	return text
+	object, _ := json.Marshal(kept) // parseClaims has checked the values
+	return object
 }
 
 func errNoLongerAccepted(rule string) error {
 	return errs.Errorf(errs.TokenNotRenewable, "the JWT of the login is no longer accepted: it fails the rule %q; log in again", rule)
 }
 
-// CheckRenewal implements auth.Renewer. The mount must still trust the issuer of the login, and the role
-// must still admit its claims. The JWT may have expired since, and the provider is not asked about the
-// person. The error is errs.Busy if the mount has a new source of keys that cannot be reached.
+// CheckRenewal implements auth.Renewer. The mount must still trust the issuer of the login, the role must
+// still admit its claims, and Signet must not have revoked it. The JWT may have expired since, and the provider
+// is not asked about the person. The error is errs.Busy if the mount has a new source of keys that cannot be reached.
 //
 // A token without a proof passes. The write that narrows its role or mount makes it non-renewable instead;
 // see authstate.PutExternalRole.EndUnproven.
 func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Mount, t *authstate.Token) error {
 	a := &external.Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m)}
 	a.Role = c.View.ExternalRole(m.RoleName(t.Meta[authstate.LoginRole]))
-	var p proof
 	switch {
 	case a.Role.Closed:
 		return errNoLongerAccepted("closed")
 	case len(t.Proof) == 0:
 		return nil
-	case a.Config == nil || json.Unmarshal(t.Proof, &p) != nil:
+	}
+	var p proof
+	unreadable := json.Unmarshal(t.Proof, &p)
+	kept, err := parseClaims([]byte(p.Claims))
+	switch {
+	case a.Config == nil || unreadable != nil || err != nil:
 		return errs.Errorf(errs.TokenNotRenewable, "the claims of the login cannot be checked; log in again")
 	case p.Issuer != a.Config.JWT.IssuerName():
 		return errNoLongerAccepted("bound_issuer")
@@ -108,12 +126,17 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	}
 	// Unchanged bindings need no check, so a claim that was too large to keep matters only after a change.
 	if rule := a.Role.JWT; p.Rule != ruleDigest(rule) {
-		v := &verification{Attempt: a, role: rule, rule: s.rules.Get(rule, compile), claims: p.Claims}
+		v := &verification{Attempt: a, role: rule, rule: s.rules.Get(rule, compile), claims: kept}
 		v.checkSubject()
 		v.checkAudience()
 		if v.checkBoundClaims(); a.Failed() {
 			return errNoLongerAccepted(a.FailedRule())
 		}
+	}
+	// The other reasons to reject a login, such as a key that was destroyed on schedule, withdraw nobody's access.
+	cred := jwt.Credential{Token: &jose.Token{Payload: []byte(p.Claims)}, Signer: p.Signer.Key}
+	if reason, _ := jwt.CheckLogin(c, cred); reason == jose.ReasonRevoked || reason == jose.ReasonKeyCompromised {
+		return errNoLongerAccepted(string(reason))
 	}
 	return s.checkSigner(ctx, a.Config.JWT, &p)
 }
@@ -130,7 +153,7 @@ func (s *Service) checkSigner(ctx context.Context, config *authstate.JWTConfig, 
 	i := s.Issuers.Get(config)
 	has, err := false, i.Err
 	if err == nil {
-		has, err = i.Keys.Has(ctx, p.Signer.Thumbprint)
+		has, err = i.Keys.Has(ctx, p.Signer.Key)
 	}
 	switch {
 	case err != nil:

@@ -1,6 +1,7 @@
 package jwtauth_test
 
 import (
+	"encoding/pem"
 	"errors"
 	"net/http"
 	"slices"
@@ -73,7 +74,7 @@ func TestClaimThatIsTooLargeToKeepEndsRenewalsOnlyAfterAChange(t *testing.T) {
 	m.role("person", personRole(), binds(object{"groups": "ops"}))
 	m.issuer.SetPerson(nil, object{"groups": append(slices.Repeat([]string{"another group"}, 2000), "ops"), "team": "shop"})
 	token := m.callback(m.consent()).token
-	if size := len(m.Core.Replica.View().Token(credential.TokenFrom(token).Hash()).Proof); size > 17<<10 {
+	if size := len(m.Core.Replica.View().Token(credential.TokenFrom(token).Hash()).Proof); size > 1<<10 {
 		t.Errorf("the token keeps %d bytes", size)
 	}
 	m.role("person", object{"token_ttl": "1h"})
@@ -101,6 +102,20 @@ func TestRenewalFindsTheKeyAtItsNewSource(t *testing.T) {
 	if m.configure(jwks); !errors.Is(m.renew(token), errs.Busy) {
 		t.Errorf("a new source that is down: %v", m.renew(token))
 	}
+}
+
+func TestCompromisedKeyEndsRenewals(t *testing.T) {
+	m := newMethod(t)
+	m.Issuer("acme", "", `{"audience": ["api://orders"]}`)
+	version := m.Latest("acme")
+	public := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: version.Public})
+	m.configure(object{"jwt_validation_pubkeys": string(public), "bound_issuer": "https://acme.example"})
+	m.role("r", jobRole(), object{"bound_audiences": "api://orders"})
+	token := m.login("r", m.MustIssue("acme", mockissuer.Subject)).token
+	m.wantRenewal("a sound key", token, "")
+	_, err := m.JWT.CompromiseVersion(t.Context(), m.RootCall("jwt/compromise/acme"), "acme", wire.CompromiseRequest{KID: wire.StringOf(version.KID)})
+	m.Succeeds(err)
+	m.wantRenewal("a compromised key", token, "compromised")
 }
 
 func TestTokenOfAnEarlierReleaseRenewsUntilAccessIsNarrowed(t *testing.T) {
