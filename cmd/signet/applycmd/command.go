@@ -36,6 +36,9 @@ All files are checked before the first write, and an interrupted run can be repe
 The blocks are ` + strings.Join(blockNames()[:7], ", ") + ",\n" + strings.Join(blockNames()[7:], ", ") + `.
 Their settings are those of the API; "signet export" prints examples.
 
+With --prune, the built-in mount and auth methods go back to their defaults if the
+files have no block for them, except for settings that are stricter than the default.
+
 With --dry-run, the exit code is 7 if the cluster differs from the files.`,
 		Example: `  signet export >setup.hcl
   signet apply -f setup.hcl
