@@ -7,13 +7,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/kms/errs"
-	"github.com/signet-kms/signet/raftstore"
 )
 
 // nameLargestField explains a write that does not fit into a raft entry, and returns other errors unchanged. The
 // field's name comes from the request's type, never from the caller.
 func nameLargestField(err error, request any) error {
-	if !errors.Is(err, raftstore.ErrTooLarge) {
+	if _, tooLarge := errors.AsType[*errs.TooLargeToStore](err); !tooLarge {
 		return err
 	}
 	var fields map[string]jsontext.Value
@@ -26,6 +25,5 @@ func nameLargestField(err error, request any) error {
 			largest = name
 		}
 	}
-	return errs.Errorf(errs.BadRequest, "the object would exceed the %d KiB that Signet can store in one write, so nothing was changed; "+
-		"the largest field of this request is '%s', with %d bytes", raftstore.MaxEntry>>10, largest, len(fields[largest]))
+	return errs.Errorf(errs.BadRequest, "%v; the largest field of this request is '%s', with %d bytes", err, largest, len(fields[largest]))
 }

@@ -26,7 +26,7 @@ var (
 	ErrBootstrapped    = errors.New("this node already holds cluster state: use another data directory to start a new cluster")
 	ErrNotBootstrapped = errors.New("this node holds no cluster state: initialize it first")
 	ErrClosed          = errors.New("the store is closed: open it again")
-	ErrTooLarge        = errors.New("it is too large to store")
+	ErrTooLarge        = errors.New("the entry is too large")
 	ErrEmpty           = errors.New("the entry is empty: propose at least one byte")
 	ErrStorageFull     = errors.New("the disk of the data directory is full: free space and writes resume automatically")
 )

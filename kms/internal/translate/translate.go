@@ -44,17 +44,12 @@ func Outcome(err error) string {
 type translated struct {
 	base *errs.Error
 	text string
-	from error // the original error, which Unwrap does not return
+	from error // the original error; Unwrap does not return it, so errors.Is does not match it
 }
 
 func (t *translated) Error() string { return t.text }
 
 func (t *translated) Unwrap() error { return t.base }
-
-// Is exposes only raftstore.ErrTooLarge, which the API explains by naming the request's largest field.
-func (t *translated) Is(target error) bool {
-	return target == raftstore.ErrTooLarge && t.from == target
-}
 
 // Refusal returns the reason why the state machine rejected a command, or "" if err is not such a
 // rejection.
@@ -175,7 +170,6 @@ var translations = []struct {
 	{stateerr.ErrTooManyJoinToken, errs.BadRequest},
 	// The next errors also match ErrNotProposed, so they must come before it in this table.
 	{raftstore.ErrStorageFull, errs.StorageFull},
-	{raftstore.ErrTooLarge, errs.BadRequest},
 	{raftstore.ErrNotLeader, errs.NoLeader},
 	{raftstore.ErrNotProposed, errs.NoLeader},
 	{raftstore.ErrUnknownOutcome, errs.OutcomeUnknown},
@@ -205,6 +199,9 @@ func Error(err error) error {
 	var known *errs.Error
 	if errors.As(err, &known) {
 		return err
+	}
+	if errors.Is(err, raftstore.ErrTooLarge) {
+		return &errs.TooLargeToStore{Text: fmt.Sprintf("nothing was changed, because one write can store at most %d KiB", raftstore.MaxEntry>>10)}
 	}
 	for _, t := range translations {
 		if errors.Is(err, t.from) {
