@@ -90,6 +90,8 @@ func (s *Service) Unseal(ctx context.Context, o node.Origin, share string) (Seal
 	}
 	if rec.Outcome == "" { // open has not recorded an unseal
 		s.recordUnseal(rec, err)
+	} else if err != nil { // the node is unsealed, but the client learns only that it cannot serve yet
+		s.node.Withhold(&node.Call{Origin: o}, err)
 	}
 	if err != nil {
 		return SealStatus{}, err
