@@ -31,10 +31,11 @@ func readKey(ctx context.Context, transit client.Transit, key keyName, versions 
 	return &data, err
 }
 
-// isMissingKey reports whether the read of a key, rather than the login before it, found nothing.
+// isMissingKey reports whether the read of a key, rather than the login before it, found nothing. A 404 that doesn't
+// come from Signet is an outage, because some proxies respond with it while they have no backend.
 func isMissingKey(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && errors.Is(err, client.ErrNotFound) && refusal.Method == "GET"
+	return ok && errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrBadAnswer) && refusal.Method == "GET"
 }
 
 // explain puts the cause of a failed request first, since kube-apiserver's messages are long already.

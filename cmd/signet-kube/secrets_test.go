@@ -145,6 +145,9 @@ func TestStatusOmitsAWithdrawnKeyID(t *testing.T) {
 	r.awaitStatus(first, "ok")
 	r.sealFor("/")
 	r.awaitStatus(first, "Signet is sealed") // an outage alone doesn't stop writes
+	noBackend := func(w http.ResponseWriter, req *http.Request) bool { http.NotFound(w, req); return true }
+	r.fault.Store(&noBackend)
+	r.awaitStatus(first, "404") // and neither does a proxy that has no route to Signet
 	r.fault.Store(nil)
 
 	setState(1, "compromised")
