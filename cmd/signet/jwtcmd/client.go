@@ -129,6 +129,6 @@ func clientTable(d wire.OAuthClientData) func(io.Writer) error {
 	return cli.Columns(
 		cli.Row{"name", d.Name}, cli.Row{"issuer", d.Issuer}, cli.Row{"grant types", d.GrantTypes}, cli.Row{"profiles", d.Profiles},
 		cli.Row{"redirect uris", d.RedirectURIs}, cli.Row{"auth method", d.AuthMethod}, cli.Row{"approle", cmp.Or(d.AppRole, "none")},
-		cli.Row{"created", d.CreationTime}, cli.Row{"updated", d.UpdateTime}, cli.Row{"dpop", d.DPoPBound.Value},
+		cli.Row{"dpop", d.DPoPBound.Value}, cli.Row{"created", d.CreationTime}, cli.Row{"updated", d.UpdateTime},
 	)
 }

@@ -122,7 +122,7 @@ func TestVerifyDirectory(t *testing.T) {
 		"forged twin": {func(d *auditDir) {
 			d.replace(100, 100, forged(100))
 			d.write(strings.TrimSuffix(zipped, ".gz"), d.lines[1:301])
-		}, negative, "^damaged +seq 100 differs between .*first matches the tree"},
+		}, negative, "^conflict +seq 100 differs between .*first matches the tree\n^damaged +seq 100 differs between "},
 		"rewritten with its tiles": {func(d *auditDir) {
 			d.a.Earlier = []wire.AuditTreeHead{d.head(1, 350), d.head(1, 450)}
 			d.publish(d.a)
@@ -186,7 +186,7 @@ func TestVerifyDirectory(t *testing.T) {
 			d.loseSegment()
 			d.addCopy("audit.log.1", slices.Concat(d.lines[301:400], []string{forged(400)}, d.lines[401:601]))
 		}, negative, "problem +seq 400: changed"},
-		"true copy":               {func(d *auditDir) { d.replace(400, 400, forged(400)); d.addCopy("true", []string{signature(400)}) }, negative, "^damaged .*first does not match\n!corrupt"},
+		"true copy":               {func(d *auditDir) { d.replace(400, 400, forged(400)); d.addCopy("true", []string{signature(400)}) }, negative, "^conflict .*first does not match\n^damaged \n!corrupt"},
 		"a copy hides no removal": {func(d *auditDir) { d.replace(400, 400); d.addCopy("all", d.lines[1:]) }, negative, "seq 400: removed\n!problem.*\\n.*problem"},
 
 		"finding":      {func(d *auditDir) { d.find(wire.AuditChanged, 5, 5, ""); d.AcceptAcknowledged = true }, negative, "finding 1 +seq 5: changed.*not acknowledged\n!whole"},

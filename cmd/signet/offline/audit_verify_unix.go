@@ -88,13 +88,13 @@ func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string
 	}
 	for _, damage := range r.Damage {
 		v.Damage = append(v.Damage, damage.Error())
-		label, text := "damaged", damage.Error()
-		if d, ok := errors.AsType[*audit.DifferenceError](damage); ok {
-			if text = d.Error() + "; " + whichIsTrue(d, trees.Logs); c.ToTerminal() { // scripts look for "damaged"
-				label = "conflict"
-			}
+		d, conflict := errors.AsType[*audit.DifferenceError](damage)
+		if conflict {
+			rows = append(rows, cli.Row{"conflict", d.Error() + "; " + whichIsTrue(d, trees.Logs)})
 		}
-		rows = append(rows, cli.Row{label, text})
+		if !conflict || !c.ToTerminal() { // scripts written for 0.5.0 look for "damaged" in both cases
+			rows = append(rows, cli.Row{"damaged", damage.Error()})
+		}
 	}
 	for i, gap := range r.Missing {
 		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})

@@ -141,11 +141,11 @@ forwards the request to the leader. No auth token is needed.`,
 		if s, err := cl.Sys().SealStatus(ctx); err == nil && s.RecoverySeal && !s.Migration {
 			next = "it unseals by itself: see signet status"
 		}
-		joined := "joined"
-		if c.ToTerminal() {
-			joined += targetSuffix()
+		text := "joined" + targetSuffix() + "; " + next
+		if targetSuffix() != "" && !c.ToTerminal() { // scripts written for 0.5.0 look for the line without an address
+			text += "\njoined; " + next
 		}
-		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(joined+"; "+next))
+		return c.Print(wire.JoinResponse{Joined: true}, cli.Line(text))
 	})
 }
 

@@ -30,6 +30,11 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		if key.Issuer != "" {
 			rows[len(rows)-1] = cli.Row{"serves", "the issuer " + key.Issuer + ", and nothing else"}
 		}
+		for _, label := range [][2]string{{"description", key.Description}, {"owner", key.Owner}, {"tags", strings.Join(tagList(key.Tags), ", ")}} {
+			if label[1] != "" {
+				rows = append(rows, cli.Row{label[0], label[1]})
+			}
+		}
 		if key.Derived {
 			rows = append(rows, cli.Row{"derived", true}, cli.Row{"convergent", key.ConvergentEncryption.Value})
 		}
@@ -38,11 +43,6 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		}
 		if key.ImportedKey {
 			rows = append(rows, cli.Row{"imported", map[bool]string{true: "yes, and may rotate", false: "yes, and so are its next versions"}[key.ImportedKeyRotates.Value]})
-		}
-		for _, label := range [][2]string{{"description", key.Description}, {"owner", key.Owner}, {"tags", strings.Join(tagList(key.Tags), ", ")}} {
-			if label[1] != "" {
-				rows = append(rows, cli.Row{label[0], label[1]})
-			}
 		}
 		if key.DefaultVersion != 0 && key.DefaultVersion != key.LatestVersion {
 			rows = slices.Insert(rows, 3, cli.Row{"signs and encrypts", "version " + strconv.Itoa(key.DefaultVersion)})
