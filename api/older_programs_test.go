@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/apitest/testca"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -55,6 +56,31 @@ func TestTheSDKGetsMinorWarningsInTheBody(t *testing.T) {
 		}
 		if w = do(s, "POST", "/v1/"+path, rootToken, body); w.Code != 204 || !strings.Contains(w.Header().Get(wire.HeaderWarning), "typo") {
 			t.Errorf("%s: %d %v", path, w.Code, w.Header())
+		}
+	}
+}
+
+// Vault's CLI shows only the warnings in a body. Other programs may require the 204.
+func TestOnlyVaultsGoClientGetsABodyForAWarningThatNeedsAction(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	wantReply(t, do(s, "POST", "/v1/sys/auth/cert", rootToken, `{"type":"cert"}`), 204, "")
+	ca := testca.Root(t, "CA").PEM()
+	const emptyConstraint = `,"allowed_uri_sans":""`
+	for _, c := range []struct {
+		agent, vaultRequest, more string
+		status                    int
+	}{
+		{"Go-http-client/2.0", "true", emptyConstraint, 200},
+		{"Go-http-client/2.0", "true", "", 204},
+		{"Go-http-client/1.1", "", emptyConstraint, 204},
+		{"python-requests/2.32.3", "true", emptyConstraint, 204},
+		{"curl/8.14.1", "", emptyConstraint, 204},
+	} {
+		w := from(s, loopback, "POST", "/v1/auth/cert/certs/web", fmt.Sprintf(`{"certificate":%q%s}`, ca, c.more),
+			wire.HeaderToken, rootToken, "User-Agent", c.agent, wire.HeaderRequest, c.vaultRequest)
+		if got := w.Body.String() + fmt.Sprint(w.Header()); w.Code != c.status || strings.Count(got, "admits every client certificate") != 1 {
+			t.Errorf("%v: %d %s", c, w.Code, got)
 		}
 	}
 }

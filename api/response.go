@@ -52,7 +52,8 @@ func (rq *request) reply(out any) {
 		rq.mustWrap = false
 		switch {
 		case rq.call == nil:
-		case fromSDK(rq.r): // it takes a 200 as well as a 204, and in 0.4.0 it reads no header
+		case fromSDK(rq.r), rq.call.NeedsAction && fromVaultGoClient(rq.r):
+			// Both accept a 200 in place of a 204. Vault's client, and the SDK of 0.4.0, read no warning in a header.
 			rq.warned = append(rq.warned, rq.call.MinorWarnings...)
 		default:
 			for _, warning := range rq.call.MinorWarnings {

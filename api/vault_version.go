@@ -13,6 +13,12 @@ const vaultVersion = "2.0.1"
 // fromSDK reports whether Signet's own SDK, of any release, sent r. The signet command uses it too.
 func fromSDK(r *http.Request) bool { return r.UserAgent() == "signet-client" }
 
+// fromVaultGoClient reports whether Vault's Go client, which Vault's CLI uses, sent r. It keeps Go's default
+// User-Agent. hvac also sends X-Vault-Request, but with the User-Agent of Python's requests.
+func fromVaultGoClient(r *http.Request) bool {
+	return r.Header.Get(wire.HeaderRequest) != "" && strings.HasPrefix(r.UserAgent(), "Go-http-client/")
+}
+
 // versionFor returns the version that the seal status reports to the client of r.
 //
 // Vault's clients choose their requests by this number. Terraform would take Signet's own for a very

@@ -148,21 +148,17 @@ func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.
 	}
 	constrained := slices.ContainsFunc(nameConstraints(r, &x509.Certificate{}), func(n nameConstraint) bool { return n.allowed != nil })
 	if trusted.pinned == nil && !constrained && r.RequiredExtensions == nil {
-		warnings := &c.MinorWarnings
-		if meantToConstrain(req) { // Vault's CLI shows no warning that is in a header
-			warnings = &c.Warnings
-		}
-		*warnings = append(*warnings, "the role admits every client certificate of its CA; "+
+		c.MinorWarnings = append(c.MinorWarnings, "the role admits every client certificate of its CA; "+
 			"narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
+		c.NeedsAction = meantToConstrain(req)
 	}
 }
 
-// meantToConstrain reports whether a request names a constraint, even an empty one, as a script does whose
-// variable is not set. Clients such as hvac always send all four kinds of names, so that doesn't count.
+// meantToConstrain reports whether a request has a constraint, even an empty one. A script sends an empty
+// one if its variable is not set.
 func meantToConstrain(req *wire.CertRoleRequest) bool {
-	named := func(list wire.StringList) bool { return list != nil }
-	names := []wire.StringList{req.AllowedCommonNames, req.AllowedDNSSANs, req.AllowedEmailSANs, req.AllowedURISANs}
-	others := []wire.StringList{req.AllowedNames, req.AllowedOrganizationalUnits, req.AllowedOrganizations, req.RequiredExtensions}
-	sendsDefaults := !slices.ContainsFunc(names, func(list wire.StringList) bool { return !named(list) })
-	return !sendsDefaults && slices.ContainsFunc(append(names, others...), named)
+	return slices.ContainsFunc([]wire.StringList{
+		req.AllowedCommonNames, req.AllowedDNSSANs, req.AllowedEmailSANs, req.AllowedURISANs,
+		req.AllowedNames, req.AllowedOrganizationalUnits, req.AllowedOrganizations, req.RequiredExtensions,
+	}, func(list wire.StringList) bool { return list != nil })
 }

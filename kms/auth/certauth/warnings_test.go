@@ -33,23 +33,22 @@ func TestUpdateThatWidensIsWarnedOf(t *testing.T) {
 	}
 }
 
-// A warning in c.Warnings gets a response body, which is all that Vault's CLI shows.
-func TestEmptyConstraintIsWarnedOfInTheBody(t *testing.T) {
+func TestEmptyConstraintNeedsAction(t *testing.T) {
 	f := newFixture(t)
-	const open = "admits every client certificate"
 	for i, c := range []struct {
-		body object
-		text string
+		body        object
+		needsAction bool
 	}{
-		{object{"allowed_uri_sans": ""}, open},
-		{object{"required_extensions": []string{}}, open},
-		{object{"allowed_uri_sans": "", "allowed_dns_sans": "web"}, ""},
-		{object{}, ""},
-		{object{"allowed_common_names": "", "allowed_dns_sans": "", "allowed_email_sans": "", "allowed_uri_sans": ""}, ""},
+		{object{"allowed_uri_sans": ""}, true},
+		{object{"required_extensions": []string{}}, true},
+		{object{"allowed_uri_sans": "", "allowed_dns_sans": "web"}, false},
+		{object{}, false},
 	} {
 		c.body["certificate"] = f.ca.PEM()
 		call, err := f.writeRole("r"+strconv.Itoa(i), c.body)
-		wantWarning(t, call, err, c.text)
+		if wantWarning(t, call, err, ""); call.NeedsAction != c.needsAction {
+			t.Errorf("case %d: NeedsAction is %t, with the warnings %q", i, call.NeedsAction, call.MinorWarnings)
+		}
 	}
 }
 

@@ -17,12 +17,13 @@ import (
 // whether the write must end the renewals of unproven tokens, and tells the operator.
 func endsUnproven(c *node.Call, m *mounts.Mount, role string) bool {
 	n := c.View.CountUnproven(m, role, c.Now())
-	switch {
-	case n == 0:
+	if n == 0 {
 		return false
-	case c.View.Membership.Level < stored.Release06Level:
-		c.Warnings = append(c.Warnings, fmt.Sprintf("this change doesn't stop the renewal of tokens that an earlier release issued (%d found), "+
-			"because not every node is upgraded; revoke them with: signet token revoke --path %s", n, m.LoginPath()))
+	}
+	c.NeedsAction = true
+	if c.View.Membership.Level < stored.Release06Level {
+		c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("this change doesn't stop the renewal of tokens that an earlier release issued "+
+			"(%d found), because not every node is upgraded; revoke them with: signet token revoke --path %s", n, m.LoginPath()))
 		return false
 	}
 	c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("tokens that an earlier release issued (%d found) can no longer be renewed, "+

@@ -221,9 +221,9 @@ func TestARedirectURIOfTwoProvidersGetsAWarning(t *testing.T) {
 	corp.role("person", personRole())
 	partner := enable(corp.Node, "partner")
 	warns := func(uri string) bool {
-		warnings, err := partner.tryRole("person", personRole(), object{"allowed_redirect_uris": uri})
-		partner.Succeeds(err)
-		return strings.Contains(fmt.Sprint(warnings), "the role person at auth/ci uses another provider")
+		c := partner.RootCall(partner.path + "role/person")
+		partner.Succeeds(partner.Service.WriteRole(t.Context(), c, "person", decode[wire.JWTRoleRequest](personRole(), object{"allowed_redirect_uris": uri})))
+		return c.NeedsAction && strings.Contains(fmt.Sprint(c.MinorWarnings), "the role person at auth/ci uses another provider")
 	}
 	if !warns("http://localhost:1/oidc/callback") || warns("https://signet.example/partner") {
 		t.Error("want a warning for the shared URI, and for no other")

@@ -158,25 +158,28 @@ func TestTokenOfAnEarlierReleaseRenewsUntilAccessIsNarrowed(t *testing.T) {
 
 func TestNarrowingWarnsOfTokensOfAnEarlierRelease(t *testing.T) {
 	m := newMethod(t)
-	narrow := func(issuer string, level uint64) (body, header string) {
+	narrow := func(issuer string, level uint64) string {
 		c := m.RootCall(m.path + "config")
 		st := *c.View.State
 		st.Membership.Level = level
 		c.View = c.View.WithState(&st)
 		m.Succeeds(m.WriteConfig(t.Context(), c, decode[wire.JWTAuthConfigRequest](m.issuer.Config(), object{"bound_issuer": issuer})))
-		return strings.Join(c.Warnings, "\n"), strings.Join(c.MinorWarnings, "\n")
+		if c.NeedsAction != (len(c.MinorWarnings) != 0) {
+			t.Errorf("NeedsAction is %t, with the warnings %q", c.NeedsAction, c.MinorWarnings)
+		}
+		return strings.Join(c.MinorWarnings, "\n")
 	}
 	m.role("r", jobRole())
 	m.login("r", m.issuer.Token(nil))
-	if body, header := narrow("a", stored.Release06Level-1); strings.Contains(body+header, "earlier release") {
-		t.Errorf("without such tokens: %q, %q", body, header)
+	if got := narrow("a", stored.Release06Level-1); got != "" {
+		t.Errorf("without such tokens: %q", got)
 	}
 	token := m.loginWithProof("r", nil)
-	if body, _ := narrow("b", stored.Release06Level-1); !strings.Contains(body, "signet token revoke --path auth/ci/login") {
-		t.Errorf("during an upgrade: %q", body)
+	if got := narrow("b", stored.Release06Level-1); !strings.Contains(got, "signet token revoke --path auth/ci/login") {
+		t.Errorf("during an upgrade: %q", got)
 	}
 	m.wantRenewal("during an upgrade", token, "")
-	if _, header := narrow("c", stored.Release06Level); !strings.Contains(header, "(1 found) can no longer be renewed") {
-		t.Errorf("after the upgrade: %q", header)
+	if got := narrow("c", stored.Release06Level); !strings.Contains(got, "(1 found) can no longer be renewed") {
+		t.Errorf("after the upgrade: %q", got)
 	}
 }

@@ -88,7 +88,7 @@ func isBearer(token string) bool {
 }
 
 // shortReviewerLife is the remaining lifetime below which a reviewer's token is probably a mistake: kubectl
-// issues one for an hour by default. The warning then goes into the body, since Vault's CLI shows no header.
+// issues one for an hour by default.
 const shortReviewerLife = 30 * 24 * time.Hour
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.
@@ -108,11 +108,8 @@ func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig)
 	}
 	if token, err := jose.Parse(string(k.Reviewer)); err == nil {
 		if claims, err := jose.ParseClaims(token.Payload); err == nil {
-			warnings := &c.MinorWarnings
-			if time.Unix(claims.Expires.Unix(), 0).Before(time.Unix(0, c.Now()).Add(shortReviewerLife)) {
-				warnings = &c.Warnings
-			}
-			*warnings = append(*warnings, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
+			c.MinorWarnings = append(c.MinorWarnings, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
+			c.NeedsAction = time.Unix(claims.Expires.Unix(), 0).Before(time.Unix(0, c.Now()).Add(shortReviewerLife))
 		}
 	}
 }

@@ -57,13 +57,12 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 	}
 }
 
-// A warning in c.Warnings gets a response body, which is all that Vault's CLI shows.
-func TestShortLivedReviewerIsWarnedOfInTheBody(t *testing.T) {
+func TestShortLivedReviewerNeedsAction(t *testing.T) {
 	f := newFixture(t)
-	for life, inBody := range map[time.Duration]bool{time.Hour: true, 365 * 24 * time.Hour: false} {
+	for life, needsAction := range map[time.Duration]bool{time.Hour: true, 365 * 24 * time.Hour: false} {
 		c, err := f.writeConfig(object{"token_reviewer_jwt": jwt(object{"exp": time.Now().Add(life).Unix()})})
-		if err != nil || len(c.Warnings)+len(c.MinorWarnings) != 1 || (len(c.Warnings) == 1) != inBody {
-			t.Errorf("%s: got %v, %q in the body, and %q in a header", life, err, c.Warnings, c.MinorWarnings)
+		if err != nil || len(c.Warnings) != 0 || len(c.MinorWarnings) != 1 || c.NeedsAction != needsAction {
+			t.Errorf("%s: got %v, %q in the body, %q in a header, and NeedsAction %t", life, err, c.Warnings, c.MinorWarnings, c.NeedsAction)
 		}
 	}
 }

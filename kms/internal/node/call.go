@@ -89,6 +89,7 @@ type Call struct {
 	// Output for the response.
 	Warnings      []string
 	MinorWarnings []string            // warnings that are sent only if the response has a body anyway
+	NeedsAction   bool                // one of the MinorWarnings matters enough that Vault's CLI must show it
 	Replayed      bool                // the result is that of an earlier request with the same idempotency key
 	barrier       machine.BarrierWait // outcome of waiting for the call's write to take effect on every node
 }
