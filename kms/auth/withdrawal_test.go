@@ -90,7 +90,8 @@ func sharedRows() []row {
 }
 
 // TestWithdrawnAccessEnds crosses every auth method with every way to withdraw access, for ordinary, periodic,
-// and batch tokens. It fails for a registered method that has no rows.
+// and batch tokens. It fails for a registered method that has no rows. Token roles are in
+// TestOnlyDeletingATokenRoleEndsRenewals.
 func TestWithdrawnAccessEnds(t *testing.T) {
 	t.Parallel()
 	methods := loginMethods()
