@@ -32,11 +32,10 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	if t.foreign = i.foreign; t.isIDToken() { // an ID token names its client only in aud
 		t.claims.ClientID, _ = claimvalue.String(claimvalue.Find(t.claims.Raw, "/aud"))
 	}
-	switch reason := i.revoked(c, t.claims); reason {
-	case jose.ReasonRevoked:
-		return reason, "the token has been revoked"
-	case jose.ReasonReplayed:
-		return reason, "the token has been used up by a single-use verification"
+	reason := i.revoked(c, t.claims)
+	used := reason == jose.ReasonReplayed // a renewal ignores this reason, so it must not hide a revocation or a compromise
+	if reason == jose.ReasonRevoked || used && issuedBefore(t.claims, i.RevokedBefore(c.View, t.claims.Subject, t.claims.ClientID)) {
+		return jose.ReasonRevoked, "the token has been revoked"
 	}
 	v := i.versionOf(cred)
 	if v != nil {
@@ -45,6 +44,8 @@ func CheckLogin(c *node.Call, cred Credential) (_ jose.Reason, message string) {
 	switch {
 	case v != nil && v.Compromised != 0, c.View.KeyCompromised(cred.Signer):
 		return jose.ReasonKeyCompromised, "the key that signed the token is compromised"
+	case used:
+		return reason, "the token has been used up by a single-use verification"
 	case v != nil && i.hasWithdrawn(v):
 		return jose.ReasonUnknownKey, "the key that signed the token is suspended or destroyed, or its issuer is deleted"
 	case !cred.FromProvider && (t.boundKey() != "" || t.foreign != nil && t.hasConfirmation()):

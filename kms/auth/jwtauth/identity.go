@@ -66,8 +66,7 @@ func (b bound) nearMiss(claim jsontext.Value) string {
 // of the attempt has failed.
 func (v *verification) identity() *external.Identity {
 	v.checkBoundClaims()
-	id := &external.Identity{Meta: make(map[string]string, len(v.rule.mapped)+1)}
-	id.Proof = func() []byte { return v.proof(signer{}, nil) }
+	id := &external.Identity{Meta: make(map[string]string, len(v.rule.mapped)+1), Proof: v.proof}
 	user := v.claims[v.role.UserClaim]
 	if v.role.UserClaimPointer {
 		user = v.claims.find(v.role.UserClaim)

@@ -58,11 +58,7 @@ func (s *Service) verifyJWT(ctx context.Context, role string, jwt wire.Secret) e
 		v.checkSubject()
 		v.checkAudience()
 		v.checkDates()
-		id := v.identity()
-		if id != nil {
-			id.Proof = func() []byte { return v.proof(s.signerOf(ctx, a.Config.JWT, text)) }
-		}
-		return id
+		return v.identity()
 	}
 }
 

@@ -26,13 +26,13 @@ const maxKeptClaims = 16 << 10
 type proof struct {
 	Issuer string `json:"i"`           // authstate.JWTConfig.IssuerName
 	Client string `json:"o,omitempty"` // oidc_client_id, if a person logged in through the provider
-	Keys   string `json:"k"`           // digest of the settings that said which signatures count
-	Signer signer `json:"s,omitzero"`
+	Keys   string `json:"k"`           // digest of authstate.JWTConfig.KeySources
+	Signer signer `json:"s"`
 	Rule   string `json:"r"` // digest of the role's bindings
 	Claims string `json:"c"` // a JSON object
 }
 
-// signer identifies the key that signed the JWT of a login. It is empty for a person's login.
+// signer identifies the key that signed the JWT or ID token of a login.
 type signer struct {
 	Key []byte `json:"k"` // SPKI DER
 	Alg string `json:"a"`
@@ -43,33 +43,23 @@ func digestOf(values ...any) string {
 	return digest(string(text))
 }
 
-func keysDigest(config *authstate.JWTConfig) string {
-	return digestOf(config.KeySources(), slices.Sorted(slices.Values(config.Algs)))
-}
-
 func ruleDigest(r *authstate.JWTRule) string {
 	return digestOf(r.Audiences, r.Subject, r.Claims, r.Glob)
 }
 
-// signerOf returns the signer and the payload of a JWT that has just been verified under config.
-func (s *Service) signerOf(ctx context.Context, config *authstate.JWTConfig, text string) (signer, []byte) {
-	token, err := jose.Parse(text)
-	if i := s.Issuers.Get(config); err == nil && i.Err == nil {
-		key, _ := i.Keys.Signer(ctx, token) // nil if the issuer has withdrawn it this instant
-		return signer{key, string(token.Header.Alg)}, token.Payload
-	}
-	return signer{}, nil
-}
-
 // proof encodes the proof of a successful login. It keeps all claims, because the role may later bind one
-// that it ignores now. payload is nil if the claims don't come from one JWT. It is kept byte for byte if it
-// fits, since a JWT without a jti is revoked by the hash of its payload.
-func (v *verification) proof(by signer, payload []byte) []byte {
-	if payload == nil || len(payload) > maxKeptClaims {
+// that it ignores now. A JWT without a jti is revoked by the hash of its payload, so the payload is kept byte
+// for byte, unless it is too large or userinfo may have added claims.
+func (v *verification) proof() []byte {
+	payload := v.token.Payload
+	if v.role.OIDC || len(payload) > maxKeptClaims {
 		payload = v.claims.smallest(maxKeptClaims)
 	}
 	config := v.Config.JWT
-	p := proof{Issuer: config.IssuerName(), Keys: keysDigest(config), Signer: by, Rule: ruleDigest(v.role), Claims: string(payload)}
+	p := proof{
+		Issuer: config.IssuerName(), Keys: digestOf(config.KeySources()), Signer: signer{v.signer, string(v.token.Header.Alg)},
+		Rule: ruleDigest(v.role), Claims: string(payload),
+	}
 	if v.role.OIDC {
 		p.Client = config.ClientID
 	}
@@ -141,14 +131,14 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	return s.checkSigner(ctx, a.Config.JWT, &p)
 }
 
-// checkSigner requires that the mount still accepts the login's key, if an operator has changed its keys or
-// algorithms since. An issuer that merely rotates its keys ends no renewals.
+// checkSigner requires that the mount still accepts the login's algorithm. If an operator has changed the mount's
+// keys or key URLs since, it must also still have the login's key. An issuer that merely rotates its keys ends no renewals.
 func (s *Service) checkSigner(ctx context.Context, config *authstate.JWTConfig, p *proof) error {
-	if p.Keys == keysDigest(config) {
-		return nil
-	}
 	if len(config.Algs) != 0 && !slices.Contains(config.Algs, p.Signer.Alg) {
 		return errNoLongerAccepted("jwt_supported_algs")
+	}
+	if p.Keys == digestOf(config.KeySources()) {
+		return nil
 	}
 	i := s.Issuers.Get(config)
 	has, err := false, i.Err

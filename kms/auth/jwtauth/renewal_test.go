@@ -104,6 +104,27 @@ func TestRenewalFindsTheKeyAtItsNewSource(t *testing.T) {
 	}
 }
 
+func TestRenewalOfAPersonFindsTheKeyAtItsNewSource(t *testing.T) {
+	m := newMethod(t)
+	m.role("person", personRole())
+	token := m.callback(m.consent()).token
+	mirror := mockissuer.Start(t)
+	mirror.Handle(mockissuer.JWKSPath, m.issuer.ServeHTTP)
+	m.configure(mirror.Config(), object{"bound_issuer": m.issuer.URL})
+	m.wantRenewal("the same key", token, "")
+	m.configure(mockissuer.Start(t).Config(), object{"bound_issuer": m.issuer.URL})
+	m.wantRenewal("another key", token, `"signature"`)
+}
+
+func TestListingTheAlgorithmEndsNoRenewalAfterARotation(t *testing.T) {
+	m := newMethod(t)
+	m.role("r", jobRole())
+	token := m.login("r", m.issuer.Token(nil)).token
+	m.issuer.Rotate()
+	m.configure(m.issuer.Config(), object{"jwt_supported_algs": "ES256"})
+	m.wantRenewal("its algorithm", token, "")
+}
+
 func TestCompromisedKeyEndsRenewals(t *testing.T) {
 	m := newMethod(t)
 	m.Issuer("acme", "", `{"audience": ["api://orders"]}`)

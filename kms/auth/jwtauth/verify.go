@@ -27,6 +27,8 @@ type verification struct {
 	*external.Attempt
 	role   *authstate.JWTRule
 	rule   *rule
+	token  *jose.Token
+	signer []byte // public key that verified the token, as SPKI DER
 	claims claims
 	remark string // follows the detail of a missing claim
 }
@@ -40,6 +42,7 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	v := &verification{Attempt: a, role: a.Role.JWT, rule: s.rules.Get(a.Role.JWT, compile)}
 	token, err := jose.Parse(text)
 	if err == nil {
+		v.token = token
 		v.claims, err = parseClaims(token.Payload)
 	}
 	if err != nil {
@@ -49,9 +52,8 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	}
 	config := a.Config.JWT
 	i, want := s.Issuers.Get(config), config.Issuer
-	var signer []byte
 	if err = i.Err; err == nil {
-		signer, err = i.Keys.Signer(ctx, token)
+		v.signer, err = i.Keys.Signer(ctx, token)
 	}
 	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
 	told := unverified + "no known key successfully validated the token signature"
@@ -84,8 +86,8 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 	} else {
 		a.Pass("bound_issuer")
 	}
-	if signer != nil { // an explanation must not tell whether a forged token would count as revoked
-		if reason, why := jwt.CheckLogin(a.Call, jwt.Credential{Token: token, Signer: signer, FromProvider: v.role.OIDC}); reason != jose.ReasonNone {
+	if v.signer != nil { // an explanation must not tell whether a forged token would count as revoked
+		if reason, why := jwt.CheckLogin(a.Call, jwt.Credential{Token: token, Signer: v.signer, FromProvider: v.role.OIDC}); reason != jose.ReasonNone {
 			a.Fail(string(reason), invalidToken(why), "%s", why)
 		}
 	}
