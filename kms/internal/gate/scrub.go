@@ -37,6 +37,11 @@ func Scrub(s string) string {
 	if !LooksSecret(s) {
 		return s
 	}
+	// Cut first. Once a segment is redacted, the other segments of a share that it touched are unrecognizable.
+	if at := slashedShareIn(s); at >= 0 {
+		at = min(at, shareIn(s))
+		return Scrub(s[:strings.LastIndexByte(s[:at], '/')+1]) + redacted
+	}
 	segments := strings.Split(s, "/")
 	for i, segment := range segments {
 		if tokenOrHex.MatchString(segment) || wholeShareIn(segment) >= 0 {

@@ -43,6 +43,17 @@ func wholeShareIn(s string) int {
 	return -1
 }
 
+// slashedShareIn returns the offset of the first undamaged base64 share that contains a slash, or -1.
+func slashedShareIn(s string) int {
+	for at := 0; at+base64Length <= len(s); at++ {
+		run := s[at : at+base64Length]
+		if run[0] == 'A' && strings.HasPrefix(run[base64Zeros:], "AAA") && strings.Contains(run, "/") && wholeShareIn(run) == 0 {
+			return at
+		}
+	}
+	return -1
+}
+
 // damagedShareIn returns the approximate offset of the first share that may have lost a few characters,
 // or gained some such as a line break, or -1. It finds the share by its zeros, of which one may be wrong.
 func damagedShareIn(s string) int {

@@ -70,3 +70,19 @@ func TestASharesZerosOrItsRandomnessSuffice(t *testing.T) {
 		}
 	}
 }
+
+// Redacting the segment that has one secret must not leave the other segments of a share that touches it.
+func TestAShareWithASlashIsRedactedNextToAnotherSecret(t *testing.T) {
+	t.Parallel()
+	const share = "AdtLYlYcLQAAAAEBBKfFr4J7856mIhymby3TIjsr+x9h21SLpYwXVZkpVQEKru1O"
+	for _, other := range []string{"ARjVmUEwDwAAAAECd8+fBGauj2XkDbhL4VVHLlvGvQNFt3aIESTDq2VNQgXGHc35", "sgt." + strings.Repeat("z", 43)} {
+		for at := base64Zeros + 5; at < len(share); at++ {
+			slashed := share[:at] + "/" + share[at+1:]
+			for _, text := range []string{other + "," + slashed, slashed + "\n" + other, other + "/" + slashed} {
+				if got := Scrub("transit/keys/" + text); strings.Trim(strings.ReplaceAll(got, redacted, ""), "/") != "transit/keys" {
+					t.Fatalf("%q became %q", text, got)
+				}
+			}
+		}
+	}
+}
