@@ -31,6 +31,12 @@ func (f *fanout) checkFindings(p *part) {
 			}
 			if kind == wire.AuditInserted { // it stands before this record, so it may repeat the seq of the one before
 				seqs.From--
+				// For appended lines, the finding names only the first seq. The rest are in the same read-back range.
+				for _, r := range t.ReadBack {
+					if wire.AuditSeqs(r).Has(seqs.To) {
+						seqs.To = r.To
+					}
+				}
 			}
 			if kind == wire.AuditChanged || kind == wire.AuditRewritten || kind == wire.AuditInserted {
 				p.forged = append(p.forged, forgery{wire.AuditSeqs{From: seqs.From, To: min(seqs.To, last)}, text})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -42,8 +43,10 @@ func copyDirectory(n *kmstest.Node, edit func(staged *kmstest.Node)) {
 	n.Succeeds(os.Rename(staged.AuditPath(), n.AuditPath()))
 }
 
-// restartFailed restarts a node whose audit log has failed.
+// restartFailed restarts a node whose audit log has failed. It makes the last checkpoint itself, because
+// Close gives up on that after two seconds.
 func restartFailed(n *kmstest.Node) {
+	n.Checkpoint()
 	if n.Close() == nil {
 		n.T.Fatal("the audit log did not fail")
 	}
@@ -55,8 +58,8 @@ func restartFailed(n *kmstest.Node) {
 func TestRecordsPlantedInARunningLogGetAFindingAndNoReceipt(t *testing.T) {
 	t.Parallel()
 	for name, tamper := range map[string]func(n *kmstest.Node, last uint64){
-		"just before a stop": plant,
-		"long before a stop": func(n *kmstest.Node, last uint64) {
+		"just before a checkpoint": plant,
+		"in an idle log": func(n *kmstest.Node, last uint64) {
 			plant(n, last)
 			n.Eventually("a finding", func() bool { return len(findings(n)) > 0 })
 		},
@@ -80,6 +83,23 @@ func TestRecordsPlantedInARunningLogGetAFindingAndNoReceipt(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestASearchWarnsAboutEveryPlantedRecord(t *testing.T) {
+	t.Parallel()
+	n, last := quietNode(t)
+	plant(n, last)
+	restartFailed(n)
+	acknowledge(n, 1)
+	after := n.AddRecords(1)
+	for seq, want := range map[uint64]bool{last - 1: false, last + 1: true, last + 2: true, after: false} {
+		query := fmt.Sprintf("node=%s&from_seq=%d&to_seq=%[2]d", n.Core.Store.Identity().NodeID, seq)
+		out, err := n.AuditQuery.Search(t.Context(), n.RootCall("sys/audit/search"), query)
+		n.Succeeds(err)
+		if warns := strings.Contains(fmt.Sprint(out.AuditCoverage), "do not rely"); len(out.Records) != 1 || warns != want {
+			t.Errorf("seq %d, where the node stopped at %d: %d records, %+v", seq, last, len(out.Records), out.AuditCoverage)
+		}
 	}
 }
 

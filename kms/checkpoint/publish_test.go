@@ -81,6 +81,7 @@ func TestARollbackOfTheStateKeepsTheNewerCheckpoint(t *testing.T) {
 			id := n.Checkpoint().ID
 			apply := c.rollback(n)
 			seq := n.AddRecords(50) - 25
+			n.Checkpoint() // Close would give up after two seconds
 			n.Succeeds(n.Close())
 			signed := map[string]string{}
 			for _, name := range []string{auditproof.CheckpointFile, auditproof.StatementFile} {
@@ -129,6 +130,7 @@ func TestARebuildKeepsTheFindingsInTheAuditDirectory(t *testing.T) {
 		wantFindings(n, want...)
 	}
 	acknowledge(n, 1)
+	n.Checkpoint()
 	n.Succeeds(n.Close())
 	n.Succeeds(os.WriteFile(n.AuditPath("audit.log"), bytes.ReplaceAll(n.AuditLog(), []byte("killer"), []byte("filler")), 0o600))
 	rebuild()
