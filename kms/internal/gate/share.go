@@ -14,6 +14,9 @@ const (
 	base64Length, base64Zeros = 64, 10 // the length of a share, and the offset of its four A's
 	hexLength, hexZeros       = 96, 14 // the length of a share, and the offset of its seven zeros
 
+	// No share has this many zeros in a row, but padded identifiers do.
+	base64Padding, hexPadding = "AAAAAAAAAA", "000000000000"
+
 	maxDamage     = 6 // characters of a share that may be missing or outside its alphabet
 	shortestShare = base64Length - maxDamage
 )
@@ -21,10 +24,10 @@ const (
 // shareIn returns the offset of the first text in s that looks like a base64 share or a damaged share, or -1.
 func shareIn(s string) int {
 	whole, damaged := wholeShareIn(s), damagedShareIn(s)
-	if whole < 0 || damaged < 0 {
-		return max(whole, damaged)
+	if whole < 0 || 0 <= damaged && damaged+maxDamage < whole { // if both found the same share, whole is exact
+		return damaged
 	}
-	return min(whole, damaged)
+	return whole
 }
 
 // wholeShareIn returns the offset of the first 64 base64 characters that begin with an A and may be a
@@ -33,7 +36,11 @@ func shareIn(s string) int {
 func wholeShareIn(s string) int {
 	for at := 0; at+base64Length <= len(s); at++ {
 		run := s[at : at+base64Length]
-		if run[0] != 'A' || count(run, isBase64) < base64Length || count(run, isLower) == 0 {
+		if run[0] != 'A' || count(run, isBase64) < base64Length {
+			continue
+		}
+		if count(run, isLower) == 0 { // such as a hash in uppercase hex; don't join its end to the text after it
+			at += base64Length - 1
 			continue
 		}
 		if strings.Count(run[base64Zeros-1:base64Zeros+5], "A") >= 2 || oddCapitals(run) >= 6 {
@@ -63,15 +70,18 @@ func damagedShareIn(s string) int {
 		default:
 			continue
 		}
-		if from := max(0, at-hexZeros); strings.Count(s[max(0, at-1):at+7], "0") >= 6 &&
-			count(s[from:min(len(s), at-hexZeros+hexLength)], isHex) >= hexLength-maxDamage {
-			return from
+		if from := max(0, at-hexZeros); strings.Count(s[max(0, at-1):at+7], "0") >= 6 {
+			run := s[from:min(len(s), at-hexZeros+hexLength)]
+			if count(run, isHex) >= hexLength-maxDamage && !strings.Contains(run, hexPadding) {
+				return from
+			}
 		}
 		from, zeros := max(0, at-base64Zeros), strings.Count(s[at:at+5], "A")
 		if zeros < 3 || zeros == 3 && !hasVersion(s[max(0, from-1):min(at, from+3)]) {
 			continue
 		}
-		if run := s[from:min(len(s), at-base64Zeros+base64Length)]; count(run, isBase64) >= shortestShare && oddCapitals(run) >= 3 {
+		run := s[from:min(len(s), at-base64Zeros+base64Length)]
+		if count(run, isBase64) >= shortestShare && oddCapitals(run) >= 3 && !strings.Contains(run, base64Padding) {
 			return from
 		}
 	}

@@ -22,6 +22,9 @@ func TestLongNamesAreNotShares(t *testing.T) {
 		"Acme/builds/da39a3ee5e6b4b0d3255bfef95601890afd80709/artifacts/linux/amd64",
 		"Acme/Networking/dns/AAAA/records/for/the/internal/load/balancers/in/every/region",
 		strings.Repeat("0", 40) + "..da39a3ee5e6b4b0d3255bfef95601890afd80709",
+		strings.Repeat("0", 64) + "..e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
+		"A3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855/releases/manifest.txt",
+		"AAAAAAAAAAAAAAAAAAAAAIkzqFVrSaSaFHy782bbtaQ@9188040d-6c67-4c5b-b112-36a304b66dad", // a Microsoft account and its tenant
 	} {
 		if got := ScrubPath(name); LooksSecret(name) || got != name {
 			t.Errorf("%s became %s", name, got)
@@ -84,5 +87,13 @@ func TestAShareWithASlashIsRedactedNextToAnotherSecret(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// One cluster in four has shares with five A's, so their zeros seem to begin one character early.
+func TestThePathBeforeAShareIsKept(t *testing.T) {
+	t.Parallel()
+	if got := ScrubPath("transit/keys/Adr62i0rrAAAAAEBoMg5jCPfRTH4jMLf/JaLETzJ7pMBOWGUDJViISyVvtzZichd"); got != "transit/keys/"+redacted {
+		t.Errorf("the path became %s", got)
 	}
 }
