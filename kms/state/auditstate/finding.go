@@ -124,8 +124,8 @@ func (tx *Txn) addRepair(t *Tree, r Repaired) {
 
 // AddFindings records repairs, and then the problems that the tree does not know yet. Result: nil.
 type AddFindings struct {
-	Tree     string    `codec:"i"`
-	Problems []Problem `codec:"p"`
+	Tree     string     `codec:"i"`
+	Problems []Problem  `codec:"p"`
 	Repairs  []Repaired `codec:"r,omitempty"`
 }
 
