@@ -93,7 +93,7 @@ const (
 	AuditCut       = "cut"       // the log ended before these records, so that their seqs were used again
 	AuditReplaced  = "replaced"  // the directory with these records is gone
 	AuditMissing   = "missing"   // another program moved or emptied their file; its copy may have them
-	AuditForked    = "forked"    // a witness has seen another history, or a longer one
+	AuditForked    = "forked"    // a witness or a signed checkpoint on disk has another history, or a longer one
 )
 
 // String describes the problem in a sentence without a full stop.
@@ -107,7 +107,7 @@ func (p AuditProblem) String() string {
 		AuditCut:       "cut off the end, or an earlier copy of the log was put back",
 		AuditReplaced:  "the audit directory was moved away or emptied",
 		AuditMissing:   "missing, since another program moved or emptied the file",
-		AuditForked:    "a witness has seen another history of the log",
+		AuditForked:    "a witness has seen another history of the log, or the audit directory has a checkpoint of one",
 	}[p.Kind]
 	if !ok {
 		text = p.Kind

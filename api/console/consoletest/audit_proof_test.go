@@ -113,6 +113,7 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 	p.visit("#/cluster")
 	p.Click("Verify now")
 	p.auditShows("The records match the checkpoints now, but the cluster has 1 finding on record.", "Acknowledged by root", "n2 acknowledged", changed)
+	p.auditShows(fmt.Sprintf("Repaired: seq %d.", seq))
 	p.showsMarkupAsText()
 	p.lacks("n2 needs a person", "audit_tampered is raised")
 

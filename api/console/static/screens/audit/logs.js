@@ -70,6 +70,8 @@ function Acknowledge({ finding: f, ...rest }) {
     <//>`;
 }
 
+const repairText = (f) => f.kind === "forked" ? "The witnesses cosigned again" : `Repaired: ${f.repaired.seqs.map(seqsText).join(", ")}`;
+
 function Findings({ logs, lacks, onChange }) {
   const [most, setMost] = useState(5);
   const [chosen, choose] = useState();
@@ -84,6 +86,7 @@ function Findings({ logs, lacks, onChange }) {
           </p>
           ${f.acknowledged && html`
             <p>Acknowledged by <b><${Text} value=${f.acknowledged.by} /></b> at <${Time} value=${f.acknowledged.time} />: <${Text} value=${f.acknowledged.reason} /></p>`}
+          ${f.repaired && html`<p>${repairText(f)}. <span class="muted">Checked <${Time} value=${f.repaired.time} />.</span></p>`}
           <div class="row">
             ${f.log.state !== "removed" && html`<a class="check" href=${href("audit", { around: `${f.log.node_id}:${f.from}`, record: `${f.log.node_id}:${f.from}` })}>
               Records around seq ${number(f.from)}</a>`}

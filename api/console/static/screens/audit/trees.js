@@ -32,7 +32,7 @@ const problems = new Map(Object.entries({
   cut: "cut off the end, or an earlier copy of the log was put back",
   replaced: "the audit directory was moved away or emptied",
   missing: "missing, since another program moved or emptied the file",
-  forked: "a witness has seen another history of the log",
+  forked: "a witness has seen another history of the log, or the audit directory has a checkpoint of one",
 }));
 
 /** Describes a finding or a problem, without a full stop. */
