@@ -34,7 +34,7 @@ const (
 // replaces whole segments, because text next to a match may belong to the secret. If a share spans
 // segments, the rest of s is dropped too.
 func Scrub(s string) string {
-	if !LooksSecret(s) {
+	if !hasSecret(s, shareIn) {
 		return s
 	}
 	// Cut first. Once a segment is redacted, the other segments of a share that it touched are unrecognizable.
@@ -49,7 +49,7 @@ func Scrub(s string) string {
 		}
 	}
 	s = strings.Join(segments, "/")
-	if at := shareAt(s); at >= 0 {
+	if at := shareAt(s, shareIn); at >= 0 {
 		s = s[:strings.LastIndexByte(s[:at], '/')+1] + redacted
 	}
 	return s
@@ -67,7 +67,7 @@ func ScrubPath(path string) string { return shorten(scrubWholePath(path), maxPat
 
 func scrubWholePath(path string) string {
 	// A path has lost its trailing slash, which is the last character of one share in 64.
-	if len(path) >= shortestShare && shareAt(path+"/") >= 0 {
+	if len(path) >= shortestShare && shareAt(path+"/", shareIn) >= 0 {
 		path = strings.TrimSuffix(Scrub(path+"/"), "/")
 	}
 	return Scrub(path)
@@ -84,26 +84,30 @@ func shorten(s string, most int) string {
 	return s[:most] + "..."
 }
 
-// shareAt returns the offset in s of text that looks like an unseal share, or -1.
+// shareAt returns the offset in s at which find reports an unseal share, or -1.
 //
 // A path's mount and the rest are searched apart, because long names can add up to a share's length.
-func shareAt(s string) int {
+func shareAt(s string, find func(string) int) int {
 	mount, _, ok := mountpath.CutTransit(s)
 	if !ok {
 		mount, _, ok = mountpath.CutAppRole(s)
 	}
-	if !ok || shareIn(s[:len(mount)+1]) >= 0 { // a share may end in a slash
-		return shareIn(s)
+	if !ok || find(s[:len(mount)+1]) >= 0 { // a share may end in a slash
+		return find(s)
 	}
-	if at := shareIn(s[len(mount):]); at >= 0 {
+	if at := find(s[len(mount):]); at >= 0 {
 		return len(mount) + at
 	}
 	return -1
 }
 
-// LooksSecret reports whether Scrub would change s.
-func LooksSecret(s string) bool {
-	return mayBeSecret(s) && (tokenOrHex.MatchString(s) || shareAt(s) >= 0)
+// LooksSecret reports whether s appears to contain a token or a whole share, and so must be rejected as a
+// name or as metadata. Text that only resembles a damaged share is accepted, because ordinary values can
+// have that form too. Scrub still redacts it.
+func LooksSecret(s string) bool { return hasSecret(s, wholeShareIn) }
+
+func hasSecret(s string, findShare func(string) int) bool {
+	return mayBeSecret(s) && (tokenOrHex.MatchString(s) || shareAt(s, findShare) >= 0)
 }
 
 // mayBeSecret is a cheap prefilter. It avoids running the regular expressions on ordinary names and
@@ -135,10 +139,10 @@ func scrub(r *audit.Record) {
 		if hidden && value != "" && strings.Contains(path, value) {
 			r.Fields[name] = redacted
 		}
-		if LooksSecret(value) {
+		if hasSecret(value, shareIn) {
 			r.Fields[name] = Scrub(value)
 		}
-		if LooksSecret(name) {
+		if hasSecret(name, shareIn) {
 			r.Fields[Scrub(name)] = r.Fields[name]
 			delete(r.Fields, name)
 		}
@@ -152,9 +156,7 @@ func scrub(r *audit.Record) {
 
 func scrubClaims(claims []audit.Claim) {
 	for i := range claims {
-		if LooksSecret(claims[i].Name) {
-			claims[i].Name = Scrub(claims[i].Name)
-		}
+		claims[i].Name = Scrub(claims[i].Name)
 		if !strings.HasPrefix(claims[i].Value, audit.HashPrefix) {
 			claims[i].Value = Scrub(claims[i].Value)
 		}

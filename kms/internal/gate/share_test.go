@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/audit"
 )
 
 const longProject = "AcmeCorporation/PlatformEngineering/PaymentServices/SettlementGateway"
@@ -59,6 +61,16 @@ func TestDamagedSharesAreRedacted(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// An ordinary value can resemble a damaged share. It stays out of audit records, but it is not rejected.
+func TestTextLikeADamagedShareIsAccepted(t *testing.T) {
+	t.Parallel()
+	const build = "20261227120000000-da39a3ee5e6b4b0d3255bfef95601890afd80709-2fd4e1c67a2d28fced849ee1bb76e7391b93eb12"
+	r := audit.Record{Fields: map[string]string{"metadata.build": build}}
+	if scrub(&r); LooksSecret(build) || r.Fields["metadata.build"] != redacted {
+		t.Errorf("rejected is %t, and the record has %v", LooksSecret(build), r.Fields)
 	}
 }
 
