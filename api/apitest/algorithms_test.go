@@ -123,12 +123,17 @@ func rsaCombinations(name string, body object, input []byte, h crypto.Hash, dige
 func TestSignaturesVerifyInStdlib(t *testing.T) {
 	skipIfShort(t, needsRSA)
 	t.Parallel()
-	n := apitest.New(t, apitest.Durability("os"))
+	n := newImportNode(t)
 	message := []byte("a message that is longer than any digest, so that a missing hash shows: 0123456789")
 	types := []string{"ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "ed25519", "rsa-2048", "rsa-3072", "rsa-4096"}
 	for _, typ := range types {
 		t.Run(typ, func(t *testing.T) {
-			n.Must("transit/keys/"+typ, object{"type": typ})
+			if typ == "rsa-4096" {
+				// The search for primes takes a random time, which can exceed a request's timeout on a busy machine.
+				n.Must("transit/keys/"+typ+"/import", object{"type": typ, "ciphertext": importer{t, n}.wrapped(newRSA(t, 4096))})
+			} else {
+				n.Must("transit/keys/"+typ, object{"type": typ})
+			}
 			n.Must("transit/keys/other-"+typ, object{"type": otherType(typ)})
 			key := publicKey(t, n.Get("transit/keys/"+typ, n.Root()), 1)
 			all := combinations(typ, message)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
 )
@@ -18,7 +19,12 @@ var importTemplate struct {
 	data, audit map[string][]byte
 	root        string
 	shares      []string
+	made        time.Time
 }
+
+// maxTemplateAge is how long copies of one template are used. A node whose newest command is ten minutes old
+// distrusts its clock at unseal, and postpones the rotations and destructions that tests wait for.
+const maxTemplateAge = 5 * time.Minute
 
 // newImportNode returns an unsealed node that already has a wrapping key. Generating that RSA-4096
 // key takes seconds, so all such nodes start from copies of one data directory.
@@ -34,12 +40,12 @@ func copyImportTemplate(t *testing.T) apitest.ExistingData {
 	template := &importTemplate
 	template.Lock()
 	defer template.Unlock()
-	if template.root == "" {
+	if time.Since(template.made) > maxTemplateAge {
 		n := apitest.New(t)
 		n.WrappingKey(t)
 		n.Stop()
 		template.data, template.audit = readTree(t, n.DataDir()), readTree(t, n.AuditDir())
-		template.root, template.shares = n.Root(), n.Shares()
+		template.root, template.shares, template.made = n.Root(), n.Shares(), time.Now()
 	}
 	return apitest.ExistingData{
 		DataDir: writeTree(t, template.data), AuditDir: writeTree(t, template.audit),
