@@ -290,10 +290,10 @@ func (w *everyWrite) under(leader *apitest.Node) {
 			continue
 		}
 		n := c.Nodes[(i+w.round)%len(c.Nodes)]
-		if regexp.MustCompile(`^auth/(jwt|oidc|kubernetes|cert)/`).MatchString(route.pattern) && levels(t, n)["cluster"] < currentLevel {
+		if regexp.MustCompile(`^auth/(jwt|oidc|kubernetes|cert)/`).MatchString(route.pattern) && levels(t, n)["cluster"] < 9 {
 			continue // these methods cannot be enabled yet
 		}
-		if regexp.MustCompile(`^jwt/(foreign/|.*/versions/\{version\}$|rotation/.*/activate$)`).MatchString(route.pattern) && levels(t, n)["cluster"] < currentLevel {
+		if regexp.MustCompile(`^jwt/(foreign/|.*/versions/\{version\}$|rotation/.*/activate$)`).MatchString(route.pattern) && levels(t, n)["cluster"] < 10 {
 			continue // there can be no foreign or outbound issuer yet
 		}
 		for _, method := range route.methods {
