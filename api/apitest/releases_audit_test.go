@@ -18,12 +18,12 @@ func (m *releaseManifest) checkTree(t *testing.T, n *apitest.Node) {
 	v, err := sys.VerifyAudit(t.Context(), nil)
 	must(t, err)
 	l := v.Logs[len(v.Logs)-1]
-	if !l.Done || len(l.Problems)+len(l.Findings) > 0 || l.Compared == nil || l.Compared.From != l.FirstSeq || l.Compared.To <= uint64(m.Records) {
+	if !l.Done || len(l.Problems) > 0 || l.Compared == nil || l.Compared.From != l.FirstSeq || l.Compared.To <= uint64(m.Records) {
 		t.Fatalf("the verdict on %d records of the release is %+v", m.Records, l)
 	}
 	p := m.Proofs
 	if p == nil {
-		if len(v.Logs) != 1 || l.FirstSeq != 1 || l.Adopted < uint64(m.Records) {
+		if len(v.Logs) != 1 || len(l.Findings) > 0 || l.FirstSeq != 1 || l.Adopted < uint64(m.Records) {
 			t.Errorf("the %d records of the release were not adopted: %+v", m.Records, v.Logs)
 		}
 		return
@@ -34,6 +34,9 @@ func (m *releaseManifest) checkTree(t *testing.T, n *apitest.Node) {
 	}
 	if l.ID != p.Tree || len(findings) != p.Findings || slices.ContainsFunc(findings, func(f wire.AuditFinding) bool { return f.Acknowledged == nil }) {
 		t.Fatalf("the tree %s with %d acknowledged findings does not go on: %+v", p.Tree, p.Findings, v.Logs)
+	}
+	if repaired := slices.DeleteFunc(findings, func(f wire.AuditFinding) bool { return f.Repaired == nil }); len(repaired) != p.Repaired {
+		t.Errorf("want %d repaired findings: %+v", p.Repaired, repaired)
 	}
 	c, err := sys.AuditConsistency(t.Context(), wire.AuditConsistencyRequest{Tree: l.ID, From: p.Head.Size, To: l.Size})
 	var proof tlog.TreeProof

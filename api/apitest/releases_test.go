@@ -76,6 +76,7 @@ type releaseManifest struct {
 		Trust    string             `json:"trust"`
 		Receipt  string             `json:"receipt"`
 		Findings int                `json:"findings"`
+		Repaired int                `json:"repaired"`
 	} `json:"proofs"`
 }
 

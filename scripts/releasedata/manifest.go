@@ -42,7 +42,8 @@ type proofs struct {
 	Head     wire.AuditTreeHead `json:"head"`
 	Trust    string             `json:"trust"`
 	Receipt  string             `json:"receipt"`
-	Findings int                `json:"findings"` // against all trees; each is acknowledged
+	Findings int                `json:"findings"`           // against all trees; each is acknowledged
+	Repaired int                `json:"repaired,omitempty"` // how many of them are repaired
 }
 
 // refresh is a refresh token with its client's credentials. It expires 30 days after manifest.Made.
