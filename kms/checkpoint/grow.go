@@ -2,9 +2,11 @@ package checkpoint
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
+	"filippo.io/torchwood"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/signet-kms/signet/audit"
@@ -167,15 +169,28 @@ func (s *Service) pruneTiles(v *replica.View, current *auditstate.Tree) {
 		if s.HeldSizes != nil {
 			keep = append(keep, s.HeldSizes(t)...)
 		}
-		from, to := s.tilesFrom[t.ID], min(int64(gone-t.First+1), t.Head.Size)
-		if from >= to {
-			continue
+		store, last := s.log.Tree(t.ID), s.tiles[t.ID]
+		to := max(last.to, min(int64(gone-t.First+1), t.Head.Size))
+		var err error
+		if last.to < to {
+			err = store.Prune(last.to, to, keep)
 		}
-		if err := s.log.Tree(t.ID).Prune(from, to, keep); err != nil {
+		for _, size := range last.kept { // an earlier pass left their tiles
+			if size < last.to && !slices.Contains(keep, size) {
+				err = errors.Join(err, store.Prune(size, min(size+torchwood.TileWidth, to), keep))
+			}
+		}
+		if err != nil {
 			s.say.Warn("hash tiles of pruned records could not be removed", "error", err)
 		}
-		s.tilesFrom[t.ID] = to
+		s.tiles[t.ID] = prunedTiles{to, keep}
 	}
+}
+
+// prunedTiles describes the latest pass of pruneTiles over a tree.
+type prunedTiles struct {
+	to   int64   // the pass covered the leaves below this index
+	kept []int64 // the tree sizes whose tiles it left
 }
 
 // pruned returns the highest seq that may be gone.

@@ -48,8 +48,8 @@ type Service struct {
 	resumed   string        // id of the tree that this process is known to continue
 	beginning *auditstate.BeginTree
 	published *auditstate.Tree
-	appended  uint64           // the value of audit.Log.Appended that the cluster has on record
-	tilesFrom map[string]int64 // tree's id → index of the first leaf whose tile may still be there
+	appended  uint64                 // the value of audit.Log.Appended that the cluster has on record
+	tiles     map[string]prunedTiles // by the tree's ID
 
 	pruning atomic.Uint64 // highest seq that this process has wanted to prune
 	waiting atomic.Int64  // since when records have been without a checkpoint, in Unix nanoseconds; 0 if none are
@@ -63,7 +63,7 @@ type Service struct {
 func New(n *node.Node) *Service {
 	s := &Service{
 		node: n, log: n.Audit, say: n.Log.Named("checkpoint"), self: n.Store.Identity(),
-		turn: make(chan struct{}, 1), tilesFrom: map[string]int64{}, checked: map[string]*Check{}, repairs: map[string]chan struct{}{},
+		turn: make(chan struct{}, 1), tiles: map[string]prunedTiles{}, checked: map[string]*Check{}, repairs: map[string]chan struct{}{},
 	}
 	n.Audit.BeforePruning(s.announcePruning)
 	n.BeforeSeal = s.Final
