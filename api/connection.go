@@ -3,18 +3,22 @@ package api
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
+	"time"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 )
 
-// Connection is what the listener knows of a connection. It must not change once a request has been read.
+// Connection is what the listener knows of a connection. Its exported fields must not change once a request has been read.
 type Connection struct {
 	// HealthOnly marks a connection that exceeds the connection limit. It serves one request, which must
 	// be for sys/health or sys/seal-status.
 	HealthOnly bool
 	// Proxied marks a connection that began with a PROXY header, or whose peer is listed as sending one.
 	Proxied bool
+
+	pinnedAt atomic.Pointer[time.Time] // when the connection last carried a node-specific request, or nil
 }
 
 type connectionKey struct{}
@@ -24,11 +28,11 @@ func WithConnection(ctx context.Context, c *Connection) context.Context {
 	return context.WithValue(ctx, connectionKey{}, c)
 }
 
-func connectionOf(r *http.Request) Connection {
+func connectionOf(r *http.Request) *Connection {
 	if c, ok := r.Context().Value(connectionKey{}).(*Connection); ok {
-		return *c
+		return c
 	}
-	return Connection{}
+	return &Connection{}
 }
 
 var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, try again shortly, or raise the listener's max_connections or max_connections_per_source")
@@ -43,4 +47,38 @@ func (rq *request) checkHealthOnly() error {
 		return nil
 	}
 	return errTooManyConnections
+}
+
+// nodeSpecific reports whether the route acts on the node that receives the request. The retry or the next step of such
+// a request must reach the same node: for example, shares that are spread over two nodes unseal neither.
+func (r *route) nodeSpecific() bool {
+	switch r.action {
+	case "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", "sys/migrate-seal", "sys/audit-rotate",
+		"sys/storage/raft/join", "sys/rekey/result":
+		return true
+	}
+	return r.auth == shares
+}
+
+// pinConnection makes releaseClient leave the connection open after a node-specific request.
+func (rq *request) pinConnection() {
+	if rq.route.nodeSpecific() {
+		now := time.Now()
+		connectionOf(rq.r).pinnedAt.Store(&now)
+	}
+}
+
+// releaseClient closes the connection after an error response which shows that this node has stopped serving. A TCP load
+// balancer moves only new connections, so a busy client would otherwise stay here for as long as the fault lasts.
+// Over HTTP/2 the header becomes a GOAWAY, which lets the connection's other requests finish.
+//
+// A pinned connection stays open for as long as it would have without the failed request.
+func (rq *request) releaseClient(status int, code wire.Code) {
+	switch code {
+	case wire.Sealed, wire.NotInitialized, wire.NoLease, wire.NoLeader, wire.AuditUnavailable:
+		pinnedAt := connectionOf(rq.r).pinnedAt.Load()
+		if status == http.StatusServiceUnavailable && (pinnedAt == nil || time.Since(*pinnedAt) > idleTimeout) {
+			rq.w.Header().Set("Connection", "close")
+		}
+	}
 }

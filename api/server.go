@@ -86,6 +86,9 @@ func New(cfg Config) *Server {
 // writeTimeout is how long a client may take to read a response.
 const writeTimeout = 60 * time.Second
 
+// idleTimeout is how long a connection stays open without a request.
+const idleTimeout = 120 * time.Second
+
 // HTTPServer returns an http.Server for s, with timeouts and limits against slow, idle or excessive
 // clients.
 func (s *Server) HTTPServer() *http.Server {
@@ -94,7 +97,7 @@ func (s *Server) HTTPServer() *http.Server {
 		ReadHeaderTimeout: headerTime,
 		ReadTimeout:       headerTime + smallBodyTime, // see extendDeadlines for large bodies
 		WriteTimeout:      writeTimeout,
-		IdleTimeout:       120 * time.Second,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    64 << 10,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 128},
 		ErrorLog:          newConnectionLog(s.log),
@@ -165,6 +168,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		rq.refuse(err)
 		return
 	}
+	rq.pinConnection()
 	s.run(rq, endpoint.observe)
 }
 
@@ -288,6 +292,7 @@ func (rq *request) fail(err error) {
 	if after := retryAfter(status, code, err); after != "" {
 		rq.w.Header().Set(wire.HeaderRetryAfter, after)
 	}
+	rq.releaseClient(status, code)
 	rq.abandonBody()
 	if rq.oauth != nil || rq.route != nil && rq.route.auth == client {
 		rq.failOAuth(status, code, texts)

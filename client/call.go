@@ -64,6 +64,7 @@ type response struct {
 
 	mayCoalesce bool // the node answered wire.CoalesceAllowed
 	closed      bool // the node closes the HTTP/1.1 connection after this response
+	reused      bool // the connection had carried an earlier request
 }
 
 // exchange performs a call with retries and failover. It returns an [*Error], a [*NetworkError], or an
@@ -192,9 +193,12 @@ func (c *Client) tokenFor(ctx context.Context, cl call) (Secret, error) {
 
 // roundTrip sends the request once with the given client. Its results are those of attempt.
 func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base *url.URL, token Secret, idemKey string, body []byte) (got *response, reached bool, err error) {
-	var connected atomic.Bool // atomic because net/http may call the trace hook from another goroutine
+	var connected, reused atomic.Bool // atomic because net/http may call the trace hook from another goroutine
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+		GotConn: func(info httptrace.GotConnInfo) {
+			connected.Store(true)
+			reused.Store(info.Reused)
+		},
 	})
 	target := *base
 	target.Path = cl.urlPath()
@@ -247,10 +251,15 @@ func (c *Client) roundTrip(ctx context.Context, via *http.Client, cl call, base 
 	if resp.StatusCode >= 300 && resp.StatusCode < 400 {
 		return nil, true, fmt.Errorf("%w: a redirect (status %d), which is never followed", ErrBadAnswer, resp.StatusCode)
 	}
-	return &response{
+	got = &response{
 		status: resp.StatusCode, retryAfter: retryAfter(resp.Header, time.Now()), warnings: resp.Header.Values(wire.HeaderWarning), body: content,
 		mayCoalesce: resp.Header.Get(wire.HeaderCoalesce) == wire.CoalesceAllowed, closed: resp.Close, challenge: resp.Header.Get("Www-Authenticate"),
-	}, true, nil
+		reused: reused.Load(),
+	}
+	if len(c.nodes.all) == 1 && cl.releasedByNode(got) {
+		via.CloseIdleConnections() // they probably lead to the same node, and each would cost another attempt
+	}
+	return got, true, nil
 }
 
 func (cl call) urlPath() string {

@@ -71,6 +71,11 @@ func (f *failover) next(err error, got *response) (time.Duration, bool) {
 	if class == permanent || f.attempts >= f.maxAttempts() {
 		return 0, false
 	}
+	if class == nodeSpecific && got != nil && got.reused && len(f.tried) == 1 && !f.cl.pinned {
+		// The only address may be a load balancer that chose this node before it was sealed. The node has
+		// closed the connection, so an immediate retry lets the load balancer choose again.
+		return 0, true
+	}
 	f.tried[f.at] = true
 	f.sawTransient = f.sawTransient || class == transient
 	if limited(err) {

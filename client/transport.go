@@ -161,6 +161,15 @@ func (cl call) overConnectionLimit(got *response) bool {
 	return errors.As(cl.responseError(got), &serverErr) && serverErr.Code == wire.Overloaded
 }
 
+// releasedByNode reports whether the node closed the request's HTTP/1.1 connection because it has stopped serving.
+func (cl call) releasedByNode(got *response) bool {
+	if !got.closed {
+		return false
+	}
+	serverErr := (*Error)(nil)
+	return errors.As(cl.responseError(got), &serverErr) && doesNotServe(serverErr)
+}
+
 func isTimeout(err error) bool {
 	timeout := net.Error(nil)
 	return errors.As(err, &timeout) && timeout.Timeout()
