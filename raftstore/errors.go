@@ -60,7 +60,9 @@ var (
 
 // startOver is the advice for an unusable data directory. It does not suggest restoring an older
 // copy, which would make the node forget writes that it acknowledged.
-const startOver = "move the data directory away and keep it; if the other nodes of the cluster have a leader, remove this one and let it join again; restore a single-node cluster from a backup"
+const startOver = "move the data directory away and keep it; if the other nodes of the cluster have a leader, start this one empty: " +
+	"it rejoins by itself if it has a standing join token, and otherwise needs 'signet operator raft remove' and a new join token; " +
+	"restore a single-node cluster from a backup"
 
 // ErrDiverged means that the leader's log conflicts with entries that this node has applied. The
 // node stops.

@@ -14,8 +14,9 @@ import (
 
 // Recovery errors.
 var (
-	ErrMajoritySurvives = errors.New("a majority of the voters survives: start them and remove the dead nodes through the cluster")
-	ErrNoDeadNodes      = errors.New("no node was declared dead")
+	ErrMajoritySurvives = errors.New("a majority of the voters survives: start them, then replace or remove the dead nodes through the cluster; " +
+		"a node with a standing join token needs only an empty data directory")
+	ErrNoDeadNodes = errors.New("no node was declared dead")
 )
 
 // Recovery is the data directory of a stopped node, opened to remove members that are permanently

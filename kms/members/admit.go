@@ -190,8 +190,8 @@ func checkBuildLevel(list *raftstore.MemberList, req *AdmitRequest) error {
 	return errs.Errorf(errs.ClusterLevel, "the cluster is at feature level %d, and node %s knows levels up to %d: upgrade it to the version that the other nodes run", list.Level, req.NodeID, req.Level)
 }
 
-func errOtherData(nodeID string) error {
-	return fmt.Errorf("%w: node %s is a member already, with other data; remove it first, or choose another id", errs.BadRequest, nodeID)
+func (s *Service) errOtherData(nodeID string) error {
+	return fmt.Errorf("%w: node %s is a member already, with other data; %s", errs.BadRequest, nodeID, s.replacementAdvice(nodeID))
 }
 
 // newMember returns the entry of a node that is admitted now.
@@ -203,7 +203,7 @@ func (s *Service) newMember(list *raftstore.MemberList, t *clusterstate.JoinToke
 	switch old := list.Member(req.NodeID); {
 	case old == nil:
 	case !old.Removed && old.Incarnation != req.Incarnation: // another node with this id has just joined
-		return m, errOtherData(req.NodeID)
+		return m, s.errOtherData(req.NodeID)
 	case !old.Removed: // a repeated join must not undo a promotion or demotion
 		m.Suffrage, m.RejoinIndex = old.Suffrage, old.RejoinIndex
 		return m, nil
@@ -271,7 +271,7 @@ func (s *Service) checkAdmit(c *node.Call, req *AdmitRequest) (*clusterstate.Joi
 	case m.Removed && m.Incarnation == req.Incarnation:
 		return nil, nil, refused // the same incarnation means the removed node's old data, which even a new token cannot readmit
 	case !m.Removed && m.Incarnation != req.Incarnation:
-		return nil, nil, errOtherData(req.NodeID)
+		return nil, nil, s.errOtherData(req.NodeID)
 	}
 	if err := raftstore.CheckAddress(req.Address); err != nil {
 		return nil, nil, fmt.Errorf("%w: cluster_addr: %w", errs.BadRequest, err)

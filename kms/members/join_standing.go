@@ -95,7 +95,8 @@ func checkStanding(t *clusterstate.JoinToken, req *AdmitRequest, m *raftstore.Me
 	current := m != nil && m.Incarnation == req.Incarnation
 	switch {
 	case !slices.Contains(t.Nodes, req.NodeID):
-		return errs.Errorf(errs.InvalidCredentials, "the standing join token %s is not for this node: it never listed the node's id, or an operator has removed the node since", t.ID)
+		return errs.Errorf(errs.InvalidCredentials, "the standing join token %s is not for this node: it never listed the node's id, "+
+			"or an operator has removed the node since; create a new token with 'signet operator raft join-token --standing'", t.ID)
 	case current && m.Removed, !current && slices.Contains(t.Admitted, req.Incarnation): // the latter may be a recorded request
 		return errs.Errorf(errs.InvalidCredentials, "this data directory is that of a node that was removed or replaced: start with an empty one")
 	}
@@ -108,4 +109,19 @@ func (s *Service) awaited(nodeID string) bool {
 	return v != nil && slices.ContainsFunc(v.Membership.JoinTokens, func(t clusterstate.JoinToken) bool {
 		return t.Expire > v.Time && slices.Contains(t.Nodes, nodeID)
 	})
+}
+
+// replacementAdvice tells an operator how another node can take a member's ID.
+func (s *Service) replacementAdvice(nodeID string) string {
+	if s.awaited(nodeID) {
+		return "a standing join token lists it, so to replace it, stop it and start an empty node with that token; " +
+			"if you no longer have the token, create one with 'signet operator raft join-token --standing'"
+	}
+	return "remove it first, or choose another id"
+}
+
+// warnOfDismissal tells the caller that removing a node took it off the standing join tokens.
+func warnOfDismissal(c *node.Call, nodeID string) {
+	c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("existing standing join tokens no longer admit node %s; to bring it back, "+
+		"create a new token with 'signet operator raft join-token --standing', and start the node with that token and an empty data directory", nodeID))
 }

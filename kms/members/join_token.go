@@ -53,7 +53,7 @@ func (s *Service) CreateJoinToken(ctx context.Context, c *node.Call, req wire.Jo
 		case s.cfg.Store.Listen == "":
 			err = errNoClusterPort
 		case m != nil && !m.Removed:
-			err = fmt.Errorf("%w: node %s is a member already; remove it first, or choose another id", errs.BadRequest, req.NodeID)
+			err = fmt.Errorf("%w: node %s is a member already; %s", errs.BadRequest, req.NodeID, s.replacementAdvice(req.NodeID))
 		case !req.NonVoter.Value:
 			err = checkVoterLimit(membership, req.NodeID)
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // RemoveMember removes a node permanently. To rejoin, the node needs an empty data directory and a
-// join token. The call returns once the removed node can no longer serve. The request may be sent
-// to any node except the one being removed.
+// new join token; the caller gets a warning if a standing one listed it. The call returns once the removed
+// node can no longer serve. The request may be sent to any node except the one being removed.
 //
 // The caller needs the update and sudo capabilities on sys/storage/raft/remove-peer. Errors:
 // errs.NotFound; errs.NoLeader; errs.BadRequest if the target is the last voter, is needed for a
@@ -67,6 +67,7 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	}
 	ctx, cancel := replica.Detach(ctx)
 	defer cancel()
+	dismisses := kind == memberRemove && s.awaited(nodeID)
 	change := newMemberChange(c, kind, nodeID)
 	change.Proposal, change.Once = id, c.Once
 	err = s.runOnLeader(ctx, change, func(m *memberChange) error {
@@ -75,6 +76,9 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 		return err
 	})
 	err = translate.Error(err)
+	if err == nil && dismisses {
+		warnOfDismissal(c, nodeID)
+	}
 	if closeErr := s.node.Record(a, err); closeErr != nil && err == nil {
 		err = c.WarnUnrecorded("the change", closeErr)
 	}

@@ -74,9 +74,10 @@ func newAutopilotSetCommand(c *cli.Env) *cobra.Command {
 		Long: `Changes the given autopilot settings and leaves the others as they are.
 
 With --cleanup-dead-servers, the leader permanently removes a node that has not
-responded for --dead-server-last-contact-threshold, like signet operator raft remove.
-It removes one node at a time, only while a majority of voters responds, and always
-keeps at least --min-quorum voters. The timers restart when the leader changes.`,
+responded for --dead-server-last-contact-threshold. Unlike after signet operator raft
+remove, a standing join token still admits that node with an empty data directory.
+The leader removes one node at a time, only while a majority of voters responds, and
+always keeps at least --min-quorum voters. The timers restart when the leader changes.`,
 		Example: "  signet operator raft autopilot config set --cleanup-dead-servers --min-quorum 3 --dead-server-last-contact-threshold 24h",
 	}
 	f := cmd.Flags()

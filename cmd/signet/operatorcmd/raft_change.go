@@ -16,9 +16,12 @@ func newRaftRemoveCommand(c *cli.Env) *cobra.Command {
 	return memberCommand(c, cli.Idempotent(&cobra.Command{
 		Use: "remove NODE_ID", Short: "permanently remove a node from the cluster", Args: cli.ExactArgs("NODE_ID"),
 		Long: `Permanently removes a node, running or not, and returns once it can no longer serve
-requests. To rejoin, it needs an empty data directory and a new join token. Wipe its
-old data directory, which still holds the cluster's encrypted state. Send the command
-to any other node of the cluster.`,
+requests. Existing standing join tokens stop admitting it, so to rejoin, it needs an empty
+data directory and a new join token. Wipe its old data directory, which still holds the
+cluster's encrypted state. Send the command to any other node of the cluster.
+
+If a node has lost its data and has a standing join token, don't remove it. Start it with
+an empty data directory, and it rejoins by itself.`,
 	}), "removed", func(r client.Raft, ctx context.Context, nodeID string) error {
 		return removeNode(ctx, c, r, nodeID)
 	})

@@ -33,11 +33,14 @@ func (r *Replica) CheckInitialized() error {
 
 var errNotInitialized = errs.Errorf(errs.NotInitialized, "%s, or let this node join an existing cluster with 'signet operator raft join'", errs.NotInitialized)
 
-var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; give it an empty data directory to join as a new node")
+var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; "+rejoinAdvice)
 
 // errRefused is returned by a node whose peers reject it. While it was down, either it was removed
 // or the cluster was recovered without it. The node cannot tell which.
-var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there, and give this node an empty data directory to join as a new node")
+var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there; "+rejoinAdvice)
+
+const rejoinAdvice = "give it an empty data directory to join as a new node; " +
+	"it also needs a new join token, unless 'signet operator raft join-tokens' shows a standing one that still lists it"
 
 // refusedByPeers reports whether this node has no leader because its peers reject it, rather than
 // for lack of a quorum.

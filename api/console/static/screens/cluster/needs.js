@@ -36,7 +36,9 @@ function* ofServer(s, servers, seal) {
   const link = (text) => consoleOf(s) && { text, href: consoleOf(s) };
   const address = command`SIGNET_ADDR=${s.api_address || "NODE_URL"}`;
   if (!s.reachable) {
-    return yield need(NOW, phrase`${named(id)} does not answer.`, "Check its process and its cluster port. If it is lost, “signet operator raft remove” it and add another node.",
+    return yield need(NOW, phrase`${named(id)} does not answer.`,
+      "Check its process and its cluster port. If its data is lost and it has a standing join token, start it with an empty data directory, " +
+      "and it rejoins by itself. Only without such a token, run “signet operator raft remove” and add another node.",
       { command: `${address} signet status` });
   }
   if (s.sealed) {

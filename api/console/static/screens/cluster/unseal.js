@@ -67,7 +67,8 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
 
 // A node with retry_join says so in `why`, and mentions init only while it knows of no cluster.
 const Empty = ({ why }) => why.includes("waits to join") ? html`
-  <p class="lead">It is configured to join a cluster. Create a join token there, and put it into this node's join_token_file.</p>
+  <p class="lead">It is configured to join a cluster. If its join_token_file contains a standing (reusable) join token
+    that lists this node, it joins by itself. Otherwise, create a join token on the cluster and put it into that file.</p>
   <${Notice} tone="warn">It reports: <${Text} value=${why} fold=${1000} /><//>
   <${Command} text="signet operator raft join-token NODE_ID" />
   ${why.includes("operator init") && html`
