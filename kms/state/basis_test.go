@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -154,8 +153,12 @@ func TestDeletingMissingApplicationScansNoTokens(t *testing.T) {
 		if level > 0 {
 			m.ok(&SetClusterLevel{Level: uint64(level), Version: 1})
 		}
+		planted := token("t", "", 0)
+		planted.Token.Application = "none"
+		m.ok(application("none"))
+		m.ok(planted)
 		tx := newTxn(m.s)
-		btree.Edit(&tx.batch, &tx.next.TokenTree).Insert(hash("t"), &authstate.Token{Hash: hash("t"), Accessor: "acc-t", Application: "none"})
+		tx.auth.RemoveApplication("none") // unlike the command, this leaves the token
 		m.s = tx.commit()
 		if removed := m.ok(&DeleteApplication{Name: "none"}); removed != want {
 			t.Errorf("at level %d %v tokens were looked at and removed, want %d", level, removed, want)

@@ -36,11 +36,13 @@ func withEveryTree(t *testing.T) *State {
 	m := withGrants(t).machine
 	wrapping := version(keystate.WrappingName, 1)
 	wrapping.Type, wrapping.Public = keystate.RSA4096, []byte("public")
+	ofRole := token("of-role", "", 0)
+	ofRole.Token.Role = "r"
 	for _, c := range []Command{
 		&keystate.PutWrappingKey{Version: wrapping},
 		&issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "p"}},
 		&authstate.PutPolicy{Policy: authstate.Policy{Name: "p"}},
-		&authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r"}},
+		&authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r"}}, ofRole,
 		&authstate.PutQuota{Quota: authstate.Quota{Name: "q", Rate: 1, Interval: 1}},
 		&PutMount{Mount: mounts.Mount{UUID: "u", Path: "other/", Type: mounts.TransitMount}, Basis: stored.BasedOn[mounts.Mount](nil)},
 		token("child", "root", m.now+day), approle("ci", "shop"), secretID("ci", "s", 0, m.now+day), putWrapped(m, "w", "owner", 1),
@@ -85,7 +87,7 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex
 			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree`,
 		{false, true}: `Grants.grants Grants.removals Trees.trees`,
-		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.ChildIndex AuthTable.TokenExpiryIndex
+		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.ChildIndex AuthTable.TokenExpiryIndex AuthTable.TokenGroupIndex
 			AuthTable.SecretIDTree AuthTable.SecretExpiryIndex Wrapped.entries Wrapped.expiries Wrapped.owned Wrapped.charged
 			Dedup.Proposals Dedup.Once Dedup.OnceTimes Dedup.OnceOrder Dedup.OnceCount`,
 	} {

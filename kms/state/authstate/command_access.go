@@ -74,7 +74,7 @@ func (c *DeleteTokenRole) Apply(tx *Txn) error {
 	_, existed := tx.roles.Delete([]byte(c.Name))
 	tx.Result = existed
 	if existed && tx.AtLevel(2) {
-		tx.endRenewals(func(t *Token) bool { return t.Role == c.Name })
+		tx.endRenewals(namedGroup(byTokenRole, c.Name), func(t *Token) bool { return t.Role == c.Name })
 	}
 	return nil
 }

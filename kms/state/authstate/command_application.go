@@ -81,5 +81,5 @@ func (tx *Txn) RemoveApplication(name string) bool {
 
 // RevokeTokensOf removes an application's tokens with their descendants, and returns how many it removed.
 func (tx *Txn) RevokeTokensOf(application string) int {
-	return tx.RevokeTokens(func(t *Token) bool { return t.Application == application })
+	return tx.revokeIn(namedGroup(byApplication, application), func(t *Token) bool { return t.Application == application })
 }

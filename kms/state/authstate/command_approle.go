@@ -71,7 +71,7 @@ func (tx *Txn) endRenewalsOfRole(role string) {
 	if m := mountOfRole(tx, role); m != nil {
 		path := m.LoginPath()
 		_, name := mounts.CutRoleName(role)
-		tx.endRenewals(func(t *Token) bool { return t.Path == path && t.Meta[LoginRole] == name })
+		tx.endRenewals(loginGroup(path, name), func(t *Token) bool { return t.Path == path && t.Meta[LoginRole] == name })
 	}
 }
 

@@ -191,7 +191,7 @@ func (tx *Txn) exhaust(t Token, kept int64) {
 }
 
 // EndRenewalsOfDeletedRoles makes the tokens of deleted roles non-renewable, which a deletion below feature level 2 did not.
-func (tx *Txn) EndRenewalsOfDeletedRoles() { tx.endRenewals(tx.roleDeleted) }
+func (tx *Txn) EndRenewalsOfDeletedRoles() { tx.endRenewals(allTokens(), tx.roleDeleted) }
 
 // roleDeleted reports whether the token role or AppRole that created t no longer exists.
 func (tx *Txn) roleDeleted(t *Token) bool {

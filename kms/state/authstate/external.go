@@ -180,19 +180,19 @@ func (s *Table) revisions(m *mounts.Mount, r *ExternalRole) *[]uint64 {
 }
 
 // unproven selects the renewable tokens of m's logins that have no Proof. Unless role is "", they must be
-// of the role with that short name.
-func unproven(m *mounts.Mount, role string) func(*Token) bool {
+// of the role with that short name. It also returns the group that contains them.
+func unproven(m *mounts.Mount, role string) (group, func(*Token) bool) {
 	path := m.LoginPath()
-	return func(t *Token) bool {
+	return loginGroup(path, role), func(t *Token) bool {
 		return t.Path == path && t.Renewable && len(t.Proof) == 0 && (role == "" || t.Meta[LoginRole] == role)
 	}
 }
 
 // CountUnproven counts the unexpired tokens that a command with EndUnproven would make non-renewable. role is
-// a short name, or "" for all roles of m. It scans all tokens.
+// a short name, or "" for all roles of m.
 func (s *Table) CountUnproven(m *mounts.Mount, role string, now int64) (n int) {
-	selected := unproven(m, role)
-	for _, t := range s.TokenTree.Values(nil) {
+	g, selected := unproven(m, role)
+	for _, t := range s.candidates(g) {
 		if selected(t) && !t.Expired(now) {
 			n++
 		}

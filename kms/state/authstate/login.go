@@ -29,7 +29,7 @@ func (t *Token) LoginMount(table mounts.Table) *mounts.Mount {
 // RevokeLogins revokes the tokens of an auth method of any type, with their children.
 func (tx *Txn) RevokeLogins(m *mounts.Mount) {
 	if path := m.LoginPath(); m.Type != mounts.TransitMount { // an engine has no tokens, which saves the scan
-		tx.RevokeTokens(func(t *Token) bool { return t.Path == path })
+		tx.revokeIn(loginGroup(path, ""), func(t *Token) bool { return t.Path == path })
 	}
 }
 

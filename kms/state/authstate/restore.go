@@ -216,7 +216,7 @@ func (tx *Txn) DropCredentials(report *clusterstate.DisasterReport) {
 	tx.closeExternalRoles(report)
 	empty := NewTable()
 	tx.TokenTree, tx.AccessorIndex, tx.ChildIndex, tx.TokenExpiryIndex = empty.TokenTree, empty.AccessorIndex, empty.ChildIndex, empty.TokenExpiryIndex
-	tx.SecretIDTree, tx.SecretExpiryIndex = empty.SecretIDTree, empty.SecretExpiryIndex
+	tx.TokenGroupIndex, tx.SecretIDTree, tx.SecretExpiryIndex = empty.TokenGroupIndex, empty.SecretIDTree, empty.SecretExpiryIndex
 	for _, old := range tx.AppRoleTree.Values(nil) {
 		if old.NoSecretID {
 			role := *old

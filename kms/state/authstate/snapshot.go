@@ -128,6 +128,8 @@ func (tx *Txn) readTokens(dec *codec.Decoder, format, count int, run func(...fun
 			}
 			return childPath(t.Parent, t.Hash)
 		})
+	}, func() {
+		tx.TokenGroupIndex = groupIndex(all)
 	})
 	return nil
 }

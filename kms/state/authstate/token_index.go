@@ -6,6 +6,7 @@ import "github.com/signet-kms/signet/kms/state/stored"
 func (tx *Txn) indexToken(t *Token) {
 	t.Derive()
 	tx.tokens.Insert(t.Hash, t)
+	tx.joinGroups(t)
 	if !AccessorEmbedsHash(t.Accessor, t.Hash) {
 		tx.accessors.Insert([]byte(t.Accessor), t.Hash)
 	}
@@ -63,6 +64,7 @@ func (tx *Txn) removeTree(hash []byte) int {
 			continue
 		}
 		removed++
+		tx.leaveGroups(t)
 		tx.accessors.Delete([]byte(t.Accessor))
 		if t.Expire != 0 {
 			tx.tokenExpiries.Delete(stored.TimePath(t.Expire, h))
@@ -78,9 +80,14 @@ func (tx *Txn) removeTree(hash []byte) int {
 }
 
 // RevokeTokens removes the selected tokens with their descendants, and returns how many it removed.
-// It scans all tokens: an index would slow every login and every unseal, for a rare operation.
-func (tx *Txn) RevokeTokens(selected func(*Token) bool) (removed int) {
-	for _, t := range tx.TokenTree.Values(nil) {
+// It scans all tokens, so it is only for rare operations.
+func (tx *Txn) RevokeTokens(selected func(*Token) bool) int {
+	return tx.revokeIn(allTokens(), selected)
+}
+
+// revokeIn is RevokeTokens for a selection that lies within g.
+func (tx *Txn) revokeIn(g group, selected func(*Token) bool) (removed int) {
+	for _, t := range tx.candidates(g) {
 		if selected(t) {
 			removed += tx.removeTree(t.Hash)
 		}
@@ -89,9 +96,9 @@ func (tx *Txn) RevokeTokens(selected func(*Token) bool) (removed int) {
 }
 
 // endRenewals makes a deleted role's tokens non-renewable, so that a recreated or restored role
-// with the same name cannot renew them. The ofRole function selects the tokens.
-func (tx *Txn) endRenewals(ofRole func(*Token) bool) {
-	for _, old := range tx.TokenTree.Values(nil) {
+// with the same name cannot renew them. The ofRole function selects the tokens, which must lie within g.
+func (tx *Txn) endRenewals(g group, ofRole func(*Token) bool) {
+	for _, old := range tx.candidates(g) {
 		if old.Renewable && ofRole(old) {
 			t := *old
 			t.Renewable = false
