@@ -157,7 +157,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 		// A request is evaluated again if this node was behind, and the provider takes a code only once.
 		r, _ := c.Kept.(*redemption)
 		if r == nil {
-			r = s.redeem(ctx, a.Config.JWT, f, req.Code.Reveal())
+			r = s.redeem(ctx, c.Source(), a.Config.JWT, f, req.Code.Reveal())
 			c.Kept = r
 		}
 		if r.err != nil {
@@ -177,7 +177,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 			return nil
 		}
 		// As in Vault, userinfo wins over the ID token, and a login goes on without it.
-		if info, err := r.userinfo(ctx, v.claims.text("sub")); err != nil {
+		if info, err := r.userinfo(ctx, c.Source(), v.claims.text("sub")); err != nil {
 			v.remark = "; userinfo was not used: " + err.Error()
 			c.Warnings = append(c.Warnings, "the provider's userinfo could not be used, so only the claims of the ID token count")
 		} else {

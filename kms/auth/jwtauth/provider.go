@@ -49,8 +49,8 @@ type redemption struct {
 // errorCode matches what may be repeated of a provider's error. Its description could quote the code.
 var errorCode = regexp.MustCompile(`^[a-z]+(_[a-z]+){1,4}$`)
 
-// redeem makes the token request (RFC 6749, section 4.1.3).
-func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *flow, code string) *redemption {
+// redeem makes the token request (RFC 6749, section 4.1.3) for the client at the address source.
+func (s *Service) redeem(ctx context.Context, source string, config *authstate.JWTConfig, f *flow, code string) *redemption {
 	i := s.Issuers.Get(config)
 	provider, err := s.endpoints(ctx, i)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *fl
 			req.SetBasicAuth(url.QueryEscape(config.ClientID), url.QueryEscape(string(config.ClientSecret))) // section 2.3.1
 		}
 		var resp *outbound.Response
-		if resp, err = i.client.Do(req); err != nil {
+		if resp, err = i.client.Do(req, outbound.Caller{Source: source}); err != nil {
 			return &redemption{err: err, outage: true}
 		}
 		var body struct {
@@ -101,7 +101,7 @@ func (s *Service) redeem(ctx context.Context, config *authstate.JWTConfig, f *fl
 
 // userinfo returns the provider's claims about subject, or none if it has no such endpoint (OpenID
 // Connect Core 1.0, section 5.3).
-func (r *redemption) userinfo(ctx context.Context, subject string) (claims, error) {
+func (r *redemption) userinfo(ctx context.Context, source, subject string) (claims, error) {
 	if r.userinfoURL == "" || r.accessToken.Reveal() == "" {
 		return nil, nil
 	}
@@ -110,7 +110,7 @@ func (r *redemption) userinfo(ctx context.Context, subject string) (claims, erro
 		return nil, errors.New("the provider's userinfo_endpoint is not a URL")
 	}
 	req.Header = http.Header{"Authorization": {"Bearer " + r.accessToken.Reveal()}, "Accept": {"application/json"}}
-	resp, err := r.client.Do(req)
+	resp, err := r.client.Do(req, outbound.Caller{Source: source, Authenticated: true}) // the provider has accepted the code
 	if err != nil {
 		return nil, err
 	}

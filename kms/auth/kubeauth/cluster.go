@@ -98,10 +98,11 @@ type api struct {
 	host, ca string
 	bearer   bearer
 	jwt      stored.Secret // the caller's token
+	caller   outbound.Caller
 }
 
-func (s *Service) apiFor(k *authstate.KubernetesConfig, jwt string, now time.Time) *api {
-	a := &api{cluster: s.clusters.Get(k, s.newCluster), host: strings.TrimRight(k.Host, "/"), jwt: stored.Secret(jwt)}
+func (s *Service) apiFor(k *authstate.KubernetesConfig, caller outbound.Caller, jwt string, now time.Time) *api {
+	a := &api{cluster: s.clusters.Get(k, s.newCluster), host: strings.TrimRight(k.Host, "/"), jwt: stored.Secret(jwt), caller: caller}
 	if a.ca, a.bearer = s.credentials(k, now); a.bearer.kind == byCaller {
 		a.bearer.token = a.jwt
 	}
@@ -126,7 +127,7 @@ func (a *api) call(ctx context.Context, method, path string, in, out any) (statu
 	}
 	req.Header = http.Header{"Authorization": {"Bearer " + string(a.bearer.token)}, "Content-Type": {"application/json"}, "Accept": {"application/json"}}
 	req.Header["Idempotency-Key"] = nil // net/http then repeats a request that met a connection which the server had closed
-	resp, err := client.Do(req)
+	resp, err := client.Do(req, a.caller)
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("no answer from the API server: %s", outbound.NameCA(a.scrub(err.Error()), "kubernetes_ca_cert"))

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/outbound"
 	issuers "github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -66,7 +67,8 @@ func (s *Service) verify(ctx context.Context, role string, text wire.Secret) ext
 // trial is an attempt that remembers its first failure, which a renewal reports in its own way.
 type trial struct {
 	*external.Attempt
-	err error
+	renewal bool
+	err     error
 }
 
 // check notes the result of a rule, and reports whether it is met.
@@ -125,7 +127,7 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 		return nil
 	}
 	k, r, claims, now := t.Config.Kubernetes, t.Role.Kubernetes, acc.claims, time.Unix(0, t.Call.Now())
-	server := s.apiFor(k, jwt, now)
+	server := s.apiFor(k, outbound.Caller{Source: t.Call.Source(), Authenticated: t.renewal || t.Explain}, jwt, now)
 	cred := issuers.Credential{Token: acc.token}
 	if len(k.Keys) != 0 {
 		if err = server.cluster.err; err == nil {
@@ -156,6 +158,7 @@ func (s *Service) judge(ctx context.Context, t *trial, jwt string) *external.Ide
 	if !t.check("token_review", errs.LoginDenied, err) {
 		return nil
 	}
+	server.caller.Authenticated = true // made-up tokens must not crowd out the rest of this login
 	if reason, why := issuers.CheckLogin(t.Call, cred); reason != jose.ReasonNone {
 		t.check(string(reason), errs.LoginDenied, errors.New(why))
 	}
@@ -222,7 +225,7 @@ func (a *answer[T]) get(ask func() (T, error)) (T, error) {
 // errs.Busy, and a later renewal may succeed. Neither refusal shortens the token's life.
 func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Mount, token *authstate.Token) error {
 	role := c.View.ExternalRole(m.RoleName(token.Meta[authstate.LoginRole]))
-	t := &trial{Attempt: &external.Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m), Role: role}}
+	t := &trial{Attempt: &external.Attempt{Call: c, Mount: m, Config: c.View.ExternalConfig(m), Role: role}, renewal: true}
 	if t.check("closed", errs.LoginDenied, unless(!role.Closed, "a restore brought the role back")) && s.judge(ctx, t, string(token.Proof)) != nil {
 		return nil
 	}

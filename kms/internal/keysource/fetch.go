@@ -72,7 +72,7 @@ func (r *remote) get(ctx context.Context, url string) ([]byte, error) {
 		return nil, fmt.Errorf("%.200q is not a URL", url)
 	}
 	req.Header.Set("Accept", "application/json, application/jwk-set+json")
-	resp, err := r.client.Do(req)
+	resp, err := r.client.Do(req, outbound.Caller{})
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,7 +22,7 @@ import (
 const (
 	Timeout    = 5 * time.Second // for one request, from its wait for a connection to its last byte
 	MaxBody    = 256 << 10       // bytes of a response
-	MaxPending = 128             // requests that run or wait
+	MaxPending = 128             // requests that run or wait, for authenticated and for unauthenticated callers each
 
 	maxConnections = 16 // to one host
 )
@@ -41,7 +40,7 @@ var (
 type Client struct {
 	policy          Policy
 	direct, proxied *http.Transport
-	pending         atomic.Int32
+	queue           queue
 }
 
 // Response is a complete response.
@@ -98,16 +97,16 @@ func parseRoots(text string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// Do sends a request and reads the response, whose status may be any but a redirect. An error begins
-// with the host, and quotes nothing else of the request. It may describe the node's network, so it is
+// Do sends a request for a caller and reads the response, whose status may be any but a redirect. An error
+// begins with the host, and quotes nothing else of the request. It may describe the node's network, so it is
 // for operators and not for unauthenticated clients.
-func (c *Client) Do(req *http.Request) (*Response, error) {
+func (c *Client) Do(req *http.Request, from Caller) (*Response, error) {
 	if err := c.policy.CheckURL(req.URL.String()); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeoutCause(req.Context(), Timeout, ErrTimeout)
 	defer cancel()
-	resp, err := c.roundTrip(req.WithContext(ctx))
+	resp, err := c.roundTrip(req.WithContext(ctx), from)
 	if ctx.Err() != nil { // also without an error: a server that sees the hang-up may still end its body in good form
 		err = context.Cause(ctx)
 	}
@@ -117,10 +116,11 @@ func (c *Client) Do(req *http.Request) (*Response, error) {
 	return resp, nil
 }
 
-func (c *Client) roundTrip(req *http.Request) (*Response, error) {
-	defer c.pending.Add(-1)
-	if c.pending.Add(1) > MaxPending {
-		return nil, ErrBusy
+func (c *Client) roundTrip(req *http.Request, from Caller) (*Response, error) {
+	t := c.queue.enter(from, req.URL.Host)
+	defer c.queue.leave(t)
+	if err := t.wait(req.Context()); err != nil {
+		return nil, err
 	}
 	transport := c.direct
 	if proxy, err := c.proxied.Proxy(req); proxy != nil || err != nil {

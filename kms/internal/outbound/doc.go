@@ -6,7 +6,9 @@
 // Private networks are allowed, since most such servers are in one.
 //
 // Every request is bounded in time and size, and so is their number, because unauthenticated clients
-// cause them. HTTPS_PROXY and NO_PROXY apply. The proxy is the operator's, so its own address is not
+// cause them. When requests have to wait, each [Caller] gets an equal share of the connections.
+//
+// HTTPS_PROXY and NO_PROXY apply. The proxy is the operator's, so its own address is not
 // judged. It resolves names itself, so it must refuse those that lead to a metadata service.
 //
 // Start reading at [Client.Do] and [Policy.CheckAddress].

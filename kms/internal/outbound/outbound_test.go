@@ -80,7 +80,7 @@ func get(ctx context.Context, c *Client, url string) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Do(req)
+	return c.Do(req, Caller{})
 }
 
 func TestResponsesAreBounded(t *testing.T) {
@@ -125,8 +125,8 @@ func TestRequestsDoNotPileUp(t *testing.T) {
 		t.Errorf("the first to end: %v", err)
 	}
 	cancel()
-	if requests.Wait(); c.pending.Load() != 0 {
-		t.Errorf("%d requests still count", c.pending.Load())
+	if requests.Wait(); len(c.queue.tickets) != 0 {
+		t.Errorf("%d requests still count", len(c.queue.tickets))
 	}
 }
 
