@@ -11,20 +11,32 @@ import (
 	"time"
 )
 
+// Pace slows down Lines. The zero value reads at full speed.
+type Pace struct {
+	Yield bool // yield to requests, as Scan does
+
+	// Pause, if set, is called about every thousand lines with the time that they took. It returns the minimum
+	// time to pause. A pause doesn't count against the time that scans share, so it slows down no other reader.
+	Pause func(work time.Duration) time.Duration
+}
+
 // Lines passes the lines of the segments that should hold seqs to visit, as they stand in the files:
 // unparsed, without their line breaks, and without regard to any index. seq is the number with which a
 // line begins, or 0. A line that is longer than any record is passed as nil. What cannot be decompressed
 // is left out, as is a segment that is gone or Unreadable.
 //
-// If paced is set, it yields to requests as Scan does. It returns the error of ctx, or an error if the
-// log cannot be read.
-func (l *Log) Lines(ctx context.Context, seqs Span, paced bool, visit func(seq uint64, line []byte)) error {
+// It returns the error of ctx, or an error if the log cannot be read.
+func (l *Log) Lines(ctx context.Context, seqs Span, pace Pace, visit func(seq uint64, line []byte)) error {
 	resumed := time.Now()
 	pause := func() error {
-		if !paced {
-			return ctx.Err()
+		var wait time.Duration
+		work := time.Since(resumed)
+		if pace.Yield {
+			wait, _ = l.archive.pacer.charge(l.usage(), work)
 		}
-		wait, _ := l.archive.pacer.charge(l.usage(), time.Since(resumed))
+		if pace.Pause != nil {
+			wait = max(wait, pace.Pause(work))
+		}
 		defer func() { resumed = time.Now() }()
 		return sleep(ctx, wait)
 	}

@@ -2,10 +2,13 @@ package audit
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"golang.org/x/mod/sumdb/tlog"
 )
@@ -41,7 +44,7 @@ func TestLinesAreThoseOfTheFiles(t *testing.T) {
 			mustAppend(t, l, &Record{})
 			must(t, c.tamper(filepath.Join(logDir(l), segmentName(second, plainSuffix))))
 			var got []uint64
-			must(t, l.Lines(t.Context(), Span{1, l.Committed()}, true, func(seq uint64, _ []byte) { got = append(got, seq) }))
+			must(t, l.Lines(t.Context(), Span{1, l.Committed()}, Pace{Yield: true}, func(seq uint64, _ []byte) { got = append(got, seq) }))
 			if !slices.Equal(got, c.want) {
 				t.Errorf("seqs %v, want %v", got, c.want)
 			}
@@ -63,7 +66,7 @@ func TestLeavesAreTheHashesOfTheLines(t *testing.T) {
 		got = append(got, run.Hashes...)
 	}
 	last := uint64(len(got))
-	must(t, l.Lines(t.Context(), Span{1, last}, false, func(_ uint64, line []byte) { want = append(want, tlog.RecordHash(line)) }))
+	must(t, l.Lines(t.Context(), Span{1, last}, Pace{}, func(_ uint64, line []byte) { want = append(want, tlog.RecordHash(line)) }))
 	if !slices.Equal(got, want) || last < 3000 {
 		t.Errorf("%d leaves differ from %d lines", len(got), len(want))
 	}
@@ -93,5 +96,18 @@ func TestALogWithATreePrunesOnlyWhatIsAnnounced(t *testing.T) {
 	l.BeforePruning(func(seq uint64) bool { return seq == last })
 	if archiveNow(t, l); l.Stats().Pruned != 1 {
 		t.Error("not pruned after the announcement")
+	}
+}
+
+func TestLinesPauses(t *testing.T) {
+	t.Parallel()
+	l := mustOpen(t, Options{Dir: t.TempDir()})
+	mustAppend(t, l, &Record{})
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	pace := Pace{Pause: func(time.Duration) time.Duration { return time.Hour }}
+	err := l.Lines(ctx, Span{1, l.Committed()}, pace, func(uint64, []byte) { t.Error("a line was read during the pause") })
+	if !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("got %v", err)
 	}
 }

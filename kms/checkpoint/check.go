@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -12,18 +11,8 @@ import (
 	"github.com/signet-kms/signet/client/auditproof"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/kms/state/auditstate"
-)
-
-// The background check waits restFactor times as long as it took, within these bounds.
-const (
-	restFactor = 100
-	minRest    = 10 * time.Minute
-	maxRest    = 7 * 24 * time.Hour
-
-	recentRecords = 200_000 // it looks at these first
 )
 
 // Options narrows a comparison. The zero value compares all records at full speed.
@@ -35,6 +24,8 @@ type Options struct {
 	// Visit, if set, gets each line that is compared, without its line break. It may get a line more
 	// than once. Only the result tells whether the lines were authentic.
 	Visit func(seq uint64, line []byte)
+
+	pause func(work time.Duration) time.Duration // set only by the self-check; see audit.Pace
 }
 
 // Check is the result of comparing the files with a tree.
@@ -176,7 +167,7 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 		pass := func(repair *merkle.Result) (*merkle.Comparison, *merkle.Result, error) {
 			c := s.log.Tree(t.ID).Compare(t.First, from, heads)
 			c.Repair(repair)
-			err := s.log.Lines(ctx, audit.Span(c.Seqs()), o.Paced, func(seq uint64, line []byte) {
+			err := s.log.Lines(ctx, audit.Span(c.Seqs()), audit.Pace{Yield: o.Paced, Pause: o.pause}, func(seq uint64, line []byte) {
 				if c.Line(seq, line); o.Visit != nil && c.Seqs().Has(seq) {
 					o.Visit(seq, line)
 				}
@@ -235,63 +226,4 @@ func (s *Service) markMissing(ctx context.Context, r *merkle.Result) error {
 		s.say.Warn("the audit log could not be searched for notes of missing records", "error", err)
 	}
 	return ctx.Err()
-}
-
-// RunChecks compares the files with the trees after each unseal, when the log notices a loss, when the
-// cluster can first record repairs, and otherwise periodically, with about one percent of one core.
-func (s *Service) RunChecks(ctx context.Context) {
-	type cause struct {
-		serving, missing uint64
-		damaged          int
-		repairs          bool
-	}
-	var last cause
-	var due time.Time
-	for ; ctx.Err() == nil; clock.Sleep(ctx, retry) {
-		stats := s.log.Stats()
-		v, err := s.view()
-		now := cause{s.node.Replica.ServingPeriod.Load(), stats.Missing, stats.Damaged, err == nil && v.AtLevel(auditstate.RepairLevel)}
-		if err != nil || now == last && time.Now().Before(due) {
-			continue
-		}
-		began := time.Now()
-		switch err := s.checkAll(ctx); {
-		case err == nil:
-			last, due = now, time.Now().Add(min(max(restFactor*time.Since(began), minRest), maxRest))
-		case errors.Is(err, errBusy) || errors.Is(err, errs.Sealed) || errors.Is(err, errs.NoLease):
-		case ctx.Err() == nil:
-			s.say.Warn("the audit log could not be compared with its checkpoint; trying again", "error", err)
-			last, due = now, time.Now().Add(max(time.Minute, time.Since(began)))
-		}
-	}
-}
-
-// checkAll goes on if the checkpoint fails: the cluster's last head is as binding as a new one.
-func (s *Service) checkAll(ctx context.Context) error {
-	if _, err := s.latest(ctx); err != nil {
-		return err
-	}
-	want := s.log.Committed()
-	if t, err := s.Checkpoint(ctx); err == nil && t.Last() < want {
-		return errBusy
-	}
-	v, err := s.latest(ctx)
-	if err != nil {
-		return err
-	}
-	t := s.current(v)
-	if t == nil {
-		return errBusy
-	}
-	if t.Head.Size > 2*recentRecords {
-		if _, err := s.Check(ctx, t, Options{From: t.Last() - recentRecords, Paced: true}); err != nil {
-			return err
-		}
-	}
-	for _, t := range slices.Backward(s.Local(v)) {
-		if _, err := s.Check(ctx, t, Options{Paced: true}); err != nil {
-			return err
-		}
-	}
-	return nil
 }
