@@ -1,12 +1,14 @@
 package kubeauth_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 )
 
@@ -24,7 +26,7 @@ func TestMadeUpTokensCrowdOutOnlyTheirOwnAddress(t *testing.T) {
 	token := f.login(jwt(nil))
 
 	var requests sync.WaitGroup
-	ended := make(chan string, outbound.MaxPending+3)
+	ended := make(chan string, outbound.MaxPending+2)
 	for range outbound.MaxPending + 1 {
 		c := f.begin()
 		requests.Go(func() {
@@ -35,12 +37,14 @@ func TestMadeUpTokensCrowdOutOnlyTheirOwnAddress(t *testing.T) {
 	if detail := <-ended; !strings.Contains(detail, outbound.ErrBusy.Error()) {
 		t.Errorf("the login that found no place: %q", detail)
 	}
-	requests.Go(func() { // from the same address as the made-up tokens
-		if err := f.renew(token); err != nil {
-			t.Errorf("the renewal: %v", err)
-		}
-		ended <- ""
-	})
+	// The renewals come from the same address. Once one is rejected, all the others are waiting in their own places.
+	renewals := make(chan error, outbound.MaxPending+1)
+	for range cap(renewals) {
+		requests.Go(func() { renewals <- f.renew(token) })
+	}
+	if err := <-renewals; !errors.Is(err, errs.Busy) {
+		t.Errorf("the renewal that found no place: %v", err)
+	}
 	requests.Go(func() {
 		c := f.Begin("POST", "auth/k8s/login", "192.0.2.1")
 		if _, err := f.loginOn(c, "web", jwt(nil)); err != nil {
@@ -51,4 +55,7 @@ func TestMadeUpTokensCrowdOutOnlyTheirOwnAddress(t *testing.T) {
 	<-ended // the login has taken the place of a made-up token
 	close(answer)
 	requests.Wait()
+	for range outbound.MaxPending {
+		f.Succeeds(<-renewals)
+	}
 }
