@@ -52,8 +52,12 @@ func TestALongProjectPathIsNotAShare(t *testing.T) {
 	if m.want("a long path", o, "", ""); o.info.DisplayName != "ci-"+project {
 		t.Errorf("the token's name is %q", o.info.DisplayName)
 	}
-	o = m.login("r", m.issuer.Token(object{"project_path": m.Share[1:]}))
-	if !errors.Is(o.err, errs.LoginRefused) || !strings.Contains(o.err.Error(), `"project"`) || strings.Contains(string(m.AuditLog()), m.Share[30:60]) {
-		t.Errorf("a damaged share as a claim: %v", o.err)
+	o = m.login("r", m.issuer.Token(object{"project_path": m.Share}))
+	if !errors.Is(o.err, errs.LoginRefused) || !strings.Contains(o.err.Error(), `"project"`) {
+		t.Errorf("a share as a claim: %v", o.err)
+	}
+	m.want("a damaged share as a claim", m.login("r", m.issuer.Token(object{"project_path": m.Share[1:]})), "", "")
+	if strings.Contains(string(m.AuditLog()), m.Share[30:60]) {
+		t.Error("the audit log has a part of the share")
 	}
 }

@@ -167,19 +167,20 @@ func WithLogin(fields, metadata map[string]string, name string) map[string]strin
 		if fields == nil {
 			fields = make(map[string]string, len(metadata)+1)
 		}
-		fields["login"] = name
+		fields["login"] = Scrub(name)
 	}
 	return WithIdentity(fields, metadata)
 }
 
 // WithIdentity adds the metadata of an external login to a record's fields, which may be nil, as "metadata.KEY".
+// It scrubs them, because the records of a login are written without an Admission.
 func WithIdentity(fields, metadata map[string]string) map[string]string {
 	if len(metadata) != 0 && fields == nil {
 		fields = make(map[string]string, len(metadata))
 	}
 	for key, value := range metadata {
 		if key != "role_name" { // each method has the role under a key of its own
-			fields["metadata."+key] = value
+			fields["metadata."+Scrub(key)] = Scrub(value)
 		}
 	}
 	return fields
