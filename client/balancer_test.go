@@ -140,3 +140,18 @@ func TestSealedIsNotRetriedForACeremonyOrWithoutRetries(t *testing.T) {
 		}
 	}
 }
+
+// Over HTTP/2, a proxy or an older node can keep the connection open although the node is sealed.
+func TestSealedOnAConnectionThatStaysOpenIsRetriedOnlyAFewTimes(t *testing.T) {
+	t.Parallel()
+	c, b := connectBalanced(t, Config{Retry: Retry{Attempts: 100}}, true)
+	only := b.add(both)
+	if err := doRead(c); err != nil {
+		t.Fatal(err)
+	}
+	only.handler.Store(refuse(503, wire.Sealed))
+	only.requests.Store(0)
+	if err := doRead(c); !errors.Is(err, ErrSealed) || only.requests.Load() > 1+maxReconnects {
+		t.Errorf("got %v after %d requests", err, only.requests.Load())
+	}
+}

@@ -19,6 +19,7 @@ type failover struct {
 	at int // index of the node being tried
 
 	attempts      int           // attempts made so far
+	reconnects    int           // immediate retries on a new connection to the only address
 	rounds        int           // completed rounds; a round is one pass over the nodes
 	tried         []bool        // tried[i] is true if node i is skipped for the rest of this round
 	limited       []bool        // limited[i] is true if node i rate-limited the call
@@ -30,6 +31,10 @@ type failover struct {
 }
 
 const noWait = time.Duration(-1)
+
+// maxReconnects limits a call's immediate retries. An HTTP proxy in front of a sealed node keeps the
+// client's connection open, so without a limit those retries would never end.
+const maxReconnects = 3
 
 func (c *Client) newFailover(cl call) *failover {
 	n := len(c.nodes.all)
@@ -71,9 +76,10 @@ func (f *failover) next(err error, got *response) (time.Duration, bool) {
 	if class == permanent || f.attempts >= f.maxAttempts() {
 		return 0, false
 	}
-	if class == nodeSpecific && got != nil && got.reused && len(f.tried) == 1 && !f.cl.pinned {
+	if class == nodeSpecific && got != nil && got.reused && len(f.tried) == 1 && !f.cl.pinned && f.reconnects < maxReconnects {
 		// The only address may be a load balancer that chose this node before it was sealed. The node has
 		// closed the connection, so an immediate retry lets the load balancer choose again.
+		f.reconnects++
 		return 0, true
 	}
 	f.tried[f.at] = true
