@@ -66,6 +66,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 		if v, err = s.latest(ctx); err != nil {
 			return c, err
 		}
+		o.pause = nil // a finding must not wait for a second paced comparison
 		again, err := s.compare(ctx, v, t, o)
 		if err != nil {
 			return nil, err
@@ -187,7 +188,8 @@ func (s *Service) compare(ctx context.Context, v *replica.View, t *auditstate.Tr
 			return nil, err
 		}
 		if s.pruned(current) >= from && (len(r.Problems) > 0 || r.Stale) {
-			continue // pruning has overtaken the comparison
+			o.pause = nil // pruning has overtaken the comparison, and could overtake a paced one every time
+			continue
 		}
 		if r.Stale && r.Derived {
 			if _, _, err := pass(r); err != nil {
