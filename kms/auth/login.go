@@ -80,7 +80,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	warnOfPolicies(c, &c.Warnings, record.Policies)
 	rec := l.record(c, "auth/"+m.Type+"/login")
 	if m.IsExternal() {
-		rec.DisplayName, rec.Fields = gate.Scrub(record.DisplayName), gate.WithIdentity(rec.Fields, record.Meta)
+		rec.DisplayName, rec.Fields = record.DisplayName, gate.WithIdentity(rec.Fields, record.Meta)
 	}
 	issued := &record
 	if l.Role.rules().YieldsBatch(m) {

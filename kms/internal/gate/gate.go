@@ -167,7 +167,7 @@ func WithLogin(fields, metadata map[string]string, name string) map[string]strin
 		if fields == nil {
 			fields = make(map[string]string, len(metadata)+1)
 		}
-		fields["login"] = Scrub(name)
+		fields["login"] = name
 	}
 	return WithIdentity(fields, metadata)
 }
