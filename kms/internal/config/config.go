@@ -67,7 +67,11 @@ type Config struct {
 	Peers       []Peer // if there are any, a new node waits to join their cluster
 
 	Seals []seal.Wrapper // external KMSs for auto-unseal; if empty, only shares unseal the node
+
+	OutboundTimeout time.Duration // set only by tests; see outbound.Policy
 }
 
 // Outbound returns the policy for connections to servers that are named through the API.
-func (c *Config) Outbound() outbound.Policy { return outbound.Policy{Loopback: c.Loopback, Dev: c.Dev} }
+func (c *Config) Outbound() outbound.Policy {
+	return outbound.Policy{Loopback: c.Loopback, Dev: c.Dev, Timeout: c.OutboundTimeout}
+}

@@ -60,6 +60,7 @@ func (n *Node) Open() {
 		Store:  raftstore.Options{Dir: filepath.Join(n.Dir, "raft"), Dev: true},
 		Audit:  audit.Options{Dir: filepath.Join(n.Dir, "audit"), Durability: audit.DurabilityOS, KeepSize: n.KeepSize},
 		Logger: hclog.NewNullLogger(), Version: "0.0.0-test", Witnesses: n.Witnesses, Loopback: true,
+		OutboundTimeout: time.Minute, // a busy machine must not end a request that a test holds open
 	})
 	if err != nil {
 		n.T.Fatal(err)

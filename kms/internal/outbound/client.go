@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -59,7 +60,7 @@ func New(p Policy, caPEM string) (*Client, error) {
 	}
 	transport := func(dialer *net.Dialer) *http.Transport {
 		return &http.Transport{
-			DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{RootCAs: roots}, TLSHandshakeTimeout: Timeout,
+			DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{RootCAs: roots}, TLSHandshakeTimeout: cmp.Or(p.Timeout, Timeout),
 			MaxConnsPerHost: maxConnections, MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 		}
 	}
@@ -104,7 +105,7 @@ func (c *Client) Do(req *http.Request, from Caller) (*Response, error) {
 	if err := c.policy.CheckURL(req.URL.String()); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeoutCause(req.Context(), Timeout, ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(req.Context(), cmp.Or(c.policy.Timeout, Timeout), ErrTimeout)
 	defer cancel()
 	resp, err := c.roundTrip(req.WithContext(ctx), from)
 	if ctx.Err() != nil { // also without an error: a server that sees the hang-up may still end its body in good form

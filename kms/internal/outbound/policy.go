@@ -7,12 +7,15 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Policy says where a node may connect. The zero value allows no loopback address.
 type Policy struct {
 	Loopback bool // loopback addresses are allowed, with TLS
 	Dev      bool // loopback addresses are allowed, also without TLS
+
+	Timeout time.Duration // replaces the constant Timeout if it isn't zero; for tests that hold requests open
 }
 
 // ErrAddress marks a destination that the policy refuses.
