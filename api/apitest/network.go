@@ -3,18 +3,20 @@ package apitest
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/signet-kms/signet/api/apitest/link"
 )
 
 // Network puts each node of a cluster in its own network namespace, connected by a router. Each
-// direction between two nodes can be cut separately, which silently drops its packets. A node's API
-// listens on its own loopback, so the harness can always reach it.
+// direction between two nodes can be cut separately, which silently drops its packets. For delays and
+// silent connections, see [Network.Links]. A node's API listens on its own loopback, so the harness
+// can always reach it.
 //
 // The namespaces disappear with the test's files and processes, however the test ends. A Network is
 // safe for concurrent use.
@@ -24,7 +26,8 @@ type Network struct {
 
 	mu    sync.Mutex
 	nodes []*os.File
-	cuts  map[[2]int]bool
+	rules map[string]bool // selector → whether the router drops the matching packets
+	links []*link.Link
 }
 
 // NewNetwork creates an empty network. It skips the test if this process may not create network
@@ -34,7 +37,7 @@ func NewNetwork(t testing.TB) *Network {
 	if _, err := exec.LookPath("ip"); err != nil {
 		t.Skip("ip (iproute2) is not installed")
 	}
-	w := &Network{t: t, cuts: map[[2]int]bool{}}
+	w := &Network{t: t, rules: map[string]bool{}}
 	var err error
 	if w.router, err = newNamespace(); err != nil {
 		t.Skipf("network namespaces cannot be made here: %v", err)
@@ -53,6 +56,9 @@ func NewNetwork(t testing.TB) *Network {
 func (w *Network) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, l := range w.links {
+		l.Close()
+	}
 	for _, ns := range w.nodes {
 		_ = ns.Close()
 	}
@@ -97,10 +103,10 @@ func (w *Network) ip(ns *os.File, args string) {
 }
 
 // Cut drops all packets in one direction between two nodes.
-func (w *Network) Cut(from, to *Node) { w.set(from, to, true) }
+func (w *Network) Cut(from, to *Node) { w.drop(between(from, to), true) }
 
 // Reconnect undoes Cut.
-func (w *Network) Reconnect(from, to *Node) { w.set(from, to, false) }
+func (w *Network) Reconnect(from, to *Node) { w.drop(between(from, to), false) }
 
 // Isolate cuts a node from all others, both ways.
 func (w *Network) Isolate(n *Node, others ...*Node) {
@@ -112,33 +118,51 @@ func (w *Network) Isolate(n *Node, others ...*Node) {
 	}
 }
 
-// Heal undoes all cuts between the nodes.
+// BlockPort drops all packets to a node's cluster port, as a firewall does. The connections that the
+// node itself opens keep working.
+func (w *Network) BlockPort(n *Node) { w.drop(toPortOf(n), true) }
+
+// Heal undoes all cuts between the nodes, and unblocks their ports.
 func (w *Network) Heal(nodes ...*Node) {
 	for _, a := range nodes {
+		w.drop(toPortOf(a), false)
 		for _, b := range nodes {
 			w.Reconnect(a, b)
 		}
 	}
 }
 
-func (w *Network) set(from, to *Node, cut bool) {
+func between(from, to *Node) string {
+	return fmt.Sprintf("from %s to %s", networkHost(from.place), networkHost(to.place))
+}
+
+func toPortOf(n *Node) string {
+	host, port, _ := net.SplitHostPort(n.clusterAddr)
+	return fmt.Sprintf("to %s ipproto tcp dport %s", host, port)
+}
+
+// drop starts or stops dropping the packets that match a selector of ip-rule(8).
+func (w *Network) drop(selector string, on bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	way := [2]int{from.place, to.place}
-	if w.cuts[way] == cut {
+	if w.rules[selector] == on {
 		return
 	}
-	w.cuts[way] = cut
+	w.rules[selector] = on
 	verb := "del"
-	if cut {
+	if on {
 		verb = "add"
 	}
-	w.ip(w.router, fmt.Sprintf("rule %s from %s to %s blackhole", verb, networkHost(from.place), networkHost(to.place)))
+	w.ip(w.router, fmt.Sprintf("rule %s %s blackhole", verb, selector))
 }
 
 // dial connects from within the node's namespace.
-func (n *Node) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
-	err = inNamespace(n.namespace, func() error {
+func (n *Node) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return dialFrom(ctx, n.namespace, network, address)
+}
+
+func dialFrom(ctx context.Context, ns *os.File, network, address string) (conn net.Conn, err error) {
+	err = inNamespace(ns, func() error {
 		conn, err = (&net.Dialer{}).DialContext(ctx, network, address)
 		return err
 	})
@@ -161,84 +185,6 @@ func (n *Node) apiFrom(other *Node) string {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	n.t.Cleanup(func() { _ = l.Close() })
-	go func() {
-		for {
-			in, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				defer func() { _ = in.Close() }()
-				out, err := other.dial(context.Background(), "tcp", other.o.listen)
-				if err != nil {
-					return
-				}
-				go func() {
-					_, _ = io.Copy(out, in)
-					_ = out.Close()
-				}()
-				_, _ = io.Copy(in, out)
-			}()
-		}
-	}()
+	n.t.Cleanup(link.New(l, func(ctx context.Context) (net.Conn, error) { return other.dial(ctx, "tcp", other.o.listen) }).Close)
 	return "http://" + l.Addr().String()
-}
-
-// Proxy intercepts one node's connections to another node's cluster port. It passes both ends of
-// each connection to the carry function, which must copy between them and return when both are
-// closed. Open connections break when Proxy is called, and again when stop is called.
-func (w *Network) Proxy(from, to *Node, carry func(in, out net.Conn)) (stop func()) {
-	w.t.Helper()
-	host := networkHost(to.place)
-	// Add the destination's IP address to the sending node's loopback interface, so that the
-	// sender's connections reach the proxy instead.
-	w.ip(from.namespace, "addr add "+host+"/32 dev lo")
-	var l net.Listener
-	err := inNamespace(from.namespace, func() (err error) {
-		l, err = net.Listen("tcp", to.clusterAddr)
-		return err
-	})
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	var mu sync.Mutex
-	open, stopped := map[net.Conn]bool{}, false
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for {
-			in, err := l.Accept()
-			if err != nil {
-				return
-			}
-			var out net.Conn
-			err = inNamespace(w.router, func() (err error) {
-				out, err = (&net.Dialer{}).DialContext(w.t.Context(), "tcp", to.clusterAddr)
-				return err
-			})
-			mu.Lock()
-			if err != nil || stopped {
-				_ = in.Close()
-				if out != nil {
-					_ = out.Close()
-				}
-				mu.Unlock()
-				continue
-			}
-			open[in], open[out] = true, true
-			mu.Unlock()
-			wg.Go(func() { carry(in, out) })
-		}
-	})
-	return func() {
-		_ = l.Close()
-		mu.Lock()
-		stopped = true
-		for c := range open {
-			_ = c.Close()
-		}
-		mu.Unlock()
-		w.ip(from.namespace, "addr del "+host+"/32 dev lo")
-		wg.Wait()
-	}
 }

@@ -2,9 +2,7 @@ package faultrun
 
 import (
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,81 +10,38 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/link"
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// slowNetwork puts a delaying proxy between every pair of nodes. The delays also simulate packet
+// slowNetwork delays the traffic between every pair of nodes. The delays also simulate packet
 // loss, which TCP turns into delay.
 //
 // The cluster must stay correct, but is not expected to make progress. A round trip takes at least
 // a second, and a leader steps down after half a second without a majority.
 func slowNetwork(r *run) {
 	at := time.Now()
-	var stops []func()
-	for _, from := range r.members() {
-		for _, to := range r.others(from) {
-			stops = append(stops, r.net.Proxy(from, to, delayingProxy(rand.New(rand.NewPCG(r.seed, uint64(len(stops)))))))
+	links := r.net.Links(r.members()...)
+	for i, from := range r.members() {
+		for j, to := range r.others(from) {
+			links.From(from).To(to).Each(func(l *link.Link) { l.SetDelay(lossyDelay(rand.New(rand.NewPCG(r.seed, uint64(2*i+j))))) })
 		}
 	}
 	time.Sleep(20 * time.Second)
-	for _, stop := range stops {
-		stop()
-	}
+	links.SetRoundTrip(0)
 	r.measureRecovery(at, nil)
 	r.settle()
 }
 
-// delayingProxy returns a proxy that delays traffic in both directions by 500 ms. To simulate
-// retransmission, it delays 30% of the data chunks by another 500 ms, which also holds up later
-// chunks.
-func delayingProxy(random *rand.Rand) func(in, out net.Conn) {
-	var mu sync.Mutex
-	late := func() time.Duration {
-		mu.Lock()
-		defer mu.Unlock()
+// lossyDelay delays traffic by 500 ms. To simulate retransmission, it delays 30% of the data chunks
+// by another 500 ms, which also holds up later chunks.
+func lossyDelay(random *rand.Rand) func() time.Duration {
+	return func() time.Duration {
 		d := 500 * time.Millisecond
 		for random.IntN(10) < 3 {
 			d += 500 * time.Millisecond
 		}
 		return d
-	}
-	return func(in, out net.Conn) {
-		var wg sync.WaitGroup
-		wg.Go(func() { delayed(in, out, late) })
-		wg.Go(func() { delayed(out, in, late) })
-		wg.Wait()
-	}
-}
-
-type piece struct {
-	due  time.Time
-	data []byte
-}
-
-func delayed(from, to net.Conn, late func() time.Duration) {
-	pieces := make(chan piece, 1024)
-	go func() {
-		defer close(pieces)
-		for {
-			b := make([]byte, 16<<10)
-			n, err := from.Read(b)
-			if n > 0 {
-				pieces <- piece{time.Now().Add(late()), b[:n]}
-			}
-			if err != nil {
-				return
-			}
-		}
-	}()
-	for p := range pieces {
-		time.Sleep(time.Until(p.due))
-		if _, err := to.Write(p.data); err != nil {
-			break
-		}
-	}
-	_ = to.Close()
-	_ = from.Close()
-	for range pieces { // drain the channel, so that the reading goroutine can exit
 	}
 }
 
@@ -145,19 +100,6 @@ func (r *run) fillLog() {
 	time.Sleep(11 * time.Second) // raft checks every 5 to 10 s whether a snapshot is due
 }
 
-// forward copies data both ways. When either direction ends, it closes both connections.
-func forward(in, out net.Conn) {
-	var wg sync.WaitGroup
-	for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
-		wg.Go(func() {
-			_, _ = io.Copy(way[1], way[0])
-			_ = in.Close()
-			_ = out.Close()
-		})
-	}
-	wg.Wait()
-}
-
 // lagCut repeatedly breaks the connection while a lagging follower receives a snapshot.
 func lagCut(r *run) {
 	leader := r.leader()
@@ -169,32 +111,11 @@ func lagCut(r *run) {
 	if r.leader() != leader {
 		r.t.Fatal("the leader changed; run the scenario again")
 	}
-	cuts := &atomic.Int64{}
-	// Both directions need a proxy. The leader-to-follower proxy takes over the follower's IP
-	// address on the leader's loopback interface. On a direct connection from the follower, the
-	// leader's replies would therefore go to loopback and never reach the follower.
-	stopBack := r.net.Proxy(n, leader, func(in, out net.Conn) { forward(in, out) })
-	stop := r.net.Proxy(leader, n, func(in, out net.Conn) {
-		if cuts.Load() >= 4 {
-			forward(in, out)
-			return
-		}
-		defer func() { _ = in.Close(); _ = out.Close() }()
-		go func() {
-			_, _ = io.Copy(in, out)
-			_ = in.Close()
-		}()
-		if sent, _ := io.CopyN(out, in, 150<<10); sent == 150<<10 {
-			cuts.Add(1)
-		}
-	})
+	stream := r.net.Links(leader, n)[[2]*apitest.Node{leader, n}]
+	stream.BreakAfter(150 << 10)
 	r.resume(n)
+	r.eventually("four snapshot streams are cut", func() bool { return stream.Broken() >= 4 })
+	stream.BreakAfter(0)
 	r.settle()
-	stop()
-	stopBack()
-	r.settle()
-	r.res.notes = fmt.Sprintf("%d streams were cut", cuts.Load())
-	if cuts.Load() < 4 {
-		r.t.Errorf("%d streams were cut: the scenario proves nothing", cuts.Load())
-	}
+	r.res.notes = fmt.Sprintf("%d streams were cut", stream.Broken())
 }
