@@ -129,7 +129,7 @@ func (b *recorder) count() (applies, restores int) {
 // testTimeout bounds the wait for an event that must happen.
 const testTimeout = 20 * time.Second
 
-func testContext(t *testing.T) context.Context {
+func testContext(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
@@ -171,7 +171,7 @@ func waitReady(t *testing.T, s *Store) {
 	}
 }
 
-func propose(t *testing.T, s *Store, entries ...string) {
+func propose(t testing.TB, s *Store, entries ...string) {
 	t.Helper()
 	for _, e := range entries {
 		if _, err := s.Propose(testContext(t), []byte(e)); err != nil {
@@ -180,7 +180,7 @@ func propose(t *testing.T, s *Store, entries ...string) {
 	}
 }
 
-func closeStore(t *testing.T, s *Store) {
+func closeStore(t testing.TB, s *Store) {
 	t.Helper()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -207,14 +207,14 @@ func fatalOf(t *testing.T, s *Store) error {
 	}
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func waitFor(t *testing.T, desc string, cond func() bool) {
+func waitFor(t testing.TB, desc string, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(testTimeout); !cond(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {

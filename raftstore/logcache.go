@@ -19,6 +19,17 @@ func (c cachedLog) GetLog(index uint64, l *raft.Log) error {
 	return c.LogCache.GetLog(index, l)
 }
 
+// DeleteRange implements raft.LogStore. A leader deletes only to compact its log, and then keeps the entries that a
+// lagging follower is about to need. Otherwise a distant follower would have to install every snapshot.
+func (c cachedLog) DeleteRange(first, last uint64) error {
+	if r := c.store.raft.Load(); r != nil && r.State() == raft.Leader {
+		if last = c.store.appends.compactable(last); last < first {
+			return nil
+		}
+	}
+	return c.LogCache.DeleteRange(first, last)
+}
+
 // StoreLog implements raft.LogStore.
 func (c cachedLog) StoreLog(l *raft.Log) error { return c.StoreLogs([]*raft.Log{l}) }
 

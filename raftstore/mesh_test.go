@@ -18,7 +18,7 @@ type testCA struct {
 	key  *ecdsa.PrivateKey
 }
 
-func newTestCA(t *testing.T) *testCA {
+func newTestCA(t testing.TB) *testCA {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -30,7 +30,7 @@ func newTestCA(t *testing.T) *testCA {
 	return &testCA{cert, key}
 }
 
-func (ca *testCA) sign(t *testing.T, nodeID string, spki []byte) []byte {
+func (ca *testCA) sign(t testing.TB, nodeID string, spki []byte) []byte {
 	t.Helper()
 	public, err := x509.ParsePKIXPublicKey(spki)
 	must(t, err)
@@ -41,7 +41,7 @@ func (ca *testCA) sign(t *testing.T, nodeID string, spki []byte) []byte {
 
 // mesh is a test cluster connected over loopback sockets.
 type mesh struct {
-	t          *testing.T
+	t          testing.TB
 	ca         *testCA
 	memberList *MemberList
 	options    Options
@@ -50,13 +50,13 @@ type mesh struct {
 	machines   []*recorder
 }
 
-func newMesh(t *testing.T, n int) *mesh {
+func newMesh(t testing.TB, n int) *mesh {
 	t.Helper()
 	return newMeshWith(t, n, Options{})
 }
 
 // newMeshWith is like newMesh but opens every node with o.
-func newMeshWith(t *testing.T, n int, o Options) *mesh {
+func newMeshWith(t testing.TB, n int, o Options) *mesh {
 	t.Helper()
 	c := &mesh{t: t, ca: newTestCA(t), options: o}
 	c.memberList = &MemberList{ClusterID: "11111111-2222-4333-8444-555555555555", Epoch: 1, CA: c.ca.cert.Raw}

@@ -73,7 +73,8 @@ type Options struct {
 	SnapshotInterval time.Duration
 
 	// TrailingLogs is the number of log entries that compaction keeps, so that a slightly lagging
-	// follower can catch up without a snapshot. The default is 512.
+	// follower can catch up without a snapshot. The default is 512. A leader keeps up to
+	// maxHeldLogs more for a follower that is still accepting appends.
 	TrailingLogs uint64
 
 	// commitTimeout is the idle time after which raft resends the commit index. The default is

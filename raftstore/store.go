@@ -38,6 +38,7 @@ type Store struct {
 
 	queue          queue // proposals waiting for raft
 	pacer          *snapshotPacer
+	appends        appendSizer
 	enqueueTimeout time.Duration
 	drainTimeout   time.Duration
 	reserve        uint64 // free disk space, in bytes, required to accept a proposal
@@ -64,6 +65,7 @@ type Store struct {
 // node is a running raft instance.
 type node struct {
 	*raft.Raft
+	logs raft.LogStore // the log as raft reads it
 	// shutdown calls Raft.Shutdown once and always returns that call's future. The future of a
 	// second Raft.Shutdown call would not wait for raft's goroutines.
 	shutdown func() raft.Future
@@ -203,8 +205,9 @@ func (s *Store) start() error {
 	}
 	s.snapshots.onCreated, s.logStore.appended = s.pacer.tookSnapshot, s.pacer.appended
 	var r *raft.Raft
+	logs := cachedLog{recent, s}
 	err = runIsolated(func() (err error) {
-		r, err = raft.NewRaft(conf, s.fsm, cachedLog{recent, s}, s.logStore, s.snapshots, s.transport)
+		r, err = raft.NewRaft(conf, s.fsm, logs, s.logStore, s.snapshots, s.transport)
 		return err
 	})
 	if r == nil {
@@ -214,7 +217,7 @@ func (s *Store) start() error {
 		}
 		return fmt.Errorf("starting raft: %w", err)
 	}
-	n := &node{Raft: r, shutdown: sync.OnceValue(r.Shutdown)}
+	n := &node{Raft: r, logs: logs, shutdown: sync.OnceValue(r.Shutdown)}
 	s.raft.Store(n)
 	s.background.Go(func() { s.watchLeadership(r, notify) })
 	leasing, stop := context.WithCancel(context.Background())

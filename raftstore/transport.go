@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -216,15 +217,24 @@ var errTermOver = errors.New("this node's term as the leader is over")
 // the log between two reads, the request mixes two logs. The term rises before any overwrite, so a request that passes this
 // check after its reads comes from one log.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if r := t.store.raft.Load(); r == nil || r.CurrentTerm() != args.Term {
+	r := t.store.raft.Load()
+	if r == nil {
 		return errTermOver
 	}
+	full := t.resize(r, id, args)
+	if r.CurrentTerm() != args.Term {
+		return errTermOver
+	}
+	began := time.Now()
 	err := t.sendAppend(id, target, args, resp)
 	switch heartbeat := args.PrevLogEntry == 0 && len(args.Entries) == 0; {
 	case heartbeat && err == nil:
 		t.absent.answered(id)
 	case !heartbeat && err != nil:
+		t.store.appends.failed(id)
 		t.awaitReturn(id, args.Term)
+	case !heartbeat && resp.Success:
+		t.store.appends.accepted(id, args.PrevLogEntry+uint64(len(args.Entries)), full, time.Since(began))
 	}
 	return err
 }
