@@ -17,14 +17,24 @@ func (r *Replica) MayBeStale() bool {
 	return membership != nil && len(membership.Members) > 1
 }
 
-// freshTimeout bounds the wait in AwaitFresh.
-const freshTimeout = time.Second
+const (
+	// FenceTimeout is how long a node waits to catch up with the leader. That can take two lease requests and two appends,
+	// so about seven round trips.
+	FenceTimeout = 4 * time.Second
+
+	// freshTimeout bounds the wait in AwaitFresh for an index that the client named, or on a node that has no lease.
+	freshTimeout = time.Second
+)
 
 // AwaitFresh waits until the local state has reached the given log index. If latest is true, it
 // also waits until this node has caught up with the leader. Errors: errs.Sealed, errs.NoLease,
 // errs.IndexUnknown.
 func (r *Replica) AwaitFresh(ctx context.Context, index uint64, latest bool) error {
-	ctx, cancel := context.WithTimeout(ctx, freshTimeout)
+	timeout := freshTimeout
+	if latest && r.store.Leases().Held() {
+		timeout = FenceTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if latest {
 		leaderIndex, err := r.LeaderIndex(ctx)
