@@ -18,6 +18,10 @@ type reportRequests struct {
 // new revocation barrier send its request without waiting for an earlier request to finish.
 const maxReportRequests = 3
 
+// reportTimeout bounds one report request. A distant holder can need three round trips to apply the index, and a request that
+// times out costs a new connection.
+const reportTimeout = time.Second
+
 // reportRetryDelay is the pause after a failed report request.
 const reportRetryDelay = 50 * time.Millisecond
 
@@ -41,7 +45,7 @@ func (g *leaseLeader) requestReport(holder string, index uint64) {
 }
 
 func (g *leaseLeader) fetchReport(holder string, p *reportRequests, index uint64) {
-	ctx, cancel := context.WithTimeout(context.Background(), lease.Renewal)
+	ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
 	var report lease.Report
 	err := g.leases.callPeer(ctx, holder, opIndex, index, &report)
 	cancel()
