@@ -164,6 +164,7 @@ func (s *Service) ReadApplication(c *node.Call, name string) (wire.ApplicationDa
 		if a == nil {
 			return errs.NotFound
 		}
+		c.NoteMissing() // the creation of a role does not wait for all nodes
 		out = describeApplication(c, a, c.View.RolesOf(name))
 		return nil
 	})
@@ -193,6 +194,7 @@ func optionalTime(nanos int64) *time.Time {
 func (s *Service) ListApplications(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, listApplicationsOperation(), func(*gate.Admission) error {
+		c.NoteMissing() // the creation of an application does not wait for all nodes
 		if names = c.View.ApplicationNames(); len(names) == 0 {
 			return errs.NotFound
 		}

@@ -19,6 +19,7 @@ func ApplicationListing() node.Listing {
 	return node.Listing{
 		List: listApplicationsOperation(),
 		Names: func(c *node.Call, after string, limit int) ([]string, error) {
+			c.NoteMissing() // the creation of an application does not wait for all nodes
 			return c.View.ApplicationNamesAfter(after, limit), nil
 		},
 		Describe: func(c *node.Call, name string) any {

@@ -146,6 +146,7 @@ func (s *Service) ListPolicies(c *node.Call) ([]string, error) {
 	}
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "sys/policy/list", Need: need}, func(*gate.Admission) error {
+		c.NoteMissing() // the creation of a policy does not wait for all nodes
 		names = append(c.View.PolicyNames(), policy.RootName)
 		return nil
 	})

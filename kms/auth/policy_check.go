@@ -86,6 +86,7 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, 
 			drafts = append(drafts, draft)
 			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == q.DraftOf })
 		}
+		noteMissingPolicies(c, names)
 		out = explain(c.View.State, names, PolicyPath(q.Path), need, drafts...)
 		return nil
 	})
@@ -225,6 +226,15 @@ func mayInspect(c *node.Call, policies []string) bool {
 	return len(policies) > 0
 }
 
+// noteMissingPolicies has the call retried on the latest state if one of the policies may be too new for this node.
+func noteMissingPolicies(c *node.Call, names []string) {
+	for _, name := range names {
+		if name != policy.RootName && c.View.Policy(name) == nil {
+			c.NoteMissing()
+		}
+	}
+}
+
 // explain evaluates the named policies and the drafts for a path, and adds a hint about any names
 // that do not exist.
 func explain(s *state.State, names []string, path string, need policy.Capability, drafts ...*policy.Policy) policy.Explanation {
@@ -294,6 +304,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 				return err
 			}
 			a.Record.Fields = map[string]string{"accessor": t.Accessor, "paths": strconv.Itoa(len(paths))}
+			noteMissingPolicies(c, t.Policies)
 			of = policy.Caller{Root: t.Root(), TokenID: t.ID(), ACL: access.TokenACL(c.View, t)}
 		}
 		for _, p := range paths {

@@ -219,6 +219,7 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 func (s *Service) ListTokenRoles(c *node.Call) ([]string, error) {
 	var names []string
 	err := s.node.Read(c, node.Operation{Name: "auth/token/roles/list", Need: policy.List}, func(*gate.Admission) error {
+		c.NoteMissing() // the creation of a role does not wait for all nodes
 		if names = c.View.TokenRoleNames(); len(names) == 0 {
 			return errs.NotFound
 		}

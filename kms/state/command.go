@@ -254,7 +254,7 @@ func newCommand(k Kind) (Command, bool) {
 
 // BarrierClass reports whether commands of kind k need the revocation barrier, because they can
 // withdraw a key, permission, token or member. A request for such a command returns only once no
-// node can still serve from an earlier state.
+// node can still serve from an earlier state, unless the command turns out to satisfy OnlyAdds.
 func BarrierClass(k Kind) bool { return int(k) < len(kinds) && kinds[k].barrier }
 
 // NeedsBarrier is BarrierClass for an applied command. It also covers a turn that ended its family.

@@ -53,6 +53,7 @@ func (s *Service) ListRoles(c *node.Call) ([]string, error) {
 		if err != nil {
 			return err
 		}
+		c.NoteMissing() // the creation of a role does not wait for all nodes
 		if names = c.View.AppRoleNames(m); len(names) == 0 {
 			return errs.NotFound
 		}

@@ -77,6 +77,7 @@ func (a *Attempt) UseRole(name string, told error) bool {
 			return true
 		}
 	}
+	a.Call.NoteMissing() // the creation of a role does not wait for all nodes
 	a.Fail("role", told, "%s has no role %s", a.Mount.Name(), QuoteName(name))
 	return false
 }

@@ -51,6 +51,7 @@ func (x *Method) ListRoles(c *node.Call) (names []string, err error) {
 			return err
 		}
 		a.Note("mount", m.Name())
+		c.NoteMissing() // the creation of a role does not wait for all nodes
 		for _, r := range c.View.ExternalRoles(m) {
 			names = append(names, r.ShortName())
 		}

@@ -15,9 +15,10 @@ import (
 // state, so later writes do not affect them. The state may also include commands on other records that
 // were applied in the same entryGroup.
 type Applied struct {
-	Result   any
-	State    *state.State
-	Replayed bool // Result comes from an earlier request with the same idempotency key
+	Result    any
+	State     *state.State
+	Replayed  bool // Result comes from an earlier request with the same idempotency key
+	Duplicate bool // Result comes from any earlier command, including an earlier attempt at the same proposal
 
 	Barrier BarrierWait
 }
@@ -26,7 +27,7 @@ type Applied struct {
 // command's first execution. Other results are returned unchanged.
 func (d Applied) FirstResult() Applied {
 	if again, ok := d.Result.(state.Replay); ok {
-		d.Result, d.Replayed = again.Result, again.Asked
+		d.Result, d.Replayed, d.Duplicate = again.Result, again.Asked, true
 	}
 	return d
 }

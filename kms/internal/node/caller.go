@@ -59,6 +59,9 @@ func (n *Node) Identify(c *Call, token string) error {
 		return errs.InvalidToken
 	}
 	c.Token, c.sealedBatch, c.authView, c.Caller = t, sealed, c.View, callerWith(c.View, t, c.Remote)
+	if n.lacksPolicy(c) {
+		return n.recheckCaller(c)
+	}
 	if t.Application != "" {
 		return access.CheckApplication(c.View, t.Application)
 	}
@@ -83,16 +86,10 @@ func (n *Node) Reauthenticate(c *Call) error {
 	if c.Token == nil { // the call is unauthenticated, or is the node's own background work
 		return c.useErr
 	}
-	if c.authView == nil || n.Replica.View() != c.authView || c.expired() {
-		v, err := n.servingView(c)
-		if err != nil {
+	if c.authView == nil || n.Replica.View() != c.authView || c.expired() || n.lacksPolicy(c) {
+		if err := n.recheckCaller(c); err != nil {
 			return err
 		}
-		t, caller, err := n.callerIn(v, c)
-		if err != nil {
-			return err
-		}
-		c.View, c.authView, c.Token, c.Caller = v, v, t, caller
 	}
 	switch {
 	case c.UseConsumed:
@@ -105,13 +102,43 @@ func (n *Node) Reauthenticate(c *Call) error {
 	return c.useErr
 }
 
-// servingView returns the latest view that this node may serve from. Errors: errs.NoLease,
+// recheckCaller moves the call to the latest view, and looks up its caller there.
+func (n *Node) recheckCaller(c *Call) error {
+	v, err := n.servingView(c)
+	if err != nil {
+		return err
+	}
+	t, caller, err := n.callerIn(v, c)
+	if err != nil {
+		return err
+	}
+	c.View, c.authView, c.Token, c.Caller = v, v, t, caller
+	return nil
+}
+
+// lacksPolicy reports whether one of the caller's policies may have been created without this node's knowledge.
+func (n *Node) lacksPolicy(c *Call) bool {
+	return len(n.Proposer.UnreportedPolicies(c.authView, policiesOf(c.authView, &c.Caller))) != 0
+}
+
+// policiesOf returns the names of the policies that apply to a caller. A public client has no policies of its own, but
+// those of its application can deny it.
+func policiesOf(v *replica.View, caller *policy.Caller) []string {
+	if caller.Public && caller.Application != "" {
+		if app := v.Application(caller.Application); app != nil {
+			return app.Policies
+		}
+	}
+	return caller.Policies
+}
+
+// servingView returns the latest view from which this node may serve the caller. Errors: errs.NoLease,
 // errs.NoLeader, and errs.Sealed if the node was sealed at any time since the request began.
 func (n *Node) servingView(c *Call) (*replica.View, error) {
 	if n.Replica.Sealing.Load() || n.Replica.ServingPeriod.Load() != c.servingPeriod {
 		return nil, errs.Sealed
 	}
-	return n.Replica.LeasedView()
+	return n.Proposer.LeasedViewFor(policiesOf(c.View, &c.Caller))
 }
 
 // expired reports whether the caller's token has expired. This depends on the clock, so the result

@@ -48,6 +48,9 @@ func (n *Node) stillAllowed(v *replica.View, c *Call) error {
 	if err != nil {
 		return err
 	}
+	if c.Login != nil && len(n.Proposer.UnreportedPolicies(v, policiesOf(v, &caller))) != 0 {
+		return errs.ChangedMeanwhile("caller", caller.DisplayName) // its role or application has gained a missing policy
+	}
 	if _, unmet := caller.UnmetWrapping(c.Path, c.needs, c.WrapTTL); unmet || !caller.Allow(c.Path, c.needs) {
 		return errs.PermissionDenied
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/internal/replica"
 )
 
 // Stale reads
@@ -29,9 +29,6 @@ type BeginOptions struct {
 	Previous   *Call  // the previous attempt at the same request, or nil
 }
 
-// fenceTimeout is how long Fence waits for a follower to catch up with the leader.
-const fenceTimeout = 4 * time.Second
-
 // missingErrors lists the "not found" errors that may merely mean that this node is behind. Some
 // kinds of record reach every serving node before their creation is acknowledged. Errors about
 // those records need not be listed.
@@ -44,8 +41,9 @@ func IsMissing(err error) bool {
 	return err != nil && slices.ContainsFunc(missingErrors, func(e *errs.Error) bool { return errors.Is(err, e) })
 }
 
-// NoteMissing marks a call that succeeds but did not find some record, for example for one batch
-// item. If this node may be behind, the call is then retried on the latest state.
+// NoteMissing marks a call that did not find some record, for example for one batch item, or that
+// lists records whose creation does not wait for all nodes. If the call succeeds or ends in
+// errs.LoginRefused, and this node may be behind, it is retried on the latest state.
 func (c *Call) NoteMissing() { c.missed = true }
 
 // NoteItemError calls NoteMissing if the error of a batch item is for a missing record.
@@ -54,10 +52,11 @@ func (c *Call) NoteItemError(err error) { c.missed = c.missed || IsMissing(err) 
 // NeedsLatest reports whether a call must be retried on the latest state. A retry is needed if the
 // call found a record missing and this node may be behind.
 func (n *Node) NeedsLatest(c *Call, err error) bool {
-	return !c.Fenced && (IsMissing(err) || err == nil && c.missed) && n.Replica.MayBeStale()
+	missed := IsMissing(err) || c.missed && (err == nil || errors.Is(err, errs.LoginRefused))
+	return !c.Fenced && missed && n.Replica.MayBeStale()
 }
 
-// BeginAt is like Begin, but first waits up to a second for the state to be as recent as opts
+// BeginAt is like Begin, but first waits briefly for the state to be as recent as opts
 // requires. Besides Begin's errors, it returns errs.NoLease if the node stays behind or the leader
 // does not respond, and errs.IndexUnknown if opts.Index is beyond the leader's raft log.
 func (n *Node) BeginAt(ctx context.Context, o Origin, opts BeginOptions) (*Call, error) {
@@ -103,7 +102,7 @@ func (n *Node) Fence(ctx context.Context, c *Call) error {
 	if n.Replica.RemoteLeader() == "" || c.Fenced {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, fenceTimeout)
+	ctx, cancel := context.WithTimeout(ctx, replica.FenceTimeout)
 	defer cancel()
 	index, err := n.Replica.LeaderIndex(ctx)
 	if err == nil {

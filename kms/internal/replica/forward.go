@@ -229,7 +229,7 @@ func (p *Proposer) handlePropose(ctx context.Context, _ string, message []byte) 
 	done, err := p.commit(ctx, n)
 	switch {
 	case err == nil && state.NeedsBarrier(n.Command, done.Result):
-		done.Barrier, err = p.runRevocationBarrier(ctx, done.State.Index)
+		done.Barrier, err = p.runRevocationBarrier(ctx, p.barrierIndex(n.Command, done))
 	case translate.Refusal(err) != "" && translate.Refusal(err) != stateerr.ErrOvertaken, errs.Code(err) != "internal" && !p.isCommitFailure(err):
 		// The state machine refused the command. The follower learns the reason when it applies the
 		// same log entry.

@@ -25,6 +25,8 @@ const (
 	opPropose = "propose" // asks the leader to commit a follower's command
 	opBarrier = "barrier" // asks the leader to wait until no node serves state older than an index
 	opStatus  = "status"  // asks a member for its MemberStatus
+
+	opMissingPolicies = "missing-policies" // tells the leader that a caller has policies that do not exist
 )
 
 // Peer error codes, in addition to those of package errs.

@@ -114,7 +114,7 @@ func (p *Proposer) Submit(ctx context.Context, n *state.Numbered) (machine.Appli
 	}
 	done, err := p.commit(ctx, n)
 	if err == nil && state.NeedsBarrier(n.Command, done.Result) {
-		done.Barrier, err = p.runRevocationBarrier(ctx, done.State.Index)
+		done.Barrier, err = p.runRevocationBarrier(ctx, p.barrierIndex(n.Command, done))
 	}
 	return done, err
 }

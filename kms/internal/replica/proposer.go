@@ -32,6 +32,7 @@ type Proposer struct {
 		paused  chan struct{}    // non-nil while CommitRekey holds back writes; closed when it ends
 	}
 	epochErr atomic.Pointer[error] // the last error from OpenEpoch
+	missing  missingPolicies
 }
 
 // NewProposer returns the proposer of a replica.
@@ -39,5 +40,6 @@ func NewProposer(r *Replica) *Proposer {
 	p := &Proposer{JustUnsealed: make(chan struct{}, 1), replica: r, store: r.store, machine: r.machine}
 	r.HandlePeer(opPropose, p.handlePropose)
 	r.HandlePeer(opBarrier, p.handleBarrier)
+	r.HandlePeer(opMissingPolicies, p.handleMissingPolicies)
 	return p
 }

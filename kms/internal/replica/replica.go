@@ -37,6 +37,7 @@ type Replica struct {
 	viewChanged broadcast
 	waiters     sync.Map               // proposal ID of a forwarded write → chan localOutcome for its result
 	joinError   atomic.Pointer[string] // why the last attempt to join failed
+	redefined   atomic.Uint64          // index of the latest command that may have changed or removed a definition
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
@@ -78,8 +79,11 @@ func (r *Replica) Machine() *machine.Machine { return r.machine }
 
 // onApplied is called by the state machine for each command that it applies or refuses.
 func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applied, refusal error) {
-	if state.NeedsBarrier(n.Command, done.Result) {
+	if state.NeedsBarrier(n.Command, done.Result) && (refusal != nil || !state.OnlyAdds(n.Command, done.Result, done.State)) {
 		r.store.Leases().Raise(index)
+		if !state.OnlyRevokesCredentials(n.Command) {
+			r.redefined.Store(index)
+		}
 	}
 	if refusal == nil {
 		for _, hook := range r.onCommand {

@@ -9,8 +9,23 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/machine"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/raftstore"
 )
+
+// barrierIndex returns the index that all serving nodes must have reached before the response to a command is sent.
+//
+// A command that only adds a record need not have reached them itself. But a node may still serve an earlier record of the
+// same name, or of an earlier mount at the same path, so it waits for earlier changes of definitions. Those have usually
+// reached all nodes already.
+func (p *Proposer) barrierIndex(cmd state.Command, done machine.Applied) uint64 {
+	put, isPolicy := cmd.(*authstate.PutPolicy)
+	if done.Duplicate || !state.OnlyAdds(cmd, done.Result, done.State) || isPolicy && p.missing.wasReceived(put.Policy.Name) {
+		return done.State.Index
+	}
+	return min(done.State.Index, p.replica.redefined.Load())
+}
 
 // runRevocationBarrier waits, on the leader, until no node serves from a state older than index. If
 // it returns errs.OutcomeUnknown, it is safe to resubmit the same proposal: the retry does not

@@ -6,7 +6,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// PutPolicy writes a policy. Result: nil.
+// PutPolicy writes a policy. Result: bool, whether it existed.
 type PutPolicy struct {
 	Policy Policy `codec:"p"`
 }
@@ -14,6 +14,7 @@ type PutPolicy struct {
 func (c *PutPolicy) Apply(tx *Txn) error {
 	p := c.Policy
 	p.Updated = tx.Time
+	_, tx.Result = tx.policies.Get([]byte(p.Name))
 	tx.putPolicy(&p)
 	return nil
 }
