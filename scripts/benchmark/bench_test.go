@@ -40,10 +40,12 @@ func TestQuickRun(t *testing.T) {
 		"There was no `vault` in `PATH`",
 		`\| Signet, 5,000 tokens( \| \d[\d,.]*){6} \| \*\*\d`,
 		`\| RS256 \| \*\*\d[^|]+\| \*\*\d`,
-		`\| until a write succeeds \| \d`,
+		`\| loopback \| until a write succeeds \| [^|]+ \| \d`,
+		`\| 80 ms \| longest time without a signature \| [^|]+ \| \d`,
 	}
 	if _, err := exec.LookPath("vault"); err == nil {
 		want[0] = `\| ES256 sign \| \*\*\d`
+		want = append(want, `\| 80 ms \| until a write succeeds \| \*\*\d`)
 	}
 	for _, op := range allOperations() {
 		if op.on[0] == signet {

@@ -5,152 +5,135 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"os"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
+	"github.com/signet-kms/signet/raftstore/lease"
 )
 
-// A failoverRow holds times in ms.
 type failoverRow struct {
-	Name             string
-	Median, Min, Max float64
+	RoundTrip     int // ms; 0 is loopback
+	Name          string
+	Signet, Vault outages
 }
 
-// failover kills the leader of three nodes, again and again.
-func (b *bench) failover(ctx context.Context) error {
-	log.Print("failover")
-	nodes, err := b.newCluster(ctx)
-	if err != nil {
-		return err
+// outages has one time in ms for each kill. It is empty if the server was not measured.
+type outages []float64
+
+func (o outages) median() float64 { return slices.Sorted(slices.Values(o))[len(o)/2] }
+
+func (o outages) String() string {
+	if len(o) == 0 {
+		return "–"
 	}
-	var gaps, writes, rotations []float64
-	for kill := range b.Kills {
-		i, err := awaitCluster(ctx, nodes)
+	return fmt.Sprintf("%s (%s to %s)", number(o.median()), number(slices.Min(o)), number(slices.Max(o)))
+}
+
+// Ratio divides the medians. It shows at least two decimal places and two significant digits.
+func (o outages) Ratio(base outages) string {
+	if len(o) == 0 || len(base) == 0 {
+		return "–"
+	}
+	ratio := o.median() / base.median()
+	return fmt.Sprintf("**%.*f**", max(2, 1-int(math.Floor(math.Log10(ratio)))), ratio)
+}
+
+// failover repeatedly kills the leader of a Signet cluster and of a Vault cluster, in turns.
+func (b *bench) failover(ctx context.Context) error {
+	var clusters []*cluster
+	for _, k := range []kind{signet, vault} {
+		if b.binaries[k] == "" {
+			continue
+		}
+		log.Print("starting three nodes of ", k)
+		c, err := b.newCluster(ctx, k)
 		if err != nil {
 			return err
 		}
-		leader, survivor := nodes[i], nodes[(i+1)%len(nodes)]
-
-		signing, stop := context.WithCancel(ctx)
-		gap := make(chan float64, 1)
-		go func() { gap <- longestGap(signing, survivor) }()
-		killed := time.Now()
-		leader.Kill()
-		var took [2]float64
-		var errs [2]error
-		var writers sync.WaitGroup
-		for i, path := range []string{fmt.Sprint("transit/keys/after", kill), "transit/keys/ed25519/rotate"} {
-			writers.Go(func() {
-				errs[i] = survivor.await(ctx, func() error { return survivor.apply(ctx, write{path, "{}"}) })
-				took[i] = msSince(killed)
-			})
-		}
-		writers.Wait()
-		stop()
-		gaps, writes, rotations = append(gaps, <-gap), append(writes, took[0]), append(rotations, took[1])
-
-		if err := errors.Join(errs[0], errs[1], leader.start(ctx)); err != nil {
-			return err
-		}
-		if err := leader.unseal(ctx); err != nil {
-			return err
-		}
+		clusters = append(clusters, c)
 	}
-	row := func(name string, ms []float64) failoverRow {
-		slices.Sort(ms)
-		return failoverRow{name, ms[len(ms)/2], ms[0], ms[len(ms)-1]}
-	}
-	b.Failover = []failoverRow{
-		row("longest time without a signature", gaps),
-		row("until a write succeeds", writes),
-		row("until a key is rotated", rotations),
+	for _, roundTrip := range []int{0, 80} {
+		rows := []failoverRow{
+			{RoundTrip: roundTrip, Name: "longest time without a signature"},
+			{RoundTrip: roundTrip, Name: "until a write succeeds"},
+			{RoundTrip: roundTrip, Name: "until a key is rotated"},
+		}
+		for _, c := range clusters {
+			c.setRoundTrip(time.Duration(roundTrip) * time.Millisecond)
+		}
+		for kill := range b.Kills {
+			for _, c := range clusters {
+				took, err := c.killLeader(ctx, b.Rejoin, fmt.Sprintf("after-%d-%d", roundTrip, kill))
+				if err != nil {
+					return err
+				}
+				log.Printf("failover of %s at %d ms: %.0f ms", c.nodes[0].kind, roundTrip, took)
+				for i, ms := range took {
+					column := &rows[i].Signet
+					if c.nodes[0].kind == vault {
+						column = &rows[i].Vault
+					}
+					*column = append(*column, ms)
+				}
+			}
+		}
+		b.Failover = append(b.Failover, rows...)
 	}
 	return nil
 }
 
-func (b *bench) newCluster(ctx context.Context) ([]*server, error) {
-	first, err := b.newNode(ctx, signet, "n1")
+// killLeader lets the cluster rest, kills its leader, and restarts that node after the others have
+// recovered. It returns three times in ms, all measured at one follower: the longest gap in signing,
+// the time until newKey is created, and the time until an existing key is rotated.
+func (c *cluster) killLeader(ctx context.Context, rest time.Duration, newKey string) (took [3]float64, err error) {
+	if err := loadgen.Sleep(ctx, time.Until(c.changed.Add(rest))); err != nil {
+		return took, err
+	}
+	i, err := c.leader(ctx)
 	if err != nil {
-		return nil, err
+		return took, err
 	}
-	certificate, err := os.ReadFile(first.config.TLSCert)
-	if err != nil {
-		return nil, err
+	leader, follower := c.nodes[i], c.nodes[(i+1)%len(c.nodes)]
+	if err := follower.await(ctx, func() error { return follower.signOnce(ctx) }); err != nil {
+		return took, err
 	}
-	nodes := []*server{first}
-	for _, id := range []string{"n2", "n3"} {
-		s, err := b.newServer(ctx, signet, id)
-		if err != nil {
-			return nil, err
-		}
-		var out struct {
-			Data struct {
-				Token string `json:"join_token"`
-			}
-		}
-		if err := first.admin(ctx, "POST", "sys/storage/raft/join-token", fmt.Sprintf(`{"node_id":%q}`, id), &out); err != nil {
-			return nil, err
-		}
-		join := fmt.Sprintf(`{"leader_api_addr":%q,"leader_ca_cert":%q,"join_token":%q}`, first.URL, certificate, out.Data.Token)
-		if err := s.apply(ctx, write{"sys/storage/raft/join", join}); err != nil {
-			return nil, err
-		}
-		s.share, s.root = first.share, first.root
-		if err := s.unseal(ctx); err != nil {
-			return nil, err
-		}
-		nodes = append(nodes, s)
+
+	killed := time.Now()
+	leader.Kill()
+	var errs [3]error
+	var clients sync.WaitGroup
+	clients.Go(func() { took[0], errs[0] = longestGap(ctx, follower, killed) })
+	for i, path := range []string{"transit/keys/" + newKey, "transit/keys/ed25519/rotate"} {
+		clients.Go(func() {
+			errs[1+i] = follower.await(ctx, func() error { return follower.apply(ctx, write{path, "{}"}) })
+			took[1+i] = msSince(killed)
+		})
 	}
-	return nodes, nil
+	clients.Wait()
+
+	if err := errors.Join(errs[0], errs[1], errs[2], leader.start(ctx)); err != nil {
+		return took, err
+	}
+	err = leader.unseal(ctx)
+	c.changed = time.Now()
+	return took, err
 }
 
-// awaitCluster waits until all nodes vote, and returns the index of the leader.
-func awaitCluster(ctx context.Context, nodes []*server) (leader int, err error) {
-	err = nodes[0].await(ctx, func() error {
-		var out struct {
-			Data struct {
-				Config struct {
-					Servers []struct {
-						ID            string `json:"node_id"`
-						Leader, Voter bool
-					}
-				}
-			}
+// longestGap signs every 2 ms, and returns the longest time without a signature since the kill, in ms.
+// It continues until it gets a signature so late that no lease from the old leader can account for it.
+func longestGap(ctx context.Context, s *server, killed time.Time) (longest float64, err error) {
+	for last := killed; last.Sub(killed) < lease.Duration+time.Second; {
+		if err := s.signOnce(ctx); err == nil {
+			longest, last = max(longest, msSince(last)), time.Now()
+		} else if time.Since(last) > time.Minute {
+			return 0, fmt.Errorf("no signature for a minute: %w", err)
 		}
-		if err := nodes[0].admin(ctx, "GET", "sys/storage/raft/configuration", "", &out); err != nil {
-			return err
-		}
-		leader = -1
-		voters := 0
-		for _, member := range out.Data.Config.Servers {
-			if member.Voter {
-				voters++
-			}
-			if member.Leader {
-				leader = slices.IndexFunc(nodes, func(s *server) bool { return s.config.NodeID == member.ID })
-			}
-		}
-		if leader < 0 || voters < len(nodes) {
-			return errors.New("the cluster lacks a leader or a voter")
-		}
-		return nil
-	})
-	return leader, err
-}
-
-// longestGap signs every 2 ms until ctx ends, and returns the longest time without a signature, in ms.
-func longestGap(ctx context.Context, s *server) (longest float64) {
-	for last := time.Now(); ; {
-		err := s.signOnce(ctx)
-		longest = max(longest, msSince(last))
-		if err == nil {
-			last = time.Now()
-		}
-		if loadgen.Sleep(ctx, 2*time.Millisecond) != nil {
-			return longest
+		if err := loadgen.Sleep(ctx, 2*time.Millisecond); err != nil {
+			return 0, err
 		}
 	}
+	return longest, nil
 }

@@ -9,7 +9,6 @@ package main
 
 import (
 	"context"
-	_ "embed"
 	"flag"
 	"fmt"
 	"log"
@@ -17,14 +16,9 @@ import (
 	"os/exec"
 	"os/signal"
 	"regexp"
-	"strconv"
 	"syscall"
-	"text/template"
 	"time"
 )
-
-//go:embed page.tmpl
-var page string
 
 // bench is one run. The page shows its exported fields.
 type bench struct {
@@ -47,6 +41,7 @@ type bench struct {
 type scale struct {
 	Rounds, Kills, Keys, Tokens int
 	Turn                        time.Duration // the load on one server in one round
+	Rejoin                      time.Duration // the time that a cluster rests before a kill
 	Rest                        time.Duration // the time to settle after a start, and then to measure idling
 }
 
@@ -61,6 +56,7 @@ func main() {
 	signetBinary := flag.String("signet", "", "the binary to measure")
 	libcryptoBinary := flag.String("libcrypto", "", "its libcrypto build, if any")
 	part := flag.String("part", "", "the only part to measure")
+	update := flag.String("update", "", "the page in which to replace the part's section, instead of printing")
 	bareAddress := flag.String("bare", "", "only serve the bare handler, at this address")
 	flag.Parse()
 	if *bareAddress != "" {
@@ -68,12 +64,18 @@ func main() {
 	}
 
 	b.scale = scale{Rounds: 8, Turn: 250 * time.Millisecond, Rest: 4 * time.Second, Kills: 5, Keys: 50_000, Tokens: 1_000_000}
+	b.Rejoin = 7 * time.Second // Vault triples its election timeouts for up to 6 s after an unseal
 	if b.Quick {
 		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000}
 	}
 	err := b.findBinaries(*signetBinary, *libcryptoBinary)
 	if err == nil {
 		err = b.run(*part)
+	}
+	if err == nil && *update != "" {
+		err = b.updatePage(*update)
+	} else if err == nil {
+		err = page.ExecuteTemplate(os.Stdout, "page", b)
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -133,24 +135,5 @@ func (b *bench) run(only string) error {
 			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
-	return template.Must(template.New("").Funcs(template.FuncMap{"n": number}).Parse(page)).Execute(os.Stdout, b)
-}
-
-// number rounds an int or a float64 for the page. Zero stands for a figure that was not measured.
-func number(value any) string {
-	x, ok := value.(float64)
-	if !ok {
-		x = float64(value.(int))
-	}
-	switch {
-	case x == 0:
-		return "–"
-	case ok && x < 10:
-		return strconv.FormatFloat(x, 'f', 1, 64)
-	}
-	s := strconv.FormatFloat(x, 'f', 0, 64)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
+	return nil
 }

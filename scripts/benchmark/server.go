@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/api/apitest/link"
 	"github.com/signet-kms/signet/cmd/signet/loadgen"
 )
 
@@ -32,6 +34,7 @@ type server struct {
 	kind        kind
 	binary, dir string
 	config      daemon.Config
+	link        *link.Link // in front of the cluster port; nil unless the server is part of a cluster
 	http1       *http.Client
 	http2       *http.Client
 	share, root string
@@ -51,6 +54,7 @@ path "auth/token/create"     { capabilities = ["update"] }
 const largeSegments = "  rotate_size = \"1GiB\"\n"
 
 // Without a seal, telemetry, service_registration or retry_join block, Vault has nobody to call.
+// A performance_multiplier of 1 gives it its shortest election timeouts. The default is 5.
 const vaultConfig = `
 api_addr      = "https://%[1]s"
 cluster_addr  = "https://%[2]s"
@@ -58,12 +62,14 @@ disable_mlock = true
 
 listener "tcp" {
   address         = %[1]q
-  cluster_address = %[2]q
+  cluster_address = %[5]q
   tls_cert_file   = %[3]q
   tls_key_file    = %[4]q
 }
 storage "raft" {
-  path = "."
+  path                   = "."
+  node_id                = %[6]q
+  performance_multiplier = 1
 }
 `
 
@@ -73,7 +79,7 @@ func vaultEnvironment(home string) []string {
 	return []string{"HOME=" + home, "OPTOUT_LICENSE_REPORTING=true", "DBUS_SESSION_BUS_ADDRESS=disabled:"}
 }
 
-// newServer starts a server without data. A Signet with a nodeID can be part of a cluster.
+// newServer starts a server without data. A server with a nodeID can be part of a cluster.
 func (b *bench) newServer(ctx context.Context, k kind, nodeID string) (s *server, err error) {
 	s = &server{kind: k, binary: b.binaries[k], config: daemon.Config{NodeID: nodeID, Durability: "sync", AuditHCL: largeSegments}}
 	s.config.TLSCert, s.config.TLSKey = certificateFiles(b.dir)
@@ -84,9 +90,16 @@ func (b *bench) newServer(ctx context.Context, k kind, nodeID string) (s *server
 		return nil, err
 	}
 	if nodeID != "" || k == vault {
-		if s.config.ClusterAddr, err = daemon.ReserveAddress(); err != nil {
+		if s.config.ClusterListen, err = daemon.ReserveAddress(); err != nil {
 			return nil, err
 		}
+		s.config.ClusterAddr = s.config.ClusterListen
+	}
+	if nodeID != "" {
+		if s.link, err = link.To(s.config.ClusterListen); err != nil {
+			return nil, err
+		}
+		s.config.ClusterAddr = s.link.Address()
 	}
 	certificate, err := os.ReadFile(s.config.TLSCert)
 	if err != nil {
@@ -113,7 +126,8 @@ func (s *server) start(ctx context.Context) (err error) {
 	case bare:
 		o.Args = []string{"-bare", c.Listen, "-dir", filepath.Dir(c.TLSCert)}
 	case vault:
-		err = os.WriteFile(filepath.Join(s.dir, "vault.hcl"), fmt.Appendf(nil, vaultConfig, c.Listen, c.ClusterAddr, c.TLSCert, c.TLSKey), 0o600)
+		config := fmt.Appendf(nil, vaultConfig, c.Listen, c.ClusterAddr, c.TLSCert, c.TLSKey, c.ClusterListen, cmp.Or(c.NodeID, "n1"))
+		err = os.WriteFile(filepath.Join(s.dir, "vault.hcl"), config, 0o600)
 		// The shell prints the line that daemon.Start waits for, and then becomes Vault.
 		o.Binary, o.Args = "sh", []string{"-c", `echo "vault ready addr=$0" && exec env -i "$@"`, "https://" + c.Listen}
 		o.Args = append(append(o.Args, vaultEnvironment(s.dir)...), s.binary, "server", "-config=vault.hcl")

@@ -17,8 +17,9 @@ type Config struct {
 	TLSCert, TLSKey   string // paths of the API's certificate and private key, in PEM
 	MaxConnections    int
 
-	NodeID      string
-	ClusterAddr string // host:port for cluster traffic, or "" for a standalone node; requires Listen
+	NodeID        string
+	ClusterAddr   string // host:port for cluster traffic, or "" for a standalone node; requires Listen
+	ClusterListen string // host:port of the cluster listener, if ClusterAddr belongs to a relay in front of it
 
 	AuditHCL string // additional HCL lines for the audit block
 	ExtraHCL string // additional HCL lines for the top level of the file
@@ -47,6 +48,9 @@ func (c Config) hcl() string {
 		fmt.Fprintf(&b, "api_addr = \"%s://%s\"\ncluster_addr = \"https://%s\"\n", scheme, c.Listen, c.ClusterAddr)
 	}
 	fmt.Fprintf(&b, "data_dir = %q\n\nlistener \"tcp\" {\n  address = %q\n", cmp.Or(c.DataDir, "data"), cmp.Or(c.Listen, "127.0.0.1:0"))
+	if c.ClusterListen != "" {
+		fmt.Fprintf(&b, "  cluster_address = %q\n", c.ClusterListen)
+	}
 	if c.MaxConnections != 0 {
 		fmt.Fprintf(&b, "  max_connections = %d\n", c.MaxConnections)
 	}
