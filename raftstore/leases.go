@@ -16,7 +16,7 @@ import (
 
 // Peer operations that this package handles itself.
 const (
-	opEcho  = "echo"  // the leader asks a voter for the voter's raft term; works while sealed
+	opEcho  = "echo"  // a node asks a voter for the voter's raft term; works while sealed
 	opLease = "lease" // a node asks the leader for a serving lease
 	opIndex = "index" // the leader asks a lease holder to respond once it has applied an index
 )
@@ -45,6 +45,9 @@ type Leases struct {
 	resumeIndex atomic.Uint64          // the same, as of the renewal that ended the last time without a lease
 	clockError  atomic.Pointer[string] // the leader's message if it refused a lease because our clock is wrong; otherwise nil
 	lastClock   atomic.Pointer[leaderClock]
+
+	trouble    trouble
+	handedOver atomic.Pointer[time.Time] // when HandOver was last called
 }
 
 // renewal is one lease request, whose result several callers may share.
@@ -136,6 +139,7 @@ func (l *Leases) run(ctx context.Context) {
 			wait = lease.Duration
 		} else if _, err := l.Fence(ctx); err != nil {
 			wait = lease.Renewal / 5
+			l.probeVoters(ctx)
 		}
 		t.Reset(wait)
 	}
@@ -182,8 +186,10 @@ const renewTimeout = lease.RoundTimeout
 func (l *Leases) runRenewals(f *renewal) {
 	for f != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
+		term := l.store.Term()
 		f.index, f.err = l.renew(ctx)
 		cancel()
+		l.trouble.note(term, f.err, time.Now())
 		close(f.done)
 		l.mu.Lock()
 		f, l.next = l.next, nil
@@ -191,6 +197,23 @@ func (l *Leases) runRenewals(f *renewal) {
 		l.mu.Unlock()
 	}
 }
+
+// leaseRequest asks the leader for a lease. It and echoResponse both carry the sender's complaint, since connections may work
+// in only one direction.
+type leaseRequest struct {
+	lease.Request
+	Complaint *complaint `json:",omitempty"` // added in 0.6.0
+}
+
+// echoResponse is a voter's response to opEcho.
+type echoResponse struct {
+	lease.Echo
+	Leader    string     `json:",omitempty"` // the leader that the voter knows; added in 0.6.0
+	Complaint *complaint `json:",omitempty"` // added in 0.6.0
+}
+
+// codeNoLease is the PeerError code of a leader that cannot grant a lease, and of a node that holds none.
+const codeNoLease = "no_lease"
 
 // leaseResponse is the leader's response to a lease request.
 type leaseResponse struct {
@@ -219,7 +242,7 @@ func (l *Leases) renew(ctx context.Context) (uint64, error) {
 	if leader == l.store.identity.NodeID {
 		answer, err = l.handleRequest(ctx, leader, request)
 	} else {
-		err = l.callPeer(ctx, leader, opLease, request, &answer)
+		err = l.callPeer(ctx, leader, opLease, leaseRequest{request, l.complaint()}, &answer)
 	}
 	refused := (*PeerError)(nil)
 	if errors.As(err, &refused) && refused.Code == codeClock {
@@ -289,11 +312,14 @@ func (l *Leases) handle(ctx context.Context, from, op string, body []byte) (out 
 	case opEcho:
 		result, err = l.echo(body)
 	case opLease:
-		var r lease.Request
+		var r leaseRequest
 		if json.Unmarshal(body, &r) != nil {
 			return nil, true, errBadMessage
 		}
-		result, err = l.handleRequest(ctx, from, r)
+		if g := l.currentLeader(); g != nil {
+			g.hear(from, r.Complaint)
+		}
+		result, err = l.handleRequest(ctx, from, r.Request)
 	case opIndex:
 		result, err = l.report(ctx, body)
 	default:
@@ -311,12 +337,13 @@ var errBadMessage = &PeerError{"bad_message", "this version cannot decode the me
 // echo returns this voter's raft term to a leader that is confirming its leadership. For safety,
 // the term must be read after the request arrives. The answer reflects all of this node's votes,
 // because raft raises its term before it votes.
-func (l *Leases) echo(body []byte) (lease.Echo, error) {
+func (l *Leases) echo(body []byte) (echoResponse, error) {
 	var round lease.RoundNonce
 	if json.Unmarshal(body, &round) != nil {
-		return lease.Echo{}, errBadMessage
+		return echoResponse{}, errBadMessage
 	}
-	return lease.Echo{Round: round, Term: l.store.Term()}, nil
+	leader, _ := l.store.Leader()
+	return echoResponse{lease.Echo{Round: round, Term: l.store.Term()}, leader, l.complaint()}, nil
 }
 
 // report waits for the state to reach the requested index, and returns the index it reached.
@@ -329,13 +356,13 @@ func (l *Leases) report(ctx context.Context, body []byte) (lease.Report, error) 
 	life, reach := l.life, l.reach
 	l.mu.Unlock()
 	if life == 0 {
-		return lease.Report{}, &PeerError{"no_lease", ErrNoLease.Error()}
+		return lease.Report{}, &PeerError{codeNoLease, ErrNoLease.Error()}
 	}
 	_ = reach(ctx, index) // ignore a timeout: the response below reports how far this node got
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.life != life {
-		return lease.Report{}, &PeerError{"no_lease", ErrNoLease.Error()}
+		return lease.Report{}, &PeerError{codeNoLease, ErrNoLease.Error()}
 	}
 	return l.holder.Report(l.index()), nil
 }

@@ -24,6 +24,7 @@ type leaseLeader struct {
 	reports      map[string]*reportRequests // holder → report requests in flight
 	waits        []*barrierWait             // pending revocation barriers, sorted by index
 	offsetsSince lease.Instant              // when collection of clock offsets started
+	complaints   map[string]heardComplaint  // member → its latest complaint
 }
 
 // barrierWait is one pending call of Leases.Barrier.
@@ -48,7 +49,7 @@ func (l *Leases) StartGranting(term, epoch uint64, alone bool) error {
 	}
 	g := &leaseLeader{
 		leases: l, self: l.store.identity.NodeID, term: term, waiters: map[lease.Nonce]chan lease.Grant{},
-		reports: map[string]*reportRequests{}, offsetsSince: gained,
+		reports: map[string]*reportRequests{}, offsetsSince: gained, complaints: map[string]heardComplaint{},
 		grantor: lease.NewGrantor(lease.Leadership{Self: l.store.identity.NodeID, Term: term, Gained: gained}),
 	}
 	members, _, err := g.members()
@@ -143,7 +144,7 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	g.mu.Unlock()
 	switch {
 	case err != nil:
-		return leaseResponse{}, &PeerError{"no_lease", err.Error()}
+		return leaseResponse{}, &PeerError{codeNoLease, err.Error()}
 	case off > 0:
 		return leaseResponse{}, &PeerError{codeClock, fmt.Sprintf("the clock of this node is %v ahead of the others'", off.Round(time.Second))}
 	case off < 0:
@@ -159,7 +160,7 @@ func (l *Leases) handleRequest(ctx context.Context, from string, r lease.Request
 	case grant := <-answer:
 		return leaseResponse{grant, index, l.store.opts.Now().UnixNano()}, nil
 	case <-ctx.Done():
-		return leaseResponse{}, &PeerError{"no_lease", "no majority of the voters answered in time"}
+		return leaseResponse{}, &PeerError{codeNoLease, "no majority of the voters answered in time"}
 	}
 }
 
@@ -187,9 +188,10 @@ func (g *leaseLeader) beginRound() {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), lease.RoundTimeout)
 			defer cancel()
-			var echo lease.Echo
+			var echo echoResponse
 			if g.leases.callPeer(ctx, voter, opEcho, round.Nonce, &echo) == nil {
-				g.handleEcho(voter, echo)
+				g.handleEcho(voter, echo.Echo)
+				g.hear(voter, echo.Complaint)
 			}
 		}()
 	}

@@ -11,40 +11,45 @@ import (
 
 // raftLogger lowers raft's Info and Debug messages by one level, so that Info is left for events
 // that an operator acts on. Warnings and errors keep their level, with two exceptions: the election
-// warning that a single voter logs at every start, and repeated vote errors (see voteLogLimiter).
+// warning that a single voter logs at every start, and repeated failures to reach a node (see failureLogLimiter).
 type raftLogger struct {
 	hclog.Logger
-	votes *voteLogLimiter
+	failures *failureLogLimiter
 }
 
-func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &voteLogLimiter{}} }
+func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &failureLogLimiter{}} }
 
 const (
 	startingElection  = "heartbeat timeout reached, starting election"
 	voteRequestFailed = "failed to make requestVote RPC"
 )
 
-// voteLogLimiter allows one failed-vote message per voter per minute. Without the limit, a day
-// without a leader would flood the server log.
-type voteLogLimiter struct {
-	mu   sync.Mutex
-	last map[string]time.Time // voter → when a message about that voter was last logged
+// failedRPC reports whether msg is one that raft logs for each attempt to reach a node.
+func failedRPC(msg string) bool {
+	return msg == voteRequestFailed || msg == "failed to heartbeat to" || msg == "failed to appendEntries to"
 }
 
-func (r *voteLogLimiter) allow(now time.Time, args []any) bool {
-	voter := ""
-	if at := slices.Index(args, any("target")); at >= 0 && at+1 < len(args) {
-		voter = fmt.Sprint(args[at+1])
+// failureLogLimiter allows each failedRPC message once per node per minute. Without the limit, an unreachable node or a day
+// without a leader would flood the server log.
+type failureLogLimiter struct {
+	mu   sync.Mutex
+	last map[string]time.Time // message and node → when it was last logged
+}
+
+func (r *failureLogLimiter) allow(now time.Time, msg string, args []any) bool {
+	key := msg
+	if at := slices.IndexFunc(args, func(a any) bool { return a == "target" || a == "peer" }); at >= 0 && at+1 < len(args) {
+		key += fmt.Sprint(args[at+1])
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if last, ok := r.last[voter]; ok && now.Sub(last) < time.Minute {
+	if last, ok := r.last[key]; ok && now.Sub(last) < time.Minute {
 		return false
 	}
 	if r.last == nil {
 		r.last = map[string]time.Time{}
 	}
-	r.last[voter] = now
+	r.last[key] = now
 	return true
 }
 
@@ -62,7 +67,7 @@ func (q raftLogger) Warn(msg string, args ...any) {
 }
 
 func (q raftLogger) Error(msg string, args ...any) {
-	if msg == voteRequestFailed && !q.votes.allow(time.Now(), args) {
+	if failedRPC(msg) && !q.failures.allow(time.Now(), msg, args) {
 		q.Logger.Debug(msg, args...)
 		return
 	}
@@ -85,9 +90,11 @@ func (q raftLogger) Log(level hclog.Level, msg string, args ...any) {
 }
 
 func (q raftLogger) With(args ...any) hclog.Logger {
-	return raftLogger{q.Logger.With(args...), q.votes}
+	return raftLogger{q.Logger.With(args...), q.failures}
 }
-func (q raftLogger) Named(name string) hclog.Logger { return raftLogger{q.Logger.Named(name), q.votes} }
+func (q raftLogger) Named(name string) hclog.Logger {
+	return raftLogger{q.Logger.Named(name), q.failures}
+}
 func (q raftLogger) ResetNamed(name string) hclog.Logger {
-	return raftLogger{q.Logger.ResetNamed(name), q.votes}
+	return raftLogger{q.Logger.ResetNamed(name), q.failures}
 }

@@ -64,13 +64,19 @@ func TestFailedVoteRequestsAreLoggedOnceAMinute(t *testing.T) {
 		q.Error(voteRequestFailed, "target", "n1", "error", "refused", "term", term)
 		q.Named("raft").Error(voteRequestFailed, "target", "n2", "error", "refused", "term", term)
 	}
+	for range 10 {
+		q.Error("failed to heartbeat to", "peer", "n1", "error", "refused")
+	}
+	if got := strings.Count(out.String(), "failed to heartbeat"); got != 1 {
+		t.Errorf("failed heartbeats were logged %d times", got)
+	}
 	q.Error("something else", "target", "n1")
 	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !strings.Contains(out.String(), "something else") {
 		t.Errorf("logged %d times:\n%s", got, out.String())
 	}
-	var r voteLogLimiter
+	var r failureLogLimiter
 	now := time.Now()
-	if args := []any{"target", "n1"}; !r.allow(now, args) || r.allow(now.Add(59*time.Second), args) || !r.allow(now.Add(time.Minute), args) {
+	if args := []any{"target", "n1"}; !r.allow(now, voteRequestFailed, args) || r.allow(now.Add(59*time.Second), voteRequestFailed, args) || !r.allow(now.Add(time.Minute), voteRequestFailed, args) {
 		t.Error("not once a minute")
 	}
 }

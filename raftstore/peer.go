@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -50,6 +51,7 @@ type peers struct {
 	handler atomic.Pointer[PeerHandler]
 	server  *http.Server
 	client  *http.Client
+	outages outages
 	closed  chan struct{}
 }
 
@@ -142,31 +144,64 @@ func writePeerError(w http.ResponseWriter, err error) {
 
 // call sends a request to a member and waits for the response.
 func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, error) {
-	var connected atomic.Bool
-	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	for {
+		out, err := ps.callOnce(ctx, id, op, body)
+		if !errors.Is(err, errConnClosed) || ctx.Err() != nil || ps.port.ctx.Err() != nil {
+			ps.noteResult(id, err)
+			return out, err
+		}
+	}
+}
+
+// errConnClosed means that the pool supplied a connection that this node had just closed. Nothing was sent.
+var errConnClosed = errors.New("the connection was closed before the request")
+
+func (ps *peers) callOnce(ctx context.Context, id, op string, body []byte) ([]byte, error) {
+	var conn *peerConn // the connection that carries the request; net/http calls GotConn on this goroutine
+	var sent time.Time // zero as long as the peer cannot have received the request
+	defer func() {
+		if conn != nil {
+			conn.endRequest()
+		}
+	}()
+	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
+		if conn != nil { // net/http tries another connection if it could not write to the first
+			conn.endRequest()
+		}
+		if conn = got.Conn.(*peerConn); conn.beginRequest() {
+			sent = time.Now()
+		} else {
+			_ = conn.tcp.Close() // make sure that nothing can be sent
+		}
+	}})
 	r, err := http.NewRequestWithContext(traced, http.MethodPost, "https://"+id+opPrefix+op, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNotDelivered, err)
+		return nil, ps.port.unreachable(id, false, err)
 	}
 	r.GetBody = nil // keep net/http from resending a request that the peer may have executed
 	if deadline, ok := ctx.Deadline(); ok {
 		r.Header.Set(headerTimeout, fmt.Sprint(max(1, time.Until(deadline).Milliseconds())))
 	}
-	failed := func(err error) error {
-		if connected.Load() {
-			return fmt.Errorf("%w: node %s: %w", ErrNoAnswer, id, err)
-		}
-		return fmt.Errorf("%w: node %s: %w", ErrNotDelivered, id, err)
-	}
 	resp, err := ps.client.Do(r)
 	if err != nil {
-		return nil, failed(err)
+		if inner := (*url.Error)(nil); errors.As(err, &inner) {
+			err = inner.Err // the URL is made up, and would only confuse
+		}
+		switch {
+		case conn != nil && sent.IsZero():
+			err = errConnClosed
+		case conn != nil && errors.Is(err, context.DeadlineExceeded):
+			// The connection may have gone silent, and the idle ones with it. Do not try them one by one.
+			// A connection that answered just before a lease request of one second must count as silent too.
+			ps.port.closeSilent(id, conn.kind, time.Now().Add(-silence*9/10))
+		}
+		return nil, ps.port.unreachable(id, !sent.IsZero(), err)
 	}
 	defer resp.Body.Close()
 	out, err := io.ReadAll(io.LimitReader(resp.Body, MaxMessage+1))
 	switch {
 	case err != nil || len(out) > MaxMessage:
-		return nil, failed(errors.Join(err, errors.New("the response was truncated")))
+		return nil, ps.port.unreachable(id, true, errors.Join(err, errors.New("the response was truncated")))
 	case resp.StatusCode != http.StatusOK:
 		return nil, &PeerError{Code: resp.Header.Get(headerCode), Text: string(out)}
 	}
@@ -182,7 +217,7 @@ func (s *Store) HandlePeers(h PeerHandler) {
 }
 
 // CallPeer sends a request to another member and returns the response. Neither message may exceed MaxMessage bytes. Errors:
-// ErrNotDelivered, ErrNoAnswer, *PeerError.
+// ErrNotDelivered or ErrNoAnswer, normally in an *Unreachable; *PeerError.
 func (s *Store) CallPeer(ctx context.Context, nodeID, op string, body []byte) ([]byte, error) {
 	if s.peers == nil {
 		return nil, fmt.Errorf("%w: this node has no cluster port", ErrNotDelivered)

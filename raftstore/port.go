@@ -38,7 +38,7 @@ type port struct {
 	mu         sync.Mutex // guards the fields below
 	memberList *MemberList
 	cert       *tls.Certificate
-	conns      map[net.Conn]*Member // open connection → the peer's member list entry at handshake time
+	conns      map[*peerConn]*Member // open connection → the peer's member list entry at handshake time
 }
 
 const handshakeTimeout = 5 * time.Second
@@ -48,7 +48,7 @@ func openPort(o Options, d *dataDir, id Identity, log hclog.Logger) (*port, erro
 	p := &port{
 		log: log.Named("peers"), dir: d, identity: id,
 		raft: make(chan net.Conn), peers: make(chan net.Conn),
-		closing: make(chan struct{}), conns: map[net.Conn]*Member{},
+		closing: make(chan struct{}), conns: map[*peerConn]*Member{},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.load(o.Level); err != nil {
@@ -156,7 +156,7 @@ func (p *port) handshake(conn net.Conn) {
 	}
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
-	tlsConn := tls.Server(conn, config)
+	tlsConn := tls.Server(timed(conn), config)
 	err = tlsConn.HandshakeContext(ctx)
 	p.handshakes.end(conn)
 	if err != nil {
@@ -173,7 +173,7 @@ func (p *port) handshake(conn net.Conn) {
 		_ = tlsConn.Close()
 		return
 	}
-	tracked, ok := p.track(tlsConn)
+	tracked, ok := p.track(tlsConn, false)
 	if !ok {
 		_ = tlsConn.Close()
 		return
@@ -191,7 +191,10 @@ func (p *port) handshake(conn net.Conn) {
 type peerConn struct {
 	*tls.Conn
 	port        *port
+	tcp         *timedConn // the connection below TLS
 	id          string
+	kind        connKind
+	requests    int         // number of peer requests that use the connection; guarded by port.mu
 	verdictSeen atomic.Bool // true once we know whether the peer accepted our certificate
 }
 
@@ -204,8 +207,9 @@ func (c *peerConn) Close() error {
 
 // track registers a connection until it is closed. It fails if the peer was removed or its key
 // changed during the handshake.
-func (p *port) track(conn *tls.Conn) (*peerConn, bool) {
-	c := &peerConn{Conn: conn, port: p, id: peerOf(conn)}
+func (p *port) track(conn *tls.Conn, dialed bool) (*peerConn, bool) {
+	c := &peerConn{Conn: conn, port: p, tcp: conn.NetConn().(*timedConn), id: peerOf(conn)}
+	c.kind = connKind{conn.ConnectionState().NegotiatedProtocol, dialed}
 	shown := conn.ConnectionState().PeerCertificates[0].RawSubjectPublicKeyInfo
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -250,16 +254,16 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 			return nil, err
 		}
 	}
-	tlsConn := tls.Client(conn, config)
+	tlsConn := tls.Client(timed(conn), config)
 	if err := tlsConn.HandshakeContext(ctx); err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("node %s: %w", id, err)
+		return nil, fmt.Errorf("%w with node %s: %w", errHandshake, id, err)
 	}
 	if tlsConn.ConnectionState().NegotiatedProtocol != protocol {
 		_ = tlsConn.Close()
 		return nil, fmt.Errorf("node %s does not speak %s", id, protocol)
 	}
-	tracked, ok := p.track(tlsConn)
+	tracked, ok := p.track(tlsConn, true)
 	if !ok {
 		_ = tlsConn.Close()
 		return nil, fmt.Errorf("node %q is no longer a member of the cluster", id)

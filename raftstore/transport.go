@@ -25,6 +25,7 @@ type transport struct {
 	heartbeat              atomic.Pointer[func(raft.RPC)]
 	commits                commitNotifier
 	absent                 absentFollowers
+	roundTrips             sync.Map // raft.ServerID → time.Duration that the latest heartbeat or vote took
 
 	closing chan struct{}
 	once    sync.Once
@@ -135,6 +136,7 @@ func (t *transport) receive(member string, conns chan net.Conn) {
 					req.PrevLogEntry, req.PrevLogTerm = 0, 0 // skip raft's check of the previous entry, which is only in the snapshot
 				}
 			case *raft.InstallSnapshotRequest:
+				rpc.Reader = snapshotReader{rpc.Reader, t.streams.port, member}
 				if t.isPastSnapshot(req) {
 					_, err := io.Copy(io.Discard, rpc.Reader)
 					rpc.Respond(&raft.InstallSnapshotResponse{Term: req.Term, Success: true}, err)
@@ -226,8 +228,12 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		return errTermOver
 	}
 	began := time.Now()
-	err := t.sendAppend(id, target, args, resp)
-	switch heartbeat := args.PrevLogEntry == 0 && len(args.Entries) == 0; {
+	heartbeat, send := args.PrevLogEntry == 0 && len(args.Entries) == 0, t.send
+	if heartbeat {
+		send = t.sendWatched
+	}
+	err := send(id, func() error { return t.sendAppend(id, target, args, resp) })
+	switch {
 	case heartbeat && err == nil:
 		t.absent.answered(id)
 	case !heartbeat && err != nil:

@@ -19,7 +19,8 @@ type loopState struct {
 	wrongClockSince    time.Time // when this leader began waiting for a successor with a correct clock, or zero
 	lastClockWarning   time.Time // when this node last warned that its clock is wrong
 	lastSuccessor      string    // id of the node that this node last transferred leadership to
-	peerCursor         int       // position in the member list, from which pickPeer picks peers in turn
+	handovers          handoverPacer
+	peerCursor         int // position in the member list, from which pickPeer picks peers in turn
 
 	lastLevelPoll time.Time // when this leader last polled the members' feature levels
 	levelBlockers string    // members that block a higher feature level, as last reported in the server log
@@ -44,6 +45,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue
 		}
 		if s.proposer.Leading() {
+			s.handOverIfUnreachable(ctx)
 			s.transferIfUnfit(ctx)
 			s.reconcile(ctx)
 			s.awaitLeadershipChange(ctx)

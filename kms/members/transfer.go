@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/replica"
 	"github.com/signet-kms/signet/raftstore"
 )
 
@@ -49,7 +50,7 @@ func (s *Service) transferTo(ctx context.Context, nodeID string) error {
 // successor picks the next leader. It skips sealed and unhealthy nodes, which could not write, and
 // unresponsive nodes, which would force an election.
 func (s *Service) successor(ctx context.Context, voters []string, wanted string) (string, error) {
-	best, furthest, reason := "", uint64(0), ""
+	best, bestStatus, reason := "", (*replica.MemberStatus)(nil), ""
 	for i, st := range s.replica.Statuses(ctx, voters) {
 		id := voters[i]
 		if wanted != "" && id != wanted {
@@ -62,8 +63,8 @@ func (s *Service) successor(ctx context.Context, voters []string, wanted string)
 			reason = "node " + id + " is sealed: unseal it first"
 		case !st.Healthy:
 			reason = "node " + id + " cannot write its audit log"
-		case best == "" || st.LastIndex > furthest:
-			best, furthest = id, st.LastIndex
+		case best == "" || betterSuccessor(st, bestStatus):
+			best, bestStatus = id, st
 		}
 	}
 	switch {

@@ -98,28 +98,46 @@ func (s *Service) transferIfUnfit(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	self := s.store.Identity().NodeID
+	transfer := func(to string) bool {
+		transferCtx, cancel := context.WithTimeout(ctx, transferTimeout)
+		defer cancel()
+		if s.store.TransferLeadership(transferCtx, to) != nil {
+			return false
+		}
+		s.loop.lastSuccessor = to
+		s.log.Warn("this node cannot lead and transferred leadership", "why", plan.reason, "to", to)
+		return true
+	}
+	var lastResort []string
 	for _, server := range plan.order(servers, s.loop.lastSuccessor) {
-		if !server.Voter || server.NodeID == self {
+		if !server.Voter || server.NodeID == s.store.Identity().NodeID {
 			continue
 		}
 		callCtx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 		st := s.replica.StatusOf(callCtx, server.NodeID, false)
 		cancel()
-		if st == nil || st.Sealed || !st.Healthy || plan.slow && st.Slow {
-			continue
-		}
-		transferCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := s.store.TransferLeadership(transferCtx, server.NodeID)
-		cancel()
-		if err == nil {
-			s.loop.lastSuccessor = server.NodeID
-			s.log.Warn("this node cannot lead and transferred leadership", "why", plan.reason, "to", server.NodeID)
+		switch {
+		case !plan.accepts(st):
+		case st.HandedOver:
+			lastResort = append(lastResort, server.NodeID)
+		case transfer(server.NodeID):
 			return
 		}
 	}
+	if slices.ContainsFunc(lastResort, transfer) {
+		return
+	}
 	s.log.Warn("this node cannot lead, and no other voter can take over", "why", plan.reason)
 }
+
+// accepts reports whether a voter with the given status, which may be nil, can take over. A leader whose only problem is a slow
+// disk is still better than one that could not grant leases.
+func (plan transferPlan) accepts(st *replica.MemberStatus) bool {
+	return st != nil && !st.Sealed && st.Healthy && !(plan.slow && (st.Slow || st.HandedOver))
+}
+
+// transferTimeout bounds one automatic leadership transfer.
+const transferTimeout = 5 * time.Second
 
 // order returns the candidates for leadership in the order to try them. last is the id of the node
 // that was chosen for the previous transfer.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/signet-kms/signet/kms/internal/machine"
@@ -26,6 +28,13 @@ type MemberStatus struct {
 	// on the leader and -1 if there has been no contact.
 	LastContact int64  `json:"last_contact_ms"`
 	Digest      string `json:"digest,omitempty"` // hex SHA-256 of the state that the member serves; set only on request
+
+	// HandedOver is true if the member recently gave up leadership because most voters got no lease from it.
+	HandedOver bool `json:"handed_over,omitzero"`
+	// LeaseError is the error of the latest renewal, if the member has no lease because its renewals fail.
+	LeaseError string `json:"lease_error,omitzero"`
+	// LeaseCause is the raftstore.Unreachable.Cause of that error, if it has one.
+	LeaseCause string `json:"lease_cause,omitzero"`
 }
 
 // askDigest is the body of a status request that also asks for a hash of the member's state.
@@ -66,6 +75,13 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 		Version: r.cfg.Version, Level: machine.BuildLevel(), Sealed: v == nil, Serving: r.mayServe(v) == nil && r.audit.Err() == nil,
 		LastIndex: r.store.LastIndex(), Term: r.store.Term(), LastContact: r.sinceContact(), Applied: r.store.Indexes().Applied, Healthy: r.mayLead(), Slow: r.store.Slow(),
 	}
+	m.HandedOver = r.store.HandedOver()
+	if err := r.store.Leases().RenewalError(); err != nil {
+		m.LeaseError = err.Error()
+		if u := (*raftstore.Unreachable)(nil); errors.As(err, &u) {
+			m.LeaseCause = u.Cause
+		}
+	}
 	if v == nil {
 		return m
 	}
@@ -77,6 +93,18 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 		}
 	}
 	return m
+}
+
+// ProblemOf explains why a member does not respond or gets no lease, or returns "". Pass the member's status, which is nil if
+// it did not just respond. The text is for authenticated operators.
+func (r *Replica) ProblemOf(id string, status *MemberStatus) string {
+	if status != nil && status.LeaseError != "" {
+		return "it gets no lease from the leader: " + status.LeaseError
+	}
+	if u := r.store.LastFailure(id); status == nil && u != nil {
+		return fmt.Sprintf("node %s cannot reach %s", r.store.Identity().NodeID, u.Detail())
+	}
+	return ""
 }
 
 // sinceContact computes MemberStatus.LastContact.
