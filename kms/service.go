@@ -143,6 +143,7 @@ func (s *Service) Collectors() (public, private []prometheus.Collector) {
 	public, private = s.Sys.Collectors()
 	private = append(private, s.Shipper.Collectors()...)
 	private = append(private, s.Cosign.Collectors()...)
+	private = append(private, s.Members.Collector())
 	private = append(private, s.Quota.Collector(), s.Transit.Collector(), s.Alarms.Collector())
 	return append(public, s.Sealing.UnwrapCollector()), append(private, s.Snapshot.Collectors()...)
 }

@@ -56,6 +56,7 @@ func TestMonitoring(t *testing.T) {
 	leader.Must("sys/quotas/rate-limit/all", object{"rate": 10000})
 	eventually(t, "the seal's token is known", func() bool { return leader.Get("sys/seal-status", "").At("seal_token_ttl") != nil })
 	leader.Must("sys/audit-log/checkpoint", nil)
+	eventually(t, "autopilot has polled the follower", func() bool { return strings.Contains(scrape(t, leader, ""), "signet_leader_unreachable{") })
 	full := []string{scrape(t, leader, ""), scrape(t, follower, "")}
 	current := []string{scrape(t, leader, "?legacy=false"), scrape(t, follower, "?legacy=false")}
 	sumOf(t, full[0], "signet_raft_commitTime_count")

@@ -49,4 +49,7 @@ type AutopilotServer struct {
 	Healthy     bool      `json:"healthy"`
 	StableSince time.Time `json:"stable_since"` // when the node's health last changed
 	Version     string    `json:"version"`
+
+	// Error says why the node does not respond or gets no lease from the leader, and names the address that cannot be reached.
+	Error string `json:"error,omitzero"`
 }

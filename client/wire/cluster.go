@@ -134,6 +134,9 @@ type RaftServer struct {
 	AuditFreeBytes *int64    `json:"audit_free_bytes,omitzero"` // free space on the file system of the node's audit log
 	SealedSince    time.Time `json:"sealed_since,omitzero"`     // when a sealed node started or was sealed, by its own clock
 	UnsealProgress *int      `json:"unseal_progress,omitzero"`  // valid shares that a sealed node has received
+
+	// Error says why the node does not respond or gets no lease from the leader, and names the address that cannot be reached.
+	Error string `json:"error,omitzero"`
 }
 
 // HAStatus is the response to GET sys/ha-status. As in Vault, the node list appears both at the top

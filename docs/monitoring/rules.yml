@@ -153,6 +153,19 @@ groups:
         annotations:
           summary: "The cluster has no leader"
           runbook: docs/cluster.md
+      # In the next two rules, the offset stands in for "for", whose timer would restart whenever the cause changes.
+      - alert: SignetPeerUnreachable
+        expr: signet_peer_unreachable > 0 and on (job, instance, node_id) signet_peer_unreachable offset 2m > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $labels.node_id }} at {{ $labels.address }}: {{ $labels.cause }}"
+          runbook: docs/cluster.md#when-the-network-fails
+      - alert: SignetLeaderUnreachable
+        expr: signet_leader_unreachable > 0 and on (job, instance, node_id) signet_leader_unreachable offset 1m > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node_id }} cannot reach the leader at {{ $labels.address }}: {{ $labels.cause }}"
+          runbook: docs/cluster.md#when-the-network-fails
       - alert: SignetRaftLag
         expr: signet_raft_lag_entries > 1000
         for: 5m

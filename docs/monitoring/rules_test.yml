@@ -112,6 +112,30 @@ tests:
           - {labels: '{alertname="SignetAutoUnsealFails"}', value: 1}
           - {labels: '{alertname="SignetConnectionsRefused"}', value: 1}
           - {labels: '{alertname="SignetAlarmsIncomplete"}', value: 1}
+  - name: an unreachable node is named with its address and the latest cause
+    interval: 1m
+    input_series:
+      - {series: 'signet_peer_unreachable{job="signet",instance="a",node_id="n2",address="n2:8201",cause="no route to host"}', values: 1 stale}
+      - {series: 'signet_peer_unreachable{job="signet",instance="a",node_id="n2",address="n2:8201",cause="connection refused"}', values: _ 1x5}
+      - {series: 'signet_peer_unreachable{job="signet",instance="a",node_id="n3",address="n3:8201"}', values: 0x6}
+      - {series: 'signet_leader_unreachable{job="signet",instance="a",node_id="n3",address="n1:8201",cause="connection timed out"}', values: 1x6}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SignetPeerUnreachable"}', value: 1}
+          - {labels: '{alertname="SignetLeaderUnreachable"}', value: 1}
+    alert_rule_test:
+      - alertname: SignetPeerUnreachable
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: signet, instance: a, node_id: n2, address: "n2:8201", cause: connection refused, severity: warning}
+            exp_annotations:
+              summary: "a cannot reach n2 at n2:8201: connection refused"
+              runbook: docs/cluster.md#when-the-network-fails
   - name: events are summed over nodes that cannot reach each other
     interval: 1m
     input_series:

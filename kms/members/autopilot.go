@@ -12,14 +12,17 @@ import (
 
 // memberHealth is the leader's view of one member, built up over successive polls.
 type memberHealth struct {
-	NodeID       string
-	Incarnation  string
-	Voter        bool // true if the member votes in raft now
-	WillVote     bool // true if the member is meant to vote, even if not promoted yet
-	Leader       bool
-	Address      string
-	Status       *replica.MemberStatus // the member's response to the latest poll; nil if it did not respond
-	LastContact  time.Duration         // time since the member and the leader were last in contact
+	NodeID      string
+	Incarnation string
+	Voter       bool // true if the member votes in raft now
+	WillVote    bool // true if the member is meant to vote, even if not promoted yet
+	Leader      bool
+	Address     string
+	Status      *replica.MemberStatus // the member's response to the latest poll; nil if it did not respond
+	LastContact time.Duration         // time since the member and the leader were last in contact
+	// Problem makes the member unhealthy in reports, but does not delay its promotion. Only voters can take over from a
+	// leader that grants no leases.
+	Problem      string
 	Healthy      bool
 	Since        time.Time // when this leader last saw Healthy change
 	lastResponse time.Time // when the member last responded; if it never did, when it was first polled
@@ -31,6 +34,7 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
+		h.Problem = m.Problem
 		// A new node may reuse a dead node's id, but must not inherit its health history.
 		// Incarnation tells the two apart.
 		j := slices.IndexFunc(before, func(o memberHealth) bool { return o.NodeID == m.NodeID && o.Incarnation == m.Incarnation })
@@ -114,13 +118,16 @@ type MemberHealth struct {
 	LastIndex   uint64        `json:"last_index"`
 	Version     string        `json:"version"`
 	Level       uint64        `json:"level"`
+	Problem     string        `json:"problem,omitzero"`
 }
 
 func summarizeHealth(members []memberHealth) *AutopilotState {
 	out := &AutopilotState{Healthy: true}
 	voters, healthy := 0, 0
 	for _, m := range members {
+		m.Healthy = m.Healthy && m.Problem == ""
 		h := MemberHealth{NodeID: m.NodeID, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Alive: m.Status != nil, Healthy: m.Healthy, Since: m.Since, LastContact: m.LastContact}
+		h.Problem = m.Problem
 		if st := m.Status; st != nil {
 			h.Term, h.LastIndex, h.Version, h.Level = st.Term, st.LastIndex, st.Version, st.Level
 		}
@@ -147,6 +154,7 @@ func describeHealth(st *AutopilotState) *wire.AutopilotState {
 		s := wire.AutopilotServer{
 			ID: m.NodeID, Name: m.NodeID, Address: m.Address, NodeStatus: "failed", NodeType: "non-voter", LastContact: m.LastContact.String(),
 			LastTerm: m.Term, LastIndex: m.LastIndex, Healthy: m.Healthy, StableSince: m.Since.UTC(), Version: m.Version,
+			Error: m.Problem,
 		}
 		if m.Alive {
 			s.NodeStatus = "alive"

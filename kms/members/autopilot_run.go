@@ -92,7 +92,7 @@ func (p *autopilot) pollMembers(ctx context.Context, v *replica.View, before []m
 		ids[i] = list[i].NodeID
 	}
 	for i, st := range p.node.Replica.Statuses(ctx, ids) {
-		list[i].Status = st
+		list[i].Status, list[i].Problem = st, p.node.Replica.ProblemOf(ids[i], st)
 	}
 	return evaluateHealth(before, list, p.node.Replica.OwnStatus(false), v.AutopilotNow(), now), nil
 }

@@ -26,6 +26,7 @@ type MemberInfo struct {
 	WillVote    bool // true if the node is meant to vote, even if not promoted yet
 	Leader      bool
 	Status      *replica.MemberStatus // status reported by the node; nil if it did not respond
+	Problem     string                // see replica.Replica.ProblemOf
 }
 
 // List returns the nodes of the cluster. The caller needs the read capability on
@@ -37,6 +38,7 @@ func (s *Service) List(ctx context.Context, c *node.Call, digest bool) (out wire
 		for _, m := range list {
 			server := wire.RaftServer{
 				NodeID: m.NodeID, Address: m.Address, Leader: m.Leader, ProtocolVersion: "3", Voter: m.Voter, APIAddress: m.APIAddress, WillVote: m.WillVote,
+				Error: m.Problem,
 			}
 			if st := m.Status; st != nil {
 				server.Reachable, server.Sealed, server.Serving, server.Healthy = true, st.Sealed, st.Serving, st.Healthy
@@ -94,7 +96,11 @@ func (s *Service) listMembers(ctx context.Context, digest bool) ([]MemberInfo, e
 	defer cancel()
 	tasks := make([]func(), len(list))
 	for i := range list {
-		tasks[i] = func() { list[i].Status = s.replica.StatusOf(ctx, list[i].NodeID, digest) }
+		tasks[i] = func() {
+			m := &list[i]
+			m.Status = s.replica.StatusOf(ctx, m.NodeID, digest)
+			m.Problem = s.replica.ProblemOf(m.NodeID, m.Status)
+		}
 	}
 	machine.Parallel(tasks...)
 	return list, nil

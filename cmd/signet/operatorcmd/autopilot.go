@@ -24,8 +24,9 @@ func newAutopilotStateCommand(c *cli.Env) *cobra.Command {
 		Long: `Shows the leader's view of the cluster: which nodes respond, which are healthy and
 since when, and how many voters can fail before writes stop. A node is healthy if it
 responds, can write its audit log, has heard from the leader recently and is not far
-behind; see signet operator raft autopilot config. Sealed nodes are treated like any
-other. The timers restart when the leader changes.`,
+behind; see signet operator raft autopilot config. An unsealed node must also be able to
+get a lease from the leader. A warning names each address that cannot be reached, and
+the error. The timers restart when the leader changes.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -38,11 +39,16 @@ other. The timers restart when the leader changes.`,
 		}
 		rows := []cli.Row{{"healthy", st.Healthy}, {"failure tolerance", st.FailureTolerance}, {"leader", st.Leader}, {"voters", strings.Join(st.Voters, ", ")}, {},
 			{"NODE", "STATUS", "ALIVE", "HEALTHY", "SINCE", "LAST CONTACT", "TERM", "INDEX", "VERSION"}}
-		for _, id := range slices.Sorted(maps.Keys(st.Servers)) {
+		ids := slices.Sorted(maps.Keys(st.Servers))
+		for _, id := range ids {
 			s := st.Servers[id]
 			rows = append(rows, cli.Row{id, s.Status, s.NodeStatus == "alive", s.Healthy, s.StableSince, s.LastContact, s.LastTerm, s.LastIndex, s.Version})
 		}
-		return c.Print(st, cli.Columns(rows...))
+		err = c.Print(st, cli.Columns(rows...))
+		for _, id := range ids {
+			warnAboutNode(c, id, st.Servers[id].Error)
+		}
+		return err
 	})
 }
 

@@ -20,7 +20,8 @@ func newRaftListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "list the cluster's nodes and their status", Args: cli.ExactArgs(),
 		Long: `Lists the nodes of the cluster. Any node can answer. For a node that does not respond,
-the unknown values are shown as "-".
+the unknown values are shown as "-". If a node cannot be reached or cannot reach the
+leader, a warning names the address and the error.
 
 ROLE     leader, voter, "waiting for its vote" until it has caught up, or replica,
          which never votes
@@ -54,8 +55,19 @@ SHARES        number of valid shares it has received, if it is sealed`,
 		if *detail {
 			addDetailColumns(c, rows, out.Servers)
 		}
-		return c.Print(out, cli.Columns(rows...))
+		err = c.Print(out, cli.Columns(rows...))
+		for _, s := range out.Servers {
+			warnAboutNode(c, s.NodeID, s.Error)
+		}
+		return err
 	})
+}
+
+// warnAboutNode prints a node's network problem, if it has one, to standard error.
+func warnAboutNode(c *cli.Env, id, problem string) {
+	if problem != "" {
+		c.Note("warning: " + cli.Printable(id+": "+problem))
+	}
 }
 
 // addDetailColumns extends the result of memberRows.

@@ -86,12 +86,21 @@ func (r *Replica) WhyNotServing() error {
 	if why := r.store.Leases().ClockWrong(); why != "" {
 		return errs.Errorf(errs.NoLease, "%s, so it refuses requests: correct its clock", why)
 	}
+	// Unauthenticated clients see this text, so it omits the underlying error. They can get the address from sys/leader anyway.
+	if u := (*raftstore.Unreachable)(nil); errors.As(r.store.Leases().RenewalError(), &u) {
+		return errs.Errorf(errs.NoLease, "this node gets no lease because it cannot reach the leader, %s; ask another node, "+
+			"and check the network, the firewall, and the leader's cluster_addr", u.Summary())
+	}
 	return errs.NoLease
 }
 
 // longElection is how long the cluster may be without a leader before quorum is presumed lost. Raft
 // attempts many elections in that time.
 const longElection = 15 * time.Second
+
+// unheardAfter is how long a node goes without a leader before it blames its own cluster port. It exceeds the time for which
+// other voters' reports of a dead leader are remembered.
+const unheardAfter = 5 * time.Second
 
 // noLeader returns errs.NoLeader, with advice for the operator if the cause looks permanent.
 func (r *Replica) noLeader() error {
@@ -100,6 +109,10 @@ func (r *Replica) noLeader() error {
 	}
 	if r.refusedByPeers() {
 		return errRefused
+	}
+	if leader := r.store.Leases().LeaderOfOthers(); leader != "" && r.store.Leaderless() >= unheardAfter {
+		return errs.Errorf(errs.NoLeader, "the other voters follow node %s, but its heartbeats do not reach this node at %s; "+
+			"ask another node, and check the network, the firewall, and this node's cluster_addr", leader, r.cfg.Store.Address)
 	}
 	voters := 0
 	servers, err := r.store.Servers()
