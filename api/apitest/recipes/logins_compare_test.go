@@ -147,7 +147,6 @@ func loginDifferences() map[string]string {
 		"jwt role without-audience: *":                   "needs an audience",
 		"jwt role only-audience: *":                      "and a bound subject or claim",
 		"jwt login bad signature: error":                 "one text for a bad signature",
-		"kubernetes config: status":                      "expires within 30 days",
 		"kubernetes role without audience: *":            "needs an audience",
 		"kubernetes login valid: auth.metadata.pod_name": "`pod_name`",
 		"cert config read: data.*_size":                  "Vault's settings for aliases, caches and OCSP",
