@@ -211,6 +211,9 @@ func readSingleTokens(dec *codec.Decoder, _, count int, _ func(...func())) ([]*T
 		if err := msgpack.DecodeNext(dec, t); err != nil {
 			return nil, err
 		}
+		if len(t.Hash) != 32 {
+			return nil, stateerr.Corruptf("a token's hash has %d bytes, want 32", len(t.Hash))
+		}
 		t.Derive() // stored tokens are read-only, but t was just decoded, so Derive may still modify it
 		all = append(all, t)
 	}
