@@ -305,7 +305,7 @@ func (s *Service) Capabilities(c *node.Call, ref TokenRef, paths []string) (map[
 			}
 			a.Record.Fields = map[string]string{"accessor": t.Accessor, "paths": strconv.Itoa(len(paths))}
 			noteMissingPolicies(c, t.Policies)
-			of = policy.Caller{Root: t.Root(), TokenID: t.ID(), ACL: access.TokenACL(c.View, t)}
+			of = policy.Caller{Root: t.Root(), HasToken: true, ACL: access.TokenACL(c.View, t)}
 		}
 		for _, p := range paths {
 			out[p] = of.Capabilities(PolicyPath(strings.TrimPrefix(p, "/"))).Strings()

@@ -5,8 +5,8 @@ package policy
 type Caller struct {
 	// Root is true if the token has the root policy, which no rule restricts.
 	Root bool
-	// TokenID is the token's hash, in hex. It never holds the token itself.
-	TokenID string
+	// HasToken is true if the caller sent a token, and not other credentials such as a client secret.
+	HasToken bool
 	// Accessor identifies the token without revealing it.
 	Accessor string
 	// DisplayName is the readable name the token was created with.
@@ -63,7 +63,7 @@ const (
 
 // withoutRule returns the capabilities that the caller has on path without a rule that grants them.
 func (c Caller) withoutRule(path string) (caps Capability) {
-	session := c.TokenID != "" && (path == sessionPath || path == renewPath)
+	session := c.HasToken && (path == sessionPath || path == renewPath)
 	if !session && (c.Endpoint == "" || path != c.Endpoint) {
 		return 0
 	}

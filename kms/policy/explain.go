@@ -87,7 +87,7 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	if need == 0 {
 		x.Allowed = x.satisfies(decided.Capabilities)
 	}
-	token := Caller{TokenID: "any", ACL: x.acl}
+	token := Caller{HasToken: true, ACL: x.acl}
 	free := token.withoutRule(path)
 	x.Capabilities = x.acl.limitByAliases(path, x.Capabilities) | free&^Delete
 	switch {

@@ -30,12 +30,3 @@ func TestARestoreBringsNoTokenOfARevokedPathBack(t *testing.T) {
 		t.Errorf("after a restore there are %d tokens besides root", restored.TokenTree.Len()-1)
 	}
 }
-
-func BenchmarkRevokePath(b *testing.B) {
-	m := loggedIn(b, 200_000)
-	full := m.s
-	for b.Loop() {
-		m.s = full
-		m.ok(&RevokePath{Prefix: "auth/approle", ID: "i"})
-	}
-}

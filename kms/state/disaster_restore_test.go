@@ -132,7 +132,7 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 	if v := s.Version(testMount, "gcm", 1); v.Encryptions != keystate.MaxEncryptions {
 		t.Errorf("%d encryptions are booked", v.Encryptions)
 	}
-	if n := s.TokenTree.Len(); n != 1 || s.Token(hash("new-root")) == nil || s.AccessorIndex.Len() != 1 || s.TokenExpiryIndex.Len() != 0 || s.ChildIndex.Len() != 0 {
+	if n := s.TokenTree.Len(); n != 1 || s.Token(hash("new-root")) == nil || s.AccessorIndex.Len() != 1 || s.TokenExpiryIndex.Len() != 0 || s.TokenGroupIndex.Len() != 0 {
 		t.Errorf("%d tokens", n)
 	}
 	if s.SecretIDTree.Len() != 0 || s.SecretExpiryIndex.Len() != 0 || s.Dedup.Proposals.Len() != 0 || s.Dedup.Once.Len() != 0 || len(s.Membership.JoinTokens) != 0 {

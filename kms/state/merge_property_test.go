@@ -303,7 +303,7 @@ func (l *mergeCheck) idempotent() {
 	}
 	for desc, lens := range map[string][2]int{
 		"deleted": {l.got.DeletedIndex.Len(), read.DeletedIndex.Len()}, "accessors": {l.got.AccessorIndex.Len(), read.AccessorIndex.Len()},
-		"children": {l.got.ChildIndex.Len(), read.ChildIndex.Len()}, "expiries": {l.got.TokenExpiryIndex.Len(), read.TokenExpiryIndex.Len()},
+		"groups": {len(groupedHeads(l.got)), len(groupedHeads(read))}, "expiries": {l.got.TokenExpiryIndex.Len(), read.TokenExpiryIndex.Len()},
 		"role ids": {l.got.RoleIDIndex.Len(), read.RoleIDIndex.Len()}, "secret expiries": {l.got.SecretExpiryIndex.Len(), read.SecretExpiryIndex.Len()},
 		"entries": {l.got.CountIssued().All(), read.CountIssued().All()},
 	} {

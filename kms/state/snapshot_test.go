@@ -37,13 +37,15 @@ func withTokens(t testing.TB, count int) (s *State, snapshot []byte) {
 	return s, buf.Bytes()
 }
 
+// groupedHeads returns the entries of the index of groups. How they are divided into chunks depends on the state's history.
+func groupedHeads(s *State) []uint32 { return slices.Concat(s.TokenGroupIndex.Values(nil)...) }
+
 func TestReadRebuildsTheIndexesOfTokens(t *testing.T) {
 	t.Parallel()
 	paths := func(s *State) (all []string) {
 		add := func(path []byte, _ struct{}) bool { all = append(all, string(path)); return false }
 		s.TokenExpiryIndex.Root().Walk(add)
-		s.ChildIndex.Root().Walk(add)
-		return all
+		return append(all, fmt.Sprint(groupedHeads(s)))
 	}
 	s, snapshot := withTokens(t, 2000)
 	read, err := Read(bytes.NewReader(snapshot), Sequential)

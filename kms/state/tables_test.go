@@ -87,7 +87,7 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex
 			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree`,
 		{false, true}: `Grants.grants Grants.removals Trees.trees`,
-		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.ChildIndex AuthTable.TokenExpiryIndex AuthTable.TokenGroupIndex
+		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.TokenExpiryIndex AuthTable.TokenGroupIndex
 			AuthTable.SecretIDTree AuthTable.SecretExpiryIndex Wrapped.entries Wrapped.expiries Wrapped.owned Wrapped.charged
 			Dedup.Proposals Dedup.Once Dedup.OnceTimes Dedup.OnceOrder Dedup.OnceCount`,
 	} {

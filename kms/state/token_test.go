@@ -100,8 +100,8 @@ func TestRevokeLargeTokenTree(t *testing.T) {
 	if n := m.ok(&authstate.RevokeToken{Hash: hash(parent)}); n != size {
 		t.Fatalf("%v of %d tokens went", n, size)
 	}
-	if m.s.TokenTree.Len() != 1 || m.s.AccessorIndex.Len() != 1 || m.s.ChildIndex.Len() != 0 || m.s.TokenExpiryIndex.Len() != 0 {
-		t.Fatalf("left: %d tokens, %d accessors, %d links, %d expiries", m.s.TokenTree.Len(), m.s.AccessorIndex.Len(), m.s.ChildIndex.Len(), m.s.TokenExpiryIndex.Len())
+	if m.s.TokenTree.Len() != 1 || m.s.AccessorIndex.Len() != 1 || m.s.TokenGroupIndex.Len() != 0 || m.s.TokenExpiryIndex.Len() != 0 {
+		t.Fatalf("left: %d tokens, %d accessors, %d chunks of groups, %d expiries", m.s.TokenTree.Len(), m.s.AccessorIndex.Len(), m.s.TokenGroupIndex.Len(), m.s.TokenExpiryIndex.Len())
 	}
 	if before.TokenTree.Len() != size+1 {
 		t.Fatal("an earlier state was modified")

@@ -64,7 +64,7 @@ func (s *Service) admitHolder(c *node.Call, operation string, token credential.T
 	rec := &audit.Record{Type: audit.TypeRequest, RequestID: c.RequestID, Operation: operation, Method: c.Method, Path: c.Path, Remote: c.Remote}
 	e, err := find(c, token, rec)
 	if err == nil {
-		c.Caller = policy.Caller{TokenID: e.Accessor(), Accessor: e.Accessor(), DisplayName: holderName, Remote: c.Remote, Endpoint: c.Path}
+		c.Caller = policy.Caller{HasToken: true, Accessor: e.Accessor(), DisplayName: holderName, Remote: c.Remote, Endpoint: c.Path}
 		if err = s.node.LimitToken(c); err == nil {
 			return nil
 		}

@@ -30,7 +30,7 @@ func TestAuthenticateApplication(t *testing.T) {
 	if err := n.AppRole.AuthenticateApplication(c, id, unlimited); err != nil {
 		t.Fatal(err)
 	}
-	if c.Caller.Application != "web" || fmt.Sprint(c.Caller.Policies) != "[default more signer]" || c.Caller.Accessor != info.Accessor || c.Caller.Root || c.Caller.TokenID != "" {
+	if c.Caller.Application != "web" || fmt.Sprint(c.Caller.Policies) != "[default more signer]" || c.Caller.Accessor != info.Accessor || c.Caller.Root || c.Caller.HasToken {
 		t.Errorf("%+v", c.Caller)
 	}
 	if !c.Caller.Allow("jwt/introspect/acme", policy.Update) || c.Caller.Allow("transit/keys/x", policy.Update) {

@@ -89,7 +89,7 @@ func fingerprint(t *testing.T, st *state.State) string {
 	}
 	out := fmt.Appendf(nil, "%x %d %d", sum, st.Index, st.Time)
 	add := func(path []byte, _ struct{}) bool { out = fmt.Appendf(out, " %x", path); return false }
-	st.ChildIndex.Root().Walk(add)
+	st.TokenGroupIndex.Root().Walk(func(key []byte, heads []uint32) bool { return add(fmt.Append(nil, key, heads), struct{}{}) })
 	st.TokenExpiryIndex.Root().Walk(add)
 	st.AccessorIndex.Root().Walk(func(accessor, hash []byte) bool { return add(slices.Concat(accessor, hash), struct{}{}) })
 	return string(out)

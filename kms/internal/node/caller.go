@@ -178,7 +178,7 @@ func (n *Node) callerIn(v *replica.View, c *Call) (*authstate.Token, policy.Call
 func callerWith(v *replica.View, t *authstate.Token, remote string) policy.Caller {
 	metadata, loginName := identityOf(v, t)
 	return policy.Caller{
-		Root: t.Root(), TokenID: t.ID(), Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: metadata, LoginName: loginName,
+		Root: t.Root(), HasToken: true, Accessor: t.Accessor, DisplayName: t.DisplayName, Identity: metadata, LoginName: loginName,
 		Application: t.Application, Policies: t.Policies, Remote: remote, ACL: access.TokenACL(v, t),
 	}
 }

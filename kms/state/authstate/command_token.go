@@ -47,7 +47,7 @@ func (c *RenewToken) Apply(tx *Txn) error {
 	if t.Expire != 0 {
 		tx.tokenExpiries.Delete(stored.TimePath(t.Expire, t.Hash))
 		t.Expire = c.Expire
-		tx.tokenExpiries.Insert(stored.TimePath(t.Expire, t.Hash), struct{}{})
+		tx.tokenExpiries.Insert(t.newExpiryKey(), struct{}{})
 	}
 	t.Renewed = tx.Time
 	tx.tokens.Insert(t.Hash, &t)
@@ -186,7 +186,7 @@ func (tx *Txn) exhaust(t Token, kept int64) {
 		t.Expire = until
 	}
 	t.Uses = -1
-	tx.tokenExpiries.Insert(stored.TimePath(t.Expire, t.Hash), struct{}{})
+	tx.tokenExpiries.Insert(t.newExpiryKey(), struct{}{})
 	tx.tokens.Insert(t.Hash, &t)
 }
 

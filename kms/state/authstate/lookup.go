@@ -47,12 +47,11 @@ func (s *Table) TokenByAccessor(accessor string) *Token {
 
 // Sessions counts a token's console sessions that are valid at now, in Unix nanoseconds.
 func (s *Table) Sessions(parent []byte, now int64) (n int) {
-	s.ChildIndex.Root().WalkPrefix(parent, func(key []byte, _ struct{}) bool {
-		if t := s.Token(key[len(parent):]); t != nil && t.IsSession() && !t.Expired(now) {
+	for _, t := range s.childrenOf(parent) {
+		if t.IsSession() && !t.Expired(now) {
 			n++
 		}
-		return false
-	})
+	}
 	return n
 }
 

@@ -215,7 +215,7 @@ func (tx *Txn) DropCredentials(report *clusterstate.DisasterReport) {
 	report.Tokens, report.SecretIDs = tx.tokens.Len(), tx.secretIDs.Len()
 	tx.closeExternalRoles(report)
 	empty := NewTable()
-	tx.TokenTree, tx.AccessorIndex, tx.ChildIndex, tx.TokenExpiryIndex = empty.TokenTree, empty.AccessorIndex, empty.ChildIndex, empty.TokenExpiryIndex
+	tx.TokenTree, tx.AccessorIndex, tx.TokenExpiryIndex = empty.TokenTree, empty.AccessorIndex, empty.TokenExpiryIndex
 	tx.TokenGroupIndex, tx.SecretIDTree, tx.SecretExpiryIndex = empty.TokenGroupIndex, empty.SecretIDTree, empty.SecretExpiryIndex
 	for _, old := range tx.AppRoleTree.Values(nil) {
 		if old.NoSecretID {

@@ -3,7 +3,6 @@ package authstate
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -107,6 +106,12 @@ func (tx *Txn) readTokens(dec *codec.Decoder, format, count int, run func(...fun
 			return stateerr.Corruptf("duplicate token")
 		}
 	}
+	expiries := make([]expiryKey, 0, len(all))
+	for _, t := range all { // this changes t.Hash, so it cannot run beside the tasks below
+		if t.Expire != 0 {
+			expiries = append(expiries, expiryKey{uint64(t.Expire), t.newExpiryKey()})
+		}
+	}
 	run(func() {
 		tx.TokenTree = btree.FromSorted(len(all), func(i int) ([]byte, *Token) { return all[i].Hash, all[i] })
 		for _, t := range all {
@@ -115,43 +120,24 @@ func (tx *Txn) readTokens(dec *codec.Decoder, format, count int, run func(...fun
 			}
 		}
 	}, func() {
-		tx.TokenExpiryIndex = tokenIndex(all, func(t *Token) []byte {
-			if t.Expire == 0 {
-				return nil
-			}
-			return stored.TimePath(t.Expire, t.Hash)
-		})
-	}, func() {
-		tx.ChildIndex = tokenIndex(all, func(t *Token) []byte {
-			if len(t.Parent) == 0 {
-				return nil
-			}
-			return childPath(t.Parent, t.Hash)
-		})
+		tx.TokenExpiryIndex = expiryIndex(expiries)
 	}, func() {
 		tx.TokenGroupIndex = groupIndex(all)
 	})
 	return nil
 }
 
-// tokenIndex builds an index of the given tokens. The path function returns a token's unique key,
-// or nil to omit the token.
-func tokenIndex(all []*Token, path func(*Token) []byte) *btree.Tree[struct{}] {
-	type sortKey struct {
-		head uint64 // first bytes of path, stored inline so that most comparisons avoid a cache miss
-		path []byte
-	}
-	keys := make([]sortKey, 0, len(all))
-	for _, t := range all {
-		if p := path(t); p != nil {
-			var head [8]byte
-			copy(head[:], p)
-			keys = append(keys, sortKey{binary.BigEndian.Uint64(head[:]), p})
-		}
-	}
-	slices.SortFunc(keys, func(a, b sortKey) int {
-		if a.head != b.head {
-			return cmp.Compare(a.head, b.head)
+// expiryKey is a key of Table.TokenExpiryIndex.
+type expiryKey struct {
+	time uint64 // the first bytes of path, stored inline so that most comparisons avoid a cache miss
+	path []byte
+}
+
+// expiryIndex sorts the keys and builds their index.
+func expiryIndex(keys []expiryKey) *btree.Tree[struct{}] {
+	slices.SortFunc(keys, func(a, b expiryKey) int {
+		if a.time != b.time {
+			return cmp.Compare(a.time, b.time)
 		}
 		return bytes.Compare(a.path, b.path)
 	})
@@ -191,14 +177,19 @@ func readTokenPages(dec *codec.Decoder, format, count int, run func(...func())) 
 	return all, nil
 }
 
+// readPages decodes pages. It drops each one from the slice, so that its memory can be reused for the later tokens.
 func readPages(pages [][]byte, format int) ([]*Token, error) {
 	var all []*Token
-	for _, page := range pages {
+	seen := siblings{}
+	for i, page := range pages {
 		tokens, err := readTokenPage(page, format)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, tokens...)
+		for _, t := range tokens {
+			seen.share(t)
+		}
+		all, pages[i] = append(all, tokens...), nil
 	}
 	return all, nil
 }

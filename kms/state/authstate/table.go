@@ -14,9 +14,8 @@ type Table struct {
 
 	TokenTree        *btree.Tree[*Token]   // hash → token
 	AccessorIndex    *btree.Tree[[]byte]   // accessor → hash, for accessors that do not embed the hash
-	ChildIndex       *btree.Tree[struct{}] // child tokens, keyed by parent hash and child hash
 	TokenExpiryIndex *btree.Tree[struct{}] // expiring tokens, keyed by expiry time and hash
-	TokenGroupIndex  *btree.Tree[[]uint32] // the tokens of each role and application; see group
+	TokenGroupIndex  *btree.Tree[[]uint32] // the tokens of each role, application, and parent; see group
 
 	ApplicationTree   *btree.Tree[*Application] // name → application
 	AppRoleTree       *btree.Tree[*AppRole]     // stored name → role
@@ -32,7 +31,7 @@ type Table struct {
 func NewTable() Table {
 	return Table{
 		btree.New[*Policy](), btree.New[*TokenRole](), btree.New[*Quota](),
-		btree.New[*Token](), btree.New[[]byte](), btree.New[struct{}](), btree.New[struct{}](), btree.New[[]uint32](),
+		btree.New[*Token](), btree.New[[]byte](), btree.New[struct{}](), btree.New[[]uint32](),
 		btree.New[*Application](), btree.New[*AppRole](), btree.New[string](), btree.New[*SecretID](), btree.New[struct{}](),
 		btree.New[*ExternalRole](), btree.New[*ExternalConfig](),
 	}
@@ -50,7 +49,6 @@ type Txn struct {
 
 	tokens        *btree.Txn[*Token]
 	accessors     *btree.Txn[[]byte]
-	children      *btree.Txn[struct{}]
 	tokenExpiries *btree.Txn[struct{}]
 	tokenGroups   *btree.Txn[[]uint32]
 
@@ -69,7 +67,7 @@ func (s *Table) Edit(b *btree.Batch, cluster *clusterstate.Txn, m *mounts.Table)
 	return &Txn{
 		cluster, s, m,
 		btree.Edit(b, &s.PolicyTree), btree.Edit(b, &s.TokenRoleTree), btree.Edit(b, &s.QuotaTree),
-		btree.Edit(b, &s.TokenTree), btree.Edit(b, &s.AccessorIndex), btree.Edit(b, &s.ChildIndex), btree.Edit(b, &s.TokenExpiryIndex),
+		btree.Edit(b, &s.TokenTree), btree.Edit(b, &s.AccessorIndex), btree.Edit(b, &s.TokenExpiryIndex),
 		btree.Edit(b, &s.TokenGroupIndex),
 		btree.Edit(b, &s.ApplicationTree), btree.Edit(b, &s.AppRoleTree), btree.Edit(b, &s.RoleIDIndex), btree.Edit(b, &s.SecretIDTree), btree.Edit(b, &s.SecretExpiryIndex),
 		btree.Edit(b, &s.ExternalRoleTree), btree.Edit(b, &s.ExternalConfigTree),

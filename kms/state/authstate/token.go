@@ -8,7 +8,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stored"
 )
 
-// Token describes an auth token. Only the token's hash is stored.
+// Token describes an auth token. Only the token's hash is stored. Stored tokens share their slices and maps with
+// each other, so never modify those.
+//
+// The struct has 288 bytes, which is one of the allocator's size classes. The next one has 320 bytes.
 type Token struct {
 	Hash        []byte            `codec:"h"` // 32-byte hash of the token
 	Accessor    string            `codec:"a"`
@@ -34,22 +37,24 @@ type Token struct {
 	// a snapshot carry it.
 	Proof stored.Secret `codec:"-"`
 
-	policySet string // Policies joined by zero bytes; set by Derive
-	id        string // Hash in hex; set by Derive
-	batch     *Batch // set for a batch token, which is never stored; see BatchToken
+	policySet *string // Policies joined by zero bytes; set by Derive
+	batch     *Batch  // set for a batch token, which is never stored; see BatchToken
 }
 
-// PolicySet returns a string that is equal for tokens with the same policies. It is precomputed
+// PolicySet returns a string that is equal for tokens with the same policies. Derive precomputes it,
 // because every request needs it.
-func (t *Token) PolicySet() string { return t.policySet }
-
-// ID returns the token's hash in hex. It is precomputed.
-func (t *Token) ID() string { return t.id }
-
-// Derive computes the values returned by PolicySet and ID. Call it before t is shared.
-func (t *Token) Derive() {
-	t.policySet, t.id = strings.Join(t.Policies, "\x00"), hex.EncodeToString(t.Hash)
+func (t *Token) PolicySet() string {
+	if t.policySet == nil {
+		return strings.Join(t.Policies, "\x00")
+	}
+	return *t.policySet
 }
+
+// ID returns the token's hash in hex.
+func (t *Token) ID() string { return hex.EncodeToString(t.Hash) }
+
+// Derive computes the value that PolicySet returns. Call it before t is shared.
+func (t *Token) Derive() { t.policySet = new(strings.Join(t.Policies, "\x00")) }
 
 // Root reports whether the token has the root policy.
 func (t *Token) Root() bool {

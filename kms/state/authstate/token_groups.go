@@ -11,8 +11,8 @@ import (
 	"github.com/signet-kms/signet/kms/state/btree"
 )
 
-// A group selects the tokens of one role, auth method, or application in Table.TokenGroupIndex. It is a prefix
-// of that index's keys. A token's groups depend only on fields that never change.
+// A group selects the tokens of one role, auth method, application, or parent in Table.TokenGroupIndex. It is a
+// prefix of that index's keys. A token's groups never change, except that an orphaned token leaves its parent's.
 //
 // To save memory, the index stores only the first four bytes of a token's hash, which we call its head. A group's
 // heads are sorted and divided into chunks. The key of a chunk is the group, followed by the largest head that
@@ -22,13 +22,14 @@ type group []byte
 // allTokens is the group that needs no index.
 func allTokens() group { return nil }
 
-// maxChunk is the number of heads above which a chunk is split. Each login copies one chunk per group.
+// maxChunk is the number of heads above which a chunk is split. Each new token copies one chunk per group.
 const maxChunk = 128
 
 // The first byte of a group.
 const (
 	byTokenRole   = 'r' // followed by Token.Role
 	byApplication = 'a' // followed by Token.Application
+	byParent      = 'p' // followed by the first eight bytes of Token.Parent
 	byLogin       = 'l' // followed by Token.Path and the name of the login role
 )
 
@@ -37,6 +38,8 @@ func (g group) with(name string) group {
 	return append(binary.AppendUvarint(g, uint64(len(name))), name...)
 }
 
+func (g group) withParent(hash []byte) group { return g.with(string(hash[:min(len(hash), 8)])) }
+
 // namedGroup returns the group of a token role or an application. Tokens that have none aren't indexed.
 func namedGroup(kind byte, name string) group {
 	if name == "" {
@@ -44,6 +47,9 @@ func namedGroup(kind byte, name string) group {
 	}
 	return group{kind}.with(name)
 }
+
+// parentGroup returns the group of a token's children. Parents whose hashes start alike share a group.
+func parentGroup(hash []byte) group { return group{byParent}.withParent(hash) }
 
 // loginGroup returns the group of the logins at a path. It covers all roles if role is "".
 func loginGroup(path, role string) group {
@@ -58,13 +64,17 @@ func loginGroup(path, role string) group {
 
 func isLoginPath(path string) bool { return strings.HasSuffix(path, "login") }
 
-// eachGroup calls visit with each group under which t is indexed. It builds the groups in buf, so visit must not keep them.
+// eachGroup calls visit with each group under which t is indexed, ending with the one that says the most about t.
+// It builds the groups in buf, so visit must not keep them.
 func (t *Token) eachGroup(buf group, visit func(group)) {
-	if t.Role != "" {
-		visit(append(buf[:0], byTokenRole).with(t.Role))
-	}
 	if t.Application != "" {
 		visit(append(buf[:0], byApplication).with(t.Application))
+	}
+	if len(t.Parent) != 0 {
+		visit(append(buf[:0], byParent).withParent(t.Parent))
+	}
+	if t.Role != "" {
+		visit(append(buf[:0], byTokenRole).with(t.Role))
 	}
 	if isLoginPath(t.Path) {
 		visit(append(buf[:0], byLogin).with(t.Path).with(t.Meta[LoginRole]))
@@ -121,12 +131,14 @@ func (tx *Txn) joinGroups(t *Token) {
 
 // leaveGroups removes a deleted token from the index.
 func (tx *Txn) leaveGroups(t *Token) {
-	t.eachGroup(nil, func(g group) {
-		key, heads := tx.chunkFor(g, t.head())
-		if i, found := slices.BinarySearch(heads, t.head()); found {
-			putChunk(tx.tokenGroups, key, slices.Concat(heads[:i], heads[i+1:]))
-		}
-	})
+	t.eachGroup(nil, func(g group) { tx.leaveGroup(g, t.head()) })
+}
+
+func (tx *Txn) leaveGroup(g group, head uint32) {
+	key, heads := tx.chunkFor(g, head)
+	if i, found := slices.BinarySearch(heads, head); found {
+		putChunk(tx.tokenGroups, key, slices.Concat(heads[:i], heads[i+1:]))
+	}
 }
 
 // groupIndex builds the index of tokens that are sorted by hash.

@@ -107,3 +107,44 @@ func TestADeletionReadsOnlyItsGroup(t *testing.T) {
 		}
 	}
 }
+
+// A revocation finds descendants through the index, where both parents and children can collide.
+func TestChildrenAgreeWithAScan(t *testing.T) {
+	t.Parallel()
+	const count = 3000
+	tx, _ := withGroupedTokens(0)
+	parents := [][]byte{hash("a"), hash("b"), groupedToken(1).Hash} // the first two share a group
+	for i, parent := range parents {
+		tx.indexToken(&Token{Hash: parent, Accessor: fmt.Sprint("parent-", i)})
+	}
+	for i := 2; i < count; i++ {
+		token := groupedToken(i)
+		if n := i % 10; n < len(parents) {
+			token.Parent = parents[n]
+		}
+		tx.indexToken(token)
+	}
+	check := func(when string) {
+		t.Helper()
+		for i, parent := range parents {
+			want := slices.DeleteFunc(tx.TokenTree.Values(nil), func(t *Token) bool { return !slices.Equal(t.Parent, parent) })
+			if got := tx.childrenOf(parent); !slices.Equal(got, want) {
+				t.Errorf("%s: parent %d has %d children, and a scan finds %d", when, i, len(got), len(want))
+			}
+		}
+		rebuilt := groupIndex(tx.TokenTree.Values(nil))
+		if !slices.Equal(slices.Concat(tx.TokenGroupIndex.Values(nil)...), slices.Concat(rebuilt.Values(nil)...)) {
+			t.Errorf("%s: the index differs from a rebuilt one", when)
+		}
+	}
+	check("after inserting")
+	tx.orphanChildren(parents[0], func(t *Token) bool { return t.Role != "" })
+	check("after orphaning")
+	for _, parent := range parents {
+		want := 1 + tx.CountTokens(func(t *Token) bool { return slices.Equal(t.Parent, parent) })
+		if got := tx.removeTree(parent); got != want || want < 100 {
+			t.Errorf("%d tokens were removed, want %d", got, want)
+		}
+		check("after revoking")
+	}
+}

@@ -1,31 +1,34 @@
 package authstate
 
-import "github.com/signet-kms/signet/kms/state/stored"
+import (
+	"bytes"
+	"slices"
+
+	"github.com/signet-kms/signet/kms/state/stored"
+)
 
 // indexToken adds a new token and indexes it. It takes ownership of t.
 func (tx *Txn) indexToken(t *Token) {
 	t.Derive()
+	tx.shareWithSibling(t)
+	if t.Expire != 0 {
+		tx.tokenExpiries.Insert(t.newExpiryKey(), struct{}{})
+	}
 	tx.tokens.Insert(t.Hash, t)
 	tx.joinGroups(t)
 	if !AccessorEmbedsHash(t.Accessor, t.Hash) {
 		tx.accessors.Insert([]byte(t.Accessor), t.Hash)
 	}
-	if t.Expire != 0 {
-		tx.tokenExpiries.Insert(stored.TimePath(t.Expire, t.Hash), struct{}{})
-	}
-	if len(t.Parent) != 0 {
-		tx.children.Insert(childPath(t.Parent, t.Hash), struct{}{})
-	}
 }
 
 // orphanChildren detaches the selected children of a token from it.
 func (tx *Txn) orphanChildren(hash []byte, selected func(*Token) bool) {
-	for _, child := range tx.childrenOf(hash) {
-		if old, ok := tx.tokens.Get(child); ok && selected(old) {
+	for _, old := range tx.childrenOf(hash) {
+		if selected(old) {
 			t := *old
 			t.Parent = nil
-			tx.children.Delete(childPath(hash, child))
-			tx.tokens.Insert(child, &t)
+			tx.leaveGroup(parentGroup(hash), t.head())
+			tx.tokens.Insert(t.Hash, &t)
 		}
 	}
 }
@@ -42,13 +45,9 @@ func (tx *Txn) expireTokens() {
 	}
 }
 
-func (tx *Txn) childrenOf(hash []byte) [][]byte {
-	var out [][]byte
-	tx.children.Root().WalkPrefix(hash, func(k []byte, _ struct{}) bool {
-		out = append(out, append([]byte(nil), k[len(hash):]...))
-		return false
-	})
-	return out
+// childrenOf returns the children of the token with the given hash, in the order of their hashes.
+func (s *Table) childrenOf(hash []byte) []*Token {
+	return slices.DeleteFunc(s.candidates(parentGroup(hash)), func(t *Token) bool { return !bytes.Equal(t.Parent, hash) })
 }
 
 // removeTree removes a token and its descendants and returns how many it removed. It uses a work
@@ -56,9 +55,12 @@ func (tx *Txn) childrenOf(hash []byte) [][]byte {
 // also takes the token that it owns; see SessionOwns.
 func (tx *Txn) removeTree(hash []byte) int {
 	removed := 0
-	for todo := [][]byte{append([]byte(nil), hash...)}; len(todo) > 0; {
+	for todo := [][]byte{hash}; len(todo) > 0; {
 		h := todo[len(todo)-1]
-		todo = append(todo[:len(todo)-1], tx.childrenOf(h)...)
+		todo = todo[:len(todo)-1]
+		for _, child := range tx.childrenOf(h) {
+			todo = append(todo, child.Hash)
+		}
 		t, ok := tx.tokens.Delete(h)
 		if !ok {
 			continue
@@ -69,11 +71,8 @@ func (tx *Txn) removeTree(hash []byte) int {
 		if t.Expire != 0 {
 			tx.tokenExpiries.Delete(stored.TimePath(t.Expire, h))
 		}
-		if len(t.Parent) != 0 {
-			tx.children.Delete(childPath(t.Parent, h))
-			if t.IsSession() && t.Meta[SessionOwns] != "" {
-				todo = append(todo, t.Parent)
-			}
+		if len(t.Parent) != 0 && t.IsSession() && t.Meta[SessionOwns] != "" {
+			todo = append(todo, t.Parent)
 		}
 	}
 	return removed
@@ -105,8 +104,4 @@ func (tx *Txn) endRenewals(g group, ofRole func(*Token) bool) {
 			tx.tokens.Insert(t.Hash, &t)
 		}
 	}
-}
-
-func childPath(parent, child []byte) []byte {
-	return append(append(make([]byte, 0, len(parent)+len(child)), parent...), child...)
 }

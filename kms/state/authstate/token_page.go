@@ -115,9 +115,7 @@ type pageReader struct {
 	bad    bool
 	format int // version of the snapshot format
 
-	policies []string // the previous token's policies, reused if the next token has the same
-	set      string   // the previous token's policySet
-	parent   []byte   // the previous token's parent hash, reused if the next token has the same
+	parent []byte // the previous token's parent hash, reused if the next token has the same
 }
 
 func (r *pageReader) number() int64 {
@@ -178,7 +176,7 @@ func (r *pageReader) list() []string {
 }
 
 func (r *pageReader) token() *Token {
-	t := &Token{Hash: r.bytes(), Accessor: string(r.bytes())}
+	t := &Token{Hash: slices.Clone(r.bytes()), Accessor: string(r.bytes())} // a copy lets the page be freed
 	if parent := r.text(); parent != "" {
 		if parent != string(r.parent) {
 			r.parent = slices.Clip([]byte(parent))
@@ -217,11 +215,6 @@ func (r *pageReader) token() *Token {
 		return nil
 	}
 	t.Derive()
-	if t.policySet == r.set {
-		t.Policies, t.policySet = r.policies, r.set
-	} else {
-		r.policies, r.set = t.Policies, t.policySet
-	}
 	return t
 }
 
