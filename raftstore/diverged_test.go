@@ -109,7 +109,7 @@ func TestMissingLogPreventsStart(t *testing.T) {
 	}
 	must(t, os.Remove(file))
 	for range 2 { // the first start creates an empty log file, which the second must also refuse
-		if err := start(); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), "join again") {
+		if err := start(); !errors.Is(err, ErrLogLost) || !strings.Contains(err.Error(), "a new join token") {
 			t.Errorf("without the log: %v", err)
 		}
 	}
