@@ -134,12 +134,15 @@ func (l *Leases) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		wait := lease.Renewal
-		if l.stopped() {
+		var wait time.Duration
+		if began := time.Now(); l.stopped() {
 			wait = lease.Duration
 		} else if _, err := l.Fence(ctx); err != nil {
 			wait = lease.Renewal / 5
 			l.probeVoters(ctx)
+		} else {
+			// A lease runs from its request. A full pause after a slow grant would let it expire before the next one arrives.
+			wait = lease.Renewal - time.Since(began)
 		}
 		t.Reset(wait)
 	}
@@ -186,10 +189,10 @@ const renewTimeout = lease.RoundTimeout
 func (l *Leases) runRenewals(f *renewal) {
 	for f != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
-		term := l.store.Term()
+		term, began := l.store.Term(), time.Now()
 		f.index, f.err = l.renew(ctx)
 		cancel()
-		l.trouble.note(term, f.err, time.Now())
+		l.trouble.note(term, f.err, began, time.Now())
 		close(f.done)
 		l.mu.Lock()
 		f, l.next = l.next, nil

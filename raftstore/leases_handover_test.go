@@ -39,13 +39,13 @@ func TestBetterLeaders(t *testing.T) {
 func TestWhenRenewalsJustifyAComplaint(t *testing.T) {
 	t.Parallel()
 	results := map[rune]error{
-		'.': nil, 'x': &Unreachable{}, 'q': &PeerError{Code: codeNoLease},
+		'.': nil, '~': nil, 'x': &Unreachable{}, 'q': &PeerError{Code: codeNoLease},
 		's': &PeerError{Code: "not_leader"}, 'c': &PeerError{Code: codeClock}, 'l': errLeaderless,
 	}
-	// Each character is half a second: a result, a pause without renewals (_), or a failure in a new term (t).
+	// Each character is half a second: a result, a slow success (~), a pause without renewals (_), or a failure in a new term (t).
 	for renewals, want := range map[string]bool{
 		".xxx": false, ".xxxx": true, ".qqqq": true, ".xx.xx.xx": true, ".x..x..x..x..x": false, ".xxxxxxxxxxxx..........": false,
-		".ssssss": false, ".cccccc": false, ".xxxlx": false, ".xxxtx": false, ".________x": false,
+		".x~~x~~x~~x": true, ".~~~~~~": false, ".ssssss": false, ".cccccc": false, ".xxxlx": false, ".xxxtx": false, ".________x": false,
 	} {
 		var tr trouble
 		now, term := time.Now(), uint64(1)
@@ -54,8 +54,12 @@ func TestWhenRenewalsJustifyAComplaint(t *testing.T) {
 			if r == 't' {
 				term, r = term+1, 'x'
 			}
+			began := now
+			if r == '~' {
+				began = now.Add(-renewTimeout)
+			}
 			if r != '_' {
-				tr.note(term, results[r], now)
+				tr.note(term, results[r], began, now)
 			}
 		}
 		if got := tr.failing >= complainAfter; got != want {

@@ -36,7 +36,7 @@ type trouble struct {
 	mu      sync.Mutex
 	term    uint64        // the raft term of the latest renewal
 	at      time.Time     // when the latest renewal ended
-	failing time.Duration // time spent failing in this term, less half of the time spent succeeding
+	failing time.Duration // time spent failing in this term, less half of the time spent succeeding quickly
 	err     error         // the latest failure that counted; nil if failing is 0
 	probed  time.Time     // when the latest probes were sent
 	probes  map[string]probe
@@ -49,8 +49,9 @@ type probe struct {
 	leader    string // the leader known to the voter
 }
 
-// note records the result of a renewal. Successes only reduce the failure time, because a slow link lets some renewals through.
-func (t *trouble) note(term uint64, err error, now time.Time) {
+// note records the result of a renewal. A slow link lets some renewals through, so a success only reduces the failure time,
+// and a slow success leaves it as it is.
+func (t *trouble) note(term uint64, err error, began, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	elapsed := min(now.Sub(t.at), renewTimeout+lease.Renewal) // a longer gap means that this process was paused or sealed
@@ -59,7 +60,7 @@ func (t *trouble) note(term uint64, err error, now time.Time) {
 		t.failing = 0
 	case err != nil:
 		t.failing, t.err = min(t.failing+elapsed, 2*complainAfter), err
-	default:
+	case now.Sub(began) <= 2*nearRoundTrip:
 		t.failing = max(t.failing-elapsed/2, 0)
 	}
 	if t.term, t.at = term, now; t.failing == 0 {

@@ -11,7 +11,7 @@ import (
 
 // raftLogger lowers raft's Info and Debug messages by one level, so that Info is left for events
 // that an operator acts on. Warnings and errors keep their level, with two exceptions: the election
-// warning that a single voter logs at every start, and repeated failures to reach a node (see failureLogLimiter).
+// warning that a single voter logs at every start, and repeated failures of elections and RPCs (see failureLogLimiter).
 type raftLogger struct {
 	hclog.Logger
 	failures *failureLogLimiter
@@ -21,15 +21,21 @@ func newRaftLogger(log hclog.Logger) raftLogger { return raftLogger{log, &failur
 
 const (
 	startingElection  = "heartbeat timeout reached, starting election"
+	electionTimedOut  = "Election timeout reached, restarting election"
 	voteRequestFailed = "failed to make requestVote RPC"
 )
 
-// failedRPC reports whether msg is one that raft logs for each attempt to reach a node.
-func failedRPC(msg string) bool {
-	return msg == voteRequestFailed || msg == "failed to heartbeat to" || msg == "failed to appendEntries to"
+// repeats reports whether raft logs msg for each attempt, as long as a node is unreachable.
+func repeats(msg string) bool {
+	switch msg {
+	case voteRequestFailed, electionTimedOut, "failed to heartbeat to", "failed to appendEntries to",
+		"rejecting pre-vote request since we have a leader":
+		return true
+	}
+	return false
 }
 
-// failureLogLimiter allows each failedRPC message once per node per minute. Without the limit, an unreachable node or a day
+// failureLogLimiter allows a message once per node per minute. Without the limit, an unreachable node or a day
 // without a leader would flood the server log.
 type failureLogLimiter struct {
 	mu   sync.Mutex
@@ -38,7 +44,7 @@ type failureLogLimiter struct {
 
 func (r *failureLogLimiter) allow(now time.Time, msg string, args []any) bool {
 	key := msg
-	if at := slices.IndexFunc(args, func(a any) bool { return a == "target" || a == "peer" }); at >= 0 && at+1 < len(args) {
+	if at := slices.IndexFunc(args, func(a any) bool { return a == "target" || a == "peer" || a == "from" }); at >= 0 && at+1 < len(args) {
 		key += fmt.Sprint(args[at+1])
 	}
 	r.mu.Lock()
@@ -59,7 +65,7 @@ func (q raftLogger) IsDebug() bool                 { return q.Logger.IsTrace() }
 func (q raftLogger) IsInfo() bool                  { return q.Logger.IsDebug() }
 
 func (q raftLogger) Warn(msg string, args ...any) {
-	if msg == startingElection {
+	if msg == startingElection || repeats(msg) && !q.failures.allow(time.Now(), msg, args) {
 		q.Logger.Debug(msg, args...)
 		return
 	}
@@ -67,7 +73,7 @@ func (q raftLogger) Warn(msg string, args ...any) {
 }
 
 func (q raftLogger) Error(msg string, args ...any) {
-	if failedRPC(msg) && !q.failures.allow(time.Now(), msg, args) {
+	if repeats(msg) && !q.failures.allow(time.Now(), msg, args) {
 		q.Logger.Debug(msg, args...)
 		return
 	}

@@ -66,6 +66,10 @@ func TestFailedVoteRequestsAreLoggedOnceAMinute(t *testing.T) {
 	}
 	for range 10 {
 		q.Error("failed to heartbeat to", "peer", "n1", "error", "refused")
+		q.Warn(electionTimedOut)
+	}
+	if got := strings.Count(out.String(), electionTimedOut); got != 1 {
+		t.Errorf("failed elections were logged %d times", got)
 	}
 	if got := strings.Count(out.String(), "failed to heartbeat"); got != 1 {
 		t.Errorf("failed heartbeats were logged %d times", got)

@@ -15,14 +15,15 @@ import (
 type Unreachable struct {
 	NodeID  string
 	Address string // the address of the node's cluster port
-	// Cause is one of a few fixed phrases, such as "connection refused". Unlike the whole error, which can name DNS servers,
+	// Cause is one of a few fixed phrases, such as "connection refused". Unlike the underlying error, which can name DNS servers,
 	// local addresses and other nodes, it may be shown to unauthenticated clients and used as a metric label.
 	Cause string
 
 	outcome, err error
 }
 
-func (u *Unreachable) Error() string { return fmt.Sprintf("%v: %s", u.outcome, u.Detail()) }
+// Error omits the underlying error, because it may end up in a response to an unauthenticated client.
+func (u *Unreachable) Error() string { return fmt.Sprintf("%v: %s", u.outcome, u.Summary()) }
 
 // Unwrap returns ErrNotDelivered or ErrNoAnswer, and the underlying error.
 func (u *Unreachable) Unwrap() []error { return []error{u.outcome, u.err} }
@@ -32,7 +33,7 @@ func (u *Unreachable) Summary() string {
 	return fmt.Sprintf("node %s at %s: %s", u.NodeID, u.Address, u.Cause)
 }
 
-// Detail is Summary followed by the underlying error.
+// Detail is Summary followed by the underlying error. It is for logs and authenticated operators.
 func (u *Unreachable) Detail() string { return fmt.Sprintf("%s (%v)", u.Summary(), u.err) }
 
 // unreachable describes a failed request to a member. Pass sent=true if the member may have received the request.

@@ -31,7 +31,7 @@ func TestSummaryHasOnlyAFixedCause(t *testing.T) {
 		{errors.New("other"), false, "connection failed"},
 	} {
 		u := p.unreachable("n1", c.sent, fmt.Errorf("private: %w", c.err))
-		if u.Summary() != "node n1 at n1.test:8201: "+c.want || !strings.Contains(u.Error(), "private") {
+		if u.Summary() != "node n1 at n1.test:8201: "+c.want || strings.Contains(u.Error(), "private") || !strings.Contains(u.Detail(), "private") {
 			t.Errorf("%v: summary %q, error %q", c.err, u.Summary(), u)
 		}
 		if errors.Is(u, ErrNoAnswer) != c.sent || errors.Is(u, ErrNotDelivered) == c.sent {

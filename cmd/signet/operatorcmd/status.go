@@ -49,7 +49,7 @@ func showStatus(ctx context.Context, c *cli.Env) error {
 		cli.Row{"unseals by itself", autoUnsealText(s.Seal)},
 		cli.Row{"health", s.health()},
 		cli.Row{"role", s.role()},
-		cli.Row{"lease", s.lease()},
+		cli.Row{"lease", s.lease(c.ToTerminal())},
 		cli.Row{"leader", s.leader()},
 		cli.Row{"log", fmt.Sprintf("applied to entry %d of %d", s.Leader.RaftAppliedIndex, s.Leader.RaftCommittedIndex)},
 		cli.Row{"cluster", s.Seal.ClusterName},
@@ -115,14 +115,16 @@ func (s status) role() string {
 
 // lease describes whether the node holds a lease from the leader, without which it cannot serve
 // requests.
-func (s status) lease() string {
+func (s status) lease(terminal bool) string {
 	switch {
 	case s.Health.Sealed || !s.Health.Initialized:
 		return ""
-	case s.Health.Reason == wire.NoLease || s.Health.Reason == wire.NoLeader:
-		return "none: it answers when the leader has heard from a majority"
+	case s.Health.Reason != wire.NoLease && s.Health.Reason != wire.NoLeader:
+		return "held"
+	case terminal:
+		return "none: the health line says why"
 	}
-	return "held"
+	return "none: it answers when the leader has heard from a majority" // scripts may match this text
 }
 
 // level formats the cluster's feature level. A sealed node does not know the level.

@@ -79,7 +79,7 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 	if err := r.store.Leases().RenewalError(); err != nil {
 		m.LeaseError = err.Error()
 		if u := (*raftstore.Unreachable)(nil); errors.As(err, &u) {
-			m.LeaseCause = u.Cause
+			m.LeaseError, m.LeaseCause = "it cannot reach "+u.Detail(), u.Cause
 		}
 	}
 	if v == nil {
@@ -99,7 +99,7 @@ func (r *Replica) OwnStatus(digest bool) MemberStatus {
 // it did not just respond. The text is for authenticated operators.
 func (r *Replica) ProblemOf(id string, status *MemberStatus) string {
 	if status != nil && status.LeaseError != "" {
-		return "it gets no lease from the leader: " + status.LeaseError
+		return "it has no lease: " + status.LeaseError
 	}
 	if u := r.store.LastFailure(id); status == nil && u != nil {
 		return fmt.Sprintf("node %s cannot reach %s", r.store.Identity().NodeID, u.Detail())
