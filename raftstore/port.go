@@ -28,6 +28,7 @@ type port struct {
 	peers      chan net.Conn    // accepted connections that carry peer requests
 	handshakes handshakeLimiter // incoming handshakes in progress
 	refusals   refusals         // tracks which peers accept or refuse our certificate
+	raftDials  sync.Map         // the set of *pendingDial
 
 	closing chan struct{}
 	ctx     context.Context // canceled when the port closes
@@ -306,6 +307,9 @@ func (s streams) Close() error              { return nil } // does nothing, beca
 func (s streams) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
+	pending := &pendingDial{string(address), time.Now(), cancel}
+	s.raftDials.Store(pending, nil)
+	defer s.raftDials.Delete(pending)
 	return s.dial(ctx, string(address), alpnRaft)
 }
 

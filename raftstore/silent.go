@@ -119,7 +119,7 @@ func (t *transport) sendWatched(id raft.ServerID, rpc func() error) error {
 	}
 	ctx, cancel := context.WithCancel(t.streams.ctx)
 	defer cancel()
-	watch := time.AfterFunc(patience, func() { t.streams.closeIfOvertaken(ctx, string(id), began) })
+	watch := time.AfterFunc(patience, func() { t.streams.closeIfOvertaken(ctx, string(id), began.Add(silence/2)) })
 	defer watch.Stop()
 	err := t.send(id, rpc)
 	if err == nil {
@@ -130,7 +130,8 @@ func (t *transport) sendWatched(id raft.ServerID, rpc func() error) error {
 
 // closeIfOvertaken races a new connection against an RPC that began earlier, and whose end cancels ctx. On a link that is merely
 // slow, the RPC wins. If the new connection wins, the older ones are silent, and closing them ends the RPC.
-func (p *port) closeIfOvertaken(ctx context.Context, id string, began time.Time) {
+// Pass a time somewhat after the start of the RPC, because the silence may have begun in the middle of it.
+func (p *port) closeIfOvertaken(ctx context.Context, id string, since time.Time) {
 	for again := true; again; again = pause(ctx, silence) {
 		dialed := time.Now()
 		conn, err := p.dial(ctx, id, alpnRaft)
@@ -139,8 +140,24 @@ func (p *port) closeIfOvertaken(ctx context.Context, id string, began time.Time)
 		}
 		_ = conn.Close()
 		if pause(ctx, time.Since(dialed)+answerGrace) { // the RPC may have needed a handshake of its own before its round trip
-			p.closeSilent(id, connKind{alpnRaft, true}, began)
-			p.closeSilent(id, connKind{alpnPeer, true}, began)
+			p.cancelDials(id, since)
+			p.closeSilent(id, connKind{alpnRaft, true}, since)
+			p.closeSilent(id, connKind{alpnPeer, true}, since)
+		}
+	}
+}
+
+// pendingDial is a connection that raft is opening. It can go silent during the handshake.
+type pendingDial struct {
+	id     string
+	began  time.Time
+	cancel context.CancelFunc
+}
+
+func (p *port) cancelDials(id string, before time.Time) {
+	for key := range p.raftDials.Range {
+		if d := key.(*pendingDial); d.id == id && d.began.Before(before) {
+			d.cancel()
 		}
 	}
 }

@@ -11,15 +11,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/signet-kms/signet/api/apitest/link"
 )
 
 // linkedReplica returns a sole voter, which stays the leader on a busy machine, and a replica that it reaches through a link.
-func linkedReplica(t *testing.T) (*mesh, *link.Link) {
+func linkedReplica(t *testing.T, o Options) (*mesh, *link.Link) {
 	t.Helper()
-	c := newMesh(t, 1)
+	c := newMeshWith(t, 1, o)
 	waitReady(t, c.stores[0])
 	c.dirs, c.stores, c.machines = append(c.dirs, t.TempDir()), append(c.stores, nil), append(c.machines, nil)
 	c.open(1)
@@ -34,6 +35,10 @@ func linkedReplica(t *testing.T) (*mesh, *link.Link) {
 	c.join(1)
 	propose(t, c.stores[0], "before")
 	c.waitApplied("before")
+	waitFor(t, "a heartbeat is answered", func() bool {
+		answers, _ := c.stores[0].transport.(*transport).absent.state("node1")
+		return answers > 0
+	})
 	return c, l
 }
 
@@ -48,7 +53,7 @@ func callWithin(t *testing.T, s *Store, timeout time.Duration, op string) error 
 func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for requests to time out")
-	c, l := linkedReplica(t)
+	c, l := linkedReplica(t, Options{})
 	const burst = 40
 	var arrived, calls sync.WaitGroup
 	arrived.Add(burst)
@@ -83,7 +88,9 @@ func TestTimeoutClosesIdlePeerConnections(t *testing.T) {
 func TestSilentRaftConnectionsAreClosed(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for a heartbeat to be overdue")
-	c, l := linkedReplica(t)
+	var logged bytes.Buffer
+	var logging sync.Mutex
+	c, l := linkedReplica(t, Options{Logger: hclog.New(&hclog.LoggerOptions{Output: &logged, Mutex: &logging, Level: hclog.Debug})})
 	conn, err := c.stores[0].port.dial(testContext(t), "node1", alpnRaft)
 	must(t, err)
 	l.Silence()
@@ -98,12 +105,17 @@ func TestSilentRaftConnectionsAreClosed(t *testing.T) {
 		t.Errorf("this node did not close the connection: %v", err)
 	}
 	c.waitApplied("before", "after")
+	logging.Lock()
+	defer logging.Unlock()
+	if bytes.Contains(logged.Bytes(), []byte("i/o timeout")) {
+		t.Errorf("an RPC waited for its whole timeout:\n%s", &logged)
+	}
 }
 
 func TestSlowLinkIsNotTakenForSilent(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for several long round trips")
-	c, l := linkedReplica(t)
+	c, l := linkedReplica(t, Options{})
 	idle, err := c.stores[0].port.dial(testContext(t), "node1", alpnRaft)
 	must(t, err)
 	l.SetRoundTrip(silence + silence/2)
@@ -124,7 +136,7 @@ func TestSlowLinkIsNotTakenForSilent(t *testing.T) {
 func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 	t.Parallel()
 	skipIfShort(t, "waits for a snapshot to time out")
-	c, _ := linkedReplica(t)
+	c, _ := linkedReplica(t, Options{})
 	leader, self := c.stores[0], []byte("node0")
 	request := &raft.InstallSnapshotRequest{
 		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
@@ -141,6 +153,11 @@ func TestFollowerAbandonsASilentSnapshot(t *testing.T) {
 		begun, _ := filepath.Glob(filepath.Join(c.dirs[1], "snapshots", "*"))
 		return len(begun) > 0
 	})
+	leader.port.mu.Lock()
+	for conn := range leader.port.conns {
+		conn.requests++ // the leader must not close the connection, since on a silent one the follower would not notice
+	}
+	leader.port.mu.Unlock()
 	propose(t, leader, "after")
 	c.waitApplied("before", "after")
 }

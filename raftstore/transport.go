@@ -17,7 +17,8 @@ import (
 // the request came from. So each member gets its own receiver, which rejects requests that name a
 // different sender.
 type transport struct {
-	*raft.NetworkTransport // used only to send RPCs
+	*raft.NetworkTransport                        // used only to send RPCs
+	heartbeats             *raft.NetworkTransport // sends heartbeats on connections of their own; see sendAppend
 	streams                streams
 	config                 raft.NetworkTransportConfig
 	store                  *Store // provides the local state that incoming requests are checked against
@@ -36,6 +37,7 @@ type transport struct {
 func newTransport(s *Store, config raft.NetworkTransportConfig) *transport {
 	t := &transport{streams: streams{s.port}, store: s, config: config, incoming: make(chan raft.RPC), closing: make(chan struct{})}
 	t.NetworkTransport = t.newNetworkTransport(make(chan net.Conn))
+	t.heartbeats = t.newNetworkTransport(make(chan net.Conn))
 	t.commits = commitNotifier{send: t.NetworkTransport.AppendEntries, senders: &t.done}
 	t.done.Go(t.accept)
 	return t
@@ -228,7 +230,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		return errTermOver
 	}
 	began := time.Now()
-	heartbeat, send := args.PrevLogEntry == 0 && len(args.Entries) == 0, t.send
+	heartbeat, send := isHeartbeat(args), t.send
 	if heartbeat {
 		send = t.sendWatched
 	}
@@ -257,11 +259,22 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	return err
 }
 
+func isHeartbeat(a *raft.AppendEntriesRequest) bool {
+	return a.PrevLogEntry == 0 && len(a.Entries) == 0
+}
+
 // sendAppend sends a request with its commit index capped.
+//
+// Heartbeats have their own pool, because only they can detect silent connections. In a shared pool, an append could be stuck
+// on the only old connection, while the heartbeats succeed on a new one.
 func (t *transport) sendAppend(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	request := *args
 	request.LeaderCommitIndex = cappedCommitIndex(args)
-	err := t.NetworkTransport.AppendEntries(id, target, &request, resp)
+	pool := t.NetworkTransport
+	if isHeartbeat(args) {
+		pool = t.heartbeats
+	}
+	err := pool.AppendEntries(id, target, &request, resp)
 	if err == nil && resp.Success {
 		t.commits.appended(id, target, &request)
 	}
@@ -277,6 +290,7 @@ func (t *transport) Close() error {
 		close(t.closing)
 		t.commits.close()
 		_ = t.NetworkTransport.Close()
+		_ = t.heartbeats.Close()
 		t.done.Wait()
 	})
 	return nil
