@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -243,72 +242,5 @@ func (c *client) signWorkload() {
 			_, _, _, _ = c.write("transit/keys/"+c.r.signer+"/rotate", nil)
 		}
 		c.pause(20)
-	}
-}
-
-// gaps records when requests succeeded, to measure outages.
-type gaps struct {
-	mu sync.Mutex
-	at map[string][]success // node id → successful requests
-}
-
-// success holds the start and end of a successful request.
-type success struct{ begun, ended time.Time }
-
-func (g *gaps) add(node string, s success) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.at == nil {
-		g.at = map[string][]success{}
-	}
-	g.at[node] = append(g.at[node], s)
-}
-
-// firstAfter returns how long after t a request first succeeded, ignoring requests that were
-// already in flight at t. It returns false if none succeeded.
-func (g *gaps) firstAfter(t time.Time) (time.Duration, bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	best, found := time.Duration(0), false
-	for _, all := range g.at {
-		for _, s := range all {
-			if d := s.ended.Sub(t); s.begun.After(t) && (!found || d < best) {
-				best, found = d, true
-			}
-		}
-	}
-	return best, found
-}
-
-// longest returns a node's longest period without a success in the given interval.
-func (g *gaps) longest(node string, from, to time.Time) time.Duration {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	all := slices.Clone(g.at[node])
-	slices.SortFunc(all, func(a, b success) int { return a.ended.Compare(b.ended) })
-	last, longest := from, time.Duration(0)
-	for _, s := range all {
-		if s.ended.Before(from) {
-			continue
-		}
-		if s.ended.After(to) {
-			break
-		}
-		longest, last = max(longest, s.ended.Sub(last)), s.ended
-	}
-	return max(longest, to.Sub(last))
-}
-
-// probe repeats one request against a node and records its successes in g.
-func (r *run) probe(n *apitest.Node, g *gaps, timeout time.Duration, path string, body object) {
-	for !r.over() {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		begun := time.Now()
-		reply, err := n.SendContext(ctx, "POST", path, r.root, body)
-		cancel()
-		if err == nil && reply.Status == 200 {
-			g.add(n.ID(), success{begun, time.Now()})
-		}
-		time.Sleep(25 * time.Millisecond)
 	}
 }

@@ -16,6 +16,13 @@
 //   - Every acknowledged write has an intent and an outcome in the responding node's audit log,
 //     and all audit logs are intact.
 //
+// The scenarios also check availability (availability_test.go). While the fault lasts, each node of
+// the healthy majority must complete a write, and must sign without a failure for longer than a
+// lease. The table reports the longest gap in signing, and whether it met the aim of 5 s. So that a
+// busy machine doesn't cause failures, a scenario fails only if signing hasn't resumed after 25 s.
+// This check is left out if no majority stays healthy, or if the scenario restarts a node before the
+// others have recovered.
+//
 // The scenario with OAuth refresh tokens also requires that no client is logged out, and that no
 // token has two different successors.
 //

@@ -133,12 +133,24 @@ func TestResultsTableListsFailedScenarios(t *testing.T) {
 
 func printTable(w io.Writer, table []result) {
 	tw := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(tw, "fault\tseed\toperations\tacked\tunknown\tlost\tviolations\tlinearizable\tfirst write\tno signature\tall serve\t")
+	fmt.Fprintln(tw, "fault\tseed\toperations\tacked\tunknown\tlost\tviolations\tlinearizable\tfirst write\tno signature\tall serve\tmajority writes\t5 s aim\t")
 	for _, r := range table {
-		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%.2fs\t%.2fs\t%.2fs\t%s\n", r.fault, r.seed, r.operations, r.acked, r.unknown, r.lost, r.violations,
-			r.linearizable, r.recovery.Seconds(), r.gap.Seconds(), r.settled.Seconds(), r.notes)
+		fmt.Fprintf(tw, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%.2fs\t%.2fs\t%.2fs\t%s\t%s\n", r.fault, r.seed, r.operations, r.acked, r.unknown, r.lost, r.violations,
+			r.linearizable, r.recovery.Seconds(), r.gap.Seconds(), r.settled.Seconds(), r.availability(), r.notes)
 	}
 	_ = tw.Flush()
+}
+
+// availability returns the columns "majority writes" and "5 s aim".
+func (r result) availability() string {
+	writes, verdict := "-", "-"
+	if r.majorityWrites > 0 {
+		writes, verdict = fmt.Sprintf("%.2fs", r.majorityWrites.Seconds()), "met"
+	}
+	if r.gap > aim {
+		verdict = "MISSED"
+	}
+	return writes + "\t" + verdict
 }
 
 // A short version of TestFaults: kill the leader, then pause its successor until that node's
@@ -169,4 +181,18 @@ func TestAClusterSurvivesAPartitionOfItsLeader(t *testing.T) {
 	r.isolate(r.leader(), 4*time.Second)
 	r.finish("")
 	t.Logf("seed %d: %d operations, %d writes acknowledged, first write after %v, no signature for %v", r.seed, r.res.operations, r.res.acked, r.res.recovery, r.res.gap)
+}
+
+// This is the short version of the scenarios that leave raft's own heartbeats working.
+func TestAClusterKeepsSigningThroughABlockedPortAndSilentConnections(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("starts three servers and disturbs their connections")
+	}
+	r := begin(t, "connections", *seed, apitest.NewNetwork(t))
+	defer r.ended.Store(true)
+	r.blockPort(r.leader(), 0)
+	silent((*run).leader, apitest.Links.To)(r)
+	r.finish("")
+	t.Logf("seed %d: no signature for %v, every healthy node wrote after %v", r.seed, r.res.gap, r.res.majorityWrites)
 }

@@ -22,11 +22,11 @@ func clocks(r *run, leads bool) {
 		}
 		at := time.Now()
 		r.skew(n, ahead)
-		r.measureRecovery(at, r.others(n))
+		r.checkMajority(at, r.others(n))
 		if !leads { // the skewed node is a follower, so give it a chance to become leader
 			c := client{r: r}
 			_, _ = c.send(leader, "PUT", "sys/step-down", r.root, nil)
-			r.measureRecovery(time.Now(), r.others(n))
+			r.checkMajority(time.Now(), r.others(n))
 		}
 		time.Sleep(time.Until(at.Add(6 * time.Second)))
 		r.resetClock(n)

@@ -72,8 +72,7 @@ func (r *run) full(n *apitest.Node, kind string) {
 	}
 	at := time.Now()
 	free := r.fill(n, kind)
-	r.measureRecovery(at.Add(time.Second), r.others(n))
-	time.Sleep(4 * time.Second)
+	r.outlast(at.Add(time.Second), 5*time.Second, r.others(n))
 	free()
 	r.restartIfExited(n)
 	r.settle()

@@ -48,10 +48,10 @@ func lossyDelay(random *rand.Rand) func() time.Duration {
 // lag pauses a follower until the leader has compacted the raft log. The follower then needs a
 // snapshot to catch up.
 func lag(r *run) {
-	n := r.others(r.leader())[0]
+	n := r.follower()
 	at := time.Now()
 	r.stop(n)
-	r.measureRecovery(at, r.others(n))
+	r.checkMajority(at, r.others(n))
 	behind, before := r.index(r.leader()), len(r.leader().Log())
 	r.fillLog()
 	r.res.notes = fmt.Sprintf("%d entries behind", r.index(r.leader())-behind)
@@ -106,7 +106,7 @@ func lagCut(r *run) {
 	n := r.others(leader)[0]
 	at := time.Now()
 	r.stop(n)
-	r.measureRecovery(at, r.others(n))
+	r.checkMajority(at, r.others(n))
 	r.fillLog()
 	if r.leader() != leader {
 		r.t.Fatal("the leader changed; run the scenario again")

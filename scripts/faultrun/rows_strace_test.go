@@ -56,8 +56,7 @@ func (r *run) strace(n *apitest.Node, options ...string) (detach func()) {
 func (r *run) slowSync(n *apitest.Node, file string, takes, lasts time.Duration) {
 	at := time.Now()
 	detach := r.strace(n, "-P", file, "-e", "trace=fdatasync,fsync", "-e", fmt.Sprintf("inject=fdatasync,fsync:delay_enter=%d", takes.Microseconds()))
-	r.measureRecovery(at, r.others(n))
-	time.Sleep(time.Until(at.Add(lasts)))
+	r.outlast(at, lasts, r.others(n))
 	detach()
 	r.restartIfExited(n)
 	r.settle()
@@ -94,7 +93,7 @@ func syncFails(r *run, n *apitest.Node, file string) {
 		return n.Exited() || r.get(n, "sys/health").Status == 503
 	})
 	detach()
-	r.measureRecovery(at, r.others(n))
+	r.checkMajority(at, r.others(n))
 	if !n.Exited() { // the node gave up its lease instead of exiting, and needs a restart to serve again
 		n.Kill()
 		r.res.notes = "the node gave up its lease"

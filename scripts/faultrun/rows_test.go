@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/link"
 )
 
 // row is a fault scenario, and one row of the result table.
@@ -22,26 +23,43 @@ func rows() []row {
 		{name: "kill -9 follower", inject: killFollower},
 		{name: "kill -9 all at once", inject: killAll},
 		{name: "SIGSTOP leader past its lease", inject: func(r *run) { r.pause(r.leader(), 6*time.Second) }},
-		{name: "SIGSTOP follower", inject: func(r *run) { r.pause(r.others(r.leader())[0], 6*time.Second) }},
+		{name: "SIGSTOP follower", inject: func(r *run) { r.pause(r.follower(), 6*time.Second) }},
 		{name: "leader isolated", network: true, inject: func(r *run) { r.isolate(r.leader(), 8*time.Second) }},
-		{name: "follower isolated", network: true, inject: func(r *run) { r.isolate(r.others(r.leader())[0], 8*time.Second) }},
+		{name: "follower isolated", network: true, inject: func(r *run) { r.isolate(r.follower(), 8*time.Second) }},
 		{name: "leader hears nobody", network: true, inject: func(r *run) { r.dropInbound(r.leader(), 8*time.Second) }},
 		{name: "nobody hears the leader", network: true, inject: func(r *run) { r.dropOutbound(r.leader(), 8*time.Second) }},
-		{name: "follower hears nobody", network: true, inject: func(r *run) { r.dropInbound(r.others(r.leader())[0], 8*time.Second) }},
+		{name: "follower hears nobody", network: true, inject: func(r *run) { r.dropInbound(r.follower(), 8*time.Second) }},
+		{name: "nobody hears a follower", network: true, inject: func(r *run) { r.dropOutbound(r.follower(), 8*time.Second) }},
+		{name: "leader cannot open connections", network: true, inject: oneWay((*run).leader, apitest.Links.From, (*link.Link).Drop)},
+		{name: "follower cannot open connections", network: true, inject: oneWay((*run).follower, apitest.Links.From, (*link.Link).Drop)},
+		{name: "port of leader refuses connections", network: true, inject: oneWay((*run).leader, apitest.Links.To, (*link.Link).Refuse)},
+		{name: "port of leader blocked", network: true, inject: func(r *run) { r.blockPort(r.leader(), 8*time.Second) }},
+		{name: "port of follower blocked", network: true, inject: func(r *run) { r.blockPort(r.follower(), 8*time.Second) }},
+		{name: "silent connections to leader", network: true, inject: silent((*run).leader, apitest.Links.To)},
+		{name: "silent connections from leader", network: true, inject: silent((*run).leader, apitest.Links.From)},
+		{name: "silent connections of leader", network: true, inject: silent((*run).leader, apitest.Links.Of)},
+		{name: "silent connections of follower", network: true, inject: silent((*run).follower, apitest.Links.Of)},
+		{name: "round trip 80 ms", network: true, inject: regions(80 * time.Millisecond)},
+		{name: "round trip 200 ms", network: true, inject: regions(200 * time.Millisecond)},
+		{name: "round trip 200 ms to leader", network: true, inject: distant((*run).leader, 200*time.Millisecond)},
+		{name: "round trip 200 ms to follower", network: true, inject: distant((*run).follower, 200*time.Millisecond)},
+		{name: "round trip 420 ms to leader", network: true, inject: distant((*run).leader, 420*time.Millisecond)},
+		{name: "round trip 80 ms and leader killed", network: true, inject: killInRegions(80 * time.Millisecond)},
+		{name: "round trip 200 ms and leader killed", network: true, inject: killInRegions(200 * time.Millisecond)},
 		{name: "bridge", network: true, inject: bridge},
 		{name: "flapping at 1 Hz", network: true, inject: flap},
 		{name: "rolling restart", inject: rolling},
 		{name: "unattended rolling restart with the SDK", prepare: []func(*run) []apitest.Option{autoUnseal}, inject: rollingSDK},
 		{name: "membership churn", inject: churn},
 		{name: "disk full on leader", prepare: disks, inject: func(r *run) { r.full(r.leader(), "data") }},
-		{name: "disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.others(r.leader())[0], "data") }},
+		{name: "disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.follower(), "data") }},
 		{name: "audit disk full on leader", prepare: disks, inject: func(r *run) { r.full(r.leader(), "audit") }},
-		{name: "audit disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.others(r.leader())[0], "audit") }},
+		{name: "audit disk full on follower", prepare: disks, inject: func(r *run) { r.full(r.follower(), "audit") }},
 		{name: "audit log blocked on leader", inject: func(r *run) { n := r.leader(); r.slowSync(n, n.AuditLog(), 20*time.Second, 10*time.Second) }},
 		{name: "slow disk on leader", inject: slowLeader},
 		{name: "old leader returns while the new one's disk stalls", prepare: []func(*run) []apitest.Option{hooked}, inject: returningLeader},
 		{name: "fsync of the log fails on leader", inject: func(r *run) { n := r.leader(); syncFails(r, n, logFile(r, n)) }},
-		{name: "fsync of the log fails on follower", inject: func(r *run) { n := r.others(r.leader())[0]; syncFails(r, n, logFile(r, n)) }},
+		{name: "fsync of the log fails on follower", inject: func(r *run) { n := r.follower(); syncFails(r, n, logFile(r, n)) }},
 		{name: "fsync of the audit log fails on leader", inject: func(r *run) { n := r.leader(); syncFails(r, n, n.AuditLog()) }},
 		{name: "delay and loss", network: true, inject: slowNetwork},
 		{name: "torn log on follower", inject: func(r *run) { r.damage(logFile, torn) }},
@@ -61,14 +79,19 @@ func rows() []row {
 	}
 }
 
-// killLeader repeatedly kills the leader, restarting it before the next kill.
+// killLeader repeatedly kills the leader. After every other kill, the node stays down until the
+// survivors have recovered. Otherwise it restarts after the first write, while its leases still run.
 func (r *run) killLeader(times int) {
-	for range times {
+	for i := range times {
 		leader := r.leader()
 		survivors := r.others(leader)
 		at := time.Now()
 		leader.Kill()
-		r.measureRecovery(at, survivors)
+		if i%2 == 0 {
+			r.checkMajority(at, survivors)
+		} else {
+			r.measureRecovery(at, survivors)
+		}
 		r.restart(leader)
 		r.settle()
 	}
@@ -79,7 +102,7 @@ func killFollower(r *run) {
 		n := r.others(r.leader())[i]
 		at := time.Now()
 		n.Kill()
-		r.measureRecovery(at, r.others(n))
+		r.checkMajority(at, r.others(n))
 		r.restart(n)
 		r.settle()
 	}
@@ -105,66 +128,8 @@ func killAll(r *run) {
 func (r *run) pause(n *apitest.Node, d time.Duration) {
 	at := time.Now()
 	r.stop(n)
-	r.measureRecovery(at, r.others(n))
-	time.Sleep(time.Until(at.Add(d)))
+	r.outlast(at, d, r.others(n))
 	r.resume(n)
-	r.settle()
-}
-
-// during measures recovery from a network fault that began at the given time. It heals the network
-// once the fault has lasted for d.
-func (r *run) during(at time.Time, d time.Duration, survivors []*apitest.Node) {
-	r.measureRecovery(at, survivors)
-	time.Sleep(time.Until(at.Add(d)))
-	r.net.Heal(r.c.Nodes...)
-	r.settle()
-}
-
-func (r *run) isolate(n *apitest.Node, d time.Duration) {
-	at := time.Now()
-	r.net.Isolate(n, r.c.Nodes...)
-	r.during(at, d, r.others(n))
-}
-
-// dropInbound drops all packets to a node.
-func (r *run) dropInbound(n *apitest.Node, d time.Duration) {
-	at := time.Now()
-	for _, o := range r.others(n) {
-		r.net.Cut(o, n)
-	}
-	r.during(at, d, r.others(n))
-}
-
-// dropOutbound drops all packets from a node.
-func (r *run) dropOutbound(n *apitest.Node, d time.Duration) {
-	at := time.Now()
-	for _, o := range r.others(n) {
-		r.net.Cut(n, o)
-	}
-	r.during(at, d, r.others(n))
-}
-
-// bridge cuts the link between the leader and one follower. The other follower can still reach
-// both.
-func bridge(r *run) {
-	leader := r.leader()
-	cut := r.others(leader)[r.rand.IntN(2)]
-	at := time.Now()
-	r.net.Isolate(leader, cut)
-	r.during(at, 8*time.Second, nil)
-}
-
-// flap isolates a random node for 500 ms, then heals the network for 500 ms, ten times over.
-func flap(r *run) {
-	at := time.Now()
-	for range 10 {
-		n := r.c.Nodes[r.rand.IntN(len(r.c.Nodes))]
-		r.net.Isolate(n, r.c.Nodes...)
-		time.Sleep(500 * time.Millisecond)
-		r.net.Heal(r.c.Nodes...)
-		time.Sleep(500 * time.Millisecond)
-	}
-	r.measureRecovery(at.Add(10*time.Second), nil)
 	r.settle()
 }
 
@@ -208,7 +173,7 @@ func churn(r *run) {
 	at := time.Now()
 	must("remove-peer", leader.ID())
 	r.leave(leader)
-	r.measureRecovery(at, r.members())
+	r.checkMajority(at, r.members())
 }
 
 // leave stops clients from using a removed node, and kills it.

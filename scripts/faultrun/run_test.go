@@ -56,6 +56,7 @@ type result struct {
 	lost, violations    int
 	recovery, gap       time.Duration // recovery: time from a fault to the next write; gap: longest signing outage
 	settled             time.Duration
+	majorityWrites      time.Duration // time from a fault until each healthy node has written; 0 if checkMajority never passed
 	linearizable, notes string
 	failures            []string
 }
@@ -186,6 +187,9 @@ func (r *run) leader() *apitest.Node {
 	return leader
 }
 
+// follower returns one of the followers.
+func (r *run) follower() *apitest.Node { return r.others(r.leader())[0] }
+
 func (r *run) get(n *apitest.Node, path string) apitest.Reply {
 	c := client{r: r}
 	reply, _ := c.send(n, "GET", path, r.root, nil)
@@ -194,7 +198,13 @@ func (r *run) get(n *apitest.Node, path string) apitest.Reply {
 
 func (r *run) eventually(label string, is func() bool) {
 	r.t.Helper()
-	for end := time.Now().Add(time.Minute); !is(); time.Sleep(20 * time.Millisecond) {
+	r.before(time.Now().Add(time.Minute), label, is)
+}
+
+// before polls a condition, and fails the scenario if it is still false at the given time.
+func (r *run) before(end time.Time, label string, is func() bool) {
+	r.t.Helper()
+	for ; !is(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			r.t.Fatalf("timed out waiting until: %s\n%s", label, r.healthSummary())
 		}
@@ -227,19 +237,6 @@ func (r *run) restart(n *apitest.Node) {
 	r.t.Helper()
 	n.Start()
 	r.c.Unseal(n)
-}
-
-// measureRecovery waits for the first successful write after a fault that began at the given time.
-// It records how long that took, and the longest signing outage on the surviving nodes.
-func (r *run) measureRecovery(at time.Time, survivors []*apitest.Node) {
-	r.t.Helper()
-	r.eventually("a write succeeds", func() bool { _, ok := r.writes.firstAfter(at); return ok })
-	d, _ := r.writes.firstAfter(at)
-	r.res.recovery = max(r.res.recovery, d)
-	end := time.Now()
-	for _, n := range survivors {
-		r.res.gap = max(r.res.gap, r.signatures.longest(n.ID(), at, end))
-	}
 }
 
 // settle waits until every member is serving.
