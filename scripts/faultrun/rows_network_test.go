@@ -79,6 +79,8 @@ type (
 
 // link routes the cluster's traffic through links. That breaks the open connections, so it waits
 // until the nodes have recovered, which keeps this disturbance out of the measurements.
+//
+// Remove any delay when the fault ends. The final checks take a round trip for each revoked token.
 func (r *run) link(roundTrip time.Duration) apitest.Links {
 	links := r.net.Links(r.members()...)
 	links.SetRoundTrip(roundTrip)
@@ -119,6 +121,7 @@ func silent(pick target, which selector) func(*run) {
 		at := time.Now()
 		affected.Each((*link.Link).Silence)
 		r.outlast(at, 8*time.Second, r.members())
+		links.SetRoundTrip(0)
 	}
 }
 
@@ -129,6 +132,7 @@ func regions(roundTrip time.Duration) func(*run) {
 		at := time.Now()
 		links.SetRoundTrip(roundTrip)
 		r.outlast(at, 15*time.Second, r.members())
+		links.SetRoundTrip(0)
 	}
 }
 
@@ -147,10 +151,11 @@ func distant(pick target, roundTrip time.Duration) func(*run) {
 // killInRegions kills the leader three times, in a cluster whose nodes are the given round trip apart.
 func killInRegions(roundTrip time.Duration) func(*run) {
 	return func(r *run) {
-		r.link(roundTrip)
+		links := r.link(roundTrip)
 		for range 3 {
 			r.killLeader(1)
 			r.awaitSteady(r.members())
 		}
+		links.SetRoundTrip(0)
 	}
 }
