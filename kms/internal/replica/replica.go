@@ -37,7 +37,7 @@ type Replica struct {
 	viewChanged broadcast
 	waiters     sync.Map               // proposal ID of a forwarded write → chan localOutcome for its result
 	joinError   atomic.Pointer[string] // why the last attempt to join failed
-	redefined   atomic.Uint64          // index of the latest command that may have changed or removed a definition
+	redefined   atomic.Uint64          // index of the latest command that may have changed a definition or the feature level
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor
@@ -84,6 +84,9 @@ func (r *Replica) onApplied(index uint64, n *state.Numbered, done machine.Applie
 		if !state.OnlyRevokesCredentials(n.Command) {
 			r.redefined.Store(index)
 		}
+	}
+	if refusal == nil && state.KindOf(n.Command) == state.KindSetClusterLevel {
+		r.redefined.Store(index) // a node that is still at the old level reports no missing policies
 	}
 	if refusal == nil {
 		for _, hook := range r.onCommand {
