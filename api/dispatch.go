@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -88,6 +89,7 @@ func (rq *request) parseConsistency() error {
 
 // attempt authenticates the caller if the route requires it, then calls the route's handler.
 func (s *Server) attempt(rq *request) error {
+	previous := rq.call // identifies the caller if this is a retry that cannot start
 	err := s.authenticate(rq)
 	if err == nil {
 		err = checkWrapping(rq)
@@ -99,10 +101,10 @@ func (s *Server) attempt(rq *request) error {
 		}
 		return rq.route.serve(rq)
 	case errs.IsStale(err): // Server.run retries the request, so this failure is not audited
-	case rq.route.auth == public || rq.call == nil:
+	case rq.route.auth == public:
 		s.kms.Core.Reject(rq.origin, nil, err)
 	default:
-		s.kms.Core.Reject(rq.origin, rq.call, err)
+		s.kms.Core.Reject(rq.origin, cmp.Or(rq.call, previous), err)
 	}
 	return err
 }
