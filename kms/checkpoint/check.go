@@ -67,6 +67,7 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 			return c, err
 		}
 		o.pause = nil // a finding must not wait for a second paced comparison
+		repaired := s.repaired.Load()
 		again, err := s.compare(ctx, v, t, o)
 		if err != nil {
 			return nil, err
@@ -75,7 +76,16 @@ func (s *Service) Check(ctx context.Context, t *auditstate.Tree, o Options) (*Ch
 			return !slices.ContainsFunc(c.Problems, func(q wire.AuditProblem) bool { return p.From <= q.To && q.From <= p.To })
 		})
 		c = again
-		if err := s.Report(ctx, held, unknown(held, c.Seqs, c.Problems...)...); err != nil {
+		s.recording.Lock()
+		outdated := s.repaired.Load() != repaired
+		if !outdated {
+			err = s.Report(ctx, held, unknown(held, c.Seqs, c.Problems...)...)
+		}
+		s.recording.Unlock()
+		if outdated { // the damage that it read may be gone, and would be recorded as having returned
+			return s.Check(ctx, t, o)
+		}
+		if err != nil {
 			return c, err
 		}
 	}

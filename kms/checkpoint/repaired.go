@@ -63,9 +63,17 @@ func (s *Service) reportRepairs(ctx context.Context, t *auditstate.Tree, repairs
 	if len(repairs) == 0 {
 		return nil
 	}
+	s.recording.Lock()
+	defer s.recording.Unlock()
 	v, err := s.view()
-	if err == nil && v.AtLevel(auditstate.RepairLevel) {
-		_, err = s.propose(ctx, &auditstate.AddFindings{Tree: t.ID, Repairs: repairs})
+	if err != nil || !v.AtLevel(auditstate.RepairLevel) {
+		return err
 	}
+	// A concurrent comparison may have recorded the same repairs.
+	if repairs = slices.DeleteFunc(repairs, cmp.Or(v.Trees.ByID(t.ID), t).KnowsRepair); len(repairs) == 0 {
+		return nil
+	}
+	s.repaired.Add(1)
+	_, err = s.propose(ctx, &auditstate.AddFindings{Tree: t.ID, Repairs: repairs})
 	return err
 }

@@ -97,6 +97,51 @@ func TestAPartlyRepairedFindingExplainsOnlyTheRest(t *testing.T) {
 	wantFindings(s.Node, "removed seqs 10-30", "removed seqs 24-27")
 }
 
+// checkWhile compares the log, and calls meanwhile when the given pass has read the segment's last line.
+func (s segment) checkWhile(pass int, meanwhile func()) {
+	visit := func(seq uint64, _ []byte) {
+		if seq != uint64(len(s.lines)) {
+			return
+		}
+		if pass--; pass == 0 {
+			meanwhile()
+		}
+	}
+	_, err := s.Checkpoints.Check(s.T.Context(), s.Checkpoint(), checkpoint.Options{Visit: visit})
+	if s.Succeeds(err); pass > 0 {
+		s.T.Fatal("the comparison made too few passes")
+	}
+}
+
+func TestASlowComparisonDoesNotReportRepairedDamage(t *testing.T) {
+	t.Parallel()
+	s := newSegment(t)
+	s.Eventually("the self-check has read the intact log", func() bool { return s.Checkpoints.LastCheck(s.Checkpoint().ID) != nil })
+	s.write(without(10, 30))
+	s.checkWhile(2, func() { // the second pass confirms the damage
+		wantFindings(s.Node, "removed seqs 10-30")
+		s.write(intact)
+		wantFindings(s.Node, "removed seqs 10-30")
+	})
+	wantFindings(s.Node, "removed seqs 10-30")
+}
+
+func TestConcurrentComparisonsRecordARepairOnce(t *testing.T) {
+	t.Parallel()
+	s := newSegment(t)
+	s.write(without(10, 30))
+	wantFindings(s.Node, "removed seqs 10-30")
+	s.write(intact)
+	var repaired uint64
+	s.checkWhile(1, func() {
+		wantFindings(s.Node, "removed seqs 10-30")
+		repaired = s.LastChange()
+	})
+	if s.LastChange() != repaired {
+		t.Error("the repair was recorded again")
+	}
+}
+
 // The finding for a replaced directory explains problems of every kind.
 func TestADirectoryThatWasPutBackIsCheckedAgain(t *testing.T) {
 	t.Parallel()

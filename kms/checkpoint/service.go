@@ -54,6 +54,9 @@ type Service struct {
 	pruning atomic.Uint64 // highest seq that this process has wanted to prune
 	waiting atomic.Int64  // since when records have been without a checkpoint, in Unix nanoseconds; 0 if none are
 
+	recording sync.Mutex    // held while a comparison has the cluster record findings or repairs
+	repaired  atomic.Uint64 // counts the proposals of repairs; changes only under recording
+
 	mu      sync.Mutex
 	checked map[string]*Check        // tree's id → its last full comparison in this process
 	repairs map[string]chan struct{} // tree's id → closed when its running Repair ends

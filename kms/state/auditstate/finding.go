@@ -75,6 +75,13 @@ func (t *Tree) Knows(p Problem) bool {
 	})
 }
 
+// KnowsRepair reports whether the finding that r names is already repaired at all seqs of r.
+func (t *Tree) KnowsRepair(r Repaired) bool {
+	return slices.ContainsFunc(t.Findings, func(f Finding) bool {
+		return f.Number == r.Finding && !slices.ContainsFunc(r.Seqs, func(s Seqs) bool { return !f.Repaired.Covers(s) })
+	})
+}
+
 // OpenFindings counts the findings against all trees that nobody has acknowledged.
 func (t Table) OpenFindings() (open int) {
 	for _, tree := range t.trees.Values(nil) {
