@@ -88,9 +88,7 @@ func TestScheduledSnapshotsAreKept(t *testing.T) {
 			t.Errorf("%s says nothing", name)
 		}
 	}
-	if !strings.Contains(n.Log(), "a scheduled snapshot is on disk") {
-		t.Error("the log does not tell of it")
-	}
+	eventually(t, "the log reports a snapshot", func() bool { return strings.Contains(n.Log(), "a scheduled snapshot is on disk") })
 	whole, _ := scheduledIn(t, dir)
 	beside, err := filepath.Glob(filepath.Join(dir, "*.tombstones"))
 	if err != nil || len(beside) < 2 || len(beside) > 3 {
@@ -142,7 +140,6 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "backups")
 	n := scheduledNode(t, dir)
-	written := func() int { return strings.Count(n.Log(), "a scheduled snapshot is on disk") }
 	index := func() int64 { return number(t, n.Get("sys/leader", ""), "raft_committed_index") }
 	schedule := func() (s wire.ScheduledSnapshots) {
 		must(t, json.Unmarshal(mustJSON(t, n.Get("sys/storage/raft/snapshots", n.Root()).At("data")), &s))
@@ -154,7 +151,7 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 	}
 	n.Must("sys/audit-log/checkpoint", nil) // the start of the tree is a change
 	awaitCurrent()
-	backups := written()
+	backup := schedule().Latest
 	for range 3 {
 		before := index()
 		if n.Must("sys/audit-log/checkpoint", nil); index() == before {
@@ -174,11 +171,11 @@ func TestScheduledSnapshotSkipsUnchangedState(t *testing.T) {
 			t.Fatal("an idle node keeps writing raft entries")
 		}
 	}
-	if got := written(); got != backups {
-		t.Errorf("checkpoints caused %d backups", got-backups)
+	if got := schedule().Latest; got.Path != backup.Path {
+		t.Errorf("checkpoints caused the backup %s after %s", got.Path, backup.Path)
 	}
 	n.Must("transit/keys/web", object{"type": "ed25519"})
-	eventually(t, "a change is backed up", func() bool { return written() > backups })
+	eventually(t, "a change is backed up", func() bool { return schedule().Latest.Index > backup.Index })
 }
 
 // A clock that ran ahead can leave snapshots dated in the future. Retention must delete those
