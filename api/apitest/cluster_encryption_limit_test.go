@@ -31,7 +31,7 @@ type encryptions struct {
 }
 
 // encrypt runs clients that send batches of the given size to all nodes. Each client stops when the
-// key reaches its encryption limit, or has been rotated to at least the given version.
+// key reaches its encryption limit, or has been rotated to at least the version last, which is 0 for a key that cannot rotate.
 func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int) *encryptions {
 	var batch []object
 	for range many {
@@ -47,13 +47,25 @@ func encrypt(ctx context.Context, c *apitest.Cluster, key string, many, last int
 					if err == nil && (r.Status == 200 || r.Status == 400) && done.note(r, last) {
 						return
 					}
-					time.Sleep(10 * time.Millisecond) // pause between requests, to avoid spinning while the node is down or has no leader
+					time.Sleep(done.pause(last))
 				}
 			})
 		}
 	}
 	wg.Wait()
 	return done
+}
+
+// pause returns how long a client waits between requests. In real use, the second half of a version's limit
+// lasts for hours. At full speed, these clients would use it up in a second, but a rotation right after a failover waits
+// longer than that for the old leader's leases to expire. So they slow down while a rotation is due.
+func (e *encryptions) pause(last int) time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if last > 0 && e.made[len(e.made)] >= rotateThreshold {
+		return time.Second
+	}
+	return 10 * time.Millisecond // avoids spinning while the node is down or has no leader
 }
 
 // note tallies a response and reports whether the client should stop.
@@ -68,7 +80,7 @@ func (e *encryptions) note(r apitest.Reply, last int) (over bool) {
 		switch v, err := strconv.Atoi(number); {
 		case err == nil:
 			e.made[v]++
-			over = over || v >= last
+			over = over || last > 0 && v >= last
 		case item["code"] == "encryptions_spent":
 			e.spent++
 			over = true
@@ -94,7 +106,7 @@ func TestEncryptionLimitHoldsAcrossNodes(t *testing.T) {
 	// An imported key does not rotate automatically, so it reaches its encryption limit.
 	o := importer{t, c.Leader()}
 	o.n.Must("transit/keys/from-elsewhere/import", object{"type": "aes256-gcm96", "ciphertext": o.wrapped(randomBytes(32))})
-	done := encrypt(ctx, c, "from-elsewhere", 200, 2)
+	done := encrypt(ctx, c, "from-elsewhere", 200, 0)
 	if made := done.made[1]; made > encryptionLimit || made < encryptionLimit-encryptionBlock || done.spent == 0 || len(done.other) > 0 {
 		t.Errorf("%d encryptions of %d, %d refused, %v", made, encryptionLimit, done.spent, done.other)
 	}
