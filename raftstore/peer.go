@@ -153,7 +153,7 @@ func (ps *peers) call(ctx context.Context, id, op string, body []byte) ([]byte, 
 	}
 }
 
-// errConnClosed means that the pool supplied a connection that this node had just closed. Nothing was sent.
+// errConnClosed means that the pool supplied a connection that this node had just closed, or one to an old address. Nothing was sent.
 var errConnClosed = errors.New("the connection was closed before the request")
 
 func (ps *peers) callOnce(ctx context.Context, id, op string, body []byte) ([]byte, error) {

@@ -194,6 +194,7 @@ type peerConn struct {
 	port        *port
 	tcp         *timedConn // the connection below TLS
 	id          string
+	address     string // the address that this node dialed, or ""
 	kind        connKind
 	requests    int         // number of peer requests that use the connection; guarded by port.mu
 	verdictSeen atomic.Bool // true once we know whether the peer accepted our certificate
@@ -269,6 +270,7 @@ func (p *port) dial(ctx context.Context, id, protocol string) (net.Conn, error) 
 		_ = tlsConn.Close()
 		return nil, fmt.Errorf("node %q is no longer a member of the cluster", id)
 	}
+	tracked.address = m.Address
 	return tracked, nil
 }
 

@@ -84,11 +84,13 @@ func (p *port) closeSilent(id string, kind connKind, since time.Time) {
 }
 
 // beginRequest keeps closeSilent away from c until endRequest. It returns false if c was closed, or is about to be.
+// It also returns false if the member has moved, since requests to its old address would hide that the new one is wrong.
 func (c *peerConn) beginRequest() bool {
 	c.port.mu.Lock()
 	defer c.port.mu.Unlock()
 	c.requests++
-	return c.port.conns[c] != nil
+	m := c.port.memberList.Member(c.id)
+	return c.port.conns[c] != nil && m != nil && m.Address == c.address
 }
 
 func (c *peerConn) endRequest() {

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/signet-kms/signet/api/apitest/link"
 )
 
 // A summary is shown without authentication, so it must not repeat anything from the underlying error.
@@ -64,4 +66,21 @@ func TestOutagesAreLoggedOnceAMinute(t *testing.T) {
 	if last := o.of("n1"); !last.lasting(last.last) || last.lasting(last.last.Add(outageTTL+1)) {
 		t.Error("an outage must be reported until it is outdated, and no longer")
 	}
+}
+
+// An open connection to a member's old address must not hide that its new address is wrong.
+func TestRequestsFollowAChangedAddress(t *testing.T) {
+	t.Parallel()
+	c, l := linkedReplica(t, Options{})
+	c.stores[1].HandlePeers(func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
+	must(t, callWithin(t, c.stores[0], testTimeout, "op"))
+
+	wrong, err := link.To(l.Address())
+	must(t, err)
+	t.Cleanup(wrong.Close)
+	wrong.Refuse()
+	moved := *c.memberList.Member("node1")
+	moved.Address = wrong.Address()
+	must(t, c.stores[0].SetMemberList(c.memberList.With(moved)))
+	wantErr(t, callWithin(t, c.stores[0], testTimeout, "op"), ErrNotDelivered)
 }
