@@ -42,3 +42,17 @@ func TestJoiningNodeAPIAddressIsValidated(t *testing.T) {
 		t.Errorf("an api_addr that is not a URL: %v", err)
 	}
 }
+
+// A node that the leader cannot reach repeats its announcement every second.
+func TestRepeatedAnnouncementIsCommittedOnce(t *testing.T) {
+	t.Parallel()
+	n := kmstest.NewNode(t)
+	announce := func() int {
+		_, err := members.HandleAnnounce(n.Members, t.Context(), n.Core.Store.Identity().NodeID, []byte(`{"cluster_addr":"10.0.0.1:8201"}`))
+		n.Succeeds(err)
+		return strings.Count(string(n.AuditLog()), `"cluster/address"`)
+	}
+	if first, second := announce(), announce(); first == 0 || second != first {
+		t.Errorf("%d audit records after the first announcement, and %d after the second", first, second)
+	}
+}

@@ -14,12 +14,19 @@ import (
 // probeAfter is how long a node goes without a leader before it probes its peers.
 const probeAfter = 2 * time.Second
 
+// reannounceAfter is how often a node without a leader repeats addresses that a peer has accepted. Peers of 0.5.0 commit
+// every announcement.
+const reannounceAfter = time.Minute
+
 // announceOrProbe keeps this follower's membership up to date. It tells the leader when the
 // follower's addresses have changed.
 //
 // When no leader is known, it may instead probe a peer to find out whether this node was removed
 // from the cluster. Non-voters rely on that probe, because they send no vote requests that could be
 // refused.
+//
+// A node without a leader also announces addresses that seem unchanged. Its member list never gets a wrong address that it
+// announced earlier, because the leader cannot reach it there.
 func (s *Service) announceOrProbe(ctx context.Context) {
 	membership := s.store.MemberList()
 	if membership == nil || s.store.Leading() {
@@ -41,7 +48,7 @@ func (s *Service) announceOrProbe(ctx context.Context) {
 	if peer == "" {
 		return
 	}
-	if !moved {
+	if !moved && time.Since(s.loop.lastAccepted) < reannounceAfter {
 		callCtx, cancel := context.WithTimeout(ctx, replica.StatusTimeout)
 		defer cancel()
 		_ = s.replica.StatusOf(callCtx, peer, false)
@@ -55,7 +62,9 @@ func (s *Service) announceOrProbe(ctx context.Context) {
 	}
 	if err != nil {
 		s.log.Debug("could not tell the leader this node's addresses yet", "error", err)
+		return
 	}
+	s.loop.lastAccepted = time.Now()
 }
 
 // pickPeer chooses a peer to contact: the leader if known, or else each other member in turn. The
@@ -98,6 +107,10 @@ func (s *Service) handleAnnounce(ctx context.Context, from string, body []byte) 
 	m := membership.Member(from)
 	if m == nil || m.Removed {
 		return nil, &raftstore.PeerError{Code: errs.BadRequest.Code(), Text: "not a member"}
+	}
+	if m.Address == in.Address && m.APIAddress == in.APIAddress {
+		_, err := s.replica.LeasedView() // without a lease, this node's member list may be outdated too
+		return nil, err
 	}
 	moved := *m
 	moved.Address, moved.APIAddress = in.Address, in.APIAddress

@@ -13,6 +13,7 @@ import (
 // loopState is the state that Run keeps between iterations. No other goroutine uses it.
 type loopState struct {
 	lastAnnounce       time.Time // when announceOrProbe last contacted a peer
+	lastAccepted       time.Time // when a peer last accepted this node's announcement
 	lastTransfer       time.Time // when this node last tried an automatic leadership transfer
 	lastConfirmFailure time.Time // when confirmMembership last failed
 	lastSlowTransfer   time.Time // when this node last tried a transfer because its disk was slow
