@@ -25,8 +25,12 @@ type memberHealth struct {
 	Problem      string
 	Healthy      bool
 	Since        time.Time // when this leader last saw Healthy change
+	shownSince   time.Time // like Since, for the health in reports
 	lastResponse time.Time // when the member last responded; if it never did, when it was first polled
 }
+
+// shownHealthy returns the member's health in reports.
+func (h memberHealth) shownHealthy() bool { return h.Healthy && h.Problem == "" }
 
 // evaluateHealth derives each member's health from the latest poll (seen), the previous result
 // (before) and the leader's own status. It does not read the clock.
@@ -34,7 +38,7 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 	out := make([]memberHealth, len(seen))
 	for i, m := range seen {
 		h := memberHealth{NodeID: m.NodeID, Incarnation: m.Incarnation, Voter: m.Voter, WillVote: m.WillVote, Leader: m.Leader, Address: m.Address, Status: m.Status, Since: now, lastResponse: now}
-		h.Problem = m.Problem
+		h.Problem, h.shownSince = m.Problem, now
 		// A new node may reuse a dead node's id, but must not inherit its health history.
 		// Incarnation tells the two apart.
 		j := slices.IndexFunc(before, func(o memberHealth) bool { return o.NodeID == m.NodeID && o.Incarnation == m.Incarnation })
@@ -54,6 +58,9 @@ func evaluateHealth(before []memberHealth, seen []MemberInfo, leader replica.Mem
 		}
 		if j >= 0 && before[j].Healthy == h.Healthy {
 			h.Since = before[j].Since
+		}
+		if j >= 0 && before[j].shownHealthy() == h.shownHealthy() {
+			h.shownSince = before[j].shownSince
 		}
 		out[i] = h
 	}
@@ -125,7 +132,7 @@ func summarizeHealth(members []memberHealth) *AutopilotState {
 	out := &AutopilotState{Healthy: true}
 	voters, healthy := 0, 0
 	for _, m := range members {
-		m.Healthy = m.Healthy && m.Problem == ""
+		m.Healthy, m.Since = m.shownHealthy(), m.shownSince
 		h := MemberHealth{NodeID: m.NodeID, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Alive: m.Status != nil, Healthy: m.Healthy, Since: m.Since, LastContact: m.LastContact}
 		h.Problem = m.Problem
 		if st := m.Status; st != nil {

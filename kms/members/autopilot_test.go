@@ -247,3 +247,23 @@ func TestSettingsOfAutopilotAreChecked(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestStableSinceFollowsALeaseProblem(t *testing.T) {
+	t.Parallel()
+	var h []memberHealth
+	at := func(seconds int) time.Time { return autopilotNow.Add(time.Duration(seconds) * time.Second) }
+	for i, c := range []struct {
+		problem string
+		since   int
+	}{{"", 0}, {"", 0}, {"refused", 2}, {"timed out", 2}, {"", 4}, {"", 4}} {
+		seen := liveMember("a", true, nil)
+		seen.Problem = c.problem
+		h = evaluateHealth(h, []MemberInfo{seen}, *seen.Status, clusterstate.DefaultAutopilot(), at(i))
+		if got := summarizeHealth(h).Members[0]; got.Healthy != (c.problem == "") || !got.Since.Equal(at(c.since)) {
+			t.Errorf("poll %d: healthy is %t since %v, want since %v", i, got.Healthy, got.Since, at(c.since))
+		}
+		if !h[0].Since.Equal(at(0)) {
+			t.Errorf("poll %d: the problem delays the promotion", i)
+		}
+	}
+}
