@@ -59,7 +59,7 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	}
 
 	n3.Stop()
-	other.reloadUntil("n3 needs a person", "n3 does not answer.", "start it with an empty data directory", "No failure tolerance.")
+	other.reloadUntil("n3 needs a person", "n3 does not answer.", "cannot reach node n3 at 127.0.0.1:", "start it with an empty data directory", "No failure tolerance.")
 	n1.Stop()
 	other.reloadUntil("The cluster needs a person", "n2 does not serve.", "no_leader", "--preview", "Not checked: nodes, backups", "503 n2")
 

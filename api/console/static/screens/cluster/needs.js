@@ -35,9 +35,10 @@ function* ofServer(s, servers, seal) {
   const id = s.node_id, offset = Math.abs(s.clock_offset_ms), lag = lagOf(s, servers);
   const link = (text) => consoleOf(s) && { text, href: consoleOf(s) };
   const address = command`SIGNET_ADDR=${s.api_address || "NODE_URL"}`;
+  const problem = s.error ? `Error: ${s.error}. ` : "";
   if (!s.reachable) {
     return yield need(NOW, phrase`${named(id)} does not answer.`,
-      "Check its process and its cluster port. If its data is lost and it has a standing join token, start it with an empty data directory, " +
+      problem + "Check its process and its cluster port. If its data is lost and it has a standing join token, start it with an empty data directory, " +
       "and it rejoins by itself. Only without such a token, run “signet operator raft remove” and add another node.",
       { command: `${address} signet status` });
   }
@@ -46,7 +47,7 @@ function* ofServer(s, servers, seal) {
     yield need(NOW, phrase`${named(id)} is sealed.`, since + "It keeps the log, but serves nobody.",
       { link: link(`Unseal ${id} at its console`), command: `${address} signet operator unseal` });
   } else if (!s.serving && s.healthy && !(offset > clockLimit)) {
-    yield need(NOW, phrase`${named(id)} does not serve.`, "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
+    yield need(NOW, phrase`${named(id)} does not serve.`, s.error ? `${capital(s.error)}.` : "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
   }
   if (!s.healthy) yield need(NOW, phrase`${named(id)} cannot write to its disk.`, "Free or repair its audit and data disks.");
   if (offset > clockWarning) {
