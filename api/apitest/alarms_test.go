@@ -18,7 +18,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/audit"
-	"github.com/signet-kms/signet/kms/alarm"
+	"github.com/signet-kms/signet/kms/audit/alarm"
 )
 
 func scrape(t *testing.T, n *apitest.Node, query string) string {

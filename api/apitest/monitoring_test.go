@@ -17,7 +17,7 @@ import (
 	"filippo.io/torchwood"
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
-	"github.com/signet-kms/signet/kms/alarm"
+	"github.com/signet-kms/signet/kms/audit/alarm"
 	"github.com/signet-kms/signet/raftstore/raftmetrics"
 )
 

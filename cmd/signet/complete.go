@@ -14,9 +14,9 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/cmd/signet/benchcmd"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/mountcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/benchcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
 )
 
 // completionTimeout limits how long tab completion waits for the server to list candidates.

@@ -6,19 +6,19 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/signet-kms/signet/cmd/signet/applycmd"
-	"github.com/signet-kms/signet/cmd/signet/auditcmd"
-	"github.com/signet-kms/signet/cmd/signet/authcmd"
-	"github.com/signet-kms/signet/cmd/signet/benchcmd"
 	"github.com/signet-kms/signet/cmd/signet/buildinfo"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/jwtcmd"
-	"github.com/signet-kms/signet/cmd/signet/mountcmd"
-	"github.com/signet-kms/signet/cmd/signet/offline"
-	"github.com/signet-kms/signet/cmd/signet/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/applycmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/authcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/benchcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/jwtcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/offline"
+	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/tlscmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
 	"github.com/signet-kms/signet/cmd/signet/server"
-	"github.com/signet-kms/signet/cmd/signet/tlscmd"
-	"github.com/signet-kms/signet/cmd/signet/transitcmd"
 )
 
 func main() {

@@ -6,7 +6,7 @@
 // It does not store the tokens that it issues, and uses private keys only through the keyring.
 // Token formats are in client/jose, and claim rules in kms/profile. Clients, grants and the token
 // endpoint are in kms/oauth, which signs through a [Signer]. Tokens for Signet's own API are in
-// kms/auth. Whether a token was issued here is for kms/provenance, which starts from [Service.Examine].
+// kms/auth. Whether a token was issued here is for kms/audit/provenance, which starts from [Service.Examine].
 //
 // Its invariants are that an issuer's key signs only claims that a profile allows, and that once a
 // revocation returns, no new request sees the token as active.

@@ -22,7 +22,7 @@ func TestViolationsAreReported(t *testing.T) {
 	for _, c := range []struct{ path, source, want string }{
 		{"audit/a.go", `import _ "` + module + `api"`, "audit/a.go: may not import api"},
 		{"kms/internal/node/a.go", `import _ "` + module + `kms/transit"`, `the layer "operations" is above "core"`},
-		{"cmd/signet/newcmd/a.go", `import _ "` + module + `kms/transit"`, "only through the SDK"},
+		{"cmd/signet/commands/newcmd/a.go", `import _ "` + module + `kms/transit"`, "only through the SDK"},
 		{"kms/new/a.go", `import _ "` + module + `kms/internal/keyring"`, "only operations on keys"},
 		{"other/a.go", "", "other: is in no layer"},
 		{"client/a.go", "", "raftstore: does not exist"},

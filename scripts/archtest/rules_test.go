@@ -21,7 +21,7 @@ var layers = []struct{ name, paths string }{
 var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
-		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/offline cmd/signet/buildinfo",
+		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/offline cmd/signet/buildinfo",
 		to: "api kms raftstore audit seal", toExcept: "kms/profile seal/pgp",
 	},
 	{
@@ -31,7 +31,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	},
 	{
 		reason: "only operations on keys reach clear keys",
-		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/checkpoint kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
+		from:   "kms", fromExcept: "kms/transit kms/jwt kms/sealing kms/audit/checkpoint kms/rsaimpl kms/internal/keyring kms/internal/node kms/internal/translate",
 		to: "kms/internal/keyring",
 	},
 	{
@@ -39,7 +39,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 		from:   "client/verify client/dpop client/jose client/rawjson client/mldsakey client/redact",
 		to:     "client", toExcept: "client/dpop client/jose client/rawjson client/mldsakey client/redact",
 	},
-	{reason: "auth methods are found through the mount table", from: "kms/mount kms/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
+	{reason: "auth methods are found through the mount table", from: "kms/mount kms/audit/alarm kms/wrapping kms/quota", to: "kms/auth/approle"},
 	{reason: "these have I/O or a clock", from: "kms/state kms/policy kms/profile kms/backup", to: "kms/clock raftstore seal audit"},
 	{reason: "raft carries bytes", from: "raftstore", to: "kms seal audit"},
 	{reason: "the seal works before anything else is open", from: "seal", to: "kms raftstore audit"},
@@ -65,16 +65,16 @@ var restricted = []struct {
 			"kms/internal/credential/opaque_token.go",                                                          // and opaque access tokens
 			"raftstore/identity.go",                                                                            // handles the node's TLS key
 			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
-			"cmd/signet/tlscmd/issue.go",                                                                       // makes the operator's own TLS keys
-			"cmd/signet/transitcmd/stream.go",                                                                  // encrypts a user's file under a data key
-			"cmd/signet/transitcmd/subject.go",                                                                 // signs a request's template with a throwaway key
+			"cmd/signet/commands/tlscmd/issue.go",                                                              // makes the operator's own TLS keys
+			"cmd/signet/commands/transitcmd/stream.go",                                                         // encrypts a user's file under a data key
+			"cmd/signet/commands/transitcmd/subject.go",                                                        // signs a request's template with a throwaway key
 			"client/import.go",                                                                                 // wraps a user's key for import
 			"client/dpop/prover.go",                                                                            // generates a client's own DPoP key
 			"client/verify/key_set.go",                                                                         // verifies ML-DSA, with public keys only
 			"client/savedtext/file.go",                                                                         // loads the TLS keys of listeners and clients
-			"cmd/signet/keyfile/formats.go",                                                                    // parses a user's key file for import
-			"cmd/signet/keyfile/mldsa.go",                                                                      // does the same for ML-DSA
-			"cmd/signet/keyfile/partner.go",                                                                    // and for the forms that partners issue
+			"cmd/signet/commands/keyfile/formats.go",                                                           // parses a user's key file for import
+			"cmd/signet/commands/keyfile/mldsa.go",                                                             // does the same for ML-DSA
+			"cmd/signet/commands/keyfile/partner.go",                                                           // and for the forms that partners issue
 			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
 			"api/apitest/kube/", "api/apitest/mockissuer/", "api/apitest/oidcprovider/", "api/apitest/testca/", // play other people's servers
 		},

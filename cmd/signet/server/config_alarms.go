@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms"
-	"github.com/signet-kms/signet/kms/alarm"
+	"github.com/signet-kms/signet/kms/audit/alarm"
 )
 
 // alarmsConfig is the alarms block. Package alarm has the defaults.

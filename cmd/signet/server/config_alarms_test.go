@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/signet-kms/signet/kms/alarm"
+	"github.com/signet-kms/signet/kms/audit/alarm"
 )
 
 func TestTheAlarmsBlock(t *testing.T) {

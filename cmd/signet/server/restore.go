@@ -19,7 +19,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/snapshot"
 	"github.com/signet-kms/signet/raftstore"

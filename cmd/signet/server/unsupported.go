@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
-	"github.com/signet-kms/signet/cmd/signet/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
 )
 
 // NewCommand returns a "signet server" that always fails.

@@ -1,0 +1,111 @@
+package auditcmd
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
+)
+
+// problemsOf explains why a node's part in an answer is incomplete.
+func problemsOf(n wire.AuditNode) (problems []string) {
+	if !n.Answered {
+		reason := map[string]string{
+			wire.AuditNodeRemoved:  "it was removed from the cluster; read its files, or use --skip-removed",
+			wire.AuditNodeReplaced: "its log was replaced meanwhile; ask again",
+			wire.AuditNodeFailed:   "its search failed; see the server log of the node that you asked",
+		}[n.Why]
+		problems = append(problems, fmt.Sprintf("node %s did not answer: %s", n.Node, cmp.Or(reason, verdict.Why(n.Why))))
+	}
+	for _, g := range n.Gaps {
+		remedy := "look for them in a sink or a backup, and see docs/audit-search.md#is-anything-missing"
+		if g.Cause == "pruned" {
+			remedy = "ask for a time after " + cli.Cell(n.Oldest)
+		} else if g.Exact {
+			remedy = "ask for other times, or " + remedy
+		}
+		problems = append(problems, fmt.Sprintf("node %s: records %d to %d are %s%s; %s", n.Node, g.From, g.To, g.Cause, timesOf(g), remedy))
+	}
+	return problems
+}
+
+// timesOf describes when a gap's records were written, or returns "". The times are rounded outwards,
+// so that they exclude an exact gap when they are passed to --until or --since.
+func timesOf(g wire.AuditGap) string {
+	earliest, latest := cli.Cell(g.Earliest), cli.Cell(g.Latest.Add(time.Second))
+	switch {
+	case g.Exact:
+		return fmt.Sprintf(", written between %s and %s", earliest, latest)
+	case !g.Earliest.IsZero() && !g.Latest.IsZero():
+		return fmt.Sprintf(", probably written between %s and %s", earliest, latest)
+	case !g.Earliest.IsZero():
+		return ", probably written after " + earliest
+	case !g.Latest.IsZero():
+		return ", probably written before " + latest
+	}
+	return ""
+}
+
+func (r *run) noteProblems(n wire.AuditNode) {
+	for _, problem := range problemsOf(n) {
+		r.Note("INCOMPLETE: " + cli.Printable(problem))
+	}
+}
+
+// overflowOf names the requests that a count left out.
+func overflowOf(counts wire.AuditCounts) (caveats []string) {
+	if counts.Unpaired > 0 {
+		caveats = append(caveats, fmt.Sprintf("up to %d writes without an outcome are not counted; ask for a shorter time", counts.Unpaired))
+	}
+	if counts.Other.Requests > 0 || counts.Other.Items > 0 {
+		caveats = append(caveats, fmt.Sprintf("too many groups, so %d requests are in none; ask for a shorter time or fewer fields", counts.Other.Requests))
+	}
+	return caveats
+}
+
+func (r *run) noteCaveats(caveats []string) {
+	for _, text := range caveats {
+		r.Note("INCOMPLETE: " + cli.Printable(text))
+	}
+}
+
+// qualify adds to c what only this command knows to be missing.
+func (r *run) qualify(c *wire.AuditCoverage) {
+	if r.hashesMiss {
+		c.Incomplete, c.Caveats = true, append(c.Caveats, "the keyed hashes miss some records of this value; the warning says which")
+	}
+}
+
+// finish names everything that the answer lacks, and then returns cli.ErrIncomplete.
+func (r *run) finish(c wire.AuditCoverage) error {
+	for _, n := range c.Nodes {
+		r.noteProblems(n)
+		if n.FirstSeq > 1 && r.filter.From.IsZero() && c.Next == "" {
+			r.Note(fmt.Sprintf("node %s keeps no records before %s", cli.Printable(n.Node), cli.Cell(n.Oldest)))
+		}
+	}
+	if r.noteCaveats(c.Caveats); c.Incomplete {
+		return cli.ErrIncomplete
+	}
+	return nil
+}
+
+// noteNoMatch explains an empty answer.
+func (r *run) noteNoMatch() {
+	r.Note("no record matches")
+	if r.filter.Who != "" {
+		r.Note("names must match whole and in their case, unlike --text; list the callers with: signet audit count --by who")
+	}
+	if r.filter.Accessor != "" {
+		r.Note("--accessor finds the requests that a token made; find those about a token or a secret id with --text")
+	}
+	if r.filter.Operation != "" || r.filter.Code != "" {
+		r.Note("an operation is not always the path, and a code is no HTTP status; list both with: signet audit count --by operation,code")
+	}
+	if len(r.filter.Hashes) > 0 {
+		r.Note("a message or plaintext must match byte for byte, including a final newline; claims in audit_claims are not hashed")
+	}
+}

@@ -1,0 +1,111 @@
+package auditcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/auditproof"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
+)
+
+// checkedReceipt is the result of signet audit check-receipt.
+type checkedReceipt struct {
+	Valid  bool   `json:"valid"`
+	Reason string `json:"reason,omitempty"`
+	*auditproof.Receipt
+}
+
+func newCheckReceiptCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "check-receipt FILE --trust FILE", Short: "check a receipt without a server, and show its record", Args: cli.ExactArgs("FILE"),
+		Long: `Checks that the record in a receipt from signet audit prove is in a log whose key is in
+the trust file, and that the witnesses which that file demands have cosigned it. It
+needs no server. Exits with 4 if the receipt does not hold.`,
+		Example: "  signet audit check-receipt receipt.txt --trust trust.txt",
+	}
+	trustName := cli.AddNonEmptyFlag(cmd, "trust", "`file` from signet audit trust, with the logs' public keys; required")
+	cli.Single(cmd, "trust")
+	return c.Action(cmd, func(_ context.Context, args []string) error {
+		switch {
+		case *trustName == "":
+			return cli.UsageError("--trust is missing: anybody can sign a receipt with a key of their own", "the cluster's keys come from: signet audit trust > FILE")
+		case *trustName == "-" && args[0] == "-":
+			return cli.Usage(cmd, "only one of the two files can come from stdin")
+		}
+		trust, err := readParsed(c, trustFile(), *trustName, auditproof.ParseTrust)
+		if err != nil {
+			return err
+		}
+		text, err := receiptFile().read(c, args[0])
+		if err != nil {
+			return err
+		}
+		receipt, err := trust.OpenReceipt(text)
+		if err != nil {
+			why := verdict.Explain(err)
+			return c.PrintVerdict(checkedReceipt{Reason: why}, false, cli.Columns(cli.Row{"valid", false}, cli.Row{"reason", why}))
+		}
+		rows, err := describeReceipt(receipt)
+		if err != nil {
+			return err
+		}
+		return c.Print(checkedReceipt{Valid: true, Receipt: receipt}, cli.Columns(rows...))
+	})
+}
+
+// describeReceipt returns what a valid receipt says, in words.
+func describeReceipt(r *auditproof.Receipt) ([]cli.Row, error) {
+	f, err := fieldsOf(wire.AuditRecord{Line: r.Record})
+	if err != nil {
+		return nil, fmt.Errorf("the receipt holds, but its record cannot be read: %w", err)
+	}
+	rows := []cli.Row{{"valid", true}, {"record", fmt.Sprintf("seq %d of node %s", r.Seq, r.NodeID)}}
+	add := func(label, text string) {
+		if text != "" {
+			rows = append(rows, cli.Row{label, text})
+		}
+	}
+	add("when", f.text("time"))
+	add("who", f.phrase("display_name", "%s", "application", "application %s", "accessor", "accessor %s", "remote", "from %s"))
+	add("what", f.phrase("operation", "%s", "path", "at %s", "items", "a batch of %s", "count", "%s times", "chunk", "part %s of a batch, whose own record names the caller"))
+	add("key", f.phrase("key", "%s", "issuer", "issuer %s", "profile", "profile %s", "key_version", "version %s", "alg", "%s", "kid", "kid %s"))
+	if f["outcome"] != nil {
+		add("outcome", strings.TrimSuffix(outcomeOf(f)+", "+f.phrase("code", "%s", "detail", "%s"), ", "))
+	} else if f.text("type") == "intent" {
+		add("outcome", "not in this record, which was written before the change")
+	}
+	for _, name := range []string{"request_id", "jti", "claims", "input", "output", "fields"} {
+		add(strings.ReplaceAll(name, "_", " "), f.text(name))
+	}
+	for _, item := range f.items() {
+		add("item "+item.text("index"), item.phrase("code", "refused: %s", "jti", "jti %s", "key_version", "version %s", "input", "input %s", "output", "output %s", "claims", "claims %s"))
+	}
+	add("hashed", cmp.Or(map[string]string{
+		auditproof.HashedWhenWritten: "when it was written",
+		auditproof.HashedReadBack:    "from disk, after the process that wrote it had ended; a change until then would not show",
+		auditproof.HashedAdopted:     "from disk, when the tree began; a change until then would not show",
+	}[r.Hashed], r.Hashed))
+	add("log", r.Origin)
+	add("checkpoint", fmt.Sprintf("of %d records, accepted at %s", r.Size, cli.Cell(r.Accepted)))
+	for _, c := range r.Cosigned {
+		add("cosigned", fmt.Sprintf("by %s at %s", c.Witness, cli.Cell(c.Time)))
+	}
+	return rows, nil
+}
+
+// phrase takes pairs of a field's name and a format, and joins the fields that are there.
+func (f fields) phrase(pairs ...string) string {
+	var parts []string
+	for ; len(pairs) > 0; pairs = pairs[2:] {
+		if text := f.text(pairs[0]); text != "" {
+			parts = append(parts, fmt.Sprintf(pairs[1], text))
+		}
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,135 @@
+package auditcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/auditproof"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
+)
+
+func newTrustCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "trust", Short: "print the public keys of the audit logs", Args: cli.ExactArgs(),
+		Long: `Prints the trust file (c2sp.org/tlog-policy) that verify and check-receipt take with
+--trust. Keep it where the nodes' administrators cannot change it. Each log has a key of
+its own, so get a new file after a node has joined. Exits with 5 if a member has no log
+with a key yet. Requires read on sys/audit-log/trees.
+
+If the nodes have witnesses, the file demands a majority of those that all have. Compare
+their keys with those that the witnesses' operators publish.`,
+		Example: "  signet audit trust > trust.txt",
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		logs, err := cl.Sys().AuditLogs(ctx)
+		if err != nil {
+			return withProofHint(err)
+		}
+		return printOfLogs(c, trustFile(), auditproof.FormatTrust(logs), logs, nil)
+	})
+}
+
+func newCheckpointCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "checkpoint", Short: "print signed checkpoints of all audit logs, for a later verify --since", Args: cli.ExactArgs(),
+		Long: `Has every node make a checkpoint, and prints them as one file. Keep it outside the
+cluster: signet audit verify --since then shows that no earlier record was changed, even
+by somebody who had the cluster's keys. For a node that does not answer, the file has
+the last checkpoint that the cluster holds, and the exit code is 5. Requires update on
+sys/audit-log/checkpoint.`,
+		Example: "  signet audit checkpoint > checkpoints.txt",
+	}
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		logs, err := cl.Sys().CheckpointAudit(ctx)
+		if err != nil {
+			return withProofHint(err)
+		}
+		var lacks []string
+		for _, l := range logs.Logs {
+			if l.State == wire.AuditTreeActive && l.Why != "" {
+				lacks = append(lacks, fmt.Sprintf("node %s did not answer, so its checkpoint is that of %s: %s", l.NodeID, cli.Cell(l.Time), verdict.Why(l.Why)))
+			}
+		}
+		return printOfLogs(c, checkpointFile(), auditproof.FormatCheckpoints(logs), logs, lacks)
+	})
+}
+
+// printOfLogs prints a file about all logs. If it lacks something, it says what and returns cli.ErrIncomplete.
+func printOfLogs(c *cli.Env, f proofFile, text []byte, logs wire.AuditLogs, lacks []string) error {
+	for _, node := range logs.Without {
+		lacks = append(lacks, fmt.Sprintf("node %s is not in the file: %s", node, verdict.NoTree))
+	}
+	result := map[string]any{f.member: string(text), "logs": logs.Logs, "incomplete": len(lacks) > 0}
+	if err := c.Print(result, fileText(c, string(text))); err != nil || len(lacks) == 0 {
+		return err
+	}
+	for _, lack := range lacks {
+		c.Note("INCOMPLETE: " + cli.Printable(lack))
+	}
+	return cli.ErrIncomplete
+}
+
+// fileText writes text from the server unchanged, except to a terminal.
+func fileText(c *cli.Env, text string) func(io.Writer) error {
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	for i, line := range lines {
+		lines[i] = c.Verbatim(line)
+	}
+	return func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+		return err
+	}
+}
+
+func newAcknowledgeCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "acknowledge NUMBER... --reason TEXT", Short: "end the alarm of findings against an audit log",
+		Long: `Puts on record who has looked into the findings with these numbers, and why they need
+no alarm. signet audit verify goes on naming them, and fails unless it is given
+--accept-acknowledged. Requires update and sudo on sys/audit-log/acknowledge.`,
+		Example: `  signet audit acknowledge 1 2 --reason "disk replaced, ticket 4711"`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return cli.ExactArgs("NUMBER")(cmd, args[:min(1, len(args))])
+		},
+	}
+	reason := cli.AddNonEmptyFlag(cmd, "reason", "`text` that stays on record with the findings; required")
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		var numbers []uint64
+		for _, word := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {
+			n, err := strconv.ParseUint(strings.TrimPrefix(word, "#"), 10, 64)
+			if err != nil || n == 0 {
+				return cli.UsageError("the arguments are numbers of findings, from 1", "signet audit verify shows them; put a reason of several words in quotes")
+			}
+			if !slices.Contains(numbers, n) {
+				numbers = append(numbers, n)
+			}
+		}
+		if strings.TrimSpace(*reason) == "" {
+			return cli.Usage(cmd, "--reason is missing; it stays on record with the findings")
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		if err := cl.Sys().AcknowledgeAuditFindings(ctx, numbers, *reason); err != nil {
+			return withProofHint(err)
+		}
+		return c.Print(map[string]any{"acknowledged": numbers}, cli.Line("acknowledged: "+strings.Trim(fmt.Sprint(numbers), "[]")))
+	})
+}

@@ -1,0 +1,175 @@
+package auditcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/auditproof"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
+)
+
+// VerifyDirectory verifies an audit directory and its copies without a server, and prints the result.
+type VerifyDirectory func(ctx context.Context, c *cli.Env, dir string, copies []string, o verdict.Options) error
+
+// NewVerifyCommand returns "signet audit verify".
+func NewVerifyCommand(c *cli.Env, offline VerifyDirectory) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "verify [DIRECTORY [COPY...]]", Short: "check that the audit logs are what the nodes wrote",
+		Long: `Has every node compare its audit log with its checkpoint, and prints for each that it
+is whole, or which records were changed, removed, reordered or cut off. Requires update
+and sudo on sys/audit-log/verify, and for --since update on sys/audit-log/consistency.
+
+With DIRECTORY it needs no server, and only reads: a node's audit directory, which may
+be in use, or a copy of it. It checks that every record is well-formed and no seq is
+missing, and with --trust that the records are those of the signed checkpoint. To copy
+a directory that is in use, copy tree/ and position first, and the records last.
+
+COPY is a plain or gzipped file that logrotate created or that was moved elsewhere.
+Copies fill gaps. A seq that appears in two files must have the same line in both.
+Verify a backup of the directory by itself, not as a COPY.
+
+Exits with 4 for any problem, finding or fork, and otherwise with 5 if something could
+not be checked, as when a node, or a witness that the trust file demands, does not answer.`,
+		Example: `  signet audit verify
+  signet audit verify --trust trust.txt --since last-month.txt
+  signet audit verify /var/lib/signet/audit --trust trust.txt
+  signet audit verify /var/log/signet /var/log/signet/audit.log?*`,
+		Args: cobra.ArbitraryArgs,
+	}
+	var o verdict.Options
+	trust := cli.AddNonEmptyFlag(cmd, "trust", "`file` from signet audit trust, whose keys must have signed the checkpoints")
+	since := cli.AddNonEmptyFlag(cmd, "since", "`file` from signet audit checkpoint, which the logs must continue")
+	cmd.Flags().BoolVar(&o.AcceptAcknowledged, "accept-acknowledged", false, "do not fail for acknowledged findings, or for the problems that they explain")
+	cli.Single(cmd, "trust", "since")
+	return c.Action(cmd, func(ctx context.Context, args []string) (err error) {
+		if *trust != "" {
+			if o.Trust, err = readParsed(c, trustFile(), *trust, auditproof.ParseTrust); err != nil {
+				return err
+			}
+		}
+		if *since != "" {
+			if _, _, err := timeRange(*since, "", time.Now()); err == nil && !cli.IsFile(*since) {
+				return cli.UsageError("here --since takes a file of checkpoints, not a time", "save one for the next verification with: signet audit checkpoint > FILE")
+			}
+			if o.Since, err = readParsed(c, checkpointFile(), *since, auditproof.ParseCheckpoints); err != nil {
+				return err
+			}
+		}
+		switch {
+		case len(args) == 0:
+			return withProofHint(verifyCluster(ctx, c, o))
+		case o.Trust == nil && (o.Since != nil || o.AcceptAcknowledged):
+			return cli.UsageError("with a directory, --since and --accept-acknowledged need --trust", "get the keys with: signet audit trust > FILE")
+		}
+		return offline(ctx, c, args[0], args[1:], o)
+	})
+}
+
+func verifyCluster(ctx context.Context, c *cli.Env, o verdict.Options) error {
+	cl, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	v, err := cl.Sys().VerifyAudit(ctx, func(v wire.AuditVerification) {
+		for _, l := range v.Logs {
+			if !l.Done && l.Progress > 0 {
+				c.Note(fmt.Sprintf("node %s: at seq %d of %d", cli.Printable(l.NodeID), l.Progress, l.LastSeq()))
+			} else if !l.Done && l.State == wire.AuditTreeActive && l.Why == wire.AuditNodeSilent {
+				c.Note(fmt.Sprintf("node %s: waiting for its checkpoint", cli.Printable(l.NodeID)))
+			}
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if len(v.Logs)+len(v.Without) == 0 {
+		return errors.New("the server's answer names no audit log")
+	}
+	r := &verdict.Report{Without: v.Without}
+	for _, answer := range v.Logs {
+		l := &verdict.Log{AuditVerdict: answer}
+		if r.Logs = append(r.Logs, l); o.Trust != nil {
+			checkSignature(l, o.Trust)
+		}
+	}
+	findLostTrees(r.Logs)
+	for _, saved := range o.Since {
+		s, err := continues(ctx, cl.Sys(), r.Logs, saved, o.Trust)
+		if err != nil {
+			return err
+		}
+		r.Since = append(r.Since, s)
+	}
+	r.Since = append(r.Since, verdict.Unsaved(r.Logs, o.Since)...)
+	r.Judge(o, true)
+	if err := c.Print(r, r.Print); err != nil {
+		return err
+	}
+	for _, hint := range r.Hints(o) {
+		c.Note(hint)
+	}
+	return r.Err()
+}
+
+// checkSignature checks that a key of the trust file has signed the head that the node compared with.
+// The node waits only seconds for its witnesses, so their silence is no fault.
+func checkSignature(l *verdict.Log, trust *auditproof.Trust) {
+	signed, err := trust.OpenCheckpoint([]byte(l.Checkpoint))
+	switch {
+	case signed == nil:
+		l.Faults = append(l.Faults, verdict.Explain(err))
+	case signed.Origin != l.Origin || signed.Tree != auditproof.TreeOf(l.AuditTreeHead):
+		l.Faults = append(l.Faults, "the signed checkpoint is not the one that the node compared with")
+	default:
+		if l.Trusted, l.Cosigned = true, signed.Cosigned; len(l.Cosigned) > 0 {
+			l.CosignedTo = l.LastSeq()
+		}
+		l.NoQuorum = err != nil && l.Done && l.State == wire.AuditTreeActive
+	}
+}
+
+// findLostTrees gives a problem to each ended tree that its node no longer has, unless a finding tells
+// that the directory was replaced then or later.
+func findLostTrees(logs []*verdict.Log) {
+	replaced := map[string]bool{} // id of a tree → a later one of its directory was replaced
+	for _, l := range slices.Backward(logs) {
+		known := replaced[l.ID] || l.HasFinding(wire.AuditReplaced)
+		if replaced[l.Previous] = known; !known && l.State == wire.AuditTreeEnded && l.Why == wire.AuditNodeReplaced && l.Size > 0 {
+			l.Faults = append(l.Faults, "the directory of this tree was taken from the node, so nothing proves its records; put tree/"+l.ID+" back")
+		}
+	}
+}
+
+// continues checks one saved checkpoint. Without a trust file it takes the server's key, which tells
+// a damaged file from a fork.
+func continues(ctx context.Context, sys client.Sys, logs []*verdict.Log, saved auditproof.SavedCheckpoint, keys *auditproof.Trust) (s verdict.Since, err error) {
+	i := slices.IndexFunc(logs, func(l *verdict.Log) bool { return l.Origin == saved.Origin })
+	if i < 0 {
+		cluster := func(origin string) string { return path.Dir(path.Dir(origin)) }
+		if len(logs) > 0 && cluster(logs[0].Origin) != cluster(saved.Origin) {
+			return verdict.About(saved, verdict.Fork, "the saved checkpoint is of another cluster: check the file and SIGNET_ADDR"), nil
+		}
+		return verdict.About(saved, verdict.Fork, "the cluster no longer knows this tree: it was rolled back, or rebuilt from a backup"), nil
+	}
+	l := logs[i]
+	if keys == nil {
+		if keys, err = auditproof.ParseTrust(auditproof.FormatTrust(wire.AuditLogs{Logs: []wire.AuditLog{l.AuditLog}})); err != nil {
+			return s, fmt.Errorf("the server's key for node %s: %w", l.NodeID, err)
+		}
+	}
+	return l.Continues(saved, keys, func() (wire.AuditConsistency, error) {
+		if l.Why != "" {
+			return wire.AuditConsistency{Why: l.Why}, nil
+		}
+		return sys.AuditConsistency(ctx, wire.AuditConsistencyRequest{Tree: l.ID, From: saved.N, To: l.Size})
+	})
+}

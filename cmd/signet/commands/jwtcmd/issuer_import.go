@@ -1,0 +1,113 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
+)
+
+// noteIssuerImported tells the user to verify a token from the previous signer before destroying
+// the key file. Nothing else proves that the right key and kid were imported. For example, the
+// imported secret is wrong if the previous signer base64-decoded the file's contents before using
+// them.
+func noteIssuerImported(c *cli.Env, issuer wire.IssuerData, file string) {
+	if file == "-" {
+		file = "its source"
+	}
+	check := "a token from the previous signer verifies (signet jwt verify " + cli.Printable(issuer.Name) + " -)"
+	if issuer.Outbound {
+		check = "the partner accepts a token"
+	}
+	c.Note("the key is imported; check that " + check + ", and then destroy " + cli.Printable(file) + ", and its copies and backups")
+}
+
+// importFlags are the flags for importing an issuer's key.
+type importFlags struct {
+	env       *cli.Env
+	keys      *keyfile.Reader
+	file, kid string
+	ttl       wire.Duration
+}
+
+func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
+	f.env, f.keys = c, keyfile.NewReader(c, cmd)
+	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; for an outbound issuer also a key with its certificate, a Google service account's JSON or a raw VAPID key; - for stdin")
+	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the one that the file gives, or the RFC 7638 thumbprint)")
+	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
+}
+
+// wrapped reads the --import file and returns its key, wrapped for the server. It returns nil
+// without --import. issuer returns the settings under which the key will sign, which decide how the file is
+// read; those that it lacks are taken from the file.
+//
+// An import cannot use --idempotency-key. Wrapping is randomized, so the server would not recognize
+// a repeated command as the same request.
+func (f *importFlags) wrapped(ctx context.Context, cmd *cobra.Command, j client.JWT, issuer func() (*wire.IssuerRequest, error)) (*wire.IssuerImport, error) {
+	switch {
+	case f.file == "" && !cmd.Flags().Changed("import"):
+		switch {
+		case f.kid != "":
+			return nil, cli.Usage(cmd, "--kid requires --import")
+		case f.ttl.Set:
+			return nil, cli.Usage(cmd, "--token-ttl requires --import")
+		case cmd.Flags().Changed("line-break"):
+			f.env.Note("warning: --line-break has no effect without --import")
+		}
+		return nil, nil
+	case cmd.Flags().Changed(cli.IdempotencyFlag):
+		return nil, cli.Usage(cmd, fmt.Sprintf("--%s cannot be used with --import: check whether the import succeeded, and repeat it if not", cli.IdempotencyFlag))
+	}
+	target, err := issuer()
+	if err != nil {
+		return nil, err
+	}
+	var key wire.KeyImport
+	var file keyfile.Details
+	if secret := strings.HasPrefix(target.Alg.Value, "HS"); target.Outbound.Value && !secret {
+		key, file, err = f.keys.WrapPartnerKey(ctx, j, f.file)
+	} else {
+		key, file.KID, err = f.keys.Wrap(ctx, j, f.file, secret)
+	}
+	if err != nil {
+		return nil, err
+	}
+	out := &wire.IssuerImport{Ciphertext: key.Ciphertext, HashFunction: key.HashFunction, TokenTTL: f.ttl}
+	f.complete(target, file)
+	kid := file.KID
+	switch {
+	case f.kid == "" || kid == "" || kid == f.kid:
+	case target.Outbound.Value:
+		f.env.Note("warning: --kid replaces the file's own kid, " + cli.Printable(kid) + ", which is probably the one that the partner knows")
+	default:
+		f.env.Note("warning: --kid replaces the JWK's own kid, " + cli.Printable(kid) + ": tokens that name that one will not verify")
+	}
+	if file.Certificate != "" {
+		out.Certificate = wire.StringOf(file.Certificate)
+	}
+	if kid = cmp.Or(f.kid, kid); kid != "" {
+		out.KID = wire.StringOf(kid)
+	}
+	return out, nil
+}
+
+// complete gives an issuer the iss and the algorithm that its key's file names, unless it has them.
+func (f *importFlags) complete(issuer *wire.IssuerRequest, file keyfile.Details) {
+	if !issuer.Alg.Set && file.Alg != "" {
+		issuer.Alg = wire.StringOf(file.Alg)
+	}
+	switch {
+	case file.Issuer == "":
+	case !issuer.Issuer.Set:
+		issuer.Issuer = wire.StringOf(file.Issuer)
+	case issuer.Issuer.Value != file.Issuer:
+		f.env.Note("warning: the key belongs to " + cli.Printable(file.Issuer) + ", which is not the issuer's iss; give its version that with: signet issuer set-version NAME --version N --iss")
+	}
+}

@@ -1,0 +1,268 @@
+package jwtcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/keyfile"
+)
+
+// onRotation makes cmd run the given function and print the rotation schedule that it returns.
+func onRotation(c *cli.Env, cmd *cobra.Command, do func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error)) *cobra.Command {
+	cmd.Args = cli.ExactArgs("NAME")
+	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
+		data, err := do(j, ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return c.Print(data, rotationTable(data, time.Now()))
+	})
+}
+
+func newIssuerRotateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rotate NAME", Short: "publish the next key of an issuer",
+		Long: `Publishes the next version of an issuer's key. It starts signing after the lead time,
+when every verifier has fetched it. The previous version keeps verifying until its
+last token expires, so no request fails.
+
+--alg gives the next version, and those after it, another algorithm. Verifiers with a
+list of algorithms must allow it before it signs. Microsoft Entra's federation takes
+only RS256, and so does kube-apiserver unless --oidc-signing-algs allows more.
+
+An outbound issuer's next version waits until you have registered it with the partner
+and run: signet issuer activate NAME
+
+With --import, the next key is read from a file and wrapped on this machine. Destroy
+the file after the import.
+
+An imported key that is replaced can never sign again, and whoever has it on record
+must get the next one in time. Without --import, the command then asks first at a
+terminal. It warns in any case. An outbound issuer's imported key stays usable, so
+there the command only warns.
+
+To cancel a pending rotation: signet issuer cancel-rotation NAME`,
+		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256",
+	}
+	var req wire.RotateIssuerRequest
+	cmd.Flags().Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm of the next version, such as RS256 or ML-DSA-65 (default: that of the version that signs)")
+	cmd.Flags().Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048, rsa-3072 or rsa-4096 (default: that of the version that signs, or rsa-2048)")
+	var from importFlags
+	from.add(c, cmd)
+	confirm := cli.NewConfirmer(c, cmd)
+	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
+		var old wire.IssuerData
+		err := refuseEmpty(cmd, "alg", "key-type")
+		if err == nil {
+			req.Import, err = from.wrapped(ctx, cmd, j, func() (_ *wire.IssuerRequest, err error) {
+				old, err = j.ReadIssuer(ctx, issuer)
+				return &wire.IssuerRequest{Outbound: wire.BoolOf(old.Outbound), Issuer: wire.StringOf(old.Issuer), Alg: wire.StringOf(cmp.Or(req.Alg.Value, old.Alg))}, err
+			})
+		}
+		if err == nil && req.Import == nil {
+			err = confirm.Ask(ctx, issuer, func() string {
+				old, _ := j.ReadIssuer(ctx, issuer)
+				if old.Outbound || slices.ContainsFunc(old.Versions, isPending) {
+					return "" // no key is retired, or the server refuses a second rotation
+				}
+				return rotationEffect("this", old)
+			})
+		}
+		if err != nil {
+			return wire.RotationData{}, err
+		}
+		data, err := j.RotateWith(ctx, issuer, req)
+		if err == nil && req.Import != nil && old.Outbound {
+			noteIssuerImported(c, old, from.file)
+		} else if err == nil && req.Import != nil {
+			keyfile.NoteImported(c, from.file)
+		}
+		return data, err
+	})
+}
+
+func isPending(v wire.IssuerVersion) bool { return v.State == wire.StatePending }
+
+func newIssuerRotationCommand(c *cli.Env) *cobra.Command {
+	return onRotation(c, &cobra.Command{Use: "rotation NAME", Short: "show the past and scheduled events of an issuer's keys"}, client.JWT.Rotation)
+}
+
+func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
+	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "withdraw a published key before it starts signing"}), client.JWT.CancelRotation)
+}
+
+// rotationTable shows an issuer's key rotation events, with each event's time relative to now.
+func rotationTable(d wire.RotationData, now time.Time) func(io.Writer) error {
+	return func(w io.Writer) error {
+		active := "none: nothing is signed"
+		if d.ActiveVersion != 0 {
+			active = fmt.Sprint(d.ActiveVersion)
+		}
+		rows := []cli.Row{{"issuer", d.Issuer}, {"signs", active}}
+		if d.PendingVersion != 0 && d.ActiveAt.IsZero() {
+			rows = append(rows, cli.Row{"signs next", fmt.Sprintf("%d, once you run: signet issuer activate %s", d.PendingVersion, d.Issuer)})
+		} else if d.PendingVersion != 0 {
+			rows = append(rows, cli.Row{"signs next", fmt.Sprintf("%d, from %s on (%s)", d.PendingVersion, d.ActiveAt.UTC().Format(time.RFC3339), fromNow(d.ActiveAt, now))})
+		}
+		if !d.NextRotation.IsZero() {
+			rows = append(rows, cli.Row{"next rotation", fmt.Sprintf("%s (%s)", d.NextRotation.UTC().Format(time.RFC3339), fromNow(d.NextRotation, now))})
+		}
+		if err := cli.Columns(rows...)(w); err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, "\n"); err != nil {
+			return err
+		}
+		rows = []cli.Row{{"TIME", "WHEN", "VERSION", "EVENT", "KID"}}
+		mixed := slices.ContainsFunc(d.Timeline, func(e wire.RotationEvent) bool { return e.Alg != "" && e.Alg != d.Timeline[0].Alg })
+		for _, e := range d.Timeline {
+			event := e.Event
+			if e.Expected {
+				event = "will be " + event
+			}
+			if mixed && e.Alg != "" {
+				e.KID += " (" + e.Alg + ")"
+			}
+			rows = append(rows, cli.Row{e.Time, fromNow(e.Time, now), e.Version, event, e.KID})
+		}
+		return cli.Columns(rows...)(w)
+	}
+}
+
+// fromNow formats a time relative to now, such as "in 5m" or "3 days ago".
+func fromNow(at, now time.Time) string {
+	d := at.Sub(now)
+	word := func(d time.Duration) string {
+		switch {
+		case d < time.Minute:
+			return d.Round(100 * time.Millisecond).String()
+		case d < 48*time.Hour:
+			return strings.TrimSuffix(d.Round(time.Second).String(), "0s")
+		}
+		return fmt.Sprintf("%d days", int(d.Hours()/24))
+	}
+	switch {
+	case d.Abs() < 100*time.Millisecond:
+		return "now"
+	case d < 0:
+		return word(-d) + " ago"
+	}
+	return "in " + word(d)
+}
+
+const kidHelp = `
+
+KID may also be a version's number, if no kid is spelled so and you may read the issuer.`
+
+// kidOf returns the kid that an argument stands for: that of the version with this number, or else itself.
+func kidOf(ctx context.Context, c *cli.Env, j client.JWT, issuer, word string) string {
+	number, err := strconv.Atoi(word)
+	if err != nil || strconv.Itoa(number) != word {
+		return word
+	}
+	i, _ := j.ReadIssuer(ctx, issuer) // without it, the server judges the word as a kid
+	at := slices.IndexFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.Version == number })
+	if at < 0 || slices.ContainsFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.KID == word }) {
+		return word
+	}
+	c.Note("version " + word + " has the kid " + cli.Printable(i.Versions[at].KID))
+	return i.Versions[at].KID
+}
+
+func newIssuerCompromiseCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "compromise NAME KID [--dry-run]", Short: "mark an issuer's key as compromised", Args: cli.ExactArgs("NAME", "KID"),
+		Long: `Marks the key version with this kid as compromised, immediately and permanently. It is
+removed from the published keys, all its tokens are rejected regardless of their issue
+time, and another version takes over signing. External verifiers may use their cached
+keys for up to the issuer's --jwks-max-age. No version of an outbound issuer takes over
+until you activate it, and its partner accepts the key until you remove it there.
+
+--dry-run shows the impact without changing anything. It also requires the sudo
+capability.` + kidHelp,
+		Example: "  signet issuer compromise acme 1vn0... --dry-run\n  signet issuer compromise acme 1vn0... --yes",
+	}
+	dry := cmd.Flags().Bool("dry-run", false, "show the impact without changing anything")
+	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
+	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		switch {
+		case *dry && *yes:
+			return cli.Usage(cmd, "either --dry-run or --yes")
+		case !*dry && !*yes && !c.Interactive():
+			return cli.UsageError("this invalidates every token signed by the key, and there is no terminal to confirm on", "confirm with --yes, or preview with --dry-run")
+		}
+		kid := kidOf(ctx, c, j, args[0], args[1])
+		if !*dry && !*yes {
+			if err := c.Confirm(ctx, "this permanently invalidates every token that "+cli.Printable(args[0])+" signed with this kid", args[0]); err != nil {
+				return err
+			}
+		}
+		data, err := j.CompromiseWithReason(ctx, args[0], kid, *reason, *dry)
+		if err != nil {
+			return err
+		}
+		return c.Print(data, compromiseTable(data, time.Now()))
+	})
+}
+
+func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error {
+	at := func(t time.Time, none string) string {
+		if t.IsZero() {
+			return none
+		}
+		return t.UTC().Format(time.RFC3339) + " (" + fromNow(t, now) + ")"
+	}
+	next := "none"
+	switch {
+	case d.NextVersion != 0:
+		next = fmt.Sprintf("%d, %s", d.NextVersion, d.NextKID)
+	case d.NextUnknown:
+		next = "one that is made for it"
+	}
+	if d.NextUnknown {
+		next += "; verifiers that keep the published keys do not know it yet"
+	}
+	rows := []cli.Row{
+		{"given up", !d.DryRun},
+		{"version", fmt.Sprintf("%d, %s", d.Version, d.KID)},
+		{"state", d.State},
+		{"signed since", at(d.SignedSince, "never")},
+		{"signed until", at(d.SignedUntil, "never")},
+		{"its tokens end by", at(d.TokensEnd, "there are none")},
+		{"kept elsewhere until", at(d.CachedUntil, "-")},
+		{"signs from then on", next},
+		{"profiles", d.Profiles},
+	}
+	return cli.Columns(rows...)
+}
+
+func newIssuerStateCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "state NAME KID STATE", Short: "suspend, resume or destroy an issuer's key", Args: cli.ExactArgs("NAME", "KID", "STATE"),
+		Long: `Sets the state of the key version with this kid. Use suspended to disable it, active
+or retired to resume it, and destroyed to permanently erase a retired or compromised
+version. Use retired also to end a version of an outbound issuer that no longer signs.
+For other transitions, use rotate, activate and compromise.` + kidHelp,
+		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'\n  signet issuer state github 1 retired",
+	}
+	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
+	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
+		issuer, err := j.SetIssuerVersionState(ctx, args[0], kidOf(ctx, c, j, args[0], args[1]), args[2], *reason)
+		if err != nil {
+			return err
+		}
+		return c.Print(issuer, issuerTable(issuer))
+	})
+}

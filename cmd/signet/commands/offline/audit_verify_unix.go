@@ -1,0 +1,160 @@
+//go:build linux || darwin
+
+package offline
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd/verdict"
+)
+
+// auditVerdict is the result of signet audit verify.
+type auditVerdict struct {
+	verdict.Report
+	TreeChecked bool     `json:"tree_checked"`           // false without --trust
+	AbsentTrees []string `json:"absent_trees,omitempty"` // origins that the trust file has for this node, and the directory lacks
+
+	Files    int        `json:"files"`
+	Records  uint64     `json:"records"`
+	FirstSeq uint64     `json:"first_seq"`
+	LastSeq  uint64     `json:"last_seq"`
+	PrunedTo uint64     `json:"pruned_to_seq"`
+	Missing  []auditGap `json:"missing"`
+	Damage   []string   `json:"damage"`
+}
+
+type auditGap struct {
+	From     uint64 `json:"from_seq"`
+	To       uint64 `json:"to_seq"`
+	Recorded bool   `json:"recorded"`
+}
+
+// VerifyAuditLog is "signet audit verify DIRECTORY". It only reads.
+func VerifyAuditLog(ctx context.Context, c *cli.Env, dir string, copies []string, o verdict.Options) error {
+	dir = savedtext.ExpandHome(dir)
+	for i := range copies {
+		copies[i] = savedtext.ExpandHome(copies[i])
+	}
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return cli.UsageError(dir+" is not a directory", "name the directory first: signet audit verify "+filepath.Dir(dir))
+	}
+	for _, path := range copies {
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+			return cli.WithHints(err, "arguments after the directory are copies, such as those from logrotate; omit them if there are none")
+		}
+	}
+	show, calls := c.Progress(), 0
+	progress := func(seq, last uint64) error {
+		if calls++; calls%4096 != 0 {
+			return nil
+		}
+		if last >= seq {
+			show(fmt.Sprintf("at seq %d of %d", seq, last), 0, 0)
+		} else {
+			show(fmt.Sprintf("at seq %d", seq), 0, 0)
+		}
+		return ctx.Err()
+	}
+	r, trees, moved, err := verifyOnce(dir, copies, o, progress)
+	if err == nil && moved && trees.Err() != nil {
+		r, trees, _, err = verifyOnce(dir, copies, o, progress)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return cli.WithHints(err, "the audit directory is <data_dir>/audit, unless the configuration has a path in its audit block")
+	}
+	if err != nil {
+		return err
+	}
+	v := auditVerdict{
+		Report: *trees, TreeChecked: o.Trust != nil,
+		Files: r.Files, Records: r.Records, FirstSeq: r.First, LastSeq: r.Last, PrunedTo: r.Pruned,
+		Missing: []auditGap{}, Damage: []string{},
+	}
+	rows := []cli.Row{{"valid", v.Valid}, {"files", v.Files}, {"records", fmt.Sprintf("%d, seq %d to %d", r.Records, r.First, r.Last)}}
+	if r.Pruned > 0 {
+		rows = append(rows, cli.Row{"pruned", fmt.Sprintf("up to seq %d", r.Pruned)})
+	}
+	for _, damage := range r.Damage {
+		v.Damage = append(v.Damage, damage.Error())
+		d, conflict := errors.AsType[*audit.DifferenceError](damage)
+		if conflict {
+			rows = append(rows, cli.Row{"conflict", d.Error() + "; " + whichIsTrue(d, trees.Logs)})
+		}
+		if !conflict || !c.ToTerminal() { // scripts written for 0.5.0 look for "damaged" in both cases
+			rows = append(rows, cli.Row{"damaged", damage.Error()})
+		}
+	}
+	for i, gap := range r.Missing {
+		v.Missing = append(v.Missing, auditGap{gap.From, gap.To, gap.Recorded})
+		why := "no record explains it"
+		if gap.Recorded {
+			why = "another program moved or cut the file; name its copies after the directory"
+		} else if i < len(r.Missing)-1 {
+			why += ", unless one of those missing later does"
+		}
+		rows = append(rows, cli.Row{"missing", fmt.Sprintf("seq %d to %d: %s", gap.From, gap.To, why)})
+	}
+	if o.Trust == nil {
+		c.Note("warning: without --trust FILE this does not check for tampering: a record that was replaced by a well-formed one passes")
+		return cmp.Or(c.Print(v, cli.Columns(append(rows, cli.Row{"tree", "not checked against a key"})...)), trees.Err())
+	}
+	v.AbsentTrees = absentTrees(trees.Logs, o.Trust)
+	if err := c.Print(v, func(w io.Writer) error { return errors.Join(cli.Columns(rows...)(w), trees.Print(w)) }); err != nil {
+		return err
+	}
+	for _, origin := range v.AbsentTrees {
+		c.Note("warning: the trust file has another tree of this node, whose records were not checked: " + cli.Printable(origin) +
+			"; an old backup lacks later trees, but a copy made today should have the newest")
+	}
+	for _, hint := range append(copyHints(r, trees.Logs), trees.Hints(o)...) {
+		c.Note(hint)
+	}
+	return trees.Err()
+}
+
+// verifyOnce reads the files once. moved reports whether a running node has rotated or pruned meanwhile,
+// which can make records seem absent.
+func verifyOnce(dir string, copies []string, o verdict.Options, progress func(seq, last uint64) error) (r *audit.Report, trees *verdict.Report, moved bool, err error) {
+	if trees = new(verdict.Report); o.Trust == nil {
+		r, err = audit.Verify(dir, copies, func(_ []byte, rec audit.Parsed) error { return progress(rec.Seq, 0) })
+	} else {
+		r, moved, err = compareTrees(dir, copies, o, trees, progress)
+	}
+	if err != nil {
+		return nil, nil, false, err
+	}
+	trees.Judge(o, r.Err() == nil)
+	return r, trees, moved || r.Rotated, nil
+}
+
+// copyHints returns the innocent causes that absent records can have in a copy.
+func copyHints(r *audit.Report, logs []*verdict.Log) (hints []string) {
+	has := func(kind string, l *verdict.Log) bool {
+		return slices.ContainsFunc(l.Problems, func(p wire.AuditProblem) bool { return p.Kind == kind })
+	}
+	if n := len(r.Missing); n > 0 && r.Missing[n-1].From > r.Last || len(logs) > 0 && has(wire.AuditCut, logs[len(logs)-1]) {
+		hints = append(hints, "if this copy was made while the node ran, its checkpoint may be newer than its records: "+
+			"copy audit.log and the newest segments once more, and leave tree/ and position as they are")
+	}
+	if slices.ContainsFunc(logs, func(l *verdict.Log) bool { return has(wire.AuditMissing, l) }) {
+		hints = append(hints, "logrotate's copies may have the missing records: name them after the directory")
+	}
+	if slices.ContainsFunc(logs, func(l *verdict.Log) bool {
+		return has(wire.AuditRewritten, l) && !l.HasFinding(wire.AuditRewritten) && !l.HasFinding(wire.AuditCut) // else the node's own tiles are no better
+	}) {
+		hints = append(hints, "only a range can be named, because the hashes in tree/ were changed too, or not all were copied")
+	}
+	return hints
+}
