@@ -13,7 +13,7 @@ import (
 
 func createSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretIDCreated, error) {
 	if in.SecretID.Reveal() != "" {
-		rq.warned = append(rq.warned, "Endpoint ignored secret_id and generated one: a secret id of your choice goes to custom-secret-id")
+		rq.warnings().Warn("Endpoint ignored secret_id and generated one: a secret id of your choice goes to custom-secret-id")
 	}
 	return issueSecretID(rq, in, nil)
 }
@@ -26,7 +26,7 @@ func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretID
 func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	auth.WarnOfFractions(&rq.call.Warnings, in)
+	rq.call.Warn(auth.FractionWarnings(in)...)
 	text, info, err := rq.s.kms.AppRole.CreateSecretID(ctx, rq.call, rq.vars["role"], approle.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
 		TTL: optional(in.TTL.Set, in.TTL.Value), Uses: optional(in.NumUses.Set, in.NumUses.Value),
@@ -113,7 +113,7 @@ func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
 	err := rq.s.kms.AppRole.TidySecretIDs(ctx, rq.call)
 	if err == nil {
 		rq.status = http.StatusAccepted
-		rq.call.Warnings = append(rq.call.Warnings, "expired secret ids are also removed automatically")
+		rq.call.Warn("expired secret ids are also removed automatically")
 	}
 	return nothing{}, err
 }

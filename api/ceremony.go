@@ -33,9 +33,9 @@ func vaultCeremony(pattern string) string {
 // Vault's paths.
 func ceremonyStep[Req, Resp any](method func(context.Context, *kms.Call, Req) (Resp, error)) handler {
 	return handle(func(rq *request, in *Req) (any, error) {
-		if len(rq.warned) > 0 && strings.HasSuffix(rq.route.action, "/start") {
+		if warned := rq.warnings().Warned(errs.Normal); len(warned) > 0 && strings.HasSuffix(rq.route.action, "/start") {
 			// A misspelt pgp_keys or require_verification must not start a less safe ceremony.
-			err := errs.New(http.StatusBadRequest, wire.UnknownField, "nothing was started, because of: "+rq.warned[0])
+			err := errs.New(http.StatusBadRequest, wire.UnknownField, "nothing was started, because of: "+warned[0])
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return nil, err
 		}
@@ -45,7 +45,6 @@ func ceremonyStep[Req, Resp any](method func(context.Context, *kms.Call, Req) (R
 		if vaultCeremony(rq.route.pattern) == "" {
 			return out, err
 		}
-		rq.warned = rq.warnings()
 		return bare[Resp]{out}, err
 	})
 }

@@ -45,10 +45,10 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 		return none, err
 	}
 	if in.NonVoter.Value && rq.s.kms.Members.WillVote() {
-		rq.warned = append(rq.warned, "non_voter has no effect: the join token makes this node a voter; demote it with 'signet operator raft demote'")
+		rq.warnings().Warn("non_voter has no effect: the join token makes this node a voter; demote it with 'signet operator raft demote'")
 	}
 	if in.LeaderCACert != "" && strings.HasPrefix(strings.ToLower(in.LeaderAPIAddr), "http://") {
-		rq.warned = append(rq.warned, "leader_ca_cert has no effect, because leader_api_addr is not https")
+		rq.warnings().Warn("leader_ca_cert has no effect, because leader_api_addr is not https")
 	}
 	return bare[*wire.JoinResponse]{&wire.JoinResponse{Joined: true}}, nil
 }

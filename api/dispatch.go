@@ -89,7 +89,8 @@ func (rq *request) parseConsistency() error {
 
 // attempt authenticates the caller if the route requires it, then calls the route's handler.
 func (s *Server) attempt(rq *request) error {
-	previous := rq.call // identifies the caller if this is a retry that cannot start
+	*rq.warnings() = errs.Warnings{} // discard those of an earlier attempt
+	previous := rq.call              // identifies the caller if this is a retry that cannot start
 	err := s.authenticate(rq)
 	if err == nil {
 		err = checkWrapping(rq)
@@ -147,7 +148,11 @@ func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
 		ctx, cancel = rq.context()
 		defer cancel()
 	}
-	return rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
+	call, err := rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
+	if err == nil {
+		call.Warnings = *rq.warnings()
+	}
+	return call, err
 }
 
 // anonymous reports whether the request is served without a token.

@@ -22,7 +22,7 @@ func repeatsData(pattern string) bool {
 // enveloped wraps response data in Vault's envelope. On legacy paths it also copies the data fields
 // to the top level, where clients such as vault-ruby and node-vault expect them.
 func (rq *request) enveloped(out any) any {
-	e := &wire.Envelope[any]{RequestID: rq.origin.RequestID, Data: rq.withEffect(out), Warnings: rq.warnings()}
+	e := &wire.Envelope[any]{RequestID: rq.origin.RequestID, Data: rq.withEffect(out), Warnings: rq.warnings().Warned()}
 	if rq.route.own || !repeatsData(rq.route.pattern) {
 		return e
 	}

@@ -28,7 +28,6 @@ func handle[Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler 
 func handleRewritten[Req, Resp any](rewrite func([]byte) ([]byte, error), do func(rq *request, in *Req) (Resp, error)) handler {
 	return func(rq *request) error {
 		var in Req
-		rq.warned = nil // discard warnings from an earlier attempt
 		if err := rq.decode(&in, rewrite); err != nil {
 			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
@@ -81,7 +80,7 @@ func (rq *request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	warning, err := decodeJSON(text, in, rq.route.own)
 	err = listKnownFields(err, text, in)
 	if warning != "" {
-		rq.warned = wire.Warnings{warning}
+		rq.warnings().Warn(warning)
 	}
 	if err == nil {
 		rq.empty, err = findEmptyFields(text, in)

@@ -55,7 +55,7 @@ func askedStatuses(rq *request) map[string]int {
 		if n, err := strconv.Atoi(strings.TrimSpace(rq.query().Get(name))); err == nil && n >= 200 && n <= 599 {
 			asked[name] = n
 		} else if rq.query().Has(name) {
-			rq.warned = append(rq.warned, name+" was ignored: it must be a status from 200 to 599")
+			rq.warnings().Warn(name + " was ignored: it must be a status from 200 to 599")
 		}
 	}
 	return asked
@@ -64,6 +64,6 @@ func askedStatuses(rq *request) map[string]int {
 // acceptsFollower reads ?standbyok and ?perfstandbyok. It refuses no value, because that would take every
 // node out of its balancer.
 func acceptsFollower(rq *request) bool {
-	standby := rq.query().switchedOn("standbyok", &rq.warned)
-	return rq.query().switchedOn("perfstandbyok", &rq.warned) || standby
+	standby := rq.query().switchedOn("standbyok", rq.warnings())
+	return rq.query().switchedOn("perfstandbyok", rq.warnings()) || standby
 }

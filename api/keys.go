@@ -82,7 +82,7 @@ func configKey(rq *request) error {
 			return key, err
 		}
 		if warning := readOnly.Warning(key); warning != "" {
-			rq.warned = append(rq.warned, warning)
+			rq.warnings().Warn(warning)
 		}
 		return key, nil
 	})(rq)
@@ -116,7 +116,7 @@ func deleteKey(rq *request, _ *nothing) (nothing, error) {
 	}
 	// ?undelete=true asks that the key stay recoverable, even if the mount's grace period is zero.
 	least := time.Duration(0)
-	if rq.query().switchedOn("undelete", &rq.call.MinorWarnings) {
+	if rq.query().switchedOn("undelete", rq.warnings()) {
 		least = transit.DefaultGrace
 	}
 	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
@@ -165,7 +165,7 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 		return nil, err
 	}
 	if chains && (format == "der" || r.Context.Set) {
-		rq.warned = append(rq.warned, "Endpoint ignored format and context: a certificate chain is PEM, and derived keys have none")
+		rq.warnings().Warn("Endpoint ignored format and context: a certificate chain is PEM, and derived keys have none")
 	}
 	if chains {
 		return rq.s.kms.Transit.ExportCertificates(rq.call, rq.key(), r)

@@ -31,7 +31,7 @@ func (rq *request) warnOfQuery(in any) {
 		}
 	}
 	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > 0 {
-		rq.warned = append(rq.warned, "Endpoint ignored these parameters of the query, which belong in the body: ["+strings.Join(names, " ")+"]")
+		rq.warnings().Warn("Endpoint ignored these parameters of the query, which belong in the body: [" + strings.Join(names, " ") + "]")
 	}
 }
 
@@ -40,14 +40,14 @@ func (rq *request) warnOfQuery(in any) {
 func (rq *request) warnOfBody() {
 	writes := rq.r.Method == http.MethodPost || rq.r.Method == http.MethodPut
 	if writes && rq.call != nil && rq.route.body == noBody && rq.route.timeout != streaming && rq.r.ContentLength > int64(len("null\r\n")) {
-		rq.call.MinorWarnings = append(rq.call.MinorWarnings, "Endpoint ignored the body: it takes no parameters")
+		rq.call.WarnMinor("Endpoint ignored the body: it takes no parameters")
 	}
 }
 
 // warnOfUnreadParameters adds a warning if the query has other parameters without effect.
 func (rq *request) warnOfUnreadParameters() {
 	if warning := rq.unreadParameters(); warning != "" {
-		rq.warned = append(rq.warned, warning)
+		rq.warnings().Warn(warning)
 	}
 }
 
@@ -94,6 +94,6 @@ func (rq *request) warnOutsideBatch(fields ...sent) {
 		}
 	}
 	if len(names) > 0 {
-		rq.warned = append(rq.warned, "Endpoint ignored these parameters beside batch_input, where each item has its own: ["+strings.Join(names, " ")+"]")
+		rq.warnings().Warn("Endpoint ignored these parameters beside batch_input, where each item has its own: [" + strings.Join(names, " ") + "]")
 	}
 }

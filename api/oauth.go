@@ -50,7 +50,7 @@ func withoutBearer(token string) string {
 
 // warnInHeaders sends the warnings of a response whose body has no place for them.
 func (rq *request) warnInHeaders() {
-	for _, warning := range rq.warnings() {
+	for _, warning := range rq.warnings().Warned() {
 		rq.w.Header().Add(wire.HeaderWarning, warning)
 	}
 }

@@ -137,7 +137,7 @@ func (rq *request) warnOfParameters() {
 		}
 	}
 	if warning := ignored.warning(); warning != "" {
-		rq.warned = []string{warning}
+		rq.warnings().Warn(warning)
 	}
 }
 

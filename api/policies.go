@@ -21,9 +21,9 @@ func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
 	text := policyText(in.Policy.Value)
 	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars["policy"], text)
 	if err == nil {
-		auth.WarnOfRules(&rq.call.MinorWarnings, text, rq.flawOfRule)
+		rq.call.WarnMinor(auth.RuleWarnings(text, rq.flawOfRule)...)
 		if escapedRule.MatchString(text) {
-			rq.call.MinorWarnings = append(rq.call.MinorWarnings, `a rule after \n is part of a comment and does nothing: send a line break in its place`)
+			rq.call.WarnMinor(`a rule after \n is part of a comment and does nothing: send a line break in its place`)
 		}
 	}
 	return nothing{}, err
@@ -62,7 +62,7 @@ func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 	if in.Policy.Set && alone {
 		rules, err := rq.s.kms.Auth.CheckPolicyText(rq.call, in.Policy.Value)
 		if err == nil {
-			auth.WarnOfRules(&rq.call.Warnings, in.Policy.Value, rq.flawOfRule)
+			rq.call.Warn(auth.RuleWarnings(in.Policy.Value, rq.flawOfRule)...)
 		}
 		return &wire.PolicyTextData{Valid: true, Rules: rules}, err
 	}
@@ -80,7 +80,7 @@ func checkPolicy(rq *request, in *wire.PolicyCheckRequest) (any, error) {
 		return nil, err
 	}
 	if in.Policy.Set {
-		auth.WarnOfRules(&rq.call.Warnings, in.Policy.Value, rq.flawOfRule)
+		rq.call.Warn(auth.RuleWarnings(in.Policy.Value, rq.flawOfRule)...)
 	}
 	out := &wire.PolicyCheckData{
 		Allowed: e.Allowed, Path: e.Path, Capabilities: e.Capabilities.Strings(), Reason: e.Reason, More: e.More, Hints: e.Hints,

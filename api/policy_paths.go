@@ -37,7 +37,7 @@ func (rq *request) seesMountOf(rule string) bool {
 	return writesPolicy || rq.call.Caller.Allow(table, policy.Read)
 }
 
-// flawOfRule is the callback of auth.WarnOfRules.
+// flawOfRule is the callback of auth.RuleWarnings.
 func (rq *request) flawOfRule(rule string, granted policy.Capability) string {
 	inTable, seesMount := rule, rq.seesMountOf(rule)
 	if seesMount {

@@ -87,7 +87,7 @@ func (q query) explicit(name string) (bool, error) {
 
 // switchedOn reads a parameter for which true is the safer guess. It is true if it is present, unless
 // its value says no. A value that is no boolean adds to warnings.
-func (q query) switchedOn(name string, warnings *[]string) bool {
+func (q query) switchedOn(name string, warnings *errs.Warnings) bool {
 	text := q.Get(name)
 	on, err := wire.ParseBool(text)
 	switch {
@@ -95,7 +95,7 @@ func (q query) switchedOn(name string, warnings *[]string) bool {
 		return q.Has(name)
 	case err != nil:
 		on = !slices.Contains([]string{"no", "n", "off"}, strings.ToLower(text))
-		*warnings = append(*warnings, fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", name, on))
+		warnings.WarnMinor(fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", name, on))
 	}
 	return on
 }

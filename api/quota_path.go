@@ -15,7 +15,7 @@ func writeQuota(rq *request, in *wire.QuotaRequest) (nothing, error) {
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")
 	if path != "" && !rq.serves(path) && (strings.HasSuffix(path, "*") || !rq.serves(path+"/*")) {
-		rq.call.MinorWarnings = append(rq.call.MinorWarnings, "nothing is served at or below this path, so the rate limit does nothing; check its spelling")
+		rq.call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
 	}
 	return nothing{}, nil
 }

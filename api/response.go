@@ -44,34 +44,14 @@ func (rq *request) reply(out any) {
 	case *wire.WrapInfo:
 		sendWrapInfo(rq, v)
 	case *wrapping.Response:
-		for _, warning := range rq.warnings() {
-			rq.w.Header().Add(wire.HeaderWarning, warning)
-		}
+		rq.warnInHeader(rq.warnings().Warned())
 		rq.send(v.Status, v.Body)
 	case nothing:
-		rq.mustWrap = false
-		switch {
-		case rq.call == nil:
-		case fromSDK(rq.r), rq.call.NeedsAction && fromVaultGoClient(rq.r):
-			// Both accept a 200 in place of a 204. Vault's client, and the SDK of 0.4.0, read no warning in a header.
-			rq.warned = append(rq.warned, rq.call.MinorWarnings...)
-		default:
-			for _, warning := range rq.call.MinorWarnings {
-				rq.w.Header().Add(wire.HeaderWarning, warning)
-			}
-		}
-		if rq.warnings() != nil {
-			rq.warnOfUnreadParameters()
-			rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings()})
-			return
-		}
-		rq.writeHeader(http.StatusNoContent)
+		rq.replyNothing(status)
 	case selfEncoding:
-		rq.send(status, appendEnvelope(v, rq.origin.RequestID, rq.warnings()))
+		rq.send(status, appendEnvelope(v, rq.origin.RequestID, rq.warnings().Warned()))
 	case interface{ bareValue() any }:
-		for _, warning := range rq.warned {
-			rq.w.Header().Add(wire.HeaderWarning, warning)
-		}
+		rq.warnInHeader(rq.warnings().Warned())
 		rq.write(status, v.bareValue())
 	case *wire.Keys:
 		if err := rq.page(v); err != nil {
@@ -81,7 +61,7 @@ func (rq *request) reply(out any) {
 		rq.warnOfUnreadParameters()
 		rq.write(status, rq.enveloped(v))
 	case issued:
-		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings(), Auth: v.auth})
+		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings().Warned(), Auth: v.auth})
 	default:
 		rq.write(status, rq.enveloped(out))
 	}
@@ -122,11 +102,37 @@ func (rq *request) page(list *wire.Keys) error {
 	return nil
 }
 
-func (rq *request) warnings() wire.Warnings {
+// warnings returns the request's one list of warnings. The list moves into the call when that begins.
+func (rq *request) warnings() *errs.Warnings {
 	if rq.call == nil {
-		return rq.warned
+		return &rq.early
 	}
-	return append(rq.warned, rq.call.Warnings...)
+	return &rq.call.Warnings
+}
+
+// warnInHeader sends warnings for a response whose body has no place for them.
+func (rq *request) warnInHeader(warnings []string) {
+	for _, warning := range warnings {
+		rq.w.Header().Add(wire.HeaderWarning, warning)
+	}
+}
+
+// replyNothing responds with 204, or with 200 if there are warnings that belong in a body.
+func (rq *request) replyNothing(status int) {
+	rq.mustWrap = false
+	inBody := []errs.Severity{errs.Normal}
+	if fromSDK(rq.r) || fromVaultGoClient(rq.r) && rq.warnings().Warned(errs.NeedsAction) != nil {
+		// Both accept a 200 in place of a 204. Vault's client, and the SDK of 0.4.0, read no warning in a header.
+		inBody = nil
+	} else {
+		rq.warnInHeader(rq.warnings().Warned(errs.Minor, errs.NeedsAction))
+	}
+	if rq.warnings().Warned(inBody...) == nil {
+		rq.writeHeader(http.StatusNoContent)
+		return
+	}
+	rq.warnOfUnreadParameters()
+	rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings().Warned(inBody...)})
 }
 
 func (rq *request) write(status int, v any) {

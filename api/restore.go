@@ -40,7 +40,7 @@ func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 		return nil, err
 	}
 	if r.Changes == nil {
-		rq.call.Warnings = append(rq.call.Warnings, "an earlier attempt completed the restore; the list of changes is no longer available")
+		rq.call.Warn("an earlier attempt completed the restore; the list of changes is no longer available")
 	}
 	return r, nil
 }

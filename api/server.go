@@ -120,12 +120,12 @@ type request struct {
 	proof         *jwt.Proof    // see accessToken
 	oauth         *oauthRequest // nil unless the path is one of issuerRoutes
 	consistency   kms.BeginOptions
-	held          *body        // the request body, if it is kept so that the operation can be retried
-	index, length [1]string    // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
-	warned        []string     // warnings for the client, such as about ignored fields
-	empty         *emptyFields // nil unless the route tells empty fields from absent ones
-	parameters    query        // nil until request.query is called
-	reservation                // resources reserved for this request until the response is sent
+	held          *body         // the request body, if it is kept so that the operation can be retried
+	index, length [1]string     // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
+	early         errs.Warnings // the warnings of a request that has no call yet; see request.warnings
+	empty         *emptyFields  // nil unless the route tells empty fields from absent ones
+	parameters    query         // nil until request.query is called
+	reservation                 // resources reserved for this request until the response is sent
 
 	mustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result
 	result   any  // the value that reply encodes, if mustWrap is set

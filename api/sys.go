@@ -86,7 +86,7 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 			return describeSeal(rq, st), err
 		}
 	} else if in.Nonce != "" {
-		rq.warned = append(rq.warned, "nonce has no effect without reset; a share for a rekey or a new root token goes to that ceremony's update endpoint")
+		rq.warnings().Warn("nonce has no effect without reset; a share for a rekey or a new root token goes to that ceremony's update endpoint")
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -104,7 +104,7 @@ func verifyShare(rq *request, in *wire.VerifyShareRequest) (*wire.VerifyShareDat
 	if caveat != "" && err != nil {
 		return nil, fmt.Errorf("%w; %s", err, caveat)
 	} else if caveat != "" {
-		rq.warned = append(rq.warned, caveat)
+		rq.warnings().Warn(caveat)
 	}
 	return &wire.VerifyShareData{Index: info.Index, Generation: uint64(info.Generation)}, err
 }

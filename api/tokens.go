@@ -32,9 +32,9 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 	if !in.TTL.Set {
 		ttl = in.Lease.Value
 	} else if in.Lease.Value != 0 && in.Lease.Value != ttl {
-		rq.warned = append(rq.warned, "Endpoint ignored lease: it is the older name of ttl, which has another value")
+		rq.warnings().Warn("Endpoint ignored lease: it is the older name of ttl, which has another value")
 	}
-	auth.WarnOfFractions(&rq.call.Warnings, in)
+	rq.call.Warn(auth.FractionWarnings(in)...)
 	ctx, cancel := rq.context()
 	defer cancel()
 	token, info, err := rq.s.kms.Auth.CreateToken(ctx, rq.call, auth.TokenRequest{
@@ -127,7 +127,7 @@ func lookupToken(rq *request, ref auth.TokenRef, token string) (*wire.TokenData,
 
 func renewSelf(rq *request, in *wire.RenewRequest) (issued, error) {
 	if in.Accessor != "" || in.Token.Reveal() != "" && in.Token.Reveal() != rq.token {
-		rq.warned = append(rq.warned, "Endpoint ignored token and accessor, and renewed the caller's own token: another goes to auth/token/renew or renew-accessor")
+		rq.warnings().Warn("Endpoint ignored token and accessor, and renewed the caller's own token: another goes to auth/token/renew or renew-accessor")
 	}
 	return renewToken(rq, auth.TokenRef{Self: true}, in, rq.token)
 }
@@ -143,7 +143,7 @@ func renewAccessor(rq *request, in *wire.RenewRequest) (issued, error) {
 func renewToken(rq *request, ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
 	ctx, cancel := rq.context()
 	defer cancel()
-	auth.WarnOfFractions(&rq.call.Warnings, in)
+	rq.call.Warn(auth.FractionWarnings(in)...)
 	t, err := rq.s.kms.Auth.RenewToken(ctx, rq.call, ref, in.Increment.Value)
 	if err != nil {
 		return issued{}, err

@@ -170,7 +170,7 @@ func decrypt(rq *request, in *wire.DecryptRequest) (any, error) {
 // warnWithoutBatch warns of a partial_failure_response_code in a request that is no batch.
 func (rq *request) warnWithoutBatch(status wire.Int) {
 	if status.Value != 0 && status.Value != http.StatusBadRequest {
-		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it applies only to batch_input")
+		rq.warnings().Warn("Endpoint ignored partial_failure_response_code: it applies only to batch_input")
 	}
 }
 
@@ -195,7 +195,7 @@ func (rq *request) setBatchStatus(results []transit.Result, asked wire.Int, othe
 	switch status := asked.Value; {
 	case !asked.Set || failed == len(results) && otherwise != http.StatusOK:
 	case status < 200 || status > 599 || status == http.StatusNoContent || status == http.StatusNotModified:
-		rq.warned = append(rq.warned, "Endpoint ignored partial_failure_response_code: it must be a status from 200 to 599 that allows a response body")
+		rq.warnings().Warn("Endpoint ignored partial_failure_response_code: it must be a status from 200 to 599 that allows a response body")
 	default:
 		rq.status = int(status)
 	}

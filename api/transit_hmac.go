@@ -42,7 +42,7 @@ func (rq *request) hash(name, oldName string) string {
 func (rq *request) firstGiven(setting string, values ...string) string {
 	first := cmp.Or(values...)
 	if slices.ContainsFunc(values, func(v string) bool { return v != "" && v != first }) {
-		rq.warned = append(rq.warned, "Endpoint ignored a second "+setting+" and used "+kms.Quote(first)+": give it once")
+		rq.warnings().Warn("Endpoint ignored a second " + setting + " and used " + kms.Quote(first) + ": give it once")
 	}
 	return first
 }
@@ -54,8 +54,8 @@ func (rq *request) versionOf(item, request wire.Int) int64 {
 	}
 	// A client that sends every field of an item means nothing by its 0.
 	const zero = "an item's key_version of 0 selects the default version, not the request's key_version: leave it out of the item"
-	if item.Value == 0 && request.Value != 0 && !slices.Contains(rq.warned, zero) {
-		rq.warned = append(rq.warned, zero)
+	if item.Value == 0 && request.Value != 0 {
+		rq.warnings().Warn(zero)
 	}
 	return item.Value
 }

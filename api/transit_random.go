@@ -24,7 +24,7 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 			n = transit.NoCount
 		}
 		if item.Count = n; in.Bytes.Set && in.Bytes.Value != n {
-			rq.warned = append(rq.warned, "Endpoint ignored bytes in the body: the path has another number")
+			rq.warnings().Warn("Endpoint ignored bytes in the body: the path has another number")
 		}
 	}
 	items, batch := []transit.Item{item}, in.BatchInput != nil

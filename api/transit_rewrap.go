@@ -33,7 +33,7 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	out := newBatchResponse(results, in.BatchInput, versionedMember("ciphertext"), func(it *wire.RewrapItem) string { return it.Reference })
 	rq.setBatchStatus(results, in.PartialFailureResponseCode, http.StatusOK)
 	if rq.status == http.StatusOK && !in.PartialFailureResponseCode.Set { // the status is set only if an item failed
-		rq.warned = append(rq.warned, "some items were not rewrapped, and have an error in place of a ciphertext; partial_failure_response_code=400 makes the status say so")
+		rq.warnings().Warn("some items were not rewrapped, and have an error in place of a ciphertext; partial_failure_response_code=400 makes the status say so")
 	}
 	return out, nil
 }

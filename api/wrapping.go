@@ -78,7 +78,7 @@ func sendWrapped(rq *request, status int, body []byte) {
 	}
 	if status >= http.StatusMultipleChoices {
 		r.Status = http.StatusBadRequest // after other statuses, clients would repeat the unwrap and lose the response
-		rq.warned = append(rq.warned, "items of the batch failed, so unwrapping returns its results with status 400")
+		rq.warnings().Warn("items of the batch failed, so unwrapping returns its results with status 400")
 	}
 	ctx, cancel := rq.context()
 	defer cancel()
@@ -94,13 +94,13 @@ func sendWrapped(rq *request, status int, body []byte) {
 // before its wrapping token.
 func warnOfShorterLife(rq *request, kind string, seconds int64) {
 	if ttl := time.Duration(seconds) * time.Second; ttl != 0 && ttl < rq.origin.WrapTTL {
-		rq.warned = append(rq.warned, fmt.Sprintf("the wrapped %s expires in %s, before its wrapping token: its lifetime does not wait for the unwrap", kind, ttl))
+		rq.warnings().Warn(fmt.Sprintf("the wrapped %s expires in %s, before its wrapping token: its lifetime does not wait for the unwrap", kind, ttl))
 	}
 }
 
 func sendWrapInfo(rq *request, info *wire.WrapInfo) {
 	rq.mustWrap = false
-	rq.write(http.StatusOK, &wire.WrappedResponse{RequestID: rq.origin.RequestID, WrapInfo: info, Warnings: rq.warnings()})
+	rq.write(http.StatusOK, &wire.WrappedResponse{RequestID: rq.origin.RequestID, WrapInfo: info, Warnings: rq.warnings().Warned()})
 }
 
 func wrapData(rq *request, in *wire.WrapRequest) (*wire.WrapInfo, error) {
@@ -141,7 +141,7 @@ func rewrapResponse(rq *request, in *wire.TokenRequest) (*wire.WrapInfo, error) 
 	defer cancel()
 	info, err := rq.s.kms.Wrapping.Rewrap(ctx, rq.call, kms.TokenFrom(in.Token.Reveal()))
 	if err == nil && rq.mustWrap && rq.origin.WrapTTL != time.Duration(info.TTL)*time.Second {
-		rq.warned = append(rq.warned, wire.HeaderWrapTTL+" is ignored: a rewrap keeps the lifetime of the old wrapping token")
+		rq.warnings().Warn(wire.HeaderWrapTTL + " is ignored: a rewrap keeps the lifetime of the old wrapping token")
 	}
 	return info, err
 }

@@ -22,7 +22,7 @@ func writeBack[Data, Req, Resp any](do func(rq *request, in *Req) (Resp, error))
 		return handleRewritten(split, func(rq *request, in *Req) (Resp, error) {
 			out, err := do(rq, in)
 			if warning := readOnly.Warning(rq.call.Overwritten); warning != "" {
-				rq.warned = append(rq.warned, warning)
+				rq.warnings().Warn(warning)
 			}
 			return out, err
 		})(rq)

@@ -53,7 +53,7 @@ func (s *Service) WriteApplication(ctx context.Context, c *node.Call, name strin
 		}
 		a.Record.Fields["application_policies"] = strings.Join(next.Policies, ", ")
 		if req.Policies != nil {
-			warnOfPolicies(c, &c.Warnings, next.Policies)
+			c.Warn(missingPolicies(c, next.Policies)...)
 		}
 		return &authstate.PutApplication{Application: next, Basis: stored.BasedOn(old)}, nil
 	})
@@ -228,7 +228,7 @@ const revokesJWTsLevel = 2
 // warnOfUnrevokedJWTs warns if deleting an application will leave its JWTs active.
 func warnOfUnrevokedJWTs(c *node.Call, name string) {
 	if c.View.Membership.Level < revokesJWTsLevel && c.View.Application(name) != nil {
-		c.MinorWarnings = append(c.MinorWarnings, "the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
+		c.WarnMinor("the JWTs of the application are not revoked, since not every node is upgraded: revoke them by client_id at each issuer")
 	}
 }
 

@@ -267,8 +267,8 @@ func TestDeletingAnApplicationDuringAnUpgradeWarnsOfItsJWTs(t *testing.T) {
 		at := *c.View.State
 		at.Membership.Level = level
 		c.View = c.View.WithState(&at)
-		if auth.WarnOfUnrevokedJWTs(c, "web"); len(c.MinorWarnings) != want {
-			t.Errorf("at level %d: %q", level, c.MinorWarnings)
+		if auth.WarnOfUnrevokedJWTs(c, "web"); len(c.Warned(errs.Minor, errs.NeedsAction)) != want {
+			t.Errorf("at level %d: %q", level, c.Warned(errs.Minor, errs.NeedsAction))
 		}
 	}
 }

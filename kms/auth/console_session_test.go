@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -23,8 +24,8 @@ func TestNoRenewalLiftsTheIdleLimitOfASession(t *testing.T) {
 		n.RootCall("auth/token/renew-accessor"):                   {Accessor: opened.Accessor},
 	} {
 		info, err := n.Auth.RenewToken(t.Context(), c, ref, 8*time.Hour)
-		if err != nil || info.Left > 30*time.Minute || len(c.Warnings) != 1 {
-			t.Errorf("%s: got %v, a TTL of %s, and the warnings %q", c.Path, err, info.Left, c.Warnings)
+		if err != nil || info.Left > 30*time.Minute || len(c.Warned(errs.Normal)) != 1 {
+			t.Errorf("%s: got %v, a TTL of %s, and the warnings %q", c.Path, err, info.Left, c.Warned(errs.Normal))
 		}
 	}
 	if n.AdvanceTime(31 * time.Minute); n.Authenticates(session.Reveal()) {

@@ -60,25 +60,26 @@ func warnOfParent(c *node.Call, parent []byte, expire int64) {
 		}
 	}
 	if time.Duration(expire-end) > parentSlack {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("the token ends with its parent, in %s unless that is renewed; only an orphan outlives its creator", time.Duration(end-c.Now()).Round(time.Second)))
+		c.Warnf("the token ends with its parent, in %s unless that is renewed; only an orphan outlives its creator", time.Duration(end-c.Now()).Round(time.Second))
 	}
 }
 
 // warnOfMountType warns if the auth method m overrides the role's token_type.
 func (r *Role) warnOfMountType(c *node.Call, m *mounts.Mount) {
 	if r.TokenType != "" && r.rules().YieldsBatch(m) != (r.TokenType == authstate.BatchType) {
-		c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("token_type has no effect while %s is tuned to token_type %s", m.Name(), m.TokenType))
+		c.WarnMinor(fmt.Sprintf("token_type has no effect while %s is tuned to token_type %s", m.Name(), m.TokenType))
 	}
 }
 
-// WarnOfFractions warns of each lifetime in a request that is not in whole seconds, the unit in which it is
+// FractionWarnings returns a warning for each lifetime in a request that is not in whole seconds, the unit in which it is
 // stored. req points to a struct of package wire.
-func WarnOfFractions(to *[]string, req any) {
+func FractionWarnings(req any) (warnings []string) {
 	v := reflect.ValueOf(req).Elem()
 	for i := range v.NumField() {
 		if d, ok := reflect.TypeAssert[wire.Duration](v.Field(i)); ok && d.Value%time.Second != 0 {
 			name, _, _ := strings.Cut(v.Type().Field(i).Tag.Get("json"), ",")
-			*to = append(*to, fmt.Sprintf("%s of %s counts as %s: lifetimes are in whole seconds", name, d.Value, field.WholeSeconds(d.Value)))
+			warnings = append(warnings, fmt.Sprintf("%s of %s counts as %s: lifetimes are in whole seconds", name, d.Value, field.WholeSeconds(d.Value)))
 		}
 	}
+	return warnings
 }

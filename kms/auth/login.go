@@ -77,7 +77,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 	}
 	token := credential.NewToken(c.View.Cluster.TokenKey)
 	record := loginToken(c, m, l, token)
-	warnOfPolicies(c, &c.Warnings, record.Policies)
+	c.Warn(missingPolicies(c, record.Policies)...)
 	rec := l.record(c, "auth/"+m.Type+"/login")
 	if m.IsExternal() {
 		rec.DisplayName, rec.Fields = record.DisplayName, gate.WithIdentity(rec.Fields, record.Meta)
@@ -189,7 +189,7 @@ func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token)
 		}
 	}
 	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
-	c.Warnings = append(c.Warnings, warnings...)
+	c.Warn(warnings...)
 	t := authstate.Token{
 		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c), Meta: map[string]string{},
 		DisplayName: cmp.Or(l.DisplayName, LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,

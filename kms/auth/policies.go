@@ -70,7 +70,7 @@ func policyForOlderNodes(c *node.Call, p *policy.Policy, written string) (string
 		return "", errs.Errorf(errs.ClusterLevel, "in the form that nodes of the previous release read, this policy is longer than %d bytes; write it at such a node, split it, or upgrade every node first", policy.MaxText)
 	}
 	if plain != written {
-		c.MinorWarnings = append(c.MinorWarnings, "the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
+		c.WarnMinor("the rules are stored without comments and layout; to keep those, write the policy again when every node is upgraded")
 	}
 	return plain, nil
 }
@@ -164,7 +164,7 @@ func (s *Service) DeletePolicy(ctx context.Context, c *node.Call, name string) e
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/delete", Need: policy.Delete}, func(a *gate.Admission) (state.Command, error) {
 		if impossible != nil {
-			c.MinorWarnings = append(c.MinorWarnings, "nothing was deleted: a "+policy.ErrName.Error())
+			c.WarnMinor("nothing was deleted: a " + policy.ErrName.Error())
 			return nil, nil
 		}
 		if err := policy.Deletable(name); err != nil {

@@ -72,8 +72,8 @@ func TestAPolicyThatIsWrittenDuringAnUpgrade(t *testing.T) {
 		c.View = c.View.WithState(&older)
 		return c, n.Auth.WritePolicy(t.Context(), c, "p", text)
 	}
-	if c, err := write(`path "a" { policy = "read" } # why`); err != nil || len(c.MinorWarnings) != 1 {
-		t.Errorf("the comment was dropped: %v, with the warnings %q", err, c.MinorWarnings)
+	if c, err := write(`path "a" { policy = "read" } # why`); err != nil || len(c.Warned(errs.Minor, errs.NeedsAction)) != 1 {
+		t.Errorf("the comment was dropped: %v, with the warnings %q", err, c.Warned(errs.Minor, errs.NeedsAction))
 	}
 	var long strings.Builder
 	for i := range 800 {

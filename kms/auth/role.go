@@ -2,7 +2,6 @@ package auth
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -59,9 +58,9 @@ func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admissio
 		return errs.Errorf(errs.BadRequest, "token_period must be at most %s, not %s; tune the max_lease_ttl of %s to allow more", longest, period, m.Name())
 	}
 	if clock.Seconds(r.MaxTTL) > longest {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
+		c.Warnf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest)
 	}
-	c.MinorWarnings = append(c.MinorWarnings, r.lifetimeWarnings(m)...)
+	c.WarnMinor(r.lifetimeWarnings(m)...)
 	r.warnOfMountType(c, m)
 	warnOfTokenType(c, r.TokenType)
 	return nil
@@ -79,7 +78,7 @@ func (r *Role) apply(c *node.Call, req *RoleRequest) error {
 		if err != nil {
 			return err
 		}
-		warnOfPolicies(c, &c.MinorWarnings, policies)
+		c.WarnMinor(missingPolicies(c, policies)...)
 		// Preserve the case of policy names, as Vault does, because Terraform compares them with
 		// its configuration. A login converts them to lower case.
 		r.Policies, err = field.CanonicalList(req.Policies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
@@ -115,7 +114,7 @@ func (r *Role) checkBatch(c *node.Call) error {
 		return errs.Errorf(errs.BadRequest, text, "tokens with limited use count")
 	case r.TokenType == authstate.DefaultBatch:
 		r.TokenType = authstate.BatchType
-		c.Warnings = append(c.Warnings, "default-batch has no useful meaning; adjusting to batch")
+		c.Warn("default-batch has no useful meaning; adjusting to batch")
 	}
 	return nil
 }
@@ -147,6 +146,6 @@ func setTokenType(to *string, from wire.String) error {
 // warnOfTokenType warns that a role's token_type is not stored until every node has been upgraded.
 func warnOfTokenType(c *node.Call, typ string) {
 	if typ != "" && c.View.Membership.Level < asWrittenLevel {
-		c.MinorWarnings = append(c.MinorWarnings, "token_type is not stored until every node is upgraded; tokens are service tokens regardless")
+		c.WarnMinor("token_type is not stored until every node is upgraded; tokens are service tokens regardless")
 	}
 }

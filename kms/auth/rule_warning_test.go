@@ -10,9 +10,8 @@ import (
 
 func TestAWarningOfARuleRepeatsNoDamagedShare(t *testing.T) {
 	t.Parallel()
-	var warnings []string
 	share := "A" + strings.Repeat("bC", 31) // one character short
-	auth.WarnOfRules(&warnings, `path "a/`+share+`" { policy = "read" }`, func(string, policy.Capability) string { return "%q" })
+	warnings := auth.RuleWarnings(`path "a/`+share+`" { policy = "read" }`, func(string, policy.Capability) string { return "%q" })
 	if len(warnings) != 1 || warnings[0] != `"a/[redacted]"` {
 		t.Errorf("got %q", warnings)
 	}

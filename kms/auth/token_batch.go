@@ -73,7 +73,7 @@ func createBatchToken(ctx context.Context, s *Service, c *node.Call, req TokenRe
 		if token, opened, err = s.node.NewBatchToken(c, &record, ""); err != nil {
 			return err
 		}
-		warnOfPolicies(c, &c.Warnings, policies)
+		c.Warn(missingPolicies(c, policies)...)
 		a.Record.Fields = map[string]string{}
 		noteBatchToken(a.Record.Fields, opened)
 		if role != nil {

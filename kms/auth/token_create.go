@@ -84,7 +84,7 @@ func (s *Service) CreateToken(ctx context.Context, c *node.Call, req TokenReques
 		}
 		record.Hash = token.Hash()
 		record.Accessor = authstate.AccessorFor(record.Hash, random.Text(8))
-		warnOfPolicies(c, &c.Warnings, policies)
+		c.Warn(missingPolicies(c, policies)...)
 		a.Record.Fields = map[string]string{"new_accessor": record.Accessor, "new_policies": strings.Join(policies, ", ")}
 		cmd := &authstate.CreateToken{Token: record}
 		if role != nil {
@@ -198,7 +198,7 @@ func (r *TokenRequest) check(policies []string) error {
 func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
 	warn := func(when bool, text string) {
 		if when {
-			c.Warnings = append(c.Warnings, text)
+			c.Warn(text)
 		}
 	}
 	warn(r.TTL != 0 && t.Period != 0 && r.TTL != clock.Seconds(t.Period), fmt.Sprintf("ttl is ignored: a periodic token lives for its period, %s", clock.Seconds(t.Period)))
@@ -213,7 +213,7 @@ func (r *TokenRequest) warnOfOverrides(c *node.Call, t *authstate.Token) {
 // newTokenRecord describes the token that a request and its role yield, except for its hash and accessor.
 func newTokenRecord(c *node.Call, asked *TokenRequest, role *authstate.TokenRole, policies []string) (authstate.Token, error) {
 	req := new(*asked)
-	c.Warnings = append(c.Warnings, req.applyRole(role)...)
+	c.Warn(req.applyRole(role)...)
 	if err := req.check(policies); err != nil {
 		return authstate.Token{}, err
 	}
@@ -276,7 +276,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 		return 0, 0, 0, nil
 	}
 	ttl, warnings := grantTTL(tokenMount(c), 0, ttl, field.WholeSeconds(req.Period), explicit, 0)
-	c.Warnings = append(c.Warnings, warnings...)
+	c.Warn(warnings...)
 	return ttl, period, explicit, nil
 }
 

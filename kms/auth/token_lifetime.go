@@ -113,13 +113,13 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 	c.UsesMount(limits.mount)
 	asked := field.WholeSeconds(increment)
 	if period := clock.Seconds(limits.period); asked != 0 && period != 0 && asked != period {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("increment is ignored: a periodic token is renewed for its period, %s", period))
+		c.Warnf("increment is ignored: a periodic token is renewed for its period, %s", period)
 	}
 	if increment = asked; increment == 0 {
 		increment = clock.Seconds(limits.ttl)
 	}
 	if t.IsSession() && increment > sessionIdleTTL { // a longer renewal would lift the idle limit
-		c.Warnings = append(c.Warnings, fmt.Sprintf("increment is cut to %s, the time for which a console session may be idle", sessionIdleTTL))
+		c.Warnf("increment is cut to %s, the time for which a console session may be idle", sessionIdleTTL)
 		increment = sessionIdleTTL
 	}
 	now := c.Now()
@@ -132,7 +132,7 @@ func (s *Service) renewal(ctx context.Context, c *node.Call, t *authstate.Token,
 			return nil, err
 		}
 	}
-	c.Warnings = append(c.Warnings, warnings...)
+	c.Warn(warnings...)
 	if asked != 0 {
 		warnOfParent(c, t.Parent, now+int64(ttl))
 	}

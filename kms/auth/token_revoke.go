@@ -45,16 +45,16 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				case ref.Token.Reveal() == "":
 					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
 				case flaw != "" && c.View.Cluster.Dev: // its root token has any form, and the status stays 204
-					c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the token "+flaw)
+					c.WarnMinor("nothing was revoked: the token " + flaw)
 				case flaw != "":
-					c.Warnings = append(c.Warnings, "nothing was revoked: the token "+flaw)
+					c.Warn("nothing was revoked: the token " + flaw)
 				default:
-					c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the token had already expired or been revoked")
+					c.WarnMinor("nothing was revoked: the token had already expired or been revoked")
 				}
 				return nil, nil // the token does not exist; revoking twice is not an error
 			}
 			if ref.MayBeGone && IsGone(err) {
-				c.Warnings = append(c.Warnings, NothingRevoked)
+				c.Warn(NothingRevoked)
 				return nil, nil
 			}
 			return nil, s.node.AfterBarrier(ctx, c, err)

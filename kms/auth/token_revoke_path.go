@@ -43,16 +43,16 @@ func (s *Service) RevokePath(ctx context.Context, c *node.Call, prefix string, _
 	revoked, counted := result.(int) // a repeated request has no count
 	switch {
 	case coversCreation(cmd):
-		c.Warnings = append(c.Warnings, "batch tokens that were created at this path stay valid until they expire, unless their parent was revoked; "+
+		c.Warn("batch tokens that were created at this path stay valid until they expire, unless their parent was revoked; " +
 			"to end them, revoke that parent, block their application or delete their policies")
 	case !counted || revoked > 0:
 	case len(cmd.Methods(c.View.Mounts())) > 0:
-		c.Warnings = append(c.Warnings, "no service token of this path was left; its batch tokens, if it had any, have ended")
+		c.Warn("no service token of this path was left; its batch tokens, if it had any, have ended")
 	default:
-		c.Warnings = append(c.Warnings, "nothing was revoked: no auth method is enabled at this path, and no token has it; check its spelling")
+		c.Warn("nothing was revoked: no auth method is enabled at this path, and no token has it; check its spelling")
 	}
 	if c.Token.Batch() == nil && c.View.Token(c.Token.Hash) == nil {
-		c.Warnings = append(c.Warnings, "the token of this request was revoked too")
+		c.Warn("the token of this request was revoked too")
 	}
 	return wire.RevokedTokens{Tokens: revoked}, nil
 }

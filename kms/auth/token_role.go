@@ -32,7 +32,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		s.node.Reject(c.Origin, c, err)
 		return err
 	}
-	WarnOfFractions(&c.MinorWarnings, &req)
+	c.WarnMinor(FractionWarnings(&req)...)
 	field.ResolveOlderNames(c, &req)
 	unlock, err := s.node.LockToWrite(ctx, c, operation, "auth/token/roles/"+name, policy.Update, policy.Create)
 	if err != nil {
@@ -56,10 +56,10 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			return nil, err
 		}
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
-		c.Warnings = append(c.Warnings, roleWarnings(&role, LongestTTL(tokenMount(c)))...)
-		c.MinorWarnings = append(c.MinorWarnings, overriddenSettings(&role, tokenMount(c))...)
+		c.Warn(roleWarnings(&role, LongestTTL(tokenMount(c)))...)
+		c.WarnMinor(overriddenSettings(&role, tokenMount(c))...)
 		if req.AllowedPolicies != nil {
-			warnOfPolicies(c, &c.MinorWarnings, role.Allowed)
+			c.WarnMinor(missingPolicies(c, role.Allowed)...)
 		}
 		warnOfTokenType(c, role.TokenType)
 		return &authstate.PutTokenRole{Role: role, Basis: stored.BasedOn(old)}, nil

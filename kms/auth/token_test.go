@@ -44,8 +44,8 @@ func TestLifetimesDoNotOverflow(t *testing.T) {
 	for _, ttl := range []time.Duration{auth.MaxTTL + time.Second, 1<<63 - 1} {
 		c := n.RootCall("auth/token/create")
 		tok, info, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{TTL: ttl})
-		if err != nil || info.Expires.Sub(info.Created) != auth.MaxTTL || len(c.Warnings) != 1 {
-			t.Fatalf("ttl %d: %+v, %v, %q", ttl, info, err, c.Warnings)
+		if err != nil || info.Expires.Sub(info.Created) != auth.MaxTTL || len(c.Warned(errs.Normal)) != 1 {
+			t.Fatalf("ttl %d: %+v, %v, %q", ttl, info, err, c.Warned(errs.Normal))
 		}
 		again, err := n.Auth.RenewToken(t.Context(), n.RootCall("auth/token/renew"), auth.TokenRef{Token: tok}, 1<<63-1)
 		if err != nil || again.Left > auth.MaxTTL || again.Left < auth.MaxTTL-time.Minute {

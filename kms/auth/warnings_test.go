@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -26,8 +27,8 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 			id, no := "web", false
 			write := n.RootCall(kmstest.RolePrefix)
 			err := n.AppRole.WriteRole(t.Context(), write, "r", wire.AppRoleRequest{RoleID: wire.StringOf(id), BindSecretID: wire.BoolOf(no), SecretIDBoundCIDRs: []string{"127.0.0.1"}, TokenPolicies: policies})
-			if err != nil || len(write.Warnings) != 0 || len(write.MinorWarnings) != len(policies)/3 {
-				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
+			if err != nil || len(write.Warned(errs.Normal)) != 0 || len(write.Warned(errs.Minor)) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warned(errs.Normal), write.Warned(errs.Minor))
 			}
 			login := n.LoginCall("127.0.0.1")
 			_, _, err = n.AppRole.Login(t.Context(), login, kmstest.Credentials(id, ""))
@@ -39,8 +40,8 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 		},
 		"token of a role": func(c *node.Call, policies []string) error {
 			write := n.RootCall("x")
-			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", wire.TokenRoleRequest{AllowedPolicies: policies}); err != nil || len(write.Warnings) != 0 || len(write.MinorWarnings) != len(policies)/3 {
-				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warnings, write.MinorWarnings)
+			if err := n.Auth.WriteTokenRole(t.Context(), write, "r", wire.TokenRoleRequest{AllowedPolicies: policies}); err != nil || len(write.Warned(errs.Normal)) != 0 || len(write.Warned(errs.Minor)) != len(policies)/3 {
+				t.Errorf("a role before its policies: %v, %q, %q", err, write.Warned(errs.Normal), write.Warned(errs.Minor))
 			}
 			create := n.RootCall("x")
 			_, _, err := n.Auth.CreateToken(t.Context(), create, auth.TokenRequest{Role: "r"})
@@ -54,13 +55,13 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 	} {
 		for _, quiet := range [][]string{{"real"}, {"real", "default"}} {
 			c := n.RootCall("x")
-			if err := do(c, quiet); err != nil || len(c.Warnings) != 0 {
-				t.Errorf("%s of %v: %v, warnings %q", label, quiet, err, c.Warnings)
+			if err := do(c, quiet); err != nil || len(c.Warned(errs.Normal)) != 0 {
+				t.Errorf("%s of %v: %v, warnings %q", label, quiet, err, c.Warned(errs.Normal))
 			}
 		}
 		c := n.RootCall("x")
-		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `no policy of the name "gone", "lost";`) {
-			t.Errorf("%s: %v, warnings %q", label, err, c.Warnings)
+		if err := do(c, []string{"real", "gone", "lost"}); err != nil || len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], `no policy of the name "gone", "lost";`) {
+			t.Errorf("%s: %v, warnings %q", label, err, c.Warned(errs.Normal))
 		}
 	}
 	many := make([]string, 20)
@@ -68,14 +69,14 @@ func TestUnknownPolicyGetsWarning(t *testing.T) {
 		many[i] = fmt.Sprintf("p%02d", i)
 	}
 	c := n.RootCall("x")
-	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Policies: many}); err != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], `"p07" and 12 more;`) {
-		t.Errorf("%v, warnings %q", err, c.Warnings)
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Policies: many}); err != nil || len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], `"p07" and 12 more;`) {
+		t.Errorf("%v, warnings %q", err, c.Warned(errs.Normal))
 	}
 	// An update that does not set the policies does not warn about them.
 	owner := "team"
 	c = n.RootCall("x")
-	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Owner: wire.StringOf(owner)}); err != nil || len(c.Warnings) != 0 {
-		t.Errorf("%v, warnings %q", err, c.Warnings)
+	if err := n.Auth.WriteApplication(t.Context(), c, "many", wire.ApplicationRequest{Owner: wire.StringOf(owner)}); err != nil || len(c.Warned(errs.Normal)) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warned(errs.Normal))
 	}
 }
 
@@ -85,12 +86,12 @@ func TestWarningDoesNotLeakPolicyExistence(t *testing.T) {
 	n := kmstest.NewNode(t)
 	token, _ := n.Token(auth.TokenRequest{Policies: []string{"default"}})
 	c := n.Call(token, "POST", "auth/approle/role/r")
-	if err := n.AppRole.WriteRole(t.Context(), c, "r", wire.AppRoleRequest{TokenPolicies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
-		t.Errorf("%v, warnings %q", err, c.Warnings)
+	if err := n.AppRole.WriteRole(t.Context(), c, "r", wire.AppRoleRequest{TokenPolicies: []string{"gone"}}); err == nil || len(c.Warned(errs.Normal)) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warned(errs.Normal))
 	}
 	c = n.Call(token, "POST", "auth/token/create")
-	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"gone"}}); err == nil || len(c.Warnings) != 0 {
-		t.Errorf("%v, warnings %q", err, c.Warnings)
+	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"gone"}}); err == nil || len(c.Warned(errs.Normal)) != 0 {
+		t.Errorf("%v, warnings %q", err, c.Warned(errs.Normal))
 	}
 }
 
@@ -117,13 +118,13 @@ func TestUnknownClientIDGetsWarning(t *testing.T) {
 	} {
 		call := n.Call(c.token, "POST", "jwt/revoke/acme")
 		_, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: c.client}}, false)
-		said := slices.ContainsFunc(call.Warnings, func(w string) bool { return strings.Contains(w, `no application of the name "`+c.client+`"`) })
-		if err != nil || said != c.warns || len(call.Warnings) > 1 {
-			t.Errorf("%s: %v, warnings %q", c.client, err, call.Warnings)
+		said := slices.ContainsFunc(call.Warned(errs.Normal), func(w string) bool { return strings.Contains(w, `no application of the name "`+c.client+`"`) })
+		if err != nil || said != c.warns || len(call.Warned(errs.Normal)) > 1 {
+			t.Errorf("%s: %v, warnings %q", c.client, err, call.Warned(errs.Normal))
 		}
 	}
 	call := n.RootCall("jwt/revoke/acme")
-	if _, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: "a"}, {ClientID: "web"}, {ClientID: "b"}}, true); err != nil || len(call.Warnings) != 1 || !strings.Contains(call.Warnings[0], `"a", "b";`) {
-		t.Errorf("%v, warnings %q", err, call.Warnings)
+	if _, err := n.JWT.Revoke(t.Context(), call, "acme", []jwt.RevokeRequest{{ClientID: "a"}, {ClientID: "web"}, {ClientID: "b"}}, true); err != nil || len(call.Warned(errs.Normal)) != 1 || !strings.Contains(call.Warned(errs.Normal)[0], `"a", "b";`) {
+		t.Errorf("%v, warnings %q", err, call.Warned(errs.Normal))
 	}
 }

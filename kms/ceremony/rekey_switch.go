@@ -27,7 +27,7 @@ func (s *Service) switchUnverified(ctx context.Context, c *node.Call, d *seal.Dr
 	}
 	s.rekey.count(s.rekey.shares, share)
 	if err != nil {
-		c.Warnings = append(c.Warnings, err.Error())
+		c.Warn(err.Error())
 	}
 	return err == nil, nil
 }

@@ -2,22 +2,75 @@ package errs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
+
+// Severity decides whether a warning may turn a response without a body into one with a body.
+// Some clients fail on a 200 where Vault sends a 204, so only the warnings that Vault also sends
+// may do that for every client.
+type Severity uint8
+
+const (
+	// Normal warnings go into the body, even if the response would otherwise have none.
+	Normal Severity = iota
+	// Minor warnings leave a 204 as it is, and are sent in the X-Signet-Warning header.
+	Minor
+	// NeedsAction is like Minor, but the warning matters enough that Vault's CLI must show it.
+	NeedsAction
+)
+
+type warning struct {
+	text     string
+	severity Severity
+}
+
+// Warnings collects the warnings of one request, in order. The zero value is an empty list.
+type Warnings struct{ list []warning }
+
+// WarnAs adds the texts with the given severity. It skips those that the list already has, so that
+// the items of a batch don't repeat a warning.
+func (w *Warnings) WarnAs(severity Severity, texts ...string) {
+	for _, text := range texts {
+		if next := (warning{text, severity}); !slices.Contains(w.list, next) {
+			w.list = append(w.list, next)
+		}
+	}
+}
+
+// Warn adds [Normal] warnings.
+func (w *Warnings) Warn(texts ...string) { w.WarnAs(Normal, texts...) }
+
+// Warnf adds a formatted [Normal] warning.
+func (w *Warnings) Warnf(format string, args ...any) { w.Warn(fmt.Sprintf(format, args...)) }
+
+// WarnMinor adds [Minor] warnings.
+func (w *Warnings) WarnMinor(texts ...string) { w.WarnAs(Minor, texts...) }
+
+// Warned returns the texts of the warnings that have one of the given severities. Without
+// arguments, it returns all of them.
+func (w *Warnings) Warned(severities ...Severity) (texts []string) {
+	for _, found := range w.list {
+		if len(severities) == 0 || slices.Contains(severities, found.severity) {
+			texts = append(texts, found.text)
+		}
+	}
+	return texts
+}
 
 // MaxNamed is the maximum number of names in one warning. It also limits how many policy rules get
 // a warning.
 const MaxNamed = 8
 
-// WarnMissing appends one warning, which says that the named records do not exist. It does nothing
-// if names is empty.
-func WarnMissing(to *[]string, kind string, names []string, consequence string) {
+// Missing returns one warning, which says that the named records do not exist. It returns none if
+// names is empty.
+func Missing(kind string, names []string, consequence string) []string {
 	if len(names) == 0 {
-		return
+		return nil
 	}
 	more := ""
 	if len(names) > MaxNamed {
 		more, names = fmt.Sprintf(" and %d more", len(names)-MaxNamed), names[:MaxNamed]
 	}
-	*to = append(*to, fmt.Sprintf("there is no %s of the name %s%s; it %s", kind, strings.Join(names, ", "), more, consequence))
+	return []string{fmt.Sprintf("there is no %s of the name %s%s; it %s", kind, strings.Join(names, ", "), more, consequence)}
 }

@@ -125,7 +125,7 @@ func warnOfNextAlg(c *node.Call, issuer string) {
 	}
 	now, next := i.specOf(i.current()), i.specOf(i.pending)
 	warn := func(format string, args ...any) {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d %s", i.pending.Number, i.whenActive())+fmt.Sprintf(format, args...))
+		c.Warn(fmt.Sprintf("version %d %s", i.pending.Number, i.whenActive()) + fmt.Sprintf(format, args...))
 	}
 	switch {
 	case i.Outbound || now.alg == next.alg:
@@ -151,8 +151,9 @@ func (i *IssuerView) warnOfTakeover(c *node.Call, v, next *keystate.KeyVersion) 
 	if v.Compromised == 0 {
 		text += fmt.Sprintf("; to stay with %s, cancel the rotation first", i.algOf(v))
 	}
-	if c.Warnings = append(c.Warnings, text); len(i.openIDClients) != 0 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d signs ID tokens too, so %s", next.Number, restartClients))
+	c.Warn(text)
+	if len(i.openIDClients) != 0 {
+		c.Warnf("version %d signs ID tokens too, so %s", next.Number, restartClients)
 	}
 }
 
@@ -164,7 +165,7 @@ func warnOfRoom(c *node.Call, issuer, name string) {
 	}
 	next := i.specOf(i.pending)
 	if rules, err := i.Rules(name); err == nil && i.growth(next) > 0 && roomOf(rules, next) < leastRoom {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d %s and signs with %s, which leaves this profile room for only about %d bytes of claims: raise max_token_bytes by %d",
+		c.Warn(fmt.Sprintf("version %d %s and signs with %s, which leaves this profile room for only about %d bytes of claims: raise max_token_bytes by %d",
 			i.pending.Number, i.whenActive(), next.alg, roomOf(rules, next), i.growth(next)))
 	}
 }

@@ -121,9 +121,9 @@ func warnOfCompromise(c *node.Call, iv *IssuerView, v *keystate.KeyVersion) {
 		}
 		return
 	}
-	c.Warnings = append(c.Warnings, "the partner accepts this key until you remove it there")
+	c.Warn("the partner accepts this key until you remove it there")
 	if v.Number == iv.key.SignerNumber() {
-		c.Warnings = append(c.Warnings, "no version takes over, and nothing is signed until you activate one that the partner has on record")
+		c.Warn("no version takes over, and nothing is signed until you activate one that the partner has on record")
 	}
 }
 

@@ -123,8 +123,8 @@ func (s *Service) decryptJWE(c *node.Call, a *gate.Admission, i *IssuerView, e *
 
 // hintEncrypted warns a caller that sent a JWE where a signed token was expected.
 func hintEncrypted(c *node.Call, token string, reason jose.Reason) {
-	if reason == jose.ReasonMalformed && len(c.Warnings) == 0 && strings.Count(token, ".") == 4 {
-		c.Warnings = append(c.Warnings, "this looks like an encrypted token; use jwt/decrypt to decrypt and verify it")
+	if reason == jose.ReasonMalformed && strings.Count(token, ".") == 4 {
+		c.Warn("this looks like an encrypted token; use jwt/decrypt to decrypt and verify it")
 	}
 }
 
@@ -133,9 +133,9 @@ func hintSigned(c *node.Call, token string, reason jose.Reason) {
 	switch {
 	case reason != jose.ReasonMalformed:
 	case credential.IsOpaqueToken(token):
-		c.Warnings = []string{"this is an opaque token; use jwt/verify to verify it"}
+		c.Warn("this is an opaque token; use jwt/verify to verify it")
 	case strings.Count(token, ".") == 2:
-		c.Warnings = append(c.Warnings, "this looks like a signed token; use jwt/verify to verify it")
+		c.Warn("this looks like a signed token; use jwt/verify to verify it")
 	}
 }
 

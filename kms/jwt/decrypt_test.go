@@ -305,8 +305,8 @@ func TestTheInnerTokenIsVerified(t *testing.T) {
 	// Verify rejects encrypted tokens, with a warning that points to jwt/decrypt.
 	c := n.RootCall("jwt/verify/acme")
 	out, err := n.JWT.Verify(c, "acme", jwt.VerifyOptions{}, []string{token, token}, true)
-	if err != nil || out[0].Reason != "malformed" || out[1].Claims != nil || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "jwt/decrypt") {
-		t.Errorf("%+v, %v, warnings %q", out, err, c.Warnings)
+	if err != nil || out[0].Reason != "malformed" || out[1].Claims != nil || len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], "jwt/decrypt") {
+		t.Errorf("%+v, %v, warnings %q", out, err, c.Warned(errs.Normal))
 	}
 }
 

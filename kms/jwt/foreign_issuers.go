@@ -3,7 +3,6 @@ package jwt
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -103,7 +102,7 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 	if f == nil { // this repeats an earlier request, and the issuer was deleted since
 		return wire.ForeignIssuerData{}, errs.IssuerNotFound
 	}
-	c.Warnings = slices.Concat(c.Warnings, warnings, foreignWarnings(c, &f.Rules))
+	c.Warn(append(warnings, foreignWarnings(c, &f.Rules)...)...)
 	out := foreignData(f)
 	out.KeysError = keysError
 	return out, nil

@@ -46,7 +46,7 @@ const idTokenHint = "this is an ID token, which tells a client who has logged in
 
 // hintAtVerdict adds a warning, once per request, if a token is inactive because of a slip in the request.
 func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
-	if len(w.c.Warnings) != 0 {
+	if w.hinted {
 		return
 	}
 	var warning string
@@ -74,7 +74,8 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 		warning = "an access token (typ at+jwt) is required, and this is another kind of token, such as an ID token"
 	}
 	if warning != "" {
-		w.c.Warnings = append(w.c.Warnings, warning)
+		w.c.Warn(warning)
+		w.hinted = true
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)
 		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
 	case i.TokenTTL.Value != 0:
-		c.Warnings = append(c.Warnings, "'token_ttl' has no effect: an outbound issuer's versions stay until they are destroyed")
+		c.Warn("'token_ttl' has no effect: an outbound issuer's versions stay until they are destroyed")
 	}
 	if i.Certificate.Value != "" {
 		v.Certificates, err = transit.ChainFor(c, a, v, i.Certificate.Value)

@@ -86,7 +86,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		}
 		if w.record(a, f.Token, &t); t.reason != jose.ReasonNone {
 			if what := DescribeNonJWT(f.Token); what != "" { // unlike the reason, this tells nothing about the state
-				c.Warnings = append(c.Warnings, what)
+				c.Warn(what)
 			}
 			return nil
 		}
@@ -95,7 +95,7 @@ func (s *Service) Introspect(c *node.Call, issuer string, f Form) ([]byte, error
 		case f.Unwrap:
 			response = []byte(t.unwrap(a))
 		case t.opaque && i.isHolder(c, t.claims):
-			c.Warnings = append(c.Warnings, "a client does not see the claims of its own opaque token, unless its application has the metadata "+AudienceMetadata)
+			c.Warn("a client does not see the claims of its own opaque token, unless its application has the metadata " + AudienceMetadata)
 			response = encodeDocument(&wire.Introspection{Active: true, TokenType: tokenType(t.claims), ClientID: t.claims.ClientID, Scope: t.claims.Scope, Expires: t.claims.Expires.Unix()})
 		default:
 			response = introspection(t.claims)

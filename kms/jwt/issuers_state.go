@@ -41,7 +41,7 @@ func (s *Service) SetIssuerState(ctx context.Context, c *node.Call, name string,
 	s.transit.EvictUnusable()
 	s.node.WakeScheduler()
 	if req.State.Value == string(keystate.Active) && !c.Replayed && !c.View.Issuer(name).Outbound {
-		c.Warnings = append(c.Warnings, fmt.Sprintf(
+		c.Warn(fmt.Sprintf(
 			"verifiers that fetched the JWKS while the version was suspended may reject its tokens for up to jwks_max_age (%d s); rotating instead avoids this", c.View.Issuer(name).MaxAge))
 	}
 	return writtenIssuer(c, name, result)

@@ -61,9 +61,7 @@ func (f *revokeItem) findLogins(r *revoker, it *RevokeRequest) error {
 		} else if withoutSID {
 			text += "; some logins have no sid on record, so end them by the 'family' that jwt/grants lists (signet grant list)"
 		}
-		if !slices.Contains(c.Warnings, text) {
-			c.Warnings = append(c.Warnings, text)
-		}
+		c.Warn(text)
 		return nil
 	}
 	f.audited.Claims = append(f.audited.Claims, audit.Claim{Name: "family", Value: strings.Join(ended, " ")})

@@ -64,9 +64,9 @@ func warnOfOpenID(c *node.Call, issuer, name string) {
 		return
 	}
 	if why := i.WhyNoIDTokens(name); why != "" {
-		c.Warnings = append(c.Warnings, "the scope openid gives no ID tokens: "+why)
+		c.Warn("the scope openid gives no ID tokens: " + why)
 	} else if alg := i.CurrentAlg(); i.MakesIDTokens(name) && alg != jose.RS256 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg' (signet issuer rotate %[2]s --alg RS256)", alg, issuer))
+		c.Warnf("ID tokens are signed with %s, and some relying parties take only RS256, or must be told of another algorithm; jwt/rotate/%s changes it with 'alg' (signet issuer rotate %[2]s --alg RS256)", alg, issuer)
 	}
 	var clients []string // those that get ID tokens under this profile
 	for _, k := range c.View.Grants.Clients(issuer) {
@@ -106,7 +106,7 @@ func (i *IssuerView) warnOfSharedAudience(c *node.Call, concerns func(lister, cl
 			if c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) {
 				lister = "the profile " + name
 			}
-			c.Warnings = append(c.Warnings, fmt.Sprintf("%s is both an OpenID client and an audience of %s, so a service that checks only iss and aud "+
+			c.Warn(fmt.Sprintf("%s is both an OpenID client and an audience of %s, so a service that checks only iss and aud "+
 				"accepts the client's ID tokens as access tokens; have the service check typ, or give it another audience", audience, lister))
 			return
 		}
@@ -117,7 +117,7 @@ func (i *IssuerView) warnOfSharedAudience(c *node.Call, concerns func(lister, cl
 func (i *IssuerView) warnOfLostAudience(c *node.Call, clients string) {
 	for _, name := range slices.Sorted(maps.Keys(i.profiles)) {
 		if rules, err := i.Rules(name); err == nil && len(rules.Audiences()) == 0 && c.Caller.Allow("jwt/issuers/"+i.Name+"/profiles/"+name, policy.Read) {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("profiles that allow any audience, such as %s, refuse %s in aud, because an OpenID client would take such a token for an ID token; a profile may list a client in its audience", name, clients))
+			c.Warnf("profiles that allow any audience, such as %s, refuse %s in aud, because an OpenID client would take such a token for an ID token; a profile may list a client in its audience", name, clients)
 			return
 		}
 	}

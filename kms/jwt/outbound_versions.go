@@ -90,7 +90,7 @@ func (i *IssuerView) checkActivation(c *node.Call, v *keystate.KeyVersion) error
 		}
 	}
 	if lacks != nil {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d has no %s of its own, unlike version %d: set what the partner has on record (signet issuer set-version), or activate version %[3]d again",
+		c.Warn(fmt.Sprintf("version %d has no %s of its own, unlike version %d: set what the partner has on record (signet issuer set-version), or activate version %[3]d again",
 			v.Number, strings.Join(lacks, " and no "), now.Number))
 	}
 	return nil

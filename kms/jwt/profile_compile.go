@@ -55,7 +55,7 @@ func warnOfHeader(c *node.Call, issuer, name string) {
 		return
 	}
 	if rules, err := i.Rules(name); err == nil && i.whyNoHeader(rules) != "" {
-		c.Warnings = append(c.Warnings, "no token can be signed yet: "+i.whyNoHeader(rules))
+		c.Warn("no token can be signed yet: " + i.whyNoHeader(rules))
 	}
 }
 

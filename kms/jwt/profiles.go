@@ -65,9 +65,9 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return wire.ProfileData{}, err
 	}
 	if text := change.String(); text != "" {
-		c.Warnings = append(c.Warnings, "the write has replaced the whole profile, which "+text+"; to change only the given fields, send 'merge' (signet profile update)")
+		c.Warn("the write has replaced the whole profile, which " + text + "; to change only the given fields, send 'merge' (signet profile update)")
 	}
-	c.Warnings = append(c.Warnings, profileWarnings(definition, old)...)
+	c.Warn(profileWarnings(definition, old)...)
 	p := c.View.Profile(issuer, name)
 	if p == nil { // this is a retry, and the profile has since been deleted
 		return wire.ProfileData{}, errs.ProfileNotFound
@@ -121,9 +121,9 @@ func (s *Service) UpdateProfile(ctx context.Context, c *node.Call, issuer, name 
 		return wire.ProfileData{}, err
 	}
 	if change.Reset = nil; change.Widened != nil {
-		c.Warnings = append(c.Warnings, "the update "+change.String())
+		c.Warn("the update " + change.String())
 	}
-	c.Warnings = append(c.Warnings, warnings...)
+	c.Warn(warnings...)
 	warnOfOpenID(c, issuer, name)
 	warnOfHeader(c, issuer, name)
 	warnOfRoom(c, issuer, name)
@@ -326,7 +326,7 @@ func (s *Service) DeleteProfile(ctx context.Context, c *node.Call, issuer, name 
 		return &issuerstate.DeleteProfile{Issuer: issuer, Name: name}, nil
 	})
 	if err == nil && inUse { // minor, so that the status stays 204
-		c.MinorWarnings = append(c.MinorWarnings, "an OAuth client still names the profile: its logins under it cannot refresh, unless the profile is written again")
+		c.WarnMinor("an OAuth client still names the profile: its logins under it cannot refresh, unless the profile is written again")
 	}
 	return err
 }

@@ -387,5 +387,5 @@ func warnOfClients(c *node.Call, ids []string) {
 			missing = append(missing, stateerr.Quote(id))
 		}
 	}
-	errs.WarnMissing(&c.Warnings, "application", missing, "is revoked anyway, in case it was ever the client_id of a token")
+	c.Warn(errs.Missing("application", missing, "is revoked anyway, in case it was ever the client_id of a token")...)
 }

@@ -66,7 +66,7 @@ func (s *Service) RevokeByClient(ctx context.Context, c *node.Call, issuer strin
 		}
 		if err == nil && t == nil {
 			if what := DescribeNonJWT(f.Token); what != "" {
-				c.Warnings = append(c.Warnings, "nothing was revoked: "+what)
+				c.Warn("nothing was revoked: " + what)
 			}
 			return nil, ignoreInvalid(c, a, "unknown")
 		}

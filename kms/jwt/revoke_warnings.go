@@ -23,24 +23,24 @@ func padded(name string) bool {
 // around it, or an invisible character in it.
 func WarnOfSubject(c *node.Call, subject string) {
 	if padded(subject) {
-		c.Warnings = append(c.Warnings, "'sub' has white space or a byte order mark around it: it is not trimmed, so it names a different user")
+		c.Warn("'sub' has white space or a byte order mark around it: it is not trimmed, so it names a different user")
 	} else if profile.HasHiddenText(subject) {
-		c.Warnings = append(c.Warnings, "'sub' has an invisible character: it is not removed, so it names a different user")
+		c.Warn("'sub' has an invisible character: it is not removed, so it names a different user")
 	}
 }
 
 // warnOfItems warns of revocations that probably do less than the caller means.
 func (r *revoker) warnOfItems() {
 	if r.anyName(padded) {
-		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has white space or a byte order mark around it: only tokens that match it exactly are revoked")
+		r.c.Warn("a jti, sub or client_id has white space or a byte order mark around it: only tokens that match it exactly are revoked")
 	} else if r.anyName(profile.HasHiddenText) {
-		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id has an invisible character: only tokens that match it exactly are revoked")
+		r.c.Warn("a jti, sub or client_id has an invisible character: only tokens that match it exactly are revoked")
 	}
 	if r.anyName(isToken) {
-		r.c.Warnings = append(r.c.Warnings, "a jti, sub or client_id holds a whole token, which is not revoked that way: send it as 'token'")
+		r.c.Warn("a jti, sub or client_id holds a whole token, which is not revoked that way: send it as 'token'")
 	}
 	if slices.ContainsFunc(r.items, func(it RevokeRequest) bool { return it.Expires > 100*nowSeconds(r.c) }) {
-		r.c.Warnings = append(r.c.Warnings, "'exp' seems to be in milliseconds, not seconds, and is ignored: the revocation is kept for the issuer's longest token lifetime")
+		r.c.Warn("'exp' seems to be in milliseconds, not seconds, and is ignored: the revocation is kept for the issuer's longest token lifetime")
 	}
 	// The other warnings are only for a caller who may read what they reveal.
 	profiles := slices.Collect(maps.Keys(r.issuer.profiles))
@@ -92,7 +92,7 @@ func (r *revoker) warnOfUsers(text string, applies func(*RevokeRequest) bool) {
 	case r.batch:
 		text = fmt.Sprintf("batch_input[%d]: %s", found[0], text)
 	}
-	r.c.Warnings = append(r.c.Warnings, text)
+	r.c.Warn(text)
 }
 
 // RefusesSubject reports whether the subject patterns of all the named profiles refuse a subject. It

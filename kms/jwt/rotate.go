@@ -121,7 +121,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 		return
 	}
 	warn := func(when string, v *keystate.KeyVersion, remedy string) {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s replaces the imported key %s, which can then never sign again; "+
+		c.Warn(fmt.Sprintf("%s replaces the imported key %s, which can then never sign again; "+
 			"whoever has it on record, and does not fetch the published keys, will refuse the new tokens; to keep it, %s", when, v.KID, remedy))
 	}
 	last := iv.importedSigner()
@@ -144,7 +144,7 @@ func warnOfImportedKey(c *node.Call, issuer string) {
 // such as GitHub and Apple take only keys that they have made.
 func warnOfGeneratedKey(c *node.Call, issuer string) {
 	if i, err := findAnyIssuer(c.View, issuer); err == nil && i.Outbound && i.pending != nil && !i.pending.Imported && i.current().Imported {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("version %d was generated here, but version %d was imported; if the partner makes the keys, cancel the rotation "+
+		c.Warn(fmt.Sprintf("version %d was generated here, but version %d was imported; if the partner makes the keys, cancel the rotation "+
 			"(signet issuer cancel-rotation %s) and rotate with 'import' (signet issuer rotate %[3]s --import FILE)", i.pending.Number, i.current().Number, issuer))
 	}
 }

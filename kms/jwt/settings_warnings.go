@@ -30,22 +30,21 @@ var (
 // warnOfURLs warns of URLs in a request that have no effect, or that lead verifiers to other keys, as
 // when the settings were copied from another issuer.
 func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created bool) {
-	warn := func(text string) { c.Warnings = append(c.Warnings, text) }
 	own := issuerURLPath.FindStringSubmatch(i.Issuer)
 	switch {
 	case !created:
 	case endpointURL.MatchString(i.Issuer):
-		warn("'issuer' looks like the URL of a document or an endpoint, and verifiers append /.well-known/openid-configuration to it; this server publishes that below /issuers/" + i.Name)
+		c.Warn("'issuer' looks like the URL of a document or an endpoint, and verifiers append /.well-known/openid-configuration to it; this server publishes that below /issuers/" + i.Name)
 	case own != nil && own[1] != i.Name:
-		warn("'issuer' ends in the name of another issuer, but this server publishes the keys of this one below /issuers/" + i.Name)
+		c.Warn("'issuer' ends in the name of another issuer, but this server publishes the keys of this one below /issuers/" + i.Name)
 	}
 	uri := r.JWKSURI.Value
 	switch {
 	case uri == "" || uri == defaultJWKSURI(i.Issuer) && i.JWKSURI != "":
 	case jose.Alg(i.Alg).Symmetric() && i.JWKSURI == "":
-		warn("'jwks_uri' has no effect: the key of an " + i.Alg + " issuer is a shared secret, and is not published")
+		c.Warn("'jwks_uri' has no effect: the key of an " + i.Alg + " issuer is a shared secret, and is not published")
 	case created && (own != nil && jwksURLPath.MatchString(uri) || isJWKSOfOther(c, i.Name, uri)):
-		warn("'jwks_uri' seems to be that of another issuer, where verifiers will not find the keys of this one; set it to \"\" for the default")
+		c.Warn("'jwks_uri' seems to be that of another issuer, where verifiers will not find the keys of this one; set it to \"\" for the default")
 	}
 }
 
@@ -53,14 +52,14 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 func warnOfCacheSettings(c *node.Call, r *wire.IssuerRequest) {
 	lead := r.Rotation.LeadTime
 	if r.JWKSMaxAge.Set && r.JWKSMaxAge.Value != DefaultMaxAge || lead.Set && lead.Value != DefaultLead && lead.Value != 2*DefaultMaxAge {
-		c.Warnings = append(c.Warnings, "'jwks_max_age' and 'rotation.lead_time' have no effect: an outbound issuer publishes no keys, and an operator activates its versions")
+		c.Warn("'jwks_max_age' and 'rotation.lead_time' have no effect: an outbound issuer publishes no keys, and an operator activates its versions")
 	}
 }
 
 // warnOfPendingVersion warns that a new lead time does not move a rotation that has begun.
 func warnOfPendingVersion(c *node.Call, i *wire.IssuerData) {
 	if slices.ContainsFunc(i.Versions, func(v wire.IssuerVersion) bool { return v.State == wire.StatePending }) {
-		c.Warnings = append(c.Warnings, "the new lead time applies from the next rotation on: the pending version keeps its time, unless you cancel the rotation and rotate again")
+		c.Warn("the new lead time applies from the next rotation on: the pending version keeps its time, unless you cancel the rotation and rotate again")
 	}
 }
 
@@ -88,9 +87,9 @@ func warnOfImportedKID(c *node.Call, issuer string, i *wire.IssuerImport) {
 	case anyOtherIssuer(c, issuer, func(other *issuerstate.Issuer) bool {
 		return c.View.KIDTaken(other.Mount, other.Name, v.KID) && differs(viewOf(c.View, other).byKID[v.KID])
 	}):
-		c.Warnings = append(c.Warnings, "'kid' names a different key at another issuer: a verifier that caches keys by kid may confuse them")
+		c.Warn("'kid' names a different key at another issuer: a verifier that caches keys by kid may confuse them")
 	case isOtherThumbprint(v.KID, v.Public):
-		c.Warnings = append(c.Warnings, "'kid' has the form of a thumbprint, but is not this key's: check that it was not copied from another key")
+		c.Warn("'kid' has the form of a thumbprint, but is not this key's: check that it was not copied from another key")
 	}
 }
 

@@ -109,11 +109,9 @@ func (w *Minter) mint(req *SignRequest, out *SignResult) (audit.ItemHash, error)
 	if err != nil {
 		return audit.ItemHash{}, notAllowed(err, req)
 	}
-	if len(w.call.Warnings) == 0 { // once for a batch
-		WarnOfSubject(w.call, q.Subject)
-		if len(w.rules.Audiences()) == 0 && slices.ContainsFunc(q.Audience, profile.HasHiddenText) {
-			w.call.Warnings = append(w.call.Warnings, "'aud' has white space around it or an invisible character in it, and verifiers compare it exactly")
-		}
+	WarnOfSubject(w.call, q.Subject)
+	if len(w.rules.Audiences()) == 0 && slices.ContainsFunc(q.Audience, profile.HasHiddenText) {
+		w.call.Warn("'aud' has white space around it or an invisible character in it, and verifiers compare it exactly")
 	}
 	return w.sign(issued, out)
 }

@@ -99,6 +99,7 @@ type verifier struct {
 	singleUse bool           // if true, verifying an active token uses it up
 	explain   bool           // if true, verdicts list all checks
 	rules     *profile.Rules // rules of the required profile, or nil
+	hinted    bool           // the request has a warning from hintAtVerdict
 
 	allowBound bool   // if true, the caller checks the holder of a bound token
 	proof      *Proof // the end user's proof; nil unless the token came with the scheme DPoP

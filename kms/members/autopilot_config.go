@@ -72,7 +72,7 @@ func (s *Service) ConfigAutopilot(ctx context.Context, c *node.Call, req wire.Au
 			return nil, err
 		}
 		if !set.Cleanup && (req.DeadServerLastContactThreshold.Set || req.MinQuorum.Value != 0) {
-			c.MinorWarnings = append(c.MinorWarnings, "dead_server_last_contact_threshold and min_quorum have no effect while cleanup_dead_servers is false")
+			c.WarnMinor("dead_server_last_contact_threshold and min_quorum have no effect while cleanup_dead_servers is false")
 		}
 		a.Note("cleanup_dead_servers", fmt.Sprint(set.Cleanup))
 		a.Note("min_quorum", fmt.Sprint(set.MinQuorum))

@@ -122,6 +122,6 @@ func (s *Service) replacementAdvice(nodeID string) string {
 
 // warnOfDismissal tells the caller that removing a node took it off the standing join tokens.
 func warnOfDismissal(c *node.Call, nodeID string) {
-	c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("existing standing join tokens no longer admit node %s; to bring it back, "+
+	c.WarnMinor(fmt.Sprintf("existing standing join tokens no longer admit node %s; to bring it back, "+
 		"create a new token with 'signet operator raft join-token --standing', and start the node with that token and an empty data directory", nodeID))
 }

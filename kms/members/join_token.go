@@ -239,6 +239,6 @@ func missingJoinToken(c *node.Call, id string) error {
 	if !joinTokenID.MatchString(id) {
 		return fmt.Errorf("%w: no join token %s: an id has 12 letters and digits", errs.NotFound, stateerr.Quote(id))
 	}
-	c.MinorWarnings = append(c.MinorWarnings, "there is no join token with this id: it has expired or was revoked, or the id is mistyped")
+	c.WarnMinor("there is no join token with this id: it has expired or was revoked, or the id is mistyped")
 	return nil
 }

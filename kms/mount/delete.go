@@ -46,7 +46,7 @@ func (s *Service) Disable(ctx context.Context, c *node.Call, r Ref, grace *time.
 			return nil, checkDestroyed(c, r)
 		case m == nil:
 			if other := elsewhere(c, r); other != "" {
-				c.MinorWarnings = append(c.MinorWarnings, "nothing was disabled"+other)
+				c.WarnMinor("nothing was disabled" + other)
 			}
 			return nil, nil
 		}
@@ -148,7 +148,7 @@ func (s *Service) Undelete(ctx context.Context, c *node.Call, accessor string, r
 		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: random.UUID(), Basis: stored.BasedOn(m)}, nil
 	})
 	if err == nil && m != nil { // m is nil for a repeated request
-		c.MinorWarnings = slices.Concat(c.MinorWarnings, limits, strandedKeys(c.View.State, m))
+		c.WarnMinor(slices.Concat(limits, strandedKeys(c.View.State, m))...)
 	}
 	return err
 }

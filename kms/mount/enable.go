@@ -50,7 +50,7 @@ func (s *Service) Enable(ctx context.Context, c *node.Call, r Ref, req wire.Enab
 		a.Note("mount_type", m.Type)
 		settings := req.Config
 		if settings.Description.Value != "" && settings.Description.Value != req.Description.Value || len(settings.Options) != 0 && !maps.Equal(settings.Options, req.Options) {
-			c.MinorWarnings = append(c.MinorWarnings, "Endpoint ignored description and options inside config: they belong beside it")
+			c.WarnMinor("Endpoint ignored description and options inside config: they belong beside it")
 		}
 		settings.Description, settings.Options = wire.String{Value: req.Description.Value, Set: true}, req.Options
 		if err := applySettings(c, a, m, &settings, &req); err != nil {

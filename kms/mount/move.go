@@ -45,7 +45,7 @@ func (s *Service) Move(ctx context.Context, c *node.Call, req wire.RemountReques
 		return &state.MoveMount{UUID: m.UUID, To: to.Path + "/", ID: out.MigrationID, Fresh: fresh, Basis: stored.BasedOn(m)}, nil
 	})
 	if err == nil {
-		c.Warnings = append(c.Warnings, warnings...)
+		c.Warn(warnings...)
 	}
 	if m := find(c, to); err == nil && c.Replayed && m != nil {
 		out.MigrationID = m.MoveID

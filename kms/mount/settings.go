@@ -62,7 +62,7 @@ func applyLifetimes(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.
 			return errs.Errorf(errs.BadRequest, "%s must be whole seconds from 0 (the system's %s) to 876000h, not %s", d.field, d.system, v)
 		}
 		if v := d.from.Value; m.Type == mounts.TransitMount && v != 0 && v != cmp.Or(clock.Seconds(*d.to), d.system) {
-			c.MinorWarnings = append(c.MinorWarnings, d.field+" is stored but has no effect: a transit engine issues no leases; for the lifetime of tokens, tune their auth method")
+			c.WarnMinor(d.field + " is stored but has no effect: a transit engine issues no leases; for the lifetime of tokens, tune their auth method")
 		}
 		*d.to = int64(d.from.Value / time.Second)
 		a.Note(d.field, d.from.Value.String())
@@ -126,7 +126,7 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	if fixed.Type.Set { // as in Vault, a tune ignores force_no_cache, which clients always send as false
 		flag("force_no_cache", req.ForceNoCache, &out.Config.ForceNoCache)
 	} else if req.ForceNoCache.Value && !out.Config.ForceNoCache {
-		c.MinorWarnings = append(c.MinorWarnings, "Endpoint ignored force_no_cache: it cannot be tuned, and has no effect here")
+		c.WarnMinor("Endpoint ignored force_no_cache: it cannot be tuned, and has no effect here")
 	}
 	flag("local", fixed.Local, &out.Local)
 	flag("seal_wrap", fixed.SealWrap, &out.SealWrap)
@@ -147,7 +147,7 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 		note("options", true)
 	}
 	if len(idle) != 0 {
-		c.Warnings = append(c.Warnings, "these settings are stored but have no effect: "+strings.Join(idle, ", "))
+		c.Warn("these settings are stored but have no effect: " + strings.Join(idle, ", "))
 	}
 	if m.Reported = encodeReported(out); len(m.Reported) > maxReported || gate.LooksSecret(string(m.Reported)) {
 		return errs.Errorf(errs.BadRequest, "the options and lists of a mount must be at most %d bytes together, and must not look like a token or a share", maxReported)

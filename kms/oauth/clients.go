@@ -59,10 +59,10 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		return wire.OAuthClientData{}, err
 	}
 	if dropped := droppedItems(c, client); dropped != nil {
-		c.Warnings = append(c.Warnings, "the client no longer has "+strings.Join(dropped, ", "))
+		c.Warn("the client no longer has " + strings.Join(dropped, ", "))
 	}
 	if replaced != nil {
-		c.Warnings = append(c.Warnings, "the write has replaced the whole client, which drops or changes what it had in "+strings.Join(replaced, ", "))
+		c.Warn("the write has replaced the whole client, which drops or changes what it had in " + strings.Join(replaced, ", "))
 	}
 	warnOfClient(c, client)
 	// The response to a retry repeats the request, because the stored client may be newer.

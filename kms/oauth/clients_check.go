@@ -2,7 +2,6 @@ package oauth
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -115,7 +114,7 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	if i == nil {
 		return
 	}
-	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
+	warn := c.Warnf
 	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
 		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out; 'dpop_bound_access_tokens' binds them (--dpop)")
 	}

@@ -111,7 +111,7 @@ func (w *session) consent(a *gate.Admission, profileName string, r *wire.Consent
 func (w *session) sid() string {
 	sid, ok := profile.SID([]byte(w.token.Identity))
 	if !ok || len(sid) > grant.MaxSID {
-		w.warn(fmt.Sprintf("'sid' is not a string of at most %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
+		w.c.Warn(fmt.Sprintf("'sid' is not a string of at most %d bytes, so the login can be ended only by its 'family'", grant.MaxSID))
 		return ""
 	}
 	return sid
@@ -129,7 +129,7 @@ func (w *session) warnOfRights(a *gate.Admission, r *grant.Result) {
 	if names := profile.ChangedRights(w.former, r.Rights); len(names) != 0 {
 		list := gate.Scrub(strings.Join(names, ", "))
 		a.Note("changed_rights", list)
-		w.c.Warnings = append(w.c.Warnings, "all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: "+list+
+		w.c.Warn("all logins of a user at one client share their rights, so the next tokens of the other logins change in these claims: " + list +
 			"; list a claim in the profile's claims.per_login to keep it with its login (signet profile update --per-login)")
 	}
 }
@@ -215,7 +215,7 @@ func (w *session) takeNonce(nonce string) error {
 		return errs.Errorf(errs.BadRequest, "'nonce' has %d bytes, and at most %d are allowed", len(nonce), maxNonce)
 	case !jose.ScopeIn(w.token.Scope, profile.OpenID):
 		if nonce != "" {
-			w.warn("'nonce' has no effect without the scope openid")
+			w.c.Warn("'nonce' has no effect without the scope openid")
 		}
 	case w.issuer.MakesIDTokens(w.token.Profile):
 		w.token.Nonce = nonce
@@ -236,7 +236,7 @@ func (w *session) takeKey(thumbprint string, code bool) error {
 	case w.client.DPoP:
 		w.token.KeyThumbprint, w.thumbprint = thumbprint, thumbprint
 	case thumbprint != "":
-		w.warn("'dpop_jkt' has no effect: the client's 'dpop_bound_access_tokens' is false (signet client write --dpop)")
+		w.c.Warn("'dpop_jkt' has no effect: the client's 'dpop_bound_access_tokens' is false (signet client write --dpop)")
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func (s *Service) ReplaceGrant(ctx context.Context, c *node.Call, issuer string,
 		return wire.Grant{}, err
 	}
 	if dropsRights {
-		c.Warnings = append(c.Warnings, "the request has no 'claims', so the grant has lost all its rights; to keep them, send them again")
+		c.Warn("the request has no 'claims', so the grant has lost all its rights; to keep them, send them again")
 	}
 	if i, err := jwt.FindIssuer(c.View, issuer); err == nil {
 		client := c.View.Grants.Client(issuer, req.ClientID)

@@ -2,7 +2,6 @@ package oauth
 
 import (
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -51,15 +50,9 @@ type session struct {
 
 func (w *session) close() { w.signer.Close() }
 
-func (w *session) warn(text string) {
-	if !slices.Contains(w.c.Warnings, text) {
-		w.c.Warnings = append(w.c.Warnings, text)
-	}
-}
-
 func (w *session) warnOfNoIDToken() {
 	if why := w.issuer.WhyNoIDTokens(w.token.Profile); why != "" {
-		w.warn("the scope openid gives no ID tokens: " + why)
+		w.c.Warn("the scope openid gives no ID tokens: " + why)
 	}
 }
 
@@ -92,9 +85,7 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 		return err
 	}
 	if w.login && jose.ScopeIn(w.granted, profile.OpenID) {
-		for _, text := range w.minter.MistypedClaims(q, at) {
-			w.warn(text)
-		}
+		w.c.Warn(w.minter.MistypedClaims(q, at)...)
 	}
 	return w.minter.CheckIDToken(a, q, at, w.token.Nonce)
 }
@@ -160,7 +151,7 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 		w.out.TokenType = wire.TokenTypeDPoP
 	}
 	if w.narrowed {
-		w.c.Warnings = append(w.c.Warnings, "the access token lacks claims or audiences of the login that its profile does not allow")
+		w.c.Warn("the access token lacks claims or audiences of the login that its profile does not allow")
 	}
 	if w.client.May(grant.RefreshToken) {
 		w.out.RefreshToken, w.out.RefreshExpiresAt = sealed, ends

@@ -117,7 +117,7 @@ func (req *TokenRequest) provenKey(c *node.Call, i *jwt.IssuerView) (string, err
 // warnOfProof warns a client whose tokens are not bound if it has sent a proof (RFC 9449, section 5).
 func (req *TokenRequest) warnOfProof(c *node.Call) {
 	if len(req.Proof.Proofs) != 0 {
-		c.Warnings = append(c.Warnings, "the header DPoP has no effect: the client's 'dpop_bound_access_tokens' is false")
+		c.Warn("the header DPoP has no effect: the client's 'dpop_bound_access_tokens' is false")
 	}
 }
 

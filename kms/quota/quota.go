@@ -61,7 +61,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 			a.Note("count_items", "true")
 		}
 		if lost := lostSettings(c.View.Quota(q.Name), &q, &req); lost != nil {
-			c.MinorWarnings = append(c.MinorWarnings, "the write has replaced the whole limit, and reset "+strings.Join(lost, ", ")+"; send each setting that is to stay")
+			c.WarnMinor("the write has replaced the whole limit, and reset " + strings.Join(lost, ", ") + "; send each setting that is to stay")
 		}
 		return &authstate.PutQuota{Quota: q}, nil
 	})

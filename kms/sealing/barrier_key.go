@@ -153,7 +153,7 @@ func (s *Service) ConfigRotation(ctx context.Context, c *node.Call, req wire.Rot
 			r.Interval = int64(d)
 		}
 		if r.Disabled && (req.MaxOperations.Set || req.Interval.Value != 0) {
-			c.MinorWarnings = append(c.MinorWarnings, "interval and max_operations have no effect while enabled is false")
+			c.WarnMinor("interval and max_operations have no effect while enabled is false")
 		}
 		if r == c.View.RotationNow() {
 			return nil, nil

@@ -75,7 +75,7 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	}
 	if o.DryRun {
 		merged, changes := state.Merge(c.View.State, job.b.state, job.caller())
-		c.Warnings = append(c.Warnings, restoreAdvice(c.View.State, merged, job.b.state)...)
+		c.Warn(restoreAdvice(c.View.State, merged, job.b.state)...)
 		job.out.Changes = describeChanges(changes)
 		return job.out, s.node.Finish(c, a, nil)
 	}
@@ -245,7 +245,7 @@ func (j *restoreJob) run(ctx context.Context) (*wire.SnapshotRestore, error) {
 		j.abort(ctx, id)
 	}
 	if err == nil {
-		c.Warnings = append(c.Warnings, restoreAdvice(c.View.State, done.State, j.b.state)...)
+		c.Warn(restoreAdvice(c.View.State, done.State, j.b.state)...)
 		c.Committed(done)
 		j.out.Generation = done.State.Generation
 		if restored, ok := done.Result.(*state.Restored); ok {

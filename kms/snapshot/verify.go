@@ -39,7 +39,7 @@ func (s *Service) VerifyBackup(c *node.Call, r io.Reader) (*wire.SnapshotReport,
 		}
 		out = b.report(s.machine.SealRecord())
 		if w := sizeWarning(b.state, b.meta.StateSize, c.View.Membership.Level); w != "" {
-			c.Warnings = append(c.Warnings, w)
+			c.Warn(w)
 		}
 		a.Note("index", fmt.Sprint(b.meta.Index))
 		return nil

@@ -155,11 +155,11 @@ func checkChain(chain [][]byte, public []byte, mayBeCA bool) (certs []*x509.Cert
 func warnOfChain(c *node.Call, certs []*x509.Certificate) {
 	now := time.Unix(0, c.Now())
 	if i := slices.IndexFunc(certs, func(cert *x509.Certificate) bool { return now.After(cert.NotAfter) }); i >= 0 {
-		warn(c, fmt.Sprintf("certificate %d of the chain expired at %s", i+1, certs[i].NotAfter.Format(time.RFC3339)))
+		c.Warn(fmt.Sprintf("certificate %d of the chain expired at %s", i+1, certs[i].NotAfter.Format(time.RFC3339)))
 	}
 	for i, next := range certs[1:] {
 		if !bytes.Equal(certs[i].RawIssuer, next.RawSubject) {
-			warn(c, fmt.Sprintf("certificate %d of the chain is not the issuer of certificate %d; the chain was stored in this order, but verifiers expect each issuer after the certificate that it signed", i+2, i+1))
+			c.Warn(fmt.Sprintf("certificate %d of the chain is not the issuer of certificate %d; the chain was stored in this order, but verifiers expect each issuer after the certificate that it signed", i+2, i+1))
 			return
 		}
 	}

@@ -22,13 +22,13 @@ func fitExtensions(c *node.Call, t keystate.KeyType, attributes []asn1.RawValue)
 	unfit := func(e pkix.Extension) bool {
 		switch e.Id.String() {
 		case "2.5.29.14", "2.5.29.35": // RFC 5280, sections 4.2.1.2 and 4.2.1.1
-			warn(c, "the template's subject or authority key identifier names another key, and was left out; the CA computes the right one")
+			c.Warn("the template's subject or authority key identifier names another key, and was left out; the CA computes the right one")
 			return true
 		case "2.5.29.15": // section 4.2.1.3
 			const keyEncipherment, dataEncipherment = 2, 3
 			var usage asn1.BitString
 			if _, err := asn1.Unmarshal(e.Value, &usage); err == nil && !t.RSA() && usage.At(keyEncipherment)+usage.At(dataEncipherment) != 0 {
-				warn(c, "the template's key usage has keyEncipherment or dataEncipherment, which a key of type "+string(t)+" cannot do; a CA may refuse the request")
+				c.Warn("the template's key usage has keyEncipherment or dataEncipherment, which a key of type " + string(t) + " cannot do; a CA may refuse the request")
 			}
 		}
 		return false

@@ -14,17 +14,10 @@ import (
 // A parameter that has no effect with the key, or beside the other parameters, gets a warning. Default
 // values get none, because Vault's clients send them with every request.
 
-// warn adds a warning once, however many items or attempts cause it.
-func warn(c *node.Call, text string) {
-	if !slices.Contains(c.Warnings, text) {
-		c.Warnings = append(c.Warnings, text)
-	}
-}
-
 // warnIgnored warns that a field has no effect, if it was sent.
 func warnIgnored(c *node.Call, sent bool, field, why string) {
 	if sent {
-		warn(c, "Endpoint ignored "+field+": "+why)
+		c.Warn("Endpoint ignored " + field + ": " + why)
 	}
 }
 
@@ -81,18 +74,18 @@ func warnOfNewKeyOptions(c *node.Call, t keystate.KeyType, r *wire.KeyCreateRequ
 
 func warnOfFraction(c *node.Call, period wire.Duration) {
 	if whole := period.Value.Truncate(time.Second); whole != period.Value {
-		warn(c, "auto_rotate_period counts whole seconds, and was cut to "+whole.String())
+		c.Warn("auto_rotate_period counts whole seconds, and was cut to " + whole.String())
 	}
 }
 
 // warnOfExistingKey covers a request to create a key of type t that finds the key old.
 func warnOfExistingKey(c *node.Call, old *keystate.Key, t keystate.KeyType, r *wire.KeyCreateRequest) {
-	warn(c, "key "+old.Name+" already existed")
+	c.Warn("key " + old.Name + " already existed")
 	const fixed = ", which cannot be changed; create a key with another name"
 	warnIgnored(c, r.Type != "" && t != old.Type, "type", "the key is of type "+string(old.Type)+fixed)
 	warnIgnored(c, t == old.Type && r.KeySize.Value != 0 && r.KeySize.Value != int64(old.KeySize), "key_size", fmt.Sprintf("the key has %d bytes%s", old.KeySize, fixed))
 	if r.Derived.Or(old.Derived) != old.Derived || r.ConvergentEncryption.Or(old.Convergent) != old.Convergent {
-		warn(c, fmt.Sprintf("it has derived=%t and convergent_encryption=%t, which cannot be changed", old.Derived, old.Convergent))
+		c.Warn(fmt.Sprintf("it has derived=%t and convergent_encryption=%t, which cannot be changed", old.Derived, old.Convergent))
 	}
 	period := time.Duration(old.AutoRotate) * time.Second
 	warnIgnored(c, r.AutoRotatePeriod.Set && r.AutoRotatePeriod.Value.Truncate(time.Second) != period, "auto_rotate_period",

@@ -85,7 +85,7 @@ func unwrapVersion(ctx context.Context, s *Service, c *node.Call, a *gate.Admiss
 		return nil, 0, err
 	}
 	if g.Doubt != "" {
-		warn(c, g.Doubt)
+		c.Warn(g.Doubt)
 	}
 	if completes != nil && bytes.Equal(g.Public, completes.Public) {
 		at.Number = completes.Number

@@ -42,7 +42,7 @@ func (s *Service) ConfigKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 	warnOfFraction(c, req.AutoRotatePeriod)
 	out, err := describeAfterWrite(c, ref, result)
 	if err == nil && req.MinDecryptionVersion.Set && req.MinDecryptionVersion.Value == 0 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("versions count from 1: min_decryption_version 0 was taken as %d", out.MinDecryption))
+		c.Warnf("versions count from 1: min_decryption_version 0 was taken as %d", out.MinDecryption)
 	}
 	return out, err
 }

@@ -38,7 +38,7 @@ func WarnOfCopies(c *node.Call, compromised *keystate.KeyVersion) {
 		copies = append(copies, fmt.Sprintf("%d that you may not read", unnamed))
 	}
 	if len(copies) > 0 {
-		c.Warnings = append(c.Warnings, "other imports of the same key stay usable until they are marked compromised too: "+strings.Join(copies, ", "))
+		c.Warn("other imports of the same key stay usable until they are marked compromised too: " + strings.Join(copies, ", "))
 	}
 }
 

@@ -2,7 +2,6 @@ package transit
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -62,12 +61,12 @@ func (s *Service) CreateKey(ctx context.Context, c *node.Call, ref KeyRef, req w
 		warnOfExistingKey(c, old, typ, &req)
 		warnOfKeptLabels(c, old, &req.KeyLabels)
 	case req.Type == string(keystate.HMAC) && req.KeySize.Value == 0:
-		c.Warnings = append(c.Warnings, fmt.Sprintf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize))
+		c.Warnf("no key_size was given: the key has %d bytes", keyring.DefaultKeySize)
 	}
 	if !exists {
 		warnOfNewKeyOptions(c, typ, &req)
 		if ref.Name == "config" || ref.Name == "rotate" {
-			warn(c, "this created a key named "+ref.Name+"; the endpoint of that name is keys/NAME/"+ref.Name+", and the mount's settings are at config/keys")
+			c.Warn("this created a key named " + ref.Name + "; the endpoint of that name is keys/NAME/" + ref.Name + ", and the mount's settings are at config/keys")
 		}
 		WarnOfLostName(c, mount, ref.Name)
 	}

@@ -71,6 +71,6 @@ func changeLabels(cmd *keystate.ConfigKey, l *wire.KeyLabels, changed map[string
 func warnOfKeptLabels(c *node.Call, old *keystate.Key, l *wire.KeyLabels) {
 	kept := old.Labelled()
 	if l.Description.Set && l.Description.Value != kept.Description || l.Owner.Set && l.Owner.Value != kept.Owner || l.Tags != nil && !maps.Equal(tagsOf(l), kept.Tags) {
-		warn(c, "the key keeps its description, owner and tags; change them at keys/"+old.Name+"/config, or with 'signet key config'")
+		c.Warn("the key keeps its description, owner and tags; change them at keys/" + old.Name + "/config, or with 'signet key config'")
 	}
 }

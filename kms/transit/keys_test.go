@@ -18,8 +18,8 @@ func TestCreateOfAnExistingKeyChangesNothing(t *testing.T) {
 	ref := n.Key("web", "ed25519")
 	c := n.RootCall("transit/keys/web")
 	info, err := n.Transit.CreateKey(t.Context(), c, ref, wire.KeyCreateRequest{Type: "rsa-2048"})
-	if err != nil || info.Type != keystate.Ed25519 || info.Latest != 1 || len(c.Warnings) != 2 {
-		t.Fatalf("second create: %+v, %v, warnings %q", info.Key, err, c.Warnings)
+	if err != nil || info.Type != keystate.Ed25519 || info.Latest != 1 || len(c.Warned(errs.Normal)) != 2 {
+		t.Fatalf("second create: %+v, %v, warnings %q", info.Key, err, c.Warned(errs.Normal))
 	}
 }
 
@@ -53,8 +53,8 @@ func TestAnswersShowABoundedNumberOfVersions(t *testing.T) {
 		}
 	}
 	latest := uint32(transit.MaxVersions + 5)
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "after=0") {
-		t.Errorf("truncated response has warnings %q, want a paging hint", c.Warnings)
+	if len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], "after=0") {
+		t.Errorf("truncated response has warnings %q, want a paging hint", c.Warned(errs.Normal))
 	}
 	for _, want := range []struct {
 		name        string

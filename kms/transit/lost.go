@@ -22,6 +22,6 @@ func explainMissing(c *node.Call, mount, name string, notFound error) error {
 // WarnOfLostName warns if the key or issuer that the call has just created took the name of a lost one.
 func WarnOfLostName(c *node.Call, mount, name string) {
 	if t := c.View.Tombstone(mount, name); t != nil && t.Lost != nil {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("this is not the %s that was lost when the cluster was rebuilt, and no backup can bring that back here any more; to use it, rebuild a separate cluster from a later backup", name))
+		c.Warnf("this is not the %s that was lost when the cluster was rebuilt, and no backup can bring that back here any more; to use it, rebuild a separate cluster from a later backup", name)
 	}
 }

@@ -23,9 +23,9 @@ const maxRetried = 1 << 20
 func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyring.Options, input, sig []byte) {
 	if !o.Fits(v.Type, sig) {
 		if o.JWS = !o.JWS; o.Fits(v.Type, sig) {
-			warn(c, "the signature has the form of the other marshaling_algorithm: asn1 is DER in base64, and jws is R and S in base64url without padding")
+			c.Warn("the signature has the form of the other marshaling_algorithm: asn1 is DER in base64, and jws is R and S in base64url without padding")
 		} else {
-			warn(c, fmt.Sprintf("a value of %d bytes in this form is no signature by a key of type %s: it is cut off, of another key, or a ciphertext or an hmac", len(sig), v.Type))
+			c.Warn(fmt.Sprintf("a value of %d bytes in this form is no signature by a key of type %s: it is cut off, of another key, or a ciphertext or an hmac", len(sig), v.Type))
 		}
 		return
 	}
@@ -46,7 +46,7 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 				continue
 			}
 			if valid, _ := u.Verify(v, other, input, sig); valid {
-				warn(c, "the signature was made with other options: "+strings.TrimSuffix("hash_algorithm="+string(h)+" signature_algorithm="+padding, " signature_algorithm="))
+				c.Warn("the signature was made with other options: " + strings.TrimSuffix("hash_algorithm="+string(h)+" signature_algorithm="+padding, " signature_algorithm="))
 				return
 			}
 		}
@@ -56,7 +56,7 @@ func explainInvalid(c *node.Call, u *keyring.Use, v *keystate.KeyVersion, o keyr
 // explainInvalidHMAC warns if mac, which did not verify, is not as long as the output of h.
 func explainInvalidHMAC(c *node.Call, h keyring.Hash, mac []byte) {
 	if size := len(h.Sum(nil)); len(mac) != size {
-		warn(c, fmt.Sprintf("the hmac has %d bytes, and %s gives %d: it was made with another hash_algorithm, is cut off, or is a signature or a ciphertext", len(mac), h, size))
+		c.Warn(fmt.Sprintf("the hmac has %d bytes, and %s gives %d: it was made with another hash_algorithm, is cut off, or is a signature or a ciphertext", len(mac), h, size))
 	}
 }
 
@@ -76,7 +76,7 @@ func checkDigest(c *node.Call, o keyring.Options, input []byte, err error) error
 	switch {
 	case cause == "":
 	case err == nil:
-		warn(c, cause)
+		c.Warn(cause)
 	case errors.Is(err, keyring.ErrDigestLength):
 		return fmt.Errorf("%w; %s", err, cause)
 	}

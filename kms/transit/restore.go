@@ -69,7 +69,7 @@ func (s *Service) RestoreKey(ctx context.Context, c *node.Call, ref KeyRef, req 
 		return KeyInfo{}, err
 	}
 	if k, ok := result.(*keystate.Key); ok {
-		c.Warnings = append(append(c.Warnings, restoredKeyWarnings(k)...), warnings...)
+		c.Warn(append(restoredKeyWarnings(k), warnings...)...)
 		if own == nil {
 			WarnOfLostName(c, k.Mount, k.Name)
 		}

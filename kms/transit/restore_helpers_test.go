@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/transit"
@@ -98,7 +99,7 @@ func (vaultRoad) ref(name string) transit.KeyRef { return transit.KeyRef{Mount: 
 func (n vaultRoad) restore(name, backup string, force bool) (transit.KeyInfo, string, error) {
 	c := n.RootCall(strings.TrimSuffix("transit/restore/"+name, "/"))
 	k, err := n.Transit.RestoreKey(n.T.Context(), c, n.ref(name), wire.KeyRestoreRequest{Backup: wire.KeyBackupOf([]byte(backup)), Force: wire.BoolOf(force)})
-	return k, strings.Join(c.Warnings, "\n"), err
+	return k, strings.Join(c.Warned(errs.Normal), "\n"), err
 }
 
 func (n vaultRoad) mustRestore(name, backup string, force bool) (transit.KeyInfo, string) {

@@ -54,7 +54,7 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 		return out, errs.Errorf(errs.BadRequest, "invalid marshaling type %s; %s", stateerr.Quote(o.Marshaling), algname.Advice(o.Marshaling, []string{wire.MarshalingASN1, wire.MarshalingJWS}))
 	}
 	if out.Salt == keyring.SaltAuto && o.Salt != "" && o.Salt != "auto" && k.Type.RSA() && !out.PKCS1v15 {
-		warn(c, zeroSalt)
+		c.Warn(zeroSalt)
 	}
 	warnOfSignOptions(c, k.Type, out)
 	return out, nil

@@ -69,22 +69,22 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 			return &state.RevokeWrapped{TakeWrapped: state.TakeWrapped{Hash: e.Hash}}, nil
 		}
 		if ref.Accessor != "" && ref.MayBeGone {
-			c.Warnings = append(c.Warnings, auth.NothingRevoked)
+			c.Warn(auth.NothingRevoked)
 			return nil, nil
 		}
 		if ref.Accessor != "" {
 			return nil, s.node.AfterBarrier(ctx, c, errAccessor)
 		}
 		if _, ours := ref.Token.WrappingExpiry(c.View.Cluster.TokenKey); !ours {
-			c.Warnings = append(c.Warnings, "nothing was revoked: the token is incomplete or not from this cluster")
+			c.Warn("nothing was revoked: the token is incomplete or not from this cluster")
 		} else {
-			c.MinorWarnings = append(c.MinorWarnings, "nothing was revoked: the wrapping token had already expired or been used")
+			c.WarnMinor("nothing was revoked: the wrapping token had already expired or been used")
 		}
 		return nil, nil
 	})
 	if proposed && errors.Is(err, errs.TokenNotFound) { // the token was used or expired meanwhile
 		if err = nil; ref.MayBeGone {
-			c.Warnings = append(c.Warnings, auth.NothingRevoked)
+			c.Warn(auth.NothingRevoked)
 		} else if ref.Accessor != "" {
 			err = errAccessor
 		}

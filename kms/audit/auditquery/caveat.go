@@ -109,7 +109,7 @@ func (f *fanout) checkHashes() {
 // resolveKIDs resolves the kids of the filter and of its exclusions.
 func (f *fanout) resolveKIDs() {
 	if n := resolveKID(f.call, &f.filter); f.filter.KID != "" && n != 1 && f.query.after == "" {
-		f.call.Warnings = append(f.call.Warnings, fmt.Sprintf("%d key versions have this kid now", n))
+		f.call.Warnf("%d key versions have this kid now", n)
 	}
 	f.filter.Exclude = slices.Clone(f.filter.Exclude) // the query's are part of the cursor's fingerprint
 	for i := range f.filter.Exclude {

@@ -52,7 +52,7 @@ func claimSpellings(text string) [][]byte {
 // whether there are any.
 func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 	if slices.Contains([]string{"iss", "iat", "nbf", "exp", "jti", "client_id"}, claim) {
-		c.Warnings = append(c.Warnings, "the claim "+claim+" is never hashed: search by key, time, jti or application")
+		c.Warn("the claim " + claim + " is never hashed: search by key, time, jti or application")
 		return true
 	}
 	var names []string
@@ -65,7 +65,7 @@ func warnOfUnhashedClaim(c *node.Call, issuer, claim string) bool {
 		}
 	})
 	if len(names) > 0 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("the hash misses the tokens of profiles that record this claim in clear, such as %q: "+
+		c.Warn(fmt.Sprintf("the hash misses the tokens of profiles that record this claim in clear, such as %q: "+
 			"search by key, and select them by the field claims", names[0]))
 	}
 	return len(names) > 0

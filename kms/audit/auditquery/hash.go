@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
-	"fmt"
 	"maps"
 	"math"
 	"path"
@@ -96,7 +95,7 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 		}
 		if room := search.MaxHashes - len(legacy); len(out.Hashes) > room {
 			out.Hashes, out.Incomplete = out.Hashes[:room], true
-			c.Warnings = append(c.Warnings, "too many mounts have had a key with this name, so the hashes miss the records of some; name the operation")
+			c.Warn("too many mounts have had a key with this name, so the hashes miss the records of some; name the operation")
 		}
 		out.Hashes = append(out.Hashes, legacy...)
 		out.Incomplete = req.Claim != "" && warnOfUnhashedClaim(c, req.Key, req.Claim) || out.Incomplete
@@ -205,7 +204,7 @@ func mountsOfKey(c *node.Call, path, key string) ([]*mounts.Mount, error) {
 		return []*mounts.Mount{current}, nil
 	}
 	if len(there) > 1 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%d mounts at this path have had a key with this name; the hashes are those of all", len(there)))
+		c.Warnf("%d mounts at this path have had a key with this name; the hashes are those of all", len(there))
 	}
 	left := func(m *mounts.Mount) int64 {
 		if m == current {

@@ -77,7 +77,7 @@ func TestClaimsWithoutHashesWarn(t *testing.T) {
 	for claim, want := range map[string]string{"sub": `"open"`, "jti": "search by", "client_id": "search by", "aud": ""} {
 		c := n.RootCall("sys/audit-hash")
 		_, err := n.AuditQuery.Hash(t.Context(), c, wire.AuditHashRequest{Key: "acme", Claim: claim, Input: wire.BytesOf([]byte("x"))})
-		if got := strings.Join(c.Warnings, "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+		if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, %v", claim, got, err)
 		}
 	}

@@ -83,7 +83,7 @@ func (a *answer) isEmpty() bool { return len(a.Hits) == 0 && a.Counts.Total.Requ
 // in the log, so most warnings come only if nothing was found.
 func (f *fanout) explainFilters() {
 	c, filter := f.call, &f.filter
-	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
+	warn := c.Warnf
 	if len(filter.WhoRoles) > 0 {
 		warn("who finds the logins of a role, but not the requests of its tokens; " +
 			"ask by their accessors, which the logins have in fields.new_accessor, or by the role's application")

@@ -85,7 +85,7 @@ func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
 	} {
 		call := n.RootCall("sys/audit/count")
 		out, err := n.AuditQuery.Count(t.Context(), call, c.query)
-		warnings := strings.Join(call.Warnings, "\n")
+		warnings := strings.Join(call.Warned(errs.Normal), "\n")
 		if err != nil || out.Total.Requests != c.requests || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" {
 			t.Errorf("%s: %d requests, %q, %v", c.query, out.Total.Requests, warnings, err)
 		}

@@ -2,7 +2,6 @@ package auditquery
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -100,7 +99,7 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 // warnOfUnknownKey keeps a misspelled name from passing for an unused key. It is no error, because
 // records outlive their keys and mounts. Either name may be "".
 func warnOfUnknownKey(c *node.Call, mount, name string) {
-	warn := func(format string, args ...any) { c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...)) }
+	warn := c.Warnf
 	switch m, with := c.View.Mounts().At(mount+"/"), mountsWith(c, name); {
 	case mount != "" && m == nil && !mountpath.Reserved(mount):
 		warn("nothing is mounted at %s now%s", quote(mount), otherMeaning(c, mount))

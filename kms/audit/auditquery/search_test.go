@@ -117,8 +117,8 @@ func TestKIDFindsBatchesAndUnknownNamesWarn(t *testing.T) {
 	for query, items := range map[string]int64{"kid=" + n.Latest("web").KID: 2, "key=web": 2, "kid=other": 0, "key=wbe": 0} {
 		c := n.RootCall("sys/audit/count")
 		out, err := n.AuditQuery.Count(t.Context(), c, "operation=transit/sign&"+query)
-		if err != nil || out.Total.Items != items || (len(c.Warnings) > 0) != (items == 0) {
-			t.Errorf("%s: %+v, %v, %v", query, out.Total, c.Warnings, err)
+		if err != nil || out.Total.Items != items || (len(c.Warned(errs.Normal)) > 0) != (items == 0) {
+			t.Errorf("%s: %+v, %v, %v", query, out.Total, c.Warned(errs.Normal), err)
 		}
 	}
 }

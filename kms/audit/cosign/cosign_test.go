@@ -24,6 +24,7 @@ import (
 	"github.com/signet-kms/signet/audit/witness"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/audit/checkpoint"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 )
@@ -116,11 +117,11 @@ func (n testNode) until(warning string) wire.AuditLog {
 		c := n.RootCall("sys/audit-log/checkpoint")
 		out, err := n.Proof.Checkpoint(n.T.Context(), c, struct{}{})
 		n.Succeeds(err)
-		if l := out.Logs[0]; l.Why == "" && (warning == "" && c.Warnings == nil || warning != "" && len(c.Warnings) == 1 && strings.Contains(c.Warnings[0], warning)) {
+		if l := out.Logs[0]; l.Why == "" && (warning == "" && c.Warned(errs.Normal) == nil || warning != "" && len(c.Warned(errs.Normal)) == 1 && strings.Contains(c.Warned(errs.Normal)[0], warning)) {
 			return l
 		}
 		if time.Now().After(deadline) {
-			n.T.Fatalf("the warnings are %q, want %q", c.Warnings, warning)
+			n.T.Fatalf("the warnings are %q, want %q", c.Warned(errs.Normal), warning)
 		}
 	}
 }

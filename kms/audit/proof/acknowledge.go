@@ -44,7 +44,7 @@ func (s *Service) Acknowledge(ctx context.Context, c *node.Call, req wire.AuditA
 			if f, ok := findings[number]; !ok {
 				return nil, errs.Errorf(errs.BadRequest, "there is no finding %d; 'signet audit verify' shows them", number)
 			} else if f.Acknowledged != nil {
-				c.Warnings = append(c.Warnings, fmt.Sprintf("finding %d was acknowledged before, and keeps its first reason", number))
+				c.Warnf("finding %d was acknowledged before, and keeps its first reason", number)
 			}
 		}
 		a.Note("findings", strings.Trim(fmt.Sprint(req.Findings), "[]"))

@@ -38,7 +38,7 @@ func (s *Service) logs(ctx context.Context, c *node.Call, op node.Operation, q l
 		}
 		for _, l := range out.Logs {
 			if q.Checkpoint && l.State == wire.AuditTreeActive {
-				c.Warnings = append(c.Warnings, cosign.Warnings(l.NodeID, l.Witnesses)...)
+				c.Warn(cosign.Warnings(l.NodeID, l.Witnesses)...)
 			}
 		}
 		return err

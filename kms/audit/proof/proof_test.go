@@ -165,8 +165,8 @@ func TestAcknowledgingEndsOnlyTheAlarm(t *testing.T) {
 	for warnings, reason := range []string{"first", "second"} {
 		c := n.RootCall("sys/audit-log/acknowledge")
 		n.Succeeds(n.Proof.Acknowledge(t.Context(), c, wire.AuditAcknowledgeRequest{Findings: []uint64{number}, Reason: reason}))
-		if v := verify(n).Logs[0]; len(c.Warnings) != warnings || len(v.Problems) != 1 || len(v.Findings) != 1 || v.Findings[0].Acknowledged.Reason != "first" {
-			t.Errorf("%s: warnings %q, %+v", reason, c.Warnings, v)
+		if v := verify(n).Logs[0]; len(c.Warned(errs.Normal)) != warnings || len(v.Problems) != 1 || len(v.Findings) != 1 || v.Findings[0].Acknowledged.Reason != "first" {
+			t.Errorf("%s: warnings %q, %+v", reason, c.Warned(errs.Normal), v)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (s *Service) Receipt(ctx context.Context, c *node.Call, req wire.AuditRecei
 		case answer.Contradicted != "":
 			return errs.Errorf(errs.AuditContradicted, "seq %d of node %s %s; run 'signet audit verify'", req.Seq, req.Node, answer.Contradicted)
 		}
-		c.Warnings = append(c.Warnings, cosign.Warnings(req.Node, answer.Witnesses)...)
+		c.Warn(cosign.Warnings(req.Node, answer.Witnesses)...)
 		return nil
 	})
 	return out, err

@@ -118,7 +118,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.LoginRequest
 			return nil, err
 		}
 		if found.secret == nil && req.SecretID.Reveal() != "" {
-			c.Warnings = append(c.Warnings, "secret_id was not checked: the role's bind_secret_id is false")
+			c.Warn("secret_id was not checked: the role's bind_secret_id is false")
 		}
 		return found.login(c), nil
 	})

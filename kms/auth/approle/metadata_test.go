@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/auth/approle"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 )
 
@@ -59,8 +60,8 @@ func TestClientCannotChooseOwnSecretIDMetadata(t *testing.T) {
 			if c.tenant == "b" {
 				want = asked
 			}
-			if fmt.Sprint(info.Metadata) != fmt.Sprint(want) || (len(call.Warnings) > 0) != (c.tenant == "a" && asked != nil) {
-				t.Errorf("%s created a secret id for %s with %v: got %v, warnings %q", c.by, c.role, asked, info.Metadata, call.Warnings)
+			if fmt.Sprint(info.Metadata) != fmt.Sprint(want) || (len(call.Warned(errs.Normal)) > 0) != (c.tenant == "a" && asked != nil) {
+				t.Errorf("%s created a secret id for %s with %v: got %v, warnings %q", c.by, c.role, asked, info.Metadata, call.Warned(errs.Normal))
 			}
 			if _, login, err := n.Login(ids[c.role], secret.Reveal()); err != nil || login.Meta["tenant"] != want["tenant"] || login.Meta["role_name"] != c.role {
 				t.Errorf("%s: the login has %v, %v", c.role, login.Meta, err)

@@ -74,7 +74,7 @@ func (s *Service) putRole(ctx context.Context, c *node.Call, op node.Operation, 
 			}
 		}
 		role := *from
-		auth.WarnOfFractions(&c.MinorWarnings, &req)
+		c.WarnMinor(auth.FractionWarnings(&req)...)
 		if err := s.apply(ctx, c, a, &role, &req); err != nil {
 			return nil, err
 		}
@@ -108,9 +108,9 @@ func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, ro
 	}
 	switch m := mountOf(c, role); {
 	case role.NoSecretID && (role.SecretTTL != 0 || role.SecretUses != 0):
-		c.MinorWarnings = append(c.MinorWarnings, "secret_id_ttl and secret_id_num_uses have no effect while bind_secret_id is false")
+		c.WarnMinor("secret_id_ttl and secret_id_num_uses have no effect while bind_secret_id is false")
 	case clock.Seconds(role.SecretTTL) > auth.LongestTTL(m):
-		c.MinorWarnings = append(c.MinorWarnings, auth.CutByMount("secret_id_ttl", clock.Seconds(role.SecretTTL), m))
+		c.WarnMinor(auth.CutByMount("secret_id_ttl", clock.Seconds(role.SecretTTL), m))
 	}
 	t := tokenSettings(role)
 	err = s.auth.ChangeRole(ctx, c, a, mountOf(c, role), &t, auth.RoleRequest{

@@ -89,7 +89,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 			record.Uses = *req.Uses
 		}
 		if m := mountOf(c, r); clock.Seconds(record.TTL) > auth.LongestTTL(m) {
-			c.Warnings = append(c.Warnings, auth.CutByMount("the secret id's TTL", clock.Seconds(record.TTL), m))
+			c.Warn(auth.CutByMount("the secret id's TTL", clock.Seconds(record.TTL), m))
 			record.TTL = int64(auth.LongestTTL(m) / time.Second)
 		}
 		if record.TTL != 0 {
@@ -105,7 +105,7 @@ func (s *Service) CreateSecretID(ctx context.Context, c *node.Call, role string,
 		return credential.SecretIDText{}, SecretIDInfo{}, err
 	}
 	if req.Custom != nil && record.Role != "" && c.View.Grants.HasSecretsOf(record.Role) {
-		c.Warnings = append(c.Warnings, "this secret id is also the secret of an OAuth client, whose name is public, and only a rate limit by address bounds guesses at it: use a generated secret id, unless this one is as random")
+		c.Warn("this secret id is also the secret of an OAuth client, whose name is public, and only a rate limit by address bounds guesses at it: use a generated secret id, unless this one is as random")
 	}
 	return text, secretInfo(&record), nil
 }
@@ -251,7 +251,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 		a.Record.Fields = map[string]string{"role": role}
 		id, err := s.findSecretID(c, role, ref, 0) // passing 0 as the current time skips the expiry check, which a fast clock could get wrong
 		if ref.MayBeGone && auth.IsGone(err) {
-			c.Warnings = append(c.Warnings, "nothing was destroyed: "+err.Error())
+			c.Warn("nothing was destroyed: " + err.Error())
 			return nil, nil
 		}
 		if err != nil {
@@ -262,7 +262,7 @@ func (s *Service) DestroySecretID(ctx context.Context, c *node.Call, role string
 			if cause := credential.Misplaced(ref.Text.Reveal(), credential.FormSecretID); cause != "" {
 				warning += "; the value " + cause
 			}
-			c.MinorWarnings = append(c.MinorWarnings, warning)
+			c.WarnMinor(warning)
 			return nil, nil
 		}
 		a.Record.Fields["secret_id_accessor"] = id.Accessor

@@ -167,7 +167,7 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 			return errs.Errorf(errs.BadRequest, "failed to parse CRL: %v", err)
 		}
 		if old, err := parseCRL(crls[name]); err == nil && list.TBS.ThisUpdate.Before(old.TBS.ThisUpdate) {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("the CRL of %s is older than the one that it replaces, of %s",
+			c.Warn(fmt.Sprintf("the CRL of %s is older than the one that it replaces, of %s",
 				list.TBS.ThisUpdate.UTC().Format(time.RFC3339), old.TBS.ThisUpdate.UTC().Format(time.RFC3339)))
 		}
 		crls[name] = der
@@ -179,7 +179,7 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 			return errs.Errorf(errs.BadRequest, "the mount's CRLs would have %d KiB as DER, and the limit is %d; have the CA drop expired certificates, or give it a mount of its own", size>>10, maxCRLBytes>>10)
 		}
 		if next := list.TBS.NextUpdate; !next.IsZero() && next.Before(time.Unix(0, c.Now())) {
-			c.Warnings = append(c.Warnings, "the CRL is in force, but a newer one was due at "+next.UTC().Format(time.RFC3339))
+			c.Warn("the CRL is in force, but a newer one was due at " + next.UTC().Format(time.RFC3339))
 		}
 		return nil
 	})
@@ -211,7 +211,7 @@ func (s *Service) changeCRLs(ctx context.Context, c *node.Call, name, operation 
 			}
 		}
 		if freed > 0 {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("no CRL lists %d of the revoked certificates any more: they can log in again, unless they have expired", freed))
+			c.Warnf("no CRL lists %d of the revoked certificates any more: they can log in again, unless they have expired", freed)
 		}
 		return nil
 	})

@@ -96,8 +96,8 @@ func TestCRLIsRefusedOrWarnedOf(t *testing.T) {
 	entry := pkix.RevokedCertificate{SerialNumber: new(big.Int).Lsh(big.NewInt(1), 150), RevocationTime: time.Unix(0, 0).UTC()}
 	large, c := version1(t, "Root", slices.Repeat([]pkix.RevokedCertificate{entry}, 12000)...), f.RootCall("auth/mtls/crls/large")
 	f.Succeeds(f.CertAuth.WriteCRL(t.Context(), c, "large", wire.CRLRequest{CRL: wire.StringOf(large)}))
-	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "a newer one was due") {
-		t.Errorf("warnings: %q", c.Warnings)
+	if len(c.Warned(errs.Normal)) != 1 || !strings.Contains(c.Warned(errs.Normal)[0], "a newer one was due") {
+		t.Errorf("warnings: %q", c.Warned(errs.Normal))
 	}
 	entry.Extensions = []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 29}}}
 	for text, want := range map[string]string{

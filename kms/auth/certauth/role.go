@@ -139,18 +139,21 @@ func isOID(text string) bool {
 // warnOfRule warns of a role that admits fewer or more clients than it seems to.
 func warnOfRule(c *node.Call, r *authstate.CertRule, trusted anchors, req *wire.CertRoleRequest) {
 	if slices.ContainsFunc(r.Names, func(name string) bool { return strings.Contains(name, "://") }) {
-		c.Warnings = append(c.Warnings, "allowed_names is compared with no URI; put a SPIFFE id into allowed_uri_sans")
+		c.Warn("allowed_names is compared with no URI; put a SPIFFE id into allowed_uri_sans")
 	}
 	for _, cert := range append([]*x509.Certificate{trusted.pinned}, trusted.cas...) {
 		if cert != nil && cert.NotAfter.Before(time.Unix(0, c.Now())) {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("the certificate of %q expired at %s, and admits nobody", cert.Subject, cert.NotAfter.Format(time.RFC3339)))
+			c.Warnf("the certificate of %q expired at %s, and admits nobody", cert.Subject, cert.NotAfter.Format(time.RFC3339))
 		}
 	}
 	constrained := slices.ContainsFunc(nameConstraints(r, &x509.Certificate{}), func(n nameConstraint) bool { return n.allowed != nil })
 	if trusted.pinned == nil && !constrained && r.RequiredExtensions == nil {
-		c.MinorWarnings = append(c.MinorWarnings, "the role admits every client certificate of its CA; "+
+		severity := errs.Minor
+		if meantToConstrain(req) {
+			severity = errs.NeedsAction
+		}
+		c.WarnAs(severity, "the role admits every client certificate of its CA; "+
 			"narrow it with allowed_common_names, allowed_dns_sans or allowed_uri_sans")
-		c.NeedsAction = meantToConstrain(req)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestRoleIsRefusedOrWarnedOf(t *testing.T) {
 		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "c2VjcmV0")) {
 			t.Errorf("%s: %v, want %q", c.field, err, c.refusal)
 		}
-		if got := strings.Join(slices.Concat(call.Warnings, call.MinorWarnings), "; "); !strings.Contains(got, c.warning) {
+		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
 			t.Errorf("%s: warnings %q, want %q", c.field, got, c.warning)
 		}
 	}

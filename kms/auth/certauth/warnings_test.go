@@ -7,13 +7,14 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
 // wantWarning checks that a call's warnings have text, or that there are none if that is "".
 func wantWarning(t *testing.T, c *node.Call, err error, text string) {
 	t.Helper()
-	if got := strings.Join(c.Warnings, "\n"); err != nil || (got == "") != (text == "") || !strings.Contains(got, text) {
+	if got := strings.Join(c.Warned(errs.Normal), "\n"); err != nil || (got == "") != (text == "") || !strings.Contains(got, text) {
 		t.Errorf("got %v and %q, want %q", err, got, text)
 	}
 }
@@ -46,8 +47,8 @@ func TestEmptyConstraintNeedsAction(t *testing.T) {
 	} {
 		c.body["certificate"] = f.ca.PEM()
 		call, err := f.writeRole("r"+strconv.Itoa(i), c.body)
-		if wantWarning(t, call, err, ""); call.NeedsAction != c.needsAction {
-			t.Errorf("case %d: NeedsAction is %t, with the warnings %q", i, call.NeedsAction, call.MinorWarnings)
+		if wantWarning(t, call, err, ""); (call.Warned(errs.NeedsAction) != nil) != c.needsAction {
+			t.Errorf("case %d: NeedsAction is %t, with the warnings %q", i, call.Warned(errs.NeedsAction) != nil, call.Warned(errs.Minor, errs.NeedsAction))
 		}
 	}
 }

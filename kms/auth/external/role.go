@@ -91,7 +91,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		if err := change(a, m, &r); err != nil {
 			return nil, err
 		}
-		auth.WarnOfFractions(&c.MinorWarnings, &req)
+		c.WarnMinor(auth.FractionWarnings(&req)...)
 		t := tokenSettings(&r)
 		err := x.auth.ChangeRole(ctx, c, a, m, &t, auth.RoleRequest{
 			Application: req.Application, Policies: req.TokenPolicies, NoDefault: req.TokenNoDefaultPolicy, TokenType: req.TokenType, TokenCIDRs: req.TokenBoundCIDRs,
@@ -99,7 +99,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 		})
 		r.Application, r.Policies, r.NoDefault, r.TokenType, r.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
 		r.Uses, r.TTL, r.MaxTTL, r.ExplicitMax, r.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
-		c.Warnings = append(c.Warnings, widening(old, &r, bindings)...)
+		c.Warn(widening(old, &r, bindings)...)
 		end := err == nil && narrows(old, &r, bindings) && endsUnproven(c, m, name)
 		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old), EndUnproven: end}, err
 	})

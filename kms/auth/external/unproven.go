@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
@@ -20,13 +21,12 @@ func endsUnproven(c *node.Call, m *mounts.Mount, role string) bool {
 	if n == 0 {
 		return false
 	}
-	c.NeedsAction = true
 	if c.View.Membership.Level < stored.Release06Level {
-		c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("this change doesn't stop the renewal of tokens that an earlier release issued "+
+		c.WarnAs(errs.NeedsAction, fmt.Sprintf("this change doesn't stop the renewal of tokens that an earlier release issued "+
 			"(%d found), because not every node is upgraded; revoke them with: signet token revoke --path %s", n, m.LoginPath()))
 		return false
 	}
-	c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("tokens that an earlier release issued (%d found) can no longer be renewed, "+
+	c.WarnAs(errs.NeedsAction, fmt.Sprintf("tokens that an earlier release issued (%d found) can no longer be renewed, "+
 		"because Signet can't check them against this change; their holders must log in again", n))
 	return true
 }

@@ -85,7 +85,7 @@ func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, c
 	err := i.Keys.Check(ctx)
 	if config.DiscoveryURL == "" {
 		if err != nil {
-			c.Warnings = append(c.Warnings, "logins fail until the keys can be fetched: "+outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
+			c.Warn("logins fail until the keys can be fetched: " + outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
 		}
 		return nil
 	}
@@ -94,7 +94,7 @@ func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, c
 	failing := "logins fail until the keys can be fetched"
 	if err == nil {
 		if p, _ := i.Keys.Provider(ctx); p != nil && config.Issuer != "" && config.Issuer != p.Issuer {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, "+
+			c.Warn(fmt.Sprintf("'bound_issuer' is %.200q, but the discovery document names the issuer %.200q, "+
 				"whose tokens are then refused; leave 'bound_issuer' out", config.Issuer, gate.Scrub(p.Issuer)))
 		}
 		if config.ClientID != "" {
@@ -108,7 +108,7 @@ func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, c
 	cause := outbound.NameCA(gate.Scrub(err.Error()), "oidc_discovery_ca_pem")
 	switch {
 	case known:
-		c.Warnings = append(c.Warnings, "every node has dropped the issuer's old keys, and "+failing+": "+cause)
+		c.Warn("every node has dropped the issuer's old keys, and " + failing + ": " + cause)
 		return nil
 	case old != nil:
 		cause += "; the old settings and keys are still in use: to drop the keys, write the current settings again"

@@ -58,7 +58,7 @@ func decode[Req any](objects ...object) (req Req) {
 func (m *method) tryConfig(body ...object) (warnings []string, err error) {
 	c := m.RootCall(m.path + "config")
 	err = m.WriteConfig(m.T.Context(), c, decode[wire.JWTAuthConfigRequest](body...))
-	return c.Warnings, err
+	return c.Warned(errs.Normal), err
 }
 
 func (m *method) configure(body ...object) {
@@ -70,7 +70,7 @@ func (m *method) configure(body ...object) {
 func (m *method) tryRole(name string, body ...object) (warnings []string, err error) {
 	c := m.RootCall(m.path + "role/" + name)
 	err = m.Service.WriteRole(m.T.Context(), c, name, decode[wire.JWTRoleRequest](body...))
-	return c.Warnings, err
+	return c.Warned(errs.Normal), err
 }
 
 // jobRole is a role that admits the issuer's default token.

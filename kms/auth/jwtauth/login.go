@@ -27,7 +27,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.JWTLoginRequ
 // Explain reports which rules of a role a JWT meets; see [external.Method.Explain].
 func (s *Service) Explain(ctx context.Context, c *node.Call, req wire.ExplainLoginRequest) (*wire.LoginExplanation, error) {
 	if req.Certificate.Value != "" {
-		c.Warnings = append(c.Warnings, "'certificate' has no effect: this auth method takes 'jwt'")
+		c.Warn("'certificate' has no effect: this auth method takes 'jwt'")
 	}
 	return s.Method.Explain(c, s.verifyJWT(ctx, req.Role.Value, req.JWT))
 }

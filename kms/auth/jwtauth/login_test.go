@@ -215,7 +215,7 @@ func TestExplanationGoesOnAfterAFailure(t *testing.T) {
 		c := m.RootCall(m.path + "explain")
 		out, err := m.Service.Explain(t.Context(), c, decode[wire.ExplainLoginRequest](object{"role": "r"}, body))
 		m.Succeeds(err)
-		return out, c.Warnings
+		return out, c.Warned(errs.Normal)
 	}
 	out, _ := explain(object{"jwt": withHeader(token, `{"alg":"ES256"}`)})
 	var got []string

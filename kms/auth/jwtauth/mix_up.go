@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/auth/external"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
@@ -43,8 +44,7 @@ func (s *Service) warnOfSharedRedirectURI(c *node.Call, config *authstate.JWTCon
 		for _, role := range c.View.ExternalRoles(m) {
 			at := slices.IndexFunc(r.RedirectURIs, func(uri string) bool { return role.JWT.OIDC && mayRedirect(role.JWT, uri) })
 			if at >= 0 && s.MayReadRole(c, m, role) {
-				c.NeedsAction = true
-				c.MinorWarnings = append(c.MinorWarnings, fmt.Sprintf("the role %s at %s uses another provider and also allows the redirect URI %.200q; "+
+				c.WarnAs(errs.NeedsAction, fmt.Sprintf("the role %s at %s uses another provider and also allows the redirect URI %.200q; "+
 					"one provider can then intercept the other's logins, unless both send iss (RFC 9207) and people use signet login, not vault login",
 					role.ShortName(), m.Name(), r.RedirectURIs[at]))
 				return

@@ -79,7 +79,8 @@ func (s *Service) AuthURL(ctx context.Context, c *node.Call, req wire.OIDCAuthUR
 		}
 	})
 	if noURL && errors.Is(err, errs.LoginRefused) && !errs.IsStale(err) {
-		c.Warnings, err = append(c.Warnings, err.Error()), nil
+		c.Warn(err.Error())
+		err = nil
 	}
 	return out, err
 }
@@ -179,7 +180,7 @@ func (s *Service) Callback(ctx context.Context, c *node.Call, req wire.OIDCCallb
 		// As in Vault, userinfo wins over the ID token, and a login goes on without it.
 		if info, err := r.userinfo(ctx, c.Source(), v.claims.text("sub")); err != nil {
 			v.remark = "; userinfo was not used: " + err.Error()
-			c.Warnings = append(c.Warnings, "the provider's userinfo could not be used, so only the claims of the ID token count")
+			c.Warn("the provider's userinfo could not be used, so only the claims of the ID token count")
 		} else {
 			maps.Copy(v.claims, info)
 		}

@@ -64,8 +64,8 @@ func TestAuthURL(t *testing.T) {
 		refused = append(refused, object{"redirect_uri": uri})
 	}
 	for _, body := range refused {
-		if text, c, err := m.authURL(body); text != "" || err != nil || len(c.Warnings) != 1 || c.RefusalFields["cause"] == "" {
-			t.Errorf("%v: %q, %v, %q", body, text, err, c.Warnings)
+		if text, c, err := m.authURL(body); text != "" || err != nil || len(c.Warned(errs.Normal)) != 1 || c.RefusalFields["cause"] == "" {
+			t.Errorf("%v: %q, %v, %q", body, text, err, c.Warned(errs.Normal))
 		}
 	}
 	for _, field := range []string{"role", "redirect_uri", "client_nonce"} {
@@ -107,8 +107,8 @@ func TestChecksOfTheIDToken(t *testing.T) {
 		m.role("person", personRole(), c.role)
 		m.issuer.SetPerson(c.idToken, c.userinfo)
 		o := m.callback(m.consent())
-		if m.want(fmt.Sprint(i, c), o, c.cause, ""); (c.userinfo["sub"] != nil) != strings.Contains(fmt.Sprint(o.call.Warnings), "userinfo") {
-			t.Errorf("%d: the warnings are %q", i, o.call.Warnings)
+		if m.want(fmt.Sprint(i, c), o, c.cause, ""); (c.userinfo["sub"] != nil) != strings.Contains(fmt.Sprint(o.call.Warned(errs.Normal)), "userinfo") {
+			t.Errorf("%d: the warnings are %q", i, o.call.Warned(errs.Normal))
 		}
 	}
 }
@@ -223,7 +223,7 @@ func TestARedirectURIOfTwoProvidersGetsAWarning(t *testing.T) {
 	warns := func(uri string) bool {
 		c := partner.RootCall(partner.path + "role/person")
 		partner.Succeeds(partner.Service.WriteRole(t.Context(), c, "person", decode[wire.JWTRoleRequest](personRole(), object{"allowed_redirect_uris": uri})))
-		return c.NeedsAction && strings.Contains(fmt.Sprint(c.MinorWarnings), "the role person at auth/ci uses another provider")
+		return (c.Warned(errs.NeedsAction) != nil) && strings.Contains(fmt.Sprint(c.Warned(errs.Minor, errs.NeedsAction)), "the role person at auth/ci uses another provider")
 	}
 	if !warns("http://localhost:1/oidc/callback") || warns("https://signet.example/partner") {
 		t.Error("want a warning for the shared URI, and for no other")

@@ -185,10 +185,10 @@ func TestNarrowingWarnsOfTokensOfAnEarlierRelease(t *testing.T) {
 		st.Membership.Level = level
 		c.View = c.View.WithState(&st)
 		m.Succeeds(m.WriteConfig(t.Context(), c, decode[wire.JWTAuthConfigRequest](m.issuer.Config(), object{"bound_issuer": issuer})))
-		if c.NeedsAction != (len(c.MinorWarnings) != 0) {
-			t.Errorf("NeedsAction is %t, with the warnings %q", c.NeedsAction, c.MinorWarnings)
+		if (c.Warned(errs.NeedsAction) != nil) != (len(c.Warned(errs.Minor, errs.NeedsAction)) != 0) {
+			t.Errorf("NeedsAction is %t, with the warnings %q", c.Warned(errs.NeedsAction) != nil, c.Warned(errs.Minor, errs.NeedsAction))
 		}
-		return strings.Join(c.MinorWarnings, "\n")
+		return strings.Join(c.Warned(errs.Minor, errs.NeedsAction), "\n")
 	}
 	m.role("r", jobRole())
 	m.login("r", m.issuer.Token(nil))

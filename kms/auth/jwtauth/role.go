@@ -68,7 +68,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		if err := errs.First(compiled.err, checkRule(&r, compiled), checkMappings(r.Mappings), checkRedirectURIs(r.RedirectURIs)); err != nil {
 			return err
 		}
-		c.Warnings = append(c.Warnings, warningsOf(&r, compiled)...)
+		c.Warn(warningsOf(&r, compiled)...)
 		a.Note("role_type", roleType(&r))
 		role.JWT = &r
 		if config := c.View.ExternalConfig(m); config != nil {
@@ -114,7 +114,7 @@ func warnOfPublicIssuer(c *node.Call, config *authstate.JWTConfig, roles ...*aut
 		if !slices.ContainsFunc(compile(r).bounds, func(b bound) bool {
 			return slices.Contains(owners, strings.TrimPrefix(b.claim, "/")) && !slices.ContainsFunc(b.texts, anyOwner)
 		}) {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("the role %s binds no repository, project, owner or subject, and anybody can get tokens of %s: add %s to 'bound_claims'", role.ShortName(), issuer, owners[0]))
+			c.Warnf("the role %s binds no repository, project, owner or subject, and anybody can get tokens of %s: add %s to 'bound_claims'", role.ShortName(), issuer, owners[0])
 		}
 	}
 }

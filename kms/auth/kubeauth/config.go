@@ -94,22 +94,25 @@ const shortReviewerLife = 30 * 24 * time.Hour
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.
 func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig) {
 	if k.Issuer != "" && !k.CheckIssuer {
-		c.MinorWarnings = append(c.MinorWarnings, "issuer has no effect unless disable_iss_validation is false")
+		c.WarnMinor("issuer has no effect unless disable_iss_validation is false")
 	}
 	if k.Issuer == "" && k.CheckIssuer { // as Terraform sends it by default
-		c.MinorWarnings = append(c.MinorWarnings, "disable_iss_validation = false has no effect without issuer; the API server accepts only its own issuers")
+		c.WarnMinor("disable_iss_validation = false has no effect without issuer; the API server accepts only its own issuers")
 	}
 	if _, by := s.credentials(k, time.Unix(0, c.Now())); by.kind == byCaller {
-		warnings := &c.MinorWarnings
+		severity := errs.Minor
 		if old != nil && len(old.Reviewer) != 0 { // a write that was meant to change one field
-			warnings = &c.Warnings
+			severity = errs.Normal
 		}
-		*warnings = append(*warnings, "the mount now has no token_reviewer_jwt, and this node has no Pod token for that host, so "+callerNeeds)
+		c.WarnAs(severity, "the mount now has no token_reviewer_jwt, and this node has no Pod token for that host, so "+callerNeeds)
 	}
 	if token, err := jose.Parse(string(k.Reviewer)); err == nil {
 		if claims, err := jose.ParseClaims(token.Payload); err == nil {
-			c.MinorWarnings = append(c.MinorWarnings, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
-			c.NeedsAction = time.Unix(claims.Expires.Unix(), 0).Before(time.Unix(0, c.Now()).Add(shortReviewerLife))
+			severity := errs.Minor
+			if time.Unix(claims.Expires.Unix(), 0).Before(time.Unix(0, c.Now()).Add(shortReviewerLife)) {
+				severity = errs.NeedsAction
+			}
+			c.WarnAs(severity, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
 		}
 	}
 }

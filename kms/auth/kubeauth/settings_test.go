@@ -48,7 +48,7 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 		if (err == nil) != (c.refusal == "") || err != nil && (!says(err, errs.BadRequest, c.refusal) || strings.Contains(err.Error(), "eyJ")) {
 			t.Errorf("%v, want %q", err, c.refusal)
 		}
-		if got := strings.Join(slices.Concat(call.Warnings, call.MinorWarnings), "; "); !strings.Contains(got, c.warning) {
+		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
 			t.Errorf("warnings %q, want %q", got, c.warning)
 		}
 	}
@@ -61,8 +61,8 @@ func TestShortLivedReviewerNeedsAction(t *testing.T) {
 	f := newFixture(t)
 	for life, needsAction := range map[time.Duration]bool{time.Hour: true, 365 * 24 * time.Hour: false} {
 		c, err := f.writeConfig(object{"token_reviewer_jwt": jwt(object{"exp": time.Now().Add(life).Unix()})})
-		if err != nil || len(c.Warnings) != 0 || len(c.MinorWarnings) != 1 || c.NeedsAction != needsAction {
-			t.Errorf("%s: got %v, %q in the body, %q in a header, and NeedsAction %t", life, err, c.Warnings, c.MinorWarnings, c.NeedsAction)
+		if err != nil || len(c.Warned(errs.Normal)) != 0 || len(c.Warned(errs.Minor, errs.NeedsAction)) != 1 || (c.Warned(errs.NeedsAction) != nil) != needsAction {
+			t.Errorf("%s: got %v, %q in the body, %q in a header, and NeedsAction %t", life, err, c.Warned(errs.Normal), c.Warned(errs.Minor, errs.NeedsAction), c.Warned(errs.NeedsAction) != nil)
 		}
 	}
 }

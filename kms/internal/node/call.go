@@ -87,11 +87,9 @@ type Call struct {
 	SkipsBarrier bool
 
 	// Output for the response.
-	Warnings      []string
-	MinorWarnings []string            // warnings that are sent only if the response has a body anyway
-	NeedsAction   bool                // one of the MinorWarnings matters enough that Vault's CLI must show it
-	Replayed      bool                // the result is that of an earlier request with the same idempotency key
-	barrier       machine.BarrierWait // outcome of waiting for the call's write to take effect on every node
+	errs.Warnings
+	Replayed bool                // the result is that of an earlier request with the same idempotency key
+	barrier  machine.BarrierWait // outcome of waiting for the call's write to take effect on every node
 }
 
 // Begin starts an unauthenticated call on the current view of the state. The node must hold a

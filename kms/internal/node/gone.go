@@ -4,6 +4,6 @@ package node
 // without a response body, because scripts and Vault's clients delete twice.
 func (c *Call) WarnIfGone(gone bool, kind string) {
 	if gone {
-		c.MinorWarnings = append(c.MinorWarnings, "nothing was deleted: no "+kind+" has this name")
+		c.WarnMinor("nothing was deleted: no " + kind + " has this name")
 	}
 }

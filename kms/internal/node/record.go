@@ -108,6 +108,6 @@ func (c *Call) WarnUnrecorded(action string, err error) error {
 	if errors.Is(err, errs.OutcomeUnknown) {
 		return err
 	}
-	c.Warnings = append(c.Warnings, action+" is done, but its outcome is not in the audit log yet: "+err.Error())
+	c.Warn(action + " is done, but its outcome is not in the audit log yet: " + err.Error())
 	return nil
 }

@@ -55,7 +55,7 @@ func (s *Scheduler) runIfDue(ctx context.Context, v *replica.View, cs countdowns
 		var c *node.Call
 		if c, err = s.node.BeginAsNode("auto-rotate", "POST", "jwt/rotate/"+d.Issuer.Name); err == nil {
 			_, err = s.jwt.RotateFrom(ctx, c, d.Issuer.Name, d.Number, nil)
-			for _, warning := range c.Warnings {
+			for _, warning := range c.Warned() {
 				s.log.Warn(warning, "issuer", d.Issuer.Name)
 			}
 		}

@@ -101,10 +101,10 @@ func WarnOfOthers(c *node.Call, in any, setting string) {
 // for every field they leave unset, so warnings about those values go in a header instead.
 func warnOfValue(c *node.Call, v reflect.Value, warning string) {
 	if v.Kind() == reflect.Slice && v.Len() == 0 || v.Kind() == reflect.Struct && v.FieldByName("Value").IsZero() {
-		c.MinorWarnings = append(c.MinorWarnings, warning)
+		c.WarnMinor(warning)
 		return
 	}
-	c.Warnings = append(c.Warnings, warning)
+	c.Warn(warning)
 }
 
 // SetBool sets *to to whether from equals when, if the request has the field.

@@ -80,7 +80,7 @@ func TestConcurrentIdempotentCreatesMakeOneKey(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			kids[info.Versions[0].KID] = true
-			warnings += len(c.Warnings)
+			warnings += len(c.Warned(errs.Normal))
 		})
 	}
 	wg.Wait()

@@ -88,10 +88,10 @@ func TestLostOutcomeRecordGivesOutcomeUnknown(t *testing.T) {
 	if errs.Code(err) != "outcome_unknown" {
 		t.Fatalf("Record with a closed log: %v", err)
 	}
-	if err := c.WarnUnrecorded("the change", err); !errors.Is(err, errs.OutcomeUnknown) || len(c.Warnings) != 0 {
-		t.Errorf("lost record: %v, warnings %q", err, c.Warnings)
+	if err := c.WarnUnrecorded("the change", err); !errors.Is(err, errs.OutcomeUnknown) || len(c.Warned(errs.Normal)) != 0 {
+		t.Errorf("lost record: %v, warnings %q", err, c.Warned(errs.Normal))
 	}
-	if err := c.WarnUnrecorded("the change", errs.AuditUnavailable); err != nil || len(c.Warnings) != 1 {
-		t.Errorf("delayed record: %v, warnings %q", err, c.Warnings)
+	if err := c.WarnUnrecorded("the change", errs.AuditUnavailable); err != nil || len(c.Warned(errs.Normal)) != 1 {
+		t.Errorf("delayed record: %v, warnings %q", err, c.Warned(errs.Normal))
 	}
 }

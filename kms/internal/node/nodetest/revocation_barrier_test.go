@@ -201,8 +201,8 @@ func TestRevokeTrimsNewlineAndWarnsOfMalformedToken(t *testing.T) {
 			if err := n.Auth.RevokeToken(t.Context(), c, auth.TokenRef{Token: credential.TokenFrom(send(token.Reveal()))}, false); err != nil {
 				t.Fatal(err)
 			}
-			if there := n.Core.Replica.View().TokenByAccessor(info.Accessor) != nil; there != (len(c.Warnings) == 1) {
-				t.Errorf("%s: token exists: %t, warnings %q", name, there, c.Warnings)
+			if there := n.Core.Replica.View().TokenByAccessor(info.Accessor) != nil; there != (len(c.Warned(errs.Normal)) == 1) {
+				t.Errorf("%s: token exists: %t, warnings %q", name, there, c.Warned(errs.Normal))
 			}
 		}
 	}
