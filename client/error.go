@@ -44,6 +44,7 @@ type Error struct {
 	Path      string    // request path, without /v1/
 	Status    int       // HTTP status
 	Code      wire.Code // Signet error code; empty if the response did not come from Signet
+	Field     string    // request field that caused the error, such as "claims.required"; may be empty
 	Errors    []string  // human-readable messages; may be empty
 	RequestID string    // ID of the request in the server's audit log
 	Accessor  string    // if Code is [wire.IdempotencySpent], the accessor of the token that an earlier attempt created

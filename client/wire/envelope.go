@@ -53,6 +53,9 @@ type ErrorBody struct {
 	// Code is stable and machine-readable. It is empty only in a response from an intermediary,
 	// such as a proxy.
 	Code Code `json:"code"`
+	// Field is the name of the request field that caused the error. The names of nested fields are
+	// joined with dots, as in "claims.required". It is omitted if no single field is at fault.
+	Field string `json:"field,omitzero"`
 	// RequestID is the ID under which the request appears in the audit log.
 	RequestID string `json:"request_id"`
 	// Accessor identifies the credential that the original request created. It is set only when a
