@@ -15,6 +15,7 @@ var layers = []struct{ name, paths string }{
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
 	{"base", "kms/errs kms/clock raftstore seal audit"},
 	{"SDK", "client"},
+	{"table of operations", "audit/operation"},
 }
 
 // forbidden lists the imports that the order of layers would allow, but that must not exist.
@@ -22,12 +23,12 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/profile seal/pgp",
+		to: "api kms raftstore audit seal", toExcept: "kms/profile seal/pgp audit/operation",
 	},
 	{
 		reason: "handlers call operations, which ask the gate",
 		from:   "api", fromExcept: "api/apitest",
-		to: "kms/state raftstore audit seal",
+		to: "kms/state raftstore audit seal", toExcept: "audit/operation",
 	},
 	{
 		reason: "only operations on keys reach clear keys",
