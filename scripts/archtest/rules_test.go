@@ -13,7 +13,7 @@ var layers = []struct{ name, paths string }{
 	{"operations", "kms kms/internal/rootkey kms/internal/scheduler"},
 	{"core", "kms/internal kms/rsaimpl"},
 	{"pure", "kms/state kms/policy kms/profile kms/backup"},
-	{"base", "kms/errs kms/clock raftstore seal audit"},
+	{"base", "kms/errs kms/clock kms/settings raftstore seal audit"},
 	{"SDK", "client"},
 	{"table of operations", "audit/operation"},
 }
@@ -23,7 +23,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
 		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/offline cmd/signet/buildinfo",
-		to: "api kms raftstore audit seal", toExcept: "kms/profile seal/pgp audit/operation",
+		to: "api kms raftstore audit seal", toExcept: "kms/profile kms/settings seal/pgp audit/operation",
 	},
 	{
 		reason: "handlers call operations, which ask the gate",
