@@ -5,24 +5,27 @@ import "time"
 // ConsoleSession is the data of POST sys/console/session and sys/console/session/renew. Only the web
 // console needs it.
 type ConsoleSession struct {
-	// Session is the value for [HeaderSession]. It works only with the cookie of the same response,
-	// and is absent from a renewal.
-	Session  Secret    `json:"session,omitzero"`
-	Accessor string    `json:"accessor"`
-	Name     string    `json:"name"` // the caller's application, or its display name if it has none or is from an external login
-	Policies []string  `json:"policies"`
-	IdleAt   time.Time `json:"idle_at"` // when the session ends unless it is renewed
-	EndsAt   time.Time `json:"ends_at"` // when it ends despite renewals, unless the token that opened it is renewed too
+	// Value for the `X-Signet-Session` header. It works only together with the cookie from the same response, and is
+	// absent from a renewal.
+	Session  Secret `json:"session,omitzero"`
+	Accessor string `json:"accessor"` // Accessor of the session's token.
+	// The caller's application. It is the display name instead if the caller has no application or logged in with
+	// `jwt`, `oidc`, `kubernetes`, or `cert`.
+	Name     string    `json:"name"`
+	Policies []string  `json:"policies"` // The session's policies.
+	IdleAt   time.Time `json:"idle_at"`  // When the session expires unless it is renewed.
+	// When the session expires despite renewals. Renewing the token that opened it can postpone this time.
+	EndsAt time.Time `json:"ends_at"`
 }
 
 // ConsoleLogins is the data of GET sys/console/logins, which needs no token.
 type ConsoleLogins struct {
-	Methods []ConsoleLogin `json:"methods"` // in the order of their paths
+	Methods []ConsoleLogin `json:"methods"` // The auth methods that the console offers, sorted by path.
 }
 
 // ConsoleLogin is an auth method at which people log in through an OpenID provider.
 type ConsoleLogin struct {
-	Mount       string `json:"mount"` // the path below auth/, such as "oidc"
-	Description string `json:"description"`
-	NeedsRole   bool   `json:"needs_role"` // the mount has no default_role
+	Mount       string `json:"mount"`       // Path below `auth/`, such as `oidc`.
+	Description string `json:"description"` // The mount's description.
+	NeedsRole   bool   `json:"needs_role"`  // Whether a login must name a role, because the mount has no `default_role`.
 }

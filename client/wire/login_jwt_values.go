@@ -12,8 +12,8 @@ import (
 // ErrWantBoundClaims is returned when [BoundClaims] cannot be decoded.
 var ErrWantBoundClaims = errors.New(`want an object, or its JSON as a string, such as {"repository": "acme/shop", "ref": ["refs/heads/main"]}`)
 
-// BoundClaims maps the name of a claim, or a JSON pointer (RFC 6901), to the value that it must have,
-// or to a list of which it must have one.
+// BoundClaims maps the name of a claim, or a JSON pointer (RFC 6901), to the value that the claim must
+// have, or to a list of accepted values.
 //
 // It decodes from an object, or from a string that holds one, as command lines send it. Null decodes to
 // nil, and "" to an empty map. A number decodes to a jsontext.Value, which keeps all of its digits.
@@ -42,8 +42,9 @@ func (b *BoundClaims) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// PublicKeys is a [StringList] of keys in PEM, JWKs and JWK Sets. A string that holds a JSON object is
-// one item, in spite of its commas.
+// PublicKeys is a list of public keys, each in PEM or as a JWK or JWKS.
+//
+// It decodes like a [StringList], except that a string with a JSON object is one item despite its commas.
 type PublicKeys []string
 
 // UnmarshalJSON returns [ErrWantList] for unsupported forms.

@@ -1,51 +1,59 @@
 package wire
 
-// PolicyCheckRequest is the body of POST sys/policies/check. By default it checks the policies of
-// the caller's token. To check other policies, set exactly one of the fields Token, Accessor,
-// Policies and Policy. Unknown fields are rejected.
+// PolicyCheckRequest is the body of POST sys/policies/check. By default, it checks the policies of the caller's
+// token. To check other policies, set one of `token`, `accessor`, `policies`, and `policy`. Unknown fields are
+// rejected.
 type PolicyCheckRequest struct {
-	Path         string     `json:"path,omitzero"` // API path to check, without /v1/; if omitted, only the syntax of the policy field is checked
-	Capability   StringList `json:"capability,omitzero"`
-	Capabilities StringList `json:"capabilities,omitzero"` // merged with the capability field; if both are empty, the check passes when any access is allowed
-	Token        Secret     `json:"token,omitzero"`
-	Accessor     String     `json:"accessor,omitzero"`
-	Policies     StringList `json:"policies,omitzero"` // names of stored policies; the "default" policy is included only if listed
-	Policy       String     `json:"policy,omitzero"`   // policy text, which does not have to be stored
-
-	// DraftOf names the policy that Policy is a draft of. The draft then takes that policy's place
-	// among those of the caller, or of Token, Accessor or Policies, one of which may be set too.
+	// API path to check, without `/v1/`. If it is absent, Signet checks only the syntax of `policy`.
+	Path string `json:"path,omitzero"`
+	// Capabilities to check for, such as `update`. They are combined with `capabilities`.
+	Capability StringList `json:"capability,omitzero"`
+	// Capabilities to check for. If you name none, the check passes when any access is allowed.
+	Capabilities StringList `json:"capabilities,omitzero"`
+	Token        Secret     `json:"token,omitzero"`    // A token whose policies to check.
+	Accessor     String     `json:"accessor,omitzero"` // Accessor of a token whose policies to check.
+	// Names of the policies to check. The `default` policy is included only if you list it.
+	Policies StringList `json:"policies,omitzero"`
+	Policy   String     `json:"policy,omitzero"` // Text of a draft policy to check. It isn't stored.
+	// Name of the policy that the draft in `policy` replaces. Signet then checks the draft together with the other
+	// policies of the caller, or of `token`, `accessor`, or `policies`.
 	DraftOf string `json:"draft_of,omitzero"`
 }
 
-// PolicyCheckData is the response data for a [PolicyCheckRequest] with a path.
+// PolicyCheckData is the result of a policy check for a path.
 type PolicyCheckData struct {
-	Allowed      bool          `json:"allowed"` // whether access is allowed; if the request named no capabilities, any capability is enough
-	Path         string        `json:"path"`
-	Needed       []string      `json:"needed"`
-	Capabilities []string      `json:"capabilities"` // capabilities granted on the path; ["deny"] if there are none, ["root"] for the root policy
-	Rule         *PolicyRule   `json:"rule"`         // the matching rule with the highest priority, which decides access; null if no rule matches
-	Reason       string        `json:"reason"`       // human-readable explanation
-	Others       []PolicyOther `json:"others"`       // up to 32 matching rules that were overridden, highest priority first
-	More         int           `json:"more"`         // number of overridden rules beyond the 32 listed
-	Hints        []string      `json:"hints"`        // human-readable suggestions
+	// Whether access is allowed. If the request named no capabilities, any capability is enough.
+	Allowed bool     `json:"allowed"`
+	Path    string   `json:"path"`   // The path that was checked.
+	Needed  []string `json:"needed"` // The capabilities that the request named.
+	// Capabilities that are granted on the path: only `deny` if there are none, and only `root` for the root policy.
+	Capabilities []string `json:"capabilities"`
+	// The matching rule with the highest priority, which decides access, or null if no rule matches.
+	Rule   *PolicyRule   `json:"rule"`
+	Reason string        `json:"reason"` // Explanation of the result, for people.
+	Others []PolicyOther `json:"others"` // Up to 32 matching rules that were overridden, highest priority first.
+	More   int           `json:"more"`   // Number of overridden rules that `others` leaves out.
+	Hints  []string      `json:"hints"`  // Suggestions, for people.
 }
 
-// PolicyRule is a rule in [PolicyCheckData].
+// PolicyRule is a rule that matches the checked path.
 type PolicyRule struct {
-	Policy       string   `json:"policy"` // name of the policy that contains the rule; a comma-separated list if several do
-	Path         string   `json:"path"`   // path pattern as written in the policy; empty for the root policy
-	Capabilities []string `json:"capabilities"`
+	// Name of the policy that contains the rule, or a comma-separated list if several do.
+	Policy       string   `json:"policy"`
+	Path         string   `json:"path"`         // The path pattern as it is written in the policy. It is empty for the root policy.
+	Capabilities []string `json:"capabilities"` // The rule's capabilities.
 }
 
 // PolicyOther is a rule that matches the path but is overridden by a rule with higher priority.
 type PolicyOther struct {
 	PolicyRule
-	Why string `json:"why"`
+
+	Why string `json:"why"` // Why the rule has lower priority.
 }
 
-// PolicyTextData is the response data for a [PolicyCheckRequest] without a path, if the policy
-// parses. Otherwise the request fails with [BadPolicy] and the position of the error.
+// PolicyTextData is the result of a policy check without a path. If the policy doesn't parse, the request fails
+// instead, and the error gives the position of the mistake.
 type PolicyTextData struct {
-	Valid bool `json:"valid"`
-	Rules int  `json:"rules"` // number of rules, one per path
+	Valid bool `json:"valid"` // Always true.
+	Rules int  `json:"rules"` // Number of rules, which is one per path.
 }

@@ -9,84 +9,94 @@ const (
 	BatchToken   = "batch"
 )
 
-// TokenCreateRequest is the body of POST auth/token/create, auth/token/create-orphan and
-// auth/token/create/:role. The response is an [Envelope] with Auth and null data.
+// TokenCreateRequest is the body of POST auth/token/create, auth/token/create-orphan, and auth/token/create/:role.
+// The response has the new token in `auth`.
 type TokenCreateRequest struct {
-	// ID would set a custom token value. It is rejected, because ignoring it would give the caller
-	// a different token than it expects.
-	ID              Secret     `json:"id,omitzero"`
-	Policies        StringList `json:"policies,omitzero"` // the new token's policies; defaults to those of the parent token
-	Meta            Map        `json:"meta,omitzero"`
-	TTL             Duration   `json:"ttl,omitzero"`
-	Lease           Duration   `json:"lease,omitzero"` // old name for ttl
-	ExplicitMaxTTL  Duration   `json:"explicit_max_ttl,omitzero"`
-	Period          Duration   `json:"period,omitzero"`
-	NoParent        Bool       `json:"no_parent,omitzero"`
-	NoDefaultPolicy Bool       `json:"no_default_policy,omitzero"`
-	Renewable       Bool       `json:"renewable,omitzero"` // whether the token can be renewed; default true
-	DisplayName     string     `json:"display_name,omitzero"`
-	NumUses         Int        `json:"num_uses,omitzero"` // number of requests the token may make; 0 or absent means unlimited
-	Type            string     `json:"type,omitzero"`     // "service" or "batch"; defaults to the role's type, or else "service"
-	EntityAlias     string     `json:"entity_alias,omitzero"`
+	// Must be empty, because you can't choose a token's value.
+	ID Secret `json:"id,omitzero" api:"compat"`
+	// Policies of the new token. They default to the role's allowed policies, or else to the caller's.
+	Policies StringList `json:"policies,omitzero"`
+	Meta     Map        `json:"meta,omitzero"` // Names and values that a lookup of the token shows.
+	// Lifetime of the token. It defaults to the role's `token_ttl`, or else to the default of `auth/token`.
+	TTL   Duration `json:"ttl,omitzero"`
+	Lease Duration `json:"lease,omitzero" api:"compat"` // Older name of `ttl`.
+	// Maximum lifetime including renewals, or 0 for none. It also applies to a periodic token.
+	ExplicitMaxTTL Duration `json:"explicit_max_ttl,omitzero"`
+	// Lifetime that each renewal grants, which makes the token periodic. It requires `sudo`, or a role with a period.
+	Period Duration `json:"period,omitzero"`
+	// Create an orphan, which survives the revocation of the caller's token. It requires `sudo`, and is ignored if you
+	// use a role.
+	NoParent        Bool `json:"no_parent,omitzero"`
+	NoDefaultPolicy Bool `json:"no_default_policy,omitzero"`        // Don't add the `default` policy to the token.
+	Renewable       Bool `json:"renewable,omitzero" default:"true"` // Allow the token to be renewed.
+	// Name of the token in lookups and in the audit log. Signet adds the prefix `token-`.
+	DisplayName string `json:"display_name,omitzero"`
+	NumUses     Int    `json:"num_uses,omitzero"` // Maximum number of requests, or 0 for no limit.
+	// Type of the token, such as `service` or `batch`. It defaults to the role's type, or else to `service`.
+	Type        string `json:"type,omitzero" enum:"service batch default default-service"`
+	EntityAlias string `json:"entity_alias,omitzero" api:"compat"` // Must be empty, because Signet has no entities.
 }
 
-// TokenRequest is the body of POST auth/token/lookup, PUT auth/token/revoke and PUT
-// auth/token/revoke-orphan.
+// TokenRequest names a token to look up or revoke, or a wrapping token to look up, unwrap, or rewrap.
 type TokenRequest struct {
-	Token Secret `json:"token,omitzero"`
+	Token Secret `json:"token,omitzero"` // The token.
 }
 
 // AccessorRequest is the body of POST auth/token/lookup-accessor and auth/token/revoke-accessor.
 type AccessorRequest struct {
-	Accessor string `json:"accessor,omitzero"`
+	Accessor string `json:"accessor,omitzero" api:"required"` // The token's accessor.
 }
 
-// RenewRequest is the body of PUT auth/token/renew, PUT renew-self and POST renew-accessor. Set the
-// Token field for renew, the Accessor field for renew-accessor, and neither for renew-self. The
-// response is an [Envelope] with a complete Auth.
+// RenewRequest is the body of PUT auth/token/renew, PUT auth/token/renew-self, and POST auth/token/renew-accessor.
+// The response describes the token in `auth`.
 type RenewRequest struct {
-	Token     Secret   `json:"token,omitzero"`
-	Accessor  string   `json:"accessor,omitzero"`
-	Increment Duration `json:"increment,omitzero"` // requested TTL; if absent or 0, the token's original TTL is used
+	Token    Secret `json:"token,omitzero"`    // The token to renew. Only `renew` uses this field, and requires it.
+	Accessor string `json:"accessor,omitzero"` // The token's accessor. Only `renew-accessor` uses this field, and requires it.
+	// The lifetime that you want, counted from now. It defaults to the token's original lifetime.
+	Increment Duration `json:"increment,omitzero"`
 }
 
-// TokenData is the response data for lookup, lookup-self and lookup-accessor.
+// TokenData is the response data for a token lookup.
 type TokenData struct {
-	// ID echoes the token that the caller sent, because Vault's login command reads it. It is empty
-	// for lookup-accessor.
-	ID             Secret            `json:"id"`
-	Accessor       string            `json:"accessor"`          // empty for a batch token
-	AuditID        string            `json:"audit_id,omitzero"` // a batch token's name in the accessor field of audit records
-	Policies       []string          `json:"policies"`
-	Path           string            `json:"path"` // API path that created the token
-	Meta           map[string]string `json:"meta"`
-	DisplayName    string            `json:"display_name"`
-	NumUses        int64             `json:"num_uses"` // remaining uses; 0 means unlimited, and -1 means that this request used up the token
-	Orphan         bool              `json:"orphan"`
-	CreationTime   int64             `json:"creation_time"` // when the token was created, in Unix seconds
-	CreationTTL    int64             `json:"creation_ttl"`  // the token's original TTL in seconds
-	ExpireTime     *time.Time        `json:"expire_time"`   // null if the token never expires
-	IssueTime      time.Time         `json:"issue_time"`
-	TTL            int64             `json:"ttl"` // remaining lifetime in seconds; 0 means no expiry
-	ExplicitMaxTTL int64             `json:"explicit_max_ttl"`
-	Period         int64             `json:"period,omitzero"` // TTL in seconds that a periodic token gets on each renewal
-	Role           string            `json:"role,omitzero"`   // role the token was created with
-	BoundCIDRs     []string          `json:"bound_cidrs,omitempty"`
-	Application    string            `json:"application,omitzero"` // application that owns the token
-	LastRenewal    *time.Time        `json:"last_renewal,omitzero"`
-	// LastRenewalTime is LastRenewal in unix seconds.
-	LastRenewalTime int64  `json:"last_renewal_time,omitzero"`
-	EntityID        string `json:"entity_id"`
-	Type            string `json:"type"` // "service" or "batch"
-	Renewable       bool   `json:"renewable"`
+	// The token that the caller sent, which Vault's login command reads. It is empty in a lookup by accessor.
+	ID Secret `json:"id"`
+	// Identifies the token, but can't be used as one. It is empty for a batch token.
+	Accessor string `json:"accessor"`
+	// For a batch token, the value of the `accessor` field in its audit records.
+	AuditID     string            `json:"audit_id,omitzero"`
+	Policies    []string          `json:"policies"`     // The token's policies.
+	Path        string            `json:"path"`         // API path that created the token.
+	Meta        map[string]string `json:"meta"`         // Names and values from the token's creator or login.
+	DisplayName string            `json:"display_name"` // Name of the token in the audit log.
+	// Number of requests left. 0 means no limit, and -1 means that this request was the last.
+	NumUses      int64      `json:"num_uses"`
+	Orphan       bool       `json:"orphan"`        // Whether the token has no parent.
+	CreationTime int64      `json:"creation_time"` // When the token was created, in Unix seconds.
+	CreationTTL  int64      `json:"creation_ttl"`  // Original lifetime in seconds.
+	ExpireTime   *time.Time `json:"expire_time"`   // When the token expires, or null if it never does.
+	IssueTime    time.Time  `json:"issue_time"`    // When the token was created.
+	// Remaining lifetime in seconds, or 0 if it never expires.
+	TTL             int64      `json:"ttl"`
+	ExplicitMaxTTL  int64      `json:"explicit_max_ttl"`           // Maximum lifetime in seconds, or 0 for none.
+	Period          int64      `json:"period,omitzero"`            // Seconds that each renewal grants a periodic token.
+	Role            string     `json:"role,omitzero"`              // Token role that the token was created with.
+	BoundCIDRs      []string   `json:"bound_cidrs,omitempty"`      // Addresses that may use the token, if it is restricted.
+	Application     string     `json:"application,omitzero"`       // Application that owns the token.
+	LastRenewal     *time.Time `json:"last_renewal,omitzero"`      // When the token was last renewed.
+	LastRenewalTime int64      `json:"last_renewal_time,omitzero"` // The same time as `last_renewal`, in Unix seconds.
+	EntityID        string     `json:"entity_id"`                  // Always empty, because Signet has no entities.
+	Type            string     `json:"type" enum:"service batch"`  // Type of the token.
+	Renewable       bool       `json:"renewable"`                  // Whether the token can be renewed.
 }
 
 // RevokePathRequest is the body of PUT sys/leases/revoke-prefix/:prefix.
 type RevokePathRequest struct {
-	Sync Bool `json:"sync,omitzero"` // accepted for Vault's clients; the revocation is always complete when the response is sent
+	Sync Bool `json:"sync,omitzero" api:"compat"` // Has no effect, because the revocation is always complete when Signet responds.
 }
 
 // RevokedTokens is the response data for PUT sys/leases/revoke-prefix/:prefix.
 type RevokedTokens struct {
-	Tokens int `json:"tokens"` // service tokens revoked, including descendants; 0 for a request repeated under its idempotency key
+	// Number of service tokens that were revoked, including descendants. It is 0 if the request was a retry with the
+	// same idempotency key.
+	Tokens int `json:"tokens"`
 }
