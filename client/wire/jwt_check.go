@@ -1,12 +1,14 @@
 package wire
 
-// JWTCheck is the result of one check of a token, in a response to a request with explain. The
-// first failed check of a response has the response's reason.
+// JWTCheck is the result of one check of a token, in the response to a request that sets `explain`. The first failed
+// check has the same reason as the response.
 type JWTCheck struct {
-	Name    JWTCheckName   `json:"name"`
-	Result  JWTCheckResult `json:"result"`
-	Reason  JWTReason      `json:"reason,omitzero"` // set only if the check failed
-	Message string         `json:"message"`         // one sentence for people, which quotes nothing from the token; its wording may change
+	// The name of the check, such as `signature` or `audience`. Later releases may add checks.
+	Name   JWTCheckName   `json:"name"`
+	Result JWTCheckResult `json:"result"`          // The outcome: `passed`, `failed`, or `not_checked`.
+	Reason JWTReason      `json:"reason,omitzero"` // Why the check failed. It is absent otherwise.
+	// An explanation for people. It quotes nothing from the token, and its wording may change.
+	Message string `json:"message"`
 }
 
 // JWTCheckName names a check of a token. Later releases may add checks.

@@ -20,99 +20,135 @@ const (
 	AuthNone        = "none"
 )
 
-// OAuthClient is the body of PUT jwt/issuers/:issuer/clients/:client, which defines how the
-// application of that name may use the issuer's token endpoint. A PUT replaces the whole client. The
-// response data is [OAuthClientData].
+// OAuthClient defines how the application of the same name may use an issuer's token endpoint. A write replaces all of
+// the client's settings.
+//
+// It is the body of PUT jwt/issuers/:issuer/clients/:client. The response data is [OAuthClientData].
 type OAuthClient struct {
-	GrantTypes   []string `json:"grant_types,omitzero"`   // any of authorization_code (the default), refresh_token and client_credentials
-	Profiles     []string `json:"profiles,omitzero"`      // profiles of the client's access tokens; required. client_credentials uses the first that fits
-	RedirectURIs []string `json:"redirect_uris,omitzero"` // required with authorization_code; they match exactly, except for the port of a loopback address
+	// The grant types that the client may use.
+	GrantTypes []string `json:"grant_types,omitzero" default:"authorization_code" enum:"authorization_code refresh_token client_credentials" widens:"add"`
+	// The profiles of the client's access tokens. The `client_credentials` grant uses the first profile that fits the
+	// request.
+	Profiles []string `json:"profiles,omitzero" api:"required" widens:"order"`
+	// The URIs that an authorization code may be sent to, required for the `authorization_code` grant. They must match
+	// exactly, except for the port of a loopback address.
+	RedirectURIs []string `json:"redirect_uris,omitzero" widens:"add"`
 
-	AuthMethod string `json:"token_endpoint_auth_method,omitzero"` // client_secret_basic (the default), client_secret_post or none
-	AppRole    string `json:"approle,omitzero"`                    // the application's role whose secret ids are the client's secrets; default the client's name
-	DPoPBound  Bool   `json:"dpop_bound_access_tokens,omitzero"`   // bind the client's tokens to its key (RFC 9449); a client without a secret must say true or false
+	// How the client authenticates at the token endpoint. Use `none` for a public client, which can't keep a secret.
+	AuthMethod string `json:"token_endpoint_auth_method,omitzero" default:"client_secret_basic" enum:"client_secret_basic client_secret_post none"`
+	// The AppRole role whose secret IDs are the client's secrets, by default the role with the client's name. It must
+	// belong to the client's application.
+	AppRole string `json:"approle,omitzero"`
+	// Bind the client's tokens to its DPoP key (RFC 9449). A public client must set this explicitly, to `true` or
+	// `false`.
+	DPoPBound Bool `json:"dpop_bound_access_tokens,omitzero" widens:"off"`
 }
 
-// OAuthClientData is the response data for GET and PUT jwt/issuers/:issuer/clients/:client.
+// OAuthClientData is an OAuth client with its settings.
+//
+// It is the response data for GET and PUT jwt/issuers/:issuer/clients/:client.
 type OAuthClientData struct {
-	Name   string `json:"name"`   // the client_id
-	Issuer string `json:"issuer"` // the issuer's name
+	Name   string `json:"name"`   // The client's name, which is its `client_id`.
+	Issuer string `json:"issuer"` // The issuer's name.
 	OAuthClient
-	CreationTime time.Time `json:"creation_time"`
-	UpdateTime   time.Time `json:"update_time"`
+	CreationTime time.Time `json:"creation_time"` // When the client was created.
+	UpdateTime   time.Time `json:"update_time"`   // When the client was last written.
 }
 
-// ConsentRequest is the body of POST jwt/grant/:issuer/:profile, by which a login server reports that
-// a user has logged in and consented. The response data is [ConsentData].
+// ConsentRequest is a login server's report that a user has logged in and consented. With `redirect_uri` and
+// `code_challenge`, the response has an authorization code. Without them, it has the tokens themselves.
+//
+// It is the body of POST jwt/grant/:issuer/:profile. The response data is [ConsentData].
 type ConsentRequest struct {
-	ClientID string         `json:"client_id"`
-	Subject  string         `json:"sub"`
-	Audience Audience       `json:"aud,omitzero"`    // default the profile's only audience
-	Scope    string         `json:"scope,omitzero"`  // space-separated; added to the grant's scope
-	Claims   jsontext.Value `json:"claims,omitzero"` // identity claims and the profile's per_login ones travel in the refresh token; all others replace the grant's rights
+	// The OAuth client that the user logged in to.
+	ClientID string `json:"client_id" api:"required"`
+	// The user, as named in the `sub` claim. It can have at most 1,024 bytes, and must differ from `client_id`.
+	Subject string `json:"sub" api:"required"`
+	// The audiences of the access tokens. If the profile lists exactly one audience, that is the default.
+	Audience Audience `json:"aud,omitzero"`
+	// The scopes that the user consented to, separated by spaces. They are added to the grant's scopes.
+	Scope string `json:"scope,omitzero"`
+	// Claims for the tokens, as a JSON object. Identity claims such as `email`, and those in the profile's
+	// `claims.per_login`, stay with this login. All others replace the grant's rights, which the user's logins at this
+	// client share.
+	Claims jsontext.Value `json:"claims,omitzero"`
 
-	RedirectURI         string `json:"redirect_uri,omitzero"`          // with this and code_challenge, the response is an authorization code; without them, it has the tokens themselves. In JSON, "" and null are refused; the SDK omits ""
-	CodeChallenge       string `json:"code_challenge,omitzero"`        // PKCE (RFC 7636)
-	CodeChallengeMethod string `json:"code_challenge_method,omitzero"` // only S256, the default
-	Nonce               string `json:"nonce,omitzero"`                 // the client's nonce, for the login's first ID token; at most 512 bytes
-	DPoPJKT             string `json:"dpop_jkt,omitzero"`              // thumbprint of the client's DPoP key, to which the code or the tokens are bound (RFC 9449, section 10)
+	// The client's redirect URI that the code will be sent to. An empty string or `null` is rejected.
+	//
+	// The SDK omits an empty string.
+	RedirectURI string `json:"redirect_uri,omitzero"`
+	// The client's PKCE challenge (RFC 7636), which every authorization code needs.
+	CodeChallenge string `json:"code_challenge,omitzero"`
+	// How the PKCE challenge was derived. Send it only with `code_challenge`.
+	CodeChallengeMethod string `json:"code_challenge_method,omitzero" default:"S256" enum:"S256"`
+	// The client's nonce for the login's first ID token, at most 512 bytes.
+	Nonce string `json:"nonce,omitzero"`
+	// The thumbprint of the client's DPoP key, to which the code or the tokens are bound (RFC 9449, section 10).
+	DPoPJKT string `json:"dpop_jkt,omitzero"`
 
-	Context map[string]string `json:"context,omitzero"` // describes the user's request for the audit log
+	// Facts about the user's request, such as `ip`, which the audit log records in plaintext. It can have at most 16
+	// entries of 256 bytes each.
+	Context map[string]string `json:"context,omitzero"`
 }
 
-// ConsentData holds an authorization code, or an access token and a refresh token.
+// ConsentData is the result of a login: either an authorization code or the tokens themselves.
 type ConsentData struct {
-	Code      Secret    `json:"code,omitzero"`
-	Token     Secret    `json:"token,omitzero"`
-	JTI       string    `json:"jti,omitzero"`
-	KID       string    `json:"kid,omitzero"`
-	ExpiresAt time.Time `json:"expires_at"` // of the code or the access token
+	Code      Secret    `json:"code,omitzero"`  // The authorization code, if the request had `redirect_uri`.
+	Token     Secret    `json:"token,omitzero"` // The access token, if the request had no `redirect_uri`.
+	JTI       string    `json:"jti,omitzero"`   // The access token's unique ID.
+	KID       string    `json:"kid,omitzero"`   // The ID of the key that signed the access token.
+	ExpiresAt time.Time `json:"expires_at"`     // When the code or the access token expires.
 
-	RefreshToken     Secret    `json:"refresh_token,omitzero"`      // absent unless the client has the grant type refresh_token
-	RefreshExpiresAt time.Time `json:"refresh_expires_at,omitzero"` // when the refresh token expires if it is not used
+	// The refresh token, if the client has the `refresh_token` grant type.
+	RefreshToken     Secret    `json:"refresh_token,omitzero"`
+	RefreshExpiresAt time.Time `json:"refresh_expires_at,omitzero"` // When the refresh token expires if it isn't used.
 
-	TokenType string `json:"token_type,omitzero"` // DPoP if the access token is bound to a key; otherwise absent
-	IDToken   Secret `json:"id_token,omitzero"`   // with the scope openid
-	Family    string `json:"family,omitzero"`     // the login's id, by which jwt/revoke ends it
+	TokenType string `json:"token_type,omitzero"` // `DPoP` if the access token is bound to a key.
+	IDToken   Secret `json:"id_token,omitzero"`   // The ID token, if the scope includes `openid`.
+	Family    string `json:"family,omitzero"`     // The ID of the login's refresh token family. Use it to revoke this login.
 }
 
-// GrantRequest is the body of POST jwt/grant/:issuer, which replaces the scope and the rights of an
-// existing grant. They apply from the next refresh on. The response data is [Grant].
+// GrantRequest replaces the scopes and rights of an existing grant. The change applies from the next refresh.
+//
+// It is the body of POST jwt/grant/:issuer. The response data is [Grant].
 type GrantRequest struct {
-	ClientID string         `json:"client_id"`
-	Subject  string         `json:"sub"`
-	Scope    *string        `json:"scope"`           // required; may be empty
-	Claims   jsontext.Value `json:"claims,omitzero"` // the rights, at most 4 KiB; absent means none
+	ClientID string  `json:"client_id" api:"required"`  // The grant's OAuth client.
+	Subject  string  `json:"sub" api:"required"`        // The grant's user.
+	Scope    *string `json:"scope" api:"required zero"` // The new scopes, separated by spaces. It may be empty.
+	// The new rights, as a JSON object of claims of at most 4 KiB. If you omit it, the grant loses all its rights.
+	Claims jsontext.Value `json:"claims,omitzero"`
 }
 
-// GrantsRequest is the body of POST jwt/grants/:issuer. The response data is [Grants].
+// GrantsRequest selects the user whose grants to list.
+//
+// It is the body of POST jwt/grants/:issuer. The response data is [Grants].
 type GrantsRequest struct {
-	Subject string `json:"sub"`
+	Subject string `json:"sub" api:"required"` // The user, as named in the `sub` claim.
 }
 
-// Grants lists a user's grants at one issuer, sorted by client.
+// Grants is the list of a user's grants at one issuer.
 type Grants struct {
-	Grants []Grant `json:"grants"`
+	Grants []Grant `json:"grants"` // The grants, sorted by client.
 }
 
-// Grant is what a user has allowed one client.
+// Grant is the access that a user has given one OAuth client.
 type Grant struct {
-	ClientID      string         `json:"client_id"`
-	Scope         string         `json:"scope"`
-	Claims        jsontext.Value `json:"claims"` // the rights, as a JSON object
-	Created       time.Time      `json:"created"`
-	Used          time.Time      `json:"used"`           // the latest login or refresh
-	RefreshTokens int            `json:"refresh_tokens"` // logins that can still refresh; at most 200
-	Logins        []GrantLogin   `json:"logins"`         // the least recently used first
+	ClientID      string         `json:"client_id"`      // The OAuth client.
+	Scope         string         `json:"scope"`          // The granted scopes, separated by spaces.
+	Claims        jsontext.Value `json:"claims"`         // The rights: the claims that all of the grant's logins share.
+	Created       time.Time      `json:"created"`        // When the grant was created.
+	Used          time.Time      `json:"used"`           // The time of the latest login or refresh.
+	RefreshTokens int            `json:"refresh_tokens"` // The number of logins that can still refresh, at most 200.
+	Logins        []GrantLogin   `json:"logins"`         // The logins, with the least recently used first.
 }
 
-// GrantLogin is one login of a user at a client, such as that of one device.
+// GrantLogin is one login of a user at a client, such as the login on one device.
 type GrantLogin struct {
-	Family    string    `json:"family"`       // the login's id, as in the response of jwt/grant and in audit records
-	SID       string    `json:"sid,omitzero"` // the claim sid that the login was given
-	Created   time.Time `json:"created"`
-	Used      time.Time `json:"used"`       // the latest refresh
-	ExpiresAt time.Time `json:"expires_at"` // when the login ends if it does not refresh
+	Family    string    `json:"family"`       // The ID of the login's refresh token family.
+	SID       string    `json:"sid,omitzero"` // The login's `sid` claim, if it has one.
+	Created   time.Time `json:"created"`      // When the user logged in.
+	Used      time.Time `json:"used"`         // The time of the latest refresh.
+	ExpiresAt time.Time `json:"expires_at"`   // When the login expires if it isn't refreshed.
 }
 
 // Types of access tokens (RFC 6750; RFC 9449, section 5).
@@ -121,12 +157,12 @@ const (
 	TokenTypeDPoP   = "DPoP"
 )
 
-// TokenResponse is the response of POST /issuers/:issuer/token (RFC 6749, section 5.1).
+// TokenResponse is a successful response of an issuer's token endpoint (RFC 6749, section 5.1).
 type TokenResponse struct {
-	AccessToken  Secret `json:"access_token"`
-	TokenType    string `json:"token_type"` // Bearer, or DPoP for a token that is bound to a key
-	ExpiresIn    int64  `json:"expires_in"` // seconds
-	Scope        string `json:"scope,omitzero"`
-	RefreshToken Secret `json:"refresh_token,omitzero"`
-	IDToken      Secret `json:"id_token,omitzero"` // with the scope openid (OpenID Connect Core 1.0, section 3.1.3.3)
+	AccessToken  Secret `json:"access_token"`           // The access token.
+	TokenType    string `json:"token_type"`             // `Bearer`, or `DPoP` for a token that is bound to a key.
+	ExpiresIn    int64  `json:"expires_in"`             // The access token's lifetime, in seconds.
+	Scope        string `json:"scope,omitzero"`         // The access token's scopes, separated by spaces.
+	RefreshToken Secret `json:"refresh_token,omitzero"` // The refresh token to use next, if the client may refresh.
+	IDToken      Secret `json:"id_token,omitzero"`      // The ID token, if the scope includes `openid`.
 }

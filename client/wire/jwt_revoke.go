@@ -6,31 +6,40 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JWTRevokeRequest is the body of POST jwt/revoke/:issuer. Set either the embedded JWTRevocation or
-// BatchInput.
+// JWTRevokeRequest revokes tokens of an issuer. Send either one revocation or `batch_input`.
+//
+// It is the body of POST jwt/revoke/:issuer.
 type JWTRevokeRequest struct {
 	JWTRevocation
-	BatchInput Batch[JWTRevokeItem] `json:"batch_input,omitzero"`
+	BatchInput Batch[JWTRevokeItem] `json:"batch_input,omitzero"` // Up to 1,000 revocations.
 }
 
-// JWTRevocation selects the tokens to revoke. Set one of Token, JTI, Subject and ClientID. Subject
-// and ClientID together remove the user's grant to that client, with its refresh and access tokens.
-// Subject with SID or Family, and optionally ClientID, ends only that login.
+// JWTRevocation selects the tokens to revoke. Set one of `token`, `jti`, `sub`, and `client_id`. Setting both `sub`
+// and `client_id` removes the user's grant to that client, with its refresh and access tokens. Setting `sub` with
+// `sid` or `family`, and optionally `client_id`, revokes only that login.
 type JWTRevocation struct {
-	Token        Secret `json:"token,omitzero"` // a JWT, or a refresh token, which ends its family
-	JTI          string `json:"jti,omitzero"`
-	Expires      Int    `json:"exp,omitzero"`           // expiry of the token named by jti, in Unix seconds; optional
-	Subject      string `json:"sub,omitzero"`           // revokes all tokens issued for this subject; in JSON, "" and null are refused beside the client_id of an OAuth client. The SDK omits "", so use its RevokeGrant
-	ClientID     string `json:"client_id,omitzero"`     // revokes all tokens issued to this client
-	IssuedBefore Int    `json:"issued_before,omitzero"` // limits a revocation by sub or client_id to tokens issued before this Unix time; default now
-	SID          string `json:"sid,omitzero"`           // with sub: ends the user's logins that were given this claim sid
-	Family       string `json:"family,omitzero"`        // with sub: ends the login with this id, as jwt/grants lists it
+	Token Secret `json:"token,omitzero"` // The token to revoke. A refresh token revokes its whole family.
+	JTI   string `json:"jti,omitzero"`   // The unique ID of the token to revoke.
+	// When the token named by `jti` expires, in Unix seconds. It lets Signet forget the revocation sooner.
+	Expires Int `json:"exp,omitzero"`
+	// The subject whose tokens to revoke. With the `client_id` of an OAuth client, an empty string or `null` is
+	// rejected.
+	//
+	// The SDK omits an empty string, so use its RevokeGrant to remove a grant.
+	Subject  string `json:"sub,omitzero"`
+	ClientID string `json:"client_id,omitzero"` // The client whose tokens to revoke.
+	// Revoke only the tokens issued before this time, in Unix seconds. It applies to `sub` or `client_id`, and the
+	// default is now.
+	IssuedBefore Int    `json:"issued_before,omitzero"`
+	SID          string `json:"sid,omitzero"` // Revoke the user's logins that have this `sid` claim.
+	// Revoke the user's login with this family ID, as listed in the user's grants.
+	Family string `json:"family,omitzero"`
 }
 
 // JWTRevokeItem is one revocation in a batch.
 type JWTRevokeItem struct {
 	JWTRevocation
-	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
+	Reference string `json:"reference,omitzero"` // Your label for this item, which its result repeats.
 }
 
 // EffectiveEverywhere is the value of JWTRevokeData.Effective. It means that no node accepts the
@@ -39,39 +48,42 @@ const EffectiveEverywhere = "everywhere"
 
 // JWTRevokeData describes a completed revocation.
 type JWTRevokeData struct {
-	JTI          string     `json:"jti,omitzero"`           // ID of the revoked token
-	IssuedBefore int64      `json:"issued_before,omitzero"` // Unix time; the revocation covers tokens issued before it
-	KeptUntil    *time.Time `json:"kept_until,omitzero"`    // when the server may forget the revocation, because all affected tokens will have expired
-	Expired      bool       `json:"expired,omitzero"`       // true if the token had already expired or the login had ended, so no revocation was stored
-	Effective    string     `json:"effective"`              // always "everywhere": every node enforces the revocation
+	JTI          string `json:"jti,omitzero"`           // The unique ID of the revoked token.
+	IssuedBefore int64  `json:"issued_before,omitzero"` // Tokens issued before this time, in Unix seconds, are revoked.
+	// When Signet can forget the revocation, because all affected tokens will have expired.
+	KeptUntil *time.Time `json:"kept_until,omitzero"`
+	// Whether the token or login had already expired, so that no revocation was stored.
+	Expired bool `json:"expired,omitzero"`
+	// Always `everywhere`, which means that every node enforces the revocation.
+	Effective string `json:"effective"`
 }
 
-// JWTRevokeBatch is the response data for a batch of revocations.
+// JWTRevokeBatch is the response to a batch of revocations.
 type JWTRevokeBatch struct {
-	Results []JWTRevokeResult `json:"batch_results"`
+	Results []JWTRevokeResult `json:"batch_results"` // The results, in the order of the request's items.
 }
 
-// JWTRevokeResult is one result in a batch.
+// JWTRevokeResult is the result of one revocation in a batch.
 type JWTRevokeResult struct {
 	JWTRevokeData
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The label that you gave the item.
 }
 
-// Introspection is the response to POST jwt/introspect/:issuer (RFC 7662, section 2.2). For an
-// inactive token, only Active is present.
+// Introspection is the response of the token introspection endpoint (RFC 7662, section 2.2). For an inactive token, it
+// has only `active`.
 type Introspection struct {
-	Active    bool     `json:"active"`
-	TokenType string   `json:"token_type,omitzero"`
-	Issuer    string   `json:"iss,omitzero"`
-	Subject   string   `json:"sub,omitzero"`
-	Audience  Audience `json:"aud,omitzero"`
-	ClientID  string   `json:"client_id,omitzero"`
-	Scope     string   `json:"scope,omitzero"`
-	JTI       string   `json:"jti,omitzero"`
-	Expires   int64    `json:"exp,omitzero"` // the token's expiry in Unix seconds
-	NotBefore int64    `json:"nbf,omitzero"`
-	IssuedAt  int64    `json:"iat,omitzero"`
+	Active    bool     `json:"active"`              // Whether the token is valid now.
+	TokenType string   `json:"token_type,omitzero"` // The token's type, such as `Bearer` or `DPoP`.
+	Issuer    string   `json:"iss,omitzero"`        // The token's issuer.
+	Subject   string   `json:"sub,omitzero"`        // The token's subject.
+	Audience  Audience `json:"aud,omitzero"`        // The token's audiences.
+	ClientID  string   `json:"client_id,omitzero"`  // The client that the token was issued to.
+	Scope     string   `json:"scope,omitzero"`      // The token's scopes, separated by spaces.
+	JTI       string   `json:"jti,omitzero"`        // The token's unique ID.
+	Expires   int64    `json:"exp,omitzero"`        // When the token expires, in Unix seconds.
+	NotBefore int64    `json:"nbf,omitzero"`        // When the token becomes valid, in Unix seconds.
+	IssuedAt  int64    `json:"iat,omitzero"`        // When the token was issued, in Unix seconds.
 
 	Claims jsontext.Value `json:"-"` // raw JSON of the whole response, filled in by the Go client
 }

@@ -2,29 +2,36 @@ package wire
 
 import "time"
 
-// RotationData is the response data for GET jwt/rotation/:issuer, jwt/rotate and
-// jwt/rotation/:issuer/cancel. It lists past and scheduled events for the issuer's live key
-// versions. Times are not rounded.
+// RotationData lists the past and scheduled events of an issuer's current key versions. Times aren't rounded.
+//
+// It is the response data for GET jwt/rotation/:issuer, jwt/rotate, and jwt/rotation/:issuer/cancel.
 type RotationData struct {
-	Issuer         string          `json:"issuer"`                   // the issuer's name
-	ActiveVersion  int             `json:"active_version"`           // key version that currently signs; 0 if there is none
-	PendingVersion int             `json:"pending_version,omitzero"` // key version that will sign next; set only during a rotation
-	ActiveAt       time.Time       `json:"active_at,omitzero"`       // when the pending version begins to sign
-	NextRotation   time.Time       `json:"next_rotation,omitzero"`   // when the next version is published automatically
-	Timeline       []RotationEvent `json:"timeline"`                 // past and scheduled events, in chronological order
+	Issuer         string          `json:"issuer"`                   // The issuer's name.
+	ActiveVersion  int             `json:"active_version"`           // The key version that signs now, or 0 if none does.
+	PendingVersion int             `json:"pending_version,omitzero"` // The key version that will sign next, during a rotation.
+	ActiveAt       time.Time       `json:"active_at,omitzero"`       // When the pending version starts signing.
+	NextRotation   time.Time       `json:"next_rotation,omitzero"`   // When the next automatic rotation publishes a version.
+	Timeline       []RotationEvent `json:"timeline"`                 // The past and scheduled events, oldest first.
 }
 
-// RotateIssuerRequest is the body of POST jwt/rotate/:issuer. The response data is [RotationData].
+// RotateIssuerRequest adds a new version of an issuer's key.
+//
+// It is the body of POST jwt/rotate/:issuer. The response data is [RotationData].
 type RotateIssuerRequest struct {
-	Import  *IssuerImport `json:"import,omitzero"`   // existing key to use as the new version; if absent, a key is generated
-	Alg     String        `json:"alg,omitzero"`      // JOSE algorithm of the new version; default that of the version that signs
-	KeyType String        `json:"key_type,omitzero"` // by default derived from alg
+	// An existing key for the new version. If you omit it, Signet generates a key.
+	Import *IssuerImport `json:"import,omitzero"`
+	// The new version's JOSE algorithm, by default that of the version that signs now.
+	Alg String `json:"alg,omitzero" enum:"ES256 ES384 ES512 RS256 RS384 RS512 PS256 PS384 PS512 EdDSA Ed25519 HS256 HS384 HS512 ML-DSA-44 ML-DSA-65 ML-DSA-87"`
+	// The new version's key type. The default is the current type if it fits `alg`, and otherwise the algorithm's
+	// default type.
+	KeyType String `json:"key_type,omitzero"`
 }
 
-// ActivateRequest is the body of POST jwt/rotation/:issuer/activate, which chooses the version of an
-// outbound issuer that signs. The response data is [RotationData].
+// ActivateRequest chooses the key version that signs for an outbound issuer.
+//
+// It is the body of POST jwt/rotation/:issuer/activate. The response data is [RotationData].
 type ActivateRequest struct {
-	Version Int `json:"version,omitzero"` // default the version that waits
+	Version Int `json:"version,omitzero"` // The version to sign with, by default the pending one.
 }
 
 // Events in the life of a key version.
@@ -39,46 +46,56 @@ const (
 
 // RotationEvent is one entry in a rotation timeline.
 type RotationEvent struct {
-	Time     time.Time `json:"time"`
-	Event    string    `json:"event"` // one of the Event constants
-	Version  int       `json:"version"`
-	KID      string    `json:"kid,omitzero"`      // the version's key ID; absent if the version does not exist yet
-	Expected bool      `json:"expected,omitzero"` // true for a future event, which may happen slightly late but never early
-	Imported bool      `json:"imported,omitzero"` // true if the private key was generated outside Signet
-	Alg      string    `json:"alg,omitzero"`      // absent if the version does not exist yet
+	Time time.Time `json:"time"` // When the event happened or is due.
+	// What happens to the version: `published`, `active`, `suspended`, `retired`, `compromised`, or `removed`.
+	Event    string `json:"event"`
+	Version  int    `json:"version"`           // The key version.
+	KID      string `json:"kid,omitzero"`      // The version's key ID. It is absent if the version doesn't exist yet.
+	Expected bool   `json:"expected,omitzero"` // Whether the event is in the future. It can be slightly late, but never early.
+	Imported bool   `json:"imported,omitzero"` // Whether the private key was generated outside Signet.
+	Alg      string `json:"alg,omitzero"`      // The version's algorithm. It is absent if the version doesn't exist yet.
 }
 
-// CompromiseRequest is the body of POST jwt/compromise/:issuer. The response data is
-// [CompromiseData].
+// CompromiseRequest permanently marks a version of an issuer's key as compromised.
+//
+// It is the body of POST jwt/compromise/:issuer. The response data is [CompromiseData].
 type CompromiseRequest struct {
-	KID    String `json:"kid,omitzero"`     // key ID of the compromised version; required
-	DryRun Bool   `json:"dry_run,omitzero"` // if true, the impact is reported but nothing changes
-	Reason String `json:"reason,omitzero"`  // explanation to record in the audit log; at most 256 bytes
+	KID    String `json:"kid,omitzero" api:"required"` // The key ID of the compromised version.
+	DryRun Bool   `json:"dry_run,omitzero"`            // Report the impact without changing anything.
+	Reason String `json:"reason,omitzero"`             // An explanation for the audit log, at most 256 bytes.
 }
 
 // CompromiseData describes the impact of marking a key version as compromised.
 type CompromiseData struct {
-	DryRun      bool         `json:"dry_run"`
-	Version     int          `json:"version"`
-	KID         string       `json:"kid"`
-	State       string       `json:"state"`                 // the version's current state
-	SignedSince time.Time    `json:"signed_since,omitzero"` // when the version started signing; absent if it never did
-	SignedUntil time.Time    `json:"signed_until,omitzero"`
-	TokensEnd   time.Time    `json:"tokens_end,omitzero"` // latest possible expiry of the tokens that the version signed
-	CachedUntil time.Time    `json:"cached_until"`        // time until which external verifiers may still trust the version, because they cache the JWKS
-	NextVersion int          `json:"next_version"`        // the version that takes over signing; 0 if there is none or it has yet to be generated
-	NextKID     string       `json:"next_kid,omitzero"`
-	NextUnknown bool         `json:"next_unknown"` // true if cached copies of the JWKS may lack next_version until cached_until
-	Profiles    []string     `json:"profiles"`     // profiles whose tokens may be affected
-	Rotation    RotationData `json:"rotation"`     // the current rotation schedule
+	DryRun      bool      `json:"dry_run"`               // Whether this was a dry run, which changed nothing.
+	Version     int       `json:"version"`               // The compromised version.
+	KID         string    `json:"kid"`                   // The version's key ID.
+	State       string    `json:"state"`                 // The version's current state.
+	SignedSince time.Time `json:"signed_since,omitzero"` // When the version started signing, if it ever did.
+	SignedUntil time.Time `json:"signed_until,omitzero"` // When the version stopped signing, if it ever signed.
+	TokensEnd   time.Time `json:"tokens_end,omitzero"`   // When the last token that the version signed expires, at the latest.
+	// Until when verifiers may still trust the version, because they cache the JWKS.
+	CachedUntil time.Time `json:"cached_until"`
+	// The version that takes over signing. It is 0 if there is none, or if it hasn't been generated yet.
+	NextVersion int    `json:"next_version"`
+	NextKID     string `json:"next_kid,omitzero"` // The key ID of the version that takes over.
+	// Whether cached copies of the JWKS may lack `next_version` until `cached_until`.
+	NextUnknown bool         `json:"next_unknown"`
+	Profiles    []string     `json:"profiles"` // The profiles whose tokens may be affected.
+	Rotation    RotationData `json:"rotation"` // The current rotation schedule.
 }
 
-// VersionStateRequest changes the state of a key version. POST <mount>/keys/:name/state selects the
-// version by number and returns [KeyData]. POST jwt/issuers/:issuer/state selects it by number or
-// key ID and returns [IssuerData].
+// VersionStateRequest changes the state of a key version. Select a transit key's version by number, and an issuer's
+// version by number or key ID.
+//
+// POST <mount>/keys/:name/state returns [KeyData], and POST jwt/issuers/:issuer/state returns [IssuerData].
 type VersionStateRequest struct {
-	Version Int    `json:"version,omitzero"`
-	KID     String `json:"kid,omitzero"`    // key ID of the version to change; for issuer keys only
-	State   String `json:"state,omitzero"`  // the new state, one of the State constants
-	Reason  String `json:"reason,omitzero"` // explanation to record in the audit log; at most 256 bytes
+	// The number of the version to change.
+	Version Int `json:"version,omitzero"`
+	// The key ID of the version to change. Only issuers accept it.
+	KID String `json:"kid,omitzero"`
+	// The new state. The version's current state decides which ones are possible.
+	State String `json:"state,omitzero" api:"required" enum:"pending active suspended retired compromised destroyed"`
+	// An explanation for the audit log, at most 256 bytes.
+	Reason String `json:"reason,omitzero"`
 }

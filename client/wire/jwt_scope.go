@@ -6,16 +6,22 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JWTSignBody is a [JWTSignRequest] as it travels. Its scope is one JSON field, which is a string or a list.
+// JWTSignBody asks for one token, or for several in `batch_input`.
+//
+// It is the form in which a [JWTSignRequest] is sent, with one JSON field for both kinds of scope.
 type JWTSignBody struct {
 	JWTSignRequest
+	// The token's scopes, separated by spaces. If the profile's `scope_format` is `list`, send a list instead.
 	Scope      Scope                  `json:"scope,omitzero"`
-	BatchInput Batch[JWTSignBodyItem] `json:"batch_input,omitzero"`
+	BatchInput Batch[JWTSignBodyItem] `json:"batch_input,omitzero"` // Up to 1,000 tokens to issue.
 }
 
-// JWTSignBodyItem is a [JWTSignItem] as it travels.
+// JWTSignBodyItem is one token to issue in a batch.
+//
+// It is the form in which a [JWTSignItem] is sent.
 type JWTSignBodyItem struct {
 	JWTSignItem
+	// The token's scopes, separated by spaces. If the profile's `scope_format` is `list`, send a list instead.
 	Scope Scope `json:"scope,omitzero"`
 }
 
@@ -31,10 +37,10 @@ func (r JWTSignRequest) Body() JWTSignBody {
 	return body
 }
 
-// Scope is the scope field of a request to sign: a string or a list of strings.
+// Scope is the scopes of a token to issue: a string, or a list of strings.
 type Scope struct {
-	Text string
-	List []string // nil unless the field is a list
+	Text string   // The scopes, if they are sent as a string.
+	List []string // The scopes, if they are sent as a list. Otherwise it is nil.
 }
 
 // IsZero reports whether the field is absent.

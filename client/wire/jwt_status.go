@@ -2,43 +2,50 @@ package wire
 
 import "time"
 
-// JWTStatusRequest is the body of POST jwt/status/:issuer. Set either Token or JTI.
+// JWTStatusRequest searches the audit logs for a token's history. Set either `token` or `jti`.
+//
+// It is the body of POST jwt/status/:issuer.
 type JWTStatusRequest struct {
-	Token Secret `json:"token,omitzero"` // signed, or signed and encrypted
-	JTI   string `json:"jti,omitzero"`
-	ID    string `json:"id,omitzero"` // of the search to go on with; empty to start one
+	Token Secret `json:"token,omitzero"` // The token, which may be encrypted.
+	JTI   string `json:"jti,omitzero"`   // The token's unique ID.
+	ID    string `json:"id,omitzero"`    // The ID of the search to continue. Omit it to start a search.
 }
 
-// JWTStatus is the response data for POST jwt/status/:issuer. Until Done is set, send the same request
-// again with the ID, within a minute.
+// JWTStatus is a token's state and history. Until `done` is true, send the same request again with `id`, within a
+// minute.
+//
+// It is the response data for POST jwt/status/:issuer.
 type JWTStatus struct {
-	ID       string             `json:"id"`
-	Done     bool               `json:"done"`
-	Progress *JWTStatusProgress `json:"progress,omitzero"` // only until Done
+	ID       string             `json:"id"`                // The ID of the search.
+	Done     bool               `json:"done"`              // Whether the search has finished.
+	Progress *JWTStatusProgress `json:"progress,omitzero"` // How far the search has come, until it finishes.
 
-	State  string    `json:"state"`           // a JWTState constant
-	Reason JWTReason `json:"reason,omitzero"` // why the state is JWTStateInvalid
+	// What verifying the token would report: `active`, `expired`, `revoked`, `used`, `invalid`, or `unknown`.
+	State  string    `json:"state"`
+	Reason JWTReason `json:"reason,omitzero"` // Why the state is `invalid`.
 
-	// These come from the token, and only if its signature is valid. JTI may also be the request's, or
-	// that in the record of the issuance.
+	// The token's unique ID. It comes from the request, from a token with a valid signature, or from the record of its
+	// issuance.
 	JTI        string    `json:"jti,omitzero"`
-	KID        string    `json:"kid,omitzero"`
-	KeyVersion uint32    `json:"key_version,omitzero"`
-	IssuedAt   time.Time `json:"issued_at,omitzero"`
-	ExpiresAt  time.Time `json:"expires_at,omitzero"`
+	KID        string    `json:"kid,omitzero"`         // The ID of the signing key, if the signature is valid.
+	KeyVersion uint32    `json:"key_version,omitzero"` // The version of the signing key, if the signature is valid.
+	IssuedAt   time.Time `json:"issued_at,omitzero"`   // When the token was issued, if the signature is valid.
+	ExpiresAt  time.Time `json:"expires_at,omitzero"`  // When the token expires, if the signature is valid.
 
-	// The rest is set once Done is.
-	Origin  string     `json:"origin,omitzero"`  // a JWTOrigin constant
-	Doubts  []JWTDoubt `json:"doubts,omitzero"`  // why the origin is unknown; with another origin, what limits the answer
-	Events  []JWTEvent `json:"events,omitzero"`  // oldest first
-	Omitted int        `json:"omitted,omitzero"` // events left out: each node gives the newest 25 of each kind
+	// Whether Signet issued the token: `issued`, `never_issued`, or `unknown`. With `never_issued`, the signature is
+	// valid but no node made it, so the key has leaked. This and the following fields are absent until the search
+	// finishes.
+	Origin  string     `json:"origin,omitzero"`
+	Doubts  []JWTDoubt `json:"doubts,omitzero"`  // Why the origin is unknown, or what else limits the result.
+	Events  []JWTEvent `json:"events,omitzero"`  // The audit records about the token, oldest first.
+	Omitted int        `json:"omitted,omitzero"` // The number of events left out. Each node returns the newest 25 of each kind.
 }
 
-// JWTStatusProgress counts the records of all nodes in the current pass over the logs.
+// JWTStatusProgress counts the records of all nodes in the current pass over the audit logs.
 type JWTStatusProgress struct {
-	Pass string `json:"pass"` // "searching" by the index, or "verifying" every line
-	Read uint64 `json:"read"`
-	Of   uint64 `json:"of"`
+	Pass string `json:"pass"` // The current pass: `searching` uses the index, and `verifying` reads every record.
+	Read uint64 `json:"read"` // The number of records read so far.
+	Of   uint64 `json:"of"`   // The number of records to read.
 }
 
 // States of a token. They say what jwt/verify would, and nothing about its origin.
@@ -58,12 +65,12 @@ const (
 	JWTOriginUnknown     = "unknown"
 )
 
-// JWTDoubt is something that the audit logs cannot show about a token.
+// JWTDoubt is something that the audit logs can't prove about a token.
 type JWTDoubt struct {
-	Kind    string     `json:"kind"` // a JWTDoubt constant
-	Node    string     `json:"node,omitzero"`
-	Seqs    *AuditSeqs `json:"seqs,omitzero"`
-	Message string     `json:"message"` // for people, with node and seqs; its wording may change
+	Kind    string     `json:"kind"`          // The kind of doubt, such as `imported_key`, `no_answer`, or `pruned`.
+	Node    string     `json:"node,omitzero"` // The node whose log is affected.
+	Seqs    *AuditSeqs `json:"seqs,omitzero"` // The sequence numbers of the affected records.
+	Message string     `json:"message"`       // An explanation for people. Its wording may change.
 }
 
 // Kinds of a JWTDoubt.
@@ -83,26 +90,29 @@ const (
 	JWTDoubtReadBack     = "read_back"    // records were hashed from disk, after a restart
 )
 
-// JWTEvent is an audit record about a token. Node and Seq name it in POST sys/audit-log/receipt.
+// JWTEvent is an audit record about a token. To get a receipt for it, send its `node` and `seq` to
+// `sys/audit-log/receipt`.
 type JWTEvent struct {
-	Kind   string    `json:"kind"` // a JWTEvent constant
-	Time   time.Time `json:"time"`
-	Node   string    `json:"node"`
-	Seq    uint64    `json:"seq"`
-	Proof  string    `json:"proof"`           // a JWTProof constant
-	Reason string    `json:"reason,omitzero"` // of JWTEventRefused and JWTEventWithheld
+	Kind string    `json:"kind"` // What happened: `issued`, `withheld`, `verified`, `refused`, `used`, or `revoked`.
+	Time time.Time `json:"time"` // When it happened.
+	Node string    `json:"node"` // The node whose log has the record.
+	Seq  uint64    `json:"seq"`  // The record's sequence number in that log.
+	// How the record compares with the node's hash tree. It matches with `tree`, `read_back`, or `adopted`, and
+	// doesn't with `failed`. With `none`, no checkpoint covers it.
+	Proof  string `json:"proof"`
+	Reason string `json:"reason,omitzero"` // Why the token was rejected, or the response was withheld.
 
-	// OtherToken is set if the record has the token's jti and the hash of another token. One of the two
-	// is a copy, or the other is this token in an encrypted form.
+	// Whether the record has this token's `jti` but the HMAC of another token. Either one of the two is a copy, or the
+	// other is this token in encrypted form.
 	OtherToken bool `json:"other_token,omitzero"`
 
-	Operation   string `json:"operation"`
-	RequestID   string `json:"request_id,omitzero"`
-	Profile     string `json:"profile,omitzero"`
-	DisplayName string `json:"display_name,omitzero"`
-	Accessor    string `json:"accessor,omitzero"`
-	Application string `json:"application,omitzero"`
-	Remote      string `json:"remote,omitzero"`
+	Operation   string `json:"operation"`             // The recorded operation, such as `jwt/sign`.
+	RequestID   string `json:"request_id,omitzero"`   // The ID of the request.
+	Profile     string `json:"profile,omitzero"`      // The profile that the request named.
+	DisplayName string `json:"display_name,omitzero"` // The display name of the caller's Signet token.
+	Accessor    string `json:"accessor,omitzero"`     // The accessor of the caller's Signet token.
+	Application string `json:"application,omitzero"`  // The caller's application.
+	Remote      string `json:"remote,omitzero"`       // The caller's network address.
 }
 
 // Kinds of a JWTEvent.

@@ -8,95 +8,106 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JWTSignRequest is the body of POST jwt/sign/:issuer/:profile. Set either the embedded
-// JWTSignInput or BatchInput. An empty, non-nil BatchInput counts as set.
+// JWTSignRequest asks for one token, or for several in `batch_input`.
+//
+// It is the body of POST jwt/sign/:issuer/:profile. Set either the embedded JWTSignInput or BatchInput. An empty,
+// non-nil BatchInput counts as set.
 type JWTSignRequest struct {
 	JWTSignInput
-	// Context describes the end user's request (ip, user_agent and so on). It is audited but never
-	// put in the token. It holds at most 16 entries of 256 bytes each.
+	// Facts about the end user's request, such as `ip` and `user_agent`. The audit log records them in plaintext, and
+	// the token doesn't contain them. It can have at most 16 entries of 256 bytes each.
 	Context    map[string]string  `json:"context,omitzero"`
-	BatchInput Batch[JWTSignItem] `json:"batch_input,omitzero"`
+	BatchInput Batch[JWTSignItem] `json:"batch_input,omitzero"` // Up to 1,000 tokens to issue.
 }
 
-// JWTSignInput specifies one token to issue.
+// JWTSignInput describes one token to issue.
 type JWTSignInput struct {
-	Subject   *string        `json:"sub,omitzero"`
-	Audience  Audience       `json:"aud,omitzero"`
-	Scope     string         `json:"scope,omitzero"`  // space-separated scopes
-	TTL       Duration       `json:"ttl,omitzero"`    // time from nbf to exp; defaults to the profile's ttl
-	NotBefore Duration       `json:"nbf,omitzero"`    // delay from now until the token becomes valid
-	Claims    jsontext.Value `json:"claims,omitzero"` // additional claims as a JSON object, copied into the token byte for byte
+	// The `sub` claim. It is required if the profile's `typ` is `at+jwt`, or if the profile has a `subject` pattern.
+	Subject *string `json:"sub,omitzero"`
+	// The `aud` claim. If the profile lists exactly one audience, that is the default.
+	Audience Audience `json:"aud,omitzero"`
+	Scope    string   `json:"scope,omitzero"` // The token's scopes, separated by spaces.
+	// The token's lifetime from when it becomes valid, by default the profile's `ttl`.
+	TTL       Duration `json:"ttl,omitzero"`
+	NotBefore Duration `json:"nbf,omitzero"` // The delay before the token becomes valid, at most the profile's `max_nbf`.
+	// Additional claims, as a JSON object. They are copied into the token byte for byte.
+	Claims jsontext.Value `json:"claims,omitzero"`
 
 	// ScopeList takes the place of Scope for a profile whose scope_format is list. It is sent as scope; see
 	// [JWTSignBody].
 	ScopeList []string `json:"-"`
 }
 
-// JWTSignItem is one token in a batch.
+// JWTSignItem is one token to issue in a batch.
 type JWTSignItem struct {
 	JWTSignInput
-	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
+	Reference string `json:"reference,omitzero"` // Your label for this item, which its result repeats.
 }
 
-// JWTSignData is a token that was issued.
+// JWTSignData is an issued token.
 type JWTSignData struct {
-	Token     Secret    `json:"token"`
-	JTI       string    `json:"jti"`
-	KID       string    `json:"kid"`
-	ExpiresAt time.Time `json:"expires_at"`
+	Token     Secret    `json:"token"`      // The token.
+	JTI       string    `json:"jti"`        // The token's unique ID.
+	KID       string    `json:"kid"`        // The ID of the key that signed the token.
+	ExpiresAt time.Time `json:"expires_at"` // When the token expires.
 }
 
-// JWTSignResult is the result for one item of a batch sign request.
+// JWTSignResult is the result of one item in a batch of tokens to issue.
 type JWTSignResult struct {
-	Token     Secret    `json:"token,omitzero"`
-	JTI       string    `json:"jti,omitzero"`
-	KID       string    `json:"kid,omitzero"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"`
+	Token     Secret    `json:"token,omitzero"`      // The token. It is absent if the item failed.
+	JTI       string    `json:"jti,omitzero"`        // The token's unique ID.
+	KID       string    `json:"kid,omitzero"`        // The ID of the key that signed the token.
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // When the token expires.
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The label that you gave the item.
 }
 
-// JWTVerifyRequest is the body of POST jwt/verify/:issuer. Token is required unless BatchInput is
-// present. The other fields apply to every token.
+// JWTVerifyRequest verifies one token, or several in `batch_input`. The requirements apply to every token.
+//
+// It is the body of POST jwt/verify/:issuer.
 type JWTVerifyRequest struct {
-	Token      Secret               `json:"token,omitzero"`
-	Audience   string               `json:"audience,omitzero"`    // audience that the token's aud claim must contain
-	Typ        string               `json:"typ,omitzero"`         // typ header that the token must have; defaults to the profile's typ. If neither is given, any typ is accepted
-	Profile    string               `json:"profile,omitzero"`     // profile whose typ, aud, sub, scope and forced claims the token must match
-	Scope      string               `json:"scope,omitzero"`       // scopes that the token must have
-	MaxAge     Duration             `json:"max_age,omitzero"`     // maximum age of the token, measured from its iat claim
-	SingleUse  bool                 `json:"single_use,omitzero"`  // if true, the token is accepted only once
-	Explain    bool                 `json:"explain,omitzero"`     // if true, the response also lists every check; the verdict is the same
-	AllowBound bool                 `json:"allow_bound,omitzero"` // the caller checks the DPoP proof of a token that is bound to a key; otherwise such a token is inactive, with bad_proof
-	BatchInput Batch[JWTVerifyItem] `json:"batch_input,omitzero"`
+	// The token to verify. It is required unless you send `batch_input`.
+	Token    Secret `json:"token,omitzero"`
+	Audience string `json:"audience,omitzero"` // An audience that the `aud` claim must contain.
+	// The `typ` header that the token must have. Without this field or `profile`, any type is accepted.
+	Typ string `json:"typ,omitzero"`
+	// A profile whose `typ`, audiences, subject pattern, scopes, and forced claims the token must match.
+	Profile   string   `json:"profile,omitzero"`
+	Scope     string   `json:"scope,omitzero"`      // The scopes that the token must have, separated by spaces.
+	MaxAge    Duration `json:"max_age,omitzero"`    // The maximum age of the token, measured from its `iat` claim.
+	SingleUse bool     `json:"single_use,omitzero"` // Accept the token only once. A batch can't use this.
+	Explain   bool     `json:"explain,omitzero"`    // List every check in the response. The result is the same.
+	// Accept a token that is bound to a key. You must then check its DPoP proof yourself. Otherwise, such a token is
+	// inactive with the reason `bad_proof`.
+	AllowBound bool                 `json:"allow_bound,omitzero"`
+	BatchInput Batch[JWTVerifyItem] `json:"batch_input,omitzero"` // Up to 1,000 tokens to verify.
 }
 
-// JWTVerifyItem is one token in a batch.
+// JWTVerifyItem is one token to verify in a batch.
 type JWTVerifyItem struct {
-	Token     Secret `json:"token,omitzero"`
-	Reference string `json:"reference,omitzero"` // caller's label for this item, echoed in its result
+	Token     Secret `json:"token,omitzero" api:"required"` // The token to verify.
+	Reference string `json:"reference,omitzero"`            // Your label for this item, which its result repeats.
 }
 
-// JWTVerifyData is the result of verifying a token. For an active token, the Claims and Header
-// fields hold the JSON exactly as it was signed. For an inactive token, the Reason field says why
-// it was rejected.
+// JWTVerifyData is the result of verifying a token.
 type JWTVerifyData struct {
-	Active bool           `json:"active"`
-	Reason JWTReason      `json:"reason,omitzero"`
-	Claims jsontext.Value `json:"claims,omitzero"`
-	Header jsontext.Value `json:"header,omitzero"`
-	Checks []JWTCheck     `json:"checks,omitzero"` // every check and its result, if the request has explain
+	Active bool           `json:"active"`          // Whether the token passed every check.
+	Reason JWTReason      `json:"reason,omitzero"` // Why the token is inactive, such as `expired` or `revoked`.
+	Claims jsontext.Value `json:"claims,omitzero"` // An active token's claims, exactly as they were signed.
+	Header jsontext.Value `json:"header,omitzero"` // An active token's header, exactly as it was signed.
+	Checks []JWTCheck     `json:"checks,omitzero"` // Every check and its result, if the request set `explain`.
 
-	TokenType string `json:"token_type,omitzero"` // DPoP if the token is bound to the key in its claim cnf; it is then active only with allow_bound
-	Subject   string `json:"subject,omitzero"`    // for a foreign issuer: the token's sub, in the form that the issuer's subject gives it
-	ClientID  string `json:"client_id,omitzero"`  // for a foreign issuer: the token's client_id, after the prefix of subject
+	// `DPoP` if the token is bound to the key in its `cnf` claim. Such a token is active only with `allow_bound`.
+	TokenType string `json:"token_type,omitzero"`
+	Subject   string `json:"subject,omitzero"`   // A foreign token's `sub` claim, with the foreign issuer's prefix.
+	ClientID  string `json:"client_id,omitzero"` // A foreign token's `client_id` claim, with the same prefix.
 }
 
-// JWTVerifyResult is the result for one item of a batch verify request.
+// JWTVerifyResult is the result of one item in a batch of tokens to verify.
 type JWTVerifyResult struct {
 	JWTVerifyData
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The label that you gave the item.
 }
 
 // JWTReason explains why a token is not active. Later releases may add reasons.
@@ -122,8 +133,9 @@ const (
 // ErrWantAudience is returned if aud is neither a string nor a list of strings.
 var ErrWantAudience = errors.New("want a string or a list of strings")
 
-// Audience is the aud field of a request: a string or a list of strings. Null and an absent field
-// decode to nil; an empty list counts as present.
+// Audience is a string or a list of strings, like the `aud` claim.
+//
+// Null and an absent field decode to nil. An empty list counts as present.
 type Audience []string
 
 // UnmarshalJSONFrom returns [ErrWantAudience] for a value of any other type.
