@@ -6,29 +6,32 @@ import (
 	"time"
 )
 
-// AuditTree describes the hash tree over one audit log, as the cluster has accepted it. Leaf i is
-// the line of the record with seq FirstSeq+i.
+// AuditTree describes the hash tree over one audit log, as the cluster has accepted it. Leaf i is the line of the
+// record whose sequence number is `first_seq` plus i.
 type AuditTree struct {
-	ID       string    `json:"id"`
-	Origin   string    `json:"origin"` // first line of its checkpoints, and the name of its key
-	NodeID   string    `json:"node_id"`
-	State    string    `json:"state,omitempty"`    // one of the AuditTree constants
-	Previous string    `json:"previous,omitempty"` // id of the tree that could not be continued
-	Began    time.Time `json:"began"`
-	FirstSeq uint64    `json:"first_seq"`
+	ID     string `json:"id"`      // The ID of the tree.
+	Origin string `json:"origin"`  // The first line of the tree's checkpoints, which is also the name of its key.
+	NodeID string `json:"node_id"` // The ID of the node that writes the log.
+	// The tree is `active` while its node adds to it, `ended` if the node had to start a new tree, and `removed` if the
+	// node has left the cluster or has a new data directory.
+	State    string    `json:"state,omitempty"`
+	Previous string    `json:"previous,omitempty"` // The ID of the ended tree that this one follows.
+	Began    time.Time `json:"began"`              // When the tree started.
+	FirstSeq uint64    `json:"first_seq"`          // The sequence number of the first record in the tree.
 
 	AuditTreeHead
-	Earlier []AuditTreeHead `json:"earlier,omitempty"` // some earlier heads, oldest first; they date a change
+	// Some earlier tree heads, oldest first. They help to determine when a record was changed.
+	Earlier []AuditTreeHead `json:"earlier,omitempty"`
 
-	// Pruned is the highest seq that the node may have pruned. It announces that before it deletes.
+	// The highest sequence number that the node may have pruned. The node announces it before it deletes any records.
 	Pruned uint64 `json:"pruned,omitzero"`
-	// Adopted is the last seq that was on disk before the tree began. Nothing shows what happened to
-	// those records until then.
+	// The last sequence number that was already on disk when the tree started. The tree can't show whether those
+	// records were changed before then.
 	Adopted uint64 `json:"adopted,omitzero"`
-	// ReadBack has the records that were hashed from disk, because the process that wrote them ended first.
+	// The records that were hashed from disk, because the process that wrote them stopped before it could hash them.
 	ReadBack []AuditSeqs `json:"read_back,omitempty"`
 
-	Findings []AuditFinding `json:"findings,omitempty"`
+	Findings []AuditFinding `json:"findings,omitempty"` // The integrity failures that were found in this log.
 }
 
 // States of an AuditTree.
@@ -43,15 +46,15 @@ func (t *AuditTree) LastSeq() uint64 { return t.FirstSeq + uint64(t.Size) - 1 }
 
 // AuditTreeHead is the size and the root hash of a tree (RFC 6962, section 2.1).
 type AuditTreeHead struct {
-	Size int64     `json:"size"`
-	Root []byte    `json:"root"`
-	Time time.Time `json:"time"` // when the cluster accepted it
+	Size int64     `json:"size"` // The number of records in the tree.
+	Root []byte    `json:"root"` // The root hash.
+	Time time.Time `json:"time"` // When the cluster accepted this tree head.
 }
 
-// AuditSeqs is an inclusive range of seqs.
+// AuditSeqs is an inclusive range of sequence numbers.
 type AuditSeqs struct {
-	From uint64 `json:"from"`
-	To   uint64 `json:"to"`
+	From uint64 `json:"from"` // The first sequence number.
+	To   uint64 `json:"to"`   // The last sequence number.
 }
 
 // Has reports whether seq is in the range.
@@ -76,10 +79,12 @@ func AddAuditSeqs(ranges []AuditSeqs, from, to uint64) []AuditSeqs {
 
 // AuditProblem is a place where an audit log contradicts a checkpoint.
 type AuditProblem struct {
+	// What happened to the records: `changed`, `removed`, `reordered`, `inserted`, `rewritten`, `cut`, `replaced`,
+	// `missing`, or `forked`.
 	Kind string `json:"kind"`
 	AuditSeqs
-	// Digest stands for the lines that are there now, if they are changed, rewritten or inserted. It
-	// tells one forgery from another.
+	// For changed, rewritten, or inserted records, a hash of the lines that are there now. It distinguishes one forgery
+	// from another.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -115,21 +120,21 @@ func (p AuditProblem) String() string {
 	return p.AuditSeqs.String() + ": " + text
 }
 
-// AuditFinding is a problem that the cluster has on record. Nothing removes it.
+// AuditFinding is an audit log integrity failure that the cluster has recorded. A finding is never removed.
 type AuditFinding struct {
-	Number uint64    `json:"number"` // unique in the cluster
-	Time   time.Time `json:"time"`
+	Number uint64    `json:"number"` // The number of the finding, which is unique in the cluster.
+	Time   time.Time `json:"time"`   // When the finding was recorded.
 	AuditProblem
-	Detail       string                `json:"detail,omitempty"`
-	Acknowledged *AuditAcknowledgement `json:"acknowledged,omitempty"`
-	Repaired     *AuditRepair          `json:"repaired,omitempty"`
+	Detail       string                `json:"detail,omitempty"`       // More information about the problem.
+	Acknowledged *AuditAcknowledgement `json:"acknowledged,omitempty"` // Who acknowledged the finding, and why.
+	Repaired     *AuditRepair          `json:"repaired,omitempty"`     // The records that have since been repaired.
 }
 
-// AuditRepair lists the seqs of a finding that have since matched the checkpoint again. For AuditForked, it
-// means that all witnesses have cosigned again. Another problem with any of these seqs is a new finding.
+// AuditRepair lists the records of a finding that match the checkpoint again. For the kind `forked`, it means that all
+// witnesses have cosigned again. A later problem with any of these records is a new finding.
 type AuditRepair struct {
-	Time time.Time   `json:"time"` // when seqs were last added
-	Seqs []AuditSeqs `json:"seqs"` // ascending
+	Time time.Time   `json:"time"` // When records were last added to the list.
+	Seqs []AuditSeqs `json:"seqs"` // The repaired records, in ascending order.
 }
 
 // Explains reports whether f accounts for p, which a comparison of the given seqs has found: p lies within
@@ -143,9 +148,9 @@ func (f AuditFinding) Explains(p AuditProblem, compared AuditSeqs) bool {
 	return f.Has(p.From) && f.Has(p.To) && (f.Kind == p.Kind && same || f.Kind == AuditReplaced)
 }
 
-// AuditAcknowledgement ends the alarm of a finding.
+// AuditAcknowledgement records that an operator has acknowledged a finding, which clears its alarm.
 type AuditAcknowledgement struct {
-	Time   time.Time `json:"time"`
-	By     string    `json:"by"` // display name of the caller
-	Reason string    `json:"reason"`
+	Time   time.Time `json:"time"`   // When the finding was acknowledged.
+	By     string    `json:"by"`     // The display name of the token that acknowledged it.
+	Reason string    `json:"reason"` // The explanation that was given.
 }

@@ -4,179 +4,190 @@ import "time"
 
 // JoinTokenRequest is the body of POST sys/storage/raft/join-token. It requires update and sudo.
 type JoinTokenRequest struct {
-	NodeID   string   `json:"node_id"`
-	NonVoter Bool     `json:"non_voter,omitzero"` // if true, the node joins as a replica, which serves requests but does not vote
-	TTL      Duration `json:"ttl,omitzero"`       // lifetime of the join token: one minute to one day; default one hour
+	NodeID string `json:"node_id" api:"required"` // The ID of the node that may join.
+	// Make the node a non-voter, which handles requests but doesn't count toward the quorum.
+	NonVoter Bool     `json:"non_voter,omitzero"`
+	TTL      Duration `json:"ttl,omitzero" default:"1h"` // The lifetime of the join token, from one minute to one day.
 }
 
 // JoinTokenData is the response data for a [JoinTokenRequest].
 type JoinTokenData struct {
-	JoinToken Secret    `json:"join_token"` // the secret token, which cannot be read again later
-	ID        string    `json:"id"`
-	NodeID    string    `json:"node_id"`
-	NonVoter  bool      `json:"non_voter"`
-	ExpiresAt time.Time `json:"expires_at"`
+	JoinToken Secret    `json:"join_token"` // The secret join token. You can't read it again later.
+	ID        string    `json:"id"`         // The ID of the join token.
+	NodeID    string    `json:"node_id"`    // The ID of the node that may join.
+	NonVoter  bool      `json:"non_voter"`  // Whether the node joins as a non-voter.
+	ExpiresAt time.Time `json:"expires_at"` // When the join token expires.
 }
 
-// StandingJoinTokenRequest is the body of POST sys/storage/raft/standing-join-token. It requires
-// update and sudo.
+// StandingJoinTokenRequest is the body of POST sys/storage/raft/standing-join-token, which creates a reusable join
+// token. It requires update and sudo.
 type StandingJoinTokenRequest struct {
-	NodeIDs  StringList `json:"node_ids"`           // the nodes that may join, and replace a silent member with their id
-	NonVoter Bool       `json:"non_voter,omitzero"` // if true, new nodes join as replicas; a replacement keeps its predecessor's role
-	TTL      Duration   `json:"ttl,omitzero"`       // lifetime of the join token: one minute to ten years; by default it does not expire
+	// The IDs of the nodes that may join. Each may also replace an unreachable node that has the same ID.
+	NodeIDs StringList `json:"node_ids" api:"required"`
+	// Make new nodes non-voters. A replacement keeps the role of the node that it replaces.
+	NonVoter Bool `json:"non_voter,omitzero"`
+	// The lifetime of the join token, from one minute to ten years. By default, it doesn't expire.
+	TTL Duration `json:"ttl,omitzero"`
 }
 
 // StandingJoinTokenData is the response data for a [StandingJoinTokenRequest].
 type StandingJoinTokenData struct {
-	JoinToken Secret    `json:"join_token"` // the secret token, which cannot be read again later
-	ID        string    `json:"id"`
-	NodeIDs   []string  `json:"node_ids"`
-	NonVoter  bool      `json:"non_voter"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"` // absent if the token does not expire
+	JoinToken Secret    `json:"join_token"`          // The secret join token. You can't read it again later.
+	ID        string    `json:"id"`                  // The ID of the join token.
+	NodeIDs   []string  `json:"node_ids"`            // The IDs of the nodes that may join.
+	NonVoter  bool      `json:"non_voter"`           // Whether new nodes join as non-voters.
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // When the join token expires. It is absent if the token doesn't expire.
 }
 
-// JoinRequest is the body of POST sys/storage/raft/join, sent to the empty node that is joining. No
-// auth token is needed. The fields follow Vault's, but a request that sets LeaderClientCert,
-// LeaderClientKey or AutoJoin is rejected.
+// JoinRequest is the body of POST sys/storage/raft/join. Send it to the empty node that is joining. It needs no auth
+// token.
 type JoinRequest struct {
-	LeaderAPIAddr    string `json:"leader_api_addr,omitzero"` // URL of any node in the cluster
-	LeaderCACert     string `json:"leader_ca_cert,omitzero"`  // PEM CA certificate for verifying leader_api_addr; defaults to the system's roots
-	JoinToken        Secret `json:"join_token,omitzero"`
-	LeaderClientCert string `json:"leader_client_cert,omitzero"`
-	LeaderClientKey  Secret `json:"leader_client_key,omitzero"`
-	AutoJoin         string `json:"auto_join,omitzero"`
-	Retry            Bool   `json:"retry,omitzero"`     // ignored; the response reports whether the node joined
-	NonVoter         Bool   `json:"non_voter,omitzero"` // ignored; the join token determines whether the node votes
+	LeaderAPIAddr string `json:"leader_api_addr,omitzero" api:"required"` // The URL of any node in the cluster.
+	// The CA certificate for verifying `leader_api_addr`, in PEM. By default, the system's CAs are used.
+	LeaderCACert     string `json:"leader_ca_cert,omitzero"`
+	JoinToken        Secret `json:"join_token,omitzero" api:"required"`       // A join token from the cluster.
+	LeaderClientCert string `json:"leader_client_cert,omitzero" api:"compat"` // Not supported, and must be empty.
+	LeaderClientKey  Secret `json:"leader_client_key,omitzero" api:"compat"`  // Not supported, and must be empty.
+	AutoJoin         string `json:"auto_join,omitzero" api:"compat"`          // Not supported, and must be empty.
+	// Ignored. For a node that keeps trying, configure `retry_join`.
+	Retry Bool `json:"retry,omitzero" api:"compat"`
+	// Ignored. The join token determines whether the node votes.
+	NonVoter Bool `json:"non_voter,omitzero" api:"compat"`
 }
 
 // JoinResponse is the response to a [JoinRequest]. It has no envelope.
 type JoinResponse struct {
-	Joined bool `json:"joined"`
+	Joined bool `json:"joined"` // Whether the node has joined the cluster.
 }
 
 // AdmitRequest is the body of POST sys/storage/raft/admit, which a joining node sends to any
 // cluster member. The node authenticates by proving that it has a join token, without sending the
 // token.
 type AdmitRequest struct {
-	TokenID     string `json:"token_id"` // ID of the join token
-	Proof       []byte `json:"proof"`    // HMAC-SHA-256 over the other fields, keyed with the token's hash
-	NodeID      string `json:"node_id"`
-	Incarnation string `json:"incarnation"`
-	CSR         []byte `json:"csr"` // DER of a certificate request (RFC 2986) for the node's key
-	ClusterAddr string `json:"cluster_addr"`
-	APIAddr     string `json:"api_addr,omitzero"`
+	TokenID string `json:"token_id" api:"required"` // The ID of the join token.
+	Proof   []byte `json:"proof" api:"required"`    // An HMAC-SHA-256 of the other fields, keyed with the token's hash.
+	NodeID  string `json:"node_id" api:"required"`  // The ID of the joining node.
+	// The ID of the node's data directory, which distinguishes it from earlier nodes with the same ID.
+	Incarnation string `json:"incarnation" api:"required"`
+	CSR         []byte `json:"csr" api:"required"`          // A certificate request (RFC 2986) for the node's key, in DER.
+	ClusterAddr string `json:"cluster_addr" api:"required"` // The address of the node's cluster port.
+	APIAddr     string `json:"api_addr,omitzero"`           // The node's API address.
 
-	FeatureLevel uint64 `json:"feature_level,omitzero"` // highest feature level the node's build supports
+	FeatureLevel uint64 `json:"feature_level,omitzero"` // The highest feature level that the node's release supports.
 }
 
 // AdmitData is the response data for an [AdmitRequest]. It contains no secrets.
 type AdmitData struct {
-	Certificate []byte `json:"certificate"` // the joining node's certificate in DER, signed by the cluster's CA
-	Roster      []byte `json:"roster"`
-	Proof       []byte `json:"proof"` // HMAC-SHA-256 over this response and the request, keyed with the token's hash
+	Certificate []byte `json:"certificate"` // The joining node's certificate in DER, signed by the cluster's CA.
+	Roster      []byte `json:"roster"`      // The cluster's list of nodes, in an internal format.
+	Proof       []byte `json:"proof"`       // An HMAC-SHA-256 of this response and the request, keyed with the token's hash.
 }
 
 // MemberRequest is the body of POST sys/storage/raft/remove-peer, promote and demote. It requires
 // update and sudo. Any node accepts it and forwards it to the leader.
 type MemberRequest struct {
-	ServerID string `json:"server_id"`
+	ServerID string `json:"server_id" api:"required"` // The ID of the node.
 }
 
 // StepDownRequest is the body of PUT sys/step-down. It requires update and sudo. Any node accepts
 // it.
 type StepDownRequest struct {
-	ServerID string `json:"server_id,omitzero"` // ID of the node that should become leader; defaults to the most up-to-date node
+	// The ID of the node that should become the leader, by default the most up-to-date one.
+	ServerID string `json:"server_id,omitzero"`
 }
 
 // RaftConfiguration is the response data for GET sys/storage/raft/configuration.
 type RaftConfiguration struct {
-	Config RaftServers `json:"config"`
+	Config RaftServers `json:"config"` // The cluster's nodes.
 }
 
 // RaftServers lists the nodes and the version of the cluster configuration.
 type RaftServers struct {
-	Servers []RaftServer `json:"servers"`
-	Index   uint64       `json:"index"`
+	Servers []RaftServer `json:"servers"` // Every node of the cluster.
+	Index   uint64       `json:"index"`   // The version of the list of nodes, which increases when it changes.
 
-	FeatureLevel uint64 `json:"feature_level"` // the cluster's feature level, raised once every node supports a higher one
+	FeatureLevel uint64 `json:"feature_level"` // The cluster's feature level. It rises once every node supports a higher one.
 }
 
-// RaftServer describes one node. The Vault-compatible fields come first.
+// RaftServer describes one node. If the node is unreachable, the fields that it reports itself are zero or absent. A
+// node of an earlier release omits some of them.
 type RaftServer struct {
-	NodeID          string `json:"node_id"`
-	Address         string `json:"address"` // address of the cluster port
-	Leader          bool   `json:"leader"`
-	ProtocolVersion string `json:"protocol_version"`
-	Voter           bool   `json:"voter"`
+	NodeID          string `json:"node_id"`          // The ID of the node.
+	Address         string `json:"address"`          // The address of the node's cluster port.
+	Leader          bool   `json:"leader"`           // Whether the node is the leader.
+	ProtocolVersion string `json:"protocol_version"` // The Raft protocol version, always `3`.
+	Voter           bool   `json:"voter"`            // Whether the node currently votes.
 
-	APIAddress string `json:"api_address"`
-	WillVote   bool   `json:"will_vote"` // true if the node will become a voter once it has caught up
-	Reachable  bool   `json:"reachable"` // whether the node responded; if not, the values of the fields below are unknown
-	Sealed     bool   `json:"sealed"`
-	Serving    bool   `json:"serving"` // true if the node holds a lease from the leader, which it needs to serve requests
-	Healthy    bool   `json:"healthy"` // true if the node can write its audit log
-	Version    string `json:"version"`
+	APIAddress string `json:"api_address"` // The node's API address.
+	WillVote   bool   `json:"will_vote"`   // Whether the node is a voter, or becomes one once it has caught up.
+	Reachable  bool   `json:"reachable"`   // Whether the node responded.
+	Sealed     bool   `json:"sealed"`      // Whether the node is sealed.
+	Serving    bool   `json:"serving"`     // Whether the node has a lease from the leader, which it needs to handle requests.
+	Healthy    bool   `json:"healthy"`     // Whether the node can write its audit log.
+	Version    string `json:"version"`     // The node's software version.
 
-	FeatureLevel uint64 `json:"feature_level"` // highest feature level the node's build supports
+	FeatureLevel uint64 `json:"feature_level"` // The highest feature level that the node's release supports.
 
-	LastIndex  uint64 `json:"last_index"`  // index of the node's last log entry
-	StateIndex uint64 `json:"state_index"` // raft index of the state from which the node serves requests
-	// Digest is the hex SHA-256 of the node's state at StateIndex. Nodes at the same index have the
-	// same digest. It is returned only with ?digest=true.
+	LastIndex  uint64 `json:"last_index"`  // The index of the node's last Raft log entry.
+	StateIndex uint64 `json:"state_index"` // The Raft index of the state from which the node handles requests.
+	// The SHA-256 of the node's state at `state_index`, in hex. Nodes at the same index have the same digest. It is
+	// returned only with `digest=true`.
 	Digest string `json:"digest,omitzero"`
 
-	// The following fields are absent if unknown, as for a node of an older release.
-
-	LeaseLeftMs *int64 `json:"lease_left_ms,omitzero"` // time left on the node's serving lease; 0 if it has none. A sole member needs none
-	// ClockOffsetMs is how far the node's clock is ahead of the voters' median, to within half a
-	// round trip. It is absent unless a majority of the voters reported their clocks.
+	// The milliseconds left on the node's lease, or 0 if it has none. A single-node cluster doesn't need a lease.
+	LeaseLeftMs *int64 `json:"lease_left_ms,omitzero"`
+	// How many milliseconds the node's clock is ahead of the voters' median, to within half a round trip. It is absent
+	// unless a quorum of voters reported their clocks.
 	ClockOffsetMs  *int64    `json:"clock_offset_ms,omitzero"`
-	AuditFreeBytes *int64    `json:"audit_free_bytes,omitzero"` // free space on the file system of the node's audit log
-	SealedSince    time.Time `json:"sealed_since,omitzero"`     // when a sealed node started or was sealed, by its own clock
-	UnsealProgress *int      `json:"unseal_progress,omitzero"`  // valid shares that a sealed node has received
+	AuditFreeBytes *int64    `json:"audit_free_bytes,omitzero"` // The free space on the file system of the node's audit log.
+	SealedSince    time.Time `json:"sealed_since,omitzero"`     // When a sealed node started or was sealed, by its own clock.
+	UnsealProgress *int      `json:"unseal_progress,omitzero"`  // The number of valid shares that a sealed node has received.
 
-	// Error says why the node does not respond or gets no lease from the leader, and names the address that cannot be reached.
+	// Why the node is unreachable or gets no lease from the leader, including the address that can't be reached.
 	Error string `json:"error,omitzero"`
 }
 
 // HAStatus is the response to GET sys/ha-status. As in Vault, the node list appears both at the top
 // level and under data.
 type HAStatus struct {
-	RequestID string   `json:"request_id"`
-	Nodes     []HANode `json:"nodes"`
-	Data      HANodes  `json:"data"`
+	RequestID string   `json:"request_id"` // The ID of the request in the audit log.
+	Nodes     []HANode `json:"nodes"`      // Every node of the cluster.
+	Data      HANodes  `json:"data"`       // The same list of nodes.
 }
 
 // HANodes is the data of [HAStatus].
 type HANodes struct {
-	Nodes []HANode `json:"nodes"`
+	Nodes []HANode `json:"nodes"` // Every node of the cluster.
 }
 
 // HANode describes one node in [HAStatus].
 type HANode struct {
-	Hostname       string     `json:"hostname"` // the node ID
-	APIAddress     string     `json:"api_address"`
-	ClusterAddress string     `json:"cluster_address"` // URL of the node's cluster port
-	ActiveNode     bool       `json:"active_node"`     // true for the leader; the other nodes serve requests too
-	LastEcho       *time.Time `json:"last_echo"`       // when the node last responded; null for the leader and for unreachable nodes
-	Version        string     `json:"version"`         // the node's software version; empty if the node is unreachable
-	FeatureLevel   uint64     `json:"feature_level"`   // highest feature level the node's build supports; 0 if the node is unreachable
+	Hostname       string `json:"hostname"`        // The ID of the node.
+	APIAddress     string `json:"api_address"`     // The node's API address.
+	ClusterAddress string `json:"cluster_address"` // The URL of the node's cluster port.
+	ActiveNode     bool   `json:"active_node"`     // Whether the node is the leader. The other nodes handle requests too.
+	// When the node last responded. It is null for the leader and for unreachable nodes.
+	LastEcho *time.Time `json:"last_echo"`
+	Version  string     `json:"version"` // The node's software version, or empty if it is unreachable.
+	// The highest feature level that the node's release supports, or 0 if it is unreachable.
+	FeatureLevel uint64 `json:"feature_level"`
 }
 
 // JoinTokenList is the response data for LIST sys/storage/raft/join-token, which requires sudo. It
 // describes the unexpired join tokens, without their secrets.
 type JoinTokenList struct {
-	Keys    []string                 `json:"keys"`     // join token IDs
-	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // details of each join token, by ID
+	Keys    []string                 `json:"keys"`     // The IDs of the join tokens.
+	KeyInfo map[string]JoinTokenInfo `json:"key_info"` // The details of each join token, by ID.
 }
 
 // JoinTokenInfo describes one join token.
 type JoinTokenInfo struct {
-	NodeID    string    `json:"node_id"`           // empty for a standing token
-	NodeIDs   *[]string `json:"node_ids,omitzero"` // the nodes that a standing token still admits; nil for a single-use token
-	NonVoter  bool      `json:"non_voter"`
-	CreatedAt time.Time `json:"created_at"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"` // absent if the token does not expire
-	CreatedBy string    `json:"created_by"`          // display name of the auth token that created this join token
-	UsedBy    string    `json:"used_by,omitzero"`    // data directory ID (incarnation) of the node that used this join token
+	NodeID string `json:"node_id"` // The ID of the node that may join. It is empty for a standing token.
+	// The IDs of the nodes that can still use a standing token. It is absent for a single-use token.
+	NodeIDs   *[]string `json:"node_ids,omitzero"`
+	NonVoter  bool      `json:"non_voter"`           // Whether the node joins as a non-voter.
+	CreatedAt time.Time `json:"created_at"`          // When the join token was created.
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // When the join token expires. It is absent if the token doesn't expire.
+	CreatedBy string    `json:"created_by"`          // The display name of the auth token that created it.
+	UsedBy    string    `json:"used_by,omitzero"`    // The data directory ID (incarnation) of the node that used it.
 }

@@ -4,10 +4,12 @@ package wire
 // and of the [HeaderEffective] header.
 const Everywhere = "everywhere"
 
-// Effective confirms that a revocation or restriction is enforced on every node. Signet-specific
-// endpoints embed it in their response data. Vault-compatible endpoints send HeaderEffective and
-// HeaderBarrierMS instead.
+// Effective confirms that every node enforces a revocation or restriction. Signet's own endpoints include it in their
+// response data, and Vault-compatible endpoints send the same values in headers.
+//
+// The headers are [HeaderEffective] and [HeaderBarrierMS].
 type Effective struct {
-	Effective string `json:"effective,omitzero"` // "everywhere": every node enforces the write for requests that start after this response
-	BarrierMS int64  `json:"barrier_ms"`         // time from the write's commit until every node enforced it, in milliseconds, rounded up
+	// The value `everywhere` means that every node enforces the change for requests that start after this response.
+	Effective string `json:"effective,omitzero"`
+	BarrierMS int64  `json:"barrier_ms"` // The time from the commit until every node enforced the change, in milliseconds, rounded up.
 }

@@ -2,17 +2,21 @@ package wire
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// KeyRestoreRequest is the body of POST <mount>/restore[/:name]. Without a name in the path, the key
+// KeyRestoreRequest is the body of POST :mount/restore[/:name]. Without a name in the path, the key
 // keeps the name that it has in the backup. The response data is [KeyData].
 type KeyRestoreRequest struct {
-	Backup KeyBackup `json:"backup,omitzero"` // required
-	Name   String    `json:"name,omitzero"`   // if given, it must be the name in the path, or else the backup's
-	Force  Bool      `json:"force,omitzero"`  // add the backup's newer versions to an earlier copy of the same key
+	// A key backup from Vault or OpenBao: the base64 value, or any output of `vault read transit/backup/NAME`.
+	Backup KeyBackup `json:"backup,omitzero" api:"required"`
+	// If given, it must match the name in the path, or the name in the backup if the path has none.
+	Name String `json:"name,omitzero"`
+	// Add the backup's newer versions to an earlier copy of the same key. It never overwrites a different key.
+	Force Bool `json:"force,omitzero"`
 }
 
-// KeyBackup is the text of a key backup from Vault or OpenBao: the base64 value, or any output of
-// `vault read transit/backup/NAME`. It holds private keys in clear. It is redacted like [Bytes] and
-// can be wiped like it, but its JSON form is the text itself.
+// KeyBackup is the text of a key backup from Vault or OpenBao: the base64 value, or any output of `vault read
+// transit/backup/NAME`. It contains private keys in plaintext.
+//
+// It is redacted like [Bytes] and can be wiped like it, but its JSON form is the text itself.
 type KeyBackup struct{ Bytes }
 
 // KeyBackupOf wraps text, which must be UTF-8, without copying.

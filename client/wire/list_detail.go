@@ -10,20 +10,23 @@ import (
 // MaxDetailPage is the default and the largest ?limit= of a LIST with ?detail=true.
 const MaxDetailPage = 1000
 
-// DetailedList is the response data for LIST with ?detail=true. T is [KeySummary] for <mount>/keys,
-// [IssuerData] for jwt/issuers, [ApplicationData] for identity/applications and [TokenData] for
-// auth/token/accessors.
+// DetailedList is the response data for a LIST request with `detail=true`.
+//
+// T is [KeySummary] for :mount/keys, [IssuerData] for jwt/issuers, [ApplicationData] for identity/applications, and
+// [TokenData] for auth/token/accessors.
 type DetailedList[T any] struct {
-	Keys    []string     `json:"keys"`          // names, in string order
-	KeyInfo map[string]T `json:"key_info"`      // descriptions by name, only of the objects that the caller may read
-	Next    string       `json:"next,omitzero"` // ?after= of the next page; absent on the last page
+	Keys    []string     `json:"keys"`          // The names on this page, sorted.
+	KeyInfo map[string]T `json:"key_info"`      // The details of each object that you are allowed to read, by name.
+	Next    string       `json:"next,omitzero"` // The `after` parameter for the next page. It is absent on the last page.
 }
 
-// KeySummary is a key's entry in a [DetailedList]. Its maps of versions hold only the latest and
-// the default version.
+// KeySummary is a key's entry in a detailed list. It describes only the latest version and the default version.
 type KeySummary struct {
 	KeyData
-	Keys map[string]KeyVersionSummary `json:"keys"` // takes the place of KeyData.Keys, which is nil
+	// The latest version and the default version, by number.
+	//
+	// It takes the place of KeyData.Keys, which is nil.
+	Keys map[string]KeyVersionSummary `json:"keys"`
 }
 
 // KeyVersionSummary is a [KeyVersion] without its public key and certificate chain.

@@ -5,21 +5,23 @@ import "time"
 // ScheduledSnapshots is the response data for GET sys/storage/raft/snapshots. The leader writes
 // scheduled backups to its own directory, so the response combines the reports of all nodes.
 type ScheduledSnapshots struct {
-	Status string `json:"status"` // one of the Schedule constants
-	Leader string `json:"leader"` // the node whose schedule applies now
+	// The first of these that applies: `unknown` if the leader didn't respond, `not_scheduled` if it has no schedule,
+	// `failing` if its last attempt failed, `missing` if no reachable node has a backup, `overdue` if `current_at` is
+	// older than two intervals and a minute, and otherwise `ok`.
+	Status string `json:"status"`
+	Leader string `json:"leader"` // The ID of the node whose schedule currently applies.
 
-	Latest *ScheduledSnapshot `json:"latest,omitzero"`
-	// CurrentAt is the last time at which Latest is known to have had the cluster's whole state. It
-	// is later than Latest.Time if a backup was skipped because nothing had changed.
+	Latest *ScheduledSnapshot `json:"latest,omitzero"` // The newest backup, if there is one.
+	// The last time at which the newest backup was known to be up to date. It is later than the backup's own time if a
+	// scheduled backup was skipped because nothing had changed.
 	CurrentAt time.Time `json:"current_at,omitzero"`
-	Next      time.Time `json:"next,omitzero"` // when the leader tries next; absent without a schedule
-	// TooLarge is true if the leader's last backup can be restored only into an empty data
-	// directory.
+	Next      time.Time `json:"next,omitzero"` // When the leader tries next. It is absent without a schedule.
+	// Whether the leader's last backup is so large that it can be restored only into an empty data directory.
 	TooLarge bool `json:"too_large,omitzero"`
 
-	Snapshots []ScheduledSnapshot `json:"snapshots"` // newest first; at most 100
-	Failures  []SnapshotFailure   `json:"failures"`  // newest first; at most 20 a node, since that node started
-	Nodes     []SnapshotSchedule  `json:"nodes"`
+	Snapshots []ScheduledSnapshot `json:"snapshots"` // Up to 100 backups, newest first.
+	Failures  []SnapshotFailure   `json:"failures"`  // Up to 20 failed attempts for each node since it started, newest first.
+	Nodes     []SnapshotSchedule  `json:"nodes"`     // The schedule of each node.
 }
 
 // Values of ScheduledSnapshots.Status. The first that applies is used.
@@ -32,33 +34,33 @@ const (
 	ScheduleOK      = "ok"
 )
 
-// ScheduledSnapshot is a backup of this cluster in a node's backup directory. Only the head of the
-// file is read to list it.
+// ScheduledSnapshot is a backup of this cluster in a node's backup directory. Listing a backup reads only its header,
+// and doesn't verify it.
 type ScheduledSnapshot struct {
-	NodeID          string    `json:"node_id"` // a node that has the file; with a shared directory, its writer if possible
-	Path            string    `json:"path"`    // on that node
-	Time            time.Time `json:"time"`    // when it was written
-	Bytes           int64     `json:"bytes"`
-	Index           uint64    `json:"index"`            // index of the last raft log entry in the backup
-	ShareGeneration uint32    `json:"share_generation"` // generation of the shares that decrypt it
+	// The ID of a node that has the file. With a shared directory, it is the node that wrote the file, if possible.
+	NodeID          string    `json:"node_id"`
+	Path            string    `json:"path"`             // The path of the file on that node.
+	Time            time.Time `json:"time"`             // When the backup was written.
+	Bytes           int64     `json:"bytes"`            // The size of the file.
+	Index           uint64    `json:"index"`            // The index of the last Raft log entry in the backup.
+	ShareGeneration uint32    `json:"share_generation"` // The set of shares that decrypts the backup. Each rekey starts a new set.
 }
 
 // SnapshotFailure is a failed attempt to write a scheduled backup.
 type SnapshotFailure struct {
-	NodeID string    `json:"node_id"`
-	Time   time.Time `json:"time"`
-	Error  string    `json:"error"`
+	NodeID string    `json:"node_id"` // The ID of the node that tried.
+	Time   time.Time `json:"time"`    // When the attempt failed.
+	Error  string    `json:"error"`   // Why the attempt failed.
 }
 
 // SnapshotSchedule is the schedule that a node follows while it is the leader.
 type SnapshotSchedule struct {
-	NodeID string `json:"node_id"`
-	// Answered is false if the node is down, too slow or of an older release. Its schedule, backups
-	// and failures are then unknown.
-	Answered  bool   `json:"answered"`
-	Every     int64  `json:"every,omitzero"` // interval in seconds; absent without a schedule
-	Keep      int    `json:"keep,omitzero"`
-	Directory string `json:"directory,omitzero"`
-	// DirectoryError is set if the node cannot read its directory. Its backups are then unknown.
-	DirectoryError string `json:"directory_error,omitzero"`
+	NodeID string `json:"node_id"` // The ID of the node.
+	// False if the node is down, is too slow, or runs an earlier release. Its schedule, backups, and failures are then
+	// unknown.
+	Answered       bool   `json:"answered"`
+	Every          int64  `json:"every,omitzero"`           // The seconds between backups. It is absent without a schedule.
+	Keep           int    `json:"keep,omitzero"`            // The number of backups to keep.
+	Directory      string `json:"directory,omitzero"`       // The directory for the backups.
+	DirectoryError string `json:"directory_error,omitzero"` // Why the node can't read its directory. Its backups are then unknown.
 }

@@ -75,174 +75,200 @@ func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	return err
 }
 
-// SignOptions are common to sign and verify.
+// SignOptions are the options that signing and verification have in common.
 type SignOptions struct {
-	HashAlgorithm       string `json:"hash_algorithm,omitzero"`
-	Algorithm           string `json:"algorithm,omitzero"` // old name for hash_algorithm
-	Prehashed           Bool   `json:"prehashed,omitzero"`
-	SignatureAlgorithm  string `json:"signature_algorithm,omitzero"`
-	MarshalingAlgorithm string `json:"marshaling_algorithm,omitzero"`
-	SaltLength          String `json:"salt_length,omitzero"` // RSA-PSS salt length: "auto" or 0, "hash", a number of bytes, or "empty" (verify only)
+	// The hash function. A hash in the path takes precedence. `sha1` is allowed only for verification, and `none` only
+	// with `prehashed` and `pkcs1v15`.
+	HashAlgorithm string `json:"hash_algorithm,omitzero" default:"sha2-256" enum:"sha2-224 sha2-256 sha2-384 sha2-512 sha3-224 sha3-256 sha3-384 sha3-512 sha1 none"`
+	Algorithm     string `json:"algorithm,omitzero" api:"compat"` // An older name for `hash_algorithm`.
+	Prehashed     Bool   `json:"prehashed,omitzero"`              // Whether `input` is already a hash of the message.
+	// The padding of an RSA signature. Other keys ignore it.
+	SignatureAlgorithm string `json:"signature_algorithm,omitzero" default:"pss" enum:"pss pkcs1v15"`
+	// The encoding of the signature. `asn1` is standard base64, with ECDSA signatures in DER. `jws` is unpadded
+	// base64url, with ECDSA signatures in the form that JWTs use.
+	MarshalingAlgorithm string `json:"marshaling_algorithm,omitzero" default:"asn1" enum:"asn1 jws"`
+	// The salt length for RSA-PSS: `auto`, `hash`, a number of bytes, or `empty` (only for verification). As in Vault,
+	// 0 means `auto`.
+	SaltLength String `json:"salt_length,omitzero" default:"auto"`
 }
 
-// SignRequest is the body of POST <mount>/sign/:name[/:hash]. Input is required unless BatchInput
-// is non-nil. Decoding fails if batch_input is not a list.
+// SignRequest is the body of POST :mount/sign/:name[/:hash]. It needs either `input` or `batch_input`.
 type SignRequest struct {
 	SignOptions
-	Input      Bytes           `json:"input,omitzero"`
-	Context    Bytes           `json:"context,omitzero"`
-	KeyVersion Int             `json:"key_version,omitzero"` // 0 means the latest version
-	BatchInput Batch[SignItem] `json:"batch_input,omitzero"`
+	Input   Bytes `json:"input,omitzero"`   // The data to sign.
+	Context Bytes `json:"context,omitzero"` // The context for key derivation. A derived key requires it, and other keys ignore it.
+	// The key version to use. By default, or with 0, Signet uses the latest version that isn't pending.
+	KeyVersion Int             `json:"key_version,omitzero"`
+	BatchInput Batch[SignItem] `json:"batch_input,omitzero"` // Up to 1,000 items to process in one request, instead of a single input.
 
-	// AuditClaims names up to 8 claims that the audit record shows in clear. Input must then be a JWT
-	// without its signature. It is a Signet extension.
+	// Up to 8 claims to record in plaintext in the audit log. `input` must then be a JWT without its signature. This
+	// field is a Signet extension, and can't be used with `batch_input`, `prehashed`, or a derived key.
 	AuditClaims StringList `json:"audit_claims,omitzero"`
 }
 
 // SignItem is one input in a batch.
 type SignItem struct {
-	Input      Bytes  `json:"input,omitzero"`
+	Input Bytes `json:"input,omitzero" api:"required"` // The data to sign.
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
 	Context    Bytes  `json:"context,omitzero"`
-	KeyVersion Int    `json:"key_version,omitzero"` // defaults to the request's key_version
-	Reference  string `json:"reference,omitzero"`   // caller's label for this item, echoed in its result
+	KeyVersion Int    `json:"key_version,omitzero"` // The key version to use, by default the request's `key_version`.
+	Reference  string `json:"reference,omitzero"`   // Your label for this item, which its result repeats.
 }
 
 // SignData is the response data for a single sign request.
 type SignData struct {
-	Signature  string `json:"signature"` // vault:v<N>:<base64>
-	KeyVersion int    `json:"key_version"`
-	PublicKey  string `json:"public_key,omitzero"` // derived keys only: the 32 bytes of the context's public key, in base64
+	Signature  string `json:"signature"`           // The signature, as `vault:v<version>:<base64>`.
+	KeyVersion int    `json:"key_version"`         // The key version that signed.
+	PublicKey  string `json:"public_key,omitzero"` // For a derived key, the context's 32-byte public key in base64.
 }
 
-// BatchData is the response data for a batch: one result per item, in order, each with its own
-// error. If an item fails, the HTTP status is 400 for encrypt and decrypt, and 200 for other
-// operations. An encrypt, decrypt or rewrap request can choose another status with
-// PartialFailureResponseCode. Encrypt and decrypt ignore that field if every item failed.
+// BatchData is the response data for a batch. If an item fails, the HTTP status is 400 for encrypt and decrypt, and 200
+// for other operations. An encrypt, decrypt, or rewrap request can choose another status with
+// `partial_failure_response_code`.
 type BatchData[T any] struct {
-	BatchResults []T `json:"batch_results"`
+	BatchResults []T `json:"batch_results"` // One result for each input item, in the same order.
 }
 
-// ItemError is the error for one batch item. Both fields are empty on success.
+// ItemError is the error for one batch item. Both fields are absent if the item succeeded.
 type ItemError struct {
-	Error string `json:"error,omitzero"`
-	Code  Code   `json:"code,omitzero"`
+	Error string `json:"error,omitzero"` // Why the item failed. It is absent if the item succeeded.
+	Code  Code   `json:"code,omitzero"`  // The error code, if the item failed.
 }
 
 // SignResult is the result for one item of a batch sign request.
 type SignResult struct {
-	Signature  string `json:"signature,omitzero"`
-	KeyVersion int    `json:"key_version,omitzero"`
-	PublicKey  string `json:"publickey,omitzero"` // as in SignData; Vault spells the name differently in a batch
+	Signature  string `json:"signature,omitzero"`   // The signature, as `vault:v<version>:<base64>`.
+	KeyVersion int    `json:"key_version,omitzero"` // The key version that signed.
+	// For a derived key, the context's 32-byte public key in base64. As in Vault, the name has no underscore in a
+	// batch.
+	PublicKey string `json:"publickey,omitzero"`
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The `reference` of the input item.
 }
 
-// VerifyRequest is the body of POST <mount>/verify/:name[/:hash], which verifies a signature or an
-// HMAC. Keys of every type support HMACs. A batch cannot mix signatures and HMACs. The CMAC field
-// is unsupported: a request that sets it is rejected.
+// VerifyRequest is the body of POST :mount/verify/:name[/:hash], which verifies a signature or an HMAC. It needs
+// either `batch_input`, or `input` with `signature` or `hmac`. A batch can't mix signatures and HMACs.
 type VerifyRequest struct {
 	SignOptions
-	Input      Bytes             `json:"input,omitzero"`
-	Signature  string            `json:"signature,omitzero"`
-	HMAC       string            `json:"hmac,omitzero"`
-	CMAC       string            `json:"cmac,omitzero"`
-	Context    Bytes             `json:"context,omitzero"`
+	Input     Bytes  `json:"input,omitzero"`             // The data that was signed or authenticated.
+	Signature string `json:"signature,omitzero"`         // The signature to verify, with its `vault:v` prefix.
+	HMAC      string `json:"hmac,omitzero"`              // The HMAC to verify, with its `vault:v` prefix.
+	CMAC      string `json:"cmac,omitzero" api:"compat"` // Must be empty, because Signet doesn't support CMAC.
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
+	Context Bytes `json:"context,omitzero"`
+	// Up to 1,000 items to process in one request, instead of a single input.
 	BatchInput Batch[VerifyItem] `json:"batch_input,omitzero"`
 }
 
 // VerifyItem is one input in a batch.
 type VerifyItem struct {
-	Input     Bytes  `json:"input,omitzero"`
-	Signature string `json:"signature,omitzero"`
-	HMAC      string `json:"hmac,omitzero"`
-	CMAC      string `json:"cmac,omitzero"`
+	Input     Bytes  `json:"input,omitzero" api:"required"` // The data that was signed or authenticated.
+	Signature string `json:"signature,omitzero"`            // The signature to verify, with its `vault:v` prefix.
+	HMAC      string `json:"hmac,omitzero"`                 // The HMAC to verify, with its `vault:v` prefix.
+	CMAC      string `json:"cmac,omitzero" api:"compat"`    // Must be empty, because Signet doesn't support CMAC.
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
 	Context   Bytes  `json:"context,omitzero"`
-	Reference string `json:"reference,omitzero"`
+	Reference string `json:"reference,omitzero"` // Your label for this item, which its result repeats.
 }
 
 // VerifyData is the response data for a single verify request. A well-formed signature that does
 // not verify gives false with status 200; a malformed one gives a 400.
 type VerifyData struct {
-	Valid bool `json:"valid"`
+	Valid bool `json:"valid"` // Whether the signature or HMAC matches the input.
 }
 
 // VerifyResult is the result for one item of a batch verify request.
 type VerifyResult struct {
-	Valid bool `json:"valid"`
+	Valid bool `json:"valid"` // Whether the signature or HMAC matches the input.
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The `reference` of the input item.
 }
 
-// EncryptRequest is the body of POST <mount>/encrypt/:name. Plaintext may be empty, but is required
-// unless BatchInput is present. Type and ConvergentEncryption apply only if the request creates the
-// key; see [KeysConfig].
+// EncryptRequest is the body of POST :mount/encrypt/:name. It needs either `plaintext` or `batch_input`. If the
+// mount's `disable_upsert` setting is false, the request can create a missing key.
 type EncryptRequest struct {
-	Plaintext                  Bytes              `json:"plaintext,omitzero"`
-	AssociatedData             Bytes              `json:"associated_data,omitzero"`
-	Context                    Bytes              `json:"context,omitzero"` // required by a derived key, ignored by others
-	Nonce                      Bytes              `json:"nonce,omitzero"`   // rejected with a 400 unless empty: the server generates nonces
-	KeyVersion                 Int                `json:"key_version,omitzero"`
-	PartialFailureResponseCode Int                `json:"partial_failure_response_code,omitzero"`
-	BatchInput                 Batch[EncryptItem] `json:"batch_input,omitzero"`
-	PaddingScheme              string             `json:"padding_scheme,omitzero"`        // RSA keys only: oaep (the default)
-	Type                       string             `json:"type,omitzero"`                  // type of the new key; default aes256-gcm96
-	ConvergentEncryption       Bool               `json:"convergent_encryption,omitzero"` // whether the new key is convergent; needs a context
+	Plaintext Bytes `json:"plaintext,omitzero"` // The data to encrypt. It may be empty.
+	// Data that is authenticated but not encrypted. Decryption needs the same value.
+	AssociatedData Bytes `json:"associated_data,omitzero"`
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
+	Context Bytes `json:"context,omitzero"`
+	Nonce   Bytes `json:"nonce,omitzero" api:"compat"` // Must be empty, because Signet generates its own nonces.
+	// The key version to use. By default, or with 0, Signet uses the latest version that isn't pending.
+	KeyVersion Int `json:"key_version,omitzero"`
+	// The HTTP status to return if some items of a batch fail and others succeed. By default, it is 400.
+	PartialFailureResponseCode Int `json:"partial_failure_response_code,omitzero"`
+	// Up to 1,000 items to process in one request, instead of a single input.
+	BatchInput Batch[EncryptItem] `json:"batch_input,omitzero"`
+	// The padding for an RSA key. Other keys ignore it.
+	PaddingScheme string `json:"padding_scheme,omitzero" default:"oaep" enum:"oaep"`
+	Type          string `json:"type,omitzero" default:"aes256-gcm96"` // The type of the key, if this request creates it.
+	// Whether the key is convergent, if this request creates it. It requires `context`.
+	ConvergentEncryption Bool `json:"convergent_encryption,omitzero"`
 }
 
 // EncryptItem is one input in a batch.
 type EncryptItem struct {
-	Plaintext      Bytes  `json:"plaintext,omitzero"`
-	AssociatedData Bytes  `json:"associated_data,omitzero"`
-	Context        Bytes  `json:"context,omitzero"`
-	Nonce          Bytes  `json:"nonce,omitzero"`
-	KeyVersion     Int    `json:"key_version,omitzero"`
-	Reference      string `json:"reference,omitzero"`
-	PaddingScheme  string `json:"padding_scheme,omitzero"`
+	Plaintext Bytes `json:"plaintext,omitzero" api:"required"` // The data to encrypt. It may be empty.
+	// Data that is authenticated but not encrypted. Decryption needs the same value.
+	AssociatedData Bytes `json:"associated_data,omitzero"`
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
+	Context    Bytes  `json:"context,omitzero"`
+	Nonce      Bytes  `json:"nonce,omitzero" api:"compat"` // Must be empty, because Signet generates its own nonces.
+	KeyVersion Int    `json:"key_version,omitzero"`        // The key version to use, by default the request's `key_version`.
+	Reference  string `json:"reference,omitzero"`          // Your label for this item, which its result repeats.
+	// The padding for an RSA key. Other keys ignore it.
+	PaddingScheme string `json:"padding_scheme,omitzero" default:"oaep" enum:"oaep"`
 }
 
-// EncryptData is the response data for a single encrypt request.
+// EncryptData is the response data for a single encrypt or rewrap request.
 type EncryptData struct {
-	Ciphertext string `json:"ciphertext"` // vault:v<N>:<base64>
-	KeyVersion int    `json:"key_version"`
+	Ciphertext string `json:"ciphertext"`  // The ciphertext, as `vault:v<version>:<base64>`.
+	KeyVersion int    `json:"key_version"` // The key version that encrypted.
 }
 
-// EncryptResult is the result for one item of a batch encrypt request.
+// EncryptResult is the result for one item of a batch encrypt or rewrap request.
 type EncryptResult struct {
-	Ciphertext string `json:"ciphertext,omitzero"`
-	KeyVersion int    `json:"key_version,omitzero"`
+	Ciphertext string `json:"ciphertext,omitzero"`  // The ciphertext, as `vault:v<version>:<base64>`.
+	KeyVersion int    `json:"key_version,omitzero"` // The key version that encrypted.
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The `reference` of the input item.
 }
 
-// DecryptRequest is the body of POST <mount>/decrypt/:name.
+// DecryptRequest is the body of POST :mount/decrypt/:name. It needs either `ciphertext` or `batch_input`.
 type DecryptRequest struct {
-	Ciphertext                 string             `json:"ciphertext,omitzero"`
-	AssociatedData             Bytes              `json:"associated_data,omitzero"`
-	Context                    Bytes              `json:"context,omitzero"`
-	Nonce                      Bytes              `json:"nonce,omitzero"`
-	PartialFailureResponseCode Int                `json:"partial_failure_response_code,omitzero"`
-	BatchInput                 Batch[DecryptItem] `json:"batch_input,omitzero"`
-	PaddingScheme              string             `json:"padding_scheme,omitzero"` // RSA keys only: oaep (the default)
+	Ciphertext     string `json:"ciphertext,omitzero"`      // The ciphertext, with its `vault:v` prefix.
+	AssociatedData Bytes  `json:"associated_data,omitzero"` // The associated data that was given for encryption.
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
+	Context Bytes `json:"context,omitzero"`
+	Nonce   Bytes `json:"nonce,omitzero" api:"compat"` // Ignored, because a ciphertext contains its nonce.
+	// The HTTP status to return if some items of a batch fail and others succeed. By default, it is 400.
+	PartialFailureResponseCode Int `json:"partial_failure_response_code,omitzero"`
+	// Up to 1,000 items to process in one request, instead of a single input.
+	BatchInput Batch[DecryptItem] `json:"batch_input,omitzero"`
+	// The padding for an RSA key. Other keys ignore it.
+	PaddingScheme string `json:"padding_scheme,omitzero" default:"oaep" enum:"oaep"`
 }
 
 // DecryptItem is one input in a batch.
 type DecryptItem struct {
-	Ciphertext     string `json:"ciphertext,omitzero"`
-	AssociatedData Bytes  `json:"associated_data,omitzero"`
-	Context        Bytes  `json:"context,omitzero"`
-	Nonce          Bytes  `json:"nonce,omitzero"`
-	Reference      string `json:"reference,omitzero"`
-	PaddingScheme  string `json:"padding_scheme,omitzero"`
+	Ciphertext     string `json:"ciphertext,omitzero" api:"required"` // The ciphertext, with its `vault:v` prefix.
+	AssociatedData Bytes  `json:"associated_data,omitzero"`           // The associated data that was given for encryption.
+	// The context for key derivation. A derived key requires it, and other keys ignore it.
+	Context   Bytes  `json:"context,omitzero"`
+	Nonce     Bytes  `json:"nonce,omitzero" api:"compat"` // Ignored, because a ciphertext contains its nonce.
+	Reference string `json:"reference,omitzero"`          // Your label for this item, which its result repeats.
+	// The padding for an RSA key. Other keys ignore it.
+	PaddingScheme string `json:"padding_scheme,omitzero" default:"oaep" enum:"oaep"`
 }
 
-// DecryptData is the response data for a single decrypt request. Plaintext is always present.
+// DecryptData is the response data for a single decrypt request.
 type DecryptData struct {
-	Plaintext Bytes `json:"plaintext"`
+	Plaintext Bytes `json:"plaintext"` // The decrypted data.
 }
 
-// DecryptResult is the result for one item of a decrypt batch. Plaintext is empty on error.
+// DecryptResult is the result for one item of a batch decrypt request.
 type DecryptResult struct {
-	Plaintext Bytes `json:"plaintext"`
+	Plaintext Bytes `json:"plaintext"` // The decrypted data. It is empty if the item failed.
 	ItemError
-	Reference string `json:"reference"`
+	Reference string `json:"reference"` // The `reference` of the input item.
 }

@@ -34,138 +34,169 @@ const (
 	StateDestroyed   = "destroyed"   // the private key is erased
 )
 
-// KeyCreateRequest is the body of POST <mount>/keys/:name. The response data is [KeyData]. An
+// KeyCreateRequest is the body of POST :mount/keys/:name. The response data is [KeyData]. An
 // existing key is returned unchanged, with a warning.
 type KeyCreateRequest struct {
-	Type                 string   `json:"type,omitzero"`                   // key type; default aes256-gcm96
-	ParameterSet         String   `json:"parameter_set,omitzero"`          // 44, 65 or 87, for the type ml-dsa
-	Derived              Bool     `json:"derived,omitzero"`                // derive a key for the context of each request; AEAD and ed25519 keys only
-	ConvergentEncryption Bool     `json:"convergent_encryption,omitzero"`  // equal plaintexts in one context give equal ciphertexts; needs derived
-	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
-	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
-	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`     // time between automatic rotations: at least an hour, or 0 to disable them
-	KeySize              Int      `json:"key_size,omitzero"`               // size of an hmac key in bytes: 32 (default) to 512
-	Context              Bytes    `json:"context,omitzero"`
+	// The type of the key. The type `ml-dsa` also needs `parameter_set`.
+	Type         string `json:"type,omitzero" default:"aes256-gcm96" enum:"ecdsa-p256 ecdsa-p384 ecdsa-p521 ed25519 rsa-2048 rsa-3072 rsa-4096 aes256-gcm96 aes128-gcm96 chacha20-poly1305 xchacha20-poly1305 hmac ml-dsa-44 ml-dsa-65 ml-dsa-87 ml-dsa" api:"fixed"`
+	ParameterSet String `json:"parameter_set,omitzero" enum:"44 65 87" api:"fixed"` // The parameter set for the type `ml-dsa`.
+	// Derive a separate key for each request's context. Only AES, ChaCha20, and Ed25519 keys can be derived.
+	Derived Bool `json:"derived,omitzero" api:"fixed"`
+	// Encrypt equal plaintexts in the same context to equal ciphertexts. It requires `derived`.
+	ConvergentEncryption Bool `json:"convergent_encryption,omitzero" api:"fixed"`
+	Exportable           Bool `json:"exportable,omitzero" api:"compat"` // Must be false, because private keys never leave the server.
+	// Must be false, because private keys never leave the server.
+	AllowPlaintextBackup Bool `json:"allow_plaintext_backup,omitzero" api:"compat"`
+	// The time between automatic rotations, such as `30d`. It must be at least an hour, or 0 to turn them off.
+	AutoRotatePeriod Duration `json:"auto_rotate_period,omitzero" widens:"up unset=any"`
+	KeySize          Int      `json:"key_size,omitzero" api:"fixed"` // The size of an HMAC key in bytes, from 32 (the default) to 512.
+	Context          Bytes    `json:"context,omitzero" api:"compat"` // Ignored, because a key doesn't store a context.
 	KeyLabels
 }
 
-// KeyLabels say what a key is for, and whom to ask about it. They are a Signet extension, and have no effect.
+// KeyLabels record what a key is for and who is responsible for it. They are a Signet extension, and don't affect how
+// the key works.
 type KeyLabels struct {
-	Description String `json:"description,omitzero"` // at most 1,024 bytes
-	Owner       String `json:"owner,omitzero"`       // at most 256 bytes
-	Tags        *Map   `json:"tags,omitzero"`        // replaces all tags: at most 64, with names of 128 and values of 256 bytes
+	Description String `json:"description,omitzero" widens:"never"` // What the key is for. It must be one line of at most 1,024 bytes.
+	// The person or team responsible for the key. It must be one line of at most 256 bytes.
+	Owner String `json:"owner,omitzero" widens:"never"`
+	// Labels of your choice, which replace all existing tags. A key can have 64 tags, with names of up to 128 bytes and
+	// values of up to 256 bytes.
+	Tags *Map `json:"tags,omitzero" widens:"never"`
 }
 
-// KeyConfigRequest is the body of POST <mount>/keys/:name/config. Absent fields are left unchanged.
+// KeyConfigRequest is the body of POST :mount/keys/:name/config. Absent fields are left unchanged.
 // The response data is [KeyData].
 type KeyConfigRequest struct {
-	MinDecryptionVersion Int      `json:"min_decryption_version,omitzero"`
-	MinEncryptionVersion Int      `json:"min_encryption_version,omitzero"` // oldest version allowed to sign or encrypt; 0 sets no minimum
-	DeletionAllowed      Bool     `json:"deletion_allowed,omitzero"`
-	Exportable           Bool     `json:"exportable,omitzero"`             // true is rejected with a 400
-	AllowPlaintextBackup Bool     `json:"allow_plaintext_backup,omitzero"` // true is rejected with a 400
-	AutoRotatePeriod     Duration `json:"auto_rotate_period,omitzero"`
-	RotationLeadTime     Duration `json:"rotation_lead_time,omitzero"` // how long a new version stays pending; 0 activates it immediately
+	MinDecryptionVersion Int `json:"min_decryption_version,omitzero" widens:"down"` // The oldest version that can decrypt or verify.
+	// The oldest version that can encrypt or sign, or 0 for no minimum.
+	MinEncryptionVersion Int  `json:"min_encryption_version,omitzero" widens:"down"`
+	DeletionAllowed      Bool `json:"deletion_allowed,omitzero" widens:"on"` // Allow the key to be deleted.
+	// Must be false, because private keys never leave the server.
+	Exportable Bool `json:"exportable,omitzero" api:"compat"`
+	// Must be false, because private keys never leave the server.
+	AllowPlaintextBackup Bool `json:"allow_plaintext_backup,omitzero" api:"compat"`
+	// The time between automatic rotations, such as `30d`. It must be at least an hour, or 0 to turn them off.
+	AutoRotatePeriod Duration `json:"auto_rotate_period,omitzero" widens:"up unset=any"`
+	// How long a new version stays pending before it signs or encrypts. It can be up to 90 days, and 0 activates a new
+	// version immediately.
+	RotationLeadTime Duration `json:"rotation_lead_time,omitzero" widens:"never"`
 	KeyLabels
 }
 
-// KeyTrimRequest is the body of POST <mount>/keys/:name/trim. The response data is [KeyData].
+// KeyTrimRequest is the body of POST :mount/keys/:name/trim. The response data is [KeyData].
 type KeyTrimRequest struct {
-	MinAvailableVersion Int `json:"min_available_version,omitzero"` // oldest version to keep; earlier versions are erased
+	// The oldest version to keep. Earlier versions are erased permanently.
+	MinAvailableVersion Int `json:"min_available_version,omitzero" api:"required"`
 }
 
-// KeysConfigRequest is the body of POST <mount>/config/keys. Absent fields are left unchanged. The
+// KeysConfigRequest is the body of POST :mount/config/keys. Absent fields are left unchanged. The
 // response data is [KeysConfig].
 type KeysConfigRequest struct {
-	DisableUpsert       Bool     `json:"disable_upsert,omitzero"`        // false lets encrypt create a missing key
-	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero"` // delay between a key's deletion and its destruction; 0 is allowed; a change does not affect keys already deleted
+	// Prevent encrypt requests from creating a missing key.
+	DisableUpsert Bool `json:"disable_upsert,omitzero" default:"true" widens:"off"`
+	// How long a deleted key can be undeleted before it is destroyed. It can be from 0 to 365 days, and a change
+	// doesn't affect keys that are already deleted. Shortening it, or setting it below 7 days, requires the `sudo`
+	// capability.
+	DeletionGracePeriod Duration `json:"deletion_grace_period,omitzero" default:"7d" api:"zero" widens:"down"`
 }
 
-// KeysConfig is the response data for GET <mount>/config/keys: settings that all keys of a mount
+// KeysConfig is the response data for GET :mount/config/keys: settings that all keys of a mount
 // share.
 type KeysConfig struct {
-	DisableUpsert       bool  `json:"disable_upsert"`        // true by default; if false, encrypt creates a missing key for a caller with the create capability
-	DeletionGracePeriod int64 `json:"deletion_grace_period"` // seconds from a key's deletion to its destruction
+	// If false, an encrypt request creates a missing key for a caller who has the `create` capability.
+	DisableUpsert       bool  `json:"disable_upsert"`
+	DeletionGracePeriod int64 `json:"deletion_grace_period"` // The seconds from a key's deletion to its destruction.
 }
 
-// DeletedKeys is the response data for LIST <mount>/keys?deleted=true: the keys that are deleted
-// and not destroyed yet.
+// DeletedKeys is the response data for LIST :mount/keys?deleted=true and LIST jwt/issuers?deleted=true. It lists what
+// is deleted but not yet destroyed.
 type DeletedKeys struct {
-	Keys    []string              `json:"keys"`
-	KeyInfo map[string]DeletedKey `json:"key_info"` // deletion details, by key name
+	Keys    []string              `json:"keys"`     // The names of the deleted keys or issuers.
+	KeyInfo map[string]DeletedKey `json:"key_info"` // The times of each deletion, by name.
 }
 
-// DeletedKey holds a key's deletion time and the earliest time it may be destroyed.
+// DeletedKey describes a deleted key or issuer.
 type DeletedKey struct {
-	DeletionTime time.Time `json:"deletion_time"`
-	DestroyTime  time.Time `json:"destroy_time"`
+	DeletionTime time.Time `json:"deletion_time"` // When it was deleted.
+	DestroyTime  time.Time `json:"destroy_time"`  // The earliest time at which it is destroyed.
 }
 
-// KeyData is the response data for GET <mount>/keys/:name and for creating, configuring or rotating
-// a key. Vault's standard fields are always present, and version fields are always JSON numbers.
+// KeyData is the response data for reading, creating, configuring, or rotating a key.
 type KeyData struct {
-	Name                 string      `json:"name"`
-	Type                 string      `json:"type"`
-	ParameterSet         string      `json:"parameter_set,omitzero"` // 44, 65 or 87; ml-dsa keys only
-	Keys                 KeyVersions `json:"keys"`
-	LatestVersion        int         `json:"latest_version"`
-	DefaultVersion       int         `json:"default_version,omitzero"` // version that signs and encrypts by default; Signet 0.4 servers omit this field
-	MinAvailableVersion  int         `json:"min_available_version"`
-	MinDecryptionVersion int         `json:"min_decryption_version"`
-	MinEncryptionVersion int         `json:"min_encryption_version"`
-	AutoRotatePeriod     int64       `json:"auto_rotate_period"` // seconds between automatic rotations
-	DeletionAllowed      bool        `json:"deletion_allowed"`
-	Derived              bool        `json:"derived"`
-	KDF                  string      `json:"kdf,omitzero"`                           // hkdf_sha256; derived keys only
-	ConvergentEncryption Bool        `json:"convergent_encryption,omitzero"`         // present only for derived keys
-	ConvergentVersion    int         `json:"convergent_encryption_version,omitzero"` // convergent keys only: -1, as Vault reports for its present scheme, version 3
-	Exportable           bool        `json:"exportable"`                             // always false
-	AllowPlaintextBackup bool        `json:"allow_plaintext_backup"`                 // always false
-	ImportedKey          bool        `json:"imported_key"`                           // true if the key was imported and has not been rotated since
-	ImportedKeyRotates   Bool        `json:"imported_key_allow_rotation,omitzero"`   // whether Signet may rotate the key; present only for imported keys
-	SupportsEncryption   bool        `json:"supports_encryption"`
-	SupportsDecryption   bool        `json:"supports_decryption"`
-	SupportsSigning      bool        `json:"supports_signing"`
-	SupportsDerivation   bool        `json:"supports_derivation"`
-	KeySize              int         `json:"key_size,omitzero"`           // size in bytes; hmac keys only
-	RotationLeadTime     int64       `json:"rotation_lead_time,omitzero"` // seconds that a new version stays pending; absent if new versions are active immediately
-	Issuer               string      `json:"issuer,omitzero"`             // issuer that owns the key; absent for a transit key
+	Name         string `json:"name"`                   // The name of the key.
+	Type         string `json:"type"`                   // The type of the key, such as `ecdsa-p256`.
+	ParameterSet string `json:"parameter_set,omitzero"` // The parameter set of an `ml-dsa` key: 44, 65, or 87.
+	// The key's versions, by number. For a key with more than 100 versions, only the newest are included by default.
+	Keys          KeyVersions `json:"keys"`
+	LatestVersion int         `json:"latest_version"` // The number of the newest version.
+	// The version that signs and encrypts by default. Signet 0.4 omits this field.
+	DefaultVersion       int    `json:"default_version,omitzero"`
+	MinAvailableVersion  int    `json:"min_available_version"`  // The oldest version that hasn't been trimmed.
+	MinDecryptionVersion int    `json:"min_decryption_version"` // The oldest version that can decrypt or verify.
+	MinEncryptionVersion int    `json:"min_encryption_version"` // The oldest version that can encrypt or sign, or 0 for no minimum.
+	AutoRotatePeriod     int64  `json:"auto_rotate_period"`     // The seconds between automatic rotations, or 0 if they are off.
+	DeletionAllowed      bool   `json:"deletion_allowed"`       // Whether the key can be deleted.
+	Derived              bool   `json:"derived"`                // Whether a separate key is derived for each context.
+	KDF                  string `json:"kdf,omitzero"`           // For a derived key, always `hkdf_sha256`.
+	// For a derived key, whether equal plaintexts in the same context encrypt to equal ciphertexts.
+	ConvergentEncryption Bool `json:"convergent_encryption,omitzero"`
+	// For a convergent key, always -1, which is what Vault reports for its current scheme.
+	ConvergentVersion    int  `json:"convergent_encryption_version,omitzero"`
+	Exportable           bool `json:"exportable"`             // Always false.
+	AllowPlaintextBackup bool `json:"allow_plaintext_backup"` // Always false.
+	// Whether the key was imported and hasn't been rotated since.
+	ImportedKey        bool `json:"imported_key"`
+	ImportedKeyRotates Bool `json:"imported_key_allow_rotation,omitzero"` // For an imported key, whether Signet may rotate it.
+	SupportsEncryption bool `json:"supports_encryption"`                  // Whether keys of this type can encrypt.
+	SupportsDecryption bool `json:"supports_decryption"`                  // Whether keys of this type can decrypt.
+	SupportsSigning    bool `json:"supports_signing"`                     // Whether keys of this type can sign.
+	SupportsDerivation bool `json:"supports_derivation"`                  // Whether keys of this type can be derived.
+	KeySize            int  `json:"key_size,omitzero"`                    // The size of an HMAC key in bytes.
+	// The seconds that a new version stays pending. It is absent if new versions are active immediately.
+	RotationLeadTime int64  `json:"rotation_lead_time,omitzero"`
+	Issuer           string `json:"issuer,omitzero"` // The issuer that owns the key. It is absent for a transit key.
 
-	Description string            `json:"description,omitzero"`
-	Owner       string            `json:"owner,omitzero"`
-	Tags        map[string]string `json:"tags,omitempty"`
+	Description string            `json:"description,omitzero"` // What the key is for.
+	Owner       string            `json:"owner,omitzero"`       // The person or team responsible for the key.
+	Tags        map[string]string `json:"tags,omitempty"`       // The key's tags, by name.
 
-	// VersionStates maps version numbers to states, for symmetric keys only. (An asymmetric key
-	// reports its states in the Keys field.) Each value is a State constant or VersionSpent. Fully
-	// usable versions are left out, and an empty map is omitted.
+	// The states of a symmetric key's versions that aren't fully usable, by number. The state `spent` means that a
+	// version still decrypts but has reached its limit of encryptions. An asymmetric key reports its states in `keys`.
 	VersionStates map[string]string `json:"version_states,omitzero"`
 
-	// VersionInfo has the state and the count of encryptions for each version in Keys. Only reads
-	// of a key have it, and servers of earlier releases omit it.
+	// The state and encryption count of each version in `keys`. It is returned only when you read a key, and earlier
+	// releases omit it.
 	VersionInfo map[string]KeyVersionInfo `json:"version_info,omitzero"`
 }
 
-// KeyVersionInfo holds what Vault's form of a key version has no place for. The counts are present
-// only if a limit applies: for AES-GCM and chacha20-poly1305 keys that are not convergent.
+// KeyVersionInfo has the details of a key version that Vault doesn't report. The counts are present only for AES-GCM
+// and `chacha20-poly1305` keys that aren't convergent, because only these have a limit.
 type KeyVersionInfo struct {
-	State           string `json:"state"`                     // one of the State constants
-	Lost            bool   `json:"lost,omitzero"`             // the state is destroyed because a rebuild of the cluster lost the version; a later backup brings it back
-	Encryptions     Int    `json:"encryptions,omitzero"`      // upper bound on the encryptions made: nodes reserve them in blocks, in advance
-	EncryptionLimit Int    `json:"encryption_limit,omitzero"` // count at which the version stops encrypting, even if it is active
+	State string `json:"state"` // The version's state: `pending`, `active`, `suspended`, `retired`, `compromised`, or `destroyed`.
+	// Whether the version counts as destroyed because it was lost in a disaster recovery. Restoring a later backup
+	// brings it back.
+	Lost bool `json:"lost,omitzero"`
+	// An upper bound on the number of encryptions so far. Nodes reserve encryptions in blocks, so the actual number may
+	// be lower.
+	Encryptions     Int `json:"encryptions,omitzero"`
+	EncryptionLimit Int `json:"encryption_limit,omitzero"` // The count at which the version stops encrypting, even if it is active.
 
-	// ActivationTime is when an asymmetric version became active, whatever its state is now. It is absent
-	// if the version never did, in lists, and from servers of earlier releases.
+	// When an asymmetric version became active. It is absent if the version never did, in lists, and in earlier
+	// releases.
 	ActivationTime time.Time `json:"activation_time,omitzero"`
 }
 
-// ExportPublicKey and [ExportCertificateChain] are the kinds that <mount>/export/:kind/:name allows.
+// ExportPublicKey and [ExportCertificateChain] are the kinds that :mount/export/:kind/:name allows.
 const ExportPublicKey = "public-key"
 
-// KeyExport is the response data for GET <mount>/export/public-key/:name[/:version].
+// KeyExport is the response data for GET :mount/export/:kind/:name[/:version].
 type KeyExport struct {
-	Name string            `json:"name"`
-	Type string            `json:"type"`
-	Keys map[string]string `json:"keys"` // public keys by version, in the same format as GET <mount>/keys/:name unless ?format= is der or pem
+	Name string `json:"name"` // The name of the key.
+	Type string `json:"type"` // The type of the key.
+	// The public keys or certificate chains, by version. Public keys have the same format as when you read the key,
+	// unless the `format` parameter is `der` or `pem`.
+	Keys map[string]string `json:"keys"`
 }
 
 // VersionSpent marks an active version that still decrypts but no longer encrypts. Either it has
@@ -175,16 +206,20 @@ const VersionSpent = "spent"
 // KeyVersions maps decimal version numbers to versions.
 type KeyVersions map[string]KeyVersion
 
-// KeyVersion describes one key version. A symmetric version has no Name, and is encoded as just its
-// creation time in Unix seconds.
+// KeyVersion describes one key version. In JSON, a version of a symmetric key is only its creation time in Unix
+// seconds.
+//
+// In Go, such a version has an empty Name.
 type KeyVersion struct {
-	Name             string    // curve or key type: P-256, P-384, P-521, ed25519, rsa-2048, rsa-3072 or rsa-4096
-	PublicKey        string    // public key as SPKI PEM; for ed25519, the raw 32 bytes in standard base64; empty for a derived key that is read without a context
-	CertificateChain string    // empty if the version has no certificate
-	CreationTime     time.Time // encoded as RFC 3339 with nanoseconds
-	KID              string    // key ID used in JOSE headers; by default the RFC 7638 thumbprint
-	State            string    // one of the State constants
-	PublicOnly       bool      // the version was imported without its private key
+	Name string // The curve or key type, such as `P-256`, `ed25519`, or `rsa-2048`.
+	// The public key in PEM, or the raw key in base64 for Ed25519 and ML-DSA. It is empty if you read a derived key
+	// without a context.
+	PublicKey        string
+	CertificateChain string    // The certificate chain in PEM, or empty if the version has none.
+	CreationTime     time.Time // When the version was created.
+	KID              string    // The key ID for JOSE headers, by default the RFC 7638 thumbprint.
+	State            string    // The version's state: `pending`, `active`, `suspended`, `retired`, `compromised`, or `destroyed`.
+	PublicOnly       bool      // Whether the version was imported without its private key.
 }
 
 // keyVersionObject is the JSON form of an asymmetric version.
