@@ -9,6 +9,6 @@
 // contradicts a checkpoint. Every acknowledged change must still be in effect. No issued secret may
 // appear in a file or the server log, and all files must be private.
 //
-// Start with New in node.go and Problems in check.go. The tests in this directory are the server's
-// end-to-end scenarios.
+// Start with New in node.go and Problems in check.go. The server's end-to-end tests are in
+// the subdirectories, one for each subject, and package fixture has the setup steps that they share.
 package apitest

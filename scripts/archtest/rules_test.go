@@ -77,6 +77,7 @@ var restricted = []struct {
 			"cmd/signet/commands/keyfile/mldsa.go",                                                             // does the same for ML-DSA
 			"cmd/signet/commands/keyfile/partner.go",                                                           // and for the forms that partners issue
 			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
+			"api/apitest/fixture/",                                                                             // generates throwaway keys for tests
 			"api/apitest/kube/", "api/apitest/mockissuer/", "api/apitest/oidcprovider/", "api/apitest/testca/", // play other people's servers
 		},
 	},

@@ -4,7 +4,7 @@
 //	go run ./scripts/releasedata [--out DIR] [--suffix TEXT] BINARY
 //
 // The output goes to a subdirectory of DIR (default api/apitest/testdata/releases) named after the
-// binary's version. The tests in api/apitest pick up new subdirectories without code changes.
+// binary's version. The tests in api/apitest/upgrade pick up new subdirectories without code changes.
 //
 // releasedata drives the binary only through its API. Each data directory comes with a manifest.
 // The manifest holds the unseal shares and tokens. It also records requests made just before the

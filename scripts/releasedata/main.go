@@ -99,7 +99,7 @@ func readme(version string) string {
 	return fmt.Sprintf(`# Data written by signet %[1]s
 
 Data directories and audit logs, written by the binary of %[1]s and packed by
-`+"`go run ./scripts/releasedata BINARY`"+`. The tests of api/apitest
+`+"`go run ./scripts/releasedata BINARY`"+`. The tests of api/apitest/upgrade
 open each of them with the current daemon. Do not edit or regenerate them: they must
 come from the release itself.
 

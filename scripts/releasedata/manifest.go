@@ -11,7 +11,7 @@ import (
 const manifestFile = "manifest.json"
 
 // manifest describes a data directory. Keep it in sync with its reader in
-// api/apitest/releases_test.go.
+// api/apitest/upgrade/releases_test.go.
 type manifest struct {
 	Version   string      `json:"version"`
 	Made      time.Time   `json:"made"`

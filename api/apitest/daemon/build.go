@@ -2,15 +2,19 @@ package daemon
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
+	"time"
 )
 
 // BuildOptions selects the program to build. The zero value is the server in this checkout.
@@ -59,7 +63,9 @@ func Build(o BuildOptions) (path string, err error) {
 	if libcrypto {
 		args, cgo = withTags(args, libcryptoTags), "CGO_ENABLED=1"
 	}
-	cmd := exec.Command("go", append(args, pkg, binary)...)
+	args = append(args, pkg)
+	defer lockBuild(args)()
+	cmd := exec.Command("go", append(args, binary)...)
 	cmd.Dir, cmd.Env = o.Dir, append(os.Environ(), cgo, "GOWORK=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
@@ -75,6 +81,22 @@ func Build(o BuildOptions) (path string, err error) {
 	}
 	keepOpen(file)
 	return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), file.Fd()), nil
+}
+
+// lockBuild waits until no other process builds with the same arguments, so that test packages which start
+// together compile a program only once. The lock is an abstract Unix socket, which disappears with its process.
+// It only saves work, so the build goes ahead without it after an error or after ten minutes.
+func lockBuild(args []string) (unlock func()) {
+	name := fmt.Sprintf("@signet-build-%x", sha256.Sum256([]byte(strings.Join(args, " "))))
+	for deadline := time.Now().Add(10 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		lock, err := net.Listen("unix", name)
+		if err == nil {
+			return func() { _ = lock.Close() }
+		}
+		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
+			return func() {}
+		}
+	}
 }
 
 // HookTag is the build tag of the server with test hooks.

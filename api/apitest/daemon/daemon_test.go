@@ -5,8 +5,10 @@ import (
 	"net"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestAServerThatDoesNotStart(t *testing.T) {
@@ -61,5 +63,22 @@ func TestReservedAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = l.Close()
+	}
+}
+
+func TestEqualBuildsTakeTurns(t *testing.T) {
+	t.Parallel()
+	args := []string{t.TempDir()}
+	unlock := lockBuild(args)
+	lockBuild(append(args, "another"))()
+
+	var released atomic.Bool
+	time.AfterFunc(100*time.Millisecond, func() {
+		released.Store(true)
+		unlock()
+	})
+	lockBuild(args)()
+	if !released.Load() {
+		t.Error("the second build began before the first had finished")
 	}
 }

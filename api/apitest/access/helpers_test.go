@@ -1,0 +1,3 @@
+package access_test
+
+type object = map[string]any

@@ -1,0 +1,3 @@
+package auditlog_test
+
+type object = map[string]any

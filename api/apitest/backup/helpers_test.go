@@ -1,0 +1,3 @@
+package backup_test
+
+type object = map[string]any

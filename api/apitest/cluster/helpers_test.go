@@ -1,0 +1,3 @@
+package cluster_test
+
+type object = map[string]any

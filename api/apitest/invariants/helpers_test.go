@@ -1,0 +1,3 @@
+package invariants_test
+
+type object = map[string]any

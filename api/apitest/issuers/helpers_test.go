@@ -1,0 +1,3 @@
+package issuers_test
+
+type object = map[string]any

@@ -1,0 +1,3 @@
+package keys_test
+
+type object = map[string]any

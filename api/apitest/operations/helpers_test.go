@@ -1,0 +1,3 @@
+package operations_test
+
+type object = map[string]any

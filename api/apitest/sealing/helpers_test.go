@@ -1,0 +1,3 @@
+package sealing_test
+
+type object = map[string]any

@@ -1,0 +1,3 @@
+package upgrade_test
+
+type object = map[string]any
