@@ -2,35 +2,45 @@ package wire
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
+	"strings"
 )
 
-// Replaces returns the names of the fields in which c would drop or replace a setting of old: a list
-// that loses an item, a secret that is no longer or newly required, another role, and tokens that are no longer bound.
-// old is the client
-// as the server describes it.
+// Replaces returns the JSON names of the fields in which c would drop or replace a setting of old, which is the client
+// as the server describes it. That includes a list that loses an item, a change between a confidential and a public
+// client, another role, and tokens that are no longer bound.
 func (c OAuthClient) Replaces(old OAuthClientData) (fields []string) {
-	loses := func(before, after []string) bool {
-		return slices.ContainsFunc(before, func(s string) bool { return !slices.Contains(after, s) })
-	}
-	if c.GrantTypes == nil {
-		c.GrantTypes = []string{GrantAuthorizationCode}
-	}
 	wasPublic, isPublic := old.AuthMethod == AuthNone, c.AuthMethod == AuthNone
-	for _, f := range []struct {
-		name    string
-		changed bool
-	}{
-		{"grant_types", loses(old.GrantTypes, c.GrantTypes)},
-		{"profiles", loses(old.Profiles, c.Profiles)},
-		{"redirect_uris", loses(old.RedirectURIs, c.RedirectURIs)},
-		{"token_endpoint_auth_method", wasPublic != isPublic},
-		{"dpop_bound_access_tokens", old.DPoPBound.Value && !c.DPoPBound.Value},
-		{"approle", !wasPublic && !isPublic && cmp.Or(c.AppRole, old.Name) != old.AppRole},
-	} {
-		if f.changed {
-			fields = append(fields, f.name)
+	for f, before := range reflect.ValueOf(old.OAuthClient).Fields() {
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		var replaced bool
+		switch name {
+		case "token_endpoint_auth_method":
+			replaced = wasPublic != isPublic
+		case "approle":
+			replaced = !wasPublic && !isPublic && cmp.Or(c.AppRole, old.Name) != old.AppRole
+		default:
+			replaced = loses(before, reflect.ValueOf(c).FieldByIndex(f.Index), f.Tag.Get("default"))
+		}
+		if replaced {
+			fields = append(fields, name)
 		}
 	}
 	return fields
+}
+
+// loses reports whether a list loses an item, or another setting loses a value that wasn't zero. An absent list has the
+// items of defaultTag.
+func loses(before, after reflect.Value, defaultTag string) bool {
+	if list, ok := after.Interface().([]string); ok {
+		if list == nil {
+			list = strings.Fields(defaultTag)
+		}
+		return slices.ContainsFunc(before.Interface().([]string), func(s string) bool { return !slices.Contains(list, s) })
+	}
+	if before.Kind() == reflect.Struct { // such as Bool
+		before, after = before.FieldByName("Value"), after.FieldByName("Value")
+	}
+	return !before.IsZero() && !reflect.DeepEqual(before.Interface(), after.Interface())
 }

@@ -3,6 +3,7 @@ package profile
 import (
 	"bytes"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 // Merge returns the profile old with the members of changes in place of its own, and without the
@@ -49,33 +51,25 @@ func Merge(old, changes []byte, clear []string) ([]byte, error) {
 	return json.Marshal(out)
 }
 
-// Members returns the names of the members that Merge changes one by one.
-func Members() []string {
-	return []string{
-		"typ", "ttl", "max_ttl", "audience", "subject", "scopes", "claims.forced", "claims.required", "claims.allowed", "claims.forbidden",
-		"claims.schema", "claims.per_login", "max_nbf", "max_token_bytes", "encrypt", "audit_claims", "format",
-		"omit", "backdate", "scope_format", "header",
-	}
-}
-
-// profileMembers returns the members of a profile that are not null, named as in Members.
+// profileMembers is like membersOf for a definition that hasn't been parsed yet.
 func profileMembers(text []byte) (map[string]jsontext.Value, error) {
 	if _, err := Parse(text); err != nil {
 		return nil, err
 	}
-	var all struct {
-		Claims map[string]jsontext.Value `json:"claims"`
-	}
-	var members map[string]jsontext.Value
-	if json.Unmarshal(text, &all) != nil || json.Unmarshal(text, &members) != nil {
-		return nil, profileError("", "must be a JSON object")
-	}
+	return membersOf(text), nil
+}
+
+// membersOf returns the members of a well-formed definition that are not null, named as in Members.
+func membersOf(text []byte) map[string]jsontext.Value {
+	var members, claims map[string]jsontext.Value
+	_ = json.Unmarshal(text, &members)
+	_ = json.Unmarshal(members["claims"], &claims) // it may be absent
 	delete(members, "claims")
-	for name, value := range all.Claims {
+	for name, value := range claims {
 		members["claims."+name] = value
 	}
 	maps.DeleteFunc(members, func(_ string, value jsontext.Value) bool { return isAbsent(value) })
-	return members, nil
+	return members
 }
 
 func isAbsent(v jsontext.Value) bool { return len(v) == 0 || v.Kind() == 'n' }
@@ -87,58 +81,93 @@ type Change struct {
 	Reset   []string // not widened, but left out, and so back at their defaults
 }
 
-// Compare returns what changes if the definition next replaces old. Errors are of type
-// *Error.
+// Compare returns what changes if the definition next replaces old. Errors are of type *Error.
 func Compare(old, next []byte) (c Change, err error) {
-	a, was, err := compileDefinition(old)
+	a, err := readVersion(old)
 	if err != nil {
 		return c, err
 	}
-	b, is, err := compileDefinition(next)
+	b, err := readVersion(next)
 	if err != nil {
 		return c, err
 	}
-	member := func(name string, widened, reset bool) {
-		if widened {
+	for _, name := range Members() {
+		switch f := declared(name); {
+		case !differs(f, a, b):
+		case widens(f, a, b):
 			c.Widened = append(c.Widened, name)
-		} else if reset {
+		case b.given[name] == nil || !f.Zero && slices.Contains([]string{"0", `""`, "[]"}, string(b.given[name])):
 			c.Reset = append(c.Reset, name)
 		}
 	}
-	adds := func(before, after []string) bool {
-		return slices.ContainsFunc(after, func(s string) bool { return !slices.Contains(before, s) })
-	}
-	emptied := func(before, after []string) bool { return len(before) != 0 && len(after) == 0 }
-	unforced := false
-	for name, value := range a.Claims.Forced {
-		unforced = unforced || !sameJSON(value, b.Claims.Forced[name])
-	}
-	member("typ", !jose.TypeEqual(was.typ, is.typ), false)
-	member("ttl", false, is.ttl != was.ttl && b.TTL == 0)
-	member("max_ttl", is.maxTTL > was.maxTTL, is.maxTTL != was.maxTTL && b.MaxTTL == 0)
-	member("audience", len(a.Audience) != 0 && !is.omits("aud") && (len(b.Audience) == 0 || adds(a.Audience, b.Audience)), false)
-	member("subject", a.Subject != "" && !is.omits("sub") && b.Subject != a.Subject, false)
-	member("scopes", adds(a.Scopes, b.Scopes), emptied(a.Scopes, b.Scopes))
-	member("claims.forced", unforced, false)
-	member("claims.required", adds(b.Claims.Required, a.Claims.Required), false)
-	member("claims.allowed", !was.anyClaim && (is.anyClaim || adds(a.Claims.Allowed, b.Claims.Allowed)), false)
-	member("claims.forbidden", adds(b.Claims.Forbidden, a.Claims.Forbidden), false)
-	member("claims.schema", !isAbsent(a.Claims.Schema) && !sameJSON(a.Claims.Schema, b.Claims.Schema), false)
-	member("claims.per_login", adds(b.Claims.PerLogin, a.Claims.PerLogin), false) // one login's claim then reaches the others
-	member("max_nbf", is.maxNBF > was.maxNBF, was.maxNBF != 0 && is.maxNBF == 0)
-	member("max_token_bytes", is.maxToken > was.maxToken, is.maxToken != was.maxToken && b.MaxTokenBytes == 0)
-	member("encrypt", a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader()), false)
-	member("format", was.opaque && !is.opaque, false)
-	member("audit_claims", adds(a.AuditClaims, b.AuditClaims), emptied(a.AuditClaims, b.AuditClaims))
-	// A partner checks less without jti or nbf. For sub and aud it is the reverse: callers can set them unless they are omitted.
-	member("omit", slices.ContainsFunc(omittable(), func(name string) bool {
-		return was.omits(name) != is.omits(name) && is.omits(name) != isTarget(name)
-	}), emptied(a.Omit, b.Omit))
-	member("backdate", is.backdate > was.backdate, was.backdate != 0 && is.backdate == 0)
-	member("scope_format", is.scopeList && !was.scopeList, was.scopeList && !is.scopeList)
-	sameHeader := maps.EqualFunc(a.Header, b.Header, sameJSON)
-	member("header", !sameHeader && len(b.Header) != 0, !sameHeader)
 	return c, nil
+}
+
+// version is one of the two definitions that Compare compares.
+type version struct {
+	*Profile
+	rules            *Rules
+	given, effective map[string]jsontext.Value // the members before and after FillDefaults
+}
+
+func readVersion(text []byte) (v version, err error) {
+	if v.Profile, err = Parse(text); err != nil {
+		return v, err
+	}
+	if v.rules, err = v.Compile(); err != nil {
+		return v, err
+	}
+	members := func() map[string]jsontext.Value { // a profile that compiles always encodes
+		canonical, _ := v.Canonical()
+		return membersOf(canonical)
+	}
+	v.given = members()
+	v.FillDefaults(v.rules)
+	v.effective = members()
+	return v, nil
+}
+
+// value returns the effective value of a field, with the type that wire.Profile declares.
+func (v version) value(f settings.Field) any {
+	value := reflect.New(f.Type)
+	_ = json.Unmarshal(v.effective[f.Name], value.Interface()) // an absent field stays zero
+	return value.Elem().Interface()
+}
+
+// differs reports whether a field has changed in a way that matters to the tokens of b.
+func differs(f settings.Field, a, b version) bool {
+	switch {
+	case f.Name == "typ":
+		return !jose.TypeEqual(a.Typ, b.Typ)
+	case f.Name == "audience" && b.rules.omits("aud"), f.Name == "subject" && b.rules.omits("sub"):
+		return false
+	}
+	before, after := a.effective[f.Name], b.effective[f.Name]
+	return !bytes.Equal(before, after) && !sameJSON(before, after)
+}
+
+// widens reports whether the change of a field may allow or reveal more. The field's widens tag decides, except where
+// no tag can express the rule.
+func widens(f settings.Field, a, b version) bool {
+	switch f.Name {
+	case "ttl": // callers could already ask for any lifetime up to max_ttl
+		return false
+	case "claims.forced":
+		return slices.ContainsFunc(a.rules.forced, func(claim forced) bool {
+			return !sameJSON(a.Claims.Forced[claim.name], b.Claims.Forced[claim.name])
+		})
+	case "encrypt":
+		return a.Encrypt != nil && (b.Encrypt == nil || a.Encrypt.reader() != b.Encrypt.reader())
+	case "omit":
+		// A partner checks less without jti or nbf. For sub and aud it is the reverse: callers can set them unless they
+		// are omitted.
+		return slices.ContainsFunc(f.Enum, func(name string) bool {
+			return a.rules.omits(name) != b.rules.omits(name) && b.rules.omits(name) != isTarget(name)
+		})
+	case "header":
+		return len(b.Header) != 0
+	}
+	return f.Widened(a.value(f), b.value(f))
 }
 
 // String describes the change, such as "widens audience, subject and resets ttl", or returns "" if
@@ -152,15 +181,6 @@ func (c Change) String() string {
 		parts = append(parts, "resets "+strings.Join(c.Reset, ", "))
 	}
 	return strings.Join(parts, ", and ")
-}
-
-func compileDefinition(text []byte) (*Profile, *Rules, error) {
-	p, err := Parse(text)
-	if err != nil {
-		return nil, nil, err
-	}
-	r, err := p.Compile()
-	return p, r, err
 }
 
 // reader identifies the key that opens the tokens, however its JWK is written.

@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -126,16 +127,9 @@ func validMediaType(typ string) bool {
 }
 
 func (r *Rules) compileTimes(p *Profile) error {
-	r.ttl, r.maxTTL, r.maxNBF, r.maxToken = p.TTL, p.MaxTTL, p.MaxNBF, p.MaxTokenBytes
-	if r.maxTTL == 0 {
-		r.maxTTL = DefaultMaxTTL
-	}
-	if r.ttl == 0 {
-		r.ttl = min(DefaultTTL, r.maxTTL)
-	}
-	if r.maxToken == 0 {
-		r.maxToken = DefaultMaxToken
-	}
+	r.maxTTL = cmp.Or(p.MaxTTL, int64(defaults().MaxTTL.Value.Seconds()))
+	r.ttl, r.maxNBF = cmp.Or(p.TTL, min(DefaultTTL, r.maxTTL)), p.MaxNBF
+	r.maxToken = cmp.Or(p.MaxTokenBytes, defaults().MaxTokenBytes.Value)
 	switch {
 	case r.maxTTL < 1 || r.maxTTL > MaxTTL:
 		return profileError("max_ttl", "must be 1 second to 10 years; 0 is 1 hour")
@@ -146,7 +140,7 @@ func (r *Rules) compileTimes(p *Profile) error {
 	case r.maxNBF < 0 || r.maxNBF > MaxNBF:
 		return profileError("max_nbf", "must be 0 seconds to 366 days")
 	case r.maxToken < 256 || r.maxToken > LargestMaxToken:
-		return profileError("max_token_bytes", "must be 256 to %d; 0 is %d", LargestMaxToken, DefaultMaxToken)
+		return profileError("max_token_bytes", "must be 256 to %d; 0 is %d", LargestMaxToken, defaults().MaxTokenBytes.Value)
 	}
 	return nil
 }

@@ -19,10 +19,10 @@ type Encrypt struct {
 }
 
 // EncryptionAlgs returns the key management algorithms that a profile may use.
-func EncryptionAlgs() []string { return []string{"ECDH-ES", "ECDH-ES+A256KW", "RSA-OAEP-256", "dir"} }
+func EncryptionAlgs() []string { return slices.Clone(declared("encrypt.alg").Enum) }
 
 // EncryptionEncs returns the content encryption algorithms that a profile may use.
-func EncryptionEncs() []string { return []string{"A128GCM", "A256GCM", "A256CBC-HS512"} }
+func EncryptionEncs() []string { return slices.Clone(declared("encrypt.enc").Enum) }
 
 // check validates the structure of the settings, but not the keys. Callers must parse the
 // recipient's key with jose.ParseJWK and check that it suits the algorithm. They must also check that

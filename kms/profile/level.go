@@ -1,9 +1,12 @@
 package profile
 
 import (
+	"reflect"
 	"slices"
+	"strconv"
 
 	"github.com/signet-kms/signet/client/rawjson"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 // Levels maps each member of a definition, such as "claims.allowed", to the feature level from which
@@ -13,36 +16,19 @@ type Levels map[string]uint64
 // omitTargetsLevel is the feature level from which omit may have sub and aud.
 const omitTargetsLevel = 11
 
-// MemberLevels returns the levels of all members. DESIGN.md has the steps for a new one.
+// MemberLevels returns the levels of all members, from the level tags of [Profile].
 func MemberLevels() Levels {
-	return Levels{
-		"typ":                 0,
-		"ttl":                 0,
-		"max_ttl":             0,
-		"audience":            0,
-		"subject":             0,
-		"scopes":              0,
-		"claims":              0,
-		"claims.forced":       0,
-		"claims.required":     0,
-		"claims.allowed":      0,
-		"claims.forbidden":    0,
-		"claims.schema":       0,
-		"claims.per_login":    10,
-		"max_nbf":             0,
-		"max_token_bytes":     0,
-		"encrypt":             0,
-		"encrypt.recipient":   0,
-		"encrypt.transit_key": 0,
-		"encrypt.alg":         0,
-		"encrypt.enc":         0,
-		"format":              10,
-		"audit_claims":        0,
-		"omit":                10,
-		"backdate":            10,
-		"scope_format":        10,
-		"header":              10,
+	levels := Levels{}
+	for _, f := range storedFields() {
+		levels[f.Name] = levelOf(f)
 	}
+	return levels
+}
+
+// levelOf returns the level tag of a stored field, or 0 if it has none. The golden definitions catch a wrong tag.
+func levelOf(f settings.Field) uint64 {
+	level, _ := strconv.ParseUint(reflect.TypeFor[Profile]().FieldByIndex(f.Index).Tag.Get("level"), 10, 64)
+	return level
 }
 
 // Of returns the lowest feature level at which a definition may be stored: that of its newest member,

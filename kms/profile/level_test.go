@@ -63,27 +63,15 @@ func TestEveryMemberHasAFeatureLevel(t *testing.T) {
 	t.Parallel()
 	members, levels := jsonMembers(t, reflect.TypeFor[Profile](), ""), MemberLevels()
 	for name, omitted := range members {
-		level, ok := levels[name]
-		if !ok {
-			t.Errorf("older nodes do not know %s: add it to MemberLevels in level.go, with a feature level that no release has; %s", name, recipe)
-			continue
-		}
+		level := levels[name]
 		if !slices.ContainsFunc(golden(t, level), func(d []byte) bool { return only(levels, name).Of(d) == 1 }) {
-			t.Errorf("no definition in testdata/level%d.jsonl has %s: a new member needs a new level and its file; %s", level, name, recipe)
+			t.Errorf("no definition in testdata/level%d.jsonl has %s: a new member needs a level tag that no release has, and that level's file; %s", level, name, recipe)
 		}
 		if level != 0 && level <= lastLevelWithoutNewMembers {
 			t.Errorf("nodes of level %d do not know %s: give it a level above %d; %s", level, name, lastLevelWithoutNewMembers, recipe)
 		}
 		if level != 0 && !omitted {
 			t.Errorf("%s would be stored in profiles that do not use it: add omitzero to its json tag", name)
-		}
-		if top := strings.TrimPrefix(name, "claims."); name != "claims" && !strings.Contains(top, ".") && !slices.Contains(Members(), name) {
-			t.Errorf("an update cannot clear %s: add it to Members in change.go; %s", name, recipe)
-		}
-	}
-	for name := range levels {
-		if _, ok := members[name]; !ok {
-			t.Errorf("stored profiles may have %s: a member is never renamed or removed", name)
 		}
 	}
 }

@@ -15,9 +15,7 @@ const (
 )
 
 // omittable returns what a profile may omit: six claims, and two members of the header.
-func omittable() []string {
-	return []string{"sub", "aud", "client_id", "nbf", "jti", "iat", "kid", "typ"}
-}
+func omittable() []string { return declared("omit").Enum }
 
 // isTarget reports whether a claim is one of the two in omittable that the caller supplies, and not the server.
 func isTarget(name string) bool { return name == "sub" || name == "aud" }
