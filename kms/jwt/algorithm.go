@@ -94,10 +94,11 @@ func (i *IssuerView) tightestProfile(spec keySpec) (name string, room int64) {
 func (i *IssuerView) checkChange(next keySpec) error {
 	now := i.specOf(i.current())
 	if next.alg.Symmetric() && !now.alg.Symmetric() && !i.Outbound {
-		return errs.Errorf(errs.BadRequest, "'alg' %s uses a shared secret, which is never published, so all who verify with the JWKS would refuse the tokens of %s; create another issuer", next.alg, i.Name)
+		return errs.Invalid("alg", "%s uses a shared secret, which is never published, so all who verify with the JWKS would refuse the tokens of %s; create another issuer", next.alg, i.Name)
 	}
 	if name, room := i.tightestProfile(next); name != "" && room < leastRoom && next.overhead() > now.overhead() {
-		return errs.Errorf(errs.BadRequest, "with %s, the profile %s would have room for only about %d bytes of claims; first raise its max_token_bytes by %d", next.alg, name, room, i.growth(next))
+		return errs.InField("alg", errs.Errorf(errs.BadRequest,
+			"with %s, the profile %s would have room for only about %d bytes of claims; first raise its max_token_bytes by %d", next.alg, name, room, i.growth(next)))
 	}
 	return nil
 }

@@ -89,13 +89,13 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	a.Record.Key = name
 	kid, reason := req.KID.Value, req.Reason.Value
 	if len(reason) > transit.MaxReason {
-		return nil, nil, errs.Errorf(errs.BadRequest, "'reason' must be at most %d bytes", transit.MaxReason)
+		return nil, nil, errs.Invalid("reason", "must be at most %d bytes", transit.MaxReason)
 	}
 	if reason != "" {
 		a.Note("reason", reason)
 	}
 	if kid == "" {
-		return nil, nil, errs.Errorf(errs.BadRequest, "'kid' is missing: specify the compromised version")
+		return nil, nil, errs.Invalid("kid", "is missing: specify the compromised version")
 	}
 	iv, err := findAnyIssuer(c.View, name)
 	if err != nil {
@@ -103,7 +103,8 @@ func findCompromised(c *node.Call, a *gate.Admission, name string, req wire.Comp
 	}
 	v := iv.byKID[kid]
 	if v == nil {
-		return nil, nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s; a read of the issuer shows the kid of each version", name, gate.Scrub(kid))
+		return nil, nil, errs.InField("kid", errs.Errorf(errs.BadRequest,
+			"the issuer %s has no version with the kid %s; a read of the issuer shows the kid of each version", name, gate.Scrub(kid)))
 	}
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("state", string(v.State))

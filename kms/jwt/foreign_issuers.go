@@ -67,7 +67,8 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		case old != nil && !c.Caller.Allow(c.Path, policy.Update): // another request has created it meanwhile
 			return nil, errs.PermissionDenied
 		case gate.LooksSecret(name):
-			return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and issuer names are public")
+			return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
+				"the issuer's name looks like a token or a share, and issuer names are public"))
 		case old != nil:
 			c.Overwrites(s.describeForeign(old))
 		}
@@ -78,7 +79,7 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		keys := openForeignKeys(s.node, rules)
 		defer keys.Close()
 		if keys.Err != nil {
-			return nil, errs.Errorf(errs.BadRequest, "jwks_url: %v", keys.Err)
+			return nil, errs.InField("jwks_url", errs.Errorf(errs.BadRequest, "jwks_url: %v", keys.Err))
 		}
 		if old != nil && old.Rules.Prefix != rules.Prefix {
 			warnings = append(warnings, "'subject' has changed, so services see every user and client under a new name")

@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,26 +18,24 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 )
 
 const (
 	subjectPlaceholder = "{{sub}}"
 
-	defaultForeignLeeway = 30 // seconds
-	maxForeignPrefix     = 64 // bytes
-	maxForeignValues     = 64 // audiences, claim rules, and values of one rule
-	maxForeignText       = 2048
+	maxForeignPrefix = 64 // bytes
+	maxForeignValues = 64 // audiences, claim rules, and values of one rule
+	maxForeignText   = 2048
 )
 
 // foreignRules checks the settings of a foreign issuer, except for what keysource knows of jwks_url and its CA.
 func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	r := &issuerstate.ForeignRules{
 		URLs: req.Issuer, JWKSURL: strings.TrimSpace(req.JWKSURL.Value), JWKSCA: req.JWKSCAPEM.Value, Algs: req.Algs, Audiences: req.Audience,
-		MaxTTL: int64(req.MaxTTL.Value / time.Second), Leeway: defaultForeignLeeway,
-	}
-	if req.Leeway.Set {
-		r.Leeway = int64(req.Leeway.Value / time.Second)
+		MaxTTL: int64(req.MaxTTL.Value / time.Second),
+		Leeway: int64(cmp.Or(req.Leeway, settings.Defaults[wire.ForeignIssuer]().Leeway).Value / time.Second),
 	}
 	var missing []string
 	for field, given := range map[string]bool{
@@ -49,43 +48,49 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	slices.Sort(missing)
 	switch {
 	case missing != nil:
-		return nil, errs.Errorf(errs.BadRequest, "missing: %s; a write replaces all settings of a foreign issuer", strings.Join(missing, ", "))
+		return nil, errs.InField(missing[0],
+			errs.Errorf(errs.BadRequest, "missing: %s; a write replaces all settings of a foreign issuer", strings.Join(missing, ", ")))
 	case slices.ContainsFunc(r.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
-		return nil, errs.Errorf(errs.BadRequest, "'algs' must be a list of some of %v", keysource.Algs())
+		return nil, errs.Invalid("algs", "must be a list of some of %v", keysource.Algs())
 	case r.MaxTTL < 1 || r.MaxTTL > issuerstate.MaxForeignTTL || req.MaxTTL.Value%time.Second != 0:
-		return nil, errs.Errorf(errs.BadRequest, "'max_ttl' must be whole seconds, from 1 s to 31 days")
+		return nil, errs.Invalid("max_ttl", "must be whole seconds, from 1 s to 31 days")
 	case r.Leeway < 0 || r.Leeway > jose.MaxLeeway || req.Leeway.Value%time.Second != 0:
-		return nil, errs.Errorf(errs.BadRequest, "'leeway' must be whole seconds, from 0 to %d", jose.MaxLeeway)
+		return nil, errs.Invalid("leeway", "must be whole seconds, from 0 to %d", jose.MaxLeeway)
 	case len(req.Claims) > maxForeignValues:
-		return nil, errs.Errorf(errs.BadRequest, "'claims' is limited to %d rules", maxForeignValues)
+		return nil, errs.Invalid("claims", "is limited to %d rules", maxForeignValues)
 	}
 	var err error
 	r.Prefix, err = subjectPrefix(req.Subject.Value)
-	err = errs.First(err, checkValues("'issuer'", r.URLs, issuerstate.MaxForeignURLs), checkValues("'jwks_url'", []string{r.JWKSURL}, 1),
-		checkValues("'algs'", r.Algs, maxForeignValues), checkValues("'audience'", r.Audiences, maxForeignValues))
+	err = errs.First(err, checkValues("issuer", "", r.URLs, issuerstate.MaxForeignURLs), checkValues("jwks_url", "", []string{r.JWKSURL}, 1),
+		checkValues("algs", "", r.Algs, maxForeignValues), checkValues("audience", "", r.Audiences, maxForeignValues))
 	for _, pointer := range slices.Sorted(maps.Keys(req.Claims)) {
 		if pointer == "" || !jsontext.Pointer(pointer).IsValid() {
-			return nil, errs.Errorf(errs.BadRequest, "a name in 'claims' is not a JSON pointer: write the claim typ as /typ, and in a claim's name / as ~1 and ~ as ~0")
+			return nil, errs.InField("claims", errs.Errorf(errs.BadRequest,
+				"a name in 'claims' is not a JSON pointer: write the claim typ as /typ, and in a claim's name / as ~1 and ~ as ~0"))
 		}
-		err = errs.First(err, checkValues("a name in 'claims'", []string{pointer}, 1), checkValues("a rule in 'claims'", req.Claims[pointer], maxForeignValues))
+		err = errs.First(err, checkValues("claims", "a name in ", []string{pointer}, 1), checkValues("claims", "a rule in ", req.Claims[pointer], maxForeignValues))
 		r.Claims = append(r.Claims, issuerstate.ClaimRule{Pointer: pointer, Values: req.Claims[pointer]})
 	}
 	return r, err
 }
 
 // checkValues checks texts that are compared with a token's claims, and shown to whoever reads the settings.
-func checkValues(field string, values []string, most int) error {
+// part goes before the field's name in a message, and may be empty.
+func checkValues(field, part string, values []string, most int) error {
+	bad := func(why string, args ...any) error {
+		return errs.InField(field, errs.Errorf(errs.BadRequest, "%s'%s' %s", part, field, fmt.Sprintf(why, args...)))
+	}
 	if len(values) == 0 || len(values) > most {
-		return errs.Errorf(errs.BadRequest, "%s must have 1 to %d values", field, most)
+		return bad("must have 1 to %d values", most)
 	}
 	for _, text := range values {
 		switch {
 		case text == "" || len(text) > maxForeignText:
-			return errs.Errorf(errs.BadRequest, "%s has a value that is empty or longer than %d bytes", field, maxForeignText)
+			return bad("has a value that is empty or longer than %d bytes", maxForeignText)
 		case gate.LooksSecret(text):
-			return errs.Errorf(errs.BadRequest, "%s looks like a token or a share, and the settings are shown in clear", field)
+			return bad("looks like a token or a share, and the settings are shown in clear")
 		case padded(text) || profile.HasHiddenText(text):
-			return errs.Errorf(errs.BadRequest, "%s has white space around a value or an invisible character in it, and values are compared exactly", field)
+			return bad("has white space around a value or an invisible character in it, and values are compared exactly")
 		}
 	}
 	return nil
@@ -98,9 +103,9 @@ func subjectPrefix(form string) (string, error) {
 	switch {
 	case !ok || len(prefix) < 2 || len(prefix) > maxForeignPrefix || !strings.ContainsAny(prefix[len(prefix)-1:], ":|/") ||
 		strings.ContainsFunc(prefix, func(r rune) bool { return r <= ' ' || r > '~' || r == '{' || r == '}' }):
-		return "", errs.Errorf(errs.BadRequest, "'subject' must be like corp:{{sub}}: up to %d visible ASCII characters that end with ':', '|' or '/', and then {{sub}}", maxForeignPrefix)
+		return "", errs.Invalid("subject", "must be like corp:{{sub}}: up to %d visible ASCII characters that end with ':', '|' or '/', and then {{sub}}", maxForeignPrefix)
 	case strings.HasPrefix(prefix, "token:"): // see anonymousClient
-		return "", errs.Errorf(errs.BadRequest, "'subject' must not begin with token:, as the client_id of Signet's callers without an application does")
+		return "", errs.Invalid("subject", "must not begin with token:, as the client_id of Signet's callers without an application does")
 	}
 	return prefix, nil
 }

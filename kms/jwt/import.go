@@ -31,7 +31,7 @@ func checkKID(kid string) error {
 		bad = !letter && c != '.' && c != '_' && c != '~' && c != '-' && c != '+' && c != '/' && c != '=' && c != ':'
 	}
 	if bad {
-		return errs.Errorf(errs.BadRequest, "'kid' must be 1 to %d letters, digits or characters from ._~-+/=: and must not look like a secret; omit it to use the key's thumbprint (RFC 7638)", maxKID)
+		return errs.Invalid("kid", "must be 1 to %d letters, digits or characters from ._~-+/=: and must not look like a secret; omit it to use the key's thumbprint (RFC 7638)", maxKID)
 	}
 	return nil
 }
@@ -44,19 +44,21 @@ func (s *Service) issuerVersion(ctx context.Context, c *node.Call, a *gate.Admis
 		return v, spec.size, err
 	}
 	if err := checkKID(i.KID.Value); err != nil {
-		return nil, 0, err
+		return nil, 0, errs.InField("import", err)
 	}
 	if i.Certificate.Value != "" && !outbound {
-		return nil, 0, errs.Errorf(errs.BadRequest, "'certificate' is for outbound issuers; an ordinary one publishes its keys without certificates")
+		return nil, 0, errs.InField("import", errs.Invalid("certificate", "is for outbound issuers; an ordinary one publishes its keys without certificates"))
 	}
 	v, size, err := s.transit.ImportVersion(ctx, c, a, at, spec.typ, spec.alg.MinKeySize(), i)
 	switch {
 	case errors.Is(err, keyring.ErrImport): // add the requested alg, since the error names only the key type
 		return nil, 0, fmt.Errorf("%w (alg is %s)%s", err, spec.alg, fittingAlg(err))
+	case errs.Field(err) != "":
+		return nil, 0, errs.InField("import", err)
 	case err != nil:
 		return nil, 0, err
 	case issuerstate.KIDTakenFor(&c.View.KeyTable, outbound, v):
-		return nil, 0, errKIDTaken(at.Name)
+		return nil, 0, errs.InField("import", errKIDTaken(at.Name))
 	case !outbound:
 		v.FormerTTL = int64(i.TokenTTL.Value / time.Second)
 		a.Note("token_ttl", fmt.Sprint(v.FormerTTL))
@@ -81,5 +83,6 @@ func fittingAlg(refusal error) string {
 }
 
 func errKIDTaken(issuer string) error {
-	return errs.Errorf(errs.BadRequest, "a key of the issuer %s has, or had, this kid; a kid cannot be reused", issuer)
+	return errs.InField("kid", errs.Errorf(errs.BadRequest,
+		"a key of the issuer %s has, or had, this kid; a kid cannot be reused", issuer))
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -109,18 +108,20 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 	if err != nil {
 		return nil, err
 	}
-	alg, outbound := cmp.Or(jose.Alg(r.Alg.Value), defaultAlg), r.Outbound.Value
+	alg, outbound := initialAlg(r), r.Outbound.Value
 	typ, size, err := keyTypeFor(alg, r.KeyType.Value)
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case gate.LooksSecret(name):
-		return nil, errs.Errorf(errs.BadRequest, "the issuer's name looks like a token or a share, and issuer names are public")
+		return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
+			"the issuer's name looks like a token or a share, and issuer names are public"))
 	case r.Issuer.Value == "" && !outbound:
-		return nil, errs.Errorf(errs.BadRequest, "'issuer' is missing: the URL that tokens name as their iss, such as https://%s.example"+outboundHint, name)
+		return nil, errs.Invalid("issuer", "is missing: the URL that tokens name as their iss, such as https://%s.example"+outboundHint, name)
 	case c.View.Key(mount, name) != nil:
-		return nil, errs.Errorf(errs.BadRequest, "a transit key named %s exists, and an issuer needs that name for its own key; choose another name", name)
+		return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
+			"a transit key named %s exists, and an issuer needs that name for its own key; choose another name", name))
 	case c.View.IssuerCount() >= maxIssuers:
 		return nil, errs.Errorf(errs.BadRequest, "there are %d issuers already, deleted ones included; that is the limit", maxIssuers)
 	}
@@ -131,14 +132,15 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		err = checkFormerIssuer(r.Issuer.Value)
 	default:
 		if err = checkWebURL("issuer", r.Issuer.Value, false); err != nil {
-			err = errs.Errorf(errs.BadRequest, "%s"+outboundHint, err)
+			err = errs.InField("issuer", errs.Errorf(errs.BadRequest, "%s"+outboundHint, err))
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !outbound && c.View.IssuerURLTaken(r.Issuer.Value) {
-		return nil, errs.Errorf(errs.BadRequest, "another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart")
+		return nil, errs.InField("issuer", errs.Errorf(errs.BadRequest,
+			"another issuer has this issuer URL, or one that differs only by a trailing slash: verifiers could not tell their tokens apart"))
 	}
 	a.Record.Alg = string(alg)
 	a.Record.Fields = map[string]string{"issuer": r.Issuer.Value, "key_type": string(typ)}
@@ -168,12 +170,13 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 		return nil, deletedIssuer(c.View, old)
 	}
 	if r.Import != nil {
-		return nil, errs.Errorf(errs.BadRequest, "the issuer %s already exists and has a key; import the next version with jwt/rotate/%[1]s (signet issuer rotate %[1]s --import FILE)", old.Name)
+		return nil, errs.InField("import", errs.Errorf(errs.BadRequest,
+			"the issuer %s already exists and has a key; import the next version with jwt/rotate/%[1]s (signet issuer rotate %[1]s --import FILE)", old.Name))
 	}
 	if err := checkFixedFields(r, viewOf(c.View, old)); err != nil {
 		return nil, err
 	}
-	was := settings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint}
+	was := issuerSettings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint}
 	set := was
 	if err := set.apply(r); err != nil {
 		return nil, err
@@ -204,7 +207,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 // checkFixedFields refuses a request that would change what only a new issuer or a rotation can.
 func checkFixedFields(r *wire.IssuerRequest, i *IssuerView) error {
 	if r.Outbound.Set && r.Outbound.Value != i.Outbound {
-		return errs.Errorf(errs.BadRequest, "'outbound' cannot be changed, and the issuer %s has %t; create another issuer", i.Name, i.Outbound)
+		return errs.Invalid("outbound", "cannot be changed, and the issuer %s has %t; create another issuer", i.Name, i.Outbound)
 	}
 	alg, keyType := i.CurrentAlg(), r.KeyType.Value
 	if named, _, err := keyTypeFor(alg, keyType); err == nil && keyType != "" {
@@ -218,7 +221,7 @@ func checkFixedFields(r *wire.IssuerRequest, i *IssuerView) error {
 		{"issuer", i.URL, r.Issuer.Value, create}, {"alg", string(alg), r.Alg.Value, rotate}, {"key_type", string(i.current().Type), keyType, rotate},
 	} {
 		if f.requested != "" && f.requested != f.is {
-			return errs.Errorf(errs.BadRequest, "'%s' cannot be changed, and the issuer %s has %s; %s", f.name, i.Name, cmp.Or(f.is, "none"), f.remedy)
+			return errs.Invalid(f.name, "cannot be changed, and the issuer %s has %s; %s", i.Name, cmp.Or(f.is, "none"), f.remedy)
 		}
 	}
 	return nil

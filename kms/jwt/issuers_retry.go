@@ -1,9 +1,6 @@
 package jwt
 
 import (
-	"cmp"
-
-	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -27,7 +24,7 @@ func asCreated(r *wire.IssuerRequest, current wire.IssuerData, created int64) (w
 	if err != nil || !current.CreationTime.Equal(timeOf(created)) {
 		return wire.IssuerData{}, errs.Errorf(errs.IdempotencySpent, "this request was already applied; viewing the current issuer %s needs the read capability", current.Name)
 	}
-	alg := cmp.Or(jose.Alg(r.Alg.Value), defaultAlg) // a rotation may have changed the current one
+	alg := initialAlg(r) // a rotation may have changed the current one
 	typ, _, _ := keyTypeFor(alg, r.KeyType.Value)
 	out := &IssuerView{
 		Issuer: &issuerstate.Issuer{

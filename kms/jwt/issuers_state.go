@@ -56,7 +56,8 @@ func requestedVersion(r *wire.VersionStateRequest, iv *IssuerView) (*keystate.Ke
 		if v := iv.byKID[r.KID.Value]; v != nil {
 			return v, nil
 		}
-		return nil, errs.Errorf(errs.BadRequest, "the issuer %s has no version with the kid %s", iv.Name, gate.Scrub(r.KID.Value))
+		return nil, errs.InField("kid", errs.Errorf(errs.BadRequest,
+			"the issuer %s has no version with the kid %s", iv.Name, gate.Scrub(r.KID.Value)))
 	case r.Version.Value <= 0:
 		return nil, errs.Errorf(errs.BadRequest, "'kid' or 'version' is missing, or the version is not positive")
 	}

@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/rand"
@@ -25,6 +26,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -196,7 +198,7 @@ func checkRegistration(c *node.Call, i *IssuerView, v *keystate.KeyVersion, r *w
 	case r.Certificate.Set && r.SelfSign != nil:
 		return errs.Errorf(errs.BadRequest, "send one of 'certificate' and 'self_sign', not both")
 	case r.Certificate.Set && r.Certificate.Value == "":
-		return errs.Errorf(errs.BadRequest, "'certificate' is empty; a certificate can be replaced, but not removed")
+		return errs.Invalid("certificate", "is empty; a certificate can be replaced, but not removed")
 	case !r.KID.Set && !r.Issuer.Set && !r.Certificate.Set && r.SelfSign == nil:
 		return errs.Errorf(errs.BadRequest, "nothing to set: send 'kid', 'issuer', 'certificate' or 'self_sign'")
 	case r.KID.Value != "" && c.View.KIDInUse(v, r.KID.Value):
@@ -207,31 +209,27 @@ func checkRegistration(c *node.Call, i *IssuerView, v *keystate.KeyVersion, r *w
 
 // Limits of a self-signed certificate.
 const (
-	maxCommonName         = 64 // characters (RFC 5280, appendix A.1)
-	defaultCertificateTTL = 365 * 24 * time.Hour
-	certificateBackdate   = 5 * time.Minute // for a partner whose clock is behind
+	maxCommonName       = 64              // characters (RFC 5280, appendix A.1)
+	certificateBackdate = 5 * time.Minute // for a partner whose clock is behind
 )
 
 // selfSign returns a certificate for v in PEM. The caller chooses only its name and lifetime, and the signed bytes are
 // DER that begins with a byte sequence that no JWS signing input has, so this is no way to sign a token.
 func (s *Service) selfSign(c *node.Call, a *gate.Admission, v *keystate.KeyVersion, r *wire.SelfSignedCertificate) (string, error) {
-	name, ttl := r.CommonName.Value, r.TTL.Value
+	name, ttl := r.CommonName.Value, cmp.Or(r.TTL, settings.Defaults[wire.SelfSignedCertificate]().TTL).Value
 	if name == "" {
 		name = v.Name[:min(len(v.Name), maxCommonName)]
-	}
-	if !r.TTL.Set {
-		ttl = defaultCertificateTTL
 	}
 	public, err := x509.ParsePKIXPublicKey(v.Public)
 	switch {
 	case err != nil:
-		return "", errs.Errorf(errs.BadRequest, "'self_sign' needs an RSA, ECDSA or Ed25519 key, and version %d is of type %s", v.Number, v.Type)
+		return "", errs.Invalid("self_sign", "needs an RSA, ECDSA or Ed25519 key, and version %d is of type %s", v.Number, v.Type)
 	case v.State != keystate.Pending && v.State != keystate.Active:
 		return "", errs.Errorf(errs.VersionState, "version %d of the issuer %s is %s, and signs nothing", v.Number, v.Name, v.State)
 	case utf8.RuneCountInString(name) > maxCommonName || strings.ContainsFunc(name, unicode.IsControl) || gate.LooksSecret(name):
-		return "", errs.Errorf(errs.BadRequest, "'self_sign.common_name' must be at most %d characters, without control characters, and must not look like a secret", maxCommonName)
+		return "", errs.Invalid("self_sign.common_name", "must be at most %d characters, without control characters, and must not look like a secret", maxCommonName)
 	case ttl < time.Hour || ttl > maxPeriod:
-		return "", errs.Errorf(errs.BadRequest, "'self_sign.ttl' must be 1 hour to 10 years, not %s", ttl)
+		return "", errs.Invalid("self_sign.ttl", "must be 1 hour to 10 years, not %s", ttl)
 	}
 	use, err := s.keys.Open(a.Pass(), pass.Sign, v.ID())
 	if err != nil {

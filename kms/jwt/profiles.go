@@ -3,6 +3,7 @@ package jwt
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -53,7 +54,8 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 			return nil, err
 		}
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadRequest, "the profile's name looks like a token or a share, and names are visible to anyone who can list them")
+			return nil, errs.InField("name", errs.Errorf(errs.BadRequest,
+				"the profile's name looks like a token or a share, and names are visible to anyone who can list them"))
 		}
 		if i.profiles[name] == nil && len(i.profiles) >= maxProfiles {
 			return nil, errs.Errorf(errs.BadRequest, "the issuer %s has %d profiles already, which is the limit", issuer, maxProfiles)
@@ -210,10 +212,7 @@ func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*
 	if err := checkEncrypt(p.Encrypt); err != nil {
 		return nil, err
 	}
-	// Store the defaults explicitly, so that a release with new defaults does not change the
-	// profile.
-	p.Typ, p.MaxTokenBytes = rules.Typ(), rules.MaxTokenBytes()
-	p.TTL, p.MaxTTL = rules.TTL()
+	p.FillDefaults(rules)
 	canonical, err := p.Canonical()
 	if err != nil {
 		return nil, errs.Errorf(errs.BadRequest, "the profile is not JSON in UTF-8")
@@ -224,10 +223,10 @@ func newProfile(definition []byte, checkEncrypt func(*profile.Encrypt) error) (*
 	return &issuerstate.Profile{Definition: canonical, MaxTTL: p.MaxTTL, MaxNBF: p.MaxNBF, OpenID: slices.Contains(p.Scopes, profile.OpenID)}, nil
 }
 
-// badProfile converts a *profile.Error to errs.BadRequest.
+// badProfile converts a *profile.Error to errs.BadRequest in the same field.
 func badProfile(err error) error {
 	if wrong := (*profile.Error)(nil); errors.As(err, &wrong) {
-		return errs.Errorf(errs.BadRequest, "%s", wrong.Error())
+		return errs.InField(wrong.Field, errs.Errorf(errs.BadRequest, "%s", wrong.Error()))
 	}
 	return err
 }
@@ -241,7 +240,7 @@ func checkEncrypt(c *node.Call, mount string, e *profile.Encrypt) error {
 	if e.TransitKey != "" {
 		return checkTransitKey(c, mount, e)
 	}
-	bad := func(err error) error { return errs.Errorf(errs.BadRequest, "profile: encrypt.recipient: %v", err) }
+	bad := func(err error) error { return badProfile(&profile.Error{Field: "encrypt.recipient", Why: err.Error()}) }
 	k, err := jose.ParseJWK(e.Recipient)
 	if err != nil {
 		return bad(err)
@@ -262,13 +261,14 @@ func checkEncrypt(c *node.Call, mount string, e *profile.Encrypt) error {
 func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 	k := c.View.Key(mount, e.TransitKey)
 	if k == nil {
-		return errs.Errorf(errs.BadRequest, "profile: encrypt.transit_key: there is no transit key %s", gate.Scrub(e.TransitKey))
+		return badProfile(&profile.Error{Field: "encrypt.transit_key", Why: "there is no transit key " + gate.Scrub(e.TransitKey)})
 	}
 	if err := transit.CheckTokenKey(k); err != nil {
-		return err
+		return errs.InField("encrypt.transit_key", err)
 	}
 	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {
-		return errs.Errorf(errs.BadRequest, "profile: encrypt: the key %s is of type %s, which cannot be used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
+		why := fmt.Sprintf("the key %s is of type %s, which cannot be used with alg %s and enc %s", k.Name, k.Type, e.Alg, e.Enc)
+		return badProfile(&profile.Error{Field: "encrypt", Why: why})
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/netip"
@@ -16,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/transit"
@@ -25,16 +27,14 @@ import (
 const (
 	DefaultMaxAge = 5 * time.Minute
 	DefaultLeeway = 30 * time.Second
-
-	// DefaultLead is a special value that selects the default lead time: twice the JWKS max age.
-	// The lead time is how long a new key version is published before it starts signing.
-	DefaultLead time.Duration = math.MinInt64
 )
 
-// The default algorithm, and limits on issuer settings.
-const (
-	defaultAlg = jose.ES256
+// DefaultLead is a special value that selects the default lead time: twice the JWKS max age.
+// The lead time is how long a new key version is published before it starts signing.
+const DefaultLead time.Duration = math.MinInt64
 
+// Limits on issuer settings.
+const (
 	minMaxAge = time.Second
 	maxMaxAge = 24 * time.Hour
 	maxLeeway = time.Minute
@@ -48,7 +48,7 @@ const (
 // Errors: errs.BadRequest, errs.UnknownKeyType.
 func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int, err error) {
 	if !alg.Known() {
-		return "", 0, errs.Errorf(errs.BadRequest, "'alg' must be one of %v", jose.Algs())
+		return "", 0, errs.Invalid("alg", "must be one of %v", jose.Algs())
 	}
 	switch alg.Kty() {
 	case jose.KtyRSA:
@@ -70,19 +70,20 @@ func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int,
 		typ = keystate.KeyType(requested)
 	}
 	if keyring.CheckAlg(typ, alg) != nil {
-		return "", 0, errs.Errorf(errs.UnknownKeyType, "'key_type' %s does not fit the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(requested), alg)
+		return "", 0, errs.InField("key_type", errs.Errorf(errs.UnknownKeyType,
+			"'key_type' %s does not fit the alg %s; omit it, or for RSA use rsa-2048, rsa-3072 or rsa-4096", stateerr.Quote(requested), alg))
 	}
 	return typ, alg.MinKeySize(), nil // for HMAC, the key size is the hash function's output size (RFC 7518, section 3.2)
 }
 
-// settings holds an issuer's mutable settings. Durations are in seconds.
-type settings struct {
+// issuerSettings holds an issuer's mutable settings. Durations are in seconds.
+type issuerSettings struct {
 	maxAge, leeway, lead, period int64
 	jwksURI, authorization       string
 }
 
 // apply copies the fields that are set in r, then validates the result.
-func (s *settings) apply(r *wire.IssuerRequest) error {
+func (s *issuerSettings) apply(r *wire.IssuerRequest) error {
 	leadIsDefault := s.lead == 2*s.maxAge // the default lead time is twice maxAge; an explicit one of that length counts too
 	lead := r.Rotation.LeadTime
 	if lead.Set && lead.Value == DefaultLead {
@@ -97,7 +98,7 @@ func (s *settings) apply(r *wire.IssuerRequest) error {
 			continue
 		}
 		if f.from.Value < 0 || f.from.Value%time.Second != 0 {
-			return errs.Errorf(errs.BadRequest, "'%s' must be a non-negative number of whole seconds, not %s", f.name, f.from.Value)
+			return errs.Invalid(f.name, "must be a non-negative number of whole seconds, not %s", f.from.Value)
 		}
 		*f.to = int64(f.from.Value / time.Second)
 	}
@@ -113,23 +114,23 @@ func (s *settings) apply(r *wire.IssuerRequest) error {
 	return s.check()
 }
 
-func (s *settings) check() error {
+func (s *issuerSettings) check() error {
 	between := func(n int64, low, high time.Duration) bool {
 		return n >= int64(low/time.Second) && n <= int64(high/time.Second)
 	}
 	switch {
 	case !between(s.maxAge, minMaxAge, maxMaxAge):
-		return errs.Errorf(errs.BadRequest, "'jwks_max_age' must be 1 s to 24 h, not %s", clock.Seconds(s.maxAge))
+		return errs.Invalid("jwks_max_age", "must be 1 s to 24 h, not %s", clock.Seconds(s.maxAge))
 	case !between(s.leeway, 0, maxLeeway):
-		return errs.Errorf(errs.BadRequest, "'leeway' must be 0 to 60 s, not %s", clock.Seconds(s.leeway))
+		return errs.Invalid("leeway", "must be 0 to 60 s, not %s", clock.Seconds(s.leeway))
 	case s.lead < 2*s.maxAge:
-		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs; set a longer lead time too", 2*s.maxAge, clock.Seconds(s.lead))
+		return errs.Invalid("rotation.lead_time", "must be at least twice jwks_max_age, %d s, not %s: verifiers must have seen a key before it signs; set a longer lead time too", 2*s.maxAge, clock.Seconds(s.lead))
 	case !between(s.lead, 0, transit.MaxLeadTime):
-		return errs.Errorf(errs.BadRequest, "'rotation.lead_time' must be at most 90 days, not %s", clock.Seconds(s.lead))
+		return errs.Invalid("rotation.lead_time", "must be at most 90 days, not %s", clock.Seconds(s.lead))
 	case s.period != 0 && s.period < s.lead+s.maxAge:
-		return errs.Errorf(errs.BadRequest, "'rotation.period' must be 0 (never) or at least lead_time plus jwks_max_age, %d s, not %s: one rotation must end before the next begins", s.lead+s.maxAge, clock.Seconds(s.period))
+		return errs.Invalid("rotation.period", "must be 0 (never) or at least lead_time plus jwks_max_age, %d s, not %s: one rotation must end before the next begins", s.lead+s.maxAge, clock.Seconds(s.period))
 	case !between(s.period, 0, maxPeriod):
-		return errs.Errorf(errs.BadRequest, "'rotation.period' must be at most 10 years, not %s", clock.Seconds(s.period))
+		return errs.Invalid("rotation.period", "must be at most 10 years, not %s", clock.Seconds(s.period))
 	}
 	for _, u := range [][2]string{{"jwks_uri", s.jwksURI}, {"authorization_endpoint", s.authorization}} {
 		if u[1] == "" {
@@ -143,12 +144,18 @@ func (s *settings) check() error {
 }
 
 // checkOutbound refuses the settings that an outbound issuer cannot have.
-func (s *settings) checkOutbound() error {
+func (s *issuerSettings) checkOutbound() error {
 	switch {
 	case s.period != 0:
-		return errs.Errorf(errs.BadRequest, "an outbound issuer has no 'rotation.period': each version must be registered with the partner before an operator activates it")
+		return errs.InField("rotation.period", errs.Errorf(errs.BadRequest,
+			"an outbound issuer has no 'rotation.period': each version must be registered with the partner before an operator activates it"))
 	case s.jwksURI != "" || s.authorization != "":
-		return errs.Errorf(errs.BadRequest, "an outbound issuer has no 'jwks_uri' and no 'authorization_endpoint': it publishes no documents")
+		field := "jwks_uri"
+		if s.jwksURI == "" {
+			field = "authorization_endpoint"
+		}
+		return errs.InField(field, errs.Errorf(errs.BadRequest,
+			"an outbound issuer has no 'jwks_uri' and no 'authorization_endpoint': it publishes no documents"))
 	}
 	return nil
 }
@@ -161,7 +168,7 @@ func checkWebURL(field, text string, query bool) error {
 	if err := CheckURI(field, text); err != nil {
 		return err
 	}
-	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
+	bad := func(why string) error { return errs.Invalid(field, "%s", why) }
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Host == "" || u.Opaque != "" || u.String() != text:
@@ -183,7 +190,7 @@ func checkWebURL(field, text string, query bool) error {
 
 // CheckURI checks a URI's characters and length, but not its structure. Error: errs.BadRequest.
 func CheckURI(field, text string) error {
-	bad := func(why string) error { return errs.Errorf(errs.BadRequest, "'%s' %s", field, why) }
+	bad := func(why string) error { return errs.Invalid(field, "%s", why) }
 	if gate.LooksSecret(text) {
 		return bad("looks like a token or a share, and would be public")
 	}
@@ -204,13 +211,13 @@ func CheckURI(field, text string) error {
 func checkFormerIssuer(text string) error {
 	switch {
 	case gate.LooksSecret(text):
-		return errs.Errorf(errs.BadRequest, "'issuer' looks like a token or a share, and would be public")
+		return errs.Invalid("issuer", "looks like a token or a share, and would be public")
 	case len(text) > maxIssuerURL:
-		return errs.Errorf(errs.BadRequest, "'issuer' must be at most %d bytes", maxIssuerURL)
+		return errs.Invalid("issuer", "must be at most %d bytes", maxIssuerURL)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return errs.Errorf(errs.BadRequest, "'issuer' must be UTF-8 text without control characters")
+		return errs.Invalid("issuer", "must be UTF-8 text without control characters")
 	case strings.TrimSpace(text) != text:
-		return errs.Errorf(errs.BadRequest, "'issuer' must not begin or end with white space")
+		return errs.Invalid("issuer", "must not begin or end with white space")
 	}
 	return nil
 }
@@ -225,18 +232,21 @@ func Loopback(host string) bool {
 }
 
 // initialSettings returns the settings for a new issuer. Error: errs.BadRequest.
-func initialSettings(r *wire.IssuerRequest) (settings, error) {
-	set := settings{maxAge: int64(DefaultMaxAge / time.Second), lead: 2 * int64(DefaultMaxAge/time.Second), leeway: int64(DefaultLeeway / time.Second)}
-	if r.JWKSMaxAge.Set {
-		set.lead = 2 * int64(r.JWKSMaxAge.Value/time.Second)
-		set.maxAge = set.lead / 2
-	}
+func initialSettings(r *wire.IssuerRequest) (issuerSettings, error) {
+	defaults := settings.Defaults[wire.IssuerRequest]()
+	maxAge := int64(cmp.Or(r.JWKSMaxAge, defaults.JWKSMaxAge).Value / time.Second)
+	set := issuerSettings{maxAge: maxAge, lead: 2 * maxAge, leeway: int64(defaults.Leeway.Value / time.Second)}
 	err := set.apply(r)
 	return set, err
 }
 
+// initialAlg returns the algorithm for a new issuer.
+func initialAlg(r *wire.IssuerRequest) jose.Alg {
+	return jose.Alg(cmp.Or(r.Alg.Value, settings.Defaults[wire.IssuerRequest]().Alg.Value))
+}
+
 // note adds the settings to the audit record.
-func (s *settings) note(a *gate.Admission) {
+func (s *issuerSettings) note(a *gate.Admission) {
 	a.Note("jwks_max_age", fmt.Sprint(s.maxAge))
 	a.Note("leeway", fmt.Sprint(s.leeway))
 	a.Note("lead_time", fmt.Sprint(s.lead))

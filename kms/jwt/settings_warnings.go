@@ -17,6 +17,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/profile"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
@@ -50,8 +51,8 @@ func warnOfURLs(c *node.Call, r *wire.IssuerRequest, i *wire.IssuerData, created
 
 // warnOfCacheSettings warns of settings that an outbound issuer ignores. The defaults pass, as a read shows them.
 func warnOfCacheSettings(c *node.Call, r *wire.IssuerRequest) {
-	lead := r.Rotation.LeadTime
-	if r.JWKSMaxAge.Set && r.JWKSMaxAge.Value != DefaultMaxAge || lead.Set && lead.Value != DefaultLead && lead.Value != 2*DefaultMaxAge {
+	lead, maxAge := r.Rotation.LeadTime, settings.Defaults[wire.IssuerRequest]().JWKSMaxAge.Value
+	if r.JWKSMaxAge.Set && r.JWKSMaxAge.Value != maxAge || lead.Set && lead.Value != DefaultLead && lead.Value != 2*maxAge {
 		c.Warn("'jwks_max_age' and 'rotation.lead_time' have no effect: an outbound issuer publishes no keys, and an operator activates its versions")
 	}
 }

@@ -118,7 +118,8 @@ func (s *Service) newVerifier(c *node.Call, i *IssuerView, u *keyring.Use, d *Ve
 		Issuer: i.URL, Audience: d.Audience, Scope: d.Scope, MaxAge: int64(d.MaxAge / time.Second), Leeway: i.Leeway, Now: nowSeconds(c),
 	}, singleUse: d.SingleUse, explain: d.Explain, profile: d.Profile, allowBound: d.AllowBound, audience: d.Audience, keyWait: context.Background()}
 	if d.MaxAge%time.Second != 0 || d.MaxAge < 0 {
-		return nil, errs.Errorf(errs.BadRequest, "max_age must be a non-negative number of whole seconds, not %s", d.MaxAge)
+		return nil, errs.InField("max_age", errs.Errorf(errs.BadRequest,
+			"max_age must be a non-negative number of whole seconds, not %s", d.MaxAge))
 	}
 	if d.Typ != "" {
 		w.typs = append(w.typs, d.Typ)

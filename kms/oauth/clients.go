@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -80,9 +81,12 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 // droppedItems lists what a write has removed from a client's lists, if the caller may read the client.
 func droppedItems(c *node.Call, client *grant.Client) (dropped []string) {
 	old, _ := c.Overwritten.(wire.OAuthClientData)
-	for _, list := range [][2][]string{{old.GrantTypes, client.GrantTypes}, {old.Profiles, client.Profiles}, {old.RedirectURIs, client.RedirectURIs}} {
-		for _, item := range list[0] {
-			if !slices.Contains(list[1], item) {
+	now := describeClient(client).OAuthClient
+	for _, f := range settings.For[wire.OAuthClient]() {
+		before, _ := f.Value(old.OAuthClient).([]string)
+		after, _ := f.Value(now).([]string)
+		for _, item := range before {
+			if !slices.Contains(after, item) {
 				dropped = append(dropped, jwt.QuoteTarget(item))
 			}
 		}

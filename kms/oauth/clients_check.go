@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state/grant"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
@@ -20,14 +21,16 @@ const maxClientList = 64
 
 // withDefaults returns the client that a request describes, with the defaults of RFC 7591, section 2.
 func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
+	defaults := settings.Defaults[wire.OAuthClient]()
 	c := &grant.Client{
-		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles, AuthMethod: cmp.Or(r.AuthMethod, grant.SecretBasic), AppRole: r.AppRole, DPoP: r.DPoPBound.Value,
+		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles,
+		AuthMethod: cmp.Or(r.AuthMethod, defaults.AuthMethod), AppRole: r.AppRole, DPoP: r.DPoPBound.Value,
 	}
 	if len(r.RedirectURIs) != 0 {
 		c.RedirectURIs = r.RedirectURIs
 	}
 	if c.GrantTypes == nil {
-		c.GrantTypes = []string{grant.AuthorizationCode}
+		c.GrantTypes = defaults.GrantTypes
 	}
 	if !c.Public() {
 		c.AppRole = cmp.Or(c.AppRole, name)
@@ -38,16 +41,18 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
 // checkClient validates a client. Error: errs.BadRequest.
 func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wire.Bool) error {
 	if c.View.Application(client.Name) == nil {
-		return errs.Errorf(errs.BadRequest, "there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name))
+		return errs.InField("name", errs.Errorf(errs.BadRequest,
+			"there is no application %s: a client has the name of an application, so register that first", gate.Scrub(client.Name)))
 	}
 	if client.DPoP && !i.HasEndpoints() {
-		return errs.Errorf(errs.BadRequest, "'dpop_bound_access_tokens' needs an issuer whose iss is an https URL, because proofs name its token endpoint")
+		return errs.Invalid("dpop_bound_access_tokens", "needs an issuer whose iss is an https URL, because proofs name its token endpoint")
 	}
 	return errs.First(
 		checkList("grant_types", client.GrantTypes, true, checkGrantType),
 		checkList("profiles", client.Profiles, true, func(name string) error {
 			if !i.HasProfile(name) {
-				return errs.Errorf(errs.BadRequest, "'profiles': the issuer %s has no profile %s", i.Name, stateerr.Quote(name))
+				return errs.InField("profiles", errs.Errorf(errs.BadRequest,
+					"'profiles': the issuer %s has no profile %s", i.Name, stateerr.Quote(name)))
 			}
 			return nil
 		}),
@@ -59,16 +64,16 @@ func checkClient(c *node.Call, i *jwt.IssuerView, client *grant.Client, dpop wir
 func checkList(field string, list []string, required bool, check func(string) error) error {
 	switch {
 	case len(list) == 0 && required:
-		return errs.Errorf(errs.BadRequest, "'%s' is missing or empty", field)
+		return errs.Invalid(field, "is missing or empty")
 	case len(list) > maxClientList:
-		return errs.Errorf(errs.BadRequest, "'%s' has %d items; at most %d are allowed", field, len(list), maxClientList)
+		return errs.Invalid(field, "has %d items; at most %d are allowed", len(list), maxClientList)
 	}
 	for n, item := range list {
 		if err := check(item); err != nil {
 			return err
 		}
 		if slices.Contains(list[:n], item) {
-			return errs.Errorf(errs.BadRequest, "'%s' has %s twice", field, jwt.QuoteTarget(item))
+			return errs.Invalid(field, "has %s twice", jwt.QuoteTarget(item))
 		}
 	}
 	return nil
@@ -80,7 +85,7 @@ func knownGrantType(name string) bool {
 
 func checkGrantType(name string) error {
 	if !knownGrantType(name) {
-		return errs.Errorf(errs.BadRequest, "'grant_types' must be authorization_code, refresh_token or client_credentials, not %s", stateerr.Quote(name))
+		return errs.Invalid("grant_types", "must be authorization_code, refresh_token or client_credentials, not %s", stateerr.Quote(name))
 	}
 	return nil
 }
@@ -88,21 +93,25 @@ func checkGrantType(name string) error {
 func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 	switch {
 	case client.Public() && !dpop.Set:
-		return errs.Errorf(errs.BadRequest, "a client without a secret must set 'dpop_bound_access_tokens': to true, to bind its tokens to its key, or to false, to accept that whoever steals its tokens can use them")
+		return errs.InField("dpop_bound_access_tokens", errs.Errorf(errs.BadRequest,
+			"a client without a secret must set 'dpop_bound_access_tokens': to true, to bind its tokens to its key, or to false, to accept that whoever steals its tokens can use them"))
 	case client.Public() && client.AppRole != "":
-		return errs.Errorf(errs.BadRequest, "'approle' is for a client with a secret, and 'token_endpoint_auth_method' is none")
+		return errs.Invalid("approle", "is for a client with a secret, and 'token_endpoint_auth_method' is none")
 	case client.Public() && client.May(grant.ClientCredentials):
-		return errs.Errorf(errs.BadRequest, "client_credentials needs a client with a secret (RFC 6749, section 4.4), and 'token_endpoint_auth_method' is none")
+		return errs.InField("grant_types", errs.Errorf(errs.BadRequest,
+			"client_credentials needs a client with a secret (RFC 6749, section 4.4), and 'token_endpoint_auth_method' is none"))
 	case client.Public():
 		return nil
 	case client.AuthMethod != grant.SecretBasic && client.AuthMethod != grant.SecretPost:
-		return errs.Errorf(errs.BadRequest, "'token_endpoint_auth_method' must be client_secret_basic, client_secret_post or none, not %s", stateerr.Quote(client.AuthMethod))
+		return errs.Invalid("token_endpoint_auth_method", "must be client_secret_basic, client_secret_post or none, not %s", stateerr.Quote(client.AuthMethod))
 	}
 	switch role := c.View.AppRole(c.View.Mounts().RoleOfLabel(client.AppRole)); {
 	case role == nil || role.Application != client.Name:
-		return errs.Errorf(errs.BadRequest, "'approle': the application %s has no role %s, whose secret ids would be the client's secrets; write that role, or set 'token_endpoint_auth_method' to none", client.Name, stateerr.Quote(client.AppRole))
+		return errs.InField("approle", errs.Errorf(errs.BadRequest,
+			"'approle': the application %s has no role %s, whose secret ids would be the client's secrets; write that role, or set 'token_endpoint_auth_method' to none", client.Name, stateerr.Quote(client.AppRole)))
 	case role.NoSecretID:
-		return errs.Errorf(errs.BadRequest, "'approle': the role %s must require a secret id, because a client's name is public", client.AppRole)
+		return errs.InField("approle", errs.Errorf(errs.BadRequest,
+			"'approle': the role %s must require a secret id, because a client's name is public", client.AppRole))
 	}
 	return nil
 }

@@ -145,9 +145,10 @@ func findClient(c *node.Call, i *jwt.IssuerView, name, subject string) (*grant.C
 	client := c.View.Grants.Client(i.Name, name)
 	switch {
 	case name == "":
-		return nil, errs.Errorf(errs.BadRequest, "'client_id' is missing")
+		return nil, errs.Invalid("client_id", "is missing")
 	case client == nil:
-		return nil, errs.Errorf(errs.BadRequest, "'client_id': the issuer %s has no client %s", i.Name, stateerr.Quote(name))
+		return nil, errs.InField("client_id", errs.Errorf(errs.BadRequest,
+			"'client_id': the issuer %s has no client %s", i.Name, stateerr.Quote(name)))
 	}
 	return client, checkSubject(subject)
 }
@@ -155,7 +156,7 @@ func findClient(c *node.Call, i *jwt.IssuerView, name, subject string) (*grant.C
 // checkSubject limits a grant's subject to what jwt/revoke accepts.
 func checkSubject(subject string) error {
 	if subject == "" || len(subject) > jwt.MaxRevokedName {
-		return errs.Errorf(errs.BadRequest, "'sub' must be 1 to %d bytes", jwt.MaxRevokedName)
+		return errs.Invalid("sub", "must be 1 to %d bytes", jwt.MaxRevokedName)
 	}
 	return nil
 }
@@ -167,7 +168,7 @@ func (w *session) mayConsent(profileName string, code bool, r *wire.ConsentReque
 	case !client.May(grant.AuthorizationCode) && !client.May(grant.RefreshToken):
 		return errs.Errorf(errs.BadRequest, "the client %s does not act for users: it has neither the grant type authorization_code nor refresh_token", client.Name)
 	case r.Subject == client.Name:
-		return errs.Errorf(errs.BadRequest, "'sub' must differ from 'client_id', or the user's tokens would pass for the client's own (RFC 9700, section 4.15)")
+		return errs.Invalid("sub", "must differ from 'client_id', or the user's tokens would pass for the client's own (RFC 9700, section 4.15)")
 	}
 	if err := access.CheckApplication(w.c.View, w.client.Name); err != nil || !code {
 		return err
@@ -212,7 +213,7 @@ const maxNonce = 512
 func (w *session) takeNonce(nonce string) error {
 	switch {
 	case len(nonce) > maxNonce:
-		return errs.Errorf(errs.BadRequest, "'nonce' has %d bytes, and at most %d are allowed", len(nonce), maxNonce)
+		return errs.Invalid("nonce", "has %d bytes, and at most %d are allowed", len(nonce), maxNonce)
 	case !jose.ScopeIn(w.token.Scope, profile.OpenID):
 		if nonce != "" {
 			w.c.Warn("'nonce' has no effect without the scope openid")
@@ -230,9 +231,9 @@ func (w *session) takeNonce(nonce string) error {
 func (w *session) takeKey(thumbprint string, code bool) error {
 	switch {
 	case thumbprint != "" && !dpop.ValidThumbprint(thumbprint):
-		return errs.Errorf(errs.BadRequest, "'dpop_jkt' must be the SHA-256 thumbprint of a JWK (RFC 7638): 43 characters of base64url")
+		return errs.Invalid("dpop_jkt", "must be the SHA-256 thumbprint of a JWK (RFC 7638): 43 characters of base64url")
 	case thumbprint == "" && w.client.DPoP && !code:
-		return errs.Errorf(errs.BadRequest, "'dpop_jkt' is missing: the tokens of the client %s are bound to its key, and without a code no proof names it", w.client.Name)
+		return errs.Invalid("dpop_jkt", "is missing: the tokens of the client %s are bound to its key, and without a code no proof names it", w.client.Name)
 	case w.client.DPoP:
 		w.token.KeyThumbprint, w.thumbprint = thumbprint, thumbprint
 	case thumbprint != "":
@@ -247,9 +248,9 @@ func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 	scope, ok := profile.NormalScopes(text)
 	switch {
 	case !ok:
-		return "", errs.Errorf(errs.BadRequest, "'scope' %s", profile.ScopeFault(text))
+		return "", errs.Invalid("scope", "%s", profile.ScopeFault(text))
 	case len(scope) > grant.MaxScope:
-		return "", errs.Errorf(errs.BadRequest, "'scope' has %d bytes, and a grant holds at most %d", len(scope), grant.MaxScope)
+		return "", errs.Invalid("scope", "has %d bytes, and a grant holds at most %d", len(scope), grant.MaxScope)
 	}
 	if refused := profile.FirstUngranted(scope, profiles...); refused != "" {
 		return "", profile.RefuseScope(refused, profiles...)
@@ -267,7 +268,7 @@ func splitClaims(claims jsontext.Value, profiles ...*profile.Rules) (identity, r
 		return nil, nil, err
 	}
 	if len(rights) > grant.MaxRights {
-		return nil, nil, errs.Errorf(errs.BadRequest, "'claims' has %d bytes of rights (claims that do not describe the user's identity), and a grant holds at most %d", len(rights), grant.MaxRights)
+		return nil, nil, errs.Invalid("claims", "has %d bytes of rights (claims that do not describe the user's identity), and a grant holds at most %d", len(rights), grant.MaxRights)
 	}
 	return identity, rights, nil
 }

@@ -117,7 +117,7 @@ var errNoGrant = errs.Errorf(errs.NotFound, "the user has no grant to this clien
 // errs.BadRequest, *profile.ClaimError.
 func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t grant.Terms, err error) {
 	if r.Scope == nil {
-		return t, errs.Errorf(errs.BadRequest, "'scope' is missing: it replaces the grant's scope, as 'claims' replaces its rights")
+		return t, errs.Invalid("scope", "is missing: it replaces the grant's scope, as 'claims' replaces its rights")
 	}
 	var profiles []*profile.Rules
 	for _, name := range client.Profiles {
@@ -134,7 +134,7 @@ func termsOf(i *jwt.IssuerView, client *grant.Client, r *wire.GrantRequest) (t g
 		return t, err
 	}
 	if identity != nil {
-		return t, errs.Errorf(errs.BadRequest, "'claims' has an identity claim, such as email or auth_time, or one of the profiles' per_login: those travel in refresh tokens, and only a new login changes them")
+		return t, errs.Invalid("claims", "has an identity claim, such as email or auth_time, or one of the profiles' per_login: those travel in refresh tokens, and only a new login changes them")
 	}
 	var refused error
 	for _, rules := range profiles {

@@ -22,7 +22,7 @@ func checkRedirectURI(text string) error {
 		return err
 	}
 	bad := func(why string) error {
-		return errs.Errorf(errs.BadRequest, "'redirect_uris': %s %s", jwt.QuoteTarget(text), why)
+		return errs.InField("redirect_uris", errs.Errorf(errs.BadRequest, "'redirect_uris': %s %s", jwt.QuoteTarget(text), why))
 	}
 	u, err := url.Parse(text)
 	switch {
@@ -74,16 +74,16 @@ func checkCodeRequest(client *grant.Client, r *wire.ConsentRequest) error {
 	case !client.May(grant.AuthorizationCode):
 		return errs.Errorf(errs.BadRequest, "the client %s lacks the grant type authorization_code", client.Name)
 	case r.RedirectURI == "":
-		return errs.Errorf(errs.BadRequest, "'redirect_uri' is missing: a code needs it beside 'code_challenge'")
+		return errs.Invalid("redirect_uri", "is missing: a code needs it beside 'code_challenge'")
 	case !mayRedirect(client, r.RedirectURI):
-		return errs.Errorf(errs.BadRequest, "'redirect_uri' %s is not among the redirect_uris of the client %s%s; do not send the browser there",
+		return errs.Invalid("redirect_uri", "%s is not among the redirect_uris of the client %s%s; do not send the browser there",
 			jwt.QuoteTarget(r.RedirectURI), client.Name, profile.NearMiss(withoutLoopbackPort(r.RedirectURI), withoutLoopbackPorts(client.RedirectURIs)))
 	case r.CodeChallenge == "":
-		return errs.Errorf(errs.BadRequest, "'code_challenge' is missing: every code needs PKCE with S256 (RFC 7636)")
+		return errs.Invalid("code_challenge", "is missing: every code needs PKCE with S256 (RFC 7636)")
 	case r.CodeChallengeMethod != "" && r.CodeChallengeMethod != "S256":
-		return errs.Errorf(errs.BadRequest, "'code_challenge_method' must be S256")
+		return errs.Invalid("code_challenge_method", "must be S256")
 	case err != nil || len(challenge) != sha256.Size || len(r.CodeChallenge) != 43:
-		return errs.Errorf(errs.BadRequest, "'code_challenge' must be the SHA-256 of the verifier as 43 characters of base64url, without padding (RFC 7636, section 4.2)")
+		return errs.Invalid("code_challenge", "must be the SHA-256 of the verifier as 43 characters of base64url, without padding (RFC 7636, section 4.2)")
 	}
 	return nil
 }
