@@ -34,7 +34,8 @@ var mediaTypes = map[string]string{".html": "text/html", ".js": "text/javascript
 // load returns all files by URL path. Scripts and styles lie below a hash of all files, so they can be
 // cached permanently, and a page never runs a mix of two releases.
 func load() map[string]*file {
-	sources, hash := map[string]string{}, sha256.New()
+	sources, hash := map[string]string{operationsFile: operationsModule()}, sha256.New()
+	fmt.Fprint(hash, sources[operationsFile])
 	_ = fs.WalkDir(static, "static", func(name string, entry fs.DirEntry, _ error) error { // embedded files cannot fail
 		if !entry.IsDir() {
 			text, _ := static.ReadFile(name)

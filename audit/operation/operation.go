@@ -29,6 +29,10 @@ type Op struct {
 	// record. Counts leave it out, so that the request is not counted twice.
 	Implied bool
 
+	// Guessable is true for a read that finds its object by a credential or an accessor. If it finds
+	// nothing, the caller may be guessing, so the request counts as refused. See [FoundNothing].
+	Guessable bool
+
 	// JWT is the event that the operation adds to the history of a JWT, if any.
 	JWT Event
 

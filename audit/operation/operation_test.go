@@ -34,3 +34,30 @@ func TestNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestFoundNothing(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, code, accessor string
+		want                 bool
+	}{
+		{"transit/keys/read", "not_found", "a", true},
+		{"transit/keys/read", "unsupported_path", "a", true},
+		{"jwt/rotation/read", "issuer_not_found", "a", true},
+		{"jwt/grants", "issuer_not_found", "a", true},
+		{"auth/cert/role/read", "not_found", "a", true},
+		{"transit/keys/read", "permission_denied", "a", false},
+		{"transit/keys/rotate", "key_not_found", "a", false},
+		{"transit/sign", "key_not_found", "a", false},
+		{"jwt/authorize", "issuer_not_found", "a", false},
+		{"auth/approle/login", "unsupported_path", "a", false},
+		{"auth/approle/secret-id/lookup", "not_found", "a", false},
+		{"sys/capabilities-accessor", "token_not_found", "a", false},
+		{"auth/jwt/config/read", "unsupported_path", "", false},
+		{"", "unsupported_path", "a", false},
+	} {
+		if FoundNothing(c.name, c.code, c.accessor) != c.want {
+			t.Errorf("wrong result for %+v", c)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 )
 
 // Default and upper bound of CountQuery.Groups.
@@ -158,8 +159,7 @@ func (m *matcher) counts(r *audit.Record) bool {
 		return m.Outcome != "" || m.Code != ""
 	case r.Type == audit.TypeNode && r.RequestID == "":
 		return m.Operation != "" || m.Kind == KindNode
-	case r.Operation == "auth/token/use" || r.Operation == "jwt/spend" || r.Operation == "transit/reserve-encryptions":
-		return m.Operation == r.Operation // a write on behalf of a request that has its own record
 	}
-	return true
+	op, _ := operation.Named(r.Operation)
+	return !op.Implied || m.Operation == r.Operation
 }

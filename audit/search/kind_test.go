@@ -39,3 +39,26 @@ func TestKindsOfProofs(t *testing.T) {
 		}
 	}
 }
+
+func TestKindsThatTheMethodDoesNotShow(t *testing.T) {
+	t.Parallel()
+	for r, want := range map[*audit.Record]string{
+		{Operation: "jwt/grants", Path: "jwt/grants/acme"}:                            KindRead,
+		{Path: "jwt/grants/acme"}:                                                     KindRead,
+		{Path: "sys/policies/check"}:                                                  KindRead,
+		{Operation: "auth/cert/explain"}:                                              KindRead,
+		{Operation: "auth/token/renew", Path: "auth/token/renew-self", Proposal: "1"}: KindLogin,
+		{Path: "auth/token/renew-self"}:                                               KindLogin,
+		{Operation: "auth/token/renew", Path: "auth/token/renew", Proposal: "1"}:      KindChange,
+		{Operation: "of/a/later/release"}:                                             KindChange,
+
+		// These rejected writes have paths that spell the name of a read.
+		{Path: "sys/storage/raft/snapshot"}: KindChange,
+		{Path: "auth/approle/role/list"}:    KindChange,
+		{Path: "sys/policy/read"}:           KindChange,
+	} {
+		if r.Method = "POST"; kindOf(r) != want {
+			t.Errorf("%s at %s: %s, want %s", r.Operation, r.Path, kindOf(r), want)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/mountpath"
 )
 
@@ -117,7 +118,9 @@ func (m *matcher) terms() (all [][]audit.Term) {
 	}
 	outcome := []audit.Term{{Field: "outcome", Value: m.Outcome, Respelled: m.Outcome == audit.OutcomeRefused}} // an item has only a code
 	if m.Outcome == audit.OutcomeOK {
-		outcome = append(outcome, audit.Term{Field: "code", Value: "not_found"}) // see Record.IsRefusedEmptyList
+		for _, code := range operation.MissingCodes() { // see asMatched
+			outcome = append(outcome, audit.Term{Field: "code", Value: code})
+		}
 	}
 	anyOf(outcome...)
 	return all
@@ -134,14 +137,23 @@ func operationTerm(name string) audit.Term {
 	return audit.Term{Value: name}
 }
 
+// asMatched returns r as filters and counts see it. A permitted read that found nothing is recorded as
+// refused, but is matched as a success. It keeps its code unless it is an empty list, which has none today.
+func asMatched(r *audit.Record) *audit.Record {
+	if r.Outcome != audit.OutcomeRefused || !r.IsRefusedEmptyList() && !operation.FoundNothing(r.Operation, r.Code, r.Accessor) {
+		return r
+	}
+	done := *r
+	if done.Outcome = audit.OutcomeOK; r.IsRefusedEmptyList() {
+		done.Code = ""
+	}
+	done.Key = r.KeyName() // only a refusal takes the key's name from its path
+	return &done
+}
+
 // match returns the matching events of a record or batch. They are valid until the next call.
 func (m *matcher) match(batch []audit.Entry) []event {
-	r := batch[0].Record.WithSample()
-	if r.IsRefusedEmptyList() {
-		done := *r
-		done.Outcome, done.Code = audit.OutcomeOK, ""
-		r = &done
-	}
+	r := asMatched(batch[0].Record.WithSample())
 	m.events, m.dropped = m.events[:0], false
 	if !m.matchesRequest(r) || !is(m.Type, r.Type) && m.Type != batch[len(batch)-1].Record.Type {
 		return nil

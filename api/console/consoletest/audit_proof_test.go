@@ -250,9 +250,11 @@ func TestAuditRowsInWords(t *testing.T) {
 		{ type: "request", operation: "auth/approle/secret-id/list", method: "LIST", path: "no/role", outcome: "refused", code: "not_found", fields: { role: "x" } },
 		{ type: "node", operation: "audit/tree", outcome: "ok", fields: { previous_origin: "signet/c/n1/1" } },
 		{ type: "node", operation: "alarm/raised", outcome: "ok", fields: { alarm: "audit_records_missing" } },
+		{ type: "request", operation: "transit/keys/read", method: "GET", path: "transit/keys/gone", key: "gone", accessor: "a", outcome: "refused", code: "not_found" },
 	].map((r, i) => ({ node: "n1", seq: i + 1, line: JSON.stringify({ node: "n1", seq: i + 1, time: "2026-01-01T00:00:00.000Z", ...r }) }))`)
 	p.Click("Search")
 	p.auditShows("listed the keys at transit/keys ok", "asked to list the secret ids of no/role not_found refused", "began a new hash tree after signet/c/n1/1")
+	p.auditShows("asked to read key gone not_found ok")
 	p.Press("j", "Enter")
 	p.Await("Record 1 of node n1")
 	p.lacks("Why was it denied?")

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
@@ -80,7 +81,8 @@ func (s *Service) observe(r *audit.Record) {
 				count(refreshShared, r.Application, 1)
 			}
 		}
-	case "jwt/verify", "jwt/authorize", "jwt/introspect", "jwt/decrypt":
+	}
+	if op, _ := operation.Named(r.Operation); op.JWT == operation.Verified {
 		const reason = string(jose.ReasonWrongAudience)
 		if r.Fields["reason"] == reason {
 			count(wrongAudience, r.Issuer, 1)

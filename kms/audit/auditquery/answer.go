@@ -23,8 +23,8 @@ const (
 	maxPeerGroupBytes = maxPacked * 3 / 4 // leaves room for the groups that a count adds beyond its limit
 )
 
-// matchRules is raised when a filter changes its meaning. See differsWithoutRules.
-const matchRules = 1
+// matchRules is raised when a filter changes its meaning. See differsWithoutRules and differsUnderRules1.
+const matchRules = 2
 
 // maxRecorded is the number of follow questions that a node remembers. A forgotten one is recorded
 // again.

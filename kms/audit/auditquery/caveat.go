@@ -7,7 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state"
@@ -210,7 +213,7 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 		}
 		texts = p.addForgeries(texts)
 		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
-		if p.answer.Rules < matchRules && f.differsWithoutRules(p.answer) {
+		if rules := p.answer.Rules; rules < 1 && f.differsWithoutRules(p.answer) || rules < 2 && f.differsUnderRules1(p.answer) {
 			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by caller, kind, outcome and key version "+
 				"miss or miscount some records; finish the upgrade", p.id))
 		}
@@ -242,11 +245,7 @@ func (f *fanout) explain(doubt string) string {
 // raises a doubt, a batch is ok even if all its items failed, an empty list is refused, and a token has
 // only its display name.
 func (f *fanout) differsWithoutRules(a *answer) bool {
-	filter := &f.filter
-	asks := func(operation string) bool {
-		prefix, open := strings.CutSuffix(filter.Operation, "*")
-		return filter.Operation == "" || filter.Operation == operation || open && strings.HasPrefix(operation, prefix)
-	}
+	filter, asks := &f.filter, f.asks
 	byKind := func(f search.Filter) bool { return f.Kind == search.KindUse || f.Kind == search.KindChange }
 	isBatch := func(h search.Hit) bool { return strings.Contains(h.Line, `"items":`) }
 	usesKeys := asks("transit/") || strings.HasPrefix(filter.Operation, "transit/") || asks("jwt/") || strings.HasPrefix(filter.Operation, "jwt/")
@@ -259,6 +258,29 @@ func (f *fanout) differsWithoutRules(a *answer) bool {
 		filter.KID != "" && filter.KIDKey == "" && usesKeys ||
 		asks("transit/rewrap") && f.mayBeRewrapped() ||
 		filter.Outcome == audit.OutcomeOK && usesKeys && (slices.ContainsFunc(a.Hits, isBatch) || a.Counts.Total.Requests > 0)
+}
+
+// differsUnderRules1 is like differsWithoutRules, for a node from before matchRules 2. For such a node, a
+// permitted read of a missing object is refused, and listing grants and renewing one's own token are changes.
+func (f *fanout) differsUnderRules1(a *answer) bool {
+	filters := append([]search.Filter{f.filter}, f.filter.Exclude...)
+	byKind := func(kind string) bool {
+		return slices.ContainsFunc(filters, func(x search.Filter) bool { return x.Kind == kind || x.Kind == search.KindChange })
+	}
+	foundNothing := func(h search.Hit) bool {
+		var r struct{ Operation, Code, Accessor string }
+		err := json.Unmarshal([]byte(h.Line), &r, json.MatchCaseInsensitiveNames(true))
+		return err == nil && operation.FoundNothing(r.Operation, r.Code, r.Accessor)
+	}
+	return f.filter.Outcome == audit.OutcomeRefused && slices.ContainsFunc(a.Hits, foundNothing) ||
+		f.filter.Outcome == audit.OutcomeOK && slices.Contains(operation.MissingCodes(), f.filter.Code) ||
+		byKind(search.KindRead) && f.asks("jwt/grants") || byKind(search.KindLogin) && f.asks("auth/token/renew")
+}
+
+// asks reports whether the filter selects the operation with the given name.
+func (f *fanout) asks(name string) bool {
+	prefix, open := strings.CutSuffix(f.filter.Operation, "*")
+	return f.filter.Operation == "" || f.filter.Operation == name || open && strings.HasPrefix(name, prefix)
 }
 
 // mayBeRewrapped reports whether the filter selects a key version whose ciphertexts a later one can take over.

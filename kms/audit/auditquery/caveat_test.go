@@ -13,7 +13,7 @@ import (
 func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
-		"key=web": false, "kind=use": true, "exclude=kind:change": true, "kind=use&operation=transit/sign": false, "kind=login": false,
+		"key=web": false, "kind=use": true, "kind=use&operation=transit/sign": false, "kind=node": false,
 		"outcome=ok": true, "outcome=ok&operation=auth/*": false, "outcome=refused": false, "kid=a": true, "kid=a&operation=auth/*": false,
 		"key_version=1": true, "key_version=1&operation=transit/sign": false,
 	} {
@@ -24,8 +24,29 @@ func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
 			}
 			a := &answer{Rules: rules, Counts: wire.AuditCounts{Total: wire.AuditTally{Requests: 1}}}
 			f := &fanout{query: q, filter: q.Filter, cursor: new(cursor), parts: []*part{{position: new(position), answer: a}}}
-			if out := f.advance(); out.Incomplete != (want && rules < matchRules) {
+			if out := f.advance(); out.Incomplete != (want && rules == 0) {
 				t.Errorf("%s, rules %d: %+v", text, rules, out)
+			}
+		}
+	}
+}
+
+func TestAnswerUnderRules1IsMarkedWhereItMayDiffer(t *testing.T) {
+	t.Parallel()
+	hit := search.Hit{Line: `{"operation":"transit/keys/read","accessor":"a","outcome":"refused","code":"not_found"}`}
+	for text, want := range map[string]bool{
+		"key=web": false, "kind=use": false, "kind=read&operation=transit/*": false, "outcome=ok": false,
+		"kind=read": true, "kind=login": true, "exclude=kind:change": true, "outcome=refused": true, "outcome=ok&code=not_found": true,
+	} {
+		q, err := parseQuery(text, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for rules := 1; rules <= matchRules; rules++ {
+			p := &part{position: new(position), answer: &answer{Rules: rules, Hits: []search.Hit{hit}}}
+			f := &fanout{query: q, filter: q.Filter, parts: []*part{p}}
+			if got := f.caveatsOfPage(false); (len(got) > 0) != (want && rules == 1) {
+				t.Errorf("%s, rules %d: %q", text, rules, got)
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
@@ -29,23 +30,6 @@ const (
 	hashesPerSecond = 1
 	hashBurst       = 30
 )
-
-// hashKinds maps each operation to the kinds of value that its records hold as keyed hashes.
-func hashKinds() map[string][]string {
-	token := []string{gate.HashToken}
-	return map[string][]string{
-		"transit/sign":    {gate.HashSigned, gate.HashSignature},
-		"transit/verify":  {gate.HashVerified, gate.HashSignature, gate.HashMAC},
-		"transit/hmac":    {gate.HashMACed, gate.HashMAC},
-		"transit/encrypt": {gate.HashEncrypted, gate.HashCiphertext},
-		"transit/decrypt": {gate.HashCiphertext, gate.HashDecrypted},
-		"transit/rewrap":  {gate.HashCiphertext},
-		"transit/datakey": {gate.HashCiphertext},
-
-		"jwt/sign": token, "jwt/verify": token, "jwt/decrypt": token, "jwt/authorize": token, "jwt/userinfo": token,
-		"jwt/introspect": token, "jwt/revoke": token, "jwt/revocation": token, "jwt/token": token, "jwt/grant": token,
-	}
-}
 
 // Hash returns the keyed hashes that stand for a value in the records of an operation with a key,
 // followed by those that release 0.4 would have recorded.
@@ -123,10 +107,12 @@ func domainsOf(c *node.Call, req wire.AuditHashRequest) (domains []audit.Domain,
 	case len(owners) == 0:
 		return nil, errs.NoMount
 	}
-	kinds := hashKinds()
-	maps.DeleteFunc(kinds, func(operation string, _ []string) bool {
-		return !slices.ContainsFunc(owners, func(o hashOwner) bool { return strings.HasPrefix(operation, o.family) })
-	})
+	kinds := map[string][]string{} // operation → the kinds of value that it hashes
+	for _, op := range operation.All() {
+		if op.Hashes != "" && slices.ContainsFunc(owners, func(o hashOwner) bool { return strings.HasPrefix(op.Name, o.family) }) {
+			kinds[op.Name] = strings.Fields(op.Hashes)
+		}
+	}
 	operations := slices.Sorted(maps.Keys(kinds))
 	if req.Operation != "" {
 		if kinds[req.Operation] == nil {
@@ -143,14 +129,14 @@ func domainsOf(c *node.Call, req wire.AuditHashRequest) (domains []audit.Domain,
 		return domains, nil
 	}
 	for _, o := range owners {
-		for _, operation := range operations {
-			if !strings.HasPrefix(operation, o.family) || len(domains) > search.MaxHashes {
+		for _, name := range operations {
+			if !strings.HasPrefix(name, o.family) || len(domains) > search.MaxHashes {
 				continue
 			}
 			if o.derived {
-				domains = append(domains, audit.Domain{Kind: gate.HashContext(operation), Key: o.id})
+				domains = append(domains, audit.Domain{Kind: gate.HashContext(name), Key: o.id})
 			}
-			for _, kind := range kinds[operation] {
+			for _, kind := range kinds[name] {
 				if d := (audit.Domain{Kind: kind, Key: o.id}); !slices.Contains(domains, d) {
 					domains = append(domains, d)
 				}

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/signet-kms/signet/audit"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
@@ -106,7 +107,7 @@ func (f *fanout) explainFilters() {
 		warn("no caller was found as %s%s", quote(filter.Who), otherMeaning(c, filter.Who))
 	case filter.Type == audit.TypeIntent && filter.Outcome+filter.Code != "":
 		warn("an intent has no outcome or code; ask by type=outcome")
-	case filter.Outcome == audit.OutcomeOK && filter.Code != "":
+	case filter.Outcome == audit.OutcomeOK && filter.Code != "" && !slices.Contains(operation.MissingCodes(), filter.Code):
 		warn("a success has no code; leave out the outcome")
 	case slices.Contains(jose.Reasons(), jose.Reason(filter.Code)):
 		warn("only a batch records why a JWT was rejected as a code; for single requests, ask by text=%s", filter.Code)

@@ -26,10 +26,10 @@ func TestEmptyListIsNoRefusal(t *testing.T) {
 	n.Succeeds(n.Core.Audit.Append(&audit.Record{ // as release 0.5.0 wrote it
 		Type: audit.TypeRequest, Operation: "transit/keys/list", Method: "LIST", Path: "transit/keys", Outcome: audit.OutcomeRefused, Code: "not_found",
 	}))
-	wantCount(n, "outcome=refused", 1, "")
+	wantCount(n, "outcome=refused", 0, "")
 	wantCount(n, "code=not_found", 1, "")
-	wantCount(n, "text=/list&outcome=ok", 2, "")
-	wantCount(n, "text=/list&skip_reads=true", 1, "")
+	wantCount(n, "text=/list&outcome=ok", 3, "")
+	wantCount(n, "text=/list&skip_reads=true", 0, "")
 }
 
 func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
@@ -80,7 +80,7 @@ func TestFiltersTakeTheNamesThatPeopleKnow(t *testing.T) {
 		{"code=403", 0, "HTTP"},
 		{"code=expired", 0, "text=expired"},
 		{"type=intent&outcome=ok", 0, "type=outcome"},
-		{"outcome=ok&code=not_found", 0, "no code"},
+		{"outcome=ok&code=bad_request", 0, "no code"},
 		{"outcome=refused&exclude=key:wbe", 3, "no key or issuer"},
 	} {
 		call := n.RootCall("sys/audit/count")

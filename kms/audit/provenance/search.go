@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/audit/merkle"
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/audit/checkpoint"
 	"github.com/signet-kms/signet/kms/errs"
@@ -158,12 +159,9 @@ func (q *question) eventOf(r *audit.Record, item *audit.ItemHash) (f found, ok b
 // only that of a new token has both a jti and an output.
 func kindOf(r *audit.Record, item *audit.ItemHash) (kind, reason string) {
 	issued := item.Output != "" && item.JTI != ""
-	kind = map[string]string{
-		"jwt/verify": wire.JWTEventVerified, "jwt/decrypt": wire.JWTEventVerified, "jwt/authorize": wire.JWTEventVerified, "jwt/introspect": wire.JWTEventVerified,
-		"jwt/userinfo": wire.JWTEventVerified, "jwt/revoke": wire.JWTEventRevoked, "jwt/revocation": wire.JWTEventRevoked, "jwt/spend": wire.JWTEventUsed,
-	}[r.Operation]
+	op, _ := operation.Named(r.Operation)
 	switch {
-	case kind == "" && !issued:
+	case !issued && (op.JWT == "" || op.JWT == operation.Issued):
 		return "", ""
 	case r.Outcome == audit.OutcomeWithheld:
 		return wire.JWTEventWithheld, r.Code
@@ -174,7 +172,7 @@ func kindOf(r *audit.Record, item *audit.ItemHash) (kind, reason string) {
 	case r.Code != "":
 		return wire.JWTEventRefused, r.Code
 	}
-	return kind, ""
+	return string(op.JWT), ""
 }
 
 // prove returns how lines stand to the tree: the weakest wire.JWTProof of them all.

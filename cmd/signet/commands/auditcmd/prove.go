@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -151,18 +152,18 @@ func issuing(records []wire.AuditRecord, jti string) choice {
 	for _, rec := range records {
 		var request fields
 		_ = json.Unmarshal([]byte(cmp.Or(rec.Request, rec.Line)), &request) // what is no record issued nothing
-		operation := request.text("operation")
-		if !slices.Contains([]string{"jwt/sign", "jwt/token", "jwt/grant"}, operation) || request.text("outcome") != "ok" {
+		op, _ := operation.Named(request.text("operation"))
+		if op.JWT != operation.Issued || request.text("outcome") != "ok" {
 			continue
 		}
 		f, _ := fieldsOf(rec)
 		if f.text("jti") == jti {
-			return choice{AuditRecord: rec, what: ": " + operation + ", which issued the token"}
+			return choice{AuditRecord: rec, what: ": " + op.Name + ", which issued the token"}
 		}
 		for _, item := range f.items() {
 			if item.text("jti") == jti && item.text("code") == "" {
 				return choice{
-					rec, fmt.Sprintf(": the part of a batch of %s that issued the token, as item %s", operation, item.text("index")),
+					rec, fmt.Sprintf(": the part of a batch of %s that issued the token, as item %s", op.Name, item.text("index")),
 					fmt.Sprintf("the batch's own record names the caller; prove it with: signet audit prove --node %s --seq %s", rec.Node, request.text("seq")),
 				}
 			}

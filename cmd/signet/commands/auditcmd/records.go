@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
@@ -62,9 +63,9 @@ func (f fields) itemCodes() map[string]int {
 // isRefusedEmptyList reports whether an earlier release recorded an empty list as a refusal. Filters take
 // it for a success, so a table does too.
 func (f fields) isRefusedEmptyList() bool {
-	operation := f.text("operation")
-	lists := f.text("method") == "LIST" || strings.HasSuffix(operation, "/list")
-	return f.text("code") == "not_found" && lists && operation != "" && !strings.Contains(string(f["fields"]), `"role":`)
+	name := f.text("operation")
+	lists := f.text("method") == "LIST" || strings.HasSuffix(name, "/list")
+	return f.text("code") == "not_found" && lists && name != "" && !strings.Contains(string(f["fields"]), `"role":`)
 }
 
 // text returns a string without its quotes, any other value as JSON, or "".
@@ -128,6 +129,8 @@ func (p *recordPrinter) row(r wire.AuditRecord, f fields) cli.Row {
 	}
 	if f.isRefusedEmptyList() {
 		f["outcome"], f["code"] = jsontext.Value(`"ok"`), nil
+	} else if f.text("outcome") == "refused" && operation.FoundNothing(f.text("operation"), f.text("code"), f.text("accessor")) {
+		f["outcome"] = jsontext.Value(`"ok"`)
 	}
 	return cli.Row{
 		r.Time.UTC().Format("2006-01-02T15:04:05.000Z"), r.Node, cmp.Or(f.text("application"), f.text("display_name"), f.text("accessor")),
@@ -138,8 +141,7 @@ func (p *recordPrinter) row(r wire.AuditRecord, f fields) cli.Row {
 // outcomeOf returns the outcome for a table. A request that rejected a JWT has succeeded, but "ok"
 // would read as if the JWT had been accepted.
 func outcomeOf(f fields) string {
-	switch f.text("operation") {
-	case "jwt/verify", "jwt/decrypt", "jwt/authorize", "jwt/introspect", "jwt/userinfo": // elsewhere, a reason is not a verdict
+	if op, _ := operation.Named(f.text("operation")); op.JWT == operation.Verified {
 		var more fields
 		_ = json.Unmarshal(f["fields"], &more) // most records have none
 		if reason := more.text("reason"); reason != "" && f.text("outcome") == "ok" {

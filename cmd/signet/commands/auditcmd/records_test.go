@@ -41,3 +41,15 @@ func TestTableShowsAnEmptyListOfAnEarlierReleaseAsOK(t *testing.T) {
 		}
 	}
 }
+
+func TestTableShowsAPermittedReadOfAMissingObjectAsOK(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{"transit/keys/read": "ok", "transit/sign": "refused"} {
+		r := wire.AuditRecord{Line: `{"outcome":"refused","code":"key_not_found","accessor":"a","operation":"` + name + `"}`}
+		f, err := fieldsOf(r)
+		row := (&recordPrinter{run: &run{format: formatTable}}).row(r, f)
+		if err != nil || row[5] != want || !strings.Contains(row[6].(string), "code=key_not_found") {
+			t.Errorf("%s: %v, %v", name, row, err)
+		}
+	}
+}

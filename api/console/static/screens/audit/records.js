@@ -9,7 +9,7 @@ import { Text, count, number, visible } from "../../parts/text.js";
 import { dateTime, timeOfDay } from "../../parts/time.js";
 import { Pick, commandFor } from "./question.js";
 import { alarmTexts } from "./trees.js";
-import { deedOf, keyOf } from "./words.js";
+import { deedOf, foundNothing, keyOf, operationOf } from "./words.js";
 
 /** Reads one page. It waits its turn, because other tabs and abandoned requests share the token's limit. */
 async function readPage(verb, query, signal) {
@@ -100,6 +100,7 @@ const isEmptyList = (r) => r.code === "not_found" && r.operation && (r.method ==
 /** Returns { did, outcome, why }, such as "signed with web" and "ok". Only what happened is in the past tense. */
 function sentenceOf(r) {
   if (isEmptyList(r)) return sentenceOf({ ...r, outcome: "ok", code: undefined });
+  if (foundNothing(r)) return { did: phrase`asked to ${deedOf(r)}`, outcome: "ok", why: r.code };
   const more = r.fields ?? {};
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
@@ -111,7 +112,7 @@ function sentenceOf(r) {
   if (!deed) return { did: phrase`recorded ${named(r.operation)}`, outcome: r.outcome ?? r.type, why: r.code };
 
   // The request succeeded, but "ok" would read as if the JWT had been accepted.
-  const rejected = r.outcome === "ok" && /^jwt\/(verify|decrypt|authorize|introspect|userinfo)$/.test(r.operation) &&
+  const rejected = r.outcome === "ok" && operationOf(r).verifies &&
     (more.reason === "bad_proof" ? "bad_proof: the token and the DPoP proof do not go together" : more.reason);
   const leaked = r.operation === "jwt/status" && more.origin === "never_issued" && "never issued here";
   const did = more.dry_run ? phrase`made a dry run to ${deed}` : done && !rejected ? deedOf(r, true) : phrase`asked to ${deed}`;
@@ -205,7 +206,7 @@ export function Detail({ record, aroundLink, onPick, onClose, children }) {
           ${children}
           <div class="row">
             <a class="button small" href=${aroundLink}>Around it</a>
-            ${r.outcome === "refused" && !isEmptyList(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
+            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
             <span class="spacer" /><${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
           </div>
           ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
