@@ -10,23 +10,18 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
-// malformedError marks a "not found" for a value that never was what the request should hold.
-type malformedError struct{ error }
-
-func (e malformedError) Unwrap() error { return e.error }
-
-// Malformed adds a cause such as credential.Misplaced returns to a "not found" error, so that IsGone
-// does not match it. Without a cause it returns err.
-func Malformed(err error, cause string) error {
+// Malformed adds a cause such as credential.Misplaced returns to a "not found" error, and names the
+// field whose value can never have been valid. Without a cause it returns err.
+func Malformed(err error, field, cause string) error {
 	if cause == "" {
 		return err
 	}
-	return malformedError{fmt.Errorf("%w: the value %s", err, cause)}
+	return errs.InField(field, fmt.Errorf("%w: the value %s", err, cause))
 }
 
 // IsGone reports whether err means that a credential does not exist, but may have existed.
 func IsGone(err error) bool {
-	return (errors.Is(err, errs.TokenNotFound) || errors.Is(err, errs.NotFound)) && !errs.IsStale(err) && !errors.As(err, new(malformedError))
+	return (errors.Is(err, errs.TokenNotFound) || errors.Is(err, errs.NotFound)) && !errs.IsStale(err) && errs.Field(err) == ""
 }
 
 // flaw says why no token of this cluster can ever have matched ref, or returns "".

@@ -114,9 +114,9 @@ func (s *Service) resolveAt(c *node.Call, ref TokenRef, now int64) (*authstate.T
 	}
 	if t == nil || now != 0 && t.Expired(now) {
 		if ref.Accessor != "" {
-			return nil, Malformed(errs.Errorf(errs.TokenNotFound, "invalid accessor"), ref.flaw(c))
+			return nil, Malformed(errs.Errorf(errs.TokenNotFound, "invalid accessor"), "accessor", ref.flaw(c))
 		}
-		return nil, Malformed(errs.Errorf(errs.TokenNotFound, "token not found"), ref.flaw(c))
+		return nil, Malformed(errs.Errorf(errs.TokenNotFound, "token not found"), "token", ref.flaw(c))
 	}
 	if t.ID() == c.Token.ID() {
 		t = c.Token // t is the caller's own token; prefer c.Token, whose use count already includes this request
@@ -135,7 +135,7 @@ func (s *Service) LookupToken(c *node.Call, ref TokenRef) (TokenInfo, error) {
 	err := s.node.Read(c, node.Operation{Name: "auth/token/lookup", Need: need}, func(a *gate.Admission) error {
 		t, err := s.resolve(c, ref)
 		if errors.Is(err, errs.TokenNotFound) && ref.Accessor == "" {
-			return Malformed(errs.TokenNotFound, ref.flaw(c)) // the API maps this text to HTTP 403, as Vault does
+			return Malformed(errs.TokenNotFound, "token", ref.flaw(c)) // the API maps this text to HTTP 403, as Vault does
 		}
 		if err != nil {
 			return err

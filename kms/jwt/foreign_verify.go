@@ -75,7 +75,8 @@ func checkOpen(f *issuerstate.Foreign) error {
 
 // onlyForeign returns the error of an operation that a foreign issuer does not have.
 func onlyForeign(base *errs.Error, name string) error {
-	return errs.Errorf(base, "%s is a foreign issuer, which has no key, profiles or clients here: only jwt/verify, jwt/authorize and jwt/revoke take its name, and its settings are at %s%[1]s", name, foreignPath)
+	return errs.InField("issuer", errs.Errorf(base, "%s is a foreign issuer, which has no key, profiles or clients here: "+
+		"only jwt/verify, jwt/authorize and jwt/revoke take its name, and its settings are at %s%[1]s", name, foreignPath))
 }
 
 // signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if it lacks

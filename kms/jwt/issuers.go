@@ -242,7 +242,9 @@ func (s *Service) ReadIssuer(c *node.Call, name string) (wire.IssuerData, error)
 		a.Record.Key = name
 		i := c.View.Issuer(name)
 		switch {
-		case i == nil && (wasLost(c.View, name) || c.View.Foreign(name) != nil):
+		case i == nil && c.View.Foreign(name) != nil:
+			return onlyForeign(errs.NotFound, name)
+		case i == nil && wasLost(c.View, name):
 			return errs.Errorf(errs.NotFound, "%s", missingIssuer(c.View, name).Error())
 		case i == nil:
 			return errs.NotFound

@@ -59,7 +59,7 @@ func (s *Service) changeMember(ctx context.Context, c *node.Call, operation, kin
 	}
 	if kind == memberRemove && nodeID == s.store.Identity().NodeID {
 		err := fmt.Errorf("%w: node %s is the one that was asked, and cannot remove itself: ask another node of the cluster", errs.BadRequest, nodeID)
-		return errs.First(s.node.Record(a, err), err)
+		return errs.First(s.node.Record(a, err), errs.InField("server_id", err)) // the CLI then asks another node
 	}
 	id := random.ProposalID()
 	if err := translate.Error(a.Intent(hex.EncodeToString(id))); err != nil {

@@ -42,7 +42,8 @@ func applySettings(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.M
 
 func checkDescription(text string) error {
 	if len(text) > maxDescription || !utf8.ValidString(text) || gate.LooksSecret(text) {
-		return errs.Errorf(errs.BadRequest, "description must be at most %d bytes of text, and must not look like a token or a share", maxDescription)
+		return errs.InField("description",
+			errs.Errorf(errs.BadRequest, "description must be at most %d bytes of text, and must not look like a token or a share", maxDescription))
 	}
 	return nil
 }

@@ -180,7 +180,8 @@ func (j *restoreJob) reauthorize(ctx context.Context) error {
 // explain turns stateerr.ErrOldGeneration into an error with advice for the operator.
 func (j *restoreJob) explain(err error) error {
 	if errors.Is(err, stateerr.ErrOldGeneration) {
-		return errs.Errorf(errs.BadSnapshot, "it is from generation %d, but the cluster was restored since and is at generation %d; force the restore to use it anyway",
+		return errs.Errorf(errs.BadSnapshot, "it is from generation %d, but the cluster was restored since and is at generation %d; "+
+			"force the restore to use it anyway (preview that with: signet operator snapshot restore FILE --force --dry-run)",
 			j.b.state.Generation, j.c.View.Generation)
 	}
 	return err

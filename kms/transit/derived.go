@@ -15,11 +15,14 @@ import (
 func checkDerivation(typ keystate.KeyType, derived, convergent bool) error {
 	switch {
 	case convergent && !derived:
-		return errs.Errorf(errs.BadRequest, "convergent encryption requires derivation to be enabled: set derived too")
+		return errs.InField("convergent_encryption",
+			errs.Errorf(errs.BadRequest, "convergent encryption requires derivation to be enabled: set derived too"))
 	case derived && !typ.Derives():
-		return errs.Errorf(errs.KeyTypeUnsupported, "key derivation and convergent encryption not supported for keys of type %s; only AEAD and ed25519 keys can be derived", typ)
+		return errs.InField("derived",
+			errs.Errorf(errs.KeyTypeUnsupported, "key derivation and convergent encryption not supported for keys of type %s; only AEAD and ed25519 keys can be derived", typ))
 	case convergent && !typ.AEAD():
-		return errs.Errorf(errs.KeyTypeUnsupported, "convergent encryption not supported for keys of type %s, which do not encrypt", typ)
+		return errs.InField("convergent_encryption",
+			errs.Errorf(errs.KeyTypeUnsupported, "convergent encryption not supported for keys of type %s, which do not encrypt", typ))
 	}
 	return nil
 }

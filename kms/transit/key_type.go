@@ -19,7 +19,8 @@ func keyTypeOf(name, parameterSet string) (keystate.KeyType, error) {
 		return keystate.AES256GCM, nil
 	}
 	if typ, ok := keystate.ParseMLDSA(name); ok {
-		return withParameterSet(typ, parameterSet)
+		typ, err := withParameterSet(typ, parameterSet)
+		return typ, errs.InField("parameter_set", err)
 	}
 	if typ := keystate.KeyType(name); typ.Known() {
 		return typ, nil
@@ -28,7 +29,8 @@ func keyTypeOf(name, parameterSet string) (keystate.KeyType, error) {
 	for _, typ := range keystate.KeyTypes() {
 		choices = append(choices, string(typ))
 	}
-	return "", errs.Errorf(errs.UnknownKeyType, "unknown key type %s; %s", stateerr.Quote(name), algname.Advice(name, choices))
+	return "", errs.InField("type",
+		errs.Errorf(errs.UnknownKeyType, "unknown key type %s; %s", stateerr.Quote(name), algname.Advice(name, choices)))
 }
 
 // withParameterSet combines the ML-DSA type that "type" names, if it names one of the three, with

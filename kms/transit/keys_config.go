@@ -56,7 +56,8 @@ func checkNotTrimmed(c *node.Call, k *keystate.Key, minimum int64) error {
 	if minimum <= 0 || minimum >= int64(k.MinAvailable) || k.MinAvailable == c.View.FirstVersion(k.Mount, k.Name) {
 		return nil
 	}
-	return errs.Errorf(errs.BadRequest, "min_decryption_version must be at least %d: earlier versions were trimmed", k.MinAvailable)
+	return errs.InField("min_decryption_version",
+		errs.Errorf(errs.BadRequest, "min_decryption_version must be at least %d: earlier versions were trimmed", k.MinAvailable))
 }
 
 func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission) (state.Command, error) {
@@ -74,7 +75,8 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 			continue
 		}
 		if m.from.Value < 0 || m.from.Value > int64(k.SignerNumber()) {
-			return nil, errs.Errorf(errs.BadRequest, "%s must be between 0 and %d, the version that signs and encrypts now, not %d", m.name, k.SignerNumber(), m.from.Value)
+			return nil, errs.InField(m.name,
+				errs.Errorf(errs.BadRequest, "%s must be between 0 and %d, the version that signs and encrypts now, not %d", m.name, k.SignerNumber(), m.from.Value))
 		}
 		n := uint32(m.from.Value)
 		*m.to, changed[m.name] = &n, fmt.Sprint(n)
@@ -87,14 +89,15 @@ func configCommand(r *wire.KeyConfigRequest, k *keystate.Key, a *gate.Admission)
 			return nil, err
 		}
 		if err := checkRotationAllowed(k); err != nil && r.AutoRotatePeriod.Value != 0 {
-			return nil, err
+			return nil, errs.InField("auto_rotate_period", err)
 		}
 		seconds := int64(r.AutoRotatePeriod.Value / time.Second)
 		cmd.AutoRotate, changed["auto_rotate_period"] = &seconds, fmt.Sprint(seconds)
 	}
 	if r.RotationLeadTime.Set {
 		if r.RotationLeadTime.Value < 0 || r.RotationLeadTime.Value > MaxLeadTime || r.RotationLeadTime.Value%time.Second != 0 {
-			return nil, errs.Errorf(errs.BadRequest, "rotation_lead_time must be 0, or whole seconds up to %s, not %s", MaxLeadTime, r.RotationLeadTime.Value)
+			return nil, errs.InField("rotation_lead_time",
+				errs.Errorf(errs.BadRequest, "rotation_lead_time must be 0, or whole seconds up to %s, not %s", MaxLeadTime, r.RotationLeadTime.Value))
 		}
 		seconds := int64(r.RotationLeadTime.Value / time.Second)
 		cmd.Lead, changed["rotation_lead_time"] = &seconds, fmt.Sprint(seconds)

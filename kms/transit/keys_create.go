@@ -93,7 +93,8 @@ func (s *Service) createCommand(ctx context.Context, c *node.Call, a *gate.Admis
 
 func checkKeyName(name string) error {
 	if gate.LooksSecret(name) {
-		return errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are visible to anyone who can list keys")
+		return errs.InField("name",
+			errs.Errorf(errs.BadRequest, "the key's name looks like a token or a share, and names are visible to anyone who can list keys"))
 	}
 	return nil
 }
@@ -110,19 +111,22 @@ func checkCreate(r *wire.KeyCreateRequest) (keystate.KeyType, error) {
 func checkSettings(r *wire.KeyCreateRequest) error {
 	switch {
 	case r.Exportable.Value:
-		return errs.Errorf(errs.ExportRefused, "exportable keys are not supported: private keys never leave the server")
+		return errs.InField("exportable",
+			errs.Errorf(errs.ExportRefused, "exportable keys are not supported: private keys never leave the server"))
 	case r.AllowPlaintextBackup.Value:
-		return errs.Errorf(errs.ExportRefused, "plaintext backup is not supported: private keys never leave the server")
+		return errs.InField("allow_plaintext_backup",
+			errs.Errorf(errs.ExportRefused, "plaintext backup is not supported: private keys never leave the server"))
 	}
 	if _, err := keyring.CheckKeySize(keystate.KeyType(r.Type), int(r.KeySize.Value)); err != nil {
-		return err
+		return errs.InField("key_size", err)
 	}
 	return checkAutoRotate(r.AutoRotatePeriod.Value)
 }
 
 func checkAutoRotate(d time.Duration) error {
 	if d != 0 && d < time.Hour || d > 100*365*24*time.Hour {
-		return errs.Errorf(errs.BadRequest, "auto rotate period must be 0 to disable or at least an hour, and at most 100 years, not %s", d)
+		return errs.InField("auto_rotate_period",
+			errs.Errorf(errs.BadRequest, "auto rotate period must be 0 to disable or at least an hour, and at most 100 years, not %s", d))
 	}
 	return nil
 }

@@ -43,14 +43,16 @@ func checkLabels(l *wire.KeyLabels) error {
 		return nil
 	}
 	if _, unnamed := tagsOf(l)[""]; unnamed || len(tagsOf(l)) > maxTags {
-		return errs.Errorf(errs.BadRequest, "a key has at most %d tags, each with a name", maxTags)
+		return errs.InField("tags", errs.Errorf(errs.BadRequest, "a key has at most %d tags, each with a name", maxTags))
 	}
 	for name, value := range tagsOf(l) {
 		if err := errs.First(check("a tag's name", name, maxTagName), check("a tag's value", value, maxTagValue)); err != nil {
-			return err
+			return errs.InField("tags", err)
 		}
 	}
-	return errs.First(check("'description'", l.Description.Value, maxDescription), check("'owner'", l.Owner.Value, maxOwner))
+	return errs.First(
+		errs.InField("description", check("'description'", l.Description.Value, maxDescription)),
+		errs.InField("owner", check("'owner'", l.Owner.Value, maxOwner)))
 }
 
 // changeLabels puts the given labels into a command, and into the fields of its audit record. Error: errs.BadRequest.

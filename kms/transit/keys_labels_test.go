@@ -22,12 +22,18 @@ func TestLabelLimits(t *testing.T) {
 	if err := checkLabels(&largest); err != nil {
 		t.Error(err)
 	}
-	for n, l := range []wire.KeyLabels{
-		{Description: wire.StringOf(long(maxDescription + 1))}, {Owner: wire.StringOf(long(maxOwner + 1))}, {Owner: wire.StringOf("a\nb")},
-		{Tags: &many}, {Tags: &wire.Map{"": "a"}}, {Tags: &wire.Map{long(maxTagName + 1): ""}}, {Tags: &wire.Map{"a": long(maxTagValue + 1)}},
+	for field, invalid := range map[string][]wire.KeyLabels{
+		"description": {{Description: wire.StringOf(long(maxDescription + 1))}},
+		"owner":       {{Owner: wire.StringOf(long(maxOwner + 1))}, {Owner: wire.StringOf("a\nb")}},
+		"tags": {
+			{Tags: &many}, {Tags: &wire.Map{"": "a"}},
+			{Tags: &wire.Map{long(maxTagName + 1): ""}}, {Tags: &wire.Map{"a": long(maxTagValue + 1)}},
+		},
 	} {
-		if err := checkLabels(&l); !errors.Is(err, errs.BadRequest) {
-			t.Errorf("labels %d: got %v", n, err)
+		for n, l := range invalid {
+			if err := checkLabels(&l); !errors.Is(err, errs.BadRequest) || errs.Field(err) != field {
+				t.Errorf("%s %d: got %v in the field %q", field, n, err, errs.Field(err))
+			}
 		}
 	}
 }

@@ -39,11 +39,12 @@ func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 	}
 	switch {
 	case r.State.Value == "":
-		return errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", keystate.VersionStates())
+		return errs.InField("state", errs.Errorf(errs.BadRequest, "'state' is missing; use one of %v", keystate.VersionStates()))
 	case !keystate.VersionState(r.State.Value).Known():
-		return errs.Errorf(errs.BadRequest, "%s is not a valid state; use one of %v", stateerr.Quote(r.State.Value), keystate.VersionStates())
+		return errs.InField("state",
+			errs.Errorf(errs.BadRequest, "%s is not a valid state; use one of %v", stateerr.Quote(r.State.Value), keystate.VersionStates()))
 	case len(r.Reason.Value) > MaxReason:
-		return errs.Errorf(errs.BadRequest, "'reason' must be at most %d bytes", MaxReason)
+		return errs.InField("reason", errs.Errorf(errs.BadRequest, "'reason' must be at most %d bytes", MaxReason))
 	}
 	return nil
 }

@@ -60,6 +60,14 @@ func (o *SignOptions) parse(c *node.Call, k *keystate.Key) (keyring.Options, err
 	return out, nil
 }
 
+// blamePrehashed names the field of err, the result of checking o, if a key that signs whole messages got a digest.
+func blamePrehashed(t keystate.KeyType, o keyring.Options, err error) error {
+	if o.Prehashed && (t.MLDSA() || t == keystate.Ed25519) {
+		return errs.InField("prehashed", err)
+	}
+	return err
+}
+
 // Sign signs each item's input. It requires the update capability. If batch is false, a failed item
 // fails the call. If batch is true, each item's error is reported in its Result.
 //
@@ -79,7 +87,7 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
-			return errs.First(o.CheckSign(k.Type), opts.checkAuditClaims(k, batch))
+			return errs.First(blamePrehashed(k.Type, o, o.CheckSign(k.Type)), opts.checkAuditClaims(k, batch))
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("input", "sign")

@@ -158,7 +158,7 @@ func keyToEncrypt(name string, first uint32, opts UpsertOptions, items []Item) (
 	}
 	check := func(it Item) error {
 		if it.Version != 0 && it.Version != int64(first) {
-			return errs.Errorf(errs.KeyNotFound, "encryption key not found, and a new key would not have version %d; check the name, or omit key_version", it.Version)
+			return errs.Errorf(errs.KeyNotFound, "encryption key not found; a new key would not have version %d, so check the name or omit key_version", it.Version)
 		}
 		return it.checkPlaintext(&k)
 	}

@@ -45,7 +45,7 @@ func (s *Service) verifySignature(c *node.Call, ref KeyRef, opts SignOptions, it
 			if o, err = opts.parse(c, k); err != nil {
 				return err
 			}
-			return o.Check(k.Type)
+			return blamePrehashed(k.Type, o, o.Check(k.Type))
 		},
 		process: func(u *keyring.Use, k *keystate.Key, it *Item) (r Result, audited [2][]byte, err error) {
 			input, err := it.checkedInput("input", "verify")

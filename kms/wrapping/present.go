@@ -37,7 +37,7 @@ func find(c *node.Call, token credential.Token, rec *audit.Record) (*wrapped.Ent
 	expire, ours := token.WrappingExpiry(c.View.Cluster.TokenKey)
 	if !ours {
 		note(rec, "cause", causeUnknown)
-		return nil, auth.Malformed(errInvalid, credential.Misplaced(token.Reveal(), credential.FormWrapping))
+		return nil, auth.Malformed(errInvalid, "token", credential.Misplaced(token.Reveal(), credential.FormWrapping))
 	}
 	hash := token.Hash()
 	note(rec, "wrapping_accessor", wrapped.AccessorOf(hash))

@@ -22,8 +22,8 @@ func DescribeResponse(err *client.Error) string {
 	case wire.Sealed:
 		return "the server is sealed"
 	case wire.InvalidToken:
-		if len(err.Errors) == 3 { // the third says what was sent in the place of a token
-			return "permission denied: " + err.Errors[2]
+		if mistake := TokenMistake(err); mistake != "" {
+			return "permission denied: " + mistake
 		}
 		if ceremonyCommand(err.Path) == "" { // for a ceremony, the server explains how to do without a token
 			return "permission denied: the token is not valid (any more)"
@@ -207,7 +207,7 @@ func hintsForResponse(err *client.Error) []string {
 			"only if nobody received them and it was never used: stop it, empty its data directory, start it, and initialize it again",
 		}
 	case wire.TokenNotFound:
-		if strings.Contains(err.Error(), ": the value ") { // the server has named the mistake
+		if FieldOf(err) != "" { // the server has named the mistake
 			return nil
 		}
 		return []string{"it has expired, was revoked, or was mistyped"}
@@ -215,7 +215,8 @@ func hintsForResponse(err *client.Error) []string {
 		if k := parseKeyPath(err.Path); k.flag() != "" {
 			return []string{"--mount is " + k.Mount + "; without it the mount is transit", "see the mounts with: signet mount list"}
 		}
-		if strings.HasPrefix(err.Path, "sys/mounts/") || strings.HasPrefix(err.Path, "sys/auth/") || strings.Contains(err.Error(), "no auth method") {
+		atMethod := strings.HasPrefix(err.Path, "auth/") && !strings.HasPrefix(err.Path, "auth/token/")
+		if atMethod || strings.HasPrefix(err.Path, "sys/mounts/") || strings.HasPrefix(err.Path, "sys/auth/") {
 			return []string{"see the mounts with: signet mount list"}
 		}
 		return []string{"is the server older than this program? compare signet version with signet status"}

@@ -36,7 +36,7 @@ func WithLoginHints(err error, l client.LoginSettings) error {
 	}
 	const audit = "the server's audit log has the reason"
 	switch {
-	case refused.Code == wire.UnsupportedPath, strings.Contains(refused.Error(), "invalid role or secret ID"): // the second is AppRole's
+	case refused.Code == wire.UnsupportedPath, refused.Field == "role_id": // only AppRole asks for a role ID
 		return WithHints(err, "the login went to auth/"+mount+"; choose another mount with SIGNET_AUTH_MOUNT, or with --mount of signet login", "see the mounts with: signet auth list")
 	case refused.Code != wire.InvalidCredentials:
 		return err

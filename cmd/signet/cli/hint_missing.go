@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/http"
 	"strings"
 
 	"github.com/signet-kms/signet/client"
@@ -16,18 +17,18 @@ func missingText(err *client.Error, message string) string {
 		return ""
 	}
 	message, advice, _ := strings.Cut(message, "; ")
-	if message != "" && message != strings.ReplaceAll(string(err.Code), "_", " ") && !strings.HasSuffix(message, "not found") {
-		return "" // the message already names the object
-	}
-	if k := parseKeyPath(err.Path); k.Name != "" {
+	generic := message == "" || message == strings.ReplaceAll(string(err.Code), "_", " ")
+	// Each operation has Vault's wording for a missing key. Only that of a deletion has a semicolon of its own.
+	missingKey := err.Code == wire.KeyNotFound && err.Method != http.MethodDelete
+	if k := parseKeyPath(err.Path); k.Name != "" && (generic || missingKey) {
 		text := "no key named " + k.Name
 		if k.flag() != "" {
 			text += " in the mount " + k.Mount
 		}
 		return strings.TrimSuffix(text+"; "+advice, "; ")
 	}
-	if advice != "" {
-		return ""
+	if !generic || advice != "" {
+		return "" // the message already names the object
 	}
 	if issuer, name, _ := parseClientPath(err.Path); name != "" && err.Code == wire.NotFound {
 		return "no client named " + name + " of an issuer named " + issuer

@@ -17,7 +17,10 @@ func raftHints(err *client.Error) []string {
 		return nil
 	}
 	if strings.HasPrefix(endpoint, "snapshot") {
-		return snapshotHints(err)
+		if err.Code == wire.OutcomeUnknown {
+			return []string{"if the restore succeeded, the generation has increased: signet operator snapshot status"}
+		}
+		return nil
 	}
 	switch err.Code {
 	case wire.NotFound:
@@ -38,17 +41,6 @@ func raftHints(err *client.Error) []string {
 		return []string{"make another one, on the cluster, with: signet operator raft join-token NODE_ID (NODE_ID is the node_id of the node that joins)"}
 	case wire.NotAdmitted:
 		return []string{"--leader must be the URL of an unsealed node of the cluster; --leader-ca is the CA of its certificate", "the joining node sends the request, so it must be able to reach that URL"}
-	}
-	return nil
-}
-
-// snapshotHints returns hints for snapshot requests.
-func snapshotHints(err *client.Error) []string {
-	switch text := strings.Join(err.Errors, " "); {
-	case err.Code == wire.OutcomeUnknown:
-		return []string{"if the restore succeeded, the generation has increased: signet operator snapshot status"}
-	case err.Code == wire.BadSnapshot && strings.Contains(text, "was restored since"):
-		return []string{"preview the changes with: signet operator snapshot restore FILE --force --dry-run"}
 	}
 	return nil
 }

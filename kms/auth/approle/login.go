@@ -126,6 +126,9 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.LoginRequest
 		if mistake := describeMistake(strings.TrimSpace(req.RoleID.Value), strings.TrimSpace(req.SecretID.Reveal())); mistake != "" {
 			err = errs.Errorf(errs.InvalidCredentials, "%v; %s", errs.InvalidCredentials, mistake)
 		}
+		if req.RoleID.Value == "" { // probably a login for another auth method
+			err = errs.InField("role_id", err)
+		}
 	}
 	return token, info, err
 }

@@ -213,7 +213,8 @@ func (s *Service) findSecretID(c *node.Call, role string, ref SecretIDRef, now i
 	if id == nil && ref.Accessor != "" {
 		err := errs.Errorf(errs.NotFound, "failed to find accessor entry for secret_id_accessor: %s", stateerr.Quote(ref.Accessor))
 		if !credential.HasForm(ref.Accessor, credential.FormUUID) {
-			err = auth.Malformed(err, cmp.Or(credential.Misplaced(ref.Accessor, credential.FormUUID), "is not a UUID, as every accessor of a secret id is"))
+			err = auth.Malformed(err, "secret_id_accessor",
+				cmp.Or(credential.Misplaced(ref.Accessor, credential.FormUUID), "is not a UUID, as every accessor of a secret id is"))
 		}
 		return nil, err
 	}

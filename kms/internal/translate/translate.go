@@ -205,7 +205,8 @@ func Error(err error) error {
 	}
 	for _, t := range translations {
 		if errors.Is(err, t.from) {
-			return &translated{t.to, strings.TrimPrefix(err.Error(), "seal: ") + limitOf(t.from), t.from}
+			text := strings.TrimPrefix(err.Error(), "seal: ") + limitOf(t.from)
+			return errs.InField(errs.Field(err), &translated{t.to, text, t.from})
 		}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/keyring"
 )
 
 func TestUnknownErrorsAreInternal(t *testing.T) {
@@ -28,5 +29,13 @@ func TestUnknownErrorsAreInternal(t *testing.T) {
 		if !errors.Is(err, tr.to) || !strings.Contains(err.Error(), "details") {
 			t.Errorf("%v became %v", tr.from, err)
 		}
+	}
+}
+
+func TestErrorKeepsTheField(t *testing.T) {
+	t.Parallel()
+	err := Error(errs.InField("key_size", keyring.ErrKeySize))
+	if !errors.Is(err, errs.BadRequest) || errs.Field(err) != "key_size" {
+		t.Errorf("got %v in the field %q", err, errs.Field(err))
 	}
 }

@@ -91,8 +91,8 @@ func loginWithToken(ctx context.Context, c *cli.Env) error {
 		if _, err := client.ExtractJWT([]byte(token.Reveal()), ""); err == nil {
 			return cli.WithHints(errBadLogin, "this is a JWT: exchange it for a token with signet login --method jwt --role ROLE")
 		}
-		if refused := (*client.Error)(nil); errors.As(err, &refused) && len(refused.Errors) == 3 { // the third says what the value is
-			return cli.WithHints(errBadLogin, refused.Errors[2])
+		if mistake := cli.TokenMistake(err); mistake != "" {
+			return cli.WithHints(errBadLogin, mistake)
 		}
 		return cli.WithHints(errBadLogin,
 			"it was mistyped, has expired or was revoked, or belongs to a server other than "+cli.AddressInUse(),

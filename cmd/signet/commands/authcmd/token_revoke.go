@@ -94,14 +94,11 @@ func revoke(ctx context.Context, c *cli.Env, cl *client.Client, w *tokenSelector
 
 // isGone reports whether err means that a credential does not exist, but may have existed. It goes by the
 // code, because a 404 may also be that of a mistyped mount or of a proxy, and the credential still valid.
+// The server names a field if the value doesn't even have the form of a credential.
 func isGone(err error) bool {
 	code := cli.CodeOf(err)
-	return (code == wire.TokenNotFound || code == wire.NotFound) && !isMalformed(err)
+	return (code == wire.TokenNotFound || code == wire.NotFound) && cli.FieldOf(err) == ""
 }
-
-// isMalformed reports whether the server has said that a value does not have the form of the credential
-// that it asked for.
-func isMalformed(err error) bool { return err != nil && strings.Contains(err.Error(), ": the value ") }
 
 func countTrue(conditions ...bool) (n int) {
 	for _, c := range conditions {

@@ -3,6 +3,7 @@ package jwtcmd
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client"
@@ -21,7 +22,8 @@ func explainArguments(ctx context.Context, j client.JWT, args []string, err erro
 		return cli.WithHints(err, "give the issuer's name, not its URL; see both with: signet issuer list --detail")
 	case errors.Is(err, client.ErrBadName) && strings.Contains(err.Error(), "/"):
 		return cli.WithHints(err, "give each name as an argument of its own, without a path or a slash")
-	case errors.As(err, &refused) && strings.Contains(refused.Error(), " is a foreign issuer, which "):
+	case errors.As(err, &refused) && refused.Field == "issuer" && // the name exists, but it belongs to a foreign issuer
+		slices.Contains([]wire.Code{wire.NotFound, wire.IssuerNotFound, wire.ProfileNotFound}, refused.Code):
 		return cli.WithHints(err, "see its settings with: signet issuer foreign read "+cli.Printable(args[0]))
 	case len(args) == 2 && mountpath.ValidName(args[1]) && !isToken(args[1]) && errors.As(err, &refused) && (refused.Code == wire.IssuerNotFound || refused.Code == wire.NotFound):
 		if _, first := j.ReadIssuer(ctx, args[0]); !errors.Is(first, client.ErrNotFound) {

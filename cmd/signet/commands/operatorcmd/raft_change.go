@@ -2,13 +2,10 @@ package operatorcmd
 
 import (
 	"context"
-	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -32,7 +29,7 @@ an empty data directory, and it rejoins by itself.`,
 func removeNode(ctx context.Context, c *cli.Env, r client.Raft, nodeID string) error {
 	err := r.Remove(ctx, nodeID)
 	nodes := client.FromEnvironment()
-	for more := len(nodes.Addresses) - 1; more > 0 && isSelfRemoval(err); more-- {
+	for more := len(nodes.Addresses) - 1; more > 0 && cli.FieldOf(err) == "server_id"; more-- {
 		nodes.Addresses = append(nodes.Addresses[1:], nodes.Addresses[0])
 		cl, connErr := c.ConnectWith(nodes)
 		if connErr != nil {
@@ -42,13 +39,6 @@ func removeNode(ctx context.Context, c *cli.Env, r client.Raft, nodeID string) e
 		cl.Close()
 	}
 	return err
-}
-
-// isSelfRemoval reports whether a node refused to remove itself. That error has no code of its own,
-// so the message is matched.
-func isSelfRemoval(err error) bool {
-	var refused *client.Error
-	return errors.As(err, &refused) && refused.Code == wire.BadRequest && strings.Contains(strings.Join(refused.Errors, " "), "is the one that was asked")
 }
 
 func newRaftPromoteCommand(c *cli.Env) *cobra.Command {

@@ -9,7 +9,6 @@ import (
 	_ "crypto/sha3"
 	_ "crypto/sha512"
 	"io"
-	"strings"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
@@ -47,7 +46,7 @@ func readToSign(ctx context.Context, t client.Transit, key string, in *cli.Input
 	}
 	o.Prehashed = wire.BoolOf(true)
 	return h.Sum(nil), func(err error) error {
-		if cli.CodeOf(err) != "" && strings.Contains(cli.Describe(err), "prehashed") {
+		if cli.FieldOf(err) == "prehashed" {
 			return cli.UsageError(tooLarge.Error(), wholeInputHint)
 		}
 		return err
