@@ -53,10 +53,6 @@ func (s Sys) ReadQuota(ctx context.Context, name string) (wire.QuotaData, error)
 // WriteQuota creates or replaces a rate limit. Once it returns, the limit applies to every new
 // request.
 func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
-	path, err := join(quotaPath, name)
-	if err != nil {
-		return err
-	}
 	body := wire.QuotaRequest{Path: wire.StringOf(q.Path), Rate: wire.FloatOf(q.Rate)}
 	switch {
 	case q.PerToken && q.PerApplication:
@@ -75,7 +71,16 @@ func (s Sys) WriteQuota(ctx context.Context, name string, q Quota) error {
 	if q.CountItems {
 		body.CountItems = wire.BoolOf(true)
 	}
-	if err := s.c.run(ctx, call{method: http.MethodPut, path: path, mutates: true, body: body}); err != nil || !q.CountItems {
+	return s.WriteQuotaRequest(ctx, name, body)
+}
+
+// WriteQuotaRequest is like [Sys.WriteQuota], but sends exactly the fields that are set in req.
+func (s Sys) WriteQuotaRequest(ctx context.Context, name string, req wire.QuotaRequest) error {
+	path, err := join(quotaPath, name)
+	if err != nil {
+		return err
+	}
+	if err := s.c.run(ctx, call{method: http.MethodPut, path: path, mutates: true, body: req}); err != nil || !req.CountItems.Value {
 		return err
 	}
 	if stored, err := s.ReadQuota(ctx, name); err == nil && !stored.CountItems { // the caller need not be allowed to read

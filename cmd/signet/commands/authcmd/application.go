@@ -6,18 +6,38 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 func newApplicationCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("application", "register, show, block and delete applications",
-		newApplicationWriteCommand(c), newApplicationReadCommand(c), newApplicationListCommand(c),
-		newApplicationBlockCommand(c), newApplicationUnblockCommand(c), newApplicationDeleteCommand(c))
-}
-
-func newApplicationWriteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{
+	type calls = store[wire.ApplicationRequest, wire.ApplicationData]
+	applications := object[wire.ApplicationRequest, wire.ApplicationData]{
+		c: c, noun: "application",
+		store: func(cl *client.Client, _ *cobra.Command) calls {
+			a := cl.Application()
+			return calls{a.Write, a.Read, a.List, a.Delete}
+		},
+		overlay: []cli.Setting{
+			{Name: "state"},
+			{Name: "owner", Arg: "name", Zero: "-"},
+			{Name: "description", Arg: "text", Zero: "-"},
+			{Name: "policies", Flag: "policy", Arg: "policy", Zero: "-"},
+			{Name: "metadata", Arg: "name=value", Zero: "-"},
+			{Name: "roles", Zero: "-"},
+			timeRow("creation_time", "registered", nil),
+			timeRow("activation_time", "first login", cli.Row{"first login", "never"}),
+			timeRow("block_time", "blocked", nil),
+			{Name: "block_reason", Piped: func(a cli.Fields) cli.Row {
+				if a["block_time"] == nil {
+					return nil
+				}
+				return cli.Row{"because", a["block_reason"]}
+			}},
+		},
+	}
+	write := &cobra.Command{
 		Use: "write NAME", Short: "register or change an application", Args: cli.ExactArgs("NAME"),
 		Long: `Registers an application, or updates the given fields of an existing one. An
 application is a service that requests tokens and signatures. It logs in through the
@@ -26,56 +46,22 @@ the role's.`,
 		Example: `  signet application write web --owner team-a --policy signer --metadata tenant=acme
   signet approle write web --application web`,
 	}
-	f := cmd.Flags()
-	var req wire.ApplicationRequest
-	owner := f.String("owner", "", "`name` of the responsible person or team")
-	description := f.String("description", "", "free-form `text` describing the application")
-	policies := f.StringSlice("policy", nil, "`policy` for its tokens (repeatable)")
-	metadata := cli.AddPairsFlag(cmd, "metadata", "`name=value` for use in claim templates; replaces all existing metadata")
-	addFileFlag(cmd, "application")
-	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		cli.SetIfChanged(f.Changed("owner"), &req.Owner, wire.StringOf(*owner))
-		cli.SetIfChanged(f.Changed("description"), &req.Description, wire.StringOf(*description))
-		cli.SetIfChanged(f.Changed("policy"), &req.Policies, append(wire.StringList{}, *policies...)) // the list is never nil, so that --policy "" sends [] and removes all policies
-		cli.SetIfChanged(len(metadata) > 0, &req.Metadata, wire.Map(metadata))
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		if req, err = withFile(c, cmd, req, func() (wire.ApplicationData, error) { return cl.Application().Read(ctx, args[0]) }); err != nil {
-			return err
-		}
-		if err := cl.Application().Write(ctx, args[0], req); err != nil {
-			return err
-		}
-		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
-	})
+	return cli.Group("application", "register, show, block and delete applications",
+		applications.write(cli.Idempotent(write), "application", nil),
+		applications.read(named("read NAME", "show an application", ""), "name"),
+		newApplicationListCommand(c), newApplicationBlockCommand(c), newApplicationUnblockCommand(c),
+		applications.delete(cli.Idempotent(named("delete NAME", "delete an application",
+			"Deletes an application and revokes its tokens. No role may still refer to it."))))
 }
 
-func newApplicationReadCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "read NAME", Short: "show an application", Args: cli.ExactArgs("NAME")}
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
+// timeRow shows a field that holds a time. unset is the row for null, and may be nil.
+func timeRow(name, label string, unset cli.Row) cli.Setting {
+	return cli.Setting{Name: name, Piped: func(data cli.Fields) cli.Row {
+		if at, err := time.Parse(time.RFC3339, cli.FormatValue(data[name])); err == nil {
+			return cli.Row{label, at}
 		}
-		a, err := cl.Application().Read(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		return c.Print(a, cli.Columns(applicationRows(a)...))
-	})
-}
-
-func applicationRows(a wire.ApplicationData) []cli.Row {
-	rows := []cli.Row{
-		{"name", a.Name}, {"state", a.State}, {"owner", a.Owner}, {"description", a.Description}, {"policies", a.Policies},
-		{"metadata", metaText(a.Metadata)}, {"roles", a.Roles}, {"registered", a.Created}, {"first login", optionalTime(a.Activated)},
-	}
-	if a.Blocked != nil {
-		rows = append(rows, cli.Row{"blocked", *a.Blocked}, cli.Row{"because", a.Reason})
-	}
-	return rows
+		return unset
+	}}
 }
 
 // optionalTime returns a table cell for an optional time.
@@ -139,21 +125,5 @@ func newApplicationUnblockCommand(c *cli.Env) *cobra.Command {
 			return err
 		}
 		return c.Print(map[string]string{"unblocked": args[0]}, cli.Line("unblocked: "+cli.Printable(args[0])))
-	})
-}
-
-func newApplicationDeleteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "delete an application", Args: cli.ExactArgs("NAME"),
-		Long: "Deletes an application and revokes its tokens. No role may still refer to it."}
-	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		_, readErr := cl.Application().Read(ctx, args[0])
-		if err := cl.Application().Delete(ctx, args[0]); err != nil {
-			return err
-		}
-		return c.PrintDeleted(args[0], "application", readErr)
 	})
 }

@@ -11,21 +11,32 @@ import (
 )
 
 func newAppRoleCommand(c *cli.Env) *cobra.Command {
-	group := cli.Group("approle", "let machines log in with a role id and a secret id",
-		newAppRoleWriteCommand(c), newAppRoleReadCommand(c), newAppRoleListCommand(c), newAppRoleDeleteCommand(c),
-		newAppRoleIDCommand(c), newSecretIDCommand(c), newAppRoleLoginCommand(c))
-	mount := "approle"
-	group.PersistentFlags().Var(cli.NonEmptyFlag{To: &mount}, "mount", "`path` of the AppRole method below auth/")
-	return group
-}
-
-// appRoleOf returns the AppRole method that a command's --mount names.
-func appRoleOf(cmd *cobra.Command, cl *client.Client) client.AppRole {
-	return cl.AppRoleAt(cmd.Flag("mount").Value.String())
-}
-
-func newAppRoleWriteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{
+	type calls = store[wire.AppRoleRequest, wire.AppRoleData]
+	roles := object[wire.AppRoleRequest, wire.AppRoleData]{
+		c: c, noun: "role",
+		store: func(cl *client.Client, cmd *cobra.Command) calls {
+			a := appRoleOf(cmd, cl)
+			return calls{a.WriteRole, a.ReadRole, a.ListRoles, a.DeleteRole}
+		},
+		overlay: []cli.Setting{
+			{Name: "application", Arg: "name", Zero: "-"},
+			{Name: "token_policies", Flag: "policy", Arg: "policy", Label: "policies"},
+			{Name: "token_no_default_policy", Flag: "no-default-policy", Piped: addsDefaultRow},
+			{Name: "bind_secret_id", Label: "needs a secret id"},
+			{Name: "secret_id_bound_cidrs", Flag: "secret-id-bound-cidr", Arg: "address", Label: "logins from"},
+			{Name: "secret_id_num_uses", Arg: "number", Label: "uses of a secret id", Zero: "no limit"},
+			{Name: "secret_id_ttl", Label: "lifetime of a secret id", Zero: "does not expire"},
+			{Name: "token_ttl", Flag: "ttl", Label: "lifetime of a token", Zero: "the system's default"},
+			{Name: "token_max_ttl", Flag: "max-ttl", Label: "longest", Zero: "the system's"},
+			{Name: "token_explicit_max_ttl", Flag: "explicit-max-ttl", Label: "explicit end after", Zero: "none"},
+			{Name: "token_period", Flag: "period", Label: "period", Zero: "not periodic"},
+			{Name: "token_num_uses", Flag: "num-uses", Arg: "number", Label: "uses of a token", Zero: "no limit"},
+			{Name: "token_bound_cidrs", Flag: "bound-cidr", Arg: "address", Label: "tokens bound to"},
+			{Name: "token_type", Arg: "type", Value: cli.NonEmptyFlag{To: new(string)}, Label: "token type"},
+			{Name: "role_id", Flag: cli.None}, // signet approle role-id sets it
+		},
+	}
+	write := &cobra.Command{
 		Use: "write ROLE", Short: "create or update a role", Args: cli.ExactArgs("ROLE"),
 		Long: `Creates a role, or updates the given fields of an existing one. A client that presents
 the role id and one of the role's secret ids gets a token with the role's policies. If
@@ -35,68 +46,22 @@ policies.`,
   signet approle role-id web
   signet approle secret-id create web --num-uses 1`,
 	}
-	f := cmd.Flags()
-	var req wire.AppRoleRequest
-	f.Var(cli.DurationFlag{To: &req.TokenTTL}, "ttl", "lifetime of the tokens")
-	f.Var(cli.DurationFlag{To: &req.TokenMaxTTL}, "max-ttl", "maximum lifetime including renewals, read from the role at each renewal (0: system maximum)")
-	f.Var(cli.DurationFlag{To: &req.TokenExplicitMaxTTL}, "explicit-max-ttl", "maximum lifetime including renewals, fixed at login (0: none)")
-	f.Var(cli.DurationFlag{To: &req.TokenPeriod}, "period", "lifetime granted by each renewal (0: not periodic)")
-	f.Var(cli.DurationFlag{To: &req.SecretIDTTL}, "secret-id-ttl", "lifetime of the secret ids (0: they do not expire)")
-	cli.AddBoolFlag(cmd, &req.BindSecretID, "bind-secret-id", "logins need a secret id (default true)")
-	cli.AddBoolFlag(cmd, &req.TokenNoDefaultPolicy, "no-default-policy", "do not attach the default policy")
-	application := f.String("application", "", "`name` of the application that the tokens belong to")
-	typ := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of the tokens: service or batch")
-	secretUses := f.Int("secret-id-num-uses", 0, "maximum `number` of logins per secret id (0: no limit)")
-	uses := f.Int("num-uses", 0, "maximum `number` of requests per token (0: no limit)")
-	lists := map[string]*wire.StringList{
-		"policy": &req.TokenPolicies, "bound-cidr": &req.TokenBoundCIDRs, "secret-id-bound-cidr": &req.SecretIDBoundCIDRs,
-	}
-	f.StringSlice("policy", nil, "`policy` of the tokens (repeatable)")
-	f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
-	f.StringSlice("secret-id-bound-cidr", nil, "`address` or prefix that logins may come from")
-	addFileFlag(cmd, "approle")
-	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		if err := cli.SetLists(cmd, lists); err != nil {
-			return err
-		}
-		cli.SetIfChanged(f.Changed("application"), &req.Application, wire.StringOf(*application))
-		cli.SetIfChanged(f.Changed("secret-id-num-uses"), &req.SecretIDNumUses, wire.IntOf(*secretUses))
-		cli.SetIfChanged(f.Changed("token-type"), &req.TokenType, wire.StringOf(*typ))
-		cli.SetIfChanged(f.Changed("num-uses"), &req.TokenNumUses, wire.IntOf(*uses))
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		if req, err = withFile(c, cmd, req, func() (wire.AppRoleData, error) { return appRoleOf(cmd, cl).ReadRole(ctx, args[0]) }); err != nil {
-			return err
-		}
-		if err := appRoleOf(cmd, cl).WriteRole(ctx, args[0], req); err != nil {
-			return err
-		}
-		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
-	})
+	group := cli.Group("approle", "let machines log in with a role id and a secret id",
+		roles.write(cli.Idempotent(write), "approle", nil), roles.read(named("read ROLE", "show a role", ""), "role"), roles.list(),
+		roles.delete(cli.Idempotent(named("delete ROLE", "delete a role and its secret ids",
+			"Deletes a role and its secret ids. Tokens of its logins stay until they expire, and\ncannot be renewed."))),
+		newAppRoleIDCommand(c), newSecretIDCommand(c), newAppRoleLoginCommand(c))
+	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new("approle")}, "mount", "`path` of the AppRole method below auth/")
+	return group
 }
 
-func newAppRoleReadCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "read ROLE", Short: "show a role", Args: cli.ExactArgs("ROLE")}
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		r, err := appRoleOf(cmd, cl).ReadRole(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		return c.Print(r, cli.Columns(
-			cli.Row{"role", args[0]}, cli.Row{"application", r.Application}, cli.Row{"policies", r.TokenPolicies}, cli.Row{"adds default", !r.TokenNoDefaultPolicy},
-			cli.Row{"needs a secret id", r.BindSecretID}, cli.Row{"logins from", r.SecretIDBoundCIDRs},
-			cli.Row{"uses of a secret id", useLimit(r.SecretIDNumUses)}, cli.Row{"lifetime of a secret id", cli.Seconds(r.SecretIDTTL, "does not expire")},
-			cli.Row{"lifetime of a token", cli.Seconds(r.TokenTTL, "the system's default")}, cli.Row{"longest", cli.Seconds(r.TokenMaxTTL, "the system's")},
-			cli.Row{"explicit end after", cli.Seconds(r.TokenExplicitMaxTTL, "none")}, cli.Row{"period", cli.Seconds(r.TokenPeriod, "not periodic")},
-			cli.Row{"uses of a token", useLimit(r.TokenNumUses)}, cli.Row{"tokens bound to", r.TokenBoundCIDRs}, cli.Row{"token type", r.TokenType},
-		))
-	})
+// appRoleOf returns the AppRole method that a command's --mount names.
+func appRoleOf(cmd *cobra.Command, cl *client.Client) client.AppRole {
+	return cl.AppRoleAt(cmd.Flag("mount").Value.String())
+}
+
+func addsDefaultRow(role cli.Fields) cli.Row {
+	return cli.Row{"adds default", role["token_no_default_policy"] != true}
 }
 
 // useLimit formats a use limit, where 0 means unlimited.
@@ -105,37 +70,6 @@ func useLimit(n int64) any {
 		return "no limit"
 	}
 	return n
-}
-
-func newAppRoleListCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "list the roles", Args: cli.ExactArgs()}
-	return c.Action(cmd, func(ctx context.Context, _ []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		names, err := appRoleOf(cmd, cl).ListRoles(ctx)
-		if err != nil {
-			return err
-		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
-	})
-}
-
-func newAppRoleDeleteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete ROLE", Short: "delete a role and its secret ids", Args: cli.ExactArgs("ROLE"),
-		Long: "Deletes a role and its secret ids. Tokens of its logins stay until they expire, and\ncannot be renewed."}
-	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		_, readErr := appRoleOf(cmd, cl).ReadRole(ctx, args[0])
-		if err := appRoleOf(cmd, cl).DeleteRole(ctx, args[0]); err != nil {
-			return err
-		}
-		return c.PrintDeleted(args[0], "role", readErr)
-	})
 }
 
 func newAppRoleIDCommand(c *cli.Env) *cobra.Command {

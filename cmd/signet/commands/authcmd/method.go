@@ -3,8 +3,8 @@ package authcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 func newAuthCommand(c *cli.Env) *cobra.Command {
@@ -35,32 +36,47 @@ type method[ConfigRequest, ConfigData, RoleRequest, RoleData any] struct {
 	name, short                string
 	configExample, roleExample string // arguments of the two write commands
 	api                        func(cl *client.Client, mount string) client.ExternalAuth[ConfigRequest, ConfigData, RoleRequest, RoleData]
-	config, role               []setting
-	// roleDefaults, if set, returns the fields that a write sends unless they are given. It gets the results of reading the role.
-	roleDefaults func(RoleData, error) fields
+	config, role               []cli.Setting
+	// completeRole, if it is set, fills in fields that a write must send. It gets the results of reading the role.
+	completeRole func(*RoleRequest, RoleData, error)
 }
 
-func (m method[_, _, _, _]) command(c *cli.Env) *cobra.Command {
+func (m method[CR, CD, RR, RD]) command(c *cli.Env) *cobra.Command {
+	config := object[CR, CD]{c: c, overlay: m.config, onMount: true}
+	config.store = func(cl *client.Client, cmd *cobra.Command) store[CR, CD] {
+		api := m.api(cl, mountOf(cmd))
+		return store[CR, CD]{
+			write: func(ctx context.Context, _ string, req CR) error { return api.WriteConfig(ctx, req) },
+			read:  func(ctx context.Context, _ string) (CD, error) { return api.ReadConfig(ctx) },
+		}
+	}
+	roles := object[RR, RD]{c: c, noun: "role", overlay: m.role, ignored: []string{"closed"}, onMount: true}
+	roles.store = func(cl *client.Client, cmd *cobra.Command) store[RR, RD] {
+		api := m.api(cl, mountOf(cmd))
+		return store[RR, RD]{api.WriteRole, api.ReadRole, api.ListRoles, api.DeleteRole}
+	}
 	group := cli.Group(m.name, m.short,
-		cli.Group("config", "manage the method's settings", m.writeConfig(c), m.readConfig(c)),
-		cli.Group("role", "manage who may log in, and the tokens they get", m.writeRole(c), m.readRole(c), m.listRoles(c), m.deleteRole(c)))
+		cli.Group("config", "manage the method's settings", m.writeConfig(config),
+			config.read(&cobra.Command{Use: "read", Short: "show the settings, without their secrets", Args: cli.ExactArgs()}, "")),
+		cli.Group("role", "manage who may log in, and the tokens they get",
+			m.writeRole(roles), roles.read(named("read ROLE", "show a role", ""), ""), roles.list(),
+			roles.delete(cli.Idempotent(named("delete ROLE", "delete a role",
+				"Deletes a role. Tokens of its logins stay until they expire, and cannot be renewed.")))))
 	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new(m.name)}, "mount", "`path` of the method below auth/")
 	return group
 }
 
-// methodAction sets up a command that works on the mount that its --mount names.
-func methodAction[API any](c *cli.Env, cmd *cobra.Command, api func(*client.Client, string) API, do func(ctx context.Context, api API, args []string) error) *cobra.Command {
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		mount := strings.TrimPrefix(strings.Trim(cmd.Flag("mount").Value.String(), "/"), "auth/")
-		if err := checkMountType(ctx, cl, cmd, mount); err != nil {
-			return err
-		}
-		return withMethodHints(cmd, mount, do(ctx, api(cl, mount), args))
-	})
+// mountOf returns the path below auth/ that a command's --mount names.
+func mountOf(cmd *cobra.Command) string {
+	return strings.TrimPrefix(strings.Trim(cmd.Flag("mount").Value.String(), "/"), "auth/")
+}
+
+// runOnMount runs a command that works on the mount that its --mount names.
+func runOnMount(ctx context.Context, cl *client.Client, cmd *cobra.Command, run func() error) error {
+	if err := checkMountType(ctx, cl, cmd, mountOf(cmd)); err != nil {
+		return err
+	}
+	return withMethodHints(cmd, mountOf(cmd), run())
 }
 
 // checkMountType refuses a mount of another method. Methods share paths and ignore unknown fields, so a
@@ -94,65 +110,45 @@ func withMethodHints(cmd *cobra.Command, mount string, err error) error {
 	return cli.WithHints(errors.New("no "+kind+" named "+cmd.Flags().Arg(0)+" in auth/"+mount), "see them with: "+cmd.Parent().CommandPath()+" list"+flag)
 }
 
-func printWritten(c *cli.Env, name string) error {
-	return c.Print(map[string]string{"written": name}, cli.Line("written: "+cli.Printable(name)))
-}
-
-func (m method[CR, CD, RR, RD]) writeConfig(c *cli.Env) *cobra.Command {
+func (m method[CR, CD, RR, RD]) writeConfig(config object[CR, CD]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write", Short: "replace the settings", Args: cli.ExactArgs(),
 		Long:    "Replaces all settings, secrets included: those that are not given go back to their defaults.",
 		Example: "  signet auth " + m.name + " config write " + m.configExample,
 	}
-	addSettingFlags(cmd, m.config)
-	addFileFlag(cmd, "auth "+m.name+" config")
-	return methodAction(c, cli.Idempotent(cmd), m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], _ []string) error {
-		given, err := givenSettings[CR, CD](ctx, c, cmd, m.config)
+	flags := cli.AddSettings[CR, CD](config.c, cmd, m.config).AddFile("auth " + m.name + " config")
+	return config.action(cli.Idempotent(cmd), func(ctx context.Context, s store[CR, CD], _ string) error {
+		req, err := flags.Request(ctx, func() (CD, error) { return s.read(ctx, "") }, "token_reviewer_jwt_set")
 		if err != nil {
 			return err
 		}
-		if len(given) == 0 {
+		if len(cli.FieldsOf(req)) == 0 {
 			return cli.Usage(cmd, "no setting is given")
 		}
-		var req CR
-		if err := convert(given, &req); err != nil {
+		old, readErr := s.read(ctx, "")
+		if err := s.write(ctx, "", req); err != nil {
 			return err
 		}
-		old, readErr := api.ReadConfig(ctx)
-		if err := api.WriteConfig(ctx, req); err != nil {
-			return err
+		if lost := droppedSettings(old, req); readErr == nil && lost != nil {
+			config.c.Note("warning: a write replaces all settings, so these are no longer set: " + strings.Join(lost, ", "))
 		}
-		if lost := droppedSettings(old, given, m.config); readErr == nil && lost != nil {
-			c.Note("warning: a write replaces all settings, so these are no longer set: " + strings.Join(lost, ", "))
-		}
-		return printWritten(c, "config")
+		return printWritten(config.c, "config")
 	})
 }
 
-// droppedSettings returns the fields of a configuration that were set in old and are not given.
-func droppedSettings(old any, given fields, settings []setting) (lost []string) {
-	var was fields
-	_ = convert(old, &was) // it only serves a warning
-	for _, s := range settings {
-		if _, ok := given[s.field]; !ok && s.field != "disable_iss_validation" && cellOf(was[s.field])+cellOf(was[s.field+"_set"]) != "" {
-			lost = append(lost, s.field)
+// droppedSettings returns the fields of a configuration that are set in old and absent from req.
+func droppedSettings[Request any](old any, req Request) (lost []string) {
+	was, given := cli.FieldsOf(old), cli.FieldsOf(req)
+	for _, f := range settings.For[Request]() {
+		value := cli.FormatValue(was[f.Name]) + cli.FormatValue(was[f.Name+"_set"])
+		if !f.Compat && given[f.Name] == nil && value != "" && fmt.Sprint(was[f.Name]) != f.Default {
+			lost = append(lost, f.Name)
 		}
 	}
 	return lost
 }
 
-func (m method[CR, CD, RR, RD]) readConfig(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "read", Short: "show the settings, without their secrets", Args: cli.ExactArgs()}
-	return methodAction(c, cmd, m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], _ []string) error {
-		config, err := api.ReadConfig(ctx)
-		if err != nil {
-			return err
-		}
-		return printSettings(c, config, m.config)
-	})
-}
-
-func (m method[CR, CD, RR, RD]) writeRole(c *cli.Env) *cobra.Command {
+func (m method[CR, CD, RR, RD]) writeRole(roles object[RR, RD]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write ROLE", Short: "create or update a role", Args: cli.ExactArgs("ROLE"),
 		Long: `Creates a role, or updates the given fields of an existing one. A repeatable flag
@@ -161,51 +157,36 @@ At a terminal, the command asks before it drops a binding. A login must pass all
 role's rules; try them with signet auth explain.`,
 		Example: "  signet auth " + m.name + " role write " + m.roleExample,
 	}
-	addSettingFlags(cmd, m.role)
-	addFileFlag(cmd, "auth "+m.name+" role")
-	confirm := cli.NewConfirmer(c, cmd)
-	return methodAction(c, cli.Idempotent(cmd), m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], args []string) error {
-		given, err := givenSettings[RR, RD](ctx, c, cmd, m.role)
-		if err != nil {
-			return err
+	confirm := cli.NewConfirmer(roles.c, cmd)
+	return roles.write(cli.Idempotent(cmd), "auth "+m.name+" role", func(ctx context.Context, s store[RR, RD], name string, req *RR) error {
+		if m.completeRole != nil {
+			old, err := s.read(ctx, name)
+			m.completeRole(req, old, err)
 		}
-		all := fields{}
-		if m.roleDefaults != nil {
-			all = m.roleDefaults(api.ReadRole(ctx, args[0]))
-		}
-		maps.Copy(all, given)
-		var req RR
-		if err := convert(all, &req); err != nil {
-			return err
-		}
-		if err := confirm.Ask(ctx, args[0], func() string {
-			old, _ := api.ReadRole(ctx, args[0]) // a role that is new or cannot be read has no bindings
-			return droppedBindings(old, given)
-		}); err != nil {
-			return err
-		}
-		if err := api.WriteRole(ctx, args[0], req); err != nil {
-			return err
-		}
-		return printWritten(c, args[0])
+		return confirm.Ask(ctx, name, func() string {
+			old, _ := s.read(ctx, name) // a role that is new or cannot be read has no bindings
+			return droppedBindings(old, *req)
+		})
 	})
 }
 
-// droppedBindings describes the conditions of a role that a write of given removes, or returns "".
-func droppedBindings(old any, given fields) string {
-	var was, next fields
-	_, _ = convert(old, &was), convert(given, &next) // it only serves a question
+// droppedBindings describes the conditions of a role that req removes, or returns "".
+func droppedBindings[Request any](old any, req Request) string {
+	was, given := cli.FieldsOf(old), cli.FieldsOf(req)
 	var lost []string
-	for field, value := range next {
-		if claims, ok := was[field].(map[string]any); ok && field == "bound_claims" {
+	for _, f := range settings.For[Request]() {
+		claims, isMap := was[f.Name].(map[string]any)
+		switch value, ok := given[f.Name]; {
+		case !ok || !isBinding(f):
+		case isMap:
 			kept, _ := value.(map[string]any)
 			for name := range claims {
 				if kept[name] == nil {
-					lost = append(lost, field+"."+name)
+					lost = append(lost, f.Name+"."+name)
 				}
 			}
-		} else if binding.MatchString(field) && cellOf(was[field]) != "" && cellOf(value) == "" {
-			lost = append(lost, field)
+		case cli.FormatValue(was[f.Name]) != "" && cli.FormatValue(value) == "":
+			lost = append(lost, f.Name)
 		}
 	}
 	if lost == nil {
@@ -215,87 +196,40 @@ func droppedBindings(old any, given fields) string {
 	return "the role would no longer bind " + cli.Printable(strings.Join(lost, ", ")) + "; a flag replaces its whole list or map, so repeat what is to stay"
 }
 
-// binding matches the fields of a role that admit more when they are empty.
-var binding = regexp.MustCompile(`^(bound_(subject|audiences)|token_bound_cidrs|required_extensions|allowed_(\w*names|\w+_sans|organization\w+))$`)
-
-func (m method[CR, CD, RR, RD]) readRole(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "read ROLE", Short: "show a role", Args: cli.ExactArgs("ROLE")}
-	return methodAction(c, cmd, m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], args []string) error {
-		role, err := api.ReadRole(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		return printSettings(c, role, m.role)
-	})
-}
-
-func (m method[CR, CD, RR, RD]) listRoles(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "list the roles", Args: cli.ExactArgs()}
-	return methodAction(c, cmd, m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], _ []string) error {
-		names, err := api.ListRoles(ctx)
-		if err != nil {
-			return err
-		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
-	})
-}
-
-func (m method[CR, CD, RR, RD]) deleteRole(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{
-		Use: "delete ROLE", Short: "delete a role", Args: cli.ExactArgs("ROLE"),
-		Long: "Deletes a role. Tokens of its logins stay until they expire, and cannot be renewed.",
-	}
-	return methodAction(c, cli.Idempotent(cmd), m.api, func(ctx context.Context, api client.ExternalAuth[CR, CD, RR, RD], args []string) error {
-		_, readErr := api.ReadRole(ctx, args[0])
-		if err := api.DeleteRole(ctx, args[0]); err != nil {
-			return err
-		}
-		return c.PrintDeleted(args[0], "role", readErr)
-	})
+// isBinding reports whether a role may admit more callers when the field is empty.
+func isBinding(f settings.Field) bool {
+	return f.Widens == "remove" || strings.Contains(f.Widens, "unset=")
 }
 
 func newCRLCommand(c *cli.Env) *cobra.Command {
-	action := func(cmd *cobra.Command, do func(ctx context.Context, api client.CertAuth, args []string) error) *cobra.Command {
-		return methodAction(c, cmd, (*client.Client).CertAuth, do)
+	type calls = store[wire.CRLRequest, wire.CRLData]
+	crls := object[wire.CRLRequest, wire.CRLData]{c: c, noun: "revocation list", onMount: true}
+	crls.store = func(cl *client.Client, cmd *cobra.Command) calls {
+		api := cl.CertAuth(mountOf(cmd))
+		return calls{api.WriteCRL, api.ReadCRL, api.ListCRLs, api.DeleteCRL}
 	}
 	write := &cobra.Command{
 		Use: "write NAME FILE", Short: "store or replace a revocation list", Args: cli.ExactArgs("NAME", "FILE"),
 		Long: "Stores a certificate revocation list in PEM or DER. Signet fetches none, so write it\nagain whenever the CA issues a new one.",
 	}
 	return cli.Group("crl", "manage the lists of revoked certificates",
-		action(cli.Idempotent(write), func(ctx context.Context, api client.CertAuth, args []string) error {
-			crl, err := c.ReadPEM(args[1], "X509 CRL", "")
+		crls.action(cli.Idempotent(write), func(ctx context.Context, s calls, name string) error {
+			crl, err := c.ReadPEM(write.Flags().Arg(1), "X509 CRL", "")
 			if err == nil {
-				err = api.WriteCRL(ctx, args[0], wire.CRLRequest{CRL: wire.StringOf(crl)})
+				err = s.write(ctx, name, wire.CRLRequest{CRL: wire.StringOf(crl)})
 			}
 			if err != nil {
 				return err
 			}
-			return printWritten(c, args[0])
+			return printWritten(c, name)
 		}),
-		action(&cobra.Command{Use: "read NAME", Short: "print the revoked serial numbers, in decimal", Args: cli.ExactArgs("NAME")},
-			func(ctx context.Context, api client.CertAuth, args []string) error {
-				crl, err := api.ReadCRL(ctx, args[0])
-				if err != nil {
-					return err
-				}
-				return c.Print(crl, cli.Lines(slices.Sorted(maps.Keys(crl.Serials))))
-			}),
-		action(&cobra.Command{Use: "list", Short: "list the revocation lists", Args: cli.ExactArgs()},
-			func(ctx context.Context, api client.CertAuth, _ []string) error {
-				names, err := api.ListCRLs(ctx)
-				if err != nil {
-					return err
-				}
-				return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
-			}),
-		action(cli.Idempotent(&cobra.Command{Use: "delete NAME", Short: "delete a revocation list, so that its certificates can log in again", Args: cli.ExactArgs("NAME")}),
-			func(ctx context.Context, api client.CertAuth, args []string) error {
-				_, readErr := api.ReadCRL(ctx, args[0])
-				if err := api.DeleteCRL(ctx, args[0]); err != nil {
-					return err
-				}
-				return c.PrintDeleted(args[0], "revocation list", readErr)
-			}),
-	)
+		crls.action(named("read NAME", "print the revoked serial numbers, in decimal", ""), func(ctx context.Context, s calls, name string) error {
+			crl, err := s.read(ctx, name)
+			if err != nil {
+				return err
+			}
+			return c.Print(crl, cli.Lines(slices.Sorted(maps.Keys(crl.Serials))))
+		}),
+		crls.list(),
+		crls.delete(cli.Idempotent(named("delete NAME", "delete a revocation list, so that its certificates can log in again", ""))))
 }

@@ -1,22 +1,46 @@
 package authcmd
 
 import (
-	"context"
-	"fmt"
+	"cmp"
+	"path"
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
 func newTokenRoleCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("role", "write, read, list and delete token roles",
-		newTokenRoleWriteCommand(c), newTokenRoleReadCommand(c), newTokenRoleListCommand(c), newTokenRoleDeleteCommand(c))
-}
-
-func newTokenRoleWriteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{
+	type calls = store[wire.TokenRoleRequest, wire.TokenRoleData]
+	roles := object[wire.TokenRoleRequest, wire.TokenRoleData]{
+		c: c, noun: "token role",
+		store: func(cl *client.Client, _ *cobra.Command) calls {
+			t := cl.Token()
+			return calls{t.WriteRole, t.ReadRole, t.ListRoles, t.DeleteRole}
+		},
+		overlay: []cli.Setting{
+			{Name: "allowed_policies", Flag: "allowed-policy", Arg: "policy",
+				Piped: policiesRow("gives policies", "allowed_policies", "the creator's policies")},
+			{Name: "allowed_policies_glob", Flag: "allowed-policy-glob", Arg: "pattern", Label: cli.None},
+			{Name: "disallowed_policies", Flag: "disallowed-policy", Arg: "policy",
+				Piped: policiesRow("never gives", "disallowed_policies", "")},
+			{Name: "disallowed_policies_glob", Flag: "disallowed-policy-glob", Arg: "pattern", Label: cli.None},
+			{Name: "token_no_default_policy", Flag: "no-default-policy", Piped: addsDefaultRow},
+			{Name: "token_type", Arg: "type", Value: cli.NonEmptyFlag{To: new(string)}, Label: "token type"},
+			{Name: "token_ttl", Flag: "ttl", Label: "lifetime", Zero: "as asked"},
+			{Name: "token_period", Flag: "period", Label: "period", Zero: "not periodic"},
+			{Name: "token_explicit_max_ttl", Flag: "explicit-max-ttl", Label: "explicit end after", Zero: "none"},
+			{Name: "token_num_uses", Flag: "num-uses", Arg: "number", Label: "uses", Zero: "no limit"},
+			{Name: "renewable"},
+			{Name: "orphan"},
+			{Name: "token_bound_cidrs", Flag: "bound-cidr", Arg: "address", Label: "bound to"},
+			{Name: "path_suffix", Arg: "text", Piped: func(r cli.Fields) cli.Row {
+				return cli.Row{"path", path.Join("auth/token/create", cli.FormatValue(r["name"]), cli.FormatValue(r["path_suffix"]))}
+			}},
+		},
+	}
+	write := &cobra.Command{
 		Use: "write NAME", Short: "create or update a token role", Args: cli.ExactArgs("NAME"),
 		Long: `Creates a token role, or updates the given fields of an existing one. Existing tokens
 are not affected.
@@ -28,123 +52,14 @@ get the caller's policies. Disallowed policies are never granted.`,
   signet token role write once --allowed-policy-glob 'team-*' --num-uses 1 --bound-cidr 10.0.0.0/8
   signet token role write jobs --allowed-policy deploy --token-type batch --orphan --renewable=false --ttl 15m`,
 	}
-	f := cmd.Flags()
-	var req wire.TokenRoleRequest
-	f.Var(cli.DurationFlag{To: &req.TokenTTL}, "ttl", "token lifetime if none is requested")
-	f.Var(cli.DurationFlag{To: &req.TokenPeriod}, "period", "lifetime granted by each renewal (0: not periodic)")
-	f.Var(cli.DurationFlag{To: &req.TokenExplicitMaxTTL}, "explicit-max-ttl", "maximum lifetime including renewals (0: none)")
-	lists := map[string]*wire.StringList{
-		"allowed-policy": &req.AllowedPolicies, "disallowed-policy": &req.DisallowedPolicies,
-		"allowed-policy-glob": &req.AllowedPoliciesGlob, "disallowed-policy-glob": &req.DisallowedPoliciesGlob,
-		"bound-cidr": &req.TokenBoundCIDRs,
+	return cli.Group("role", "write, read, list and delete token roles",
+		roles.write(write, "token role", nil), roles.read(named("read NAME", "show a token role", ""), "name"), roles.list(),
+		roles.delete(named("delete NAME", "delete a token role", "Deletes a token role. Tokens created with it stay valid.")))
+}
+
+// policiesRow shows a list of policies together with its list of patterns.
+func policiesRow(label, name, empty string) func(cli.Fields) cli.Row {
+	return func(role cli.Fields) cli.Row {
+		return cli.Row{label, cmp.Or(cli.FormatValue(append(asList(role[name]), asList(role[name+"_glob"])...)), empty)}
 	}
-	f.StringSlice("allowed-policy", nil, "`policy` that the role grants (repeatable)")
-	f.StringSlice("allowed-policy-glob", nil, "`pattern` of policies that the role grants, with * for any text")
-	f.StringSlice("disallowed-policy", nil, "`policy` that the role never grants")
-	f.StringSlice("disallowed-policy-glob", nil, "`pattern` of policies that the role never grants")
-	f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
-	numUses := f.Int("num-uses", 0, "maximum `number` of requests per token (0: no limit)")
-	suffix := f.String("path-suffix", "", "`text` appended to the tokens' creation path")
-	typ := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of the tokens: service or batch, or default-service or default-batch to let the creator choose")
-	orphan := f.Bool("orphan", false, "create tokens that survive revocation of their creator's token")
-	renewable := f.Bool("renewable", true, "allow the tokens to be renewed")
-	noDefault := f.Bool("no-default-policy", false, "do not attach the default policy")
-	addFileFlag(cmd, "token role")
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		if err := cli.SetLists(cmd, lists); err != nil {
-			return err
-		}
-		cli.SetIfChanged(f.Changed("num-uses"), &req.TokenNumUses, wire.IntOf(*numUses))
-		cli.SetIfChanged(f.Changed("path-suffix"), &req.PathSuffix, wire.StringOf(*suffix))
-		cli.SetIfChanged(f.Changed("token-type"), &req.TokenType, wire.StringOf(*typ))
-		cli.SetIfChanged(f.Changed("orphan"), &req.Orphan, wire.BoolOf(*orphan))
-		cli.SetIfChanged(f.Changed("renewable"), &req.Renewable, wire.BoolOf(*renewable))
-		cli.SetIfChanged(f.Changed("no-default-policy"), &req.TokenNoDefaultPolicy, wire.BoolOf(*noDefault))
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		if req, err = withFile(c, cmd, req, func() (wire.TokenRoleData, error) { return cl.Token().ReadRole(ctx, args[0]) }); err != nil {
-			return err
-		}
-		if err := cl.Token().WriteRole(ctx, args[0], req); err != nil {
-			return err
-		}
-		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))
-	})
-}
-
-func newTokenRoleReadCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "read NAME", Short: "show a token role", Args: cli.ExactArgs("NAME")}
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		role, err := cl.Token().ReadRole(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		return c.Print(role, cli.Columns(roleRows(role)...))
-	})
-}
-
-func roleRows(r wire.TokenRoleData) []cli.Row {
-	allowed := append(append([]string{}, r.AllowedPolicies...), r.AllowedPoliciesGlob...)
-	if len(allowed) == 0 {
-		allowed = []string{"the creator's policies"}
-	}
-	return []cli.Row{
-		{"name", r.Name},
-		{"gives policies", allowed},
-		{"never gives", append(append([]string{}, r.DisallowedPolicies...), r.DisallowedPoliciesGlob...)},
-		{"adds default", !r.TokenNoDefaultPolicy},
-		{"token type", r.TokenType},
-		{"lifetime", cli.Seconds(r.TokenTTL, "as asked")},
-		{"period", cli.Seconds(r.TokenPeriod, "not periodic")},
-		{"explicit end after", cli.Seconds(r.TokenExplicitMaxTTL, "none")},
-		{"uses", uses(r.TokenNumUses)},
-		{"renewable", r.Renewable},
-		{"orphan", r.Orphan},
-		{"bound to", r.TokenBoundCIDRs},
-		{"path", fmt.Sprintf("auth/token/create/%s%s", r.Name, suffixText(r.PathSuffix))},
-	}
-}
-
-func suffixText(suffix string) string {
-	if suffix == "" {
-		return ""
-	}
-	return "/" + suffix
-}
-
-func newTokenRoleListCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "list the token roles", Args: cli.ExactArgs()}
-	return c.Action(cmd, func(ctx context.Context, _ []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		names, err := cl.Token().ListRoles(ctx)
-		if err != nil {
-			return err
-		}
-		return c.Print(wire.Keys{Keys: names}, cli.Lines(names))
-	})
-}
-
-func newTokenRoleDeleteCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "delete a token role", Args: cli.ExactArgs("NAME"),
-		Long: "Deletes a token role. Tokens created with it stay valid."}
-	return c.Action(cmd, func(ctx context.Context, args []string) error {
-		cl, err := c.Connect()
-		if err != nil {
-			return err
-		}
-		_, readErr := cl.Token().ReadRole(ctx, args[0])
-		if err := cl.Token().DeleteRole(ctx, args[0]); err != nil {
-			return err
-		}
-		return c.PrintDeleted(args[0], "token role", readErr)
-	})
 }

@@ -1,0 +1,110 @@
+package authcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// store holds the SDK's calls for one kind of named object.
+type store[Request, Data any] struct {
+	write  func(ctx context.Context, name string, req Request) error
+	read   func(ctx context.Context, name string) (Data, error)
+	list   func(ctx context.Context) ([]string, error)
+	delete func(ctx context.Context, name string) error
+}
+
+// object builds the commands that write, read, list, and delete one kind of named object. Its flags and table come
+// from the declaration of Request.
+type object[Request, Data any] struct {
+	c       *cli.Env
+	noun    string
+	overlay []cli.Setting
+	store   func(*client.Client, *cobra.Command) store[Request, Data]
+	ignored []string // read-only fields that a file may have
+	onMount bool     // the commands work on the auth method that --mount names, and check its type
+}
+
+// action connects to the server before it calls do. name is the command's first argument, if it has one.
+func (o object[R, D]) action(cmd *cobra.Command, do func(ctx context.Context, s store[R, D], name string) error) *cobra.Command {
+	return o.c.Action(cmd, func(ctx context.Context, args []string) error {
+		cl, err := o.c.Connect()
+		if err != nil {
+			return err
+		}
+		run := func() error { return do(ctx, o.store(cl, cmd), append(args, "")[0]) }
+		if o.onMount {
+			return runOnMount(ctx, cl, cmd, run)
+		}
+		return run()
+	})
+}
+
+// write sets up the write command of a group, such as "token role". prepare, if it isn't nil, may change or reject
+// the request before it is sent.
+func (o object[R, D]) write(cmd *cobra.Command, group string, prepare func(context.Context, store[R, D], string, *R) error) *cobra.Command {
+	flags := cli.AddSettings[R, D](o.c, cmd, o.overlay).AddFile(group)
+	return o.action(cmd, func(ctx context.Context, s store[R, D], name string) error {
+		req, err := flags.Request(ctx, func() (D, error) { return s.read(ctx, name) }, o.ignored...)
+		if err == nil && prepare != nil {
+			err = prepare(ctx, s, name, &req)
+		}
+		if err == nil {
+			err = s.write(ctx, name, req)
+		}
+		if err != nil {
+			return err
+		}
+		return printWritten(o.c, name)
+	})
+}
+
+func printWritten(c *cli.Env, name string) error {
+	return c.Print(map[string]string{"written": name}, cli.Line("written: "+cli.Printable(name)))
+}
+
+// read sets up the read command. If nameLabel isn't empty, the table starts with the object's name under that label.
+func (o object[R, D]) read(cmd *cobra.Command, nameLabel string) *cobra.Command {
+	return o.action(cmd, func(ctx context.Context, s store[R, D], name string) error {
+		data, err := s.read(ctx, name)
+		if err != nil {
+			return err
+		}
+		rows := cli.SettingRows[R](o.c, data, o.overlay)
+		if nameLabel != "" {
+			rows = append([]cli.Row{{nameLabel, name}}, rows...)
+		}
+		return o.c.Print(data, cli.Columns(rows...))
+	})
+}
+
+func (o object[R, D]) list() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "list the " + o.noun + "s", Args: cli.ExactArgs()}
+	return o.action(cmd, func(ctx context.Context, s store[R, D], _ string) error {
+		names, err := s.list(ctx)
+		if err != nil {
+			return err
+		}
+		return o.c.Print(wire.Keys{Keys: names}, cli.Lines(names))
+	})
+}
+
+func (o object[R, D]) delete(cmd *cobra.Command) *cobra.Command {
+	return o.action(cmd, func(ctx context.Context, s store[R, D], name string) error {
+		_, readErr := s.read(ctx, name)
+		if err := s.delete(ctx, name); err != nil {
+			return err
+		}
+		return o.c.PrintDeleted(name, o.noun, readErr)
+	})
+}
+
+// named returns a command that takes one argument, such as "read ROLE".
+func named(use, short, long string) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Long: long, Args: cli.ExactArgs(strings.Fields(use)[1])}
+}
