@@ -267,6 +267,19 @@ func orNil(s string) any {
 	return s
 }
 
+func TestSplitJWKSLeavesTheKeysToItsCaller(t *testing.T) {
+	t.Parallel()
+	keys, ok := SplitJWKS([]byte(`{"other":1,"keys":[ {"kty":"future"}, 7` + strings.Repeat(",{}", maxJWKs) + `]}`))
+	if !ok || len(keys) != maxJWKs+2 || string(keys[0]) != `{"kty":"future"}` || string(keys[1]) != "7" {
+		t.Errorf("got %q, %t", keys, ok)
+	}
+	for _, raw := range []string{``, `{}`, `{"keys":null}`, `{"keys":[1]}x`, `{"keys":[{"a":1,"a":2}]}`} {
+		if keys, ok := SplitJWKS([]byte(raw)); ok || keys != nil {
+			t.Errorf("%s: got %q, %t", raw, keys, ok)
+		}
+	}
+}
+
 func TestParseJWKS(t *testing.T) {
 	t.Parallel()
 	set := func(keys ...string) []byte { return []byte(`{"keys":[` + strings.Join(keys, ",") + `],"note":{}}`) }
@@ -305,6 +318,7 @@ func TestParseJWKS(t *testing.T) {
 		"an array":                {[]byte(`[]`), ErrJWK},
 		"text behind":             {[]byte(`{"keys":[]}x`), ErrJWK},
 		"101 keys":                {set(strings.Split(strings.Repeat(jwkOf(t, "OKP", nil)+";", 100)+jwkOf(t, "OKP", nil), ";")...), ErrJWK},
+		"too deep":                {[]byte(`{"keys":[],"x":[[[[[[[[[[]]]]]]]]]]}`), ErrJWK},
 		"too long":                {[]byte(`{"keys":[],"x":"` + strings.Repeat("x", MaxJWKS) + `"}`), ErrJWK},
 	} {
 		if got, err := ParseJWKS(c.raw); !errors.Is(err, c.want) || got != nil {

@@ -17,6 +17,27 @@ type Entry struct {
 	Raw []byte
 }
 
+// SplitJWKS returns the JSON of each key in a set, without checking the keys. It returns false unless
+// raw is one JSON object in UTF-8, with distinct names and the array "keys".
+//
+// It is for callers who need other limits or rules than [ParseJWKS] has. They must limit the size of raw.
+func SplitJWKS(raw []byte) (keys [][]byte, ok bool) {
+	isArray := false
+	ok, _ = readObject(raw, len(raw), func(name []byte, value jsontext.Value) error {
+		if string(name) == "keys" {
+			isArray = readArray(value, len(raw), func(item jsontext.Value) bool {
+				keys = append(keys, item.Clone())
+				return true
+			})
+		}
+		return nil
+	})
+	if !ok || !isArray {
+		return nil, false
+	}
+	return keys, true
+}
+
 // ReadJWKS parses the parameters of every key in a set, including private and symmetric keys. It
 // does not load the key material. Keys with an unsupported type or algorithm are skipped (RFC 7517,
 // section 5).
@@ -28,46 +49,24 @@ func ReadJWKS(raw []byte) ([]Entry, error) {
 	if len(raw) > MaxJWKS {
 		return nil, badJWK("the set is longer than 256 KiB")
 	}
-	var entries []Entry
-	found := false
-	ok, err := readObject(raw, maxJWKDepth+2, func(name []byte, value jsontext.Value) error {
-		if string(name) != "keys" {
-			return nil
-		}
-		found = true
-		var err error
-		entries, err = readEntries(value)
-		return err
-	})
-	switch {
-	case err != nil:
-		return nil, err
-	case !ok:
-		return nil, badJWK("the set is not one JSON object in UTF-8 with distinct names")
-	case !found:
-		return nil, badJWK("the set has no keys")
+	if !withinDepth(raw, maxJWKDepth+2) {
+		return nil, badJWK("the set is nested too deeply")
 	}
-	return entries, checkSet(entries)
-}
-
-func readEntries(value jsontext.Value) ([]Entry, error) {
+	keys, ok := SplitJWKS(raw)
+	if !ok || len(keys) > maxJWKs {
+		return nil, badJWK("the set is not one JSON object in UTF-8 with distinct names and an array of at most 100 keys")
+	}
 	var entries []Entry
-	var wrong error
-	ok := readArray(value, maxJWKs, func(item jsontext.Value) bool {
-		p, err := ReadJWK(item)
-		switch {
+	for _, key := range keys {
+		switch p, err := ReadJWK(key); {
 		case errors.Is(err, ErrUnsupportedKey):
 		case err != nil:
-			wrong = err
+			return nil, err
 		default:
-			entries = append(entries, Entry{Params: *p, Raw: append([]byte(nil), item...)})
+			entries = append(entries, Entry{Params: *p, Raw: key})
 		}
-		return wrong == nil
-	})
-	if !ok && wrong == nil {
-		wrong = badJWK("keys is not an array of at most 100 keys")
 	}
-	return entries, wrong
+	return entries, checkSet(entries)
 }
 
 func checkSet(entries []Entry) error {

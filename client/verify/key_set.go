@@ -9,8 +9,6 @@ import (
 	"github.com/cloudflare/circl/sign/mldsa/mldsa44"
 	"github.com/cloudflare/circl/sign/mldsa/mldsa65"
 	"github.com/cloudflare/circl/sign/mldsa/mldsa87"
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mldsakey"
@@ -37,14 +35,12 @@ type key func(*jose.Token) bool
 // parseKeySet skips the keys of unknown kinds (RFC 7517, section 5), and those without a kid or a signature
 // algorithm. An invalid or private key, or a kid that is given twice, makes the whole set invalid.
 func parseKeySet(body []byte) (keySet, error) {
-	var jwks struct {
-		Keys []jsontext.Value `json:"keys"`
-	}
-	if json.Unmarshal(body, &jwks) != nil || jwks.Keys == nil || len(jwks.Keys) > maxKeys {
+	entries, ok := jose.SplitJWKS(body)
+	if !ok || len(entries) > maxKeys {
 		return keySet{}, fmt.Errorf("this is not a JWKS of at most %d keys", maxKeys)
 	}
 	set := keySet{map[string]key{}, map[jose.Alg][]key{}, map[string]*jose.Header{}}
-	for _, raw := range jwks.Keys {
+	for _, raw := range entries {
 		jwk, err := jose.ParseJWK(raw)
 		switch {
 		case errors.Is(err, jose.ErrUnsupportedKey):

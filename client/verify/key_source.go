@@ -5,43 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/keycache"
 )
 
-// Limits of a keySource.
-const (
-	askInterval = 10 * time.Second // between fetches for unknown keys, and the longest pause after a failure
-	maxStale    = 24 * time.Hour   // how long keys serve after the last successful fetch
-)
+// askInterval is the minimum time between fetches for unknown keys, and the longest pause after a failure.
+const askInterval = 10 * time.Second
 
 // keySource keeps an issuer's keys current. A timer starts each fetch, so that a service drops a compromised
 // key even while it has no requests.
 type keySource struct {
 	remote  *remote
 	issuer  string
-	current atomic.Pointer[fetchedKeys] // never nil
-	fetched func()                      // called after each successful fetch; must not block
+	cache   *keycache.Cache[keySet]
+	fetched func() // called after each successful fetch; must not block
 
-	discovery, jwks document // only the running fetch uses them; discovery.url is empty with JWKSURL
-
-	mu       sync.Mutex
-	fetching <-chan struct{} // closed when the running fetch ends; nil if none runs
-	timer    *time.Timer
-	due      time.Time     // when the timer fires
-	asked    time.Time     // when an unknown key last started a fetch
-	failure  error         // of the last fetch
-	pause    time.Duration // after the last fetch, if that failed
-}
-
-type fetchedKeys struct {
-	keySet
-	until time.Time // when they stop serving
+	// Only the running fetch uses these fields.
+	discovery, jwks document      // discovery.url is empty with JWKSURL
+	pause           time.Duration // after the last fetch, if that failed
 }
 
 func newKeySource(r *remote, issuer, jwksURL string, fetched func()) *keySource {
@@ -49,22 +34,13 @@ func newKeySource(r *remote, issuer, jwksURL string, fetched func()) *keySource 
 	if jwksURL == "" {
 		s.discovery.url = below(issuer, ".well-known/openid-configuration")
 	}
-	s.current.Store(&fetchedKeys{})
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.timer = time.AfterFunc(0, func() { s.start(false) })
+	s.cache = keycache.New(r.ctx, keycache.Options[keySet]{Fetch: s.update, Now: time.Now, DemandEvery: askInterval, Automatic: true})
+	s.cache.Refresh()
 	return s
 }
 
-// stop stops the timer. Close the remote first, or a running fetch would set it again.
-func (s *keySource) stop() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.timer.Stop()
-}
-
 func (s *keySource) knownHeader(segment string) *jose.Header {
-	return s.current.Load().headers[segment]
+	return s.cache.Load().Keys.headers[segment]
 }
 
 // checkSignature returns nil if one of the issuer's keys has signed t.
@@ -91,15 +67,18 @@ func (s *keySource) checkSignature(ctx context.Context, t *jose.Token) error {
 // fetches allows. Error: ErrUnavailable, if the last fetch has failed, so that the issuer may have other keys.
 func (s *keySource) await(ctx context.Context, has func(*keySet) bool) (bool, error) {
 	for last, fetches := false, 0; ; fetches++ {
-		keys := s.current.Load()
-		if time.Now().Before(keys.until) && has(&keys.keySet) {
+		state := s.cache.Load()
+		if state.Usable(time.Now()) && has(&state.Keys) {
 			return true, nil
 		}
 		if last {
 			return false, s.failed()
 		}
-		done, started := s.start(true)
-		if done == nil && keys == s.current.Load() {
+		done, started := s.cache.Refresh()
+		if done == nil {
+			done, started = s.cache.Demand(state)
+		}
+		if done == nil && state == s.cache.Load() {
 			return false, s.failed()
 		}
 		if done != nil {
@@ -112,71 +91,51 @@ func (s *keySource) await(ctx context.Context, has func(*keySet) bool) (bool, er
 	}
 }
 
+// failed returns ErrUnavailable if the last fetch has failed or the Verifier is closed, and otherwise nil.
 func (s *keySource) failed() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.failure == nil {
-		return nil
+	if s.remote.ctx.Err() != nil {
+		return unavailable(errClosed)
 	}
-	return unavailable(fmt.Errorf("fetching the issuer's keys: %w", s.failure))
+	if err := s.cache.Load().Err; err != nil {
+		return unavailable(fmt.Errorf("fetching the issuer's keys: %w", err))
+	}
+	return nil
 }
 
-// start returns the channel of the running fetch. If there is none, it starts one that is due, or that may come
-// early for an unknown key. Otherwise done is nil.
-func (s *keySource) start(unknownKey bool) (done <-chan struct{}, started bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch now := time.Now(); {
-	case s.fetching != nil:
-		return s.fetching, false
-	case !now.Before(s.due):
-	case unknownKey && now.Sub(s.asked) >= askInterval:
-		s.asked = now
-	default:
-		return nil, false
-	}
-	s.fetching = s.remote.spawn(func() { s.finish(s.fetch()) })
-	return s.fetching, true
-}
-
-// finish records the outcome of a fetch, and schedules the next.
-func (s *keySource) finish(err error) {
-	s.mu.Lock()
-	before := s.failure
-	s.fetching, s.failure = nil, err
+// update fetches the keys, and schedules the next fetch.
+func (s *keySource) update(next *keycache.State[keySet]) error {
+	err := s.fetch(next)
 	if err == nil {
-		s.pause, s.due = 0, s.jwks.expires
+		s.pause, next.Due = 0, s.jwks.expires
 	} else {
 		s.pause = min(max(2*s.pause, time.Second), askInterval)
-		s.due = time.Now().Add(s.pause)
+		next.Due = time.Now().Add(s.pause)
 	}
-	s.timer.Reset(time.Until(s.due))
-	s.mu.Unlock()
-	s.remote.report("fetch the issuer's keys", before, err)
+	s.remote.report("fetch the issuer's keys", next.Err, err)
+	return err
 }
 
-func (s *keySource) fetch() error {
+func (s *keySource) fetch(next *keycache.State[keySet]) error {
 	if s.discovery.url != "" && !time.Now().Before(s.discovery.expires) {
 		// The keys may be served elsewhere, so a known URL is tried even if discovery fails.
 		if err := s.discovery.refresh(s.remote, s.discover); err != nil && s.jwks.url == "" {
 			return err
 		}
 	}
-	set := s.current.Load().keySet
+	set := next.Keys
 	err := s.jwks.refresh(s.remote, func(body []byte) (err error) {
 		set, err = parseKeySet(body)
 		return err
 	})
 	if err == nil {
-		s.current.Store(&fetchedKeys{set, time.Now().Add(maxStale)})
+		next.Keep(set, time.Now())
 		s.fetched()
 		return nil
 	}
 	s.discovery.expires = time.Time{} // the keys may have moved
 	if e, ok := errors.AsType[*statusError](err); ok && e.status == http.StatusNotFound && e.code == "not_found" {
 		// Signet itself says that the issuer is gone. Any other 404 may be a proxy's, while Signet is down.
-		s.current.Store(&fetchedKeys{})
-		s.jwks.etag = ""
+		next.Keys, next.Expires, s.jwks.etag = keySet{}, time.Time{}, ""
 	}
 	return err
 }

@@ -48,7 +48,7 @@ func New(issuer string, options ...Option) (*Verifier, error) {
 func (v *Verifier) Close() {
 	if v != nil && v.keys != nil {
 		v.remote.close()
-		v.keys.stop()
+		v.keys.cache.Close()
 	}
 }
 

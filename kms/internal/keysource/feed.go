@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/signet-kms/signet/kms/keycache"
 )
 
 const (
 	refreshEvery = time.Hour
 	retryEvery   = time.Minute      // after a failure
 	demandEvery  = 30 * time.Second // between the fetches that requests cause
-	keepFor      = 24 * time.Hour   // keys that cannot be fetched again
 	maxWaiting   = 256              // requests that wait for one feed
 )
 
@@ -22,74 +22,39 @@ var (
 	errNotYet  = errors.New("the first fetch has not finished")
 )
 
-// held is what a feed knows. It is immutable.
-type held struct {
+// published is what one fetch returns.
+type published struct {
 	keys     []key
-	provider *Provider
-	fetched  time.Time // of keys; zero before the first success
-	tried    time.Time // end of the latest fetch; zero before the first
-	err      error     // of the latest fetch
-	failing  time.Time // since when err has not been nil
+	provider *Provider // nil without discovery
 }
 
-// usable reports whether the keys and the provider may be used.
-func (h *held) usable(now time.Time) bool { return !h.fetched.IsZero() && now.Sub(h.fetched) < keepFor }
+// held is the state of a feed.
+type held = keycache.State[published]
 
 // feed keeps the keys of one remote up to date.
 type feed struct {
 	remote
-	held    atomic.Pointer[held]
+	*keycache.Cache[published]
 	waiting atomic.Int32
-
-	mu       sync.Mutex    // never held during I/O
-	running  chan struct{} // closed when the current fetch ends; nil if there is none
-	demanded time.Time     // when a request last caused a fetch
 }
 
-// start begins a fetch if one is due, and returns the channel of the running one, or nil. A request
-// passes what it found wanting as seen, and the schedule passes nil.
-func (s *Source) start(f *feed, seen *held) <-chan struct{} {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	h, now := f.held.Load(), s.now()
-	switch age := now.Sub(h.tried); {
-	case f.running != nil || s.ctx.Err() != nil:
-		return f.running
-	case h.tried.IsZero():
-	case seen == h && now.Sub(f.demanded) >= demandEvery:
-		f.demanded = now
-	case seen != nil || age < retryEvery || h.err == nil && age < refreshEvery:
+// newFeed returns a feed that fetches under ctx, so that one client's disconnect cannot fail a fetch for which
+// others wait.
+func newFeed(ctx context.Context, r remote, now func() time.Time) *feed {
+	fetch := func(next *held) error {
+		keys, provider, err := r.fetch(ctx)
+		next.Due = now().Add(retryEvery)
+		if err != nil {
+			return err
+		}
+		next.Keep(published{keys, provider}, now()) // even without a usable key: the issuer has withdrawn the old ones
+		if err := checkUsable(keys); err != nil {
+			return fmt.Errorf("JWKS: %w", err)
+		}
+		next.Due = now().Add(refreshEvery)
 		return nil
 	}
-	done := make(chan struct{})
-	f.running = done
-	go func() {
-		next := s.fetch(f, *h)
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.held.Store(next)
-		f.running = nil
-		close(done)
-	}()
-	return done
-}
-
-// fetch returns what follows h. It runs on the source's context, so a client that hangs up ends nobody
-// else's wait.
-func (s *Source) fetch(f *feed, h held) *held {
-	keys, provider, err := f.fetch(s.ctx)
-	h.tried = s.now()
-	if err == nil { // a set without a usable key counts too: the issuer has withdrawn the old ones
-		h.keys, h.provider, h.fetched = keys, provider, h.tried
-		if err = checkUsable(keys); err != nil {
-			err = fmt.Errorf("JWKS: %w", err)
-		}
-	}
-	if h.err == nil {
-		h.failing = h.tried
-	}
-	h.err = err
-	return &h
+	return &feed{remote: r, Cache: keycache.New(ctx, keycache.Options[published]{Fetch: fetch, Now: now, DemandEvery: demandEvery})}
 }
 
 // await waits for a fetch. done may be nil.

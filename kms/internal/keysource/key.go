@@ -36,17 +36,15 @@ func Algs() []jose.Alg {
 // parseSet reads a JWK Set. Unlike jose.ParseJWKS, it lets no entry spoil the others, and allows a kid
 // twice, as RFC 7517, section 4.5, does for keys of different types.
 func parseSet(raw []byte) ([]key, error) {
-	var set struct {
-		Keys []jsontext.Value `json:"keys"`
-	}
-	if json.Unmarshal(bytes.TrimPrefix(raw, []byte("\ufeff")), &set) != nil || set.Keys == nil {
+	entries, ok := jose.SplitJWKS(bytes.TrimPrefix(raw, []byte("\ufeff")))
+	if !ok {
 		return nil, errors.New(`it is not a JWK Set, which is a JSON object with the list "keys"`)
 	}
-	if len(set.Keys) > maxKeys {
+	if len(entries) > maxKeys {
 		return nil, fmt.Errorf("it has more than %d keys", maxKeys)
 	}
-	keys := make([]key, len(set.Keys))
-	for i, entry := range set.Keys {
+	keys := make([]key, len(entries))
+	for i, entry := range entries {
 		keys[i] = parseJWK(entry)
 	}
 	return keys, nil

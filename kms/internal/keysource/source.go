@@ -40,9 +40,7 @@ type Source struct {
 	pasted []key
 	feeds  []*feed
 	now    func() time.Time
-
-	ctx  context.Context // of the fetches
-	stop context.CancelFunc
+	stop   context.CancelFunc // ends the fetches
 }
 
 // New checks the settings, and returns a source that has fetched nothing yet. Errors quote no setting.
@@ -64,6 +62,8 @@ func New(policy outbound.Policy, settings Settings) (*Source, error) {
 	if discovery {
 		servers = []Server{settings.Discovery}
 	}
+	var ctx context.Context
+	ctx, s.stop = context.WithCancel(context.Background())
 	for _, server := range servers {
 		if err := policy.CheckURL(server.URL); err != nil {
 			return nil, err
@@ -72,11 +72,9 @@ func New(policy outbound.Policy, settings Settings) (*Source, error) {
 		if err != nil {
 			return nil, fmt.Errorf("its CA: %w", err)
 		}
-		f := &feed{remote: remote{client: client, url: server.URL, discovery: discovery, issuer: settings.Issuer}}
-		f.held.Store(&held{})
-		s.feeds = append(s.feeds, f)
+		r := remote{client: client, url: server.URL, discovery: discovery, issuer: settings.Issuer}
+		s.feeds = append(s.feeds, newFeed(ctx, r, func() time.Time { return s.now() })) // tests replace s.now
 	}
-	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -84,9 +82,7 @@ func New(policy outbound.Policy, settings Settings) (*Source, error) {
 func (s *Source) Close() {
 	s.stop()
 	for _, f := range s.feeds {
-		if done := s.start(f, nil); done != nil {
-			<-done
-		}
+		f.Close()
 		f.client.Close()
 	}
 }
@@ -94,7 +90,7 @@ func (s *Source) Close() {
 // Refresh starts the fetches that are due, and does not wait for them. Call it every few seconds.
 func (s *Source) Refresh() {
 	for _, f := range s.feeds {
-		s.start(f, nil)
+		f.Refresh()
 	}
 }
 
@@ -102,7 +98,8 @@ func (s *Source) Refresh() {
 func (s *Source) Check(ctx context.Context) error {
 	s.Refresh()
 	for _, f := range s.feeds {
-		if err := cmp.Or(f.await(ctx, s.start(f, nil)), f.held.Load().err); err != nil {
+		done, _ := f.Refresh()
+		if err := cmp.Or(f.await(ctx, done), f.Load().Err); err != nil {
 			return err
 		}
 	}
@@ -119,12 +116,8 @@ type Failure struct {
 // Failure returns the failure of the first server whose latest fetch failed, or nil.
 func (s *Source) Failure() *Failure {
 	for _, f := range s.feeds {
-		if h := f.held.Load(); h.err != nil {
-			failure := &Failure{Err: h.err, Since: h.failing}
-			if !h.fetched.IsZero() {
-				failure.Expires = h.fetched.Add(keepFor)
-			}
-			return failure
+		if h := f.Load(); h.Err != nil {
+			return &Failure{Err: h.Err, Since: h.Failing, Expires: h.Expires}
 		}
 	}
 	return nil
@@ -137,15 +130,16 @@ func (s *Source) Provider(ctx context.Context) (*Provider, error) {
 		return nil, nil
 	}
 	f := s.feeds[0]
-	h := f.held.Load()
-	if h.usable(s.now()) {
-		return h.provider, nil
+	h := f.Load()
+	if h.Usable(s.now()) {
+		return h.Keys.provider, nil
 	}
-	err := f.await(ctx, s.start(f, h))
-	if h = f.held.Load(); !h.usable(s.now()) {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, h.err, errNotYet))
+	done, _ := f.Demand(h)
+	err := f.await(ctx, done)
+	if h = f.Load(); !h.Usable(s.now()) {
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, h.Err, errNotYet))
 	}
-	return h.provider, nil
+	return h.Keys.provider, nil
 }
 
 // Verify checks a token's signature. It waits for a fetch only if it lacks the token's key.
@@ -171,11 +165,11 @@ func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
 	}
 	fetches := make([]<-chan struct{}, len(s.feeds))
 	for i, f := range s.feeds {
-		fetches[i] = s.start(f, seen[i])
+		fetches[i], _ = f.Demand(seen[i])
 	}
 	var failed error
 	for i, f := range s.feeds {
-		failed = cmp.Or(failed, f.await(ctx, fetches[i]), f.held.Load().err)
+		failed = cmp.Or(failed, f.await(ctx, fetches[i]), f.Load().Err)
 		if latest := s.snapshot(); !slices.Equal(latest, seen) {
 			if signer, named, err = verify(t, s.keysOf(latest)); err == nil || named {
 				return signer, err
@@ -192,7 +186,7 @@ func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
 func (s *Source) snapshot() []*held {
 	all := make([]*held, len(s.feeds))
 	for i, f := range s.feeds {
-		all[i] = f.held.Load()
+		all[i] = f.Load()
 	}
 	return all
 }
@@ -200,8 +194,8 @@ func (s *Source) snapshot() []*held {
 func (s *Source) keysOf(all []*held) (keys []key) {
 	now := s.now()
 	for _, h := range all {
-		if h.usable(now) {
-			keys = append(keys, h.keys...)
+		if h.Usable(now) {
+			keys = append(keys, h.Keys.keys...)
 		}
 	}
 	return keys

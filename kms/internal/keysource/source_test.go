@@ -27,6 +27,7 @@ import (
 
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/internal/outbound"
+	"github.com/signet-kms/signet/kms/keycache"
 )
 
 func must[T any](v T, err error) T {
@@ -215,10 +216,10 @@ func TestSchedule(t *testing.T) {
 	first := r.Failure()
 	r.pass(retryEvery)
 	r.want("after a failed retry", byB, nil, 5)
-	if f := r.Failure(); f == nil || !f.Since.Equal(first.Since) || f.Expires.Sub(f.Since) != keepFor-refreshEvery || !strings.Contains(f.Err.Error(), "503") {
+	if f := r.Failure(); f == nil || !f.Since.Equal(first.Since) || f.Expires.Sub(f.Since) != keycache.KeepFor-refreshEvery || !strings.Contains(f.Err.Error(), "503") {
 		t.Errorf("the failure is %+v", f)
 	}
-	r.pass(keepFor - refreshEvery - retryEvery - time.Second)
+	r.pass(keycache.KeepFor - refreshEvery - retryEvery - time.Second)
 	r.want("in the last second", byB, nil, 6)
 	r.pass(time.Second)
 	r.want("after a day", byB, ErrUnavailable, 7)
