@@ -23,6 +23,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestMain(m *testing.M) {
@@ -36,7 +37,7 @@ func TestScript(t *testing.T) {
 		Dir:   "testdata/script",
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand,
+			"answer": answerCommand, "scheme": schemeCommand, "code": codeCommand, "says": saysCommand,
 		},
 	})
 }
@@ -50,8 +51,8 @@ func TestDaemonScript(t *testing.T) {
 		Dir:   "testdata/daemon",
 		Setup: bareEnvironment,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"daemon": daemonCommand, "node": nodeCommand, "reserve": reserveCommand, "until": untilCommand, "trim": trimCommand, "code": codeCommand,
-			"wrappingkey": wrappingKeyCommand,
+			"daemon": daemonCommand, "node": nodeCommand, "reserve": reserveCommand, "until": untilCommand, "trim": trimCommand,
+			"code": codeCommand, "says": saysCommand, "wrappingkey": wrappingKeyCommand,
 		},
 	})
 }
@@ -128,6 +129,18 @@ func codeCommand(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	if strings.Contains(ts.ReadFile("stderr"), "goroutine ") {
 		ts.Fatalf("it panicked")
+	}
+}
+
+// saysCommand checks that the last command printed the message that KEY names in testdata/wording.txt:
+//
+//	says stdout|stderr @KEY
+func saysCommand(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 || !strings.HasPrefix(args[1], "@") {
+		ts.Fatalf("usage: says stdout|stderr @KEY")
+	}
+	if !wording.Says(ts, ts.ReadFile(args[0]), args[1]) {
+		ts.Fatalf("%s doesn't have the message %s", args[0], args[1])
 	}
 }
 
