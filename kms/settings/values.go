@@ -16,7 +16,10 @@ func Defaults[T any]() (defaults T) {
 }
 
 // Flat is like [For], but each nested object is followed by its own fields, with names such as rotation.period.
-func Flat[T any]() []Field { return flat(reflect.TypeFor[T](), "", nil) }
+func Flat[T any]() []Field { return FlatOf(reflect.TypeFor[T]()) }
+
+// FlatOf is like [Flat], for a type that is known only at run time.
+func FlatOf(t reflect.Type) []Field { return flat(t, "", nil) }
 
 func flat(t reflect.Type, prefix string, index []int) (fields []Field) {
 	for _, f := range Of(t) {

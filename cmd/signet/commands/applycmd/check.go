@@ -67,7 +67,7 @@ func (r *reader) findKind(c *cluster, o *object) error {
 // reports them together with those of roles, whose settings depend on the cluster.
 func (r *reader) checkEarly(o *object) {
 	i := slices.IndexFunc(r.kinds, func(k *kind) bool { return k.block == o.block && k.methods == nil })
-	if i < 0 || !slices.ContainsFunc(o.given, func(s setting) bool { return r.kinds[i].fields[s.name] == nil }) {
+	if i < 0 || !slices.ContainsFunc(o.given, func(s setting) bool { return !r.kinds[i].has(s.name) }) {
 		return
 	}
 	r.misspelled = append(r.misspelled, &object{id: o.id, kind: r.kinds[i], at: o.at, given: o.given})
@@ -82,16 +82,16 @@ func (r *reader) checkEarly(o *object) {
 func (r *reader) checkValues(o *object) bool {
 	values, before := settings{}, r.problems
 	for i, s := range o.given {
-		name, t := s.name, o.kind.fields[s.name]
+		name := s.name
 		if r.gaveUp() {
 			return false
 		}
-		if t == nil {
+		if !o.kind.has(name) {
 			r.problem(s.at, "%s has no setting %s; %s", o, name, o.kind.suggest(name))
 			continue
 		}
 		var err error
-		if values[name], err = normalValue(name, t, s.value); err != nil {
+		if values[name], err = normalValue(o.kind.fields[name], s.value); err != nil {
 			r.problem(s.at, "%s: %v", name, err)
 		} else if strings.HasSuffix(name, fromEnvironment) && strings.Trim(values.text(name), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != "" {
 			r.problem(s.at, "%s is the name of an environment variable, in capitals, digits and underscores; the secret itself belongs in no file", name)
@@ -108,7 +108,7 @@ func (r *reader) checkValues(o *object) bool {
 }
 
 func (k *kind) suggest(name string) string {
-	if k.fields[name+fromEnvironment] != nil {
+	if k.has(name + fromEnvironment) {
 		return "a file holds no secret, so name an environment variable in " + name + fromEnvironment
 	}
 	known := slices.Sorted(maps.Keys(k.fields))

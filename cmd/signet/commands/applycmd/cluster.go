@@ -97,7 +97,7 @@ func (c *cluster) read(k *kind, name id) (*object, error) {
 		return nil, err
 	}
 	values := settings{}
-	for name, t := range k.fields {
+	for name, f := range k.fields {
 		v := members[name]
 		if group, inner, ok := strings.Cut(name, "."); ok {
 			var nested settings
@@ -107,7 +107,7 @@ func (c *cluster) read(k *kind, name id) (*object, error) {
 		if v == nil {
 			continue
 		}
-		if values[name], err = normalValue(name, t, v); err != nil {
+		if values[name], err = normalValue(f, v); err != nil {
 			return nil, fmt.Errorf("the server's %s cannot be read: %w", name, err)
 		}
 	}

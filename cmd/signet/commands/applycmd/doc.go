@@ -6,5 +6,6 @@
 // An object's settings have one normal form, in which defaults are written out. Files and responses are both
 // brought into it, so that equal forms mean that a write would change nothing.
 //
-// Start reading at the table in kinds.go, then makePlan in plan.go. widen.go lists the changes that are safe.
+// Start reading at the table in kinds.go, then makePlan in plan.go. Each setting's name, default, and
+// safe changes come from the tags of its wire type; see package kms/settings.
 package applycmd

@@ -215,7 +215,10 @@ func (r *reader) readBody(o id, given map[string]setting, prefix string, body hc
 	}
 }
 
-func (i id) hasGroup(name string) bool { return isGroup(name) && i.block != "foreign_issuer" }
+// hasGroup reports whether a setting contains further settings.
+func (i id) hasGroup(name string) bool {
+	return among("rotation claims encrypt", name) && i.block != "foreign_issuer"
+}
 
 func (r *reader) set(given map[string]setting, name string, e hcl.Expression, functions *hcl.EvalContext) {
 	s := setting{name, position(e.Range()), r.valueOf(e, functions)}

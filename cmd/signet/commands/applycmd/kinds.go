@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
+	facts "github.com/signet-kms/signet/kms/settings"
 )
 
 // kind describes one type of block. Its settings are those of the API's request, under the same names.
@@ -16,12 +17,16 @@ type kind struct {
 	parent  string   // the block that the label's first part names, or ""
 	// path is where an object is read and written. PARENT and NAME stand for the parts of its label.
 	path     string
-	fields   fields
-	defaults map[string]any // those that are not zero
-	required []string       // export always prints these
-	fixed    []string       // cannot change after creation; a file that omits one accepts what the cluster has
-	replaces bool           // a write replaces the whole object, instead of changing the given settings
-	kept     bool           // never removed
+	request  any      // a value of the type that declares the settings
+	without  string   // space-separated fields of the request that a file can't set, besides those for Vault's clients
+	required []string // a file must set these, and export always prints them; declare adds those that the API requires
+	replaces bool     // a write replaces the whole object, instead of changing the given settings
+	kept     bool     // never removed
+
+	// declare fills these in from the request's tags.
+	fields   map[string]facts.Field // by name; a nested setting has a name such as rotation.period
+	defaults settings               // those that are not zero
+	fixed    []string               // cannot change after creation; a file that omits one accepts what the cluster has
 
 	// complete fills in the defaults that depend on other settings, and checks what it can. It may be nil.
 	complete func(o *object, s settings) error
@@ -34,113 +39,113 @@ type kind struct {
 var defaultParents = map[string]string{"key": "transit", "role": "approle"}
 
 type mountSettings struct {
-	Description wire.String `json:"description"`
+	Description wire.String `json:"description" widens:"never"`
 	wire.KeysConfigRequest
 }
 
-type authSettings struct {
-	Type              wire.String   `json:"type"`
-	Description       wire.String   `json:"description"`
-	DefaultLeaseTTL   wire.Duration `json:"default_lease_ttl"`
-	MaxLeaseTTL       wire.Duration `json:"max_lease_ttl"`
-	TokenType         wire.String   `json:"token_type"`
-	ListingVisibility wire.String   `json:"listing_visibility"`
+// keySettings joins two requests, which have some fields in common.
+type keySettings struct {
+	Create wire.KeyCreateRequest `json:",embed"`
+	Config wire.KeyConfigRequest `json:",embed"`
 }
 
-// oldTokenNames are Vault's older names for settings that begin with token_.
-const oldTokenNames = " ttl max_ttl policies bound_cidrs num_uses period explicit_max_ttl"
+type authSettings struct {
+	Type wire.String `json:"type" api:"required fixed"`
+	wire.MountSettings
+}
 
 // kinds returns all kinds in the order of their writes: an object comes after those that it names.
 func kinds() []*kind {
-	jwt := []string{"jwt", "oidc"}
+	all := undeclaredKinds()
+	for _, k := range all {
+		k.declare()
+	}
+	return all
+}
+
+// undeclaredKinds is separate from kinds so that building the help text doesn't read any tags.
+func undeclaredKinds() []*kind {
+	jwt, kubernetes, cert := []string{"jwt", "oidc"}, []string{"kubernetes"}, []string{"cert"}
+	const config, role = "auth/NAME/config", "auth/PARENT/role/NAME"
 	return []*kind{
-		{block: "policy", path: "sys/policies/acl/NAME", fields: fieldsOf("", wire.PolicyRequest{}), required: []string{"policy"}, replaces: true},
-		{block: "application", path: "identity/applications/NAME", fields: fieldsOf("", wire.ApplicationRequest{})},
+		{block: "policy", path: "sys/policies/acl/NAME", request: wire.PolicyRequest{}, replaces: true},
+		{block: "application", path: "identity/applications/NAME", request: wire.ApplicationRequest{}},
 		{
-			block: "mount", path: "sys/mounts/NAME", fields: fieldsOf("", mountSettings{}), kept: true,
-			defaults: map[string]any{"disable_upsert": true, "deletion_grace_period": 7 * 24 * 3600},
+			block: "mount", path: "sys/mounts/NAME", request: mountSettings{}, kept: true,
 			complete: describeBuiltIn, read: readMount, write: writeMount,
 		},
 		{
-			block: "key", parent: "mount", path: "PARENT/keys/NAME", kept: true,
-			fields: fieldsOf("parameter_set exportable allow_plaintext_backup context min_decryption_version min_encryption_version",
-				wire.KeyCreateRequest{}, wire.KeyConfigRequest{}),
-			required: []string{"type"}, fixed: []string{"type", "derived", "convergent_encryption", "key_size"},
+			block: "key", parent: "mount", path: "PARENT/keys/NAME", request: keySettings{}, kept: true,
+			without: "parameter_set min_decryption_version min_encryption_version", required: []string{"type"},
 			complete: completeKey, read: readKey, write: writeKey,
 		},
+		{block: "auth", path: "sys/auth/NAME", request: authSettings{}, complete: completeAuth, read: readAuth, write: writeAuth},
+		{block: "auth_config", methods: jwt, path: config, request: wire.JWTAuthConfigRequest{}, replaces: true, kept: true},
+		{block: "auth_config", methods: kubernetes, path: config, request: wire.KubernetesConfigRequest{}, replaces: true, kept: true},
+		{block: "auth_config", methods: cert, path: config, request: wire.CertConfigRequest{}, kept: true},
+		{block: "role", methods: []string{"approle"}, parent: "auth", path: role, request: wire.AppRoleRequest{}, without: "role_id"},
+		{block: "role", methods: jwt, parent: "auth", path: role, request: wire.JWTRoleRequest{}, required: []string{"role_type"}},
+		{block: "role", methods: kubernetes, parent: "auth", path: role, request: wire.KubernetesRoleRequest{}},
 		{
-			block: "auth", path: "sys/auth/NAME", fields: fieldsOf("", authSettings{}), required: []string{"type"}, fixed: []string{"type"},
-			defaults: map[string]any{"token_type": "default-service", "listing_visibility": "hidden"},
-			complete: completeAuth, read: readAuth, write: writeAuth,
-		},
-		{
-			block: "auth_config", methods: jwt, path: "auth/NAME/config", replaces: true, kept: true,
-			fields: fieldsOf("oidc_response_mode oidc_response_types namespace_in_state provider_config", wire.JWTAuthConfigRequest{}),
-		},
-		{
-			block: "auth_config", methods: []string{"kubernetes"}, path: "auth/NAME/config", replaces: true, kept: true,
-			fields: fieldsOf("use_annotations_as_alias_metadata", wire.KubernetesConfigRequest{}), required: []string{"kubernetes_host"},
-			defaults: map[string]any{"disable_iss_validation": true},
-		},
-		{block: "auth_config", methods: []string{"cert"}, path: "auth/NAME/config", fields: fieldsOf("", wire.CertConfigRequest{}), kept: true},
-		{
-			block: "role", methods: []string{"approle"}, parent: "auth", path: "auth/PARENT/role/NAME",
-			fields:   fieldsOf("role_id bound_cidr_list local_secret_ids"+oldTokenNames, wire.AppRoleRequest{}),
-			defaults: map[string]any{"bind_secret_id": true, "token_type": "default"},
-		},
-		{
-			block: "role", methods: jwt, parent: "auth", path: "auth/PARENT/role/NAME",
-			fields: fieldsOf("verbose_oidc_logging"+oldTokenNames, wire.JWTRoleRequest{}), required: []string{"role_type", "user_claim"},
-			defaults: map[string]any{"bound_claims_type": "string", "token_type": "default"},
-		},
-		{
-			block: "role", methods: []string{"kubernetes"}, parent: "auth", path: "auth/PARENT/role/NAME",
-			fields: fieldsOf(oldTokenNames, wire.KubernetesRoleRequest{}), required: []string{"bound_service_account_names"},
-			defaults: map[string]any{"alias_name_source": "serviceaccount_uid", "token_type": "default"},
-		},
-		{
-			block: "role", methods: []string{"cert"}, parent: "auth", path: "auth/PARENT/certs/NAME",
-			fields: fieldsOf("ocsp_enabled ocsp_fail_open ocsp_query_all_servers"+oldTokenNames, wire.CertRoleRequest{}), required: []string{"certificate"},
-			defaults: map[string]any{"token_type": "default"},
+			block: "role", methods: cert, parent: "auth", path: "auth/PARENT/certs/NAME", request: wire.CertRoleRequest{},
 			complete: func(o *object, s settings) error { s.setDefault("display_name", o.name); return nil },
 		},
+		{block: "token_role", path: "auth/token/roles/NAME", request: wire.TokenRoleRequest{}, complete: completeTokenType},
 		{
-			block: "token_role", path: "auth/token/roles/NAME",
-			fields:   fieldsOf("token_max_ttl token_policies allowed_entity_aliases"+oldTokenNames, wire.TokenRoleRequest{}),
-			defaults: map[string]any{"renewable": true, "token_type": "default-service"}, complete: completeTokenType,
-		},
-		{
-			block: "issuer", path: "jwt/issuers/NAME", fields: fieldsOf("import", wire.IssuerRequest{}), kept: true,
-			fixed: []string{"issuer", "outbound", "alg", "key_type"}, defaults: map[string]any{"jwks_max_age": 300, "leeway": 30},
+			block: "issuer", path: "jwt/issuers/NAME", request: wire.IssuerRequest{}, without: "import", kept: true,
 			complete: completeIssuer, read: readIssuer,
 		},
 		{
-			block: "profile", parent: "issuer", path: "jwt/issuers/PARENT/profiles/NAME", fields: fieldsOf("", wire.Profile{}), replaces: true,
-			complete: completeProfile, read: readProfile,
+			block: "profile", parent: "issuer", path: "jwt/issuers/PARENT/profiles/NAME", request: wire.Profile{},
+			replaces: true, complete: completeProfile, read: readProfile,
 		},
 		{
-			block: "client", parent: "issuer", path: "jwt/issuers/PARENT/clients/NAME", fields: fieldsOf("", wire.OAuthClient{}), replaces: true,
-			required: []string{"profiles"}, complete: completeClient,
-			defaults: map[string]any{"grant_types": []string{wire.GrantAuthorizationCode}, "token_endpoint_auth_method": wire.AuthSecretBasic},
+			block: "client", parent: "issuer", path: "jwt/issuers/PARENT/clients/NAME", request: wire.OAuthClient{},
+			replaces: true, complete: completeClient,
 		},
-		{
-			block: "foreign_issuer", path: "jwt/foreign/NAME", fields: fieldsOf("", wire.ForeignIssuer{}), replaces: true,
-			required: []string{"issuer", "jwks_url", "algs", "audience", "subject", "max_ttl"}, defaults: map[string]any{"leeway": 30},
-		},
-		{
-			block: "rate_limit", path: "sys/quotas/rate-limit/NAME", replaces: true, required: []string{"rate"},
-			fields:   fieldsOf("name type role inheritable group_by secondary_rate", wire.QuotaRequest{}),
-			defaults: map[string]any{"interval": 1, "per": wire.QuotaPerSource},
-		},
+		{block: "foreign_issuer", path: "jwt/foreign/NAME", request: wire.ForeignIssuer{}, replaces: true},
+		{block: "rate_limit", path: "sys/quotas/rate-limit/NAME", request: wire.QuotaRequest{}, replaces: true},
+	}
+}
+
+// declare reads the kind's settings from the tags of its request.
+func (k *kind) declare() {
+	k.fields, k.defaults = map[string]facts.Field{}, settings{}
+	for _, f := range facts.FlatOf(reflect.TypeOf(k.request)) {
+		group, _, nested := strings.Cut(f.Name, ".")
+		if f.Compat || f.IsGroup() || among(k.without, group) {
+			continue
+		}
+		if f.Type == reflect.TypeFor[wire.Secret]() {
+			f.Name, f.Type = f.Name+fromEnvironment, reflect.TypeFor[wire.String]()
+		}
+		k.fields[f.Name] = f
+		if f.Default != "" {
+			k.defaults[f.Name] = encode(f.DefaultValue())
+		}
+		if f.Required && !nested { // a nested setting is required only if its group is given
+			k.required = append(k.required, f.Name)
+		}
+		if f.Fixed {
+			k.fixed = append(k.fixed, f.Name)
+		}
 	}
 }
 
 // blockNames returns the types of block, in the order of kinds.
 func blockNames() (names []string) {
-	for _, k := range kinds() {
+	for _, k := range undeclaredKinds() {
 		names = append(names, k.block)
 	}
 	return slices.Compact(names)
+}
+
+// has reports whether a file can use the setting.
+func (k *kind) has(name string) bool { return k.fields[name].Type != nil }
+
+func (k *kind) isDuration(name string) bool {
+	t := k.fields[name].Type
+	return t == reflect.TypeFor[wire.Duration]() || t == reflect.TypeFor[wire.MountTTL]()
 }
 
 // id names an object as a file does: by its type of block and its label.
@@ -210,6 +215,3 @@ func (o *object) setting(name string) setting {
 
 // where returns the file and line of a setting, or else of the block.
 func (o *object) where(name string) string { return cmp.Or(o.setting(name).at, o.at) }
-
-// fields maps the name of each setting to its type in the request. A nested one has a name such as rotation.period.
-type fields map[string]reflect.Type

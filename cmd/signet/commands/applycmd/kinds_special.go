@@ -21,15 +21,12 @@ func describeBuiltIn(o *object, s settings) error {
 	return nil
 }
 
-// systemTTL is the lease, in seconds, of an auth method that isn't tuned. The server doesn't store a tuned lease of this length.
-const systemTTL = 32 * 24 * 3600
-
 func completeAuth(o *object, s settings) error {
 	if !slices.Contains([]string{"approle", "jwt", "oidc", "kubernetes", "cert", "token"}, s.text("type")) {
 		return &fault{"type", "must be approle, jwt, oidc, kubernetes or cert"}
 	}
 	for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
-		if s.number(name) == systemTTL {
+		if s.number(name) == o.kind.defaults.number(name) { // the server doesn't store such a lease
 			delete(s, name)
 		}
 	}
@@ -61,11 +58,9 @@ func writeMount(c *cluster, ch *change, body settings) error {
 	return c.postEach(ch, post{path, own}, post{ch.name + "/config/keys", body})
 }
 
-func completeKey(_ *object, s settings) error {
-	known := []string{
-		wire.KeyECDSAP256, wire.KeyECDSAP384, wire.KeyECDSAP521, wire.KeyEd25519, wire.KeyRSA2048, wire.KeyRSA3072, wire.KeyRSA4096,
-		wire.KeyAES128GCM, wire.KeyAES256GCM, wire.KeyChaCha20, wire.KeyXChaCha20, wire.KeyHMAC, "ml-dsa-44", "ml-dsa-65", "ml-dsa-87",
-	}
+func completeKey(o *object, s settings) error {
+	// A file names the parameter set of ML-DSA as part of the type.
+	known := slices.DeleteFunc(slices.Clone(o.kind.fields["type"].Enum), func(t string) bool { return t == wire.KeyMLDSA })
 	if !slices.Contains(known, s.text("type")) {
 		return &fault{"type", "must be one of " + strings.Join(known, ", ")}
 	}
@@ -117,7 +112,6 @@ func writeAuth(c *cluster, ch *change, body settings) error {
 }
 
 func completeIssuer(o *object, s settings) error {
-	s.setDefault("alg", jose.ES256)
 	alg := jose.Alg(s.text("alg"))
 	switch {
 	case !alg.Known():

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
-	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
@@ -25,7 +23,7 @@ import (
 func (k *kind) readable(s settings) settings {
 	s = maps.Clone(s)
 	for name, v := range s {
-		if d := time.Duration(s.number(name)) * time.Second; k.fields[name] == reflect.TypeFor[wire.Duration]() && v.Kind() == '0' && d > 0 {
+		if d := time.Duration(s.number(name)) * time.Second; k.isDuration(name) && v.Kind() == '0' && d > 0 {
 			text := d.String()
 			for _, unit := range []string{"m0s", "h0m"} {
 				if strings.HasSuffix(text, unit) {
@@ -44,10 +42,10 @@ func (k *kind) readable(s settings) settings {
 // show returns a setting as HCL on one line.
 func (o *object) show(name string) string {
 	v := o.kind.readable(o.settings)[name]
-	if v == nil && name == "claims.allowed" {
+	if v == nil && o.kind.keepsEmpty(name) {
 		return "null"
 	} else if v == nil {
-		v = zeroOf(o.kind.fields[name])
+		v = zeroOf(o.kind.fields[name].Type)
 	}
 	return expression(v, false)
 }

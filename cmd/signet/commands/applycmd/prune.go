@@ -86,7 +86,7 @@ func (r *reader) reset(old *object) []*change {
 		return nil
 	}
 	for _, name := range o.settings.differences(old.settings) {
-		if isSafe(o.block, name, o.settings, old.settings) && !isSafe(o.block, name, old.settings, o.settings) {
+		if o.kind.isSafe(name, o.settings, old.settings) && !o.kind.isSafe(name, old.settings, o.settings) {
 			r.env.Note(fmt.Sprintf("warning: %s is not in the files, and keeps %s = %s because that is stricter than the default; add its block",
 				o, name, old.show(name)))
 			if o.settings[name] = old.settings[name]; o.settings[name] == nil {

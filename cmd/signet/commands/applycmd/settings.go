@@ -12,8 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/signet-kms/signet/client/readback"
 	"github.com/signet-kms/signet/client/wire"
+	facts "github.com/signet-kms/signet/kms/settings"
 )
 
 // settings maps names to values as JSON. In normal form it has every setting that is not zero, defaults included.
@@ -22,41 +22,9 @@ type settings map[string]jsontext.Value
 // fromEnvironment ends the name of a setting that stands for a secret. Its value names an environment variable.
 const fromEnvironment = "_env"
 
-// fieldsOf returns the settings of some request types, without those in the space-separated list.
-func fieldsOf(without string, requests ...any) fields {
-	all := fields{}
-	for _, request := range requests {
-		for name, t := range readback.Fields(reflect.TypeOf(request)) {
-			switch {
-			case slices.Contains(strings.Fields(without), name):
-			case t == reflect.TypeFor[wire.Secret]():
-				all[name+fromEnvironment] = reflect.TypeFor[wire.String]()
-			case isGroup(name):
-				if t.Kind() == reflect.Pointer {
-					t = t.Elem()
-				}
-				for inner, t := range readback.Fields(t) {
-					all[name+"."+inner] = t
-				}
-			default:
-				all[name] = t
-			}
-			if name == "claims" && t.Kind() == reflect.Map { // a foreign issuer's are no group
-				all[name] = t
-			}
-		}
-	}
-	return all
-}
-
-// isGroup reports whether a member of a request holds further settings.
-func isGroup(name string) bool { return name == "rotation" || name == "claims" || name == "encrypt" }
-
-// zeroCounts reports whether a setting's zero differs from leaving it out. Elsewhere the server reads 0 and "" as
-// the default.
-func zeroCounts(name string, value jsontext.Value) bool {
-	return value.Kind() == 'f' || slices.Contains([]string{"leeway", "deletion_grace_period", "claims.allowed"}, name) && value.Kind() != 'n'
-}
+// keepsEmpty reports whether the normal form has the setting even if it is empty, as for claims.allowed. Such a setting
+// means something else when it is absent, and has no default that could show the difference.
+func (k *kind) keepsEmpty(name string) bool { return k.fields[name].Zero && k.defaults[name] == nil }
 
 func isZero(v jsontext.Value) bool {
 	return slices.Contains([]string{"", "null", "false", "0", `""`, "[]", "{}"}, string(v))
@@ -79,7 +47,8 @@ func zeroOf(t reflect.Type) jsontext.Value {
 }
 
 // normalValue reads a value by the server's rules for its type, and encodes it in one way.
-func normalValue(name string, t reflect.Type, v jsontext.Value) (jsontext.Value, error) {
+func normalValue(f facts.Field, v jsontext.Value) (jsontext.Value, error) {
+	name, t := f.Name, f.Type
 	if v.Kind() == 'n' {
 		return v, nil
 	}
@@ -106,7 +75,7 @@ func normalValue(name string, t reflect.Type, v jsontext.Value) (jsontext.Value,
 				list[i] = strings.ToLower(strings.TrimSpace(list[i]))
 			}
 		}
-		if name != "profiles" { // the only list whose order matters
+		if f.Widens != "order" {
 			slices.Sort(list)
 		}
 		return encode(slices.Compact(list)), nil
@@ -138,7 +107,8 @@ func encode(value any) jsontext.Value {
 func (o *object) normalize(values settings) (settings, error) {
 	s := settings{}
 	for name, v := range values {
-		if !isZero(v) || zeroCounts(name, v) {
+		// The server reads 0 and "" as the default, unless the setting's tag says otherwise.
+		if !isZero(v) || v.Kind() == 'f' || o.kind.fields[name].Zero && v.Kind() != 'n' {
 			s[name] = v
 		}
 	}
@@ -150,7 +120,7 @@ func (o *object) normalize(values settings) (settings, error) {
 			return nil, err
 		}
 	}
-	maps.DeleteFunc(s, func(name string, v jsontext.Value) bool { return isZero(v) && name != "claims.allowed" })
+	maps.DeleteFunc(s, func(name string, v jsontext.Value) bool { return isZero(v) && !o.kind.keepsEmpty(name) })
 	return s, nil
 }
 
@@ -159,7 +129,7 @@ func (o *object) withoutDefaults() settings {
 	all := maps.Clone(o.settings)
 	for name := range o.kind.defaults {
 		if all[name] == nil {
-			all[name] = zeroOf(o.kind.fields[name])
+			all[name] = zeroOf(o.kind.fields[name].Type)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {

@@ -1,7 +1,6 @@
 package applycmd
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -26,6 +25,7 @@ func TestWidening(t *testing.T) {
 		{`role "a"`, `token_max_ttl = "1h"`, ``, true},
 		{`role "a"`, ``, `token_max_ttl = "1h"`, false},
 		{`role "a"`, ``, `token_ttl = "1h"`, true}, // the method's default may be shorter
+		{`role "a"`, ``, `token_max_ttl = "500ms"`, true},
 		{`role "a"`, ``, `bind_secret_id = false`, true},
 		{`role "a"`, `bind_secret_id = false`, ``, false},
 		{`role "ci/a"`, jwt, jwt + `bound_subject = "x"`, false},
@@ -50,12 +50,21 @@ func TestWidening(t *testing.T) {
 		{`profile "a/p"`, `scopes = ["a"]`, ``, false},
 		{`profile "a/p"`, `audience = ["a"]`, ``, true},
 		{`profile "a/p"`, `ttl = "5m"`, `ttl = "1h"`, true},
+		{`profile "a/p"`, ``, `claims = { allowed = [] }`, false},
+		{`profile "a/p"`, `claims = { allowed = [] }`, ``, true},
+		{`profile "a/p"`, ``, `claims = { schema = { type = "object" } }`, false},
+		{`profile "a/p"`, ``, `format = "opaque"`, false},
+		{`profile "a/p"`, `format = "opaque"`, ``, true},
+		{`profile "a/p"`, `scope_format = "list"`, ``, true},
 		{`client "a/c"`, `profiles = ["a", "b"]`, `profiles = ["a"]`, false},
 		{`client "a/c"`, `profiles = ["a", "b"]`, `profiles = ["b", "a"]`, true},
 		{`client "a/c"`, `profiles = ["a", "b"]`, `profiles = ["b"]`, true},
 		{`foreign_issuer "a"`, foreign + `audience = ["a", "b"]`, foreign + `audience = ["a"]`, false},
 		{`foreign_issuer "a"`, foreign + `audience = ["a", "b"]`, foreign + `audience = ["c"]`, true},
 		{`issuer "a"`, issuer, issuer + `jwks_max_age = "24h"`, true}, // verifiers keep a compromised key for longer
+		{`issuer "a"`, issuer, issuer + `leeway = 0`, false},
+		{`issuer "a"`, issuer + `leeway = 0`, issuer + `leeway = 1`, true},
+		{`rate_limit "a"`, "rate = 5\ninterval = \"1500ms\"", `rate = 5`, true},
 		{`rate_limit "a"`, `rate = 5`, `rate = 4`, false},
 		{`rate_limit "a"`, `rate = 5`, `rate = 6`, true},
 		{`application "a"`, ``, `owner = "x"`, true},
@@ -133,20 +142,19 @@ func TestWhatNoRuleKnowsWidens(t *testing.T) {
 	}
 }
 
-// A rule for a setting that doesn't exist would apply to whatever gets that name later.
-func TestSafeRulesNameExistingSettings(t *testing.T) {
+// A name that matches no setting would apply to whatever gets that name later.
+func TestKindsNameExistingSettings(t *testing.T) {
 	t.Parallel()
-	all, rules := kinds(), safeRules()
-	for _, block := range blockNames() {
-		names, _ := safeToCreate(block)
-		rules = append(rules, safeRule{blocks: block, names: names})
-	}
-	for _, rule := range rules {
-		for name := range strings.FieldsSeq(rule.names) {
-			for block := range strings.FieldsSeq(rule.blocks) {
-				if !slices.ContainsFunc(all, func(k *kind) bool { return k.block == block && k.fields[name] != nil }) {
-					t.Errorf("%s has no setting %s", block, name)
-				}
+	for _, k := range kinds() {
+		names, _ := safeToCreate(k.block)
+		for _, name := range append(strings.Fields(names), k.required...) {
+			if !k.has(name) {
+				t.Errorf("%s has no setting %s", k.block, name)
+			}
+		}
+		for name := range k.fields {
+			if group, _, nested := strings.Cut(name, "."); nested != (id{block: k.block}).hasGroup(group) {
+				t.Errorf("hasGroup is wrong about %s of %s", group, k.block)
 			}
 		}
 	}

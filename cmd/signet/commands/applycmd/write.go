@@ -77,7 +77,7 @@ func (ch *change) body() settings {
 		body.pick(ch.kind.fixed...)
 		for _, name := range ch.names {
 			if body[name] = ch.settings[name]; body[name] == nil {
-				body[name] = zeroOf(ch.kind.fields[name])
+				body[name] = zeroOf(ch.kind.fields[name].Type)
 			}
 		}
 	}
