@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 // NewKeyCommand returns "signet key".
@@ -23,14 +24,15 @@ func NewKeyCommand(c *cli.Env) *cobra.Command {
 		newKeyRestoreCommand(c), newKeyCSRCommand(c), newKeySetCertificateCommand(c), newKeyCertificateCommand(c))
 }
 
-// keyTypes returns the key types that the server supports.
+// allowedValues returns the values that a field of a new key can have.
+func allowedValues(name string) []string {
+	fields := settings.For[wire.KeyCreateRequest]()
+	return fields[slices.IndexFunc(fields, func(f settings.Field) bool { return f.Name == name })].Enum
+}
+
+// keyTypes returns the key types that need no parameter set.
 func keyTypes() []string {
-	return []string{
-		wire.KeyECDSAP256, wire.KeyECDSAP384, wire.KeyECDSAP521, wire.KeyEd25519,
-		wire.KeyRSA2048, wire.KeyRSA3072, wire.KeyRSA4096, wire.KeyAES256GCM,
-		wire.KeyAES128GCM, wire.KeyChaCha20, wire.KeyXChaCha20, wire.KeyHMAC,
-		wire.KeyMLDSA44, wire.KeyMLDSA65, wire.KeyMLDSA87,
-	}
+	return slices.DeleteFunc(allowedValues("type"), func(t string) bool { return t == wire.KeyMLDSA })
 }
 
 // onKey sets up a command whose only argument is a key name. The command runs the callback and
@@ -53,14 +55,19 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		Example: "  signet key create web --type ecdsa-p256",
 	}
 	var req wire.KeyCreateRequest
-	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: append(keyTypes(), mldsaFamily)}, "type", "type of the key (required)")
-	cmd.Flags().Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d")
-	cli.AddBoolFlag(cmd, &req.Derived, "derived", "derive a key for the --context of each operation (ciphers and ed25519)")
-	cli.AddBoolFlag(cmd, &req.ConvergentEncryption, "convergent", "with --derived: equal plaintexts in one context give equal ciphertexts")
-	cmd.Flags().Var(cli.ChoiceFlag{To: &req.ParameterSet.Value, Choices: []string{"44", "65", "87"}}, "parameter-set", "with --type ml-dsa: 44, 65 or 87")
-	labels := labelFlags(cmd, &req.KeyLabels)
-	size := cmd.Flags().Int("key-size", 0, "with --type hmac: `bytes` of the key, 32 (default) to 512")
+	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: allowedValues("type")}, "type", "type of the key (required)")
+	sets := cli.ChoiceFlag{To: &req.ParameterSet.Value, Choices: allowedValues("parameter_set")}
+	cmd.Flags().Var(sets, "parameter-set", "with --type ml-dsa: 44, 65 or 87")
+	apply := keyFlags(c, cmd, &req, &req.KeyLabels, []cli.Setting{
+		{Name: "type", Flag: cli.None},
+		{Name: "parameter_set", Flag: cli.None},
+		{Name: "convergent_encryption", Flag: "convergent", Help: "with --derived, encrypt equal plaintexts to equal ciphertexts"},
+		{Name: "key_size", Arg: "bytes"},
+	})
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
+		if err := apply(ctx); err != nil {
+			return wire.KeyData{}, err
+		}
 		if req.Type == "" {
 			return wire.KeyData{}, cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
 		}
@@ -70,13 +77,9 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 		if req.ConvergentEncryption.Value && !req.Derived.Value {
 			return wire.KeyData{}, cli.Usage(cmd, "--convergent requires --derived")
 		}
-		if cmd.Flags().Changed("key-size") {
-			if req.Type != wire.KeyHMAC {
-				return wire.KeyData{}, cli.Usage(cmd, "--key-size requires --type hmac")
-			}
-			req.KeySize = wire.IntOf(*size)
+		if req.KeySize.Set && req.Type != wire.KeyHMAC {
+			return wire.KeyData{}, cli.Usage(cmd, "--key-size requires --type hmac")
 		}
-		labels()
 		key, err := t.CreateKey(ctx, name, req)
 		if err == nil && key.FullType() != req.Type {
 			// The key already exists with a different type, and the server only warns about that.
@@ -93,17 +96,14 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 	})
 }
 
-// mldsaFamily is Vault's name for the ML-DSA types, which differ in their parameter set.
-const mldsaFamily = "ml-dsa"
-
 // applyParameterSet checks --parameter-set against --type, and turns ml-dsa into a full type name.
 func applyParameterSet(cmd *cobra.Command, req *wire.KeyCreateRequest) error {
 	set := req.ParameterSet.Value
-	switch full := mldsaFamily + "-" + set; {
-	case set == "" && req.Type == mldsaFamily:
+	switch full := wire.KeyMLDSA + "-" + set; {
+	case set == "" && req.Type == wire.KeyMLDSA:
 		return cli.Usage(cmd, "--type ml-dsa requires --parameter-set: 44, 65 or 87")
 	case set == "":
-	case req.Type != mldsaFamily && req.Type != full:
+	case req.Type != wire.KeyMLDSA && req.Type != full:
 		return cli.Usage(cmd, "--parameter-set requires --type ml-dsa")
 	default:
 		req.Type, req.ParameterSet = full, wire.StringOf(set)
@@ -147,40 +147,35 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 		Use: "config NAME", Short: "change the settings of a key",
 		Example: "  signet key config web --min-decryption-version 2\n  signet key config web --deletion-allowed",
 	}
-	f := cmd.Flags()
 	var req wire.KeyConfigRequest
-	decryption := f.Int("min-decryption-version", 0, "versions below `N` neither decrypt nor verify")
-	encryption := f.Int("min-encryption-version", 0, "versions below `N` neither encrypt nor sign (0: only the latest)")
-	deletion := f.Bool("deletion-allowed", false, "the key may be deleted")
-	f.Var(cli.DurationFlag{To: &req.AutoRotatePeriod}, "auto-rotate-period", "make a new version this often, such as 30d (0: never)")
-	f.Var(cli.DurationFlag{To: &req.RotationLeadTime}, "rotation-lead-time", "delay before a new version starts signing, such as 10m (0: none)")
-	labels := labelFlags(cmd, &req.KeyLabels)
-	noTags := f.Bool("no-tags", false, "remove all tags")
+	apply := keyFlags(c, cmd, &req, &req.KeyLabels, []cli.Setting{
+		{Name: "min_decryption_version", Arg: "version"},
+		{Name: "min_encryption_version", Arg: "version"},
+		{Name: "auto_rotate_period", Help: "the time between automatic rotations, such as 30d, or 0 to turn them off"},
+	})
+	noTags := cmd.Flags().Bool("no-tags", false, "remove all tags")
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
-		labelled := labels()
+		if err := apply(ctx); err != nil {
+			return wire.KeyData{}, err
+		}
 		if *noTags && req.Tags != nil {
 			return wire.KeyData{}, cli.Usage(cmd, "--tag and --no-tags are mutually exclusive")
 		}
 		cli.SetIfChanged(*noTags, &req.Tags, &wire.Map{})
-		cli.SetIfChanged(f.Changed("min-decryption-version"), &req.MinDecryptionVersion, wire.IntOf(*decryption))
-		cli.SetIfChanged(f.Changed("min-encryption-version"), &req.MinEncryptionVersion, wire.IntOf(*encryption))
-		cli.SetIfChanged(f.Changed("deletion-allowed"), &req.DeletionAllowed, wire.BoolOf(*deletion))
-		if req.MinDecryptionVersion.IsZero() && req.MinEncryptionVersion.IsZero() && req.DeletionAllowed.IsZero() && req.AutoRotatePeriod.IsZero() && req.RotationLeadTime.IsZero() && !labelled && !*noTags {
+		if req == (wire.KeyConfigRequest{}) {
 			return wire.KeyData{}, cli.Usage(cmd, "give at least one setting to change")
 		}
 		return t.ConfigureKey(ctx, name, req)
 	})
 }
 
-// labelFlags adds --description, --owner and --tag. The function that it returns completes to, and reports
-// whether one was given.
-func labelFlags(cmd *cobra.Command, to *wire.KeyLabels) func() bool {
-	cmd.Flags().Var(cli.StringFlag{To: &to.Description}, "description", "what the key is for")
-	cmd.Flags().Var(cli.StringFlag{To: &to.Owner}, "owner", "whom to ask about the key")
+// keyFlags adds a flag for each setting of req, which contains labels. It returns a function that reads the flags.
+func keyFlags[Request any](c *cli.Env, cmd *cobra.Command, req *Request, labels *wire.KeyLabels, overlay []cli.Setting) func(context.Context) error {
+	flags := cli.AddSettings[Request, wire.KeyData](c, cmd, append(overlay, cli.Setting{Name: "tags", Flag: cli.None}))
 	tags := cli.AddPairsFlag(cmd, "tag", "tags as name=value; may be repeated, and replaces all earlier tags")
-	return func() bool {
-		cli.SetIfChanged(len(tags) != 0, &to.Tags, new(wire.Map(tags)))
-		return to.Description.Set || to.Owner.Set || to.Tags != nil
+	return func(ctx context.Context) error {
+		cli.SetIfChanged(len(tags) != 0, &labels.Tags, new(wire.Map(tags)))
+		return flags.Apply(ctx, req)
 	}
 }
 
