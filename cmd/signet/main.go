@@ -16,9 +16,9 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/offline"
 	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/servercmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/tlscmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
-	"github.com/signet-kms/signet/cmd/signet/server"
 )
 
 func main() {
@@ -69,15 +69,15 @@ decrypts with them on request, and records every use of a key.`,
 	jwt := jwtcmd.NewCommand(c, offline.NewJWTDecodeCommand(c))
 	audit := operatorcmd.NewAuditCommand(c, auditcmd.NewVerifyCommand(c, offline.VerifyAuditLog))
 	audit.AddCommand(auditcmd.Commands(c)...)
-	operator := operatorcmd.NewCommand(c, offline.NewSnapshotInspectCommand(c), server.Restore)
-	operator.AddCommand(server.OperatorCommands(c)...)
+	operator := operatorcmd.NewCommand(c, offline.NewSnapshotInspectCommand(c), servercmd.Restore)
+	operator.AddCommand(servercmd.OperatorCommands(c)...)
 
 	add(groupUse, transitcmd.CryptoCommands(c)...)
 	add(groupUse, jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
 	add(groupOperate, applycmd.Commands(c)...)
-	add(groupOperate, server.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
+	add(groupOperate, servercmd.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
 	add(groupOther, buildinfo.NewCommand(c))
 	addCompletion(c, root)
 	root.SetHelpCommandGroupID(groupOther)

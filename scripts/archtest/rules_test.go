@@ -7,7 +7,7 @@ import "regexp"
 // layers lists the layers from the top. No package imports one of a layer above its own. The longest
 // matching path decides, so a new package of operations, or of the state, needs no entry.
 var layers = []struct{ name, paths string }{
-	{"tests and tools", "scripts docs/examples api/apitest api/console/consoletest cmd/signet/internal/ptytest kms/internal/kmstest"},
+	{"tests and tools", "scripts docs/examples api/apitest api/console/consoletest cmd/signet/internal/certtest cmd/signet/internal/ptytest kms/internal/kmstest"},
 	{"binary", "cmd"},
 	{"HTTP", "api"},
 	{"operations", "kms kms/internal/rootkey kms/internal/scheduler"},
@@ -22,8 +22,13 @@ var layers = []struct{ name, paths string }{
 var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	{
 		reason: "commands talk to a node only through the SDK",
-		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/offline cmd/signet/buildinfo",
+		from:   "cmd", fromExcept: "cmd/signet/server cmd/signet/commands/servercmd cmd/signet/commands/offline cmd/signet/buildinfo",
 		to: "api kms raftstore audit seal", toExcept: "kms/profile kms/settings seal/pgp audit/operation",
+	},
+	{
+		reason: "the daemon and its configuration know no flags, prompts, or terminal output",
+		from:   "cmd/signet/server cmd/signet/internal",
+		to:     "cmd/signet/cli cmd/signet/commands cmd/signet/buildinfo",
 	},
 	{
 		reason: "handlers call operations, which ask the gate",
@@ -77,6 +82,7 @@ var restricted = []struct {
 			"cmd/signet/commands/keyfile/mldsa.go",                                                             // does the same for ML-DSA
 			"cmd/signet/commands/keyfile/partner.go",                                                           // and for the forms that partners issue
 			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
+			"cmd/signet/internal/certtest/",                                                                    // generates throwaway TLS keys for tests
 			"api/apitest/fixture/",                                                                             // generates throwaway keys for tests
 			"api/apitest/kube/", "api/apitest/mockissuer/", "api/apitest/oidcprovider/", "api/apitest/testca/", // play other people's servers
 		},

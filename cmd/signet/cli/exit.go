@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/problem"
 )
 
 // Exit codes. Scripts depend on them.
@@ -39,16 +39,7 @@ func Usage(cmd *cobra.Command, text string) error {
 }
 
 // WithHints attaches command-specific hints to err. They are printed instead of the default hints.
-func WithHints(err error, hints ...string) error { return &hintedError{err, hints} }
-
-// hintedError is the error type returned by WithHints.
-type hintedError struct {
-	err   error
-	hints []string
-}
-
-func (a *hintedError) Error() string { return a.err.Error() }
-func (a *hintedError) Unwrap() error { return a.err }
+func WithHints(err error, hints ...string) error { return problem.WithHints(err, hints...) }
 
 // WithPrefix puts what err is about in front of its description.
 func WithPrefix(prefix string, err error) error { return &prefixedError{prefix, err} }
@@ -161,16 +152,5 @@ func unknownOutcome(err error) string {
 	return ""
 }
 
-// An ErrorList is printed one error per line, each with its hints, so that all problems in a file
-// are reported together.
-type ErrorList []error
-
-func (m ErrorList) Error() string {
-	texts := make([]string, len(m))
-	for i, err := range m {
-		texts[i] = err.Error()
-	}
-	return strings.Join(texts, "\n")
-}
-
-func (m ErrorList) Unwrap() []error { return m }
+// An ErrorList is printed one error per line, each with its hints.
+type ErrorList = problem.List

@@ -13,6 +13,7 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/problem"
 )
 
 // DescribeResponse returns the server's error message. Messages that are worded for compatibility
@@ -100,9 +101,9 @@ func Hints(err error) []string {
 	if errors.As(err, &wrong) {
 		return optionalHint(wrong.hint)
 	}
-	advised := (*hintedError)(nil)
+	advised := (*problem.Hinted)(nil)
 	if errors.As(err, &advised) {
-		return advised.hints
+		return advised.Hints
 	}
 	apiErr := (*client.Error)(nil)
 	if errors.As(err, &apiErr) {

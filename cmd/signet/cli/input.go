@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/signet-kms/signet/client/savedtext"
@@ -77,38 +76,4 @@ func OpenToOthers(info os.FileInfo) bool {
 func IsFile(text string) bool {
 	info, err := os.Stat(savedtext.ExpandHome(text))
 	return err == nil && !info.IsDir()
-}
-
-// ErrEmptyFile is the error of ReadSecretFile for a file without a token.
-var ErrEmptyFile = errors.New("is empty")
-
-// ReadSecretFile returns the join token in a file, which it reads like piped input. It fails if everybody can access the file.
-func ReadSecretFile(name string) (string, error) {
-	name = savedtext.ExpandHome(name)
-	info, err := os.Stat(name)
-	if err != nil {
-		return "", err
-	}
-	if !info.Mode().IsRegular() {
-		return "", fmt.Errorf("%s is not a regular file", name)
-	}
-	if err := savedtext.CheckPrivate(name, info); err != nil {
-		return "", err
-	}
-	content, err := os.ReadFile(name)
-	if err != nil {
-		return "", err
-	}
-	text, err := savedtext.Decode(content)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", name, err)
-	}
-	secrets, err := new(Env).secretsIn(string(text), "join token")
-	switch secrets = slices.DeleteFunc(secrets, func(s string) bool { return s == "" }); {
-	case err != nil || len(secrets) > 1:
-		return "", fmt.Errorf("%s must hold one token, or the whole output of the command that made it", name)
-	case len(secrets) == 0:
-		return "", fmt.Errorf("%s %w", name, ErrEmptyFile)
-	}
-	return secrets[0], nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
 // maxSecret is the maximum length of a piped share or token, in bytes.
@@ -130,7 +132,7 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 		return client.Secret{}, ctx.Err()
 	case got := <-done:
 		_, _ = io.WriteString(c.Stderr, "\n")
-		text := parseSecret(kind, string(got.text))
+		text := secrettext.Parse(kind, string(got.text))
 		if errors.Is(got.err, io.EOF) || (got.err == nil && text == "") {
 			return client.Secret{}, noSecretError{UsageError("no "+kind+" given", "")}
 		}
@@ -142,19 +144,6 @@ func (c *Env) PromptSecret(ctx context.Context, kind string) (client.Secret, err
 		}
 		return wire.SecretOf(text), nil
 	}
-}
-
-// parseSecret extracts the secret from an input line. For an AppRole secret id it only trims the
-// line, because a custom secret id may contain any character.
-func parseSecret(kind, line string) string {
-	if kind == "secret id" {
-		return strings.TrimSpace(line)
-	}
-	line = savedtext.Plain(line)
-	if kind == "share" {
-		line = soleShare(line)
-	}
-	return savedtext.Secret(line)
 }
 
 // Confirm prints a warning and asks the user to type the given word. Any other input is an error.
@@ -177,4 +166,48 @@ func (c *Env) Confirm(ctx context.Context, warning, word string) error {
 		}
 		return nil
 	}
+}
+
+var generatedSecretID = regexp.MustCompile(`sgs\.[\w-]{43,}`)
+
+// secretsIn returns the secrets in all of stdin. Some may be empty.
+func (c *Env) secretsIn(text, kind string) (secrets []string, err error) {
+	if kind == "secret id" { // a custom secret id may look like a comment or JSON
+		if found := generatedSecretID.FindAllString(text, 2); len(found) == 1 && secrettext.IsJSON(text) {
+			return found, nil
+		}
+		if secrets = savedtext.Labelled(text, kind); secrets == nil {
+			for line := range strings.Lines(text) {
+				secrets = append(secrets, secrettext.Parse(kind, line))
+			}
+		}
+		return secrets, nil
+	}
+	lines, err := secretLines(text, kind)
+	labelled := secrettext.HasLabels(lines, kind)
+	for _, line := range lines {
+		secrets = append(secrets, c.secretOn(line, kind, labelled))
+	}
+	if kind == "wrapping token" && err == nil {
+		return wrappingTokensAmong(lines, secrets)
+	}
+	return secrets, err
+}
+
+// secretLines splits stdin into lines. Invalid JSON is a usage error.
+func secretLines(text, kind string) ([]secrettext.Line, error) {
+	lines, err := secrettext.Lines(text, kind)
+	if err != nil {
+		err = UsageError(err.Error(), "pipe in the whole output, or one "+kind+" per line")
+	}
+	return lines, err
+}
+
+// secretOn returns the secret on a line, or "". It warns if it skips a line that may have a share.
+func (c *Env) secretOn(line secrettext.Line, kind string, labeled bool) string {
+	secret, ok := line.Secret(kind, labeled)
+	if !ok && kind == "share" && line.LooksLikeShare() {
+		c.Note("warning: " + line.Place + ` of stdin was skipped; if it holds a share, write it as "share: …" on a line of its own`)
+	}
+	return secret
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
 // ShareReader reads shares one at a time, from hidden prompts or from a pipe. It accepts the same
@@ -18,11 +19,11 @@ import (
 // keep stdin open. It must not be used again after its context has ended.
 type ShareReader struct {
 	c        *Env
-	raw      []byte       // all input so far
-	lines    []secretLine // the complete lines in raw
-	badJSON  error        // set while the input after those lines is not valid JSON
-	used     int          // number of lines consumed
-	labelled bool         // whether the input has lines such as "share 1: …"
+	raw      []byte            // all input so far
+	lines    []secrettext.Line // the complete lines in raw
+	badJSON  error             // set while the input after those lines is not valid JSON
+	used     int               // number of lines consumed
+	labelled bool              // whether the input has lines such as "share 1: …"
 	ended    bool
 }
 
@@ -62,7 +63,7 @@ func (r *ShareReader) Position() string {
 	if r.used == 0 {
 		return "this share"
 	}
-	return "the share on " + r.lines[r.used-1].place + " of stdin"
+	return "the share on " + r.lines[r.used-1].Place + " of stdin"
 }
 
 // Discard skips the lines that have been read but not yet returned.
@@ -103,6 +104,6 @@ func (r *ShareReader) split(text string) {
 		text = text[:strings.LastIndexByte(text, '\n')+1]
 	}
 	r.lines, r.badJSON = secretLines(text, "share")
-	r.labelled = hasLabels(r.lines, "share")
+	r.labelled = secrettext.HasLabels(r.lines, "share")
 	r.used = min(r.used, len(r.lines))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
 // WrapFlag is the name of the flag that Wrappable adds.
@@ -62,7 +63,7 @@ var bareCredential = regexp.MustCompile(`^sg[tbs]\.`)
 
 // wrappingTokensAmong drops the other fields of a table or of YAML from the lines of stdin. secrets
 // has the secret of each line. A line without a label stays, because it may be a piece of the token.
-func wrappingTokensAmong(lines []secretLine, secrets []string) (tokens []string, err error) {
+func wrappingTokensAmong(lines []secrettext.Line, secrets []string) (tokens []string, err error) {
 	if !slices.ContainsFunc(secrets, HasWrappingToken) {
 		if slices.ContainsFunc(secrets, bareCredential.MatchString) {
 			return nil, UsageError("stdin has a token or secret id that is not wrapped", "use it as it is, or ask for a wrapped one with --wrap-ttl")
@@ -70,7 +71,7 @@ func wrappingTokensAmong(lines []secretLine, secrets []string) (tokens []string,
 		return secrets, nil
 	}
 	for i, secret := range secrets {
-		if HasWrappingToken(secret) || !strings.ContainsAny(strings.TrimSpace(lines[i].text), ": \t`") {
+		if HasWrappingToken(secret) || !strings.ContainsAny(strings.TrimSpace(lines[i].Text), ": \t`") {
 			tokens = append(tokens, secret)
 		}
 	}

@@ -9,17 +9,18 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/seal"
 )
 
 // startAutoUnseal unseals the node in the background and renews the transit seals' tokens, until
 // stop is called.
-func (c *serverConfig) startAutoUnseal(ctx context.Context, logger hclog.Logger, service *kms.Service) (stop func()) {
+func startAutoUnseal(ctx context.Context, cfg *config.Config, logger hclog.Logger, service *kms.Service) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { service.Sealing.AutoUnseal(ctx) })
-	for _, t := range c.renewed {
+	for _, t := range cfg.RenewedSeals {
 		running.Go(func() { t.KeepToken(ctx, tokenLogger(logger.With("name", t.Name()))) })
 	}
 	return func() {

@@ -13,19 +13,10 @@ import (
 	"time"
 
 	"github.com/pires/go-proxyproto"
-
-	"github.com/signet-kms/signet/api"
 )
 
 // proxyHeaderTime is how long a new connection may take to send its PROXY header, or to show that it has none.
 const proxyHeaderTime = 10 * time.Second
-
-// proxyPeers is what the listener knows of proxies. The zero value knows none.
-type proxyPeers struct {
-	forwarding api.Networks // name the client of each request in X-Forwarded-For
-	protocol   api.Networks // name the client of each connection in a PROXY header
-	denyOthers bool         // close connections from outside protocol
-}
 
 // proxyHeader is the state of a limitedConn on a listener with the PROXY protocol.
 //
@@ -62,8 +53,8 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 // unlisted peer is dropped.
 func (c *limitedConn) readHeader() {
 	peer := c.Conn.RemoteAddr()
-	listed := c.l.proxies.protocol.Contains(ipOf(peer))
-	if !listed && c.l.proxies.denyOthers {
+	listed := c.l.proxies.Protocol.Contains(ipOf(peer))
+	if !listed && c.l.proxies.DenyOthers {
 		c.header.refusal = fmt.Errorf("refused a connection from %s, which is not in proxy_protocol_authorized_addrs", peer)
 		return
 	}
@@ -86,7 +77,7 @@ func (c *limitedConn) readHeader() {
 	if client, _, ok := header.TCPAddrs(); ok {
 		c.header.client = client
 		c.l.unregister(c)
-		c.l.admit(c, client, c.l.proxies.forwarding.Contains(ipOf(client)))
+		c.l.admit(c, client, c.l.proxies.Forwarding.Contains(ipOf(client)))
 	}
 }
 

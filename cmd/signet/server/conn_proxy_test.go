@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
 )
 
 const (
@@ -27,7 +28,7 @@ func only(ip string) api.Networks { return api.Networks{netip.MustParsePrefix(ip
 func headerV1(client string) string { return "PROXY TCP4 " + client + " 192.0.2.2 5 443\r\n" }
 
 // behind returns a listener, and a function that sends text to it from an address and returns the server's end.
-func behind(t *testing.T, most, perSource int, proxies proxyPeers) (*limitedListener, func(from, text string) *limitedConn) {
+func behind(t *testing.T, most, perSource int, proxies config.ProxyPeers) (*limitedListener, func(from, text string) *limitedConn) {
 	t.Helper()
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	noErrors(t, err)
@@ -72,7 +73,7 @@ func TestProxyHeaders(t *testing.T) {
 		{otherIP, "", true, "not in proxy_protocol_authorized_addrs", false},
 		{otherIP, headerV1(proxyIP), true, "not in proxy_protocol_authorized_addrs", false},
 	} {
-		_, send := behind(t, 16, 8, proxyPeers{protocol: only(proxyIP), denyOthers: c.deny})
+		_, send := behind(t, 16, 8, config.ProxyPeers{Protocol: only(proxyIP), DenyOthers: c.deny})
 		conn := send(c.from, c.header+request)
 		got := ipOf(conn.RemoteAddr()).String()
 		rest, err := io.ReadAll(conn)
@@ -89,7 +90,7 @@ func TestProxyHeaders(t *testing.T) {
 // An HTTP server is needed here, because the test is of the goroutine in which it reads the header.
 func TestSlowProxyHeaderHoldsUpNobody(t *testing.T) {
 	t.Parallel()
-	l, _ := behind(t, 64, 32, proxyPeers{protocol: only(proxyIP)})
+	l, _ := behind(t, 64, 32, config.ProxyPeers{Protocol: only(proxyIP)})
 	web := trackConnections(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RemoteAddr) })})
 	go func() { _ = web.Serve(l) }()
 	defer web.Close()
@@ -110,7 +111,7 @@ func TestSlowProxyHeaderHoldsUpNobody(t *testing.T) {
 
 func TestClientsOfAProxyHaveTheirOwnShares(t *testing.T) {
 	t.Parallel()
-	l, send := behind(t, 16, 2, proxyPeers{protocol: only(proxyIP), forwarding: only("192.0.2.9")})
+	l, send := behind(t, 16, 2, config.ProxyPeers{Protocol: only(proxyIP), Forwarding: only("192.0.2.9")})
 	for _, c := range []struct {
 		from, client string
 		admitted     int
@@ -134,7 +135,7 @@ func TestClientsOfAProxyHaveTheirOwnShares(t *testing.T) {
 
 func TestProxyIsLimitedOnlyByTheTotal(t *testing.T) {
 	t.Parallel()
-	for _, proxies := range []proxyPeers{{forwarding: only(proxyIP)}, {protocol: only(proxyIP)}} {
+	for _, proxies := range []config.ProxyPeers{{Forwarding: only(proxyIP)}, {Protocol: only(proxyIP)}} {
 		l, send := behind(t, 4, 1, proxies)
 		const over = reservePerSource + 1
 		for i := range 4 + over {

@@ -8,11 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-)
 
-// defaultConnections is the default limit on client connections. The limit keeps file descriptors
-// available for the raft log and the audit log.
-const defaultConnections = 4096
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+)
 
 // limitedListener limits the number of open connections, in total and per source address.
 //
@@ -26,7 +24,7 @@ const defaultConnections = 4096
 type limitedListener struct {
 	net.Listener
 	limit, perSource int
-	proxies          proxyPeers
+	proxies          config.ProxyPeers
 	refused          *atomic.Uint64 // counts connections that exceeded a limit and were placed in the reserve
 	started          time.Time
 
@@ -66,11 +64,11 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	}
 	c := &limitedConn{Conn: conn, l: l, accepted: l.now()}
 	c.idle.Store(c.accepted)
-	if l.proxies.protocol != nil {
+	if l.proxies.Protocol != nil {
 		c.header = new(proxyHeader)
 	}
 	peer := ipOf(conn.RemoteAddr())
-	l.admit(c, conn.RemoteAddr(), l.proxies.protocol.Contains(peer) || l.proxies.forwarding.Contains(peer))
+	l.admit(c, conn.RemoteAddr(), l.proxies.Protocol.Contains(peer) || l.proxies.Forwarding.Contains(peer))
 	return c, nil
 }
 

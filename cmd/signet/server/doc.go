@@ -1,12 +1,10 @@
-// Package server runs the daemon: configuration, TLS, connection limits, process hardening,
-// startup and shutdown. It also implements the two commands that write a stopped node's files:
-// operator recover and the restore into an empty directory.
+// Package server is the daemon. It hardens the process, opens the service, limits connections, joins a cluster,
+// and shuts down without failing requests.
 //
-// It has no domain rules or HTTP handlers, which belong to packages kms and api. On platforms
-// other than Linux and macOS it contains only stubs.
+// It has no domain rules or HTTP handlers, which belong to packages kms and api. Package config has its settings,
+// and package servercmd has its flags and output. It is empty on platforms other than Linux and macOS.
 //
-// The ready line is printed only once the node is listening. After a fatal error, the node sends
-// no more responses.
+// A node is reported as ready only once it is listening. After a fatal error, the node sends no more responses.
 //
-// Start reading at runServer in server.go, then config.go.
+// Start reading at Run in server.go.
 package server

@@ -16,24 +16,12 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
 )
-
-// raftConfig is the "raft" block of the configuration file. It lists the nodes to contact at
-// startup in order to join their cluster.
-type raftConfig struct {
-	RetryJoin []retryJoinConfig `hcl:"retry_join,block"`
-}
-
-// retryJoinConfig names one node of the cluster to join.
-type retryJoinConfig struct {
-	LeaderAPIAddr    string `hcl:"leader_api_addr"`
-	LeaderCACertFile string `hcl:"leader_ca_cert_file,optional"`
-	JoinTokenFile    string `hcl:"join_token_file"`
-}
 
 // admit asks the cluster node at address to admit this node.
 func admit(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
@@ -64,17 +52,17 @@ func admit(ctx context.Context, address, caCert string, req *members.AdmitReques
 }
 
 // admitter returns the function that sends join requests, or nil for a development node.
-func (c *serverConfig) admitter() api.Admitter {
-	if c.dev {
+func admitter(cfg *config.Config) api.Admitter {
+	if cfg.Dev {
 		return nil
 	}
-	if c.Raft == nil || len(c.Raft.RetryJoin) == 0 {
+	if len(cfg.RetryJoins()) == 0 {
 		return admit
 	}
 	// Join requests are unauthenticated, so anyone can tell an uninitialized node which cluster to
 	// join. When retry_join is configured, contact only the addresses that it lists.
 	return func(ctx context.Context, address, caCert string, req *members.AdmitRequest) (*members.AdmitResponse, error) {
-		for _, at := range c.Raft.RetryJoin {
+		for _, at := range cfg.RetryJoins() {
 			if strings.EqualFold(strings.TrimRight(at.LeaderAPIAddr, "/"), strings.TrimRight(address, "/")) {
 				return admit(ctx, address, caCert, req)
 			}
@@ -84,17 +72,17 @@ func (c *serverConfig) admitter() api.Admitter {
 }
 
 // peers returns the nodes that retry_join lists.
-func (c *serverConfig) peers() (peers []kms.Peer) {
-	if c.dev || c.Raft == nil {
-		return nil
-	}
-	for _, at := range c.Raft.RetryJoin {
-		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: at.initStatus})
+func peers(joins []config.RetryJoin) (peers []kms.Peer) {
+	for _, at := range joins {
+		peers = append(peers, kms.Peer{Address: at.LeaderAPIAddr, InitStatus: peerNode(at).initStatus})
 	}
 	return peers
 }
 
-func (at retryJoinConfig) initStatus(ctx context.Context) (wire.InitStatus, error) {
+// peerNode is a node that retry_join lists.
+type peerNode config.RetryJoin
+
+func (at peerNode) initStatus(ctx context.Context) (wire.InitStatus, error) {
 	caCert, err := at.caCert()
 	if err != nil {
 		return wire.InitStatus{}, err
@@ -108,7 +96,7 @@ func (at retryJoinConfig) initStatus(ctx context.Context) (wire.InitStatus, erro
 }
 
 // caCert returns the PEM that verifies the node's API, or nil for the system's roots.
-func (at retryJoinConfig) caCert() ([]byte, error) {
+func (at peerNode) caCert() ([]byte, error) {
 	if at.LeaderCACertFile == "" {
 		return nil, nil
 	}
@@ -123,10 +111,10 @@ const joinRetryInterval = 2 * time.Second
 
 // retryJoin tries the retry_join addresses until one admits this node, the node is initialized some
 // other way, or ctx is done.
-func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logger hclog.Logger) {
+func retryJoin(ctx context.Context, joins []config.RetryJoin, service *kms.Service, logger hclog.Logger) {
 	last := ""
-	for len(c.peers()) > 0 && ctx.Err() == nil && !service.Core.Replica.Initialized() {
-		through, err := c.joinAny(ctx, service)
+	for len(joins) > 0 && ctx.Err() == nil && !service.Core.Replica.Initialized() {
+		through, err := joinAny(ctx, joins, service)
 		if err == nil {
 			logger.Info("joined the cluster", "through", through)
 			return
@@ -145,10 +133,10 @@ func (c *serverConfig) retryJoin(ctx context.Context, service *kms.Service, logg
 
 // joinAny tries each listed node as soon as it has said that it has a cluster, so that one that hangs
 // delays no other. It returns the address that admitted this node, or else the most telling failure.
-func (c *serverConfig) joinAny(ctx context.Context, service *kms.Service) (through string, err error) {
+func joinAny(ctx context.Context, joins []config.RetryJoin, service *kms.Service) (through string, err error) {
 	var worst members.PeerStatus
 	for peer := range service.Members.AskPeers(ctx) {
-		failure := c.Raft.RetryJoin[peer.Index].join(ctx, service, peer)
+		failure := peerNode(joins[peer.Index]).join(ctx, service, peer)
 		if failure == nil {
 			return peer.Address, nil
 		}
@@ -188,8 +176,8 @@ func weight(peer members.PeerStatus) int {
 }
 
 // join reads the files anew, so that it sees a token that has arrived or changed.
-func (at retryJoinConfig) join(ctx context.Context, service *kms.Service, peer members.PeerStatus) error {
-	token, err := cli.ReadSecretFile(at.JoinTokenFile)
+func (at peerNode) join(ctx context.Context, service *kms.Service, peer members.PeerStatus) error {
+	token, err := secrettext.ReadJoinToken(at.JoinTokenFile)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errTokenFile, err)

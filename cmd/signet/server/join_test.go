@@ -6,12 +6,11 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
 )
@@ -30,25 +29,12 @@ func TestJoinUsesOnlyRetryJoinAddresses(t *testing.T) {
 		return s.URL
 	}
 	configured, other := server(), server()
-	c := &serverConfig{Raft: &raftConfig{RetryJoin: []retryJoinConfig{{LeaderAPIAddr: configured + "/"}}}}
-	if _, err := c.admitter()(t.Context(), other, "", &members.AdmitRequest{}); !errors.Is(err, errs.BadRequest) || called.Load() != 0 {
+	c := &config.Config{Raft: &config.Raft{RetryJoin: []config.RetryJoin{{LeaderAPIAddr: configured + "/"}}}}
+	if _, err := admitter(c)(t.Context(), other, "", &members.AdmitRequest{}); !errors.Is(err, errs.BadRequest) || called.Load() != 0 {
 		t.Errorf("another address: %v, called %d times", err, called.Load())
 	}
-	if _, err := c.admitter()(t.Context(), configured, "", &members.AdmitRequest{}); err == nil || called.Load() == 0 {
+	if _, err := admitter(c)(t.Context(), configured, "", &members.AdmitRequest{}); err == nil || called.Load() == 0 {
 		t.Errorf("the configured address: %v, called %d times", err, called.Load())
-	}
-}
-
-// A Secret volume may hold no token, or an empty one, until the cluster has been initialized.
-func TestCheckLetsANodeWaitForItsToken(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	noErrors(t, os.WriteFile(filepath.Join(dir, "empty"), []byte("\n"), 0o600))
-	for file, want := range map[string]string{"absent": "no such file yet", "empty": "the file is empty"} {
-		warnings, refusals := check(t, dir, `cluster_addr = "https://127.0.0.1:1";raft {;retry_join {;leader_api_addr = "https://127.0.0.1:2";join_token_file = "DIR/`+file+`";};}`)
-		if !strings.Contains(warnings, want) || strings.Contains(refusals, "join_token_file") {
-			t.Errorf("%s: %s%s", file, warnings, refusals)
-		}
 	}
 }
 

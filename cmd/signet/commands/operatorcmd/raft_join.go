@@ -11,6 +11,7 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/secrettext"
 )
 
 func newRaftJoinTokenCommand(c *cli.Env) *cobra.Command {
@@ -167,7 +168,7 @@ func readJoinToken(ctx context.Context, c *cli.Env, from string) (client.Secret,
 	if from == "-" {
 		return c.ReadSecret(ctx, "join token")
 	}
-	token, err := cli.ReadSecretFile(from)
+	token, err := secrettext.ReadJoinToken(from)
 	if err != nil {
 		return client.Secret{}, cli.UsageError(err.Error(), "")
 	}

@@ -1,0 +1,173 @@
+//go:build linux || darwin
+
+package servercmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/buildinfo"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+	"github.com/signet-kms/signet/kms/members"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// OperatorCommands returns the subcommands of "signet operator" that work on a stopped node's files.
+func OperatorCommands(c *cli.Env) []*cobra.Command { return []*cobra.Command{newRecoverCommand(c)} }
+
+func newRecoverCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "recover", Short: "recover a cluster that has permanently lost its quorum", Args: cli.ExactArgs(),
+		Long: `Recovers from the permanent loss of a majority of voters, using the data of a stopped
+surviving node. It shows this node's state and reads the ids of the lost nodes from
+stdin. The remaining nodes form the cluster in a new epoch. The lost nodes are refused
+permanently, and must be wiped before they can join again. Writes that they
+acknowledged but this node never received are lost.
+
+With several survivors, run it on each with the same ids before starting any of them.
+Use it only as a last resort.`,
+		Example: "  signet operator recover --config /etc/signet/signet.hcl --preview\n  signet operator recover --config /etc/signet/signet.hcl",
+	}
+	file := cmd.Flags().String("config", "", "configuration `file` of the node")
+	preview := cmd.Flags().Bool("preview", false, "show this node's state without changing anything")
+	return c.Action(cmd, func(ctx context.Context, _ []string) error {
+		if *file == "" {
+			return cli.Usage(cmd, "--config is missing: the file that the node runs with")
+		}
+		cfg, err := config.Load(*file)
+		if err != nil {
+			return err
+		}
+		if _, err := os.Stat(cfg.DataDir); err != nil {
+			return err
+		}
+		if err := cfg.CheckOwner(cmd.CommandPath()); err != nil {
+			return err
+		}
+		r, err := members.OpenRecovery(cfg.Service(hclog.NewNullLogger(), buildinfo.Version))
+		switch {
+		case errors.Is(err, raftstore.ErrLocked):
+			return cli.WithHints(err, "the node still runs: stop it first")
+		case err != nil:
+			return err
+		}
+		return errors.Join(recoverCluster(c, r, *preview), r.Close())
+	})
+}
+
+// recoveryReport is the result of signet operator recover.
+type recoveryReport struct {
+	NodeID    string            `json:"node_id"`
+	ClusterID string            `json:"cluster_id"`
+	Epoch     uint64            `json:"cluster_epoch"`
+	LastIndex uint64            `json:"last_index"`
+	LastTerm  uint64            `json:"last_term"`
+	Servers   []recoveredServer `json:"servers"`
+	GivenUp   []string          `json:"given_up"`
+	Changed   bool              `json:"changed"`
+}
+
+type recoveredServer struct {
+	NodeID  string `json:"node_id"`
+	Address string `json:"address"`
+	Voter   bool   `json:"voter"`
+}
+
+func recoverCluster(c *cli.Env, r *members.Recovery, preview bool) error {
+	found := r.Survivor()
+	out := describeSurvivor(found, found.Servers, found.MemberList)
+	if preview {
+		return c.Print(out, recoveredTable(out))
+	}
+	if err := recoveredTable(out)(c.Stderr); err != nil {
+		return err
+	}
+	dead, err := readNodeIDs(c)
+	if err != nil {
+		return err
+	}
+	servers, _, err := r.Plan(dead)
+	if err != nil {
+		return cli.WithHints(err, "nothing was changed")
+	}
+	memberList, err := r.RemoveDead(dead)
+	if err != nil {
+		return cli.WithHints(err, "run the same command again: it resumes where it stopped")
+	}
+	out = describeSurvivor(found, servers, memberList)
+	out.GivenUp, out.Changed = dead, true
+	if err := c.Print(out, recoveredTable(out)); err != nil {
+		return err
+	}
+	c.Note("now start this node and unseal it")
+	c.Note("wipe the data of " + strings.Join(dead, ", ") + " once you know that nothing in it is missing here: started with it, they would be a second cluster, and this one refuses them")
+	return nil
+}
+
+// readNodeIDs reads the ids of the lost nodes: one line from a terminal, or everything from a
+// pipe. Ids are separated by commas or whitespace, and returned sorted and without duplicates.
+func readNodeIDs(c *cli.Env) ([]string, error) {
+	in := bufio.NewReader(io.LimitReader(c.Stdin, 64<<10))
+	var text string
+	if c.Interactive() {
+		c.Note("enter the ids of the permanently lost nodes, separated by spaces")
+		line, err := in.ReadString('\n')
+		if err != nil && err != io.EOF {
+			return nil, err
+		}
+		text = line
+	} else {
+		all, err := io.ReadAll(in)
+		if err != nil {
+			return nil, err
+		}
+		text = string(all)
+	}
+	ids := strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+	slices.Sort(ids)
+	return slices.Compact(ids), nil
+}
+
+func describeSurvivor(found raftstore.Survivor, servers []raftstore.Server, memberList *raftstore.MemberList) recoveryReport {
+	out := recoveryReport{NodeID: found.NodeID, LastIndex: found.LastIndex, LastTerm: found.LastTerm, Servers: []recoveredServer{}, GivenUp: []string{}}
+	if memberList != nil {
+		out.ClusterID, out.Epoch = memberList.ClusterID, memberList.Epoch
+	}
+	for _, s := range servers {
+		at := ""
+		if m := memberList.Member(s.NodeID); m != nil {
+			at = m.Address
+		}
+		out.Servers = append(out.Servers, recoveredServer{s.NodeID, at, s.Voter})
+	}
+	return out
+}
+
+func recoveredTable(r recoveryReport) func(io.Writer) error {
+	rows := []cli.Row{
+		{"node", r.NodeID}, {"cluster", r.ClusterID}, {"cluster epoch", r.Epoch},
+		{"log", fmt.Sprintf("up to index %d of term %d", r.LastIndex, r.LastTerm)},
+	}
+	for _, s := range r.Servers {
+		part := "replica"
+		if s.Voter {
+			part = "voter"
+		}
+		rows = append(rows, cli.Row{"member", s.NodeID + ", " + part + ", at " + s.Address})
+	}
+	for _, id := range r.GivenUp {
+		rows = append(rows, cli.Row{"given up", id})
+	}
+	return cli.Columns(rows...)
+}

@@ -1,0 +1,211 @@
+//go:build linux || darwin
+
+package servercmd
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/buildinfo"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/snapshot"
+	"github.com/signet-kms/signet/raftstore"
+)
+
+// Restore restores the backup at path into the empty data directory of a stopped node. It
+// implements signet operator snapshot restore --config.
+func Restore(ctx context.Context, c *cli.Env, cmd *cobra.Command, f *operatorcmd.RestoreFlags, path string) error {
+	switch {
+	case f.Tombstones != "" && f.Accept:
+		return cli.Usage(cmd, "--tombstones and --accept-resurrection are mutually exclusive")
+	case f.Tombstones == "" && !f.Accept && !f.DryRun:
+		return cli.UsageError("a backup does not record later destructions, revocations or blocks",
+			"give --tombstones FILE (the newest available) or --accept-resurrection")
+	}
+	cfg, err := config.Load(f.Config)
+	if err != nil {
+		return err
+	}
+	for _, err := range []error{cfg.CheckDataDirEmpty(), cfg.CheckOwner(cmd.CommandPath())} {
+		if err != nil && !f.DryRun {
+			return err
+		} else if err != nil {
+			c.Note("warning: " + err.Error())
+		}
+	}
+	file, err := os.Open(savedtext.ExpandHome(path))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	r, err := snapshot.NewDisasterRestore(cfg.Service(hclog.NewNullLogger(), buildinfo.Version), file, c.Progress())
+	if err != nil {
+		return fmt.Errorf("%s: %w", cli.Printable(path), err)
+	}
+	defer r.Wipe()
+	out := describeRestore(r, f)
+	if err := readTombstones(f, r, &out); err != nil {
+		return err
+	}
+	opens := describeRestore(r, f).Opens // tombstones from after a rekey need the newer shares
+	out.Opens, out.rekeyed = opens, opens.Generation != out.Opens.Generation
+	err = applyRestore(ctx, c, r, f, &out)
+	if out.Restored && os.Geteuid() == 0 { // we cannot tell which user will run the node, so remind the operator
+		c.Note("the files belong to root: if the node runs as another user, first run chown -R USER " + cli.Printable(cfg.DataDir))
+	}
+	return err
+}
+
+func readTombstones(f *operatorcmd.RestoreFlags, r *snapshot.DisasterRestore, out *restoreReport) error {
+	if f.Tombstones == "" {
+		return nil
+	}
+	file, err := os.Open(savedtext.ExpandHome(f.Tombstones))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	t, err := r.ReadTombstones(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", cli.Printable(f.Tombstones), err)
+	}
+	out.Tombstones = &restoreTombstones{
+		Index: t.Index, Time: t.Time, Node: t.Node, After: t.Time.Sub(out.Backup.Time).Round(time.Second).String(),
+		Destroyed: t.Counts.Destroyed, Versions: t.Counts.Versions, Applications: t.Counts.Applications, Revocations: t.Counts.Issued,
+	}
+	return nil
+}
+
+// applyRestore decrypts the backup, computes the changes and, unless this is a dry run, commits
+// them.
+func applyRestore(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, f *operatorcmd.RestoreFlags, out *restoreReport) error {
+	if err := openBackup(ctx, c, r, f.DryRun, out); err != nil {
+		return err
+	}
+	if r.IsOpen() {
+		changes, err := r.Prepare(f.Tombstones == "")
+		if err != nil {
+			return err
+		}
+		out.Changes, out.table = changes, changeRows(changes)
+	}
+	if f.DryRun {
+		return c.Print(out, restoreTable(out))
+	}
+	done, err := r.Commit()
+	switch {
+	case errors.Is(err, raftstore.ErrLocked):
+		return cli.WithHints(err, "a node runs on this data directory, or another restore does")
+	case errors.Is(err, raftstore.ErrNotEmpty):
+		return err
+	case err != nil:
+		return cli.WithHints(err, "the data directory is incomplete, and no node will start on it", "run the same command again: it starts over")
+	}
+	out.Restored = true
+	out.New = &restoredCluster{
+		NodeID: done.NodeID, Epoch: done.Epoch, Generation: done.Generation, Index: done.Index, Term: done.KeyVersion, RootToken: wire.SecretOf(done.RootToken.Reveal()),
+	}
+	if err := c.PrintOnce(out, restoreTable(out), "the root token is lost: empty the data directory and restore again"); err != nil {
+		return err
+	}
+	for _, text := range []string{
+		"the root token is shown once: if it is lost, empty the data directory and restore again",
+		"now start this node and unseal it with the shares of " + out.sharesOrigin() + "; then enable the keys that are safe to use: signet operator snapshot enable",
+		"a node of the former cluster that still runs is another cluster now, with the same keys: stop it, and wipe its data once you know that nothing in it is missing here",
+	} {
+		c.Note(text)
+	}
+	return nil
+}
+
+// openBackup unlocks the backup with a configured external KMS, or else with unseal shares. A dry
+// run continues even if there are too few shares.
+func openBackup(ctx context.Context, c *cli.Env, r *snapshot.DisasterRestore, dryRun bool, out *restoreReport) error {
+	if r.CanUnwrap() {
+		err := r.Unwrap(ctx)
+		if err == nil {
+			return nil
+		}
+		c.Note("warning: the seals of the configuration do not open it, so shares are needed: " + cli.Printable(err.Error()))
+	}
+	advised := false
+	for more := shareReader(ctx, c, "share of "+out.sharesOrigin()); ; {
+		share, err := more()
+		if cli.IsUsage(err) && dryRun {
+			if out.unopened = out.refused > 0 || len(out.Given) > 0 || !cli.IsNoSecret(err); out.unopened {
+				c.Note("warning: the backup was NOT opened, so a restore with this input would fail: " + cli.Printable(err.Error()))
+			}
+			return nil // the input has no more shares, but a dry run can continue
+		}
+		if err != nil {
+			return err
+		}
+		progress, info, err := r.SubmitShare(share.Reveal())
+		if err != nil {
+			c.Note("this share does not count: " + cli.Printable(err.Error()))
+			out.refused++
+			if errors.Is(err, errs.ShareGeneration) && !advised {
+				advised = true
+				c.Note(out.generationAdvice())
+			}
+			continue
+		}
+		out.Given = append(out.Given, info.Index)
+		if r.IsOpen() {
+			return nil
+		}
+		c.Note(fmt.Sprintf("share %d is good: %d of %d", info.Index, progress.Submitted, progress.Threshold))
+	}
+}
+
+// shareReader returns a function that yields the next share, from a prompt or from stdin.
+func shareReader(ctx context.Context, c *cli.Env, prompt string) func() (client.Secret, error) {
+	if c.Interactive() {
+		return func() (client.Secret, error) { return c.PromptSecret(ctx, prompt) }
+	}
+	var all []client.Secret
+	read := false
+	return func() (share client.Secret, err error) {
+		if !read {
+			read = true
+			if all, err = c.PipedSecrets("share"); err != nil {
+				return share, err
+			}
+		}
+		if len(all) == 0 {
+			return share, cli.UsageError("there are not enough good shares on stdin", "nothing was changed")
+		}
+		share, all = all[0], all[1:]
+		return share, nil
+	}
+}
+
+func describeRestore(r *snapshot.DisasterRestore, f *operatorcmd.RestoreFlags) restoreReport {
+	b := r.Backup()
+	m := b.Meta
+	out := restoreReport{DryRun: f.DryRun, Accepted: f.Accept, Given: []int{}, Backup: restoreBackup{
+		ClusterID: m.ClusterID, ClusterEpoch: m.ClusterEpoch, Generation: m.Generation, Index: m.Index, Time: m.Time, Made: m.Made, Node: m.Node, Software: m.Software,
+		SHA256: hex.EncodeToString(b.SHA256),
+	}, Opens: restoreShares{Generation: b.Record.Generation, Shares: b.Record.Shares, Threshold: b.Record.Threshold, Commitments: []string{}, WrappedBy: []string{}}}
+	for _, commitment := range b.Record.Commitments {
+		out.Opens.Commitments = append(out.Opens.Commitments, hex.EncodeToString(commitment[:4]))
+	}
+	for _, w := range b.Record.Wrappings {
+		out.Opens.WrappedBy = append(out.Opens.WrappedBy, strings.TrimSpace(w.Type+" "+w.Name))
+	}
+	return out
+}

@@ -1,0 +1,174 @@
+//go:build linux || darwin
+
+package servercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/buildinfo"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/server"
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+)
+
+// serverFlags are the flags of signet server.
+type serverFlags struct {
+	config    string
+	check     bool
+	dev       bool
+	rootToken string
+	listen    string
+	dataDir   string
+}
+
+func (f serverFlags) validate() error {
+	switch {
+	case f.dev && f.config != "":
+		return cli.UsageError("--dev and --config are mutually exclusive", "a development node has no configuration file")
+	case !f.dev && f.config == "":
+		return cli.UsageError("no configuration", "give --config FILE, or --dev to try things out")
+	case !f.dev && (f.rootToken != "" || f.listen != "" || f.dataDir != ""):
+		return cli.UsageError("--dev-root-token, --listen and --data-dir require --dev", "a configured node takes them from its file")
+	case f.listen != "" && !config.IsLoopback(f.listen):
+		return cli.UsageError("--listen "+f.listen+" is not a loopback address",
+			"a development node is plaintext and unsealed: use 127.0.0.1 or [::1]")
+	}
+	return nil
+}
+
+// acceptVaultFlags accepts the flags of vault server that have an equivalent, and explains the others.
+func acceptVaultFlags(cmd *cobra.Command) {
+	refusals := map[string]string{}
+	for names, hint := range map[string]string{
+		"log-level":  "set log_level in the configuration file",
+		"log-format": "set log_format in the configuration file",
+		"log-file log-rotate-bytes log-rotate-duration log-rotate-max-files": "the server logs to stderr",
+		"dev-tls dev-tls-cert-dir dev-tls-san":                               "a development node serves plaintext; for TLS use --config",
+		"dev-no-store-token":                                                 "leave it out: a development node stores no token",
+		"recovery":                                                           "to regain a lost quorum, see: signet operator recover --help",
+		"dev-plugin-dir dev-kv-v1 dev-no-kv dev-ha experiment":               "leave it out: Signet does not have this feature",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			refusals[name] = hint
+		}
+	}
+	cli.AcceptVaultFlags(cmd, map[string]string{"dev-root-token-id": "dev-root-token", "dev-listen-address": "listen", "test-verify-only": "check"}, refusals)
+}
+
+// NewCommand returns "signet server".
+func NewCommand() *cobra.Command {
+	var f serverFlags
+	cmd := &cobra.Command{
+		Use:   "server",
+		Short: "run a node",
+		Long: `Runs a node until SIGTERM or SIGINT.
+
+--config FILE runs a production node, which starts sealed. Initialize it with 'signet
+operator init' and unseal it with 'signet operator unseal'. With a "transit" or "exec"
+seal it unseals automatically.
+
+--dev runs a single node for experiments: plain HTTP on loopback, already initialized
+and unsealed. Without --data-dir, its data is deleted on exit.
+
+The TLS certificate is reloaded when its files change. SIGHUP reloads it at once,
+rotates the audit log, and reloads the log level.
+Once listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
+		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && cli.IsFile(args[0]) {
+				return cli.Usage(cmd, "give the file as --config FILE; a node reads only one")
+			}
+			return cli.ExactArgs()(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.check {
+				return checkConfig(f, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			}
+			return runServer(cmd.Context(), f, cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL or JSON)")
+	cmd.Flags().BoolVar(&f.check, "check", false, "validate the configuration and the files, ports and directories it names, and exit")
+	cmd.Flags().BoolVar(&f.dev, "dev", false, "development node: loopback, plaintext, unsealed at once")
+	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "", "root token of a development node (default: a random one, printed)")
+	cmd.Flags().StringVar(&f.listen, "listen", "", "address of a development node (default 127.0.0.1:8200)")
+	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "data directory of a development node (default: a temporary one)")
+	acceptVaultFlags(cmd)
+	return cmd
+}
+
+// runServer runs a node until it stops.
+func runServer(ctx context.Context, f serverFlags, stdout, stderr io.Writer) error {
+	if err := f.validate(); err != nil {
+		return err
+	}
+	return server.Run(ctx, server.Options{
+		Load: func() (*config.Config, error) {
+			if f.dev {
+				return config.ForDev(f.listen, f.dataDir)
+			}
+			return config.Load(f.config)
+		},
+		DevRootToken: f.rootToken,
+		Version:      buildinfo.Version,
+		BuildDate:    buildinfo.Date(),
+		Log:          stderr,
+		Ready:        func(node server.Status) error { return printReady(f, node, stdout, stderr) },
+	})
+}
+
+// printReady prints the ready line, and for a development node the instructions for using it.
+func printReady(f serverFlags, node server.Status, stdout, stderr io.Writer) error {
+	_, err := fmt.Fprintf(stdout, "signet ready addr=%s sealed=%t\n", node.URL, node.Sealed)
+	if err != nil && !errors.Is(err, syscall.EPIPE) { // a closed stdout (EPIPE) is harmless, but other errors are fatal
+		return fmt.Errorf("could not print that the node is ready: %w", err)
+	}
+	if !f.dev {
+		return nil
+	}
+	var token string
+	if f.rootToken == "" && node.RootToken.Reveal() != "" {
+		// This is the only token the server ever prints. The user has no other way to get it.
+		token = "  export SIGNET_TOKEN=" + node.RootToken.Reveal() + "\n"
+	}
+	fmt.Fprintf(stderr, devInstructions, node.URL, token, node.AuditLog)
+	return nil
+}
+
+const devInstructions = `
+This is a development node: plaintext, unsealed, not for real keys.
+
+  export SIGNET_ADDR=%[1]s
+%[2]s  signet status
+
+console:   %[1]s/ui/
+audit log: %[3]s
+
+`
+
+// checkConfig implements signet server --check.
+func checkConfig(f serverFlags, stdout, stderr io.Writer) error {
+	if f.dev || f.config == "" {
+		return cli.UsageError("--check needs a configuration", "pass --config FILE")
+	}
+	if err := f.validate(); err != nil {
+		return err
+	}
+	warnings, err := config.Check(f.config)
+	for _, warning := range warnings {
+		fmt.Fprintf(stderr, "signet: warning: %s\n", cli.Printable(warning.Error()))
+	}
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(stdout, "%s: no mistakes\n", cli.Printable(savedtext.ExpandHome(f.config)))
+	return err
+}

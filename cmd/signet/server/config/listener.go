@@ -1,0 +1,139 @@
+//go:build linux || darwin
+
+package config
+
+import (
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/netip"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/signet-kms/signet/cmd/signet/server/certificate"
+)
+
+// Listener is the listener block.
+type Listener struct {
+	Kind           string `hcl:"kind,label"`
+	Address        string `hcl:"address,optional"`
+	ClusterAddress string `hcl:"cluster_address,optional"`
+	TLSCertFile    string `hcl:"tls_cert_file,optional"`
+	TLSKeyFile     string `hcl:"tls_key_file,optional"`
+	TLSDisable     bool   `hcl:"tls_disable,optional"`
+
+	MaxConnections int `hcl:"max_connections,optional"`
+	MaxPerSource   int `hcl:"max_connections_per_source,optional"` // connection limit per IPv4 address or IPv6 /64
+
+	Clients clientsConfig `hcl:",remain"`
+}
+
+const (
+	defaultListen = "127.0.0.1:8200"
+
+	// defaultConnections is the default limit on client connections. The limit keeps file descriptors
+	// available for the raft log and the audit log.
+	defaultConnections = 4096
+	minConnections     = 16
+	// spareFiles is the number of file descriptors kept for logs, the raft store and cluster
+	// peers.
+	spareFiles = 256
+)
+
+func (c *Config) checkListener() error {
+	l := c.Listener
+	var found []error
+	if len(c.Listeners) > 1 {
+		found = append(found, fieldErrorf("listener", "there is more than one; a node has one address"))
+	}
+	if l.Kind != "tcp" {
+		found = append(found, fieldErrorf("listener", "type %q is unknown; use tcp, on a loopback address for local clients", l.Kind))
+	}
+	_, port, err := net.SplitHostPort(l.Address)
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	switch {
+	case err != nil:
+		found = append(found, blockFieldErrorf("listener", l.Kind, "address", "%q is not host:port, such as 0.0.0.0:8200", l.Address))
+	case l.TLSDisable && !IsLoopback(l.Address):
+		found = append(found, fieldErrorf("tls_disable", "%s is not a loopback address, and tokens must not be sent unencrypted", l.Address))
+	case !l.TLSDisable && (l.TLSCertFile == "" || l.TLSKeyFile == ""):
+		found = append(found, fieldErrorf("listener", "tls_cert_file and tls_key_file are needed; tls_disable = true is only allowed on loopback"))
+	}
+	return errors.Join(append(found, l.checkConnections(), c.Listener.completeClients())...)
+}
+
+// IsLoopback reports whether the host of a host:port is a loopback address or "localhost".
+func IsLoopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return false
+	}
+	if host == "localhost" {
+		return true
+	}
+	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	return err == nil && addr.Unmap().IsLoopback()
+}
+
+// limitConnections fills in defaults for the connection limits that are not configured.
+func (l *Listener) limitConnections() {
+	if l.MaxConnections == 0 {
+		l.MaxConnections = max(defaultConnections, l.MaxPerSource)
+	}
+	if l.MaxPerSource == 0 {
+		l.MaxPerSource = l.MaxConnections / 2
+	}
+}
+
+func (l *Listener) checkConnections() error {
+	files := maxOpenFiles()
+	switch {
+	case l.MaxConnections < minConnections:
+		return fieldErrorf("max_connections", "want at least %d, not %d", minConnections, l.MaxConnections)
+	case l.MaxPerSource < 1 || l.MaxPerSource > l.MaxConnections:
+		return fieldErrorf("max_connections_per_source", "want 1 to %d, which is max_connections, not %d", l.MaxConnections, l.MaxPerSource)
+	case l.MaxConnections > defaultConnections && uint64(l.MaxConnections)+spareFiles > files:
+		return fieldErrorf("max_connections", "%d connections need %d open files, and this process may have %d: raise its limit (LimitNOFILE, ulimit -n)", l.MaxConnections, l.MaxConnections+spareFiles, files)
+	}
+	return nil
+}
+
+// maxOpenFiles returns the process's hard limit on open files.
+func maxOpenFiles() uint64 {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
+		return 1 << 62 // unknown, so assume there is no limit
+	}
+	return limit.Max
+}
+
+// loadTLS loads the certificate and the clients' CAs if TLS is enabled. It runs before the data directory is created, so
+// that a start with a bad certificate leaves nothing behind.
+func (c *Config) loadTLS() error {
+	if l := c.Listener; l.TLSDisable || l.TLSCertFile == "" || l.TLSKeyFile == "" { // checkListener refuses a missing file
+		return nil
+	}
+	if err := c.Listener.Clients.loadCAs(); err != nil {
+		return c.withLine(err)
+	}
+	var err error
+	c.Certificate, err = certificate.Load(c.Listener.TLSCertFile, c.Listener.TLSKeyFile)
+	return c.withLine(err)
+}
+
+// TLS returns the listener's TLS configuration, or nil if it serves plaintext. Call Prepare first.
+func (c *Config) TLS() *tls.Config {
+	if c.Listener.TLSDisable {
+		return nil
+	}
+	return &tls.Config{
+		GetCertificate: c.Certificate.Get,
+		MinVersion:     tls.VersionTLS12, // for old clients; Go prefers 1.3
+		NextProtos:     []string{"h2", "http/1.1"},
+		ClientAuth:     c.Listener.Clients.clientAuth(),
+		ClientCAs:      c.Listener.Clients.cas,
+	}
+}

@@ -1,0 +1,75 @@
+//go:build linux || darwin
+
+package config
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/kms/clock"
+)
+
+// Reload rereads the configuration file, and updates the log level and the TLS certificate. The two
+// updates are independent, so that an unrelated error in the file does not block a renewed
+// certificate.
+func (c *Config) Reload(logger hclog.Logger) {
+	fresh := &Config{file: c.file}
+	fileErr := fresh.read()
+	if level := hclog.LevelFromString(fresh.LogLevel); level != hclog.NoLevel && !fresh.incomplete {
+		logger.SetLevel(level)
+	}
+	if fileErr == nil && fresh.Listener.TLSDisable != c.Listener.TLSDisable {
+		fileErr = fresh.withLine(fieldErrorf("listener", "turning TLS on or off needs a restart"))
+	}
+	if fileErr != nil {
+		logger.Error("could not reload all of the configuration", "error", fileErr)
+	}
+	for _, warning := range fresh.warnings {
+		logger.Warn("check the configuration", "what", warning)
+	}
+	if fileErr == nil {
+		if names := c.needsRestart(fresh); names != nil {
+			logger.Warn("these changes need a restart, and are not in effect", "settings", strings.Join(names, ", "))
+		}
+	}
+	var err error
+	if c.Certificate != nil { // after a syntax error, the names of the files may be missing
+		err = c.Certificate.Replace(logger, fresh.Listener.TLSCertFile, fresh.Listener.TLSKeyFile, clock.Now())
+	}
+	if err != nil {
+		logger.Error("could not reload the certificate; the one in use stays", "error", fresh.withLine(err))
+	} else if fileErr == nil {
+		logger.Info("reloaded the certificate and the log level")
+	}
+}
+
+// needsRestart returns the settings that differ in fresh, other than those that a reload applies.
+func (c *Config) needsRestart(fresh *Config) (names []string) {
+	settings := func(c *Config) map[string]string {
+		all := map[string]string{}
+		for name, a := range attributesOf(c.body) {
+			all[name] = valueOf(a).GoString()
+		}
+		// These have an effect even without a field.
+		all["snapshots"] = fmt.Sprint(c.Snapshots != nil)
+		for _, s := range c.Audit.Sinks {
+			all["audit.sink"] += s.Kind + " "
+		}
+		for _, w := range c.Audit.Witnesses {
+			all["audit.witness"] += w.Name + " "
+		}
+		return all
+	}
+	running, wanted := settings(c), settings(fresh)
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(running)), slices.Collect(maps.Keys(wanted))) {
+		if running[name] != wanted[name] && !slices.Contains([]string{"log_level", "listener.tls_cert_file", "listener.tls_key_file"}, name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,49 @@
+//go:build linux || darwin
+
+package config
+
+import (
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+)
+
+// snapshotsConfig is the snapshots block, which schedules backups on the leader.
+type snapshotsConfig struct {
+	Directory string `hcl:"directory,optional"` // default: data_dir/snapshots
+	Every     string `hcl:"every,optional"`     // interval between backups; default: 24h
+	Keep      int    `hcl:"keep,optional"`      // number of backups to keep; default: 7
+
+	every time.Duration
+}
+
+func (c *Config) checkSnapshots() error {
+	s := c.Snapshots
+	if s == nil {
+		return nil
+	}
+	setDefault(&s.Directory, filepath.Join(c.DataDir, "snapshots"))
+	setDefault(&s.Every, "24h")
+	var found []error
+	var err error
+	if s.every, err = wire.ParseDuration(s.Every); err != nil || s.every < kms.MinBackupEvery {
+		found = append(found, fieldErrorf("every", "%q is not a duration of at least %s, such as 24h", s.Every, kms.MinBackupEvery))
+	}
+	if s.Keep == 0 {
+		s.Keep = 7
+	}
+	if s.Keep < 1 {
+		found = append(found, fieldErrorf("keep", "at least one snapshot is kept, not %d", s.Keep))
+	}
+	return errors.Join(found...)
+}
+
+func (c *Config) schedule() kms.BackupPlan {
+	if c.Snapshots == nil {
+		return kms.BackupPlan{}
+	}
+	return kms.BackupPlan{Dir: c.Snapshots.Directory, Every: c.Snapshots.every, Keep: c.Snapshots.Keep}
+}

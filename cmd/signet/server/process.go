@@ -1,0 +1,88 @@
+//go:build linux || darwin
+
+package server
+
+import (
+	"net"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/cmd/signet/server/config"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/rsaimpl"
+)
+
+// catchSignals keeps SIGHUP and SIGPIPE from killing the process, even during startup and shutdown.
+// systemd would not restart a service killed by either signal. The returned channel delivers
+// SIGHUP, and buffers a signal that arrives during startup.
+func catchSignals() <-chan os.Signal {
+	// Use Notify rather than Ignore. Child processes, such as the commands of exec seals, would
+	// inherit an ignored signal.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	return hangups
+}
+
+// reloadOnHangup rotates the audit log at each SIGHUP, and then reloads the configuration
+// file if there is one.
+func reloadOnHangup(hangups <-chan os.Signal, cfg *config.Config, logger hclog.Logger, service *kms.Service) (stop func()) {
+	done := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-hangups:
+			case <-done:
+				return
+			}
+			service.Sys.RotateAuditLogOnSignal()
+			if !cfg.Dev {
+				cfg.Reload(logger)
+			}
+		}
+	}()
+	return func() { close(done) }
+}
+
+// notifySystemd sends state to systemd, as in sd_notify(3). It does nothing unless NOTIFY_SOCKET is
+// set.
+func notifySystemd(logger hclog.Logger, state string) {
+	address := os.Getenv("NOTIFY_SOCKET") // a leading "@" means an abstract socket, which package net handles
+	if address == "" {
+		return
+	}
+	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: address, Net: "unixgram"})
+	if err == nil {
+		_, err = conn.Write([]byte(state))
+		_ = conn.Close()
+	}
+	if err != nil {
+		logger.Warn("could not notify the service manager", "state", state, "error", err)
+	}
+}
+
+// gcPercent is below Go's default of 100 because the whole state lives on the heap, and a large one
+// would need twice its size. A small heap is collected more often, but each collection is short.
+const gcPercent = 60
+
+// tuneGC sets the garbage collector's target unless GOGC does. GOMEMLIMIT applies in both cases.
+func tuneGC() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+}
+
+// logRSA loads libcrypto, so that no request waits for that, and logs which library does RSA. The
+// pure Go build has no choice, and logs nothing.
+func logRSA(logger hclog.Logger) {
+	switch description, fallback := rsaimpl.Describe(); {
+	case fallback:
+		logger.Warn("libcrypto is not used, so RSA private operations are slower", "rsa", description)
+	case description != "":
+		logger.Info("RSA private operations use the system's library", "rsa", description)
+	}
+}
