@@ -167,7 +167,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	p.visit("#/issuers")
 	p.Click("New profile…")
 	p.Click("More settings")
-	p.fill("Name", "api", "Further members of the header", `{"x": "y"}`, "Backdated by", "1m", "Type in the header", "at+jwt") // not the default here
+	p.fill("Name", "api", "Extra header fields", `{"x": "y"}`, "Backdated by", "1m", "Type in the header", "at+jwt") // not the default here
 	p.Click("jti")
 	create()
 	p.Click("Change the settings")
@@ -176,7 +176,7 @@ func TestFormsAndTheirFiles(t *testing.T) {
 
 	p.Click("New issuer…")
 	p.Click("More settings")
-	p.fill("Name", "acme", "Algorithm", "PS256", "Tolerated clock skew", "0", "URL", "nowhere")
+	p.fill("Name", "acme", "Algorithm", "PS256", "Leeway", "0", "URL", "nowhere")
 	p.Click("Create")
 	p.refusedAt("URL", "a URL")
 	p.fill("URL", "https://login.example")
@@ -225,13 +225,13 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	}
 
 	p.Click("Change the client shop")
-	p.fill("Proves itself with", "none", "Redirect URIs", "https://shop.example/cb")
+	p.fill("Authentication method", "none", "Redirect URIs", "https://shop.example/cb")
 	p.Click("For itself (client credentials)")
 	p.Click("For users who log in (authorization code)")
 	save()
 	p.Click("Change the settings")
 	p.Click("More settings")
-	p.fill("Rotate every", "", "Tolerated clock skew", "", "Verifiers cache the keys for", "1m30s")
+	p.fill("Rotate every", "", "Leeway", "", "JWKS max age", "1m30s")
 	save()
 	p.visit("#/issuers?key=release")
 	p.Click("Change…")

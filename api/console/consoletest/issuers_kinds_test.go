@@ -78,7 +78,7 @@ func TestOutboundIssuer(t *testing.T) {
 	p.Await("entra signs for a partner, with version 1", "outbound, its certificate expires soon", "The certificate of version 1 expires in 9 days", "FIRST")
 	p.showsMarkupAsText()
 	p.Click("assertion")
-	p.Await("Left out of tokens client_id kid", "Backdated by 1 minute", "Form of the scope A JSON list", `"note": "fixed"`)
+	p.Await("Left out of tokens client_id kid", "Backdated by 1 minute", "Scope format A JSON list", `"note": "fixed"`)
 	p.lacks("Key set", "jwks", "OAuth clients", "grants", "lead time", "Verifiers", "ID tokens")
 	first := n.Get("jwt/issuers/entra/versions/1", n.Root())
 	wantCopied(p, "Copy kid", "FIRST")

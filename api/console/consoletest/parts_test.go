@@ -10,7 +10,7 @@ func TestSharedParts(t *testing.T) {
 	t.Parallel()
 	p := open(t, apitest.New(t), "#/login")
 	p.Await("Your token")
-	p.Eval(`window.part = (name) => import(new URL("parts/" + name + ".js", document.querySelector("script").src)), true`)
+	p.importParts()
 
 	if got := p.Eval("part('api').then(({path}) => path`a/${'..'}/${'b/c?'}`)"); got != "a/%00/b%2Fc%3F" {
 		t.Errorf("a name can lead to another endpoint: %s", got)

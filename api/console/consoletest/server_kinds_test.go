@@ -80,7 +80,7 @@ func TestLoginsAndTheirTokens(t *testing.T) {
 
 	p.visit("#/issuers?issuer=acme")
 	p.Click("login")
-	p.Await("It makes ID tokens for logins with the scope openid", "Claims that stay with one login org")
+	p.Await("It makes ID tokens for logins with the scope openid", "Per-login claims org")
 	p.Click("phone")
 	p.Await("Its tokens are bound to its key")
 	p.Click("shop")

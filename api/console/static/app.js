@@ -11,6 +11,7 @@ import { finishSignOn, takeAnswer } from "./parts/signon.js";
 import { takeOver, useStored } from "./parts/storage.js";
 import { Text } from "./parts/text.js";
 import { relative } from "./parts/time.js";
+import { PageWarnings } from "./parts/warnings.js";
 import { Login } from "./screens/login.js";
 
 // Each module's default export is a component. It gets `params` (the fragment's), `node` (the result of
@@ -84,6 +85,7 @@ function App() {
 
   return html`
     <${Frame} section=${sealed ? "cluster" : screen} where=${html`<${Where} node=${node} />`} me=${html`<${Me} session=${session} onLogOut=${leave.run} />`}>
+      <${PageWarnings} session=${session} />
       ${session && leave.error && html`<p class="lead">You are still logged in.</p><${Problem} error=${leave.error} />`}
       ${!name && node.data?.why && html`<${Notice} tone="warn">This node does not serve: <${Text} value=${node.data.why} fold=${1000} /><//>`}
       ${!name && wasSealed.current && node.data && !node.data.reason && html`<${Notice} tone="good">This node is unsealed, and serves.<//>`}

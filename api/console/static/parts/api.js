@@ -3,12 +3,13 @@ import { useEffect, useRef, useState } from "./html.js";
 import { queryOf } from "./route.js";
 import { store, stored } from "./storage.js";
 import { now, setNodeTime } from "./time.js";
+import { warn } from "./warnings.js";
 
 /** A refusal or failure. `code` is one of docs/errors.md, or "unreachable" if no node answered. */
 export class ApiError extends Error {
   constructor(message, facts) {
     super(message);
-    Object.assign(this, facts); // status, code, requestID, path, method
+    Object.assign(this, facts); // status, code, field, requestID, path, method
   }
 }
 
@@ -19,12 +20,21 @@ export class ApiError extends Error {
 export const path = (parts, ...values) => String.raw(parts, ...values.map((value) =>
   [value].flat().map((segment) => /^\.*$/.test(segment) ? "%00" : encodeURIComponent(String(segment).toWellFormed())).join("/")));
 
+// The browser reads a header as Latin-1, and joins repeated ones with commas, so several warnings become one.
+function headerWarnings(response) {
+  const header = response.headers.get("X-Signet-Warning");
+  return header ? [new TextDecoder().decode(Uint8Array.from(header, (c) => c.charCodeAt(0)))] : [];
+}
+
 /**
  * Sends a request below /v1/ and returns the response's JSON, with its source in `text`. Method "LIST"
  * gives { keys: [] } for an empty list. Options: query, body (text is sent as it is), signal, and token,
  * which replaces the session; "" sends neither.
+ *
+ * The result's `warnings` include those in the header. A write's warnings also appear at the top of the page,
+ * unless the caller sets ownWarnings and shows them itself.
  */
-export async function request(method, path, { query = {}, body, signal, token } = {}) {
+export async function request(method, path, { query = {}, body, signal, token, ownWarnings } = {}) {
   const session = token === undefined ? stored("session")?.session : undefined;
   const headers = { "X-Vault-Request": "true", ...(token ? { "X-Vault-Token": token } : session && { "X-Signet-Session": session }) };
   if (body !== undefined) headers["Content-Type"] = "application/json";
@@ -45,12 +55,14 @@ export async function request(method, path, { query = {}, body, signal, token } 
   try {
     json = JSON.parse(text || "{}");
   } catch {} // a proxy's page
-  if (response.ok && json) return { ...json, text };
+  const warnings = [...json?.warnings ?? [], ...headerWarnings(response)];
+  if (warnings.length && !reads && !(ownWarnings && response.ok)) warn(warnings);
+  if (response.ok && json) return { ...json, text, warnings: warnings.length ? warnings : undefined };
   if (method === "LIST" && response.status === 404 && json?.errors?.length === 0) return { data: { keys: [] } };
   if (session && json?.code === "invalid_token" && stored("session")?.session === session) store("session", null);
   const unexpected = `unexpected response with status ${response.status}${response.ok || response.status >= 500 ? outcome : ""}`;
   const message = json?.errors?.join("; ") || (response.status === 404 ? "not found" : unexpected);
-  throw new ApiError(message, { status: response.status, code: json?.code, requestID: json?.request_id, method, path, json });
+  throw new ApiError(message, { status: response.status, code: json?.code, field: json?.field, requestID: json?.request_id, method, path, json });
 }
 
 export const get = async (path, query, signal) => (await request("GET", path, { query, signal })).data;

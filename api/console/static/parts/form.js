@@ -13,17 +13,13 @@ export const readExact = async (at, signal) => parse((await request("GET", at, {
 /** A refusal that the page makes itself. */
 const refusal = (field, message) => Object.assign(new Error(message), { field });
 
-/** Returns the name of the field that a refusal is about: the first that it quotes, or else the first that it mentions. */
-function blamed(error, fields) {
-  if (error?.field || ![400, 409, 422].includes(error?.status)) return error?.field;
-  const first = (pattern) => fields.map(({ name, called }) => [name, error.message.search(pattern(name.replace(/[_.]/g, "[_./ ]") + (called ? "|" + called : "")))])
-    .filter(([, at]) => at >= 0).sort((a, b) => a[1] - b[1])[0]?.[0];
-  return first((name) => new RegExp(`'(${name})'|"/(${name})["/]|\\b(${name}):`)) ?? first((name) => new RegExp(`\\b(${name})\\b`));
-}
+/** Returns the name of the form's field that an error is about. The server may name a part of that field. */
+const blamed = (error, fields) => fields.find(({ name }) =>
+  error?.code === "bad_path" ? name === "name" : `${error?.field}.`.startsWith(name + "."))?.name;
 
 /**
  * Lays what was typed over the stored settings, or over those of a new object. Returns the `settings`, the fields that apply
- * with their `content`, and a `fault` if a text cannot be read. A setting that nobody typed in stays exactly as it is.
+ * with their `content`, a `fault` if a text cannot be read, and the stored settings that nobody typed in, as `untouched`.
  */
 function combine({ kind, stored, typed, initial, context }, name) {
   const settings = { ...stored }, fields = [];
@@ -36,7 +32,7 @@ function combine({ kind, stored, typed, initial, context }, name) {
     }
     const start = stored ? stored[field.name] : initial?.[field.name] ?? (typeof field.initial === "function" ? field.initial(settings, name) : field.initial);
     const blank = typeOf(field).type && !field.options ? "" : field.default ?? zero;
-    const content = typed[field.name] ?? (start === undefined || start === null || isZero(start) && !field.default && !field.zeroCounts ? blank : type(start));
+    const content = typed[field.name] ?? (start === undefined || start === null || isZero(start) && !field.zeroCounts ? blank : type(start));
     fields.push({ ...field, content });
     if (stored && !(field.name in typed)) continue;
     try {
@@ -46,7 +42,8 @@ function combine({ kind, stored, typed, initial, context }, name) {
       fault ??= refusal(field.name, error.message);
     }
   }
-  return { settings: given(kind, settings), fields, fault };
+  const untouched = Object.fromEntries(Object.entries(settings).filter(([name]) => stored && !(name in typed)));
+  return { settings: given(kind, settings), fields, fault, untouched };
 }
 
 async function save(form, name) {
@@ -55,20 +52,20 @@ async function save(form, name) {
   // The same request creates and overwrites. And a replacement must keep what somebody has changed since the form opened.
   const current = await readExact(at).catch((error) => created && error.status === 404 ? undefined : Promise.reject(error));
   if (created && current) throw refusal("name", "this name is taken; choose another, or close this form and change what has it");
-  const { settings, fields, fault } = combine({ ...form, stored: current && kind.settings(current) }, name);
+  const { settings, fields, fault, untouched } = combine({ ...form, stored: current && kind.settings(current) }, name);
   if (fault) throw fault;
-  const body = created || kind.replaces ? settings
+  const body = created || kind.replaces ? { ...untouched, ...settings }
     : Object.fromEntries(fields.filter((field) => field.name in typed).map((field) => [field.name, settings[field.name] ?? field.default ?? typeOf(field).zero]));
   const [to, sent] = kind.write?.(at, body, { created, settings }) ?? [at, body];
-  return request("POST", to, { body: stringify(nested(sent)) });
+  return request("POST", to, { body: stringify(nested(sent)), ownWarnings: true });
 }
 
 function Control({ field, error, onChange }) {
   const { label, content, options, mono, type } = field, { rows = field.rows, how, type: text } = typeOf(field);
-  const reason = error?.message.replace(new RegExp(`^(profile: )?('?${field.name}'?|field "/${field.name}"):? `), ""); // its place names the field
-  const refused = error && html`<span class="refusal" role="alert"><${Text} value=${capital(reason).replace(/\.?$/, ".")} fold=${1000} /></span>`;
+  const refused = error && html`<span class="refusal" role="alert"><${Text} value=${capital(error.message).replace(/\.?$/, ".")} fold=${1000} /></span>`;
+  const hint = [field.hint, how].filter(Boolean).join(" ").split("`").map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
   if (type === "check") {
-    return html`<div data-refused=${error && "yes"}><${Checkbox} label=${label} value=${content} onChange=${onChange} /><p class="small muted">${refused}${field.hint}</p></div>`;
+    return html`<div data-refused=${error && "yes"}><${Checkbox} label=${label} value=${content} onChange=${onChange} /><p class="small muted">${refused}${hint}</p></div>`;
   }
   if (type === "checks") {
     return html`
@@ -76,14 +73,13 @@ function Control({ field, error, onChange }) {
         <legend>${label}</legend>
         ${options.map((option) => [option].flat()).map(([value, words = value]) => html`
           <${Checkbox} label=${words} value=${content.includes(value)} onChange=${(on) => onChange(on ? [...content, value] : content.filter((v) => v !== value))} />`)}
-        ${refused}
+        <p class="small muted">${refused}${hint}</p>
       </fieldset>`;
   }
-  const hint = [field.hint, how].filter(Boolean).join(" ");
   return html`
     <div data-refused=${error && "yes"}>
       <${Field} label=${label} value=${content} onChange=${onChange} options=${options} rows=${rows} mono=${mono} aria-invalid=${!!error}
-        placeholder=${options ? undefined : field.placeholder ?? (field.default && text(field.default))} hint=${(error || hint) && html`${refused}${hint}`} />
+        placeholder=${options ? undefined : field.placeholder ?? (field.default && text(field.default))} hint=${(error || field.hint || how) && html`${refused}${hint}`} />
     </div>`;
 }
 

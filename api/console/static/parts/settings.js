@@ -1,6 +1,7 @@
 // The settings of an object, by name: how each type is typed, sent, and said in words. A nested one has a name such as rotation.period.
 import { isObject, parse, stringify } from "../jose/json.js";
 import { CopyButton } from "./controls.js";
+import * as declared from "./declared.js";
 import { block } from "./hcl.js";
 import { html } from "./html.js";
 import { Text, capital } from "./text.js";
@@ -68,7 +69,7 @@ export const types = {
 types.allowed = { ...types.lines, say: (list) => list.length ? each(list) : "None" };
 
 export const typeOf = (field) => types[field?.type ?? "text"];
-const isGroup = (name) => name === "rotation" || name === "claims";
+const isGroup = (name) => Object.values(declared).flatMap(Object.keys).some((setting) => setting.startsWith(name + "."));
 
 export const flat = (object) => Object.fromEntries(Object.entries(object).flatMap(([name, value]) =>
   isGroup(name) && isObject(value) ? Object.entries(value).map(([inner, is]) => [`${name}.${inner}`, is]) : [[name, value]]));
@@ -89,7 +90,8 @@ function entriesOf({ fields }, settings) {
 }
 
 // A zero counts where leaving it out would mean something else.
-const counts = (value, field, settings) => value !== undefined && value !== null && (!isZero(value) || !!field?.default || !!field?.zeroCounts?.(settings));
+const counts = (value, field, settings) => value !== undefined && value !== null
+  && (!isZero(value) || field?.zeroCounts === true || !!field?.zeroCounts?.(settings));
 
 /** Returns the settings that describe an object, without the zeros that mean nothing. */
 export const given = (kind, settings) => Object.fromEntries(entriesOf(kind, settings).filter(([, value, field]) => counts(value, field, settings)));

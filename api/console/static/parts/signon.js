@@ -15,7 +15,8 @@ function refused(error) {
 /** Sends this tab to the provider of the auth method at `mount`. */
 export async function beginSignOn(mount, role) {
   const at = path`auth/${mount.split("/")}/oidc`, nonce = crypto.randomUUID(), uri = new URL(`vault/${at}/callback`, location).href;
-  const { data, warnings, request_id } = await request("POST", at + "/auth_url", { body: { role, redirect_uri: uri, client_nonce: nonce }, token: "" }).catch(refused);
+  const body = { role, redirect_uri: uri, client_nonce: nonce };
+  const { data, warnings, request_id } = await request("POST", at + "/auth_url", { body, token: "", ownWarnings: true }).catch(refused);
   if (!data.auth_url) { // Vault's way to refuse
     const error = new Error(warnings?.join("; ") || "the login could not begin");
     if (!error.message.includes("allowed_redirect_uris")) refused(Object.assign(error, { code: "invalid_credentials", requestID: request_id }));

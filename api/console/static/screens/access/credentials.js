@@ -4,8 +4,9 @@ import { get, request, useLoad } from "../../parts/api.js";
 import { Button, Dialog, Notice } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { Copyable } from "../../parts/settings.js";
-import { Text, count } from "../../parts/text.js";
+import { count } from "../../parts/text.js";
 import { duration } from "../../parts/time.js";
+import { WarningLines } from "../../parts/warnings.js";
 import { code } from "./shared.js";
 
 /** `at` is the role's path. A secret id is only in this component's state, until its dialog closes. */
@@ -25,7 +26,7 @@ export function Credentials({ at, mount, name, role, lacks, children }) {
     <${Problem} error=${id.error} />
     ${state === "asking" && html`
       <${ActionDialog} title="Create a secret id?" confirm="Create" command=${command`signet approle secret-id create ${name} --mount ${mount}`}
-        act=${() => request("POST", at + "/secret-id", { body: {} })} onDone=${setState} onClose=${close}>
+        act=${() => request("POST", at + "/secret-id", { body: {}, ownWarnings: true })} onDone=${setState} onClose=${close}>
         <p>Whoever has it and the role id can log in as ${code(name)}, ${uses ? count(uses, "time") : "any number of times"}, ${ttl ? `for ${duration(ttl)}` : "until it is destroyed"}.</p>
       <//>`}
     ${secret_id && html`
@@ -34,7 +35,7 @@ export function Credentials({ at, mount, name, role, lacks, children }) {
         ${roleID}
         <${Copyable} title="Secret id" text=${secret_id} />
         <p class="small muted">To destroy it, you need its accessor, which is no secret: ${code(secret_id_accessor)}</p>
-        ${state.warnings?.map((text) => html`<p>Warning: <${Text} value=${text} fold=${2000} /></p>`)}
+        <${WarningLines} texts=${state.warnings} />
         <p><${Button} kind="primary" onClick=${close}>Done<//></p>
       <//>`}`;
 }

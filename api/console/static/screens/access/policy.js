@@ -60,7 +60,7 @@ function Save({ name, draft, onDone, onClose }) {
   const [agreed, setAgreed] = useState(true);
   const act = async () => {
     const current = await read(name);
-    if (current === base) return request("POST", path`sys/policies/acl/${name}`, { body: { policy: draft.text } });
+    if (current === base) return request("POST", path`sys/policies/acl/${name}`, { body: { policy: draft.text }, ownWarnings: true });
     setBase(current), setAgreed(false);
     throw new Error("nothing was saved, because somebody changed this policy meanwhile. The lines above now compare your draft with their version");
   };
@@ -82,7 +82,7 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
   const setDraft = (next, state) => (drafts.set(name, next), setState({ ...state }));
   const refocus = () => setTimeout(() => (box.current?.querySelector("textarea") ?? box.current)?.focus()); // the pressed button is gone
   const body = { policy: draft?.tried, ...check && { ...check, draft_of: name } };
-  const trial = useLoad(body.policy && ((signal) => request("POST", "sys/policies/check", { body, signal })), [body], { once: true });
+  const trial = useLoad(body.policy && ((signal) => request("POST", "sys/policies/check", { body, signal, ownWarnings: true })), [body], { once: true });
   const begin = (added) => {
     const text = added ? `${stored.data.trimEnd()}\n${added}`.trimStart() : stored.data;
     setDraft({ base: stored.data, text, tried: added && text }), refocus();

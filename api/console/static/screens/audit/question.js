@@ -175,7 +175,7 @@ export function Search({ q, ask, lacks, unfolded, onUnfold }) {
 
 async function hashesOf(key, claim, value) {
   const input = btoa(Array.from(new TextEncoder().encode(value), (byte) => String.fromCharCode(byte)).join(""));
-  const { data, warnings } = await request("POST", "sys/audit-hash", { body: { key, claim, input } });
+  const { data, warnings } = await request("POST", "sys/audit-hash", { body: { key, claim, input }, ownWarnings: true });
   if (data.incomplete) throw new Error(warnings.at(-1)); // the hashes would miss records
   return data.hashes.join(",");
 }

@@ -12,7 +12,7 @@ const lineIn = (receipt) => new TextDecoder().decode(Uint8Array.from(atob(/^extr
 function Receipt({ record: { node, seq, line }, onContradicted, onClose }) {
   const name = `receipt-${node}-${seq}.txt`;
   const save = async (signal) => {
-    const { data, warnings = [] } = await request("POST", logPaths.receipt, { body: { node, seq }, signal }).catch((error) => {
+    const { data, warnings = [] } = await request("POST", logPaths.receipt, { body: { node, seq }, signal, ownWarnings: true }).catch((error) => {
       if (error.code === "audit_contradicted") onContradicted();
       throw error;
     });

@@ -26,7 +26,7 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
   const take = () => (setText(""), shareIn(text));
   const submit = useAction(async (_, onlyCheck) => {
     const key = take();
-    if (onlyCheck) return send("sys/verify-share", { key });
+    if (onlyCheck) return request("POST", "sys/verify-share", { body: { key }, token: "", ownWarnings: true });
     await send("sys/unseal", { key }).finally(reload); // without a leader, the last share unseals and still fails
   });
   const reset = () => send("sys/unseal", { reset: true, nonce, key: text ? take() : undefined })

@@ -117,7 +117,7 @@ function Compromise({ issuer, at, change }) {
   const [kid, setKID] = useState(signerOf(issuer)?.kid);
   const [reason, setReason] = useState("");
   const [typed, setTyped] = useState("");
-  const { data, error } = useLoad((signal) => request("POST", at, { body: { kid, dry_run: true }, signal }), [kid, issuer.revision], { once: true });
+  const { data, error } = useLoad((signal) => request("POST", at, { body: { kid, dry_run: true }, signal, ownWarnings: true }), [kid, issuer.revision], { once: true });
   const choices = issuer.versions.filter((v) => v.kid === kid || !["compromised", "destroyed"].includes(v.state)).reverse();
   const version = choices.find((v) => v.kid === kid)?.version;
   return html`

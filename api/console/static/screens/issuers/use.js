@@ -35,7 +35,7 @@ export function Use({ info: key, mount, lacks }) {
   if (key.derived) body.context = base64(utf8(form.context));
   const question = JSON.stringify([verb, body]);
   const action = useAction(async () => {
-    const answer = await request("POST", at, { body }).catch((error) => ({ error }));
+    const answer = await request("POST", at, { body, ownWarnings: true }).catch((error) => ({ error }));
     if (gives && answer.data) setForm((old) => ({ ...old, [gives]: answer.data[gives] }));
     return { ...answer, question };
   });

@@ -3,7 +3,7 @@ import { Action, ActionDialog } from "../../parts/actions.js";
 import { request } from "../../parts/api.js";
 import { Box, Button, Field, Notice, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
-import { Text } from "../../parts/text.js";
+import { WarningLines } from "../../parts/warnings.js";
 
 const tones = { pending: "accent", active: "good", suspended: "warn", compromised: "bad" };
 export const State = ({ version, state, limit }) => html`<${Tag} tone=${limit ? "warn" : tones[state]}>${version && `v${version} `}${limit || state}<//>`;
@@ -16,13 +16,13 @@ export function useChange(reload) {
   const [open, setOpen] = useState();
   const [result, setResult] = useState();
   const dialog = (at, body, done) => ({
-    act: () => request("POST", at, { body }),
+    act: () => request("POST", at, { body, ownWarnings: true }),
     onDone: ({ warnings }) => (setOpen(), setResult({ done, warnings }), reload()),
     onClose: () => setOpen(),
   });
   const notice = result && html`
     <${Notice} tone=${result.warnings ? "warn" : ""}>
-      ${result.done}${result.warnings?.map((text) => html`<p>Warning: <${Text} value=${text} fold=${2000} /></p>`)}
+      ${result.done}<${WarningLines} texts=${result.warnings} />
     <//>`;
   return { open, setOpen, dialog, notice, forget: () => setResult() };
 }

@@ -56,7 +56,7 @@ export function Revoke({ verified, lacks, onRevoked, ...about }) {
     <//>
     ${dialog && html`
       <${ActionDialog} title="Revoke" confirm="Revoke" danger command=${target.line} onDone=${done} onClose=${() => setDialog()}
-        act=${() => request("POST", path`jwt/revoke/${issuer}`, { body: target.body })}>
+        act=${() => request("POST", path`jwt/revoke/${issuer}`, { body: target.body, ownWarnings: true })}>
         <${Segments} label="What to revoke" options=${Object.fromEntries(choices.map((c) => [c, c]))} value=${dialog.choice}
           onChange=${(choice) => setDialog({ ...dialog, choice })} />
         <p>${target.login ? html`The login with the sid <b><${Text} value=${target.body.sid} /></b> at <b><${Text} value=${target.body.client_id} /></b> ${loginEnds}`
