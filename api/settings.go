@@ -3,43 +3,24 @@ package api
 import (
 	"reflect"
 	"strings"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/jwt"
-	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
-// defaultsOf returns the default settings for a request, as a struct of the request's type. Fields
-// whose default is zero are left unset. It returns nil for requests that do not change settings.
-func defaultsOf(in any) any {
+// changesSettings reports whether a request updates settings in place, so that "" resets one of them.
+func changesSettings(in any) bool {
 	switch in.(type) {
-	case *wire.TokenRoleRequest:
-		return wire.TokenRoleRequest{Renewable: wire.BoolOf(true)}
-	case *wire.AppRoleRequest:
-		return wire.AppRoleRequest{BindSecretID: wire.BoolOf(true)}
-	case *wire.ApplicationRequest:
-		return wire.ApplicationRequest{}
-	case *wire.KeyConfigRequest:
-		return wire.KeyConfigRequest{}
-	case *wire.KeysConfigRequest:
-		return wire.KeysConfigRequest{DisableUpsert: wire.BoolOf(true), DeletionGracePeriod: wire.DurationOf(transit.DefaultGrace)}
-	case *wire.IssuerRequest:
-		return wire.IssuerRequest{JWKSMaxAge: wire.DurationOf(jwt.DefaultMaxAge), Leeway: wire.DurationOf(jwt.DefaultLeeway)}
-	case *wire.IssuerRotation:
-		return wire.IssuerRotation{LeadTime: wire.DurationOf(jwt.DefaultLead)}
-	case *wire.RotationRequest:
-		return wire.RotationRequest{Enabled: wire.BoolOf(true), MaxOperations: wire.IntOf(1 << 32), Interval: wire.DurationOf(90 * 24 * time.Hour)}
-	case *wire.AutopilotConfigRequest:
-		return wire.AutopilotConfigRequest{
-			DeadServerLastContactThreshold: wire.DurationOf(24 * time.Hour), LastContactThreshold: wire.DurationOf(10 * time.Second),
-			MaxTrailingLogs: wire.IntOf(1000), ServerStabilizationTime: wire.DurationOf(2 * time.Second),
-		}
+	case *wire.TokenRoleRequest, *wire.AppRoleRequest, *wire.ApplicationRequest, *wire.KeyConfigRequest,
+		*wire.KeysConfigRequest, *wire.IssuerRequest, *wire.IssuerRotation, *wire.RotationRequest,
+		*wire.AutopilotConfigRequest:
+		return true
 	}
-	return nil
+	return false
 }
 
 // resetEmptySettings gives a setting in the decoded request its default value if the body sets it
@@ -48,25 +29,23 @@ func defaultsOf(in any) any {
 // This is a separate step because the decoder treats "" as absent. A null does not reset a setting,
 // because clients send null for fields that they leave unset.
 func resetEmptySettings(body []byte, in any) {
-	defaults := reflect.ValueOf(defaultsOf(in))
-	if !defaults.IsValid() { // this type of request has no settings
+	if !changesSettings(in) {
 		return
 	}
 	var members map[string]jsontext.Value
 	if json.Unmarshal(body, &members, lenientJSON) != nil { // body is not an object, or is absent
 		return
 	}
-	settings := reflect.ValueOf(in).Elem()
-	for i := range settings.NumField() {
-		name, _, _ := strings.Cut(settings.Type().Field(i).Tag.Get("json"), ",")
-		if rotation, nested := settings.Field(i).Addr().Interface().(*wire.IssuerRotation); nested {
-			resetEmptySettings(members[name], rotation)
+	request := reflect.ValueOf(in).Elem()
+	for _, f := range settings.Of(request.Type()) {
+		field := request.FieldByIndex(f.Index)
+		if rotation, nested := field.Addr().Interface().(*wire.IssuerRotation); nested {
+			resetEmptySettings(members[f.Name], rotation)
 		}
-		written := string(members[name])
-		if written != `""` || hasLegacyValue(members, name) {
+		if string(members[f.Name]) != `""` || hasLegacyValue(members, f.Name) {
 			continue
 		}
-		switch setting := settings.Field(i).Addr().Interface().(type) {
+		switch setting := field.Addr().Interface().(type) {
 		case *wire.Int:
 			*setting = wire.IntOf(0)
 		case *wire.Bool:
@@ -75,9 +54,13 @@ func resetEmptySettings(body []byte, in any) {
 			*setting = wire.StringList{}
 		case *wire.Duration:
 			*setting = wire.DurationOf(0)
+		default:
+			continue // a string keeps its "", which the service interprets
 		}
-		if value := defaults.Field(i); !value.IsZero() {
-			settings.Field(i).Set(value)
+		if f.Default != "" {
+			field.Set(reflect.ValueOf(f.DefaultValue()))
+		} else if rotation, ok := in.(*wire.IssuerRotation); ok && f.Name == "lead_time" {
+			rotation.LeadTime = wire.DurationOf(jwt.DefaultLead) // it depends on jwks_max_age, so it has no tag
 		}
 	}
 }

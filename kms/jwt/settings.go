@@ -23,12 +23,6 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-// Default settings of an issuer.
-const (
-	DefaultMaxAge = 5 * time.Minute
-	DefaultLeeway = 30 * time.Second
-)
-
 // DefaultLead is a special value that selects the default lead time: twice the JWKS max age.
 // The lead time is how long a new key version is published before it starts signing.
 const DefaultLead time.Duration = math.MinInt64
