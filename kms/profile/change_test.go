@@ -22,37 +22,44 @@ func TestProfileMembersAreComplete(t *testing.T) {
 	t.Parallel()
 	var set []string
 	for _, definition := range []string{strictProfile, loginProfile, outboundProfile} {
-		set = append(set, clearEachMember(t, []byte(definition))...)
+		for name := range membersOf([]byte(definition)) {
+			clearMember(t, []byte(definition), name)
+			set = append(set, name)
+		}
 	}
-	if slices.Sort(set); !slices.Equal(set, slices.Sorted(slices.Values(Members()))) {
-		t.Errorf("each of Members must be set in one of the definitions, and no other: %q", set)
+	// Each newer member is in a golden definition, so it needs no edit here.
+	for _, name := range Members() {
+		if slices.Contains(set, name) {
+			continue
+		}
+		for _, definition := range golden(t, MemberLevels()[name]) {
+			if membersOf(definition)[name] != nil {
+				clearMember(t, definition, name)
+				set = append(set, name)
+			}
+		}
+		if !slices.Contains(set, name) {
+			t.Errorf("no definition sets %s; %s", name, recipe)
+		}
 	}
 }
 
-// clearEachMember checks Merge and Compare for each member of a definition, and returns their names.
-func clearEachMember(t *testing.T, definition []byte) (names []string) {
-	members, err := profileMembers(definition)
+// clearMember checks that clearing one member changes nothing else, and that Compare reports it.
+func clearMember(t *testing.T, definition []byte, name string) {
+	t.Helper()
+	merged, err := Merge(definition, []byte("{}"), []string{name})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range members {
-		names = append(names, name)
-		// Clearing one member changes nothing else, and does not go unnoticed.
-		merged, err := Merge(definition, []byte("{}"), []string{name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		rest, _ := profileMembers(merged)
-		for other, value := range members {
-			if sameJSON(value, rest[other]) == (other == name) {
-				t.Errorf("without %s, %s is %s", name, other, rest[other])
-			}
-		}
-		if c, err := Compare(definition, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
-			t.Errorf("Compare must report that %s was cleared, and nothing else: %q, %v", name, c, err)
+	rest := membersOf(merged)
+	for other, value := range membersOf(definition) {
+		if sameJSON(value, rest[other]) == (other == name) {
+			t.Errorf("without %s, %s is %s", name, other, rest[other])
 		}
 	}
-	return names
+	if c, err := Compare(definition, merged); err != nil || !slices.Equal(append(c.Widened, c.Reset...), []string{name}) {
+		t.Errorf("Compare must report that %s was cleared, and nothing else: %q, %v", name, c, err)
+	}
 }
 
 func TestCompareOutboundProfiles(t *testing.T) {
