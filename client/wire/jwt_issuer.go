@@ -29,7 +29,7 @@ type IssuerRequest struct {
 	Rotation IssuerRotation `json:"rotation,omitzero"`
 	// Allow the issuer to be deleted.
 	DeletionAllowed Bool `json:"deletion_allowed,omitzero" widens:"on"`
-	// The URL of your login page, which the issuer's metadata lists for OAuth clients. An empty string removes it.
+	// The URL of your login page, which the issuer's metadata lists for OAuth clients; an empty string removes it.
 	AuthorizationEndpoint String `json:"authorization_endpoint,omitzero"`
 	// An existing key for a new issuer. If you omit it, Signet generates a key.
 	Import *IssuerImport `json:"import,omitzero"`
@@ -63,8 +63,8 @@ type IssuerRotation struct {
 	// The time between automatic rotations, such as `30d`, or 0 for never. It must be at least `lead_time` plus
 	// `jwks_max_age`, and at most 10 years.
 	Period Duration `json:"period,omitzero" widens:"up unset=any"`
-	// How long a new key version is published before it signs. The default and minimum is twice `jwks_max_age`, and
-	// the maximum is 90 days.
+	// How long a new key version is published before it signs, by default twice `jwks_max_age`. That is also the
+	// minimum, and the maximum is 90 days.
 	LeadTime Duration `json:"lead_time,omitzero" widens:"never"`
 }
 

@@ -33,11 +33,15 @@ type Setting struct {
 	Commas bool        // the flag is repeatable, and its values may contain commas
 	Whole  bool        // with Commas: a value is never split
 	File   bool        // the flag names a file, or - for stdin; the table only says whether the field is set
+	// KeepEmpty, with Commas, sends an empty value for the server to reject. Otherwise an empty value clears the list.
+	KeepEmpty bool
 	// Read turns the text of the flag into a value that has the field's JSON.
 	Read func(context.Context, FlagInput) (any, error)
 
 	// Label names the row in piped output, and defaults to Name. At a terminal, a row is named after its flag.
 	Label string
+	// Text, if it isn't empty, is the cell in place of the formatted value.
+	Text string
 	// Zero is the cell for an unset value. Without Zero or Label, the table leaves the row out.
 	Zero string
 	// Piped replaces the row in piped output, and also at a terminal if there is no flag. It may return nil.

@@ -3,9 +3,11 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -57,7 +59,7 @@ func (s Setting) addFlag(cmd *cobra.Command) func() any {
 			Whole(cmd, s.Flag)
 		}
 		value = func() any {
-			return slices.DeleteFunc(slices.Clone(*items), func(item string) bool { return item == "" })
+			return slices.DeleteFunc(slices.Clone(*items), func(item string) bool { return item == "" && !s.KeepEmpty })
 		}
 	case s.Read != nil:
 		f.String(s.Flag, "", s.help(false))
@@ -100,7 +102,7 @@ func (s Setting) help(repeatable bool) string {
 	text, note := s.Help, ""
 	if text == "" {
 		text, _, _ = strings.Cut(strings.ReplaceAll(s.field.Description(), "`", "")+" ", ". ")
-		if len(text) > 1 && strings.ToUpper(text[:2]) != text[:2] && !strings.HasPrefix(text, "Signet") { // URL keeps its case too
+		if len(text) > 1 && !unicode.IsUpper(rune(text[1])) && !strings.HasPrefix(text, "Signet") { // URL keeps its case too
 			text = strings.ToLower(text[:1]) + text[1:]
 		}
 		if s.field.Enum != nil && !slices.ContainsFunc(s.field.Enum, func(value string) bool { return wordIndex(text, value) >= 0 }) {
@@ -136,6 +138,14 @@ func wordIndex(text, word string) int {
 // Request returns the settings in the command's --file, if one is given, with those of its flags on top. read and
 // ignored are as in [ReadDocument].
 func (s *SettingFlags[Request, Data]) Request(ctx context.Context, read func() (Data, error), ignored ...string) (req Request, err error) {
+	if req, err = s.ReadFile(read, ignored...); err == nil {
+		err = s.Apply(ctx, &req)
+	}
+	return req, err
+}
+
+// ReadFile is like Request, but ignores the other flags.
+func (s *SettingFlags[Request, Data]) ReadFile(read func() (Data, error), ignored ...string) (req Request, err error) {
 	var stdin []string
 	for _, setting := range append([]Setting{{Flag: "file", File: true}}, s.all...) {
 		if f := s.cmd.Flag(setting.Flag); setting.File && f != nil && slices.Contains([]string{"-", "[-]"}, f.Value.String()) {
@@ -147,17 +157,21 @@ func (s *SettingFlags[Request, Data]) Request(ctx context.Context, read func() (
 	}
 	if file := s.cmd.Flag("file"); file != nil && file.Changed {
 		hint := "see one with: " + s.cmd.Parent().CommandPath() + " read" + arguments(s.cmd) + " -o json"
-		if req, err = ReadDocument[Request](s.c, file.Value.String(), hint, read, ignored...); err != nil {
-			return req, err
-		}
+		return ReadDocument[Request](s.c, file.Value.String(), hint, read, ignored...)
 	}
-	err = s.Apply(ctx, &req)
-	return req, err
+	return req, nil
+}
+
+// Given returns the names of the flags that the user gave, among the settings' flags and the others named.
+func (s *SettingFlags[Request, Data]) Given(others ...string) []string {
+	names := append(slices.Sorted(maps.Keys(s.values)), others...)
+	return slices.DeleteFunc(names, func(name string) bool { return !s.cmd.Flags().Changed(name) })
 }
 
 // arguments returns the placeholders that follow a command's name in its usage line, each after a space.
 func arguments(cmd *cobra.Command) string {
 	names, _, _ := strings.Cut(strings.TrimPrefix(cmd.Use, cmd.Name()), " -")
+	names, _, _ = strings.Cut(names, " [")
 	return names
 }
 

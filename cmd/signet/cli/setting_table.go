@@ -20,7 +20,7 @@ func SettingRows[Request, Data any](c *Env, data Data, overlay []Setting) []Row 
 
 func settingRows(all []Setting, fields Fields, terminal bool) (rows []Row) {
 	for _, s := range all {
-		text := cmp.Or(s.cell(fields.Get(s.Name)), s.Zero)
+		text := cmp.Or(s.Text, s.cell(fields.Get(s.Name)), s.Zero)
 		switch {
 		case terminal && s.Flag != None:
 			if text != "" || s.Label != "" && s.Label != None {

@@ -38,35 +38,23 @@ accepts that whoever steals its tokens can use them.`,
     --redirect-uri https://shop.example/cb --auth-method none --dpop
   signet client read acme shop -o json | signet client write acme shop -f - --profile access,stock`,
 	}
-	var req wire.OAuthClient
-	f := cmd.Flags()
-	f.StringSliceVar(&req.Profiles, "profile", nil, "`profile` of the client's access tokens (required, repeatable)")
-	f.StringSliceVar(&req.GrantTypes, "grant-type", nil, "allowed grant `type`: authorization_code (default), refresh_token or client_credentials (repeatable)")
-	f.StringArrayVar(&req.RedirectURIs, "redirect-uri", nil, "`URI` that a code may be sent to; required for authorization_code (repeatable)")
-	f.Var(cli.ChoiceFlag{To: &req.AuthMethod, Choices: []string{wire.AuthSecretBasic, wire.AuthSecretPost, wire.AuthNone}},
-		"auth-method", "client_secret_basic (default), client_secret_post or none")
-	f.StringVar(&req.AppRole, "approle", "", "`role` whose secret ids are the client's secrets (default: NAME)")
-	bound := f.Bool("dpop", false, "bind the client's tokens to its key (RFC 9449)")
-	unbound := f.Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; --auth-method none needs this or --dpop")
-	file := addFileFlag(cmd, "client")
+	flags := cli.AddSettings[wire.OAuthClient, wire.OAuthClientData](c, cmd, clientOverlay(wire.OAuthClientData{})).AddFile("client")
+	unbound := cmd.Flags().Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; --auth-method none needs this or --dpop")
 	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
-		req.Profiles, req.GrantTypes = splitWords(req.Profiles), splitWords(req.GrantTypes)
-		if *bound && *unbound {
+		var given wire.OAuthClient
+		if err := flags.Apply(ctx, &given); err != nil {
+			return err
+		}
+		given.Profiles, given.GrantTypes = splitWords(given.Profiles), splitWords(given.GrantTypes)
+		if given.DPoPBound.Value && *unbound {
 			return cli.Usage(cmd, "--dpop and --allow-unbound-tokens contradict each other")
 		}
-		cli.SetIfChanged(f.Changed("dpop") || *unbound, &req.DPoPBound, wire.BoolOf(*bound))
-		if cmd.Flags().Changed("file") {
-			saved, err := cli.ReadDocument[wire.OAuthClient](c, *file, "see one with: signet client read ISSUER NAME -o json",
-				func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
-			if err != nil {
-				return err
-			}
-			*unbound = *unbound || saved.AuthMethod == wire.AuthNone && saved.DPoPBound == wire.BoolOf(false)
-			if err := cli.Overlay(&saved, req); err != nil {
-				return err
-			}
-			req = saved
+		cli.SetIfChanged(*unbound, &given.DPoPBound, wire.BoolOf(false))
+		req, err := flags.ReadFile(func() (wire.OAuthClientData, error) { return j.ReadClient(ctx, args[0], args[1]) })
+		*unbound = *unbound || req.AuthMethod == wire.AuthNone && req.DPoPBound == wire.BoolOf(false)
+		if err := cmp.Or(err, cli.Overlay(&req, given)); err != nil {
+			return err
 		}
 		switch {
 		case len(req.Profiles) == 0:
@@ -83,7 +71,7 @@ accepts that whoever steals its tokens can use them.`,
 		if err != nil {
 			return err
 		}
-		return c.Print(out, clientTable(out))
+		return c.Print(out, clientTable(c, out))
 	})
 }
 
@@ -94,7 +82,7 @@ func newClientReadCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(out, clientTable(out))
+		return c.Print(out, clientTable(c, out))
 	})
 }
 
@@ -125,10 +113,22 @@ signet jwt revoke ISSUER --client-id NAME`,
 	})
 }
 
-func clientTable(d wire.OAuthClientData) func(io.Writer) error {
-	return cli.Columns(
-		cli.Row{"name", d.Name}, cli.Row{"issuer", d.Issuer}, cli.Row{"grant types", d.GrantTypes}, cli.Row{"profiles", d.Profiles},
-		cli.Row{"redirect uris", d.RedirectURIs}, cli.Row{"auth method", d.AuthMethod}, cli.Row{"approle", cmp.Or(d.AppRole, "none")},
-		cli.Row{"dpop", d.DPoPBound.Value}, cli.Row{"created", d.CreationTime}, cli.Row{"updated", d.UpdateTime},
-	)
+// clientOverlay adjusts the flags of a client, and the rows that show d. A new setting needs no entry.
+func clientOverlay(d wire.OAuthClientData) []cli.Setting {
+	methods := cli.ChoiceFlag{To: new(string), Choices: []string{wire.AuthSecretBasic, wire.AuthSecretPost, wire.AuthNone}}
+	return []cli.Setting{
+		{Name: "name"}, {Name: "issuer"},
+		{Name: "grant_types", Flag: "grant-type", Arg: "type", Label: "grant types"},
+		{Name: "profiles", Flag: "profile", Arg: "profile"},
+		{Name: "redirect_uris", Flag: "redirect-uri", Arg: "URI", Commas: true, KeepEmpty: true, Label: "redirect uris"},
+		{Name: "token_endpoint_auth_method", Flag: "auth-method", Value: methods, Label: "auth method"},
+		{Name: "approle", Arg: "role", Zero: "none"},
+		{Name: "dpop_bound_access_tokens", Flag: "dpop", Label: "dpop", Zero: "no"},
+		{Name: "creation_time", Piped: row("created", d.CreationTime)},
+		{Name: "update_time", Piped: row("updated", d.UpdateTime)},
+	}
+}
+
+func clientTable(c *cli.Env, d wire.OAuthClientData) func(io.Writer) error {
+	return cli.Columns(cli.SettingRows[wire.OAuthClient](c, d, clientOverlay(d))...)
 }

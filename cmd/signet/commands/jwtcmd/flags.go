@@ -37,7 +37,12 @@ func splitWords(list []string) (words []string) {
 // nextURI matches the start of a second URI in a value, also of an app's, such as com.example:/cb.
 var nextURI = regexp.MustCompile(`[,\s][A-Za-z][A-Za-z0-9+.-]*:/`)
 
-// addFileFlag adds -f to the command that writes an object of this kind.
-func addFileFlag(cmd *cobra.Command, kind string) *string {
-	return cmd.Flags().StringP("file", "f", "", "JSON `file` with the settings, as signet "+kind+" read -o json prints them; - is stdin; flags override it")
+// row returns a Piped function for a row that the table leaves out if cell is "".
+func row(label string, cell any) func(cli.Fields) cli.Row {
+	return func(cli.Fields) cli.Row {
+		if cell == "" {
+			return nil
+		}
+		return cli.Row{label, cell}
+	}
 }

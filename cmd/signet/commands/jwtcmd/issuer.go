@@ -1,10 +1,10 @@
 package jwtcmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 // NewIssuerCommand returns "signet issuer".
@@ -43,39 +44,25 @@ func onIssuer(c *cli.Env, cmd *cobra.Command, do func(ctx context.Context, j cli
 		if err != nil {
 			return err
 		}
-		return c.Print(issuer, issuerTable(issuer))
+		return c.Print(issuer, issuerTable(c, issuer))
 	})
 }
 
-// addIssuerFlags adds the flags shared by issuer create and issuer config. It returns the function
-// that adds the settings of -f to req.
-func addIssuerFlags(c *cli.Env, cmd *cobra.Command, req *wire.IssuerRequest) func(ctx context.Context, j client.JWT, name string) error {
-	f := cmd.Flags()
-	f.Var(cli.DurationFlag{To: &req.JWKSMaxAge}, "jwks-max-age", "how long verifiers may cache the public keys, 1s to 24h (default 5m)")
-	f.Var(cli.DurationFlag{To: &req.Leeway}, "leeway", "clock skew tolerated in verification, at most 60s (default 30s)")
-	f.Var(cli.DurationFlag{To: &req.Rotation.Period}, "rotation-period", "rotate the key this often, such as 30d (0: never)")
-	f.Var(cli.DurationFlag{To: &req.Rotation.LeadTime}, "lead-time", "how long a new key is published before it signs (default and minimum: twice --jwks-max-age)")
-	f.Var(cli.StringFlag{To: &req.JWKSURI}, "jwks-uri", "where verifiers find the keys (default: the issuer URL and /jwks.json)")
-	f.Var(cli.StringFlag{To: &req.AuthorizationEndpoint}, "authorization-endpoint", "`URL` of your login page, which the metadata names for OAuth clients (\"\" removes it)")
-	cli.AddBoolFlag(cmd, &req.DeletionAllowed, "deletion-allowed", "the issuer may be deleted")
-	file := addFileFlag(cmd, "issuer")
-	return func(ctx context.Context, j client.JWT, name string) error {
-		if !f.Changed("file") {
-			return nil
-		}
-		saved, err := cli.ReadDocument[wire.IssuerRequest](c, *file, "see one with: signet issuer read NAME -o json",
-			func() (wire.IssuerData, error) { return j.ReadIssuer(ctx, name) })
+// addIssuerFlags adds the flags of issuer create or issuer config. It returns the function that reads them and -f.
+func addIssuerFlags(c *cli.Env, cmd *cobra.Command, overlay []cli.Setting) func(context.Context, client.JWT, string) (wire.IssuerRequest, error) {
+	flags := cli.AddSettings[wire.IssuerRequest, wire.IssuerData](c, cmd, overlay).AddFile("issuer")
+	return func(ctx context.Context, j client.JWT, name string) (wire.IssuerRequest, error) {
+		req, err := flags.ReadFile(func() (wire.IssuerData, error) { return j.ReadIssuer(ctx, name) })
 		switch {
 		case err != nil:
-			return err
-		case saved.Import != nil:
-			return cli.UsageError(cli.InputName(*file)+": import is not a setting", "give the key with --import")
-		case saved.JWKSURI.Value == strings.TrimSuffix(saved.Issuer.Value, "/")+"/jwks.json" && f.Changed("issuer"):
-			saved.JWKSURI = wire.String{} // it was the default, which follows the URL
+			return req, err
+		case req.Import != nil:
+			return req, cli.UsageError(cli.InputName(cmd.Flag("file").Value.String())+": import is not a setting", "give the key with --import")
+		case req.JWKSURI.Value == strings.TrimSuffix(req.Issuer.Value, "/")+"/jwks.json" && cmd.Flags().Changed("issuer"):
+			req.JWKSURI = wire.String{} // it was the default, which follows the URL
 		}
-		err = cli.Overlay(&saved, *req)
-		*req = saved
-		return err
+		err = flags.Apply(ctx, &req)
+		return req, err
 	}
 }
 
@@ -114,17 +101,12 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
   signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h
   signet issuer create github --outbound --issuer Iv23liExample --alg RS256 --import app.pem`,
 	}
-	var req wire.IssuerRequest
-	f := cmd.Flags()
-	f.Var(cli.StringFlag{To: &req.Issuer}, "issuer", "https `URL` of the issuer; with --import, the iss of the existing tokens; with --outbound, any text or none")
-	cli.AddBoolFlag(cmd, &req.Outbound, "outbound", "sign for a partner who has the key on record; permanent")
-	f.Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256); kube-apiserver's --oidc-* flags by default, and Entra's federation, take only RS256")
-	f.Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048 (default), rsa-3072 or rsa-4096")
-	readFile := addIssuerFlags(c, cmd, &req)
+	readSettings := addIssuerFlags(c, cmd, issuerOverlay(wire.IssuerData{}))
 	var from importFlags
 	from.add(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
-		if err := readFile(ctx, j, name); err != nil {
+		req, err := readSettings(ctx, j, name)
+		if err != nil {
 			return wire.IssuerData{}, err
 		}
 		if req.Issuer.Value == "" && !req.Outbound.Value && !cmd.Flags().Changed("issuer") && from.file == "" {
@@ -139,7 +121,6 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 		if err := refuseEmpty(cmd, "issuer"); err != nil { // tokens would lack iss, permanently
 			return wire.IssuerData{}, err
 		}
-		var err error
 		if req.Import, err = from.wrapped(ctx, cmd, j, func() (*wire.IssuerRequest, error) { return &req, nil }); err != nil {
 			return wire.IssuerData{}, err
 		}
@@ -164,11 +145,17 @@ Automatic rotation replaces an imported key with a generated one. If --rotation-
 would do that, the command asks first at a terminal, and warns otherwise.`,
 		Example: "  signet issuer config acme --rotation-period 30d --lead-time 1h\n  signet issuer config acme --deletion-allowed",
 	}
-	var req wire.IssuerRequest
-	readFile := addIssuerFlags(c, cmd, &req)
+	overlay := issuerOverlay(wire.IssuerData{})
+	for _, f := range settings.For[wire.IssuerRequest]() {
+		if f.Fixed {
+			overlay = hiding(overlay, f.Name)
+		}
+	}
+	readSettings := addIssuerFlags(c, cmd, overlay)
 	confirm := cli.NewConfirmer(c, cmd)
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
-		if err := readFile(ctx, j, name); err != nil {
+		req, err := readSettings(ctx, j, name)
+		if err != nil {
 			return wire.IssuerData{}, err
 		}
 		if req == (wire.IssuerRequest{}) {
@@ -270,9 +257,9 @@ signet issuer list --deleted`}
 	})
 }
 
-func issuerTable(i wire.IssuerData) func(io.Writer) error {
+func issuerTable(c *cli.Env, i wire.IssuerData) func(io.Writer) error {
 	return func(w io.Writer) error {
-		if err := cli.Columns(issuerRows(i)...)(w); err != nil {
+		if err := cli.Columns(cli.SettingRows[wire.IssuerRequest](c, i, issuerOverlay(i))...)(w); err != nil {
 			return err
 		}
 		if _, err := io.WriteString(w, "\n"); err != nil {
@@ -307,35 +294,51 @@ func versionRemarks(i wire.IssuerData, v wire.IssuerVersion) string {
 	return " (" + strings.Join(remarks, ", ") + ")"
 }
 
-func issuerRows(i wire.IssuerData) []cli.Row {
+// issuerOverlay adjusts the flags of an issuer, and the rows that show i. A new setting needs no entry.
+func issuerOverlay(i wire.IssuerData) []cli.Setting {
+	noJWKS := "none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri"
+	documents := []string{i.Documents.JWKS, i.Documents.OpenIDConfiguration, i.Documents.OAuthAuthorizationServer}
+	if i.JWKSURI == "" && strings.HasPrefix(i.Alg, "HS") {
+		noJWKS, documents = "none: the key is a shared secret, and this server alone verifies", nil
+	}
+	overlay := []cli.Setting{
+		{Name: "name"},
+		{Name: "outbound", Help: "sign for a third-party API that has the key on record; permanent"},
+		{
+			Name: "issuer", Zero: "none",
+			Help: "https `URL` of the issuer; with --import, the iss of the existing tokens; with --outbound, any text or none",
+		},
+		{
+			Name: "alg",
+			Help: "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256); " +
+				"kube-apiserver's --oidc-* flags by default, and Entra's federation, take only RS256",
+		},
+		{Name: "key_type", Label: "key type"},
+		{Name: "jwks_uri", Arg: "URL", Label: "jwks uri", Zero: noJWKS},
+		{Name: "authorization_endpoint", Arg: "URL", Label: "authorization endpoint", Zero: "none"},
+		{Name: "jwks_max_age", Label: "jwks max age", Zero: "0s"},
+		{Name: "leeway", Zero: "0s"},
+		{Name: "rotation.period", Label: "rotates every", Zero: "never"},
+		{Name: "rotation.lead_time", Flag: "lead-time", Label: "lead time", Zero: "0s"},
+		{Name: "active_version", Label: "signing version", Zero: "none"},
+		{Name: "deletion_allowed", Label: "deletion allowed"},
+		{Name: "documents", Piped: row("documents", documents)},
+		{Name: "import", Flag: cli.None},
+	}
 	if i.Outbound {
-		return []cli.Row{
-			{"name", i.Name}, {"outbound", true}, {"issuer", cmp.Or(i.Issuer, "none")}, {"alg", i.Alg}, {"key type", i.KeyType},
-			{"leeway", cli.Seconds(int64(i.Leeway.Value/time.Second), "0s")}, {"signing version", versionText(i.ActiveVersion)}, {"deletion allowed", i.DeletionAllowed},
-		}
+		overlay = slices.DeleteFunc(overlay, func(s cli.Setting) bool { return s.Name == "documents" })
+		return hiding(overlay, "jwks_uri", "authorization_endpoint", "jwks_max_age", "rotation.period", "rotation.lead_time")
 	}
-	every := func(d wire.Duration, none string) string { return cli.Seconds(int64(d.Value/time.Second), none) }
-	jwks, documents := i.JWKSURI, []string{i.Documents.JWKS, i.Documents.OpenIDConfiguration, i.Documents.OAuthAuthorizationServer}
-	if jwks == "" && !strings.HasPrefix(i.Alg, "HS") {
-		jwks = "none: the issuer is no https URL; say where verifiers find the keys with signet issuer config --jwks-uri"
-	} else if jwks == "" {
-		jwks, documents = "none: the key is a shared secret, and this server alone verifies", nil
+	return overlay
+}
+
+// hiding returns an overlay in which the named settings have no flag and no row.
+func hiding(overlay []cli.Setting, names ...string) []cli.Setting {
+	overlay = slices.DeleteFunc(overlay, func(s cli.Setting) bool { return slices.Contains(names, s.Name) })
+	for _, name := range names {
+		overlay = append(overlay, cli.Setting{Name: name, Flag: cli.None, Label: cli.None})
 	}
-	return []cli.Row{
-		{"name", i.Name},
-		{"issuer", i.Issuer},
-		{"alg", i.Alg},
-		{"key type", i.KeyType},
-		{"jwks uri", jwks},
-		{"authorization endpoint", cmp.Or(i.AuthorizationEndpoint, "none")},
-		{"jwks max age", every(i.JWKSMaxAge, "0s")},
-		{"leeway", every(i.Leeway, "0s")},
-		{"rotates every", every(i.Rotation.Period, "never")},
-		{"lead time", every(i.Rotation.LeadTime, "0s")},
-		{"signing version", versionText(i.ActiveVersion)},
-		{"deletion allowed", i.DeletionAllowed},
-		{"documents", documents},
-	}
+	return overlay
 }
 
 func versionText(n int) string {

@@ -1,13 +1,13 @@
 package jwtcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -28,50 +28,37 @@ func newForeignWriteCommand(c *cli.Env) *cobra.Command {
 jwt verify, signet jwt revoke and gateways then take under NAME. A write replaces all
 settings, and every node fetches the keys again.
 
+Every write needs --issuer, --jwks-url, --alg, --audience, --subject, and --max-ttl,
+unless the file has them.
+
 Give a --claim that only the provider's access tokens fit, or its ID tokens pass too.`,
 		Example: `  signet issuer foreign write corp --issuer https://idp.example --jwks-url https://idp.example/keys \
     --alg RS256 --audience my-app --subject 'corp:{{sub}}' --max-ttl 24h --claim /typ=Bearer
   signet issuer foreign read corp -o json | signet issuer foreign write corp -f - --max-ttl 1h`,
 	}
-	var flags wire.ForeignIssuer
-	f := cmd.Flags()
-	f.StringArrayVar((*[]string)(&flags.Issuer), "issuer", nil, "accepted `iss` (repeatable; required)")
-	f.Var(cli.StringFlag{To: &flags.JWKSURL}, "jwks-url", "https `URL` of the issuer's keys (required)")
-	caFile := f.String("jwks-ca", "", "PEM `file` with the CA certificates for --jwks-url (default: the server's system CAs)")
-	f.StringSliceVar(&flags.Algs, "alg", nil, "accepted `algorithm`, such as RS256 (repeatable; required)")
-	f.StringArrayVar((*[]string)(&flags.Audience), "audience", nil, "accepted `audience` (repeatable; required)")
-	f.Var(cli.StringFlag{To: &flags.Subject}, "subject", "`form` of a subject here, such as corp:{{sub}} (required)")
-	f.Var(cli.DurationFlag{To: &flags.MaxTTL}, "max-ttl", "longest accepted lifetime of a token, at most 31d (required)")
-	f.Var(cli.DurationFlag{To: &flags.Leeway}, "leeway", "clock skew tolerated in verification, at most 60s (default 30s)")
-	claims := f.StringArray("claim", nil, "`/POINTER=VALUE` that a token must have; values for one pointer are alternatives (repeatable)")
-	file := addFileFlag(cmd, "issuer foreign")
+	overlay := foreignOverlay(wire.ForeignIssuerData{})
+	flags := cli.AddSettings[wire.ForeignIssuer, wire.ForeignIssuerData](c, cmd, overlay).AddFile("issuer foreign")
+	claims := cmd.Flags().StringArray("claim", nil, "`/POINTER=VALUE` that a token must have; values for one pointer are alternatives (repeatable)")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) (err error) {
 		if err := refuseEmpty(cmd, "file", "jwks-ca"); err != nil {
 			return err
 		}
-		if flags.Claims, err = claimRules(cmd, *claims); err != nil {
+		var given wire.ForeignIssuer
+		if given.Claims, err = claimRules(cmd, *claims); err != nil {
 			return err
 		}
-		if *caFile != "" {
-			pem, err := c.ReadText(*caFile, 1<<20)
-			if err != nil {
-				return err
-			}
-			flags.JWKSCAPEM = wire.StringOf(string(pem))
-		}
-		var settings wire.ForeignIssuer
-		if *file != "" {
-			settings, err = cli.ReadDocument[wire.ForeignIssuer](c, *file, "see one with: signet issuer foreign read NAME -o json",
-				func() (wire.ForeignIssuerData, error) { return j.ReadForeignIssuer(ctx, args[0]) })
-		}
-		if err = errors.Join(err, cli.Overlay(&settings, flags)); err != nil {
+		if err := flags.Apply(ctx, &given); err != nil {
 			return err
 		}
-		out, err := j.WriteForeignIssuer(ctx, args[0], settings)
+		req, err := flags.ReadFile(func() (wire.ForeignIssuerData, error) { return j.ReadForeignIssuer(ctx, args[0]) })
+		if err := cmp.Or(err, cli.Overlay(&req, given)); err != nil { // --claim adds to the file's rules
+			return err
+		}
+		out, err := j.WriteForeignIssuer(ctx, args[0], req)
 		if err != nil {
 			return err
 		}
-		return c.Print(out, foreignTable(out))
+		return c.Print(out, foreignTable(c, out))
 	})
 }
 
@@ -97,7 +84,7 @@ func newForeignReadCommand(c *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return c.Print(out, foreignTable(out))
+		return c.Print(out, foreignTable(c, out))
 	})
 }
 
@@ -128,12 +115,31 @@ apply to a later foreign issuer with the same iss.`}
 	})
 }
 
-func foreignTable(d wire.ForeignIssuerData) func(io.Writer) error {
-	seconds := func(d wire.Duration) string { return cli.Seconds(int64(d.Value/time.Second), "0s") }
-	rows := []cli.Row{
-		{"name", d.Name}, {"issuer", []string(d.Issuer)}, {"jwks url", d.JWKSURL.Value}, {"own ca", d.JWKSCAPEM.Value != ""}, {"algs", d.Algs},
-		{"audience", []string(d.Audience)}, {"subject", d.Subject.Value}, {"max ttl", seconds(d.MaxTTL)}, {"leeway", seconds(d.Leeway)},
+// foreignOverlay adjusts the flags of a foreign issuer, and the rows that show d. A new setting needs no entry.
+func foreignOverlay(d wire.ForeignIssuerData) []cli.Setting {
+	readPEM := func(_ context.Context, in cli.FlagInput) (any, error) {
+		pem, err := in.ReadText(in.Text, 1<<20)
+		return string(pem), err
 	}
+	return []cli.Setting{
+		{Name: "name"},
+		{Name: "issuer", Arg: "iss", Commas: true, KeepEmpty: true},
+		{Name: "jwks_url", Arg: "URL", Label: "jwks url"},
+		{
+			Name: "jwks_ca_pem", Flag: "jwks-ca", File: true, Read: readPEM, Piped: row("own ca", d.JWKSCAPEM.Value != ""),
+			Help: "PEM `file` with the CA certificates for --jwks-url (default: the server's system CAs)",
+		},
+		{Name: "algs", Flag: "alg", Arg: "algorithm"},
+		{Name: "audience", Arg: "audience", Commas: true, KeepEmpty: true},
+		{Name: "subject"},
+		{Name: "max_ttl", Label: "max ttl", Zero: "0s"},
+		{Name: "leeway", Zero: "0s"},
+		{Name: "claims", Flag: cli.None, Label: cli.None},
+	}
+}
+
+func foreignTable(c *cli.Env, d wire.ForeignIssuerData) func(io.Writer) error {
+	rows := cli.SettingRows[wire.ForeignIssuer](c, d, foreignOverlay(d))
 	for _, pointer := range slices.Sorted(maps.Keys(d.Claims)) {
 		rows = append(rows, cli.Row{"claim " + pointer, d.Claims[pointer]})
 	}

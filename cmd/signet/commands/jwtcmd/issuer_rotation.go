@@ -263,6 +263,6 @@ For other transitions, use rotate, activate and compromise.` + kidHelp,
 		if err != nil {
 			return err
 		}
-		return c.Print(issuer, issuerTable(issuer))
+		return c.Print(issuer, issuerTable(c, issuer))
 	})
 }

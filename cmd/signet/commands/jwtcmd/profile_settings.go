@@ -1,0 +1,111 @@
+package jwtcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// profileOverlay adjusts the flags of a profile, and the rows that show p. A new setting needs no entry.
+func profileOverlay(p wire.Profile) []cli.Setting {
+	allowed, encrypted := "none", "no"
+	if p.Claims.Allowed == nil {
+		allowed = "any that is not reserved, forced or forbidden"
+	}
+	if p.Encrypt != nil {
+		encrypted = p.Encrypt.Alg.Value + ", " + p.Encrypt.Enc.Value
+		if p.Encrypt.TransitKey.Value != "" {
+			encrypted += ", with the transit key " + p.Encrypt.TransitKey.Value
+		}
+	}
+	forced, header := &forcedFlag{noun: "claim"}, &forcedFlag{noun: "member"}
+	overlay := []cli.Setting{
+		{Name: "typ", Label: "typ"},
+		{Name: "ttl", Label: "ttl", Zero: "0s"},
+		{Name: "max_ttl", Label: "max ttl", Zero: "0s"},
+		{Name: "max_nbf", Label: "max nbf", Zero: "0s"},
+		{Name: "audience", Arg: "audience", Commas: true, Zero: "any"},
+		{Name: "subject", Arg: "expression", Zero: "any"},
+		{Name: "scopes", Flag: "scope", Arg: "scope", Commas: true, Zero: "none"},
+		{
+			Name: "claims.forced", Flag: "force", Help: "`claim=JSON` that the server always sets (repeatable)",
+			Value: forced, Read: forced.read, Label: "forced claims", Text: forcedText(p.Claims.Forced), Zero: "none",
+		},
+		{Name: "claims.required", Flag: "require", Arg: "claim", Commas: true, Label: "required claims", Zero: "none"},
+		{Name: "claims.allowed", Flag: "allow", Arg: "claim", Commas: true, Label: "allowed claims", Zero: allowed},
+		{Name: "claims.forbidden", Flag: "forbid", Arg: "claim", Commas: true, Label: "forbidden claims", Zero: "none"},
+		{Name: "claims.schema", Flag: cli.None, Piped: row("schema", len(p.Claims.Schema) > 0 && p.Claims.Schema.Kind() != 'n')},
+		{Name: "max_token_bytes", Flag: cli.None, Label: "max token bytes", Zero: "0"},
+		{Name: "encrypt", Flag: cli.None, Label: "encrypted", Text: encrypted},
+		{Name: "audit_claims", Flag: "audit-claim", Arg: "claim", Commas: true, Label: "audited claims", Zero: "none"},
+		{
+			Name: "claims.per_login", Flag: "per-login", Arg: "claim", Commas: true,
+			Piped: row("per-login claims", strings.Join(p.Claims.PerLogin, ", ")),
+		},
+		{Name: "format", Arg: "format"},
+		{Name: "omit", Arg: "name", Commas: true, Piped: row("omits", strings.Join(p.Omit, ", "))},
+		{Name: "backdate"},
+		{Name: "scope_format", Arg: "format", Piped: row("scope format", p.ScopeFormat.Value)},
+		{
+			Name: "header", Value: header, Read: header.read, Text: forcedText(p.Header),
+			Help: "`member=JSON` to add to the header; true for x5t, x5t#S256 or x5c takes the value from the key's certificate (repeatable)",
+		},
+	}
+	for i := range overlay {
+		overlay[i].KeepEmpty = true // an unset shell variable must not remove a limit
+	}
+	return overlay
+}
+
+func profileTable(c *cli.Env, d wire.ProfileData) func(io.Writer) error {
+	rows := []cli.Row{{"name", d.Name}, {"issuer", d.Issuer}}
+	rows = append(rows, cli.SettingRows[wire.Profile](c, d.Profile, profileOverlay(d.Profile))...)
+	if d.IDTokens {
+		rows = append(rows, cli.Row{"ID tokens", true})
+	}
+	return cli.Columns(rows...)
+}
+
+func forcedText(forced map[string]jsontext.Value) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(forced)) {
+		pairs = append(pairs, name+"="+string(forced[name]))
+	}
+	return strings.Join(pairs, ", ")
+}
+
+// forcedFlag is a repeatable flag that collects a profile's forced claims or header members, each given as NAME=JSON.
+type forcedFlag struct {
+	cli.Repeatable
+	values map[string]jsontext.Value
+	noun   string
+}
+
+func (f *forcedFlag) String() string { return "" }
+
+func (f *forcedFlag) Set(text string) error {
+	name, value, ok := strings.Cut(text, "=")
+	if v := jsontext.Value(value); !ok || name == "" || !v.IsValid() {
+		return errors.New("want " + f.Type() + `, such as n=1 or tenant='"acme"'`)
+	}
+	if f.values == nil {
+		f.values = map[string]jsontext.Value{}
+	}
+	if _, twice := f.values[name]; twice {
+		return errors.New("the " + f.noun + " is forced twice")
+	}
+	f.values[name] = jsontext.Value(value)
+	return nil
+}
+
+func (f *forcedFlag) Type() string { return f.noun + "=JSON" }
+
+func (f *forcedFlag) read(context.Context, cli.FlagInput) (any, error) { return f.values, nil }
