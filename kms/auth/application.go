@@ -84,11 +84,11 @@ func applyApplication(r *wire.ApplicationRequest, a *authstate.Application) erro
 	}
 	if r.Metadata != nil {
 		if err := field.CheckMetadata(r.Metadata); err != nil {
-			return err
+			return errs.InField("metadata", err)
 		}
 		for name := range r.Metadata {
 			if name == "" || !validSuffix(name) {
-				return errs.Errorf(errs.BadRequest, "metadata: a name must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit, so that templates can refer to it")
+				return field.Errorf("metadata", "metadata: a name must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit, so that templates can refer to it")
 			}
 		}
 		a.Metadata = maps.Clone(r.Metadata)
@@ -99,9 +99,9 @@ func applyApplication(r *wire.ApplicationRequest, a *authstate.Application) erro
 func checkText(name, text string, limit int) error {
 	switch {
 	case len(text) > limit:
-		return errs.Errorf(errs.BadRequest, "%s must be at most %d bytes, not %d", name, limit, len(text))
+		return field.Errorf(name, "%s must be at most %d bytes, not %d", name, limit, len(text))
 	case gate.LooksSecret(text):
-		return errs.Errorf(errs.BadRequest, "%s looks like a token, a secret id or a share, and is stored and shown in clear", name)
+		return field.Errorf(name, "%s looks like a token, a secret id or a share, and is stored and shown in clear", name)
 	}
 	return nil
 }
@@ -111,11 +111,11 @@ func checkText(name, text string, limit int) error {
 func loginPolicies(setting string, names []string) ([]string, error) {
 	policies, err := field.CanonicalList(names, policy.CanonicalName)
 	if err != nil {
-		return nil, errs.Errorf(errs.BadRequest, "%s: %v", setting, err)
+		return nil, field.Errorf(setting, "%s: %v", setting, err)
 	}
 	for _, name := range policies {
 		if name == policy.RootName {
-			return nil, errs.Errorf(errs.BadRequest, "%s: a login cannot grant the root policy; only a root token can create another", setting)
+			return nil, field.Errorf(setting, "%s: a login cannot grant the root policy; only a root token can create another", setting)
 		}
 	}
 	return policies, nil
@@ -140,7 +140,7 @@ func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {
 			if strings.TrimSpace(cmd.Reason) == "" {
-				return nil, errs.Errorf(errs.BadRequest, "'reason' is missing: it is shown to the blocked application's clients")
+				return nil, field.Errorf("reason", "'reason' is missing: it is shown to the blocked application's clients")
 			}
 			if err := checkText("reason", cmd.Reason, maxReason); err != nil {
 				return nil, err

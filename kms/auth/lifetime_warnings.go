@@ -20,7 +20,7 @@ func CutByMount(name string, asked time.Duration, m *mounts.Mount) string {
 }
 
 // lifetimeWarnings names the lifetimes of a role at m that its tokens will not get.
-func (r *Role) lifetimeWarnings(m *mounts.Mount) (out []string) {
+func lifetimeWarnings(r *authstate.TokenSettings, m *mounts.Mount) (out []string) {
 	name, granted := "token_ttl", r.TTL
 	if r.Period != 0 {
 		name, granted = "token_period", r.Period
@@ -65,8 +65,8 @@ func warnOfParent(c *node.Call, parent []byte, expire int64) {
 }
 
 // warnOfMountType warns if the auth method m overrides the role's token_type.
-func (r *Role) warnOfMountType(c *node.Call, m *mounts.Mount) {
-	if r.TokenType != "" && r.rules().YieldsBatch(m) != (r.TokenType == authstate.BatchType) {
+func warnOfMountType(c *node.Call, r *authstate.TokenSettings, m *mounts.Mount) {
+	if r.TokenType != "" && r.YieldsBatch(m) != (r.TokenType == authstate.BatchType) {
 		c.WarnMinor(fmt.Sprintf("token_type has no effect while %s is tuned to token_type %s", m.Name(), m.TokenType))
 	}
 }

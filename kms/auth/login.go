@@ -83,7 +83,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, method Method, path s
 		rec.DisplayName, rec.Fields = record.DisplayName, gate.WithIdentity(rec.Fields, record.Meta)
 	}
 	issued := &record
-	if l.Role.rules().YieldsBatch(m) {
+	if l.Role.YieldsBatch(m) {
 		token, issued, err = s.loginBatch(ctx, c, m, l, record, rec)
 	} else {
 		rec.Fields["new_accessor"], rec.Fields["new_policies"] = record.Accessor, strings.Join(record.Policies, ", ")
@@ -191,7 +191,7 @@ func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token)
 	ttl, warnings := grantTTL(m, clock.Seconds(r.MaxTTL), requested, clock.Seconds(r.Period), clock.Seconds(r.ExplicitMax), 0)
 	c.Warn(warnings...)
 	t := authstate.Token{
-		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c), Meta: map[string]string{},
+		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
 		DisplayName: cmp.Or(l.DisplayName, LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}

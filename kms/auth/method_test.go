@@ -32,10 +32,10 @@ func (guestMethod) Role(c *node.Call, m *mounts.Mount, name string) (*auth.Role,
 	if r == nil {
 		return nil, stored.Basis{}
 	}
-	return &auth.Role{Name: r.Name, Application: r.Application, Policies: r.Policies, TTL: r.TTL, MaxTTL: r.MaxTTL}, stored.BasedOn(r)
+	return &auth.Role{Name: r.Name, TokenSettings: r.TokenSettings}, stored.BasedOn(r)
 }
 
-func (g guestMethod) writeRole(path, name string, req auth.RoleRequest) error {
+func (g guestMethod) writeRole(path, name string, req wire.TokenSettings) error {
 	ctx, c := g.n.T.Context(), g.n.RootCall(path+"/role/"+name)
 	_, err := g.n.Core.Write(ctx, c, node.Operation{Name: "auth/guest/role/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Note("role", name)
@@ -43,11 +43,9 @@ func (g guestMethod) writeRole(path, name string, req auth.RoleRequest) error {
 		if err != nil {
 			return nil, err
 		}
-		r := auth.Role{Name: m.RoleName(name)}
-		err = g.n.Auth.ChangeRole(ctx, c, a, m, &r, req)
-		return &authstate.PutAppRole{Role: authstate.AppRole{
-			Name: r.Name, RoleID: r.Name, NoSecretID: true, Application: r.Application, Policies: r.Policies, TTL: r.TTL, MaxTTL: r.MaxTTL,
-		}}, err
+		r := authstate.AppRole{Name: m.RoleName(name), RoleID: m.RoleName(name), NoSecretID: true}
+		err = g.n.Auth.ChangeRole(ctx, c, a, m, &r.TokenSettings, req)
+		return &authstate.PutAppRole{Role: r}, err
 	})
 	return err
 }
@@ -87,7 +85,7 @@ func newGuestMethod(t *testing.T) (*kmstest.Node, guestMethod) {
 	n.Auth.Register(g)
 	n.Succeeds(enable())
 	n.Application("shop", wire.ApplicationRequest{Policies: []string{"a"}})
-	n.Succeeds(g.writeRole("auth/lobby", "web", auth.RoleRequest{Application: wire.StringOf("shop"), Policies: []string{"B"}, TTL: wire.DurationOf(time.Hour)}))
+	n.Succeeds(g.writeRole("auth/lobby", "web", wire.TokenSettings{Application: wire.StringOf("shop"), TokenPolicies: []string{"B"}, TokenTTL: wire.DurationOf(time.Hour)}))
 	return n, g
 }
 
@@ -96,7 +94,7 @@ func methodAt(path string) mount.Ref { return mount.Ref{Kind: mount.AuthMethods,
 func TestSecondMethodSharesTheLogin(t *testing.T) {
 	t.Parallel()
 	n, g := newGuestMethod(t)
-	if err := g.writeRole("auth/lobby", "admin", auth.RoleRequest{Policies: []string{"root"}}); !errors.Is(err, errs.BadRequest) {
+	if err := g.writeRole("auth/lobby", "admin", wire.TokenSettings{TokenPolicies: []string{"root"}}); !errors.Is(err, errs.BadRequest) {
 		t.Errorf("a role with the root policy: %v", err)
 	}
 	c, token, info, err := g.login("auth/lobby", "web")
@@ -108,7 +106,7 @@ func TestSecondMethodSharesTheLogin(t *testing.T) {
 		t.Errorf("records: %+v", r)
 	}
 
-	n.Succeeds(g.writeRole("auth/lobby", "web", auth.RoleRequest{Application: wire.StringOf("shop"), TTL: wire.DurationOf(time.Minute)}))
+	n.Succeeds(g.writeRole("auth/lobby", "web", wire.TokenSettings{Application: wire.StringOf("shop"), TokenTTL: wire.DurationOf(time.Minute)}))
 	if info, err := n.Auth.RenewToken(t.Context(), n.Call(token, "POST", "auth/token/renew-self"), auth.TokenRef{Self: true}, 0); err != nil || info.Left > time.Minute {
 		t.Errorf("renewal under the role's new TTL: %s, %v", info.Left, err)
 	}

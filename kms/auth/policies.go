@@ -31,18 +31,18 @@ func (s *Service) WritePolicy(ctx context.Context, c *node.Call, name, text stri
 	}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: "sys/policy/write", Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		if err := policy.ValidName(name); err != nil {
-			return nil, err
+			return nil, errs.InField("name", err)
 		}
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadPolicy, "the policy's name looks like a token or a share, and names are visible to anyone who can list them")
+			return nil, errs.InField("name", errs.Errorf(errs.BadPolicy, "the policy's name looks like a token or a share, and names are visible to anyone who can list them"))
 		}
 		a.Record.Fields = map[string]string{"policy": name, "text": s.node.Hash(gate.HashPolicy, name, []byte(text))}
 		if strings.TrimSpace(text) == "" {
-			return nil, fmt.Errorf("%w: 'policy' is missing or empty", errs.BadRequest)
+			return nil, errs.InField("policy", fmt.Errorf("%w: 'policy' is missing or empty", errs.BadRequest))
 		}
 		parsed, err := policy.Parse(name, text)
 		if err != nil {
-			return nil, err
+			return nil, errs.InField("policy", err)
 		}
 		if parsed.UsesWrapping() && c.View.Membership.Level < stored.VaultLevel { // older nodes would refuse every token with this policy
 			return nil, errs.Errorf(errs.ClusterLevel, "min_wrapping_ttl and max_wrapping_ttl need feature level %d of the cluster; upgrade every node first", stored.VaultLevel)
@@ -107,7 +107,7 @@ func (s *Service) requireCanonicalName(c *node.Call, name string) error {
 	if err == nil && canonical != name {
 		err = errs.Errorf(errs.BadPolicy, "policy names must be lower case, without spaces: use %s", stateerr.Quote(canonical))
 	}
-	if err = translate.Error(err); err != nil {
+	if err = errs.InField("name", translate.Error(err)); err != nil {
 		if strings.Contains(name, "/") { // no endpoint has such a path, and Vault's clients take the 404 of a read for "no such policy"
 			err = errs.New(http.StatusNotFound, wire.UnsupportedPath, err.Error()+"; write a dash in place of each slash")
 		}

@@ -76,7 +76,7 @@ func (s *Service) CheckPolicy(c *node.Call, q PolicyCheck) (policy.Explanation, 
 		var drafts []*policy.Policy
 		if q.DraftOf != "" {
 			if !slices.Contains(names, q.DraftOf) {
-				return fmt.Errorf("%w: 'draft_of' must name one of the checked policies", errs.BadRequest)
+				return errs.InField("draft_of", fmt.Errorf("%w: 'draft_of' must name one of the checked policies", errs.BadRequest))
 			}
 			a.Record.Fields["draft_of"] = q.DraftOf
 			draft, err := parseDraft(c, q.DraftOf, *q.Text)
@@ -114,12 +114,13 @@ const unnamedDraft = "policy"
 // need sudo or permission to write the policy.
 func parseDraft(c *node.Call, name, text string) (*policy.Policy, error) {
 	if len(text) > maxCheckedText && !c.Caller.Allow(c.Path, policy.Sudo) && !c.Caller.Allow("sys/policies/acl/"+name, policy.Update) {
-		return nil, errs.Errorf(errs.BadRequest, "'policy' is longer than %d bytes, which needs update on sys/policies/acl/* or sudo on this path", maxCheckedText)
+		return nil, field.Errorf("policy", "'policy' is longer than %d bytes, which needs update on sys/policies/acl/* or sudo on this path", maxCheckedText)
 	}
 	if strings.TrimSpace(text) == "" {
-		return nil, fmt.Errorf("%w: 'policy' is empty; it must contain the text of a policy", errs.BadRequest)
+		return nil, errs.InField("policy", fmt.Errorf("%w: 'policy' is empty; it must contain the text of a policy", errs.BadRequest))
 	}
-	return policy.Parse(name, text)
+	p, err := policy.Parse(name, text)
+	return p, errs.InField("policy", err)
 }
 
 // check validates the request and returns the required capabilities.
@@ -135,15 +136,15 @@ func (q *PolicyCheck) check() (policy.Capability, error) {
 	case selectors > 1:
 		return 0, fmt.Errorf("%w: at most one of 'token', 'accessor', 'policies' and 'policy' may be set", errs.BadRequest)
 	case q.DraftOf != "" && q.Text == nil:
-		return 0, fmt.Errorf("%w: 'draft_of' needs the draft's text in 'policy'", errs.BadRequest)
+		return 0, errs.InField("draft_of", fmt.Errorf("%w: 'draft_of' needs the draft's text in 'policy'", errs.BadRequest))
 	case q.DraftOf != "" && policy.ValidName(q.DraftOf) != nil:
-		return 0, fmt.Errorf("%w: 'draft_of' must be the name of a policy other than root", errs.BadRequest)
+		return 0, errs.InField("draft_of", fmt.Errorf("%w: 'draft_of' must be the name of a policy other than root", errs.BadRequest))
 	case q.Path == "":
-		return 0, fmt.Errorf("%w: 'path' is missing", errs.BadRequest)
+		return 0, errs.InField("path", fmt.Errorf("%w: 'path' is missing", errs.BadRequest))
 	case len(q.Path) > maxCheckedPath:
-		return 0, fmt.Errorf("%w: 'path' is longer than %d bytes", errs.BadRequest, maxCheckedPath)
+		return 0, errs.InField("path", fmt.Errorf("%w: 'path' is longer than %d bytes", errs.BadRequest, maxCheckedPath))
 	case q.Policies != nil && (len(q.Policies) == 0 || len(q.Policies) > field.MaxEntries):
-		return 0, fmt.Errorf("%w: 'policies' must name 1 to %d policies", errs.BadRequest, field.MaxEntries)
+		return 0, errs.InField("policies", fmt.Errorf("%w: 'policies' must name 1 to %d policies", errs.BadRequest, field.MaxEntries))
 	}
 	q.DraftOf, _ = policy.CanonicalName(q.DraftOf) // it is valid or empty
 	need, err := policy.ParseCapabilities(q.Capabilities)

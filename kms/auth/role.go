@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -15,36 +16,30 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// Role is what the roles of all methods have in common: the settings of the tokens that a login
-// yields. Lifetimes are in seconds, and 0 sets no limit.
+// Role is what the roles of all methods have in common.
 type Role struct {
-	Name        string   // see mounts.Mount.RoleName
-	Application string   // the application that owns the tokens, or ""
-	Policies    []string // as the operator wrote them
-	NoDefault   bool     // the tokens do not get the policy "default"
-	TokenType   string
-	TokenCIDRs  []string // addresses that may use the tokens; empty allows all
-	Uses        int64
-
-	TTL, MaxTTL, ExplicitMax, Period int64
+	Name string // see mounts.Mount.RoleName
+	authstate.TokenSettings
 }
 
-// RoleRequest holds the fields of a request that change a [Role].
-type RoleRequest struct {
-	Application, TokenType           wire.String
-	Policies, TokenCIDRs             wire.StringList
-	NoDefault                        wire.Bool
-	Uses                             wire.Int
-	TTL, MaxTTL, ExplicitMax, Period wire.Duration
+// DescribeTokens returns the part of a role's response data that all methods share.
+func DescribeTokens(r *authstate.TokenSettings) wire.TokenSettingsData {
+	return wire.TokenSettingsData{
+		Application: r.Application, TokenType: cmp.Or(r.TokenType, "default"),
+		TokenPolicies: r.Policies, Policies: r.Policies, TokenNoDefaultPolicy: r.NoDefault,
+		TokenTTL: r.TTL, TTL: r.TTL, TokenMaxTTL: r.MaxTTL, MaxTTL: r.MaxTTL, TokenExplicitMaxTTL: r.ExplicitMax,
+		TokenPeriod: r.Period, Period: r.Period, TokenNumUses: r.Uses, NumUses: r.Uses,
+		TokenBoundCIDRs: r.TokenCIDRs, BoundCIDRs: r.TokenCIDRs,
+	}
 }
 
 // ChangeRole applies a request to a role of the mount m, and notes the result in the audit record.
 // The method stores the role.
 //
 // Errors: errs.BadRequest, errs.Unsupported, errs.ClusterLevel.
-func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *mounts.Mount, r *Role, req RoleRequest) error {
+func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admission, m *mounts.Mount, r *authstate.TokenSettings, req wire.TokenSettings) error {
 	oldPeriod := r.Period
-	if err := errs.First(r.apply(c, &req), r.checkBatch(c)); err != nil {
+	if err := errs.First(applyTokenSettings(c, r, &req), checkBatchRole(c, r)); err != nil {
 		return err
 	}
 	if r.TokenType == authstate.BatchType {
@@ -55,78 +50,68 @@ func (s *Service) ChangeRole(ctx context.Context, c *node.Call, a *gate.Admissio
 	a.Record.Fields["role_policies"], a.Record.Fields["application"] = strings.Join(r.Policies, ", "), r.Application
 	longest := LongestTTL(m)
 	if period := clock.Seconds(r.Period); period > longest && r.Period != oldPeriod {
-		return errs.Errorf(errs.BadRequest, "token_period must be at most %s, not %s; tune the max_lease_ttl of %s to allow more", longest, period, m.Name())
+		return field.Errorf("token_period", "token_period must be at most %s, not %s; tune the max_lease_ttl of %s to allow more", longest, period, m.Name())
 	}
 	if clock.Seconds(r.MaxTTL) > longest {
 		c.Warnf("token_max_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest)
 	}
-	c.WarnMinor(r.lifetimeWarnings(m)...)
-	r.warnOfMountType(c, m)
+	c.WarnMinor(lifetimeWarnings(r, m)...)
+	warnOfMountType(c, r, m)
 	warnOfTokenType(c, r.TokenType)
 	return nil
 }
 
-func (r *Role) apply(c *node.Call, req *RoleRequest) error {
+func applyTokenSettings(c *node.Call, r *authstate.TokenSettings, req *wire.TokenSettings) error {
 	if req.Application.Set {
 		if req.Application.Value != "" && c.View.Application(req.Application.Value) == nil {
-			return errs.Errorf(errs.BadRequest, "application: %s does not exist; create it first", stateerr.Quote(req.Application.Value))
+			return field.Errorf("application", "application: %s does not exist; create it first", stateerr.Quote(req.Application.Value))
 		}
 		r.Application = req.Application.Value
 	}
-	if req.Policies != nil {
-		policies, err := loginPolicies("token_policies", req.Policies)
+	if req.TokenPolicies != nil {
+		policies, err := loginPolicies("token_policies", req.TokenPolicies)
 		if err != nil {
 			return err
 		}
 		c.WarnMinor(missingPolicies(c, policies)...)
 		// Preserve the case of policy names, as Vault does, because Terraform compares them with
 		// its configuration. A login converts them to lower case.
-		r.Policies, err = field.CanonicalList(req.Policies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
+		r.Policies, err = field.CanonicalList(req.TokenPolicies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
 		if err != nil {
-			return errs.Errorf(errs.BadRequest, "token_policies: %v", err)
+			return field.Errorf("token_policies", "token_policies: %v", err)
 		}
 	}
-	field.SetBool(&r.NoDefault, req.NoDefault, true)
+	field.SetBool(&r.NoDefault, req.TokenNoDefaultPolicy, true)
 	err := errs.First(
 		setTokenType(&r.TokenType, req.TokenType),
-		field.SetBounds(&r.TokenCIDRs, "token_bound_cidrs", req.TokenCIDRs),
-		field.SetSeconds(&r.TTL, "token_ttl", req.TTL),
-		field.SetSeconds(&r.MaxTTL, "token_max_ttl", req.MaxTTL),
-		field.SetSeconds(&r.ExplicitMax, "token_explicit_max_ttl", req.ExplicitMax),
-		field.SetSeconds(&r.Period, "token_period", req.Period),
-		field.SetUses(&r.Uses, "token_num_uses", req.Uses),
+		field.SetBounds(&r.TokenCIDRs, "token_bound_cidrs", req.TokenBoundCIDRs),
+		field.SetSeconds(&r.TTL, "token_ttl", req.TokenTTL),
+		field.SetSeconds(&r.MaxTTL, "token_max_ttl", req.TokenMaxTTL),
+		field.SetSeconds(&r.ExplicitMax, "token_explicit_max_ttl", req.TokenExplicitMaxTTL),
+		field.SetSeconds(&r.Period, "token_period", req.TokenPeriod),
+		field.SetUses(&r.Uses, "token_num_uses", req.TokenNumUses),
 	)
 	if err == nil && r.MaxTTL != 0 && r.TTL > r.MaxTTL {
-		return errs.Errorf(errs.BadRequest, "token_ttl should not be greater than token_max_ttl: %s is more than %s", clock.Seconds(r.TTL), clock.Seconds(r.MaxTTL))
+		return field.Errorf("token_ttl", "token_ttl should not be greater than token_max_ttl: %s is more than %s", clock.Seconds(r.TTL), clock.Seconds(r.MaxTTL))
 	}
 	return err
 }
 
-// checkBatch refuses a role whose settings contradict its type. Like Vault, it turns default-batch
+// checkBatchRole refuses a role whose settings contradict its type. Like Vault, it turns default-batch
 // into batch, because a login cannot ask for a type.
-func (r *Role) checkBatch(c *node.Call) error {
+func checkBatchRole(c *node.Call, r *authstate.TokenSettings) error {
 	const text = "'token_type' cannot be 'batch' or 'default_batch' when set to generate %s"
 	switch {
 	case !authstate.NamesBatch(r.TokenType):
 	case r.Period != 0:
-		return errs.Errorf(errs.BadRequest, text, "periodic tokens")
+		return field.Errorf("token_type", text, "periodic tokens")
 	case r.Uses != 0:
-		return errs.Errorf(errs.BadRequest, text, "tokens with limited use count")
+		return field.Errorf("token_type", text, "tokens with limited use count")
 	case r.TokenType == authstate.DefaultBatch:
 		r.TokenType = authstate.BatchType
 		c.Warn("default-batch has no useful meaning; adjusting to batch")
 	}
 	return nil
-}
-
-// LoginPolicies returns the sorted policies of the role's tokens, including its application's.
-func (r *Role) LoginPolicies(c *node.Call) []string {
-	return r.rules().LoginPolicies(c.View.Application(r.Application))
-}
-
-// rules returns the record with which the state machine decides a login's policies and type of token.
-func (r *Role) rules() *authstate.AppRole {
-	return &authstate.AppRole{Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType}
 }
 
 // setTokenType sets a role's token_type, if the request has one.
@@ -138,7 +123,7 @@ func setTokenType(to *string, from wire.String) error {
 	case from.Value == authstate.ServiceType || from.Value == authstate.DefaultService || authstate.NamesBatch(from.Value):
 		*to = from.Value
 	default:
-		return errs.Errorf(errs.Unsupported, "invalid 'token_type' value %s: use service, batch, default-service or default-batch", stateerr.Quote(gate.Scrub(from.Value)))
+		return errs.InField("token_type", errs.Errorf(errs.Unsupported, "invalid 'token_type' value %s: use service, batch, default-service or default-batch", stateerr.Quote(gate.Scrub(from.Value))))
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/gate"
@@ -110,11 +111,11 @@ func (r *TokenRequest) checkBatch(role *authstate.TokenRole) error {
 	const text = "batch tokens cannot have %q set"
 	switch {
 	case r.ExplicitMax != 0:
-		return errs.Errorf(errs.BadRequest, text, "explicit_max_ttl")
+		return field.Errorf("explicit_max_ttl", text, "explicit_max_ttl")
 	case r.Uses != 0:
-		return errs.Errorf(errs.BadRequest, text, "num_uses")
+		return field.Errorf("num_uses", text, "num_uses")
 	case r.Period != 0:
-		return errs.Errorf(errs.BadRequest, text, "period")
+		return field.Errorf("period", text, "period")
 	case role != nil && role.Uses != 0: // Vault issues a token here, and does not count its uses
 		return errs.Errorf(errs.BadRequest, text+", and the role %s sets token_num_uses: ask for type=service", "num_uses", stateerr.Quote(role.Name))
 	}
@@ -160,7 +161,7 @@ func checkBatchTokenRole(ctx context.Context, s *Service, c *node.Call, r *auths
 		conflict = "tokens with limited use count"
 	}
 	if conflict != "" {
-		return errs.Errorf(errs.BadRequest, "'token_type' cannot be 'batch' when role is set to generate %s", conflict)
+		return field.Errorf("token_type", "'token_type' cannot be 'batch' when role is set to generate %s", conflict)
 	}
 	return checkBatchLevel(ctx, s, c)
 }

@@ -119,9 +119,9 @@ func (r *TokenRequest) checkSudo(c *node.Call, role *authstate.TokenRole) error 
 	switch {
 	case maySudo(c):
 	case r.Orphan && !r.OrphanPath && role == nil:
-		return errs.Errorf(errs.BadRequest, "root or sudo privileges required to create orphan token")
+		return field.Errorf("no_parent", "root or sudo privileges required to create orphan token")
 	case r.Period != 0 && (role == nil || role.Period == 0):
-		return errs.Errorf(errs.BadRequest, "root or sudo privileges required to create periodic token")
+		return field.Errorf("period", "root or sudo privileges required to create periodic token")
 	}
 	return nil
 }
@@ -184,11 +184,11 @@ func (r *TokenRequest) check(policies []string) error {
 	case r.TTL < 0 || r.Period < 0 || r.ExplicitMax < 0:
 		return fmt.Errorf("%w: ttl, period and explicit_max_ttl must not be negative, not %s, %s and %s", errs.BadRequest, r.TTL, r.Period, r.ExplicitMax)
 	case r.ExplicitMax > field.MaxLifetime:
-		return fmt.Errorf("%w: explicit_max_ttl must be at most 876000h, not %s; omit it for no explicit limit", errs.BadRequest, r.ExplicitMax)
+		return errs.InField("explicit_max_ttl", fmt.Errorf("%w: explicit_max_ttl must be at most 876000h, not %s; omit it for no explicit limit", errs.BadRequest, r.ExplicitMax))
 	case r.Uses < 0:
-		return errs.Errorf(errs.BadRequest, "number of uses cannot be negative")
+		return field.Errorf("num_uses", "number of uses cannot be negative")
 	case r.Uses > field.MaxUses:
-		return fmt.Errorf("%w: num_uses must be at most %d, not %d; 0 is no limit", errs.BadRequest, field.MaxUses, r.Uses)
+		return errs.InField("num_uses", fmt.Errorf("%w: num_uses must be at most %d, not %d; 0 is no limit", errs.BadRequest, field.MaxUses, r.Uses))
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func lifetime(c *node.Call, req *TokenRequest, root bool) (ttl, period, explicit
 		ttl = explicit
 	case c.Token.Expire != 0:
 		// As in Vault, an expiring root token cannot create a non-expiring one.
-		return 0, 0, 0, errs.Errorf(errs.BadRequest, "expiring root tokens cannot create non-expiring root tokens: give a ttl, or other policies")
+		return 0, 0, 0, field.Errorf("ttl", "expiring root tokens cannot create non-expiring root tokens: give a ttl, or other policies")
 	default:
 		return 0, 0, 0, nil
 	}

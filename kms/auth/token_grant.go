@@ -34,21 +34,21 @@ func grantable(c *node.Call, req *TokenRequest, role *authstate.TokenRole) ([]st
 	for _, name := range requested {
 		name, err := policy.CanonicalName(name)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errs.BadRequest, err)
+			return nil, errs.InField("policies", fmt.Errorf("%w: %w", errs.BadRequest, err))
 		}
 		if gate.LooksSecret(name) {
-			return nil, fmt.Errorf("%w: a policy's name looks like a token or a share, and would appear in every audit record of the new token", errs.BadRequest)
+			return nil, errs.InField("policies", fmt.Errorf("%w: a policy's name looks like a token or a share, and would appear in every audit record of the new token", errs.BadRequest))
 		}
 		set[name] = true
 	}
 	applyDefaultPolicy(c, req, role, set)
 	for name := range set {
 		if err := checkGrant(c, role, listed, name); err != nil {
-			return nil, err
+			return nil, errs.InField("policies", err)
 		}
 	}
 	if len(set) == 0 {
-		return nil, fmt.Errorf("%w: a token needs at least one policy", errs.BadRequest)
+		return nil, errs.InField("policies", fmt.Errorf("%w: a token needs at least one policy", errs.BadRequest))
 	}
 	policies := make([]string, 0, len(set))
 	for name := range set {

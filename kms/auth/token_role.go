@@ -42,7 +42,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 	old := c.View.TokenRole(name)
 	_, err = s.node.Write(ctx, c, node.Operation{Name: operation, Need: field.WriteCapability(c, old != nil)}, func(a *gate.Admission) (state.Command, error) {
 		if gate.LooksSecret(name) {
-			return nil, errs.Errorf(errs.BadRequest, "the role's name looks like a token or a share, and names are visible to anyone who can list them")
+			return nil, field.Errorf("name", "the role's name looks like a token or a share, and names are visible to anyone who can list them")
 		}
 		a.Record.Fields = map[string]string{"role": name}
 		role := authstate.TokenRole{Name: name}
@@ -56,7 +56,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 			return nil, err
 		}
 		a.Record.Fields["allowed_policies"] = strings.Join(append(slices.Clone(role.Allowed), role.AllowedGlobs...), ", ")
-		c.Warn(roleWarnings(&role, LongestTTL(tokenMount(c)))...)
+		c.Warn(roleWarnings(&role, tokenMount(c))...)
 		c.WarnMinor(overriddenSettings(&role, tokenMount(c))...)
 		if req.AllowedPolicies != nil {
 			c.WarnMinor(missingPolicies(c, role.Allowed)...)
@@ -69,16 +69,16 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 
 // checkTokenRoleSupported rejects Vault role options that Signet does not implement.
 func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
-	unsupported := func(message string) error {
-		return errs.Rephrase(errs.Unsupported, message)
+	unsupported := func(name, why string) error {
+		return errs.InField(name, errs.Rephrase(errs.Unsupported, name+" is not supported"+why))
 	}
 	switch {
 	case len(req.AllowedEntityAliases) != 0:
-		return unsupported("allowed_entity_aliases is not supported: there are no entities")
+		return unsupported("allowed_entity_aliases", ": there are no entities")
 	case req.TokenMaxTTL.Value != 0:
-		return unsupported("token_max_ttl is not supported for token roles; use token_explicit_max_ttl")
+		return unsupported("token_max_ttl", " for token roles; use token_explicit_max_ttl")
 	case len(req.TokenPolicies) != 0:
-		return unsupported("token_policies is not supported for token roles; use allowed_policies")
+		return unsupported("token_policies", " for token roles; use allowed_policies")
 	}
 	return nil
 }
@@ -94,56 +94,36 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 		{"disallowed_policies", r.DisallowedPolicies, &role.Disallowed, policy.CanonicalName},
 		{"allowed_policies_glob", r.AllowedPoliciesGlob, &role.AllowedGlobs, canonicalGlob},
 		{"disallowed_policies_glob", r.DisallowedPoliciesGlob, &role.DisallowedGlobs, canonicalGlob},
-		{"token_bound_cidrs", r.TokenBoundCIDRs, &role.BoundCIDRs, field.CanonicalBound},
 	} {
 		if list.from == nil {
 			continue
 		}
 		out, err := field.CanonicalList(list.from, list.canon)
 		if errors.Is(err, policy.ErrName) && !strings.HasSuffix(list.field, "_glob") && strings.Contains(strings.Join(list.from, ""), "*") {
-			return fmt.Errorf("%w: %s: %w; a pattern belongs in %[2]s_glob", errs.BadRequest, list.field, err)
+			return errs.InField(list.field, fmt.Errorf("%w: %s: %w; a pattern belongs in %[2]s_glob", errs.BadRequest, list.field, err))
 		}
 		if err != nil {
-			return fmt.Errorf("%w: %s: %w", errs.BadRequest, list.field, err)
+			return errs.InField(list.field, fmt.Errorf("%w: %s: %w", errs.BadRequest, list.field, err))
 		}
 		*list.to = out
 	}
 	if r.PathSuffix.Set {
 		if r.PathSuffix.Value != "" && (!validSuffix(r.PathSuffix.Value) || gate.LooksSecret(r.PathSuffix.Value)) {
-			return fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest)
+			return errs.InField("path_suffix", fmt.Errorf("%w: path_suffix must be 1 to 128 characters of a-z, A-Z, 0-9, '.', '_' and '-', the first a letter or a digit", errs.BadRequest))
 		}
 		role.PathSuffix = r.PathSuffix.Value
-	}
-	if err := setTokenType(&role.TokenType, r.TokenType); err != nil {
-		return err
 	}
 	field.SetBool(&role.Orphan, r.Orphan, true)
 	field.SetBool(&role.NotRenewable, r.Renewable, false)
 	field.SetBool(&role.NoDefault, r.TokenNoDefaultPolicy, true)
-	return applyTokenRoleLimits(r, role)
-}
-
-func applyTokenRoleLimits(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
-	for _, d := range []struct {
-		field string
-		from  wire.Duration
-		to    *int64
-	}{{"token_ttl", r.TokenTTL, &role.TTL}, {"token_explicit_max_ttl", r.TokenExplicitMaxTTL, &role.ExplicitMax}, {"token_period", r.TokenPeriod, &role.Period}} {
-		if !d.from.Set {
-			continue
-		}
-		if d.from.Value < 0 || d.from.Value > field.MaxLifetime {
-			return fmt.Errorf("%w: %s must be between 0 and 876000h, not %s", errs.BadRequest, d.field, d.from.Value)
-		}
-		*d.to = int64(field.WholeSeconds(d.from.Value) / time.Second)
-	}
-	if r.TokenNumUses.Set {
-		if r.TokenNumUses.Value < 0 || r.TokenNumUses.Value > field.MaxUses {
-			return fmt.Errorf("%w: token_num_uses must be between 0 (unlimited) and %d, not %d", errs.BadRequest, field.MaxUses, r.TokenNumUses.Value)
-		}
-		role.Uses = r.TokenNumUses.Value
-	}
-	return nil
+	return errs.First(
+		field.SetBounds(&role.BoundCIDRs, "token_bound_cidrs", r.TokenBoundCIDRs),
+		setTokenType(&role.TokenType, r.TokenType),
+		field.SetSeconds(&role.TTL, "token_ttl", r.TokenTTL),
+		field.SetSeconds(&role.ExplicitMax, "token_explicit_max_ttl", r.TokenExplicitMaxTTL),
+		field.SetSeconds(&role.Period, "token_period", r.TokenPeriod),
+		field.SetUses(&role.Uses, "token_num_uses", r.TokenNumUses),
+	)
 }
 
 // canonicalGlob validates and normalizes a policy name that may contain '*' wildcards.
@@ -167,7 +147,8 @@ func validSuffix(s string) bool {
 }
 
 // roleWarnings returns warnings about role settings with surprising effects.
-func roleWarnings(r *authstate.TokenRole, longest time.Duration) (out []string) {
+func roleWarnings(r *authstate.TokenRole, m *mounts.Mount) (out []string) {
+	longest := LongestTTL(m)
 	listed := len(r.Allowed)+len(r.AllowedGlobs) != 0
 	if !listed && len(r.Disallowed)+len(r.DisallowedGlobs) != 0 {
 		out = append(out, `without allowed policies the role's tokens are limited to their creator's policies; to allow all but the disallowed ones set allowed_policies_glob to "*"`)
@@ -178,13 +159,17 @@ func roleWarnings(r *authstate.TokenRole, longest time.Duration) (out []string) 
 	if clock.Seconds(r.Period) > longest || clock.Seconds(r.TTL) > longest {
 		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
 	}
+	if explicit := clock.Seconds(r.ExplicitMax); r.Period == 0 && explicit > longest { // Vault also responds with 200 here
+		out = append(out, CutByMount("token_explicit_max_ttl", explicit, m))
+	}
 	return out
 }
 
 // overriddenSettings names the settings of a role that others of its settings, or the mount m, override.
 func overriddenSettings(r *authstate.TokenRole, m *mounts.Mount) []string {
-	longest := int64(LongestTTL(m) / time.Second) // roleWarnings covers a TTL or period beyond it
-	out := (&Role{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: r.ExplicitMax}).lifetimeWarnings(m)
+	longest := int64(LongestTTL(m) / time.Second) // roleWarnings covers the lifetimes beyond it
+	capped := authstate.TokenSettings{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: min(r.ExplicitMax, longest)}
+	out := lifetimeWarnings(&capped, m)
 	if i := slices.IndexFunc(r.Allowed, func(name string) bool { return disallows(r, name) }); i >= 0 {
 		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, or that name no policies, are refused", r.Allowed[i]))
 	}

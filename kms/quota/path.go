@@ -45,16 +45,16 @@ func checkQuotaPath(path string) error {
 		return nil
 	}
 	if strings.HasPrefix(path, "/") {
-		return errs.Errorf(errs.BadRequest, "'path' must not start with a slash or v1/; for example, transit/sign/web")
+		return errs.Invalid("path", "must not start with a slash or v1/; for example, transit/sign/web")
 	}
 	if err := policy.ValidPattern(path); err != nil {
-		return errs.Errorf(errs.BadRequest, "'path': %v", err)
+		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': %v", err))
 	}
 	if strings.Contains(path, "+") {
-		return errs.Errorf(errs.BadRequest, "'path': quotas do not support the '+' wildcard, only a trailing '*'")
+		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': quotas do not support the '+' wildcard, only a trailing '*'"))
 	}
 	if neverLimited(strings.TrimSuffix(path, "/")) {
-		return errs.Errorf(errs.BadRequest, "'path': this path is never limited, so that a node can always be unsealed and sealed")
+		return errs.InField("path", errs.Errorf(errs.BadRequest, "'path': this path is never limited, so that a node can always be unsealed and sealed"))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
@@ -60,7 +62,7 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 		if q.Items {
 			a.Note("count_items", "true")
 		}
-		if lost := lostSettings(c.View.Quota(q.Name), &q, &req); lost != nil {
+		if lost := lostSettings(c.View.Quota(q.Name), &q, req); lost != nil {
 			c.WarnMinor("the write has replaced the whole limit, and reset " + strings.Join(lost, ", ") + "; send each setting that is to stay")
 		}
 		return &authstate.PutQuota{Quota: q}, nil
@@ -69,25 +71,28 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 }
 
 // lostSettings names the settings of old, which may be nil, that req has reset by leaving them out.
-func lostSettings(old, next *authstate.Quota, req *wire.QuotaRequest) (lost []string) {
+func lostSettings(old, next *authstate.Quota, req wire.QuotaRequest) (lost []string) {
 	if old == nil {
 		return nil
 	}
-	for _, s := range []struct {
-		name          string
-		given, stayed bool
-	}{
-		{"path", next.Path != "", old.Path == next.Path}, // the SDK always sends it
-		{"per", req.Per.Set, old.Per == next.Per},
-		{"interval", req.Interval.Set, old.Interval == next.Interval},
-		{"block_interval", req.BlockInterval.Set, old.Block == next.Block},
-		{"count_items", req.CountItems.Set, old.Items == next.Items},
-	} {
-		if !s.given && !s.stayed {
-			lost = append(lost, s.name)
+	req.Path.Set = req.Path.Value != "" // Sys.WriteQuota always sends the path
+	absent := map[string]bool{}
+	for _, f := range settings.For[wire.QuotaRequest]() {
+		absent[f.Name] = !f.Compat && reflect.ValueOf(f.Value(req)).IsZero()
+	}
+	for _, f := range settings.For[wire.QuotaData]() {
+		if absent[f.Name] && !reflect.DeepEqual(f.Value(describe(old)), f.Value(describe(next))) {
+			lost = append(lost, f.Name)
 		}
 	}
 	return lost
+}
+
+func describe(q *authstate.Quota) wire.QuotaData {
+	return wire.QuotaData{
+		Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Inheritable: q.Path == "", CountItems: q.Items,
+		Interval: wire.DurationOf(time.Duration(q.Interval)), BlockInterval: wire.DurationOf(time.Duration(q.Block)),
+	}
 }
 
 func checkQuota(q *authstate.Quota) error {
@@ -98,15 +103,15 @@ func checkQuota(q *authstate.Quota) error {
 	case gate.LooksSecret(q.Name) || gate.LooksSecret(q.Path):
 		return errs.Errorf(errs.BadRequest, "the quota's name or path looks like a token or a share, and both are visible to rate-limited clients")
 	case !(q.Rate > 0) || math.IsInf(q.Rate, 0): // unlike q.Rate <= 0, !(q.Rate > 0) is also true for NaN
-		return errs.Errorf(errs.BadRequest, "'rate' is missing or not above 0: give a positive number of requests, such as 100 or 0.5")
+		return errs.Invalid("rate", "is missing or not above 0: give a positive number of requests, such as 100 or 0.5")
 	case q.Rate > maxQuotaBurst:
-		return errs.Errorf(errs.BadRequest, "'rate' must be at most %d (effectively unlimited), not %v", int64(maxQuotaBurst), q.Rate)
+		return errs.Invalid("rate", "must be at most %d (effectively unlimited), not %v", int64(maxQuotaBurst), q.Rate)
 	case interval < minInterval || interval > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'interval' must be 1 ms to 24 h, not %s", interval)
+		return errs.Invalid("interval", "must be 1 ms to 24 h, not %s", interval)
 	case float64(interval)/q.Rate > float64(maxQuotaTime):
-		return errs.Errorf(errs.BadRequest, "'rate' and 'interval' allow less than one request a day; to block a path, deny it with a policy")
+		return errs.Invalid("rate", "and 'interval' allow less than one request a day; to block a path, deny it with a policy")
 	case block < 0 || block > maxQuotaTime:
-		return errs.Errorf(errs.BadRequest, "'block_interval' must be 0 to 24 h, not %s", block)
+		return errs.Invalid("block_interval", "must be 0 to 24 h, not %s", block)
 	}
 	return checkQuotaPath(q.Path)
 }
@@ -114,22 +119,22 @@ func checkQuota(q *authstate.Quota) error {
 // checkSupported rejects Vault options that Signet does not implement, unless their value matches
 // Signet's behavior.
 func checkSupported(name string, req *wire.QuotaRequest) error {
-	unsupported := func(text string) error { return errs.Rephrase(errs.Unsupported, text) }
+	unsupported := func(name, text string) error { return errs.InField(name, errs.Rephrase(errs.Unsupported, text)) }
 	switch {
 	case req.Name.Value != "" && req.Name.Value != name:
-		return errs.Rephrase(errs.BadRequest, "'name' does not match the name in the path")
+		return errs.InField("name", errs.Rephrase(errs.BadRequest, "'name' does not match the name in the path"))
 	case req.Type.Value != "" && req.Type.Value != wire.QuotaType:
-		return unsupported("the only type of quota is " + wire.QuotaType)
+		return unsupported("type", "the only type of quota is "+wire.QuotaType)
 	case req.Per.Value != "" && req.Per.Value != wire.QuotaPerSource && req.Per.Value != wire.QuotaPerToken && req.Per.Value != wire.QuotaPerApplication:
-		return errs.Rephrase(errs.BadRequest, "'per' must be source (each address, before authentication), token (each token, after it) or application (each application)")
+		return errs.InField("per", errs.Rephrase(errs.BadRequest, "'per' must be source (each address, before authentication), token (each token, after it) or application (each application)"))
 	case req.Role.Value != "":
-		return unsupported("quotas by role are not supported")
+		return unsupported("role", "quotas by role are not supported")
 	case req.Inheritable.Value && strings.TrimSuffix(req.Path.Value, "*") != "":
-		return unsupported("inheritable applies to namespaces, which are not supported; omit it")
+		return unsupported("inheritable", "inheritable applies to namespaces, which are not supported; omit it")
 	case req.GroupBy.Value != "" && (req.GroupBy.Value != "ip" || req.Per.Value == wire.QuotaPerToken || req.Per.Value == wire.QuotaPerApplication):
-		return unsupported("group_by must be ip, or absent with per=token or per=application")
+		return unsupported("group_by", "group_by must be ip, or absent with per=token or per=application")
 	case req.SecondaryRate.Value != 0:
-		return unsupported("secondary_rate is not supported; write a second quota")
+		return unsupported("secondary_rate", "secondary_rate is not supported; write a second quota")
 	}
 	return nil
 }
@@ -147,10 +152,7 @@ func (s *Service) Read(c *node.Call, name string) (wire.QuotaData, error) {
 		if q == nil {
 			return errs.NotFound
 		}
-		out = wire.QuotaData{
-			Type: wire.QuotaType, Name: q.Name, Path: q.Path, Per: q.Per, Rate: q.Rate, Inheritable: q.Path == "", CountItems: q.Items,
-			Interval: wire.DurationOf(time.Duration(q.Interval)), BlockInterval: wire.DurationOf(time.Duration(q.Block)),
-		}
+		out = describe(q)
 		return nil
 	})
 	return out, err
@@ -192,11 +194,11 @@ func (s *Service) WriteConfig(_ context.Context, c *node.Call, req wire.QuotaCon
 	return s.node.Read(c, node.Operation{Name: "sys/quotas/write", Need: policy.Update | policy.Sudo}, func(*gate.Admission) error {
 		switch {
 		case req.AuditLogging.Value:
-			return errs.Errorf(errs.Unsupported, "auditing every rate-limited request is not supported, because a flood could fill the disk")
+			return errs.InField("enable_rate_limit_audit_logging", errs.Errorf(errs.Unsupported, "auditing every rate-limited request is not supported, because a flood could fill the disk"))
 		case req.ResponseHeaders.Value:
-			return errs.Errorf(errs.Unsupported, "Retry-After is the only supported rate limit response header")
+			return errs.InField("enable_rate_limit_response_headers", errs.Errorf(errs.Unsupported, "Retry-After is the only supported rate limit response header"))
 		case len(req.ExemptPaths) > 0:
-			return errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; restrict each rate limit to a path instead")
+			return errs.InField("rate_limit_exempt_paths", errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; restrict each rate limit to a path instead"))
 		}
 		return nil
 	})

@@ -17,7 +17,10 @@ func application(name string) *authstate.PutApplication {
 }
 
 func approle(name, app string) *authstate.PutAppRole {
-	return &authstate.PutAppRole{Role: authstate.AppRole{Name: name, RoleID: "id-" + name, Application: app, Policies: []string{"p"}}}
+	return &authstate.PutAppRole{Role: authstate.AppRole{
+		Name: name, RoleID: "id-" + name,
+		TokenSettings: authstate.TokenSettings{Application: app, Policies: []string{"p"}},
+	}}
 }
 
 func secretID(role, name string, uses, expire int64) *authstate.CreateSecretID {

@@ -26,7 +26,10 @@ func basedCommands() []basisCase {
 		return authstate.TokenRole{Name: "r", Allowed: []string{"a"}, TTL: ttl}
 	}
 	approle := func(ttl int64) authstate.AppRole {
-		return authstate.AppRole{Name: "r", RoleID: "i", Policies: []string{"a"}, TTL: ttl}
+		return authstate.AppRole{
+			Name: "r", RoleID: "i",
+			TokenSettings: authstate.TokenSettings{Policies: []string{"a"}, TTL: ttl},
+		}
 	}
 	readAppRole := func(s *State) stored.Basis { return stored.BasedOn(s.AppRole("r")) }
 	changeAppRole := []Command{&authstate.PutAppRole{Role: approle(1)}, &authstate.PutAppRole{Role: approle(2)}, &authstate.DeleteAppRole{Name: "r"}, &authstate.PutAppRole{Role: approle(3)}}
@@ -169,7 +172,10 @@ func TestDeletingMissingApplicationScansNoTokens(t *testing.T) {
 // Older members support neither a role's token type nor mixed-case policy names.
 func TestOlderMembersGetRolesInTheOldForm(t *testing.T) {
 	t.Parallel()
-	typed := &authstate.PutAppRole{Role: authstate.AppRole{Name: "r", RoleID: "id", Policies: []string{"Dev"}, TokenType: "service"}}
+	typed := &authstate.PutAppRole{Role: authstate.AppRole{
+		Name: "r", RoleID: "id",
+		TokenSettings: authstate.TokenSettings{Policies: []string{"Dev"}, TokenType: "service"},
+	}}
 	for _, c := range []Command{typed, &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "r", TokenType: "service"}}} {
 		if LevelOf(c) != stored.BasisLevel || LevelOf(At(c, stored.BasisLevel-1)) >= stored.BasisLevel {
 			t.Errorf("%T needs level %d, and %d in the old form", c, LevelOf(c), LevelOf(At(c, stored.BasisLevel-1)))

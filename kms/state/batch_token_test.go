@@ -90,7 +90,10 @@ func TestDisasterRecoveryEndsBatchTokens(t *testing.T) {
 func TestLoginBatchStoresNoToken(t *testing.T) {
 	t.Parallel()
 	m, _ := withBatchCaller(t)
-	role := authstate.AppRole{Name: "web", RoleID: "id", Application: "shop", TokenType: authstate.BatchType, Policies: []string{"p"}}
+	role := authstate.AppRole{
+		Name: "web", RoleID: "id",
+		TokenSettings: authstate.TokenSettings{Application: "shop", TokenType: authstate.BatchType, Policies: []string{"p"}},
+	}
 	m.ok(&authstate.PutAppRole{Role: role})
 	m.ok(&authstate.CreateSecretID{SecretID: authstate.SecretID{Role: "web", Hash: hash("s"), Accessor: "acc", Uses: 1}})
 	login := &authstate.LoginBatch{Role: "web", RoleID: "id", Hash: hash("s"), Token: authstate.Token{Hash: hash("t"), Path: authstate.LoginPath, Application: "shop", Policies: []string{"p"}}}
@@ -113,7 +116,7 @@ func TestLoginBatchStoresNoToken(t *testing.T) {
 func TestBatchRolesAreNeverDowngraded(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Command{
-		&authstate.PutAppRole{Role: authstate.AppRole{TokenType: authstate.BatchType}},
+		&authstate.PutAppRole{Role: authstate.AppRole{TokenSettings: authstate.TokenSettings{TokenType: authstate.BatchType}}},
 		&authstate.PutTokenRole{Role: authstate.TokenRole{TokenType: authstate.BatchType}},
 		&authstate.PutTokenRole{Role: authstate.TokenRole{TokenType: authstate.DefaultBatch}},
 	} {

@@ -12,7 +12,10 @@ import (
 )
 
 func externalRole(subject string, ttl int64) *authstate.PutExternalRole {
-	return &authstate.PutExternalRole{Role: authstate.ExternalRole{Name: "ci/deploy", Application: "shop", TTL: ttl, JWT: &authstate.JWTRule{Subject: subject}}}
+	return &authstate.PutExternalRole{Role: authstate.ExternalRole{
+		Name: "ci/deploy", JWT: &authstate.JWTRule{Subject: subject},
+		TokenSettings: authstate.TokenSettings{Application: "shop", TTL: ttl},
+	}}
 }
 
 func externalConfig(issuer string) *authstate.PutExternalConfig {

@@ -101,9 +101,14 @@ func goldenCommands() map[string]Command {
 		"set-application-state": &authstate.SetApplicationState{Name: "web", Blocked: true, Reason: "r"}, "delete-application": &DeleteApplication{Name: "web"},
 		"delete-application-dated": &DeleteApplication{Name: "web", Dated: 1790000005},
 		"revoke-issued-dated":      &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{{ID: bytesOf(revocation.ID(hash("j")[:16]).WithKind(revocation.KindApplication)), CutOff: true}}, Dated: 1790000005},
-		"put-approle": &authstate.PutAppRole{Role: authstate.AppRole{Name: "web", RoleID: "id", Application: "web", NoSecretID: true, SecretCIDRs: []string{"::1"}, SecretUses: 1, SecretTTL: 2, Policies: []string{"a"},
-			NoDefault: true, TTL: 3, MaxTTL: 4, ExplicitMax: 5, Period: 6, Uses: 7, TokenCIDRs: []string{"::2"}}},
-		"put-approle-typed":    &authstate.PutAppRole{Role: authstate.AppRole{Name: "web", RoleID: "id", Policies: []string{"A"}, TokenType: "service"}},
+		"put-approle": &authstate.PutAppRole{Role: authstate.AppRole{
+			Name: "web", RoleID: "id", NoSecretID: true, SecretCIDRs: []string{"::1"}, SecretUses: 1, SecretTTL: 2,
+			TokenSettings: authstate.TokenSettings{Application: "web", Policies: []string{"a"}, NoDefault: true, TTL: 3, MaxTTL: 4, ExplicitMax: 5, Period: 6, Uses: 7, TokenCIDRs: []string{"::2"}},
+		}},
+		"put-approle-typed": &authstate.PutAppRole{Role: authstate.AppRole{
+			Name: "web", RoleID: "id",
+			TokenSettings: authstate.TokenSettings{Policies: []string{"A"}, TokenType: "service"},
+		}},
 		"put-token-role-typed": &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "ci", TokenType: "service"}},
 		"delete-approle":       &authstate.DeleteAppRole{Name: "web"},
 		"create-secret-id": &authstate.CreateSecretID{SecretID: authstate.SecretID{Role: "web", Hash: hash("s"), Accessor: "acc", Created: 1, Updated: 2, TTL: 3, Expire: 4, Uses: 5, Metadata: map[string]string{"k": "v"},

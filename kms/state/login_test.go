@@ -13,8 +13,8 @@ import (
 func TestLoginRechecksRoleLimitsOnApply(t *testing.T) {
 	t.Parallel()
 	was := authstate.AppRole{
-		Name: "role", RoleID: "id-role", Application: "web", Policies: []string{"a", "b"}, TokenCIDRs: []string{"10.0.0.0/8"},
-		TTL: 600, MaxTTL: 3600, ExplicitMax: 7200, Uses: 5,
+		Name: "role", RoleID: "id-role",
+		TokenSettings: authstate.TokenSettings{Application: "web", Policies: []string{"a", "b"}, TokenCIDRs: []string{"10.0.0.0/8"}, TTL: 600, MaxTTL: 3600, ExplicitMax: 7200, Uses: 5},
 	}
 	made := authstate.Token{Policies: []string{"a", "app", "b", "default"}, BoundCIDRs: []string{"10.0.0.0/8"}, TTL: 600, ExplicitMax: 7200, Uses: 5, Application: "web"}
 	periodic := func(r *authstate.AppRole, k *authstate.Token) { r.Period, k.Period, k.TTL = 300, 300, 300 }

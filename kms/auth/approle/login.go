@@ -158,7 +158,7 @@ func describeMistake(roleID, secretID string) string {
 func (f *credentials) login(c *node.Call) *auth.Login {
 	role := f.role
 	l := &auth.Login{
-		Role: tokenSettings(role),
+		Role: auth.Role{Name: role.Name, TokenSettings: role.TokenSettings},
 		Command: func(t authstate.Token, batch bool) state.Command {
 			if batch {
 				return &authstate.LoginBatch{Role: role.Name, RoleID: role.RoleID, Hash: f.hash(), Token: t}

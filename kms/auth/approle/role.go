@@ -1,10 +1,11 @@
 package approle
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -16,12 +17,11 @@ import (
 // ReadRole describes a role. The caller needs the read capability. Error: errs.NotFound.
 func (s *Service) ReadRole(c *node.Call, name string) (wire.AppRoleData, error) {
 	r, err := s.readRole(c, name)
-	return wire.AppRoleData{
-		Application: r.Application, BindSecretID: !r.NoSecretID, SecretIDBoundCIDRs: r.SecretCIDRs, SecretIDNumUses: r.SecretUses, SecretIDTTL: r.SecretTTL,
-		TokenTTL: r.TTL, TokenMaxTTL: r.MaxTTL, TokenPolicies: r.Policies, Policies: r.Policies, TokenBoundCIDRs: r.TokenCIDRs,
-		TokenExplicitMaxTTL: r.ExplicitMax, TokenNoDefaultPolicy: r.NoDefault, TokenNumUses: r.Uses, TokenPeriod: r.Period, Period: r.Period,
-		TokenType: cmp.Or(r.TokenType, "default"),
-	}, err
+	data := wire.AppRoleData{
+		BindSecretID: !r.NoSecretID, SecretIDBoundCIDRs: r.SecretCIDRs, SecretIDNumUses: r.SecretUses, SecretIDTTL: r.SecretTTL,
+	}
+	field.Copy(&data, new(auth.DescribeTokens(&r.TokenSettings)))
+	return data, err
 }
 
 // ReadRoleID returns a role's id. The caller needs the read capability. Error: errs.NotFound.

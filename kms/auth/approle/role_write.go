@@ -104,7 +104,7 @@ func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, ro
 		bound = r.TokenBoundCIDRs
 	}
 	if role.NoSecretID && len(role.SecretCIDRs) == 0 && len(bound) == 0 {
-		return errs.Errorf(errs.BadRequest, "at least one constraint should be enabled on the role: bind_secret_id, secret_id_bound_cidrs or token_bound_cidrs")
+		return field.Errorf("bind_secret_id", "at least one constraint should be enabled on the role: bind_secret_id, secret_id_bound_cidrs or token_bound_cidrs")
 	}
 	switch m := mountOf(c, role); {
 	case role.NoSecretID && (role.SecretTTL != 0 || role.SecretUses != 0):
@@ -112,22 +112,9 @@ func (s *Service) apply(ctx context.Context, c *node.Call, a *gate.Admission, ro
 	case clock.Seconds(role.SecretTTL) > auth.LongestTTL(m):
 		c.WarnMinor(auth.CutByMount("secret_id_ttl", clock.Seconds(role.SecretTTL), m))
 	}
-	t := tokenSettings(role)
-	err = s.auth.ChangeRole(ctx, c, a, mountOf(c, role), &t, auth.RoleRequest{
-		Application: r.Application, Policies: r.TokenPolicies, NoDefault: r.TokenNoDefaultPolicy, TokenType: r.TokenType, TokenCIDRs: r.TokenBoundCIDRs,
-		Uses: r.TokenNumUses, TTL: r.TokenTTL, MaxTTL: r.TokenMaxTTL, ExplicitMax: r.TokenExplicitMaxTTL, Period: r.TokenPeriod,
-	})
-	role.Application, role.Policies, role.NoDefault, role.TokenType, role.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
-	role.Uses, role.TTL, role.MaxTTL, role.ExplicitMax, role.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
-	return err
-}
-
-// tokenSettings returns the part of a role that package auth knows.
-func tokenSettings(r *authstate.AppRole) auth.Role {
-	return auth.Role{
-		Name: r.Name, Application: r.Application, Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType, TokenCIDRs: r.TokenCIDRs,
-		Uses: r.Uses, TTL: r.TTL, MaxTTL: r.MaxTTL, ExplicitMax: r.ExplicitMax, Period: r.Period,
-	}
+	var tokens wire.TokenSettings
+	field.Copy(&tokens, r)
+	return s.auth.ChangeRole(ctx, c, a, mountOf(c, role), &role.TokenSettings, tokens)
 }
 
 func setRoleID(c *node.Call, role *authstate.AppRole, id wire.String) error {
@@ -135,10 +122,10 @@ func setRoleID(c *node.Call, role *authstate.AppRole, id wire.String) error {
 		return nil
 	}
 	if !printableASCII(id.Value, credential.MaxRoleID) || gate.LooksSecret(id.Value) {
-		return errs.Errorf(errs.BadRequest, "role_id must be 1 to %d printable ASCII characters without spaces, and must not look like a token, a secret id or a share, because it is not kept secret", credential.MaxRoleID)
+		return field.Errorf("role_id", "role_id must be 1 to %d printable ASCII characters without spaces, and must not look like a token, a secret id or a share, because it is not kept secret", credential.MaxRoleID)
 	}
 	if holder := c.View.AppRoleByID(id.Value); holder != nil && mountOf(c, holder) != mountOf(c, role) {
-		return errs.Errorf(errs.BadRequest, "role_id already in use at another auth method: role ids are unique across mounts, so choose another")
+		return field.Errorf("role_id", "role_id already in use at another auth method: role ids are unique across mounts, so choose another")
 	}
 	role.RoleID = id.Value
 	return nil
@@ -155,7 +142,7 @@ func printableASCII(s string, limit int) bool {
 // checkSupported rejects Vault role options that Signet does not implement.
 func checkSupported(req *wire.AppRoleRequest) error {
 	if req.LocalSecretIDs.Value {
-		return errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are always replicated")
+		return errs.InField("local_secret_ids", errs.Rephrase(errs.Unsupported, "local_secret_ids is not supported: secret ids are always replicated"))
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (*Service) Role(c *node.Call, m *mounts.Mount, name string) (*auth.Role, st
 	if r == nil {
 		return nil, stored.Basis{}
 	}
-	return new(tokenSettings(r)), stored.BasedOn(r)
+	return &auth.Role{Name: r.Name, TokenSettings: r.TokenSettings}, stored.BasedOn(r)
 }
 
 // mountPath returns the path of the mount that the call names, whether or not it exists.

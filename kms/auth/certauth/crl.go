@@ -160,11 +160,11 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 		case gate.LooksSecret(name):
 			return field.ErrSecretName
 		case req.URL.Value != "":
-			return errs.Errorf(errs.Unsupported, "Signet fetches no CRL: download it, and write its text as crl whenever it changes")
+			return errs.InField("url", errs.Errorf(errs.Unsupported, "Signet fetches no CRL: download it, and write its text as crl whenever it changes"))
 		}
 		der, list, err := readCRL(req.CRL.Value)
 		if err != nil {
-			return errs.Errorf(errs.BadRequest, "failed to parse CRL: %v", err)
+			return field.Errorf("crl", "failed to parse CRL: %v", err)
 		}
 		if old, err := parseCRL(crls[name]); err == nil && list.TBS.ThisUpdate.Before(old.TBS.ThisUpdate) {
 			c.Warn(fmt.Sprintf("the CRL of %s is older than the one that it replaces, of %s",
@@ -176,7 +176,7 @@ func (s *Service) WriteCRL(ctx context.Context, c *node.Call, name string, req w
 			size += len(name) + len(der)
 		}
 		if size > maxCRLBytes {
-			return errs.Errorf(errs.BadRequest, "the mount's CRLs would have %d KiB as DER, and the limit is %d; have the CA drop expired certificates, or give it a mount of its own", size>>10, maxCRLBytes>>10)
+			return field.Errorf("crl", "the mount's CRLs would have %d KiB as DER, and the limit is %d; have the CA drop expired certificates, or give it a mount of its own", size>>10, maxCRLBytes>>10)
 		}
 		if next := list.TBS.NextUpdate; !next.IsZero() && next.Before(time.Unix(0, c.Now())) {
 			c.Warn("the CRL is in force, but a newer one was due at " + next.UTC().Format(time.RFC3339))

@@ -32,13 +32,17 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.CertRoleData, error
 	if err != nil {
 		return nil, err
 	}
+	return describe(role), nil
+}
+
+func describe(role *authstate.ExternalRole) *wire.CertRoleData {
 	r := role.Cert
 	return &wire.CertRoleData{
 		TokenSettingsData: external.Describe(role), Certificate: r.Certificate, DisplayName: displayName(role),
 		AllowedNames: r.Names, AllowedCommonNames: r.CommonNames, AllowedDNSSANs: r.DNSNames, AllowedEmailSANs: r.Emails, AllowedURISANs: r.URIs,
 		AllowedOrganizationalUnits: r.OrganizationalUnits, AllowedOrganizations: r.Organizations,
 		AllowedMetadataExtensions: r.MetadataExtensions, RequiredExtensions: r.RequiredExtensions,
-	}, nil
+	}
 }
 
 func displayName(role *authstate.ExternalRole) string {
@@ -61,10 +65,10 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		}
 		trusted, err := readAnchors(r.Certificate)
 		if err != nil {
-			return errs.Errorf(errs.BadRequest, "failed to parse certificate: %v", err)
+			return field.Errorf("certificate", "failed to parse certificate: %v", err)
 		}
 		if trusted.pinned != nil && !forClients(trusted.pinned) {
-			return errs.Errorf(errs.BadRequest, "nonCA certificates should have TLS client authentication set as an extended key usage")
+			return field.Errorf("certificate", "nonCA certificates should have TLS client authentication set as an extended key usage")
 		}
 		warnOfRule(c, &r, trusted, &req)
 		role.Cert = &r
@@ -81,9 +85,7 @@ func bindings(role *authstate.ExternalRole) []external.Binding {
 			all[0].Values = append(all[0].Values, fmt.Sprintf("%s, SHA-256 %x", cert.Subject, sha256.Sum256(cert.Raw)))
 		}
 	}
-	for _, n := range nameConstraints(role.Cert, &x509.Certificate{}) {
-		all = append(all, external.Binding{Name: n.rule, Values: n.allowed, Glob: true})
-	}
+	all = append(all, external.Declared[wire.CertRoleRequest](describe(role), true)...)
 	for _, entry := range role.Cert.RequiredExtensions {
 		required, _ := readRequirement(entry)
 		all = append(all, external.Binding{Name: "required_extensions." + required.oid, Values: []string{entry}, Glob: true})
@@ -99,10 +101,10 @@ func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {
 		r.DisplayName = strings.TrimSpace(req.DisplayName.Value)
 	}
 	if gate.LooksSecret(r.DisplayName) {
-		return field.ErrSecretName
+		return field.Errorf("display_name", "display_name looks like a token, a secret ID, or a share, and is visible to anyone who can read the role")
 	}
 	if len(r.DisplayName) > maxDisplayName {
-		return errs.Errorf(errs.BadRequest, "display_name is limited to %d bytes", maxDisplayName)
+		return field.Errorf("display_name", "display_name is limited to %d bytes", maxDisplayName)
 	}
 	if err := errs.First(
 		field.SetPatterns(&r.Names, "allowed_names", req.AllowedNames),
@@ -119,12 +121,12 @@ func changeRule(r *authstate.CertRule, req wire.CertRoleRequest) error {
 	}
 	for _, oid := range r.MetadataExtensions {
 		if !isOID(oid) {
-			return errs.Errorf(errs.BadRequest, "allowed_metadata_extensions: %q is not an OID such as 1.3.6.1.4.1.34380.1.1.13", oid)
+			return field.Errorf("allowed_metadata_extensions", "allowed_metadata_extensions: %q is not an OID such as 1.3.6.1.4.1.34380.1.1.13", oid)
 		}
 	}
 	for _, entry := range r.RequiredExtensions {
 		if _, ok := readRequirement(entry); !ok {
-			return errs.Errorf(errs.BadRequest, "required_extensions: %q is neither OID:VALUE nor hex:OID:DER; OID:* accepts any value", entry)
+			return field.Errorf("required_extensions", "required_extensions: %q is neither OID:VALUE nor hex:OID:DER; OID:* accepts any value", entry)
 		}
 	}
 	return nil

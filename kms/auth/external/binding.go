@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/settings"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
 
@@ -19,6 +22,24 @@ type Binding struct {
 
 // Bindings lists the conditions of a role's rule. A credential must meet all of them.
 type Bindings func(*authstate.ExternalRole) []Binding
+
+// Declared returns a binding for each list or string of Request whose widens tag says that clearing it widens access.
+// data points to the role's response data, which has the values. The embedded token settings are left out.
+func Declared[Request any](data any, glob bool) (all []Binding) {
+	values := field.ByName(data)
+	for _, f := range settings.For[Request]() {
+		if !strings.Contains(f.Widens, "unset=") || !values[f.Name].IsValid() || values[f.Name].IsZero() {
+			continue
+		}
+		switch value := values[f.Name].Interface().(type) {
+		case []string:
+			all = append(all, Binding{f.Name, value, glob})
+		case string:
+			all = append(all, Binding{f.Name, []string{value}, glob})
+		}
+	}
+	return all
+}
 
 // beyond returns the index of a value of b that may admit what old does not, or -1. A glob that matches
 // the text of another matches all that the other does.
@@ -38,7 +59,7 @@ func widening(old, next *authstate.ExternalRole, bindings Bindings) []string {
 		return nil
 	}
 	of := func(r *authstate.ExternalRole) []Binding {
-		return append(bindings(r), Binding{Name: "token_bound_cidrs", Values: r.TokenCIDRs})
+		return append(bindings(r), Declared[wire.TokenSettings](new(Describe(r)), false)...)
 	}
 	changes := loosened(of(old), of(next))
 	if changes == nil {

@@ -64,7 +64,8 @@ func displayName(m *mounts.Mount, id *Identity) string {
 func (a *Attempt) login(id *Identity) *auth.Login {
 	role := a.Role
 	return &auth.Login{
-		Role: tokenSettings(role), Meta: id.Meta, DisplayName: displayName(a.Mount, id),
+		Role: auth.Role{Name: role.Name, TokenSettings: role.TokenSettings},
+		Meta: id.Meta, DisplayName: displayName(a.Mount, id),
 		Fields: map[string]string{"mount": a.Mount.Name()},
 		Command: func(t authstate.Token, batch bool) state.Command {
 			cmd := &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
@@ -106,8 +107,8 @@ func (x *Method) Explain(c *node.Call, verify Verify) (out *wire.LoginExplanatio
 			}
 		}
 		if out.Checks, out.Accepted = a.checks, !a.Failed(); out.Accepted {
-			settings := tokenSettings(a.Role)
-			out.DisplayName, out.Policies, out.Metadata = displayName(m, id), settings.LoginPolicies(c), id.Meta
+			policies := a.Role.LoginPolicies(c.View.Application(a.Role.Application))
+			out.DisplayName, out.Policies, out.Metadata = displayName(m, id), policies, id.Meta
 		}
 		return nil
 	})

@@ -40,7 +40,7 @@ func (x *Method) Role(c *node.Call, m *mounts.Mount, name string) (*auth.Role, s
 	if r == nil {
 		return nil, stored.Basis{}
 	}
-	return new(tokenSettings(r)), c.View.RenewalBasis(m, r)
+	return &auth.Role{Name: r.Name, TokenSettings: r.TokenSettings}, c.View.RenewalBasis(m, r)
 }
 
 // Mount returns the mount that precedes rest in the call's path. Error: errs.NoMount.

@@ -1,7 +1,6 @@
 package external
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -92,13 +91,7 @@ func (x *Method) WriteRole(ctx context.Context, c *node.Call, name string, req w
 			return nil, err
 		}
 		c.WarnMinor(auth.FractionWarnings(&req)...)
-		t := tokenSettings(&r)
-		err := x.auth.ChangeRole(ctx, c, a, m, &t, auth.RoleRequest{
-			Application: req.Application, Policies: req.TokenPolicies, NoDefault: req.TokenNoDefaultPolicy, TokenType: req.TokenType, TokenCIDRs: req.TokenBoundCIDRs,
-			Uses: req.TokenNumUses, TTL: req.TokenTTL, MaxTTL: req.TokenMaxTTL, ExplicitMax: req.TokenExplicitMaxTTL, Period: req.TokenPeriod,
-		})
-		r.Application, r.Policies, r.NoDefault, r.TokenType, r.TokenCIDRs = t.Application, t.Policies, t.NoDefault, t.TokenType, t.TokenCIDRs
-		r.Uses, r.TTL, r.MaxTTL, r.ExplicitMax, r.Period = t.Uses, t.TTL, t.MaxTTL, t.ExplicitMax, t.Period
+		err := x.auth.ChangeRole(ctx, c, a, m, &r.TokenSettings, req)
 		c.Warn(widening(old, &r, bindings)...)
 		end := err == nil && narrows(old, &r, bindings) && endsUnproven(c, m, name)
 		return &authstate.PutExternalRole{Role: r, Basis: stored.BasedOn(old), EndUnproven: end}, err
@@ -126,20 +119,9 @@ func noteRole(a *gate.Admission, m *mounts.Mount, name string) {
 	a.Note("role", name)
 }
 
-// tokenSettings returns the part of a role that package auth knows.
-func tokenSettings(r *authstate.ExternalRole) auth.Role {
-	return auth.Role{
-		Name: r.Name, Application: r.Application, Policies: r.Policies, NoDefault: r.NoDefault, TokenType: r.TokenType, TokenCIDRs: r.TokenCIDRs,
-		Uses: r.Uses, TTL: r.TTL, MaxTTL: r.MaxTTL, ExplicitMax: r.ExplicitMax, Period: r.Period,
-	}
-}
-
 // Describe returns the part of a role's response data that all methods share.
 func Describe(r *authstate.ExternalRole) wire.TokenSettingsData {
-	return wire.TokenSettingsData{
-		Application: r.Application, Closed: r.Closed, TokenType: cmp.Or(r.TokenType, "default"),
-		TokenExplicitMaxTTL: r.ExplicitMax, TokenNoDefaultPolicy: r.NoDefault,
-		TokenTTL: r.TTL, TokenMaxTTL: r.MaxTTL, TokenPolicies: r.Policies, TokenBoundCIDRs: r.TokenCIDRs, TokenNumUses: r.Uses, TokenPeriod: r.Period,
-		TTL: r.TTL, MaxTTL: r.MaxTTL, Policies: r.Policies, BoundCIDRs: r.TokenCIDRs, NumUses: r.Uses, Period: r.Period,
-	}
+	data := auth.DescribeTokens(&r.TokenSettings)
+	data.Closed = r.Closed
+	return data
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keysource"
@@ -64,7 +65,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 		i := s.newIssuer(config)
 		defer i.Close()
 		if i.Err != nil {
-			return badRequest("%s: %v", source, i.Err)
+			return field.Errorf(source, "%s: %v", source, i.Err)
 		}
 		if err := s.tryIssuer(ctx, c, i, stored.JWT, config); err != nil {
 			return err
@@ -113,7 +114,7 @@ func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, c
 	case old != nil:
 		cause += "; the old settings and keys are still in use: to drop the keys, write the current settings again"
 	}
-	return badRequest("error checking oidc discovery URL: %s", cause)
+	return field.Errorf("oidc_discovery_url", "error checking oidc discovery URL: %s", cause)
 }
 
 func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
@@ -152,29 +153,29 @@ func sourceOf(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) (stri
 func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) error {
 	switch discovery := config.DiscoveryURL != ""; {
 	case !discovery && config.Issuer == "":
-		return badRequest("'bound_issuer' is required without 'oidc_discovery_url': set it to the iss claim of the tokens")
+		return field.Errorf("bound_issuer", "'bound_issuer' is required without 'oidc_discovery_url': set it to the iss claim of the tokens")
 	case !discovery && config.DiscoveryCA != "":
-		return badRequest("'oidc_discovery_ca_pem' has no effect without 'oidc_discovery_url'; the CA of 'jwks_url' is 'jwks_ca_pem'")
+		return field.Errorf("oidc_discovery_ca_pem", "'oidc_discovery_ca_pem' has no effect without 'oidc_discovery_url'; the CA of 'jwks_url' is 'jwks_ca_pem'")
 	case req.JWKSURL.Value == "" && req.JWKSCAPEM.Value != "":
-		return badRequest("'jwks_ca_pem' has no effect without 'jwks_url'; the CA of 'oidc_discovery_url' is 'oidc_discovery_ca_pem'")
+		return field.Errorf("jwks_ca_pem", "'jwks_ca_pem' has no effect without 'jwks_url'; the CA of 'oidc_discovery_url' is 'oidc_discovery_ca_pem'")
 	case len(config.JWKS) > maxPairs:
-		return badRequest("'jwks_pairs' is limited to %d items", maxPairs)
+		return field.Errorf("jwks_pairs", "'jwks_pairs' is limited to %d items", maxPairs)
 	case (config.ClientID == "") != (len(config.ClientSecret) == 0):
-		return badRequest("both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC; a write replaces all settings")
+		return field.Errorf("oidc_client_secret", "both 'oidc_client_id' and 'oidc_client_secret' must be set for OIDC; a write replaces all settings")
 	case config.ClientID != "" && !discovery:
-		return badRequest("'oidc_discovery_url' must be set for OIDC")
+		return field.Errorf("oidc_discovery_url", "'oidc_discovery_url' must be set for OIDC")
 	case config.DefaultRole != "" && !mountpath.ValidName(config.DefaultRole):
-		return badRequest("'default_role' is not the name of a role")
+		return field.Errorf("default_role", "'default_role' is not the name of a role")
 	case slices.ContainsFunc([]string{config.Issuer, config.DefaultRole}, gate.LooksSecret):
 		return badRequest("'bound_issuer' or 'default_role' looks like a token, and the settings are shown in clear")
 	case slices.ContainsFunc(config.Algs, func(alg string) bool { return !slices.Contains(keysource.Algs(), jose.Alg(alg)) }):
-		return badRequest("invalid jwt_supported_algs: the algorithms are %v", keysource.Algs())
+		return field.Errorf("jwt_supported_algs", "invalid jwt_supported_algs: the algorithms are %v", keysource.Algs())
 	case config.ResponseMode != "" && config.ResponseMode != "query":
-		return badRequest("'oidc_response_mode' must be query: Signet has no form_post")
+		return field.Errorf("oidc_response_mode", "'oidc_response_mode' must be query: Signet has no form_post")
 	case slices.ContainsFunc(config.ResponseTypes, func(typ string) bool { return typ != "code" }):
-		return badRequest("'oidc_response_types' must be code: Signet has no implicit flow")
+		return field.Errorf("oidc_response_types", "'oidc_response_types' must be code: Signet has no implicit flow")
 	case len(req.ProviderConfig) != 0:
-		return badRequest("Signet has no 'provider_config', and asks no provider's own API for groups; have the provider put them into a claim, and bind that with 'bound_claims'")
+		return field.Errorf("provider_config", "Signet has no 'provider_config', and asks no provider's own API for groups; have the provider put them into a claim, and bind that with 'bound_claims'")
 	}
 	return nil
 }

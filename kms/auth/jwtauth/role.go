@@ -31,6 +31,15 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.JWTRoleData, error)
 	if err != nil {
 		return nil, err
 	}
+	out := describe(role)
+	if len(role.JWT.Claims) != 0 {
+		err = out.BoundClaims.UnmarshalJSON(role.JWT.Claims)
+	}
+	return out, err
+}
+
+// describe returns a role's response data without bound_claims.
+func describe(role *authstate.ExternalRole) *wire.JWTRoleData {
 	r := role.JWT
 	out := &wire.JWTRoleData{
 		TokenSettingsData: external.Describe(role), RoleType: roleType(r), UserClaim: r.UserClaim, UserClaimJSONPointer: r.UserClaimPointer,
@@ -41,10 +50,7 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.JWTRoleData, error)
 	if r.Glob {
 		out.BoundClaimsType = "glob"
 	}
-	if len(r.Claims) != 0 {
-		err = out.BoundClaims.UnmarshalJSON(r.Claims)
-	}
-	return out, err
+	return out
 }
 
 func roleType(r *authstate.JWTRule) string {
@@ -82,10 +88,8 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 // bindings implements external.Bindings.
 func bindings(role *authstate.ExternalRole) []external.Binding {
 	r := role.JWT
-	all := []external.Binding{{Name: "role_type", Values: []string{roleType(r)}}, {Name: "bound_audiences", Values: r.Audiences}}
-	if r.Subject != "" {
-		all = append(all, external.Binding{Name: "bound_subject", Values: []string{r.Subject}})
-	}
+	all := []external.Binding{{Name: "role_type", Values: []string{roleType(r)}}}
+	all = append(all, external.Declared[wire.JWTRoleRequest](describe(role), false)...)
 	for _, b := range compile(r).bounds {
 		values := b.texts
 		for _, literal := range b.literals { // true and "true" admit different tokens
@@ -144,11 +148,11 @@ func change(r *authstate.JWTRule, req *wire.JWTRoleRequest) (err error) {
 	}
 	if req.BoundClaims != nil {
 		if r.Claims, err = json.Marshal(req.BoundClaims, json.Deterministic(true)); err != nil || len(r.Claims) > maxBoundClaims {
-			return badRequest("'bound_claims' is limited to %d KiB of JSON", maxBoundClaims>>10)
+			return field.Errorf("bound_claims", "'bound_claims' is limited to %d KiB of JSON", maxBoundClaims>>10)
 		}
 	}
 	if req.VerboseOIDCLogging.Value {
-		return badRequest("Signet has no 'verbose_oidc_logging', which would log tokens; the audit record of a refused login has its cause")
+		return field.Errorf("verbose_oidc_logging", "Signet has no 'verbose_oidc_logging', which would log tokens; the audit record of a refused login has its cause")
 	}
 	return errs.First(
 		choose(&r.OIDC, "role_type", req.RoleType, "jwt", "oidc"), choose(&r.Glob, "bound_claims_type", req.BoundClaimsType, "string", "glob"),
@@ -163,7 +167,7 @@ func choose(to *bool, name string, from wire.String, no, yes string) error {
 	case no, yes:
 		*to = from.Value == yes
 	default:
-		return badRequest("invalid '%s': want %s or %s", name, no, yes)
+		return field.Errorf(name, "invalid '%s': want %s or %s", name, no, yes)
 	}
 	return nil
 }
@@ -171,17 +175,17 @@ func choose(to *bool, name string, from wire.String, no, yes string) error {
 func checkRule(r *authstate.JWTRule, compiled *rule) error {
 	switch {
 	case r.UserClaim == "":
-		return badRequest("a user claim must be defined on the role: set 'user_claim', for example to sub")
+		return field.Errorf("user_claim", "a user claim must be defined on the role: set 'user_claim', for example to sub")
 	case r.UserClaimPointer && !strings.HasPrefix(r.UserClaim, "/"):
-		return badRequest("with 'user_claim_json_pointer', 'user_claim' must begin with a slash")
+		return field.Errorf("user_claim", "with 'user_claim_json_pointer', 'user_claim' must begin with a slash")
 	case slices.Contains(r.Audiences, ""):
-		return badRequest("'bound_audiences' has an empty item")
+		return field.Errorf("bound_audiences", "'bound_audiences' has an empty item")
 	case r.OIDC && len(r.RedirectURIs) == 0:
-		return badRequest("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified; for the tokens of CI jobs and the like, set role_type=jwt")
+		return field.Errorf("allowed_redirect_uris", "'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified; for the tokens of CI jobs and the like, set role_type=jwt")
 	case !r.OIDC && len(r.Audiences) == 0:
-		return badRequest("'bound_audiences' is required: without it, a token that was made for any other service would log in")
+		return field.Errorf("bound_audiences", "'bound_audiences' is required: without it, a token that was made for any other service would log in")
 	case !r.OIDC && !compiled.narrows(r):
-		return badRequest("the role needs 'bound_subject', or an entry in 'bound_claims' that not every token matches: " +
+		return field.Errorf("bound_claims", "the role needs 'bound_subject', or an entry in 'bound_claims' that not every token matches: "+
 			"at an issuer such as GitHub, anybody can get a token with any audience")
 	}
 	return nil
@@ -192,13 +196,13 @@ func checkMappings(mappings map[string]string) error {
 	for i, key := range keys {
 		switch {
 		case key == roleKey || key == authstate.LoginRole:
-			return badRequest("metadata key %q is reserved and may not be a mapping destination", key)
+			return field.Errorf("claim_mappings", "metadata key %q is reserved and may not be a mapping destination", key)
 		case key == "" || gate.LooksSecret(key):
-			return badRequest("'claim_mappings' has a metadata key that is empty or looks like a token")
+			return field.Errorf("claim_mappings", "'claim_mappings' has a metadata key that is empty or looks like a token")
 		case i > 0 && key == keys[i-1]:
-			return badRequest("multiple keys are mapped to metadata key %.100q", key)
+			return field.Errorf("claim_mappings", "multiple keys are mapped to metadata key %.100q", key)
 		case i+1 >= field.MaxMeta:
-			return badRequest("'claim_mappings' is limited to %d entries", field.MaxMeta-1)
+			return field.Errorf("claim_mappings", "'claim_mappings' is limited to %d entries", field.MaxMeta-1)
 		}
 	}
 	return nil
@@ -207,7 +211,7 @@ func checkMappings(mappings map[string]string) error {
 func checkRedirectURIs(uris []string) error {
 	for i, text := range uris {
 		if u, err := url.Parse(text); err != nil || !u.IsAbs() || u.Opaque != "" && u.Scheme != "urn" || strings.ContainsAny(text, "#*") {
-			return badRequest("item %d of 'allowed_redirect_uris' must be a whole URL without a fragment or wildcard, such as http://localhost:8250/oidc/callback", i+1)
+			return field.Errorf("allowed_redirect_uris", "item %d of 'allowed_redirect_uris' must be a whole URL without a fragment or wildcard, such as http://localhost:8250/oidc/callback", i+1)
 		}
 	}
 	return nil

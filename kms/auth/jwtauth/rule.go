@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/kms/auth"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/internal/claimvalue"
 	"github.com/signet-kms/signet/kms/state/authstate"
 )
@@ -45,7 +46,7 @@ func compile(r *authstate.JWTRule) *rule {
 			}
 		}
 		if len(values) == 0 || len(b.texts)+len(b.literals) != len(values) {
-			out.err = badRequest("'bound_claims': %.100q must be a string, a number, a boolean or a list of them; name a nested claim by a JSON pointer, such as /a/b", claim)
+			out.err = field.Errorf("bound_claims", "'bound_claims': %.100q must be a string, a number, a boolean or a list of them; name a nested claim by a JSON pointer, such as /a/b", claim)
 		}
 		out.bounds = append(out.bounds, b)
 	}

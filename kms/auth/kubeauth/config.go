@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -38,7 +39,7 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.KubernetesConfigData, err 
 func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.KubernetesConfigRequest) error {
 	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, config *authstate.ExternalConfig) error {
 		if req.UseAnnotationsAsAliasMetadata.Value {
-			return errs.Errorf(errs.Unsupported, "Signet has no entity aliases: leave use_annotations_as_alias_metadata false")
+			return errs.InField("use_annotations_as_alias_metadata", errs.Errorf(errs.Unsupported, "Signet has no entity aliases: leave use_annotations_as_alias_metadata false"))
 		}
 		k := &authstate.KubernetesConfig{
 			Host: strings.TrimSpace(req.KubernetesHost.Value), CA: req.KubernetesCACert.Value, Keys: req.PEMKeys, Issuer: strings.TrimSpace(req.Issuer.Value),
@@ -59,25 +60,25 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 
 func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	if k.Host == "" {
-		return errs.Errorf(errs.BadRequest, "no host provided: kubernetes_host is the URL of the API server, which in its own Pods is https://kubernetes.default.svc")
+		return field.Errorf("kubernetes_host", "no host provided: kubernetes_host is the URL of the API server, which in its own Pods is https://kubernetes.default.svc")
 	}
 	if err := s.policy.CheckURL(k.Host); err != nil {
-		return errs.Errorf(errs.BadRequest, "kubernetes_host: %v", err)
+		return field.Errorf("kubernetes_host", "kubernetes_host: %v", err)
 	}
 	switch {
 	case strings.ContainsAny(k.Host, "?#"):
-		return errs.Errorf(errs.BadRequest, "kubernetes_host: the URL must not have a query or a fragment")
+		return field.Errorf("kubernetes_host", "kubernetes_host: the URL must not have a query or a fragment")
 	case gate.LooksSecret(k.Host) || gate.LooksSecret(k.Issuer):
 		return errs.Errorf(errs.BadRequest, "kubernetes_host or issuer looks like a token, and would be visible to anyone who can read the settings")
 	case !isBearer(string(k.Reviewer)):
-		return errs.Errorf(errs.BadRequest, "token_reviewer_jwt must be one token, without spaces or line breaks")
+		return field.Errorf("token_reviewer_jwt", "token_reviewer_jwt must be one token, without spaces or line breaks")
 	}
 	cl := s.newCluster(k)
 	if cl.err != nil {
-		return errs.Errorf(errs.BadRequest, "%v", cl.err)
+		return field.Errorf("pem_keys", "%v", cl.err)
 	}
 	if _, err := cl.client(k.CA); err != nil {
-		return errs.Errorf(errs.BadRequest, "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
+		return field.Errorf("kubernetes_ca_cert", "kubernetes_ca_cert: %v; the certificate-authority-data of a kubeconfig must be decoded from base64", err)
 	}
 	return nil
 }

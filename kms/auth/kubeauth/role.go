@@ -31,11 +31,15 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.KubernetesRoleData,
 	if err != nil {
 		return nil, err
 	}
+	return describe(role), nil
+}
+
+func describe(role *authstate.ExternalRole) *wire.KubernetesRoleData {
 	r := role.Kubernetes
 	return &wire.KubernetesRoleData{
 		TokenSettingsData: external.Describe(role), BoundServiceAccountNames: r.Names, BoundServiceAccountNamespaces: r.Namespaces,
 		BoundServiceAccountNamespaceSelector: r.NamespaceSelector, Audience: r.Audience, AliasNameSource: cmp.Or(r.AliasNameSource, aliasByUID),
-	}, nil
+	}
 }
 
 // WriteRole creates or updates a role; see [external.Method.WriteRole]. Error: errs.BadRequest.
@@ -68,28 +72,24 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 
 // bindings implements external.Bindings. A selector admits further namespaces, so it counts as one of them.
 func bindings(role *authstate.ExternalRole) []external.Binding {
-	r := role.Kubernetes
-	namespaces := r.Namespaces
-	if r.NamespaceSelector != "" {
-		namespaces = append(slices.Clone(namespaces), r.NamespaceSelector)
+	data := describe(role)
+	if selector := role.Kubernetes.NamespaceSelector; selector != "" {
+		data.BoundServiceAccountNamespaces = append(slices.Clone(data.BoundServiceAccountNamespaces), selector)
 	}
-	return []external.Binding{
-		{Name: "audience", Values: []string{r.Audience}},
-		{Name: "bound_service_account_names", Values: r.Names, Glob: true},
-		{Name: "bound_service_account_namespaces", Values: namespaces, Glob: true},
-	}
+	audience := external.Binding{Name: "audience", Values: []string{data.Audience}}
+	return append([]external.Binding{audience}, external.Declared[wire.KubernetesRoleRequest](data, true)...)
 }
 
 func checkRule(r *authstate.KubernetesRule) error {
 	switch {
 	case len(r.Names) == 0:
-		return errs.Errorf(errs.BadRequest, `"bound_service_account_names" can not be empty`)
+		return field.Errorf("bound_service_account_names", `"bound_service_account_names" can not be empty`)
 	case len(r.Namespaces) == 0 && r.NamespaceSelector == "":
-		return errs.Errorf(errs.BadRequest, `"bound_service_account_namespaces" can not be empty if "bound_service_account_namespace_selector" is not set`)
+		return field.Errorf("bound_service_account_namespaces", `"bound_service_account_namespaces" can not be empty if "bound_service_account_namespace_selector" is not set`)
 	case len(r.Names) > 1 && slices.Contains(r.Names, "*"), len(r.Namespaces) > 1 && slices.Contains(r.Namespaces, "*"):
 		return errs.Errorf(errs.BadRequest, `can not mix "*" with values`)
 	case r.Audience == "":
-		return errs.Errorf(errs.BadRequest, "audience is required, or any service that gets a Pod's token could log in with it. "+
+		return field.Errorf("audience", "audience is required, or any service that gets a Pod's token could log in with it. "+
 			"Set audience=signet, and give the Pod a projected serviceAccountToken with that audience (for Vault Agent, name its file in token_path). "+
 			"To accept a Pod's default token, set the API server's own audience: the issuer in kubectl get --raw /.well-known/openid-configuration")
 	case len(r.Audience) > maxText || len(r.NamespaceSelector) > maxText:
@@ -97,12 +97,12 @@ func checkRule(r *authstate.KubernetesRule) error {
 	case gate.LooksSecret(r.Audience) || gate.LooksSecret(r.NamespaceSelector):
 		return errs.Errorf(errs.BadRequest, "audience or the selector looks like a token, and would be visible to anyone who can read the role")
 	case !slices.Contains([]string{"", aliasByUID, aliasByName}, r.AliasNameSource):
-		return errs.Errorf(errs.BadRequest, "invalid alias_name_source, must be one of: %s, %s", aliasByUID, aliasByName)
+		return field.Errorf("alias_name_source", "invalid alias_name_source, must be one of: %s, %s", aliasByUID, aliasByName)
 	case r.NamespaceSelector == "":
 		return nil
 	}
 	if _, err := parseSelector(r.NamespaceSelector); err != nil {
-		return errs.Errorf(errs.BadRequest, `invalid "bound_service_account_namespace_selector" configured: %v`, err)
+		return field.Errorf("bound_service_account_namespace_selector", `invalid "bound_service_account_namespace_selector" configured: %v`, err)
 	}
 	return nil
 }

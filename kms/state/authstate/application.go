@@ -43,20 +43,12 @@ func (a *Application) State() string {
 type AppRole struct {
 	Name        string   `codec:"n"`
 	RoleID      string   `codec:"i"`           // ID that clients log in with; unique across roles
-	Application string   `codec:"a,omitempty"` // the application that owns the role's tokens
 	NoSecretID  bool     `codec:"b,omitempty"` // if true, a login needs only the role ID; SecretCIDRs still applies
 	SecretCIDRs []string `codec:"s,omitempty"` // addresses allowed to log in; empty allows all
 	SecretUses  int64    `codec:"v,omitempty"` // default and maximum uses of a secret ID; 0 means unlimited
 	SecretTTL   int64    `codec:"w,omitempty"` // default and maximum secret ID lifetime in seconds; 0 means unlimited
-	Policies    []string `codec:"p,omitempty"` // policy names as the operator wrote them; they are lower-cased at login
-	NoDefault   bool     `codec:"f,omitempty"` // if true, tokens do not get the "default" policy
-	TTL         int64    `codec:"t,omitempty"` // initial token lifetime in seconds; 0 means the system default
-	MaxTTL      int64    `codec:"l,omitempty"` // maximum token lifetime in seconds, including renewals; 0 means the system limit
-	ExplicitMax int64    `codec:"x,omitempty"` // hard limit on token lifetime in seconds, even for periodic tokens; 0 means none
-	Period      int64    `codec:"q,omitempty"` // seconds that each renewal grants a periodic token; 0 if tokens are not periodic
-	Uses        int64    `codec:"u,omitempty"` // uses per token; 0 means unlimited
-	TokenCIDRs  []string `codec:"k,omitempty"` // addresses allowed to use the tokens; empty allows all
-	TokenType   string   `codec:"y,omitempty"` // logins yield batch tokens if this is BatchType, and otherwise service tokens
+
+	TokenSettings
 }
 
 // SecretID describes an AppRole secret ID. Only its keyed hash is stored.

@@ -39,7 +39,7 @@ func (c *PutAppRole) Apply(tx *Txn) error {
 }
 
 func (c *PutAppRole) MinLevel() uint64 {
-	return max(c.Basis.MinLevel(), stored.LevelIf(c.Role.TokenType != "", stored.BasisLevel), stored.LevelIf(NamesBatch(c.Role.TokenType), stored.VaultLevel))
+	return max(c.Basis.MinLevel(), c.Role.minLevel())
 }
 
 func (c *PutAppRole) Downgrade(uint64) stored.Command {

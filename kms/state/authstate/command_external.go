@@ -54,7 +54,7 @@ type PutExternalRole struct {
 }
 
 func (c *PutExternalRole) MinLevel() uint64 {
-	return stored.LevelIf(c.EndUnproven, stored.Release06Level)
+	return max(stored.LevelIf(c.EndUnproven, stored.Release06Level), c.Role.minLevel())
 }
 
 func (c *PutExternalRole) Downgrade(uint64) stored.Command { d := *c; d.EndUnproven = false; return &d }
@@ -113,7 +113,7 @@ func (c *LoginExternal) Apply(tx *Txn) error {
 	if a != nil && a.Blocked != 0 {
 		return stateerr.ErrApplicationBlocked
 	}
-	if !slices.Equal(c.Token.Policies, (&AppRole{Policies: r.Policies, NoDefault: r.NoDefault}).LoginPolicies(a)) {
+	if !slices.Equal(c.Token.Policies, r.LoginPolicies(a)) {
 		return stateerr.ErrStale // the application's policies have changed
 	}
 	if !c.Batch {

@@ -18,17 +18,7 @@ type ExternalRole struct {
 	Index  uint64 `codec:"i,omitempty"` // log index of the latest write
 	Closed bool   `codec:"c,omitempty"` // a restore brought the role back; it admits nobody until it is written
 
-	// The settings of the tokens, as in AppRole.
-	Application string   `codec:"a,omitempty"`
-	Policies    []string `codec:"p,omitempty"`
-	NoDefault   bool     `codec:"f,omitempty"`
-	TTL         int64    `codec:"t,omitempty"`
-	MaxTTL      int64    `codec:"l,omitempty"`
-	ExplicitMax int64    `codec:"x,omitempty"`
-	Period      int64    `codec:"q,omitempty"`
-	Uses        int64    `codec:"u,omitempty"`
-	TokenCIDRs  []string `codec:"k,omitempty"`
-	TokenType   string   `codec:"y,omitempty"`
+	TokenSettings
 
 	JWT        *JWTRule        `codec:"J,omitempty"`
 	Kubernetes *KubernetesRule `codec:"K,omitempty"`

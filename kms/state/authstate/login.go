@@ -58,7 +58,7 @@ const defaultPolicy = "default"
 
 // LoginPolicies returns the sorted policies for a token issued by this role, including the policies
 // of the role's application. Pass nil if the role has no application.
-func (r *AppRole) LoginPolicies(a *Application) []string {
+func (r *TokenSettings) LoginPolicies(a *Application) []string {
 	policies := LowerPolicyNames(r.Policies)
 	if a != nil {
 		policies = append(policies, a.Policies...)
@@ -81,7 +81,7 @@ func LowerPolicyNames(names []string) []string {
 
 // Grants reports whether a login with this role would yield a token at least as powerful as the
 // given token. Pass nil if the role has no application or the login has no secret ID.
-func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
+func (r *TokenSettings) Grants(a *Application, s *SecretID, t *Token) bool {
 	allowed := r.LoginPolicies(a)
 	for _, p := range t.Policies {
 		if _, ok := slices.BinarySearch(allowed, p); !ok {
@@ -100,7 +100,7 @@ func (r *AppRole) Grants(a *Application, s *SecretID, t *Token) bool {
 }
 
 // GrantsBatch is like Grants, for a batch token of the role's mount m.
-func (r *AppRole) GrantsBatch(m *mounts.Mount, a *Application, s *SecretID, t *Token) bool {
+func (r *TokenSettings) GrantsBatch(m *mounts.Mount, a *Application, s *SecretID, t *Token) bool {
 	return r.YieldsBatch(m) && t.Path == m.LoginPath() && r.Application == t.Application && r.Grants(a, s, t)
 }
 
@@ -114,7 +114,7 @@ func boundWithin(bound, allowed []string) bool {
 func withinLimit(n, limit int64) bool { return limit == 0 || n != 0 && n <= limit }
 
 // YieldsBatch reports whether a login to r, a role of the mount m, yields a batch token.
-func (r *AppRole) YieldsBatch(m *mounts.Mount) bool {
+func (r *TokenSettings) YieldsBatch(m *mounts.Mount) bool {
 	switch m.TokenType {
 	case BatchType, ServiceType:
 		return m.TokenType == BatchType

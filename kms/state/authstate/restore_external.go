@@ -61,7 +61,7 @@ func (m *merger) mergeExternalRole(o *ExternalRole) {
 func (m *merger) admitsTheSame(o, own *ExternalRole) bool {
 	mount := mountOfRole(m.Txn, o.Name)
 	rule := func(r *ExternalRole) *ExternalRole {
-		return &ExternalRole{TokenCIDRs: r.TokenCIDRs, JWT: r.JWT, Kubernetes: r.Kubernetes, Cert: r.Cert}
+		return &ExternalRole{TokenSettings: TokenSettings{TokenCIDRs: r.TokenCIDRs}, JWT: r.JWT, Kubernetes: r.Kubernetes, Cert: r.Cert}
 	}
 	return msgpack.Equal(rule(o), rule(own)) && sameSettings(m.backup.ExternalConfig(mount), m.ExternalConfig(mount))
 }

@@ -29,7 +29,7 @@ const (
 )
 
 // ErrSecretName refuses a name for which gate.LooksSecret is true.
-var ErrSecretName = errs.Errorf(errs.BadRequest, "the name looks like a token, a secret id or a share, and names are visible to anyone who can list them")
+var ErrSecretName = Errorf("name", "the name looks like a token, a secret id or a share, and names are visible to anyone who can list them")
 
 // ByName returns the fields of a decoded request, keyed by JSON name.
 func ByName(in any) map[string]reflect.Value {
@@ -40,6 +40,22 @@ func ByName(in any) map[string]reflect.Value {
 		fields[name] = v.Field(i)
 	}
 	return fields
+}
+
+// Copy sets each field of *to to the field of *from that has the same JSON name, if there is one. It converts between
+// the shared token settings and AppRole's wire types, which can't embed them without breaking users' struct literals.
+func Copy(to, from any) {
+	values := ByName(from)
+	for name, f := range ByName(to) {
+		if value, ok := values[name]; ok {
+			f.Set(value)
+		}
+	}
+}
+
+// Errorf returns errs.BadRequest for the request field with the given JSON name.
+func Errorf(name, format string, args ...any) error {
+	return errs.InField(name, errs.Errorf(errs.BadRequest, format, args...))
 }
 
 // olderNames pairs role settings with their deprecated Vault names.
@@ -155,7 +171,7 @@ func SetSeconds(to *int64, name string, from wire.Duration) error {
 	switch {
 	case !from.Set:
 	case from.Value < 0 || from.Value > MaxLifetime:
-		return errs.Errorf(errs.BadRequest, "%s must be between 0 and 876000h, not %s", name, from.Value)
+		return Errorf(name, "%s must be between 0 and 876000h, not %s", name, from.Value)
 	default:
 		*to = int64(WholeSeconds(from.Value) / time.Second)
 	}
@@ -167,7 +183,7 @@ func SetUses(to *int64, name string, from wire.Int) error {
 	switch {
 	case !from.Set:
 	case from.Value < 0 || from.Value > MaxUses:
-		return errs.Errorf(errs.BadRequest, "%s must be between 0 (unlimited) and %d, not %d", name, int64(MaxUses), from.Value)
+		return Errorf(name, "%s must be between 0 (unlimited) and %d, not %d", name, int64(MaxUses), from.Value)
 	default:
 		*to = from.Value
 	}
@@ -180,7 +196,7 @@ func SetBounds(to *[]string, name string, from []string) (err error) {
 		return nil
 	}
 	if *to, err = CanonicalList(from, CanonicalBound); err != nil {
-		return errs.Errorf(errs.BadRequest, "%s: %v", name, err)
+		return Errorf(name, "%s: %v", name, err)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 )
 
@@ -21,9 +20,9 @@ func SetPatterns(to *[]string, name string, from []string) error {
 	for i := range list {
 		switch list[i] = strings.TrimSpace(list[i]); {
 		case i == MaxEntries || list[i] == "" || len(list[i]) > maxPattern:
-			return errs.Errorf(errs.BadRequest, "%s takes at most %d entries, each of 1 to %d bytes", name, MaxEntries, maxPattern)
+			return Errorf(name, "%s takes at most %d entries, each of 1 to %d bytes", name, MaxEntries, maxPattern)
 		case gate.LooksSecret(list[i]):
-			return errs.Errorf(errs.BadRequest, "%s: an entry looks like a token or a share, and would be visible to anyone who can read the role", name)
+			return Errorf(name, "%s: an entry looks like a token or a share, and would be visible to anyone who can read the role", name)
 		}
 	}
 	if *to = list; len(list) == 0 {
