@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"reflect"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
@@ -59,7 +60,7 @@ func list(method func(*kms.Call) ([]string, error)) handler {
 	return handle(func(rq *request, _ *nothing) (*wire.Keys, error) {
 		names, err := method(rq.call)
 		return &wire.Keys{Keys: names}, err
-	})
+	}).withQuery(reflect.TypeFor[PageQuery]())
 }
 
 // listNamed is like [list], but also passes the name from the path to the method. Its pages are in
@@ -68,42 +69,34 @@ func listNamed[Name objectName](method func(*kms.Call, Name) ([]string, error)) 
 	return handle(func(rq *request, _ *nothing) (*wire.Keys, error) {
 		names, err := method(rq.call, nameInPath[Name](rq))
 		return &wire.Keys{Keys: names}, err
-	})
+	}).withQuery(reflect.TypeFor[PageQuery]())
 }
 
 // write adapts a method that takes a request body and returns a response.
 func write[Req, Resp any](method func(context.Context, *kms.Call, Req) (Resp, error)) handler {
 	return handle(func(rq *request, in *Req) (Resp, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return method(ctx, rq.call, *in)
+		return method(rq.context(), rq.call, *in)
 	})
 }
 
 // writeNamed is like [write], but also passes the name from the path to the method.
 func writeNamed[Name objectName, Req, Resp any](method func(context.Context, *kms.Call, Name, Req) (Resp, error)) handler {
 	return handle(func(rq *request, in *Req) (Resp, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return method(ctx, rq.call, nameInPath[Name](rq), *in)
+		return method(rq.context(), rq.call, nameInPath[Name](rq), *in)
 	})
 }
 
 // update adapts a method that takes a request body and returns no data.
 func update[Req any](method func(context.Context, *kms.Call, Req) error) handler {
 	return handle(func(rq *request, in *Req) (nothing, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return nothing{}, method(ctx, rq.call, *in)
+		return nothing{}, method(rq.context(), rq.call, *in)
 	})
 }
 
 // updateNamed is like [update], but also passes the name from the path to the method.
 func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Call, Name, Req) error) handler {
 	return handle(func(rq *request, in *Req) (nothing, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return nothing{}, method(ctx, rq.call, nameInPath[Name](rq), *in)
+		return nothing{}, method(rq.context(), rq.call, nameInPath[Name](rq), *in)
 	})
 }
 
@@ -111,36 +104,44 @@ func updateNamed[Name objectName, Req any](method func(context.Context, *kms.Cal
 // request body is still decoded, as an object with no known fields.
 func trigger[Name objectName, Resp any](method func(context.Context, *kms.Call, Name) (Resp, error)) handler {
 	return handle(func(rq *request, _ *struct{}) (Resp, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return method(ctx, rq.call, nameInPath[Name](rq))
+		return method(rq.context(), rq.call, nameInPath[Name](rq))
 	})
 }
 
 // remove adapts a method that deletes the object named in the path. The body is not read.
 func remove[Name objectName](method func(context.Context, *kms.Call, Name) error) handler {
 	return handle(func(rq *request, _ *nothing) (nothing, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return nothing{}, method(ctx, rq.call, nameInPath[Name](rq))
+		return nothing{}, method(rq.context(), rq.call, nameInPath[Name](rq))
 	})
 }
 
-// login adapts the login of an auth method. Its route is public, and its action is "auth/TYPE/login".
+// beforeLogin is like [write], for a public route.
+func beforeLogin[Req, Resp any](method func(context.Context, *kms.Call, Req) (Resp, error)) handler {
+	return handle(func(rq *request, in *Req) (out Resp, err error) {
+		if err := rq.begin(false); err != nil {
+			return out, err
+		}
+		return method(rq.context(), rq.call, *in)
+	})
+}
+
+// login adapts the login of an auth method. Its route is public, and its operation is "auth/TYPE/login".
 func login[Req any](method func(context.Context, *kms.Call, Req) (kms.Token, auth.TokenInfo, error)) handler {
-	return handle(func(rq *request, in *Req) (issued, error) {
-		call, err := rq.begin(false)
-		if err != nil {
-			rq.s.kms.Core.Reject(rq.origin, nil, err)
-			return issued{}, err
-		}
-		ctx, cancel := rq.context()
-		defer cancel()
-		token, info, err := method(ctx, call, *in)
-		rq.call = call // so that the response includes any warnings that the login added to call
-		if err != nil {
-			return issued{}, err
-		}
-		return issued{authOf(info, token.Reveal())}, nil
+	return beforeLogin(func(ctx context.Context, c *kms.Call, in Req) (issued, error) {
+		return loggedIn(method(ctx, c, in))
+	})
+}
+
+func loggedIn(token kms.Token, info auth.TokenInfo, err error) (issued, error) {
+	if err != nil {
+		return issued{}, err
+	}
+	return issued{Auth: authOf(info, token.Reveal())}, nil
+}
+
+// fetch is like [read], for a method that may wait for other nodes.
+func fetch[Resp any](method func(context.Context, *kms.Call) (Resp, error)) handler {
+	return handle(func(rq *request, _ *nothing) (Resp, error) {
+		return method(rq.context(), rq.call)
 	})
 }

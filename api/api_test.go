@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"runtime"
 	"slices"
@@ -73,15 +74,38 @@ func do(s *Server, method, target, token, body string) *httptest.ResponseRecorde
 	return w
 }
 
+// routeTable returns the routes whose paths begin with one of the prefixes. Their handlers can't be called.
+func routeTable(prefixes ...string) (routes []*route) {
+	for _, area := range Areas(&kms.Service{}) {
+		for _, r := range area.Routes {
+			if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(r.FullPath(), prefix) }) {
+				routes = append(routes, r)
+			}
+		}
+	}
+	return routes
+}
+
 // allRoutes returns the routes below /v1/ and the endpoints of an issuer.
-func allRoutes(s *Server) []*route { return append(s.routes(), issuerRoutes()...) }
+func allRoutes() []*route {
+	return slices.DeleteFunc(routeTable("/v1/", "/issuers/"), isDocument)
+}
+
+func isDocument(r *route) bool { return r.action == "jwt/jwks" || r.action == "jwt/discovery" }
+
+func documentTable() []*route {
+	return slices.DeleteFunc(routeTable("/"), func(r *route) bool { return !isDocument(r) })
+}
+
+func ceremonyTable() []*route {
+	return routeTable("/v1/sys/generate-root", "/v1/sys/rekey", "/v1/sys/rotate/root/", "/v1/sys/rotate/recovery/")
+}
 
 // Every route must declare valid methods, limits, authentication, an action and documentation.
 func TestRouteTable(t *testing.T) {
 	t.Parallel()
-	s := newServer(t)
 	seen := map[string]bool{}
-	for _, r := range allRoutes(s) {
+	for _, r := range routeTable("/") {
 		at := r.methods + " " + r.pattern
 		for m := range strings.FieldsSeq(r.methods) {
 			if !slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "DELETE", "LIST", "OPTIONS"}, m) {
@@ -98,14 +122,19 @@ func TestRouteTable(t *testing.T) {
 		if r.auth != public && r.auth != token && r.auth != client && r.auth != issuerClient && r.auth != tokenHolder && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(dataBody); r.body < 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient || r.auth == tokenHolder) && r.body > publicBody {
+		if limit := int64(dataBody); r.body == 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient || r.auth == tokenHolder) && r.body > controlBody {
 			t.Errorf("%s: body limit %d", at, r.body)
 		}
 		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.action) {
 			t.Errorf("%s: action %q", at, r.action)
 		}
-		if !strings.HasSuffix(r.doc, ".") || r.serve == nil {
-			t.Errorf("%s: no documentation or no handler", at)
+		if !strings.HasSuffix(r.doc, ".") || len(r.serve.Responses) == 0 {
+			t.Errorf("%s: no documentation or no response", at)
+		}
+		for _, response := range r.serve.Responses {
+			if response.Type != nil && response.Type.Kind() == reflect.Interface {
+				t.Errorf("%s: the handler returns an interface, so describe its responses with Returning", at)
+			}
 		}
 	}
 }
@@ -113,14 +142,13 @@ func TestRouteTable(t *testing.T) {
 // Every public route must be listed in this test, so that no route becomes public by accident.
 func TestOnlyNamedRoutesArePublic(t *testing.T) {
 	t.Parallel()
-	s := newServer(t)
 	allowed := []string{"sys/health", "sys/init", "sys/seal-status", "sys/unseal", "sys/verify-share", "sys/leader", "sys/metrics", "auth/approle/login",
 		"sys/console/logins", // only what an operator has chosen to show
 		"auth/cert/login", "auth/kubernetes/login",
 		"sys/wrapping/unwrap", "sys/wrapping/lookup", // these two routes check a wrapping token instead
 		"auth/jwt/login", "auth/jwt/oidc/auth_url", "auth/jwt/oidc/callback", "auth/oidc/login", "auth/oidc/oidc/auth_url", "auth/oidc/oidc/callback",
 		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
-	for _, r := range allRoutes(s) {
+	for _, r := range allRoutes() {
 		if r.auth == public && r.action != "jwt/preflight" && !slices.Contains(allowed, r.pattern) {
 			t.Errorf("%s %s needs no token", r.methods, r.pattern)
 		}
@@ -157,7 +185,7 @@ func needsTokenFrom(r *route) string {
 func TestEveryRouteNeedsItsToken(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	for _, r := range allRoutes(s) {
+	for _, r := range allRoutes() {
 		for m := range strings.FieldsSeq(r.methods) {
 			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
 				w := from(s, needsTokenFrom(r), m, concrete(r.pattern), "x", wire.HeaderToken, tok, "Content-Type", formContent)
@@ -183,7 +211,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":["none"],"no_default_policy":true}`)
 	powerless := regexp.MustCompile(`"client_token":"([^"]+)"`).FindStringSubmatch(w.Body.String())[1]
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
-	for _, r := range allRoutes(s) {
+	for _, r := range allRoutes() {
 		if r.auth == public || r.auth == tokenHolder || r.action == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
 			continue
 		}
@@ -192,7 +220,7 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 		}
 		for m := range strings.FieldsSeq(r.methods) {
 			body := `{"policies":["default"],"accessor":"x","input":"AAAA"}`
-			if r.own {
+			if !r.vault {
 				body = "{}" // Signet-specific routes reject unknown fields
 			}
 			w := from(s, needsTokenFrom(r), m, concrete(r.pattern), body, wire.HeaderToken, powerless)
@@ -331,8 +359,8 @@ func TestBodyLimits(t *testing.T) {
 		body              io.Reader
 		want              int
 	}{
-		{"declared length, unauthenticated", "/v1/sys/unseal", "", publicBody + 1, http.NoBody, 413},
-		{"unknown length, unauthenticated", "/v1/sys/unseal", "", -1, io.LimitReader(zeros{}, publicBody+1), 413},
+		{"declared length, unauthenticated", "/v1/sys/unseal", "", controlBody + 1, http.NoBody, 413},
+		{"unknown length, unauthenticated", "/v1/sys/unseal", "", -1, io.LimitReader(zeros{}, controlBody+1), 413},
 		{"declared length, authenticated", "/v1/transit/sign/web", rootToken, dataBody + 1, http.NoBody, 413},
 		{"an unauthenticated body is not read", "/v1/transit/sign/web", "", -1, failing{t}, 403},
 		{"broken", "/v1/sys/unseal", "", 10, io.LimitReader(zeros{}, 5), 400},
@@ -386,7 +414,7 @@ func TestBodyMemoryIsReservedIncrementally(t *testing.T) {
 	s := newServer(t)
 	reader, writer := io.Pipe()
 	r := httptest.NewRequest("PUT", "/v1/sys/unseal", reader)
-	r.ContentLength = publicBody
+	r.ContentLength = controlBody
 	done := make(chan int, 1)
 	go func() {
 		w := httptest.NewRecorder()

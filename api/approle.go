@@ -13,29 +13,21 @@ func readRoleSetting(setting string) handler {
 
 func writeRoleSetting(setting string) handler {
 	return handle(func(rq *request, in *wire.AppRoleRequest) (nothing, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return nothing{}, rq.s.kms.AppRole.SetSetting(ctx, rq.call, rq.vars["role"], setting, *in)
+		return nothing{}, rq.s.kms.AppRole.SetSetting(rq.context(), rq.call, rq.vars["role"], setting, *in)
 	})
 }
 
 func clearRoleSetting(setting string) handler {
 	return handle(func(rq *request, _ *nothing) (nothing, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		return nothing{}, rq.s.kms.AppRole.ClearSetting(ctx, rq.call, rq.vars["role"], setting)
+		return nothing{}, rq.s.kms.AppRole.ClearSetting(rq.context(), rq.call, rq.vars["role"], setting)
 	})
 }
 
 // unblockApplication takes no parameters. Any field in the body is refused.
 func unblockApplication(rq *request, _ *struct{}) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return nothing{}, rq.s.kms.Auth.UnblockApplication(ctx, rq.call, rq.vars["name"])
+	return nothing{}, rq.s.kms.Auth.UnblockApplication(rq.context(), rq.call, rq.vars["name"])
 }
 
 func writeApplication(rq *request, in *wire.ApplicationRequest) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return nothing{}, rq.s.kms.Auth.WriteApplication(ctx, rq.call, rq.vars["name"], *in)
+	return nothing{}, rq.s.kms.Auth.WriteApplication(rq.context(), rq.call, rq.vars["name"], *in)
 }

@@ -24,10 +24,8 @@ func createCustomSecretID(rq *request, in *wire.SecretIDRequest) (*wire.SecretID
 }
 
 func issueSecretID(rq *request, in *wire.SecretIDRequest, custom *kms.SecretIDText) (*wire.SecretIDCreated, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
 	rq.call.Warn(auth.FractionWarnings(in)...)
-	text, info, err := rq.s.kms.AppRole.CreateSecretID(ctx, rq.call, rq.vars["role"], approle.SecretIDRequest{
+	text, info, err := rq.s.kms.AppRole.CreateSecretID(rq.context(), rq.call, rq.vars["role"], approle.SecretIDRequest{
 		Custom: custom, Metadata: in.Metadata, CIDRs: in.CIDRList, TokenCIDRs: in.TokenBoundCIDRs,
 		TTL: optional(in.TTL.Set, in.TTL.Value), Uses: optional(in.NumUses.Set, in.NumUses.Value),
 	})
@@ -63,11 +61,27 @@ func lookupSecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wire
 	}, nil
 }
 
-func destroySecretID(rq *request, in *wire.SecretIDRef) (nothing, error) {
+// A DELETE may name its secret ID in the query, which is where Vault's clients send it.
+type (
+	secretIDQuery struct {
+		SecretID Param `json:"secret_id"` // The secret ID, for a DELETE without a body. Prefer a POST, because proxies log URLs.
+	}
+	secretIDAccessorQuery struct {
+		Accessor Param `json:"secret_id_accessor"` // The accessor, for a DELETE without a body.
+	}
+)
+
+func destroySecretID(rq *request, q *secretIDQuery, in *wire.SecretIDRef) (nothing, error) {
+	if in.SecretID.Reveal() == "" && rq.r.Method == http.MethodDelete {
+		in.SecretID = wire.SecretOf(pastedCredential(q.SecretID.Text()))
+	}
 	return destroySecretIDBy(rq, in, bySecretID)
 }
 
-func destroySecretIDAccessor(rq *request, in *wire.SecretIDRef) (nothing, error) {
+func destroySecretIDAccessor(rq *request, q *secretIDAccessorQuery, in *wire.SecretIDRef) (nothing, error) {
+	if in.Accessor == "" && rq.r.Method == http.MethodDelete {
+		in.Accessor = q.Accessor.Text()
+	}
 	return destroySecretIDBy(rq, in, bySecretIDAccessor)
 }
 
@@ -77,19 +91,13 @@ func destroySecretIDBy(rq *request, in *wire.SecretIDRef, by func(*request, *wir
 		return nothing{}, err
 	}
 	ref.Text = kms.SecretIDFrom(credentialToRevoke(ref.Text.Reveal()))
-	ctx, cancel := rq.context()
-	defer cancel()
 	ref.MayBeGone = rq.mayBeGone()
-	return nothing{}, rq.s.kms.AppRole.DestroySecretID(ctx, rq.call, rq.vars["role"], ref)
+	return nothing{}, rq.s.kms.AppRole.DestroySecretID(rq.context(), rq.call, rq.vars["role"], ref)
 }
 
-// bySecretID reads the secret id from the request and ignores any accessor. For a DELETE it falls
-// back to the query, which is where Vault clients send the secret id.
+// bySecretID reads the secret id from the request and ignores any accessor.
 func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	text := in.SecretID.Reveal()
-	if text == "" && rq.r.Method == http.MethodDelete {
-		text = pastedCredential(rq.query().Get("secret_id"))
-	}
 	if text == "" {
 		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id; an accessor goes to the path with secret-id-accessor"))
 	}
@@ -98,9 +106,6 @@ func bySecretID(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) 
 
 func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef, error) {
 	accessor := in.Accessor
-	if accessor == "" && rq.r.Method == http.MethodDelete {
-		accessor = rq.query().Get("secret_id_accessor")
-	}
 	if accessor == "" {
 		return approle.SecretIDRef{}, rq.s.kms.AppRole.Refuse(rq.call, errs.New(http.StatusBadRequest, wire.BadRequest, "missing secret_id_accessor; a secret id itself goes to the path with secret-id"))
 	}
@@ -108,9 +113,7 @@ func bySecretIDAccessor(rq *request, in *wire.SecretIDRef) (approle.SecretIDRef,
 }
 
 func tidySecretIDs(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	err := rq.s.kms.AppRole.TidySecretIDs(ctx, rq.call)
+	err := rq.s.kms.AppRole.TidySecretIDs(rq.context(), rq.call)
 	if err == nil {
 		rq.status = http.StatusAccepted
 		rq.call.Warn("expired secret ids are also removed automatically")

@@ -9,9 +9,7 @@ import (
 const auditTilesPrefix = "sys/audit-tiles/"
 
 func serveAuditCheckpoint(rq *request) error {
-	ctx, cancel := rq.context()
-	defer cancel()
-	signed, err := rq.s.kms.Tiles.Checkpoint(ctx, rq.call, rq.vars["tree"])
+	signed, err := rq.s.kms.Tiles.Checkpoint(rq.context(), rq.call, rq.vars["tree"])
 	if err == nil {
 		rq.sendRaw("text/plain; charset=utf-8", signed)
 	}
@@ -19,9 +17,7 @@ func serveAuditCheckpoint(rq *request) error {
 }
 
 func serveAuditTile(rq *request) error {
-	ctx, cancel := rq.context()
-	defer cancel()
-	tile, err := rq.s.kms.Tiles.Tile(ctx, rq.call, rq.vars["tree"], "tile/"+rq.vars["level"]+"/"+rq.vars["index"])
+	tile, err := rq.s.kms.Tiles.Tile(rq.context(), rq.call, rq.vars["tree"], "tile/"+rq.vars["level"]+"/"+rq.vars["index"])
 	if err == nil {
 		rq.w.Header().Set("Cache-Control", "private, max-age=31536000, immutable") // a shared cache would skip the policy
 		rq.sendRaw("application/octet-stream", tile)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/transit"
 )
 
@@ -24,7 +25,7 @@ func newBatchResponse[T any](results []transit.Result, items []T, member func(b 
 	return &batchResponse{results, member, func(i int) string { return reference(&items[i]) }}
 }
 
-func (a *batchResponse) appendData(b []byte) []byte {
+func (a *batchResponse) AppendData(b []byte) []byte {
 	b = append(b, `{"batch_results":[`...)
 	for i := range a.results {
 		if i > 0 {
@@ -52,7 +53,7 @@ func appendOutcome(b []byte, err error, reference string) []byte {
 	return append(appendQuoted(b, reference), '}')
 }
 
-func (a *batchResponse) sizeHint() int {
+func (a *batchResponse) SizeHint() int {
 	n := 0
 	for i := range a.results {
 		n += 64 + len(a.results[i].Text) + base64.StdEncoding.EncodedLen(len(a.results[i].Plain))
@@ -100,4 +101,9 @@ func plaintextMember(b []byte, r *transit.Result) []byte {
 func validMember(b []byte, r *transit.Result) []byte {
 	b = append(b, `"valid":`...)
 	return append(strconv.AppendBool(b, r.Valid), ',')
+}
+
+// batched is like [handle], for an operation that returns a Data, or a batch with a Result for each item.
+func batched[Data, Result, Req any](do func(rq *request, in *Req) (any, error)) handler {
+	return handle(do).returning(responseOf[Data](), responseOf[wire.BatchData[Result]]())
 }

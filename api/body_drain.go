@@ -17,7 +17,7 @@ func (rq *request) beforeBody() error {
 		if rq.route.timeout > quick {
 			rq.clearReadDeadline()
 		}
-	case rq.route.body == 0: // the route ignores the body, but net/http still reads it, so keep the read deadline
+	case rq.route.body == noBody: // the route ignores the body, but net/http still reads it, so keep the read deadline
 	case rq.call != nil && rq.held == nil:
 		return rq.s.kms.Core.CheckPath(rq.call, rq.route.action)
 	}

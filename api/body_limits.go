@@ -2,8 +2,7 @@ package api
 
 // Limits on request bodies. Sizes are in bytes.
 const (
-	publicBody  = 1 << 20  // maximum body size on routes that need no token
-	controlBody = 1 << 20  // maximum body size on administrative routes
+	controlBody = 1 << 20  // maximum body size on administrative routes, and on those that need no token
 	dataBody    = 32 << 20 // maximum body size on routes that process data, such as encrypt and sign
 
 	bodyBudget        = 544 << 20 // total memory for authenticated bodies; one client address may use about half

@@ -43,7 +43,7 @@ type body struct {
 
 // readBody reads the body within the route's limit. The caller must call drop on the result.
 func (rq *request) readBody(from *budget) (*body, error) {
-	r, limit := rq.r, rq.route.body
+	r, limit := rq.r, max(rq.route.body, 0)
 	if r.ContentLength > limit {
 		return nil, rq.route.tooLarge()
 	}

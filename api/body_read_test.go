@@ -18,7 +18,7 @@ func TestTooLargeNamesTheLimitOfTheRoute(t *testing.T) {
 		length int64 // Content-Length, or -1 if unknown
 		want   string
 	}{
-		{"sys/unseal", publicBody + 1, "1 MiB"},
+		{"sys/unseal", controlBody + 1, "1 MiB"},
 		{"sys/policies/acl/p", controlBody + 1, "1 MiB"},
 		{"sys/policies/acl/p", -1, "1 MiB"},
 		{"transit/sign/web", dataBody + 1, "32 MiB"},

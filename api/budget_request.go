@@ -29,10 +29,8 @@ func (rq *request) retainMemory(b *body) error {
 		rq.bypass = size
 		return nil
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
 	var err error
-	rq.units, err = rq.s.work.acquire(ctx, len(b.buf))
+	rq.units, err = rq.s.work.acquire(rq.context(), len(b.buf))
 	return err
 }
 
@@ -75,6 +73,9 @@ func (rq *request) doneWorking() {
 
 // release frees all of the request's reservations after the response is sent.
 func (rq *request) release() {
+	for _, cancel := range rq.cancels {
+		cancel()
+	}
 	rq.doneWorking()
 	if rq.small != 0 {
 		rq.s.bodies.small.release(rq.small, rq.by)

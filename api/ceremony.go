@@ -36,7 +36,6 @@ func ceremonyStep[Req, Resp any](method func(context.Context, *kms.Call, Req) (R
 		if warned := rq.warnings().Warned(errs.Normal); len(warned) > 0 && strings.HasSuffix(rq.route.action, "/start") {
 			// A misspelt pgp_keys or require_verification must not start a less safe ceremony.
 			err := errs.New(http.StatusBadRequest, wire.UnknownField, "nothing was started, because of: "+warned[0])
-			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return nil, err
 		}
 		ctx, cancel := rq.wrappingContext(rq.r.Context())
@@ -45,8 +44,8 @@ func ceremonyStep[Req, Resp any](method func(context.Context, *kms.Call, Req) (R
 		if vaultCeremony(rq.route.pattern) == "" {
 			return out, err
 		}
-		return bare[Resp]{out}, err
-	})
+		return bare[Resp]{Value: out}, err
+	}).returning(responseOf[Resp](), responseOf[bare[Resp]]())
 }
 
 // ceremonyRead is like [ceremonyStep], for a method without a request body.

@@ -50,7 +50,7 @@ func TestLocalCeremoniesCanBeTurnedOff(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	s.cfg.NoLocalCeremonies = true
-	for _, r := range s.ceremonyRoutes() {
+	for _, r := range ceremonyTable() {
 		for method := range strings.FieldsSeq(r.methods) {
 			if r.auth == shares {
 				wantReply(t, do(s, method, concrete(r.pattern), "", ""), 403, "unauthenticated_local_ceremonies")

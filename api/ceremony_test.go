@@ -68,7 +68,7 @@ func TestUnauthenticatedAccessOpensOnlyVaultsPaths(t *testing.T) {
 		"generate-root rekey": {"generate-root", "rekey", "rekey-recovery-key"},
 	} {
 		s.cfg.OpenCeremonies = strings.Fields(setting)
-		for _, r := range s.ceremonyRoutes() {
+		for _, r := range ceremonyTable() {
 			for method := range strings.FieldsSeq(r.methods) {
 				w := from(s, elsewhere, method, concrete(r.pattern), "{", "Via", "1.1 proxy")
 				if (w.Code != 403) != slices.Contains(open, strings.Split(r.pattern, "/")[1]) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,11 +32,9 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 		err = errs.New(http.StatusBadRequest, wire.Unsupported, "a development node cannot join a cluster")
 	}
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
+	ctx := rq.context()
 	err = rq.s.kms.Members.Join(ctx, rq.origin, in.JoinToken.Reveal(), func(ctx context.Context, req *members.AdmitRequest) (*members.AdmitResponse, error) {
 		return rq.s.cfg.Admit(ctx, in.LeaderAPIAddr, string(savedtext.PEM([]byte(in.LeaderCACert))), req)
 	})
@@ -50,25 +49,20 @@ func joinCluster(rq *request, in *wire.JoinRequest) (bare[*wire.JoinResponse], e
 	if in.LeaderCACert != "" && strings.HasPrefix(strings.ToLower(in.LeaderAPIAddr), "http://") {
 		rq.warnings().Warn("leader_ca_cert has no effect, because leader_api_addr is not https")
 	}
-	return bare[*wire.JoinResponse]{&wire.JoinResponse{Joined: true}}, nil
+	return bare[*wire.JoinResponse]{Value: &wire.JoinResponse{Joined: true}}, nil
 }
 
-// admit handles a request from a joining node. A sealed node refuses it without reading the
-// unauthenticated body.
-func admit(rq *request) error {
-	if rq.s.kms.Sealing.Sealed() {
-		ctx, cancel := rq.context()
-		defer cancel()
-		_, err := rq.s.kms.Members.Admit(ctx, rq.origin, &members.AdmitRequest{})
-		return err
+// refuseIfSealed makes a sealed node refuse a joining node without reading its unauthenticated body.
+func refuseIfSealed(rq *request) error {
+	if !rq.s.kms.Sealing.Sealed() {
+		return nil
 	}
-	return handle(admitNode)(rq)
+	_, err := rq.s.kms.Members.Admit(rq.context(), rq.origin, &members.AdmitRequest{})
+	return cmp.Or(err, error(errs.Sealed))
 }
 
 func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	out, err := rq.s.kms.Members.Admit(ctx, rq.origin, &members.AdmitRequest{
+	out, err := rq.s.kms.Members.Admit(rq.context(), rq.origin, &members.AdmitRequest{
 		TokenID: in.TokenID, Proof: in.Proof, NodeID: in.NodeID, Incarnation: in.Incarnation, CSR: in.CSR, Address: in.ClusterAddr, APIAddress: in.APIAddr, Level: in.FeatureLevel,
 	})
 	if err != nil {
@@ -77,27 +71,15 @@ func admitNode(rq *request, in *wire.AdmitRequest) (*wire.AdmitData, error) {
 	return &wire.AdmitData{Certificate: out.Certificate, Roster: out.Roster, Proof: out.Proof}, nil
 }
 
-func raftConfiguration(rq *request, _ *nothing) (wire.RaftConfiguration, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Members.List(ctx, rq.call, rq.query().boolean("digest").Value)
+type configurationQuery struct {
+	Digest Param `json:"digest" type:"boolean"` // Also report a digest of each node's state, so that the nodes can be compared.
 }
 
-func scheduledSnapshots(rq *request, _ *nothing) (*wire.ScheduledSnapshots, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Snapshot.Scheduled(ctx, rq.call)
+func raftConfiguration(rq *request, q *configurationQuery, _ *nothing) (wire.RaftConfiguration, error) {
+	return rq.s.kms.Members.List(rq.context(), rq.call, q.Digest.Bool().Value)
 }
 
 func haStatus(rq *request, _ *nothing) (bare[*wire.HAStatus], error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	nodes, err := rq.s.kms.Members.HAStatus(ctx, rq.call)
-	return bare[*wire.HAStatus]{&wire.HAStatus{RequestID: rq.origin.RequestID, Nodes: nodes, Data: wire.HANodes{Nodes: nodes}}}, err
-}
-
-func autopilotState(rq *request, _ *nothing) (*wire.AutopilotState, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Members.AutopilotState(ctx, rq.call)
+	nodes, err := rq.s.kms.Members.HAStatus(rq.context(), rq.call)
+	return bare[*wire.HAStatus]{Value: &wire.HAStatus{RequestID: rq.origin.RequestID, Nodes: nodes, Data: wire.HANodes{Nodes: nodes}}}, err
 }

@@ -19,42 +19,34 @@ func (rq *request) isForConsole() bool {
 }
 
 func listLogins(rq *request, _ *nothing) (*wire.ConsoleLogins, error) {
-	call, err := rq.begin(true)
-	if err != nil {
+	rq.withoutRecord()
+	if err := rq.begin(true); err != nil {
 		return nil, err
 	}
-	rq.call = call
-	return rq.s.kms.Mounts.ConsoleLogins(call)
+	return rq.s.kms.Mounts.ConsoleLogins(rq.call)
 }
 
-func openSession(rq *request, _ *nothing) (*wire.ConsoleSession, error) {
-	own, err := rq.query().explicit("own_token")
+type sessionQuery struct {
+	OwnToken Param `json:"own_token" type:"boolean"` // Revoke the token of an external login when the session ends.
+}
+
+func openSession(rq *request, q *sessionQuery, _ *nothing) (*wire.ConsoleSession, error) {
+	own, err := q.OwnToken.Explicit()
 	if rq.s.cfg.Console == nil {
 		err = errNoConsole
 	}
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	token, session, err := rq.s.kms.Auth.OpenSession(ctx, rq.call, own)
+	token, session, err := rq.s.kms.Auth.OpenSession(rq.context(), rq.call, own)
 	if err == nil {
 		session.Session = wire.SecretOf(splitSessionToken(rq.w, rq.r, token.Reveal(), rq.call.View.Cluster.ID, auth.SessionMaxTTL))
 	}
 	return session, err
 }
 
-func renewSession(rq *request, _ *nothing) (*wire.ConsoleSession, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Auth.RenewSession(ctx, rq.call)
-}
-
 func closeSession(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	err := rq.s.kms.Auth.CloseSession(ctx, rq.call)
+	err := rq.s.kms.Auth.CloseSession(rq.context(), rq.call)
 	if err == nil {
 		deleteSessionCookie(rq.w, rq.r)
 	}

@@ -2,14 +2,12 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/wrapping"
@@ -87,7 +85,8 @@ func (rq *request) parseConsistency() error {
 	return nil
 }
 
-// attempt authenticates the caller if the route requires it, then calls the route's handler.
+// attempt authenticates the caller if the route requires it, then calls the route's handler. It records
+// every failure that no operation has recorded, so a handler only needs to return its error.
 func (s *Server) attempt(rq *request) error {
 	*rq.warnings() = errs.Warnings{} // discard those of an earlier attempt
 	previous := rq.call              // identifies the caller if this is a retry that cannot start
@@ -95,20 +94,22 @@ func (s *Server) attempt(rq *request) error {
 	if err == nil {
 		err = checkWrapping(rq)
 	}
-	switch {
-	case err == nil:
-		if err := rq.beforeBody(); err != nil {
-			return wrapping.ExplainDenial(rq.call, err)
+	rq.recorded.Store(false)
+	if err == nil {
+		if err = rq.beforeBody(); err != nil {
+			return wrapping.ExplainDenial(rq.call, err) // the check of the policy has recorded it
 		}
-		return rq.route.serve(rq)
-	case errs.IsStale(err): // Server.run retries the request, so this failure is not audited
-	case rq.route.auth == public:
-		s.kms.Core.Reject(rq.origin, nil, err)
-	default:
+		err = rq.route.serve.serve(rq)
+	}
+	if err != nil && !errs.IsStale(err) && !rq.recorded.Load() { // Server.run retries after a stale error
 		s.kms.Core.Reject(rq.origin, cmp.Or(rq.call, previous), err)
 	}
 	return err
 }
+
+// withoutRecord exempts a read of public data from the record of its failure. The audit log only counts
+// such requests, because verifiers and browsers repeat them constantly.
+func (rq *request) withoutRecord() { rq.recorded.Store(true) }
 
 // authenticate starts the request's kms.Call and identifies the caller. It uses only the headers,
 // so a request that fails authentication never has its body buffered. The exception is
@@ -117,8 +118,7 @@ func (s *Server) authenticate(rq *request) error {
 	if rq.route.auth == public {
 		return nil
 	}
-	call, err := rq.begin(rq.route.auth == always)
-	if rq.call = call; err != nil {
+	if err := rq.begin(rq.route.auth == always); err != nil {
 		return err
 	}
 	switch rq.route.auth {
@@ -127,7 +127,7 @@ func (s *Server) authenticate(rq *request) error {
 	case issuerClient:
 		return rq.authenticateOAuth()
 	case tokenHolder:
-		jwt.IdentifyHolder(call)
+		jwt.IdentifyHolder(rq.call)
 		return nil
 	case shares:
 		return rq.authenticateHolder()
@@ -137,22 +137,22 @@ func (s *Server) authenticate(rq *request) error {
 	return rq.authenticateCoalescing()
 }
 
-// begin starts a kms.Call once this node is as up to date as the request's consistency headers
+// begin starts the request's kms.Call once this node is as up to date as the request's consistency headers
 // require. If deferAudit is true, the call starts even while the audit log is unwritable.
-func (rq *request) begin(deferAudit bool) (*kms.Call, error) {
+// Only the handler of a public route needs to call it.
+func (rq *request) begin(deferAudit bool) error {
 	d := rq.consistency
 	d.DeferAudit, d.Previous = deferAudit, rq.call
 	ctx := rq.r.Context()
 	if d.Latest || d.Index > 0 { // BeginAt may wait for the node to catch up, so it needs a timeout
-		var cancel context.CancelFunc
-		ctx, cancel = rq.context()
-		defer cancel()
+		ctx = rq.context()
 	}
 	call, err := rq.s.kms.Core.BeginAt(ctx, rq.origin, d)
 	if err == nil {
 		call.Warnings = *rq.warnings()
 	}
-	return call, err
+	rq.call = call
+	return err
 }
 
 // anonymous reports whether the request is served without a token.

@@ -22,7 +22,7 @@ func TestRetryThatCannotStartIsRecordedWithItsCaller(t *testing.T) {
 	r := httptest.NewRequest(http.MethodGet, "/v1/stale", nil)
 	r.Header.Set(wire.HeaderToken, rootToken)
 	rq := &request{s: s, r: r, origin: kms.Origin{RequestID: "retried", Method: r.Method, Path: "stale"}}
-	rq.route = &route{serve: func(*request) error { return errs.Stale(errs.KeyNotFound) }}
+	rq.route = &route{auth: token, serve: direct(func(*request) error { return errs.Stale(errs.KeyNotFound) })}
 	if err := s.attempt(rq); !errs.IsStale(err) {
 		t.Fatalf("the first attempt: %v", err)
 	}

@@ -6,6 +6,9 @@ import "github.com/signet-kms/signet/client/wire"
 // response closes its connection, so that load balancers and clients move to other nodes.
 func (s *Server) Drain() { s.draining.Store(true) }
 
+// Draining reports whether Drain was called.
+func (s *Server) Draining() bool { return s.draining.Load() }
+
 // reasonStopping is the reason that sys/health reports after Drain.
 const reasonStopping wire.Code = "stopping"
 

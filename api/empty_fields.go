@@ -2,8 +2,6 @@ package api
 
 import (
 	"github.com/go-json-experiment/json"
-
-	"github.com/signet-kms/signet/client/wire"
 )
 
 // emptyFields tells which fields a body has as "" or null, which the types of package wire decode like
@@ -19,6 +17,8 @@ type emptyFields struct {
 	CodeChallengeMethod isEmpty `json:"code_challenge_method"`
 
 	Items []emptyFields `json:"batch_input"`
+
+	err error // matters only if the request's own decoder, whose errors say more, accepts the body
 }
 
 type isEmpty bool
@@ -29,16 +29,10 @@ func (e *isEmpty) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// findEmptyFields decodes a body again, if in is a request for which empty fields matter. Otherwise
-// it returns nil.
-func findEmptyFields(body []byte, in any) (*emptyFields, error) {
-	switch in.(type) {
-	case *wire.JWTRevokeRequest, *wire.ConsentRequest:
-		empty := &emptyFields{}
-		if body = trimJSON(body); len(body) == 0 {
-			return empty, nil
-		}
-		return empty, json.Unmarshal(body, empty)
+// findEmptyFields decodes a body a second time, for the requests in which empty fields matter.
+func findEmptyFields(text []byte) (_ []byte, empty emptyFields, _ error) {
+	if body := trimJSON(text); len(body) != 0 && !tooDeep(body) {
+		empty.err = json.Unmarshal(body, &empty)
 	}
-	return nil, nil
+	return text, empty, nil
 }

@@ -23,7 +23,7 @@ func repeatsData(pattern string) bool {
 // to the top level, where clients such as vault-ruby and node-vault expect them.
 func (rq *request) enveloped(out any) any {
 	e := &wire.Envelope[any]{RequestID: rq.origin.RequestID, Data: rq.withEffect(out), Warnings: rq.warnings().Warned()}
-	if rq.route.own || !repeatsData(rq.route.pattern) {
+	if !rq.route.vault || !repeatsData(rq.route.pattern) {
 		return e
 	}
 	both := map[string]jsontext.Value{}
@@ -41,17 +41,17 @@ func (rq *request) enveloped(out any) any {
 
 // selfEncoding is response data with a hand-written JSON encoder.
 type selfEncoding interface {
-	appendData(b []byte) []byte
-	sizeHint() int // approximate encoded size, in bytes
+	AppendData(b []byte) []byte
+	SizeHint() int // approximate encoded size, in bytes
 }
 
 // appendEnvelope returns the complete response body, with data inside Vault's envelope.
 func appendEnvelope(data selfEncoding, requestID string, warnings []string) []byte {
-	b := make([]byte, 0, 256+data.sizeHint())
+	b := make([]byte, 0, 256+data.SizeHint())
 	b = append(b, `{"request_id":"`...)
 	b = append(b, requestID...) // a UUID, so it needs no escaping
 	b = append(b, `","lease_id":"","renewable":false,"lease_duration":0,"data":`...)
-	b = data.appendData(b)
+	b = data.AppendData(b)
 	b = append(b, `,"wrap_info":null,"warnings":`...)
 	if len(warnings) == 0 {
 		return append(b, `null,"auth":null}`...)

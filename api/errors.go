@@ -21,7 +21,6 @@ var (
 	errBodyBroken              = errs.New(http.StatusBadRequest, wire.BadRequest, "the body ended early or could not be read")
 	errLimit                   = errs.New(http.StatusBadRequest, wire.BadRequest, "limit is not a number")
 	errDuplicateIdempotencyKey = errs.New(http.StatusBadRequest, wire.BadRequest, "only one Idempotency-Key header is allowed")
-	errOutsideBatch            = errs.New(http.StatusBadRequest, wire.BadRequest, "with batch_input, per-token fields must be inside its items")
 	errInternalMsg             = "internal error"
 )
 

@@ -15,13 +15,30 @@ import (
 // are not below /v1/.
 func issuerRoutes() []*route {
 	return []*route{
-		{"POST", "/issuers/{issuer}/token", formBody, commit, issuerClient, signetAPI, "jwt/token", "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).", serveToken},
-		{"POST", "/issuers/{issuer}/revoke", formBody, commit, issuerClient, signetAPI, "jwt/revocation", "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).", revocationJWT},
-		{"POST", "/issuers/{issuer}/introspect", formBody, quick, issuerClient, signetAPI, "jwt/introspect", "Report whether a JWT is active, and return its claims (RFC 7662).", introspectJWT},
-		{"GET POST", "/issuers/{issuer}/userinfo", formBody, quick, tokenHolder, signetAPI, "jwt/userinfo", "Return the identity claims of the presented access token (OpenID Connect).", serveUserInfo},
-		{"OPTIONS", "/issuers/{issuer}/userinfo", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
-		{"OPTIONS", "/issuers/{issuer}/token", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
-		{"OPTIONS", "/issuers/{issuer}/revoke", noBody, quick, public, signetAPI, "jwt/preflight", "Answer a browser's CORS preflight request.", servePreflight},
+		{methods: "POST", pattern: "/issuers/{issuer}/token", action: "jwt/token",
+			auth: issuerClient, body: formBody,
+			doc:   "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).",
+			serve: handleForm[tokenForm](serveToken, responseOf[bare[wire.TokenResponse]]())},
+		{methods: "POST", pattern: "/issuers/{issuer}/revoke", action: "jwt/revocation",
+			auth: issuerClient, body: formBody,
+			doc:   "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).",
+			serve: revocation()},
+		{methods: "POST", pattern: "/issuers/{issuer}/introspect", action: "jwt/introspect",
+			auth: issuerClient, body: formBody, timeout: quick,
+			doc: "Report whether a JWT is active, and return its claims (RFC 7662).", serve: introspection()},
+		{methods: "GET POST", pattern: "/issuers/{issuer}/userinfo", action: "jwt/userinfo",
+			auth: tokenHolder, body: formBody, timeout: quick,
+			doc:   "Return the identity claims of the presented access token (OpenID Connect).",
+			serve: handleForm[userInfoForm](serveUserInfo, rawResponse("application/json"))},
+		{methods: "OPTIONS", pattern: "/issuers/{issuer}/userinfo", action: "jwt/preflight", auth: public,
+			doc:   "Answer a browser's CORS preflight request.",
+			serve: direct(servePreflight, responseOf[nothing]())},
+		{methods: "OPTIONS", pattern: "/issuers/{issuer}/token", action: "jwt/preflight", auth: public,
+			doc:   "Answer a browser's CORS preflight request.",
+			serve: direct(servePreflight, responseOf[nothing]())},
+		{methods: "OPTIONS", pattern: "/issuers/{issuer}/revoke", action: "jwt/preflight", auth: public,
+			doc:   "Answer a browser's CORS preflight request.",
+			serve: direct(servePreflight, responseOf[nothing]())},
 	}
 }
 
@@ -158,20 +175,17 @@ func serveToken(rq *request) (err error) {
 	req := rq.oauth.token
 	if req == nil {
 		if req, err = tokenRequestOf(rq.oauth); err != nil {
-			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return err
 		}
 		rq.oauth.token, req.Proof.Proofs = req, rq.r.Header[dpop.Header]
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	out, err := rq.s.kms.OAuth.Token(ctx, rq.call, rq.vars["issuer"], req)
+	out, err := rq.s.kms.OAuth.Token(rq.context(), rq.call, rq.vars["issuer"], req)
 	rq.offerNonce(&req.Proof)
 	if err != nil {
 		return err
 	}
 	rq.warnOfParameters()
-	rq.warnInHeaders()
+	rq.warnInHeader(rq.warnings().Warned())
 	rq.w.Header()["Pragma"] = noCache
 	rq.write(http.StatusOK, &out)
 	return nil

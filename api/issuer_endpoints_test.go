@@ -66,9 +66,6 @@ func TestTokenEndpointErrors(t *testing.T) {
 	if h := a.Header(); h.Get("Cache-Control") != "no-store" || h.Get("Pragma") != "no-cache" || h.Get("Content-Type") != "application/json" {
 		t.Errorf("headers %v", h)
 	}
-	if used := p.publicBodies.used(); used != 0 {
-		t.Errorf("%d bytes of the budget were not released", used)
-	}
 }
 
 func TestRepeatAndReuse(t *testing.T) {

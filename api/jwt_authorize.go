@@ -28,8 +28,6 @@ import (
 //     form by accident, for example with a trailing slash, lacks that header and is refused.
 
 const (
-	gatewayPath = "/v1/jwt/authorize/"
-
 	demandAudience = "X-Signet-Audience"
 	demandScope    = "X-Signet-Scope"
 	demandType     = "X-Signet-Type"
@@ -47,6 +45,17 @@ var (
 	errDemandProof  = errs.New(http.StatusBadRequest, wire.BadRequest, "proof must be dpop, or be omitted")
 	errDemandJWT    = errs.New(http.StatusBadRequest, wire.BadRequest, "jwt must be 1, or be omitted")
 )
+
+// gatewayQuery describes the parameters that queryDemands parses.
+type gatewayQuery struct {
+	Audience Param `json:"audience"`          // An audience that the token must have.
+	Scope    Param `json:"scope"`             // The scopes that the token must have, separated by spaces.
+	Typ      Param `json:"typ"`               // The typ header that the token must have.
+	Profile  Param `json:"profile"`           // A profile whose rules the token must meet.
+	MaxAge   Param `json:"max_age"`           // The maximum age of the token, in seconds or as a duration such as 1h.
+	Proof    Param `json:"proof" enum:"dpop"` // Accept DPoP-bound tokens, and check their proofs against the X-Forwarded headers.
+	JWT      Param `json:"jwt" enum:"1"`      // Return the JWT behind an opaque token in the X-Signet-Token header.
+}
 
 // demands is what a gateway asks for.
 type demands struct {
@@ -67,6 +76,8 @@ func (d *demands) check() error {
 	}
 	return nil
 }
+
+const gatewayPath = "/v1/jwt/authorize/"
 
 // cutGatewayPath removes the suffix after /v1/jwt/authorize/{issuer} from the request path, and
 // reports whether there was one. The suffix is the end user's path, which some gateways append.

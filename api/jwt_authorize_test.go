@@ -161,7 +161,7 @@ func FuzzDemands(f *testing.F) {
 				t.Errorf("%q: %d %s", target, w.Code, w.Body)
 			}
 			for _, challenge := range w.Header()["Www-Authenticate"] {
-				if plainHeader(challenge) == "" || w.Code != 401 {
+				if strings.ContainsFunc(challenge, func(r rune) bool { return r < ' ' || r > '~' }) || w.Code != 401 {
 					t.Errorf("%d with %q", w.Code, challenge)
 				}
 			}

@@ -22,9 +22,9 @@ func decryptJWT(rq *request, in *wire.JWTDecryptRequest) (any, error) {
 // of using the encoder.
 type decryptedJWT struct{ *jwt.Verdict }
 
-func (o decryptedJWT) sizeHint() int { return verdict(o).sizeHint() + 32 }
+func (o decryptedJWT) SizeHint() int { return verdict(o).SizeHint() + 32 }
 
-func (o decryptedJWT) appendData(b []byte) []byte {
+func (o decryptedJWT) AppendData(b []byte) []byte {
 	const active = `"active":true,`
 	at := len(b) + 1 + len(active)
 	b = appendVerdict(append(b, '{'), o.Verdict)

@@ -12,13 +12,17 @@ import (
 // Clients derive the discovery paths from the issuer URL, which is expected to end in
 // /issuers/{issuer} (RFC 8414, section 3; OpenID Connect Discovery 1.0, section 4).
 func documentRoutes() []*route {
-	at := func(pattern, action, doc, mediaType string, kind jwt.DocumentKind) *route {
-		return &route{methods: "GET HEAD OPTIONS", pattern: pattern, timeout: quick, auth: public, action: action, doc: doc, serve: serveDocument(mediaType, kind)}
+	at := func(path, operation, summary, media string, kind jwt.DocumentKind) *route {
+		return &route{methods: "GET HEAD OPTIONS", pattern: path, action: operation, auth: public,
+			doc: summary, serve: direct(serveDocument(media, kind), rawResponse(media))}
 	}
 	return []*route{
-		at("/issuers/{issuer}/jwks.json", "jwt/jwks", "Read an issuer's public keys.", "application/jwk-set+json", jwt.DocumentJWKS),
-		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery", "Read an issuer's OpenID Connect discovery document.", "application/json", jwt.DocumentOpenID),
-		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery", "Read an issuer's authorization server metadata (RFC 8414).", "application/json", jwt.DocumentOAuth),
+		at("/issuers/{issuer}/jwks.json", "jwt/jwks",
+			"Read an issuer's public keys.", "application/jwk-set+json", jwt.DocumentJWKS),
+		at("/issuers/{issuer}/.well-known/openid-configuration", "jwt/discovery",
+			"Read an issuer's OpenID Connect discovery document.", "application/json", jwt.DocumentOpenID),
+		at("/.well-known/oauth-authorization-server/issuers/{issuer}", "jwt/discovery",
+			"Read an issuer's authorization server metadata (RFC 8414).", "application/json", jwt.DocumentOAuth),
 	}
 }
 
@@ -91,11 +95,9 @@ func matchesETag(lines []string, etag string) bool {
 
 // issuerDocument returns a public document for the issuer named in the path.
 func issuerDocument(rq *request, kind jwt.DocumentKind) (jwt.Document, error) {
-	call, err := rq.begin(true)
-	if err != nil {
+	rq.withoutRecord()
+	if err := rq.begin(true); err != nil {
 		return jwt.Document{}, err
 	}
-	d, err := rq.s.kms.JWT.IssuerDocument(call, rq.vars["issuer"], kind)
-	rq.call = call
-	return d, err
+	return rq.s.kms.JWT.IssuerDocument(rq.call, rq.vars["issuer"], kind)
 }

@@ -9,12 +9,12 @@ import (
 func TestDocumentRoutesArePublicAndOutsideOfV1(t *testing.T) {
 	t.Parallel()
 	want := []string{"/issuers/{issuer}/jwks.json", "/issuers/{issuer}/.well-known/openid-configuration", "/.well-known/oauth-authorization-server/issuers/{issuer}"}
-	routes := documentRoutes()
+	routes := documentTable()
 	if len(routes) != len(want) {
 		t.Fatalf("%d documents: new public routes must be listed in this test", len(routes))
 	}
 	for i, r := range routes {
-		if r.pattern != want[i] || r.methods != "GET HEAD OPTIONS" || r.body != 0 || r.auth != public || r.timeout != quick || !strings.HasSuffix(r.doc, ".") {
+		if r.pattern != want[i] || r.methods != "GET HEAD OPTIONS" || r.body != noBody || r.auth != public || r.timeout != quick || !strings.HasSuffix(r.doc, ".") {
 			t.Errorf("%+v", r)
 		}
 	}

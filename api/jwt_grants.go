@@ -9,9 +9,7 @@ import (
 )
 
 func writeClient(rq *request, in *wire.OAuthClient) (wire.OAuthClientData, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.OAuth.WriteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"], *in)
+	return rq.s.kms.OAuth.WriteClient(rq.context(), rq.call, rq.vars["issuer"], rq.vars["client"], *in)
 }
 
 func readClient(rq *request, _ *nothing) (wire.OAuthClientData, error) {
@@ -19,30 +17,26 @@ func readClient(rq *request, _ *nothing) (wire.OAuthClientData, error) {
 }
 
 func deleteClient(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return nothing{}, rq.s.kms.OAuth.DeleteClient(ctx, rq.call, rq.vars["issuer"], rq.vars["client"])
+	return nothing{}, rq.s.kms.OAuth.DeleteClient(rq.context(), rq.call, rq.vars["issuer"], rq.vars["client"])
 }
 
 var errEmptyCodeFields = errs.New(http.StatusBadRequest, wire.BadRequest, "'redirect_uri' and 'code_challenge' are empty: give both to get a code, or omit them and 'code_challenge_method' to get the tokens themselves")
 
-func consent(rq *request, in *wire.ConsentRequest) (wire.ConsentData, error) {
+func consent(rq *request, in *wire.ConsentRequest, e emptyFields) (wire.ConsentData, error) {
+	if e.err != nil {
+		return wire.ConsentData{}, e.err
+	}
 	// If one of the fields has a value, the operation asks for the others.
-	if e := rq.empty; e != nil && bool(e.RedirectURI || e.CodeChallenge || e.CodeChallengeMethod) && in.RedirectURI+in.CodeChallenge+in.CodeChallengeMethod == "" {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errEmptyCodeFields)
+	if bool(e.RedirectURI || e.CodeChallenge || e.CodeChallengeMethod) && in.RedirectURI+in.CodeChallenge+in.CodeChallengeMethod == "" {
 		return wire.ConsentData{}, errEmptyCodeFields
 	}
 	jwt.WarnOfSubject(rq.call, in.Subject)
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.OAuth.Consent(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
+	return rq.s.kms.OAuth.Consent(rq.context(), rq.call, rq.vars["issuer"], rq.vars["profile"], *in)
 }
 
 func replaceGrant(rq *request, in *wire.GrantRequest) (wire.Grant, error) {
 	jwt.WarnOfSubject(rq.call, in.Subject)
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.OAuth.ReplaceGrant(ctx, rq.call, rq.vars["issuer"], *in)
+	return rq.s.kms.OAuth.ReplaceGrant(rq.context(), rq.call, rq.vars["issuer"], *in)
 }
 
 func listGrants(rq *request, in *wire.GrantsRequest) (wire.Grants, error) {

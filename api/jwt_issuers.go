@@ -6,26 +6,21 @@ import (
 )
 
 // listIssuers lists active issuers or, with ?deleted=true, deleted issuers awaiting destruction.
-func listIssuers(rq *request, _ *nothing) (any, error) {
-	if !rq.query().boolean("deleted").Value {
-		return namesOrDetails(rq, rq.s.kms.JWT.ListIssuers, jwt.IssuerListing())
+func listIssuers(rq *request, q *DeletedQuery, _ *nothing) (any, error) {
+	if !q.Deleted.Bool().Value {
+		return namesOrDetails(rq, &q.DetailQuery, rq.s.kms.JWT.ListIssuers, jwt.IssuerListing())
 	}
 	return rq.s.kms.JWT.DeletedIssuers(rq.call)
 }
 
 func writeIssuer(rq *request, in *wire.IssuerRequest) (wire.IssuerData, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.JWT.WriteIssuer(ctx, rq.call, rq.vars["issuer"], *in)
+	return rq.s.kms.JWT.WriteIssuer(rq.context(), rq.call, rq.vars["issuer"], *in)
 }
 
-func deleteIssuer(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	grace, err := rq.grace()
+func deleteIssuer(rq *request, q *GraceQuery, _ *nothing) (nothing, error) {
+	grace, err := q.Period()
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	return nothing{}, rq.s.kms.JWT.DeleteIssuer(ctx, rq.call, rq.vars["issuer"], grace)
+	return nothing{}, rq.s.kms.JWT.DeleteIssuer(rq.context(), rq.call, rq.vars["issuer"], grace)
 }

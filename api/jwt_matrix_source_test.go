@@ -73,8 +73,8 @@ func TestJWTMatrixHasEveryRoute(t *testing.T) {
 	candidate := regexp.MustCompile(`^(jwt|/issuers)/|/(login|explain|callback)$`)
 	settings := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
 	var found []string
-	for _, r := range append(newUninitializedServer(t, t.TempDir()).routes(), issuerRoutes()...) {
-		if r.auth == gateway || r.auth == tokenHolder || r.body == jwtLoginBody || candidate.MatchString(r.pattern) && !settings.MatchString(r.pattern) {
+	for _, r := range allRoutes() {
+		if r.auth == gateway || r.auth == tokenHolder || r.body == 96<<10 || candidate.MatchString(r.pattern) && !settings.MatchString(r.pattern) {
 			found = append(found, strings.Replace(r.pattern, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
 		}
 	}

@@ -19,11 +19,9 @@ func writeProfile(rq *request, in *readback.Profile) (wire.ProfileData, error) {
 		err = errClearWithoutMerge
 	}
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return wire.ProfileData{}, err
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
+	ctx := rq.context()
 	if in.Merge.Value {
 		return rq.s.kms.JWT.UpdateProfile(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"], definition, in.Clear)
 	}
@@ -57,7 +55,5 @@ func readProfile(rq *request, _ *nothing) (wire.ProfileData, error) {
 }
 
 func deleteProfile(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	return nothing{}, rq.s.kms.JWT.DeleteProfile(ctx, rq.call, rq.vars["issuer"], rq.vars["profile"])
+	return nothing{}, rq.s.kms.JWT.DeleteProfile(rq.context(), rq.call, rq.vars["issuer"], rq.vars["profile"])
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -16,22 +15,21 @@ func revocationOf(in *wire.JWTRevocation, empty *emptyFields) jwt.RevokeRequest 
 	}
 }
 
-func revokeJWT(rq *request, in *wire.JWTRevokeRequest) (any, error) {
-	empty := cmp.Or(rq.empty, &emptyFields{}) // nil without a body
+func revokeJWT(rq *request, in *wire.JWTRevokeRequest, empty emptyFields) (any, error) {
+	if empty.err != nil {
+		return nil, empty.err
+	}
 	items, batch := make([]jwt.RevokeRequest, 0, max(1, len(in.BatchInput))), in.BatchInput != nil
 	switch {
 	case !batch:
-		items = append(items, revocationOf(&in.JWTRevocation, empty))
+		items = append(items, revocationOf(&in.JWTRevocation, &empty))
 	case !in.Token.IsZero() || in.JTI != "" || in.Expires.Set || in.Subject != "" || in.ClientID != "" || in.IssuedBefore.Set || in.SID != "" || in.Family != "":
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
 		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
 		items = append(items, revocationOf(&in.BatchInput[i].JWTRevocation, &empty.Items[i]))
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	results, err := rq.s.kms.JWT.Revoke(ctx, rq.call, rq.vars["issuer"], items, batch)
+	results, err := rq.s.kms.JWT.Revoke(rq.context(), rq.call, rq.vars["issuer"], items, batch)
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,16 @@
 package api
 
 import (
+	"net/http"
 	"time"
 
 	"github.com/signet-kms/signet/client/rawjson"
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
 )
+
+var errOutsideBatch = errs.New(http.StatusBadRequest, wire.BadRequest, "with batch_input, per-token fields must be inside its items")
 
 // requestOf converts the API input for one token to a jwt.SignRequest.
 func requestOf(in *wire.JWTSignInput, scope wire.Scope) jwt.SignRequest {
@@ -36,7 +40,6 @@ func signJWT(rq *request, in *wire.JWTSignBody) (any, error) {
 	case !batch:
 		reqs = append(reqs, requestOf(&in.JWTSignInput, in.Scope))
 	case hasSingleFields(in):
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
 		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
@@ -58,7 +61,6 @@ func verifyJWT(rq *request, in *wire.JWTVerifyRequest) (any, error) {
 	case !batch:
 		tokens = append(tokens, in.Token.Reveal())
 	case !in.Token.IsZero():
-		rq.s.kms.Core.Reject(rq.origin, rq.call, errOutsideBatch)
 		return nil, errOutsideBatch
 	}
 	for i := range in.BatchInput {
@@ -84,17 +86,17 @@ type (
 	verdict   struct{ *jwt.Verdict }
 )
 
-func (i issuedJWT) sizeHint() int { return 192 + len(i.Token) }
+func (i issuedJWT) SizeHint() int { return 192 + len(i.Token) }
 
-func (i issuedJWT) appendData(b []byte) []byte {
+func (i issuedJWT) AppendData(b []byte) []byte {
 	b = appendIssued(append(b, '{'), i.SignResult)
 	b[len(b)-1] = '}' // close the JSON object by overwriting the comma after its last field
 	return b
 }
 
-func (v verdict) sizeHint() int { return 64 + len(v.Claims) + len(v.Header) + 160*len(v.Checks) }
+func (v verdict) SizeHint() int { return 64 + len(v.Claims) + len(v.Header) + 160*len(v.Checks) }
 
-func (v verdict) appendData(b []byte) []byte {
+func (v verdict) AppendData(b []byte) []byte {
 	b = appendVerdict(append(b, '{'), v.Verdict)
 	b[len(b)-1] = '}'
 	return b
@@ -165,9 +167,9 @@ type jwtBatch[T any] struct {
 	reference func(i int) string
 }
 
-func (a jwtBatch[T]) sizeHint() int { return 768 * len(a.results) }
+func (a jwtBatch[T]) SizeHint() int { return 768 * len(a.results) }
 
-func (a jwtBatch[T]) appendData(b []byte) []byte {
+func (a jwtBatch[T]) AppendData(b []byte) []byte {
 	b = append(b, `{"batch_results":[`...)
 	for i := range a.results {
 		if i > 0 {

@@ -3,7 +3,6 @@ package api
 import (
 	"encoding/base64"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -15,84 +14,80 @@ import (
 	"github.com/signet-kms/signet/kms/transit"
 )
 
-func readKey(rq *request, _ *nothing) (transit.KeyInfo, error) {
-	r, err := rq.versions()
+type versionsQuery struct {
+	Version Param `json:"version" type:"integer"` // Describe only this version. By default, the response has the versions in use.
+	After   Param `json:"after" type:"integer"`   // Describe the versions after this one; 0 begins with the oldest.
+	Limit   Param `json:"limit" type:"integer"`   // The maximum number of versions to describe.
+	Context Param `json:"context"`                // The base64 context that selects the public keys of a derived key.
+}
+
+func readKey(rq *request, q *versionsQuery, _ *nothing) (transit.KeyInfo, error) {
+	r, err := q.versions()
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return transit.KeyInfo{}, err
 	}
 	return rq.s.kms.Transit.ReadKey(rq.call, rq.key(), r)
 }
 
-// versions parses ?version=, ?after=, ?limit= and ?context=. By default it selects the versions
-// in use.
-func (rq *request) versions() (r transit.VersionRange, err error) {
-	if rq.r.URL.RawQuery == "" {
-		return transit.VersionRange{InUse: true}, nil
-	}
-	q := rq.query()
-	number := func(name string, least int64) int64 {
-		text := q.Get(name)
+// versions returns the versions that the query selects.
+func (q *versionsQuery) versions() (r transit.VersionRange, err error) {
+	number := func(p Param, least int64) int64 {
+		text := p.Text()
 		if text == "" || err != nil {
 			return 0
 		}
 		n, bad := strconv.ParseInt(text, 10, 32)
 		if bad != nil || n < least {
-			err = errs.New(http.StatusBadRequest, wire.BadRequest, name+" must be a number of at least "+strconv.FormatInt(least, 10))
+			err = p.Invalid("must be a number of at least " + strconv.FormatInt(least, 10))
 		}
 		return n
 	}
-	r.Only, r.Limit = uint32(number("version", 1)), int(number("limit", 1))
-	if after := uint32(number("after", 0)); q.Has("after") {
+	r.Only, r.Limit = uint32(number(q.Version, 1)), int(number(q.Limit, 1))
+	if after := uint32(number(q.After, 0)); q.After.Given() {
 		r.After = &after
 	}
-	r.InUse, r.Context = r.Only == 0 && r.After == nil && r.Limit == 0, contextOf(q)
+	r.InUse, r.Context = r.Only == 0 && r.After == nil && r.Limit == 0, contextOf(q.Context)
 	return r, err
 }
 
 // contextOf decodes ?context=, which selects the public keys of a derived key.
-func contextOf(q query) transit.Field {
-	raw, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(q.Get("context"), " ", "+")) // an unescaped + arrives as a space
-	return transit.Field{Bytes: raw, Set: q.Has("context"), Err: err}
+func contextOf(p Param) transit.Field {
+	raw, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(p.Text(), " ", "+")) // an unescaped + arrives as a space
+	return transit.Field{Bytes: raw, Set: p.Given(), Err: err}
 }
 
-// configKey changes a key's settings. The body may be what a read of the key returned: a field that
-// cannot be written gets a warning only if the key has another value.
-func configKey(rq *request) error {
-	var readOnly readback.ReadOnly
-	split := func(text []byte) ([]byte, error) {
-		if tooDeep(text) {
-			return text, nil
-		}
-		body, fields, err := readback.Split[wire.KeyConfigRequest, wire.KeyData](trimJSON(text))
-		if err != nil {
-			return text, nil // decodeJSON explains it or, for a repeated name, accepts it
-		}
-		readOnly = fields
-		delete(readOnly, "keys") // a read and a write show different versions, in different detail
-		delete(readOnly, "version_info")
-		delete(readOnly, "version_states")
-		return body, nil
+// splitReadOnly separates the fields that cannot be written from a body that a read of the key returned.
+func splitReadOnly(text []byte) ([]byte, readback.ReadOnly, error) {
+	if tooDeep(text) {
+		return text, nil, nil
 	}
-	return handleRewritten(split, func(rq *request, in *wire.KeyConfigRequest) (transit.KeyInfo, error) {
-		ctx, cancel := rq.context()
-		defer cancel()
-		key, err := rq.s.kms.Transit.ConfigKey(ctx, rq.call, rq.key(), *in)
-		if err != nil {
-			return key, err
-		}
-		if warning := readOnly.Warning(key); warning != "" {
-			rq.warnings().Warn(warning)
-		}
-		return key, nil
-	})(rq)
+	body, readOnly, err := readback.Split[wire.KeyConfigRequest, wire.KeyData](trimJSON(text))
+	if err != nil {
+		return text, nil, nil // the decoder explains it or, for a repeated name, accepts it
+	}
+	delete(readOnly, "keys") // a read and a write show different versions, in different detail
+	delete(readOnly, "version_info")
+	delete(readOnly, "version_states")
+	return body, readOnly, nil
+}
+
+// configKey changes a key's settings. A read-only field gets a warning only if the key has another value.
+func configKey(rq *request, in *wire.KeyConfigRequest, readOnly readback.ReadOnly) (transit.KeyInfo, error) {
+	key, err := rq.s.kms.Transit.ConfigKey(rq.context(), rq.call, rq.key(), *in)
+	if err != nil {
+		return key, err
+	}
+	if warning := readOnly.Warning(key); warning != "" {
+		rq.warnings().Warn(warning)
+	}
+	return key, nil
 }
 
 // listKeys lists active keys or, with ?deleted=true, deleted keys awaiting destruction.
-func listKeys(rq *request, _ *nothing) (any, error) {
-	if !rq.query().boolean("deleted").Value {
+func listKeys(rq *request, q *DeletedQuery, _ *nothing) (any, error) {
+	if !q.Deleted.Bool().Value {
 		names := func(c *kms.Call) ([]string, error) { return rq.s.kms.Transit.ListKeys(c, rq.vars["mount"]) }
-		return namesOrDetails(rq, names, transit.KeyListing(rq.vars["mount"]))
+		return namesOrDetails(rq, &q.DetailQuery, names, transit.KeyListing(rq.vars["mount"]))
 	}
 	keys, err := rq.s.kms.Transit.DeletedKeys(rq.call, rq.vars["mount"])
 	if err != nil {
@@ -106,48 +101,36 @@ func listKeys(rq *request, _ *nothing) (any, error) {
 	return out, nil
 }
 
-func deleteKey(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	grace, err := rq.grace()
-	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
-		return nothing{}, err
-	}
-	// ?undelete=true asks that the key stay recoverable, even if the mount's grace period is zero.
-	least := time.Duration(0)
-	if rq.query().switchedOn("undelete", rq.warnings()) {
-		least = transit.DefaultGrace
-	}
-	return nothing{}, rq.s.kms.Transit.DeleteKey(ctx, rq.call, rq.key(), grace, least)
+type deleteKeyQuery struct {
+	GraceQuery
+	Undelete Param `json:"undelete" type:"boolean"` // Keep the key recoverable even if the mount's grace period is zero.
 }
 
-// grace parses ?grace= as seconds or a duration such as 24h. It returns nil if the parameter is
-// absent.
-func (rq *request) grace() (*time.Duration, error) {
-	if err := rq.refuseInBody("grace", "undelete"); err != nil {
-		return nil, err
+func deleteKey(rq *request, q *deleteKeyQuery, _ *nothing) (nothing, error) {
+	grace, err := q.Period()
+	if err != nil {
+		return nothing{}, err
 	}
-	q, err := url.ParseQuery(rq.r.URL.RawQuery)
-	if err == nil && !q.Has("grace") {
-		return nil, nil
+	least := time.Duration(0)
+	if q.Undelete.SwitchedOn() {
+		least = transit.DefaultGrace
 	}
-	d, bad := wire.ParseDuration(rq.query().Get("grace"))
-	// Refuse a malformed or ambiguous query instead of guessing the grace period.
-	if err != nil || bad != nil || len(q["grace"]) > 1 {
-		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "grace must be a single duration; write ?grace= once, with seconds or 24h or 30d")
-	}
-	return &d, nil
+	return nothing{}, rq.s.kms.Transit.DeleteKey(rq.context(), rq.call, rq.key(), grace, least)
+}
+
+type exportQuery struct {
+	Format  Param `json:"format" enum:"der pem"` // The encoding of public keys. By default, it is the same as in a read of the key.
+	Context Param `json:"context"`               // The base64 context that selects the public keys of a derived key.
 }
 
 // export returns the public keys of an asymmetric key. Private keys are never exported.
-func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
+func export(rq *request, q *exportQuery, _ *nothing) (*wire.KeyExport, error) {
 	chains := rq.vars["kind"] == wire.ExportCertificateChain
 	if rq.vars["kind"] != wire.ExportPublicKey && !chains {
 		return nil, rq.s.kms.Transit.ExportKey(rq.call, rq.key(), rq.vars["kind"])
 	}
-	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(rq.query())}
-	format := rq.query().Get("format")
+	r := transit.VersionRange{InUse: true, Limit: transit.MaxBatch, Context: contextOf(q.Context)}
+	format := q.Format.Text()
 	err := checkExportFormat(format)
 	switch version := rq.vars["version"]; version {
 	case "":
@@ -161,7 +144,6 @@ func export(rq *request, _ *nothing) (*wire.KeyExport, error) {
 		r.Only = uint32(n)
 	}
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nil, err
 	}
 	if chains && (format == "der" || r.Context.Set) {
@@ -201,11 +183,12 @@ func backupKey(rq *request, _ *nothing) (nothing, error) {
 }
 
 func wrappingKey(rq *request, _ *nothing) (*wire.WrappingKey, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	v, err := rq.s.kms.Transit.WrappingKey(ctx, rq.call, rq.vars["mount"])
+	v, err := rq.s.kms.Transit.WrappingKey(rq.context(), rq.call, rq.vars["mount"])
 	if err != nil {
 		return nil, err
 	}
 	return &wire.WrappingKey{PublicKey: transit.PublicPEM(v.Public)}, nil
 }
+
+// keyData describes the response of a handler that returns a transit.KeyInfo, which encodes itself.
+func keyData(h handler) handler { return h.returning(responseOf[wire.KeyData]()) }

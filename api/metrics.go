@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"net/http"
+	"reflect"
 	"slices"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/errs"
 )
 
 // unrouted is the operation label for requests refused before routing.
@@ -88,13 +88,23 @@ func (m *metrics) observer(operation string) observeFunc {
 	}
 }
 
-// serveMetrics serves the Prometheus metrics. Unless PublicMetrics is set, the caller needs the
+type metricsQuery struct {
+	Legacy Param `json:"legacy" type:"boolean" default:"true"`  // Include the metrics under their legacy names.
+	Format Param `json:"format" enum:"prometheus" api:"compat"` // The format, of which there is only one.
+}
+
+// metricsHandler serves the Prometheus metrics. Unless PublicMetrics is set, the caller needs the
 // read capability on sys/metrics. A sealed node cannot check tokens, so it serves a reduced set to
 // anyone.
+func metricsHandler() handler {
+	return direct(serveMetrics, rawResponse("text/plain")).withQuery(reflect.TypeFor[metricsQuery]())
+}
+
 func serveMetrics(rq *request) error {
-	legacy := rq.query().boolean("legacy")
-	if q := rq.query(); slices.Contains(q, parameter{name: "format", value: "prometheus"}) {
-		q.Get("format") // scrapers of Vault ask for the format that is the only one here
+	q := queryOf[metricsQuery](rq)
+	legacy := q.Legacy.Bool()
+	if slices.Contains(rq.query(), parameter{name: "format", value: "prometheus"}) {
+		q.Format.Text()
 	}
 	m := rq.s.metrics
 	if rq.s.kms.Sealing.Sealed() {
@@ -102,34 +112,32 @@ func serveMetrics(rq *request) error {
 		rq.serveText(m.sealed)
 		return nil
 	}
-	if !rq.s.cfg.PublicMetrics {
-		rq.origin.Path = "sys/metrics"
-		call, err := rq.begin(true)
-		if err == nil {
-			rq.call = call
-			err = rq.s.kms.Core.Authenticate(call, cmp.Or(tokenOf(rq.r), sessionTokenOf(rq.r)))
-		}
-		if err == nil {
-			err = rq.s.kms.Core.LimitToken(call)
-		}
-		if err != nil {
-			if !errs.IsStale(err) {
-				rq.s.kms.Core.Reject(rq.origin, call, err)
-			}
-			return err
-		}
-		if err := rq.s.kms.Sys.MayReadMetrics(call); err != nil {
-			return err
-		}
-	} else {
+	if rq.s.cfg.PublicMetrics {
 		rq.s.kms.Core.Count("sys/metrics")
+	} else if err := rq.mayReadMetrics(); err != nil {
+		return err
 	}
-	if !legacy.Or(true) {
-		rq.serveText(m.current)
-	} else {
+	if legacy.Or(true) {
 		rq.serveText(m.open)
+	} else {
+		rq.serveText(m.current)
 	}
 	return nil
+}
+
+func (rq *request) mayReadMetrics() error {
+	rq.origin.Path = "sys/metrics"
+	err := rq.begin(true)
+	if err == nil {
+		err = rq.s.kms.Core.Authenticate(rq.call, cmp.Or(tokenOf(rq.r), sessionTokenOf(rq.r)))
+	}
+	if err == nil {
+		err = rq.s.kms.Core.LimitToken(rq.call)
+	}
+	if err == nil {
+		err = rq.s.kms.Sys.MayReadMetrics(rq.call)
+	}
+	return err
 }
 
 func (rq *request) serveText(h http.Handler) {

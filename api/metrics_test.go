@@ -68,7 +68,7 @@ func TestRefusalMetrics(t *testing.T) {
 
 	s.Drain()
 	do(s, "GET", "/v1/sys/health", "", "")
-	wantCounted(t, s, "sys/health", reasonStopping)
+	wantCounted(t, s, "sys/health", "stopping")
 
 	do(s, "POST", "/v1/sys/quotas/rate-limit/one", rootToken, `{"rate":1,"interval":"1h"}`)
 	do(s, "GET", "/v1/nowhere", "", "")

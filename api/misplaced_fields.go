@@ -67,7 +67,7 @@ func (rq *request) refuseInBody(names ...string) error {
 	notJSON := json.Unmarshal(b.buf, &fields, lenientJSON) != nil // true for a form, or for JSON whose quotes a shell removed
 	for _, name := range names {
 		inBody := fields[name] != nil || notJSON && bytes.Contains(b.buf, []byte(name))
-		if inBody && !rq.query().Has(name) {
+		if inBody && !(Param{rq, name}).Given() {
 			return errs.New(http.StatusBadRequest, wire.BadRequest, name+" belongs in the query, not in the body: write ?"+name+"=")
 		}
 	}

@@ -17,13 +17,10 @@ func listMounts(rq *request, _ *nothing) (wire.Mounts, error) {
 	return rq.s.kms.Mounts.List(rq.call, rq.mountRef().Kind)
 }
 
-func disableMount(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	grace, err := rq.grace()
+func disableMount(rq *request, q *GraceQuery, _ *nothing) (nothing, error) {
+	grace, err := q.Period()
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
-	return nothing{}, rq.s.kms.Mounts.Disable(ctx, rq.call, rq.mountRef(), grace)
+	return nothing{}, rq.s.kms.Mounts.Disable(rq.context(), rq.call, rq.mountRef(), grace)
 }

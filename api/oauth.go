@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -18,6 +19,56 @@ import (
 // The OAuth endpoints (RFC 7662 and RFC 7009) take a form and respond without Vault's envelope.
 // Their errors follow RFC 6749, section 5.2.
 
+const mediaForm = "application/x-www-form-urlencoded"
+
+// These types describe the forms in the OpenAPI document. The handlers parse a form into a map.
+type (
+	// clientForm has the credentials of an OAuth client that doesn't use HTTP Basic.
+	clientForm struct {
+		ClientID     string `json:"client_id"`     // The client's name, at an endpoint below /issuers/.
+		ClientSecret string `json:"client_secret"` // A secret ID of the client's role. A public client has none.
+	}
+	// tokenForm is a request to the token endpoint (RFC 6749).
+	tokenForm struct {
+		clientForm
+		// The kind of request.
+		GrantType    string   `json:"grant_type" api:"required" enum:"authorization_code refresh_token client_credentials"`
+		Code         string   `json:"code"`          // The authorization code, for authorization_code.
+		RedirectURI  string   `json:"redirect_uri"`  // The redirect URI that the code was issued for.
+		CodeVerifier string   `json:"code_verifier"` // The PKCE verifier of the code (RFC 7636).
+		RefreshToken string   `json:"refresh_token"` // The refresh token, for refresh_token.
+		Scope        string   `json:"scope"`         // The scopes of the access token, separated by spaces.
+		Resource     []string `json:"resource"`      // An audience of the access token (RFC 8707). It can be repeated.
+		Audience     []string `json:"audience"`      // Another name for resource.
+	}
+	// introspectionForm asks whether a token is active (RFC 7662).
+	introspectionForm struct {
+		clientForm
+		Token    string `json:"token" api:"required"` // The token to check.
+		Audience string `json:"audience"`             // An audience that the token must have.
+	}
+	// revocationForm revokes a token (RFC 7009).
+	revocationForm struct {
+		clientForm
+		Token string `json:"token" api:"required"` // The access token or refresh token to revoke.
+	}
+	// userInfoForm presents an access token in the body of a POST (RFC 6750, section 2.2).
+	userInfoForm struct {
+		AccessToken string `json:"access_token"` // The access token, if it is not in the Authorization header.
+	}
+)
+
+// handleForm returns the handler of an OAuth endpoint whose parameters Form describes.
+func handleForm[Form any](serve func(*request) error, responses ...Response) handler {
+	return direct(serve, responses...).withBody(mediaForm, reflect.TypeFor[Form]())
+}
+
+func introspection() handler {
+	return handleForm[introspectionForm](introspectJWT, responseOf[bare[wire.Introspection]](), rawResponse(mediaJWT))
+}
+
+func revocation() handler { return handleForm[revocationForm](revocationJWT, rawResponse("")) }
+
 // introspectJWT implements token introspection (RFC 7662).
 func introspectJWT(rq *request) error {
 	params, err := rq.readForm()
@@ -29,7 +80,7 @@ func introspectJWT(rq *request) error {
 	if err != nil {
 		return err
 	}
-	rq.warnInHeaders()
+	rq.warnInHeader(rq.warnings().Warned())
 	rq.w.Header()["Pragma"] = noCache
 	if form.Unwrap {
 		rq.sendJWT(response)
@@ -48,13 +99,6 @@ func withoutBearer(token string) string {
 	return token
 }
 
-// warnInHeaders sends the warnings of a response whose body has no place for them.
-func (rq *request) warnInHeaders() {
-	for _, warning := range rq.warnings().Warned() {
-		rq.w.Header().Add(wire.HeaderWarning, warning)
-	}
-}
-
 // revocationJWT implements token revocation (RFC 7009).
 func revocationJWT(rq *request) error {
 	params, err := rq.readForm()
@@ -62,12 +106,10 @@ func revocationJWT(rq *request) error {
 	if err == nil {
 		form.Token, form.Err = jwtToRevoke(params["token"])
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	if err := rq.s.kms.JWT.RevokeByClient(ctx, rq.call, rq.vars["issuer"], form); err != nil {
+	if err := rq.s.kms.JWT.RevokeByClient(rq.context(), rq.call, rq.vars["issuer"], form); err != nil {
 		return err
 	}
-	rq.warnInHeaders()
+	rq.warnInHeader(rq.warnings().Warned())
 	delete(rq.w.Header(), "Content-Type")
 	rq.writeHeader(http.StatusOK)
 	return nil

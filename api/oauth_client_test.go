@@ -160,26 +160,32 @@ func TestQuotasAtTheTokenEndpoint(t *testing.T) {
 // A form is read before its sender is known, so its memory is charged to the address alone.
 func TestUnauthenticatedFormsShareNoLimit(t *testing.T) {
 	t.Parallel()
-	p := newProvider(t)
+	s := newServer(t)
 	reader, writer := io.Pipe()
 	r := httptest.NewRequest("POST", "/issuers/acme/token", reader)
 	r.RemoteAddr = elsewhere
-	r.Header.Set("Content-Type", formContent)
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		p.ServeHTTP(httptest.NewRecorder(), r)
+		s.ServeHTTP(httptest.NewRecorder(), r)
 	}()
 	if _, err := writer.Write([]byte("client_id=")); err != nil {
 		t.Fatal(err)
 	}
 	var charged int64
 	for i := range holderEntries {
-		charged += p.publicBodies.small.held[i].Load() + p.publicBodies.large.held[i].Load()
+		charged += s.publicBodies.small.held[i].Load() + s.publicBodies.large.held[i].Load()
 	}
-	if used := p.publicBodies.used(); used == 0 || charged != used || p.bodies.used() != 0 {
-		t.Errorf("%d bytes are reserved, %d charged to holders, and %d taken from authenticated callers", used, charged, p.bodies.used())
+	if used := s.publicBodies.used(); used == 0 || charged != used || s.bodies.used() != 0 {
+		t.Errorf("%d bytes are reserved, %d charged to holders, and %d taken from authenticated callers", used, charged, s.bodies.used())
 	}
 	writer.CloseWithError(io.ErrUnexpectedEOF)
 	<-done
+	r = httptest.NewRequest("POST", "/issuers/acme/token", strings.NewReader("client_id=unknown"))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	s.ServeHTTP(httptest.NewRecorder(), r)
+	if used := s.publicBodies.used(); used != 0 {
+		t.Errorf("%d bytes of the budget were not released", used)
+	}
 }

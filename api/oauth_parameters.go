@@ -17,9 +17,8 @@ import (
 const maxResources = 64
 
 var (
-	errTwoResources  = errs.New(http.StatusBadRequest, wire.BadRequest, "resource and audience mean the same, and differ: send only resource, once for each audience")
-	errTwoAudiences  = errs.New(http.StatusBadRequest, wire.BadRequest, "audience, aud and resource mean the same, and differ: send only audience")
-	errManyResources = errs.Errorf(errs.InvalidTarget, "resource is given too often: a token has at most %d audiences", maxResources)
+	errTwoResources = errs.New(http.StatusBadRequest, wire.BadRequest, "resource and audience mean the same, and differ: send only resource, once for each audience")
+	errTwoAudiences = errs.New(http.StatusBadRequest, wire.BadRequest, "audience, aud and resource mean the same, and differ: send only audience")
 )
 
 // cutResources takes resource and audience out of the form of a token request, because they alone may be
@@ -40,7 +39,7 @@ func cutResources(body string) (rest string, values map[string][]string, err err
 			return "", nil, err
 		case value == "" || slices.Contains(values[name], value):
 		case len(values[name]) == maxResources:
-			return "", nil, errManyResources
+			return "", nil, errs.Errorf(errs.InvalidTarget, "resource is given too often: a token has at most %d audiences", maxResources)
 		default:
 			values[name] = append(values[name], value)
 		}

@@ -16,10 +16,8 @@ func readPolicy(rq *request, _ *nothing) (*wire.PolicyData, error) {
 }
 
 func writePolicy(rq *request, in *wire.PolicyRequest) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
 	text := policyText(in.Policy.Value)
-	err := rq.s.kms.Auth.WritePolicy(ctx, rq.call, rq.vars["policy"], text)
+	err := rq.s.kms.Auth.WritePolicy(rq.context(), rq.call, rq.vars["policy"], text)
 	if err == nil {
 		rq.call.WarnMinor(auth.RuleWarnings(text, rq.flawOfRule)...)
 		if escapedRule.MatchString(text) {
@@ -47,7 +45,6 @@ func writePolicyLegacy(rq *request, in *wire.OlderPolicyRequest) (nothing, error
 		in.Policy = in.Rules
 	case in.Rules.Set && in.Rules != in.Policy:
 		err := errs.New(http.StatusBadRequest, wire.BadRequest, "'rules' is the older name of 'policy', and their values differ: send only one")
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return nothing{}, err
 	}
 	return writePolicy(rq, &wire.PolicyRequest{Policy: in.Policy})

@@ -35,12 +35,12 @@ func TestDenyOnOnePathOfACeremonyHoldsForAll(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	token := createdToken(t, s, `{"policies":["p"]}`)
-	for _, denied := range s.ceremonyRoutes() {
+	for _, denied := range ceremonyTable() {
 		if denied.auth != shares || denied.methods != "POST PUT" {
 			continue
 		}
 		writeRules(t, s, "sys/*", "all", denied.pattern, "deny")
-		for _, r := range s.ceremonyRoutes() {
+		for _, r := range ceremonyTable() {
 			if r.auth == shares && r.methods == "POST PUT" {
 				wantAccess(t, s, token, "PUT", r.pattern, r.action != denied.action)
 			}

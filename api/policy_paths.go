@@ -2,10 +2,10 @@ package api
 
 import (
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/audit/operation"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/policy"
@@ -80,14 +80,12 @@ func capabilitiesFor(method string, r *route) policy.Capability {
 		return policy.Read
 	case method == http.MethodDelete:
 		return policy.Delete
-	case creates.MatchString(r.pattern):
+	}
+	if op, _ := operation.Named(r.action); op.Creates {
 		return policy.Create | policy.Update
 	}
 	return policy.Update
 }
-
-// creates matches the patterns of the routes at which the capability create can allow a write.
-var creates = regexp.MustCompile(`/(keys|encrypt|issuers|profiles|applications|roles?)/\{\w+\}$`)
 
 // lacksMount reports whether a rule names a mount, without wildcards, that does not exist.
 func (rq *request) lacksMount(rule string) bool {

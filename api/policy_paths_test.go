@@ -28,7 +28,7 @@ func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 			t.Errorf("%s: served %v", path, !served)
 		}
 	}
-	for _, r := range s.routes() {
+	for _, r := range routeTable("/v1/") {
 		path := strings.TrimPrefix(concrete(r.pattern), "/v1/")
 		for _, rule := range []string{path, path + "/", path + "*", path + "/*", path[:strings.LastIndexByte(path, '/')] + "/+"} {
 			if !s.router.serves(rule) {

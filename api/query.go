@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // query holds the parameters of a request's URL, and remembers which of them were read. A successful
-// response warns of the others, so handlers read the query only through [request.query].
+// response warns of the others, so handlers read the query only through a [Param].
 type query []parameter
 
 type parameter struct {
@@ -43,62 +44,99 @@ func (rq *request) rawQuery() string {
 	return rq.r.URL.RawQuery
 }
 
-// Has reports whether a parameter is present, and does not count as reading it.
-func (q query) Has(name string) bool {
-	return slices.ContainsFunc(q, func(p parameter) bool { return p.name == name && !p.malformed })
+// Param is one query parameter of a request. A route declares its parameters as the fields of a struct;
+// see [handleQuery]. The tag json has a parameter's name, and the tag type has its OpenAPI type, if that
+// is not string.
+type Param struct {
+	rq   *request
+	name string
 }
 
-// Get returns the first value of a parameter, or "". Values that differ from it stay unread.
-func (q query) Get(name string) (value string) {
-	found := false
-	for i, p := range q {
-		if p.name == name && !p.malformed && (!found || p.value == value) {
-			value, found, q[i].read = p.value, true, true
+// queryOf returns the request's parameters as a struct of [Param] fields.
+func queryOf[Query any](rq *request) *Query {
+	q := new(Query)
+	v := reflect.ValueOf(q).Elem()
+	for _, f := range reflect.VisibleFields(v.Type()) {
+		if !f.Anonymous {
+			v.FieldByIndex(f.Index).Set(reflect.ValueOf(Param{rq, f.Tag.Get("json")}))
 		}
 	}
-	return value
+	return q
 }
 
-// boolean reads the first value of a parameter with [wire.ParseBool]. A value that is no boolean stays
-// unread and counts as absent: programs that send one must go on working.
-func (q query) boolean(name string) wire.Bool {
-	first := slices.IndexFunc(q, func(p parameter) bool { return p.name == name && !p.malformed })
+// first returns the index of the parameter's first well-formed occurrence, or -1.
+func (p Param) first() int {
+	return slices.IndexFunc(p.rq.query(), func(given parameter) bool { return given.name == p.name && !given.malformed })
+}
+
+// Given reports whether the parameter is present, and does not count as reading it.
+func (p Param) Given() bool { return p.first() >= 0 }
+
+// Text returns the parameter's first value, or "". Values that differ from it stay unread.
+func (p Param) Text() string {
+	first, q := p.first(), p.rq.query()
+	if first < 0 {
+		return ""
+	}
+	for i, given := range q {
+		if given.name == p.name && !given.malformed && given.value == q[first].value {
+			q[i].read = true
+		}
+	}
+	return q[first].value
+}
+
+// Bool reads the first value with [wire.ParseBool]. A value that is not a boolean stays unread and
+// counts as absent, because programs that send one must keep working.
+func (p Param) Bool() wire.Bool {
+	first := p.first()
 	if first < 0 {
 		return wire.Bool{}
 	}
-	value, err := wire.ParseBool(q[first].value)
+	value, err := wire.ParseBool(p.rq.query()[first].value)
 	if err != nil {
 		return wire.Bool{}
 	}
-	q.Get(name)
+	p.Text()
 	return wire.BoolOf(value)
 }
 
-// explicit is like boolean, but refuses a value that is missing, no boolean or contradicted.
-func (q query) explicit(name string) (bool, error) {
-	b := q.boolean(name)
-	for _, p := range q {
-		if value, err := wire.ParseBool(p.value); p.name == name && (err != nil || p.malformed || value != b.Value) {
-			return false, errs.Errorf(errs.BadRequest, "%s must be true or false: write ?%[1]s=true or ?%[1]s=false, once", name)
+// Explicit is like Bool, but rejects a value that is missing, is not a boolean, or contradicts another.
+func (p Param) Explicit() (bool, error) {
+	b := p.Bool()
+	for _, given := range p.rq.query() {
+		if value, err := wire.ParseBool(given.value); given.name == p.name && (err != nil || given.malformed || value != b.Value) {
+			return false, p.Invalid("must be true or false: write ?" + p.name + "=true or ?" + p.name + "=false, once")
 		}
 	}
 	return b.Value, nil
 }
 
-// switchedOn reads a parameter for which true is the safer guess. It is true if it is present, unless
-// its value says no. A value that is no boolean adds to warnings.
-func (q query) switchedOn(name string, warnings *errs.Warnings) bool {
-	text := q.Get(name)
+// SwitchedOn reads a parameter for which true is the safer guess. It is true if it is present, unless
+// its value says no. A value that is not a boolean gets a warning.
+func (p Param) SwitchedOn() bool {
+	text := p.Text()
 	on, err := wire.ParseBool(text)
 	switch {
 	case text == "":
-		return q.Has(name)
+		return p.Given()
 	case err != nil:
 		on = !slices.Contains([]string{"no", "n", "off"}, strings.ToLower(text))
-		warnings.WarnMinor(fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", name, on))
+		p.rq.warnings().WarnMinor(fmt.Sprintf("%s was taken as %t: write ?%[1]s=true or ?%[1]s=false", p.name, on))
 	}
 	return on
 }
+
+// Name returns the parameter's name.
+func (p Param) Name() string { return p.name }
+
+// Invalid returns the error for a bad value. The text follows the parameter's name.
+func (p Param) Invalid(text string) error {
+	return errs.InField(p.name, errs.Errorf(errs.BadRequest, "%s %s", p.name, text))
+}
+
+// Alone reports whether the query has nothing but this parameter, at most once.
+func (p Param) Alone() bool { return len(p.rq.query()) == 0 || len(p.rq.query()) == 1 && p.Given() }
 
 func (q query) isMalformed() bool {
 	return slices.ContainsFunc(q, func(p parameter) bool { return p.malformed })

@@ -8,9 +8,7 @@ import (
 
 // writeQuota writes a rate limit, and warns if its path covers no route.
 func writeQuota(rq *request, in *wire.QuotaRequest) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	if err := rq.s.kms.Quota.Write(ctx, rq.call, rq.vars["name"], *in); err != nil {
+	if err := rq.s.kms.Quota.Write(rq.context(), rq.call, rq.vars["name"], *in); err != nil {
 		return nothing{}, err
 	}
 	path := strings.TrimSuffix(in.Path.Value, "/")

@@ -45,7 +45,7 @@ func TestRefusalsAreAudited(t *testing.T) {
 	// Skip the routes that would end the test early, and the slow generation of an RSA key. The token
 	// endpoint and UserInfo take no Signet token, and such a refusal does not wait for its record.
 	skip := []string{"sys/seal", "auth/token/revoke-self", "{mount}/wrapping_key"}
-	for _, r := range allRoutes(s) {
+	for _, r := range allRoutes() {
 		if r.auth == public || r.action == "jwt/token" || r.action == "jwt/userinfo" || slices.Contains(skip, r.pattern) {
 			continue
 		}

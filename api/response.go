@@ -61,13 +61,13 @@ func (rq *request) reply(out any) {
 		rq.warnOfUnreadParameters()
 		rq.write(status, rq.enveloped(v))
 	case issued:
-		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings().Warned(), Auth: v.auth})
+		rq.write(status, &wire.Envelope[*nothing]{RequestID: rq.origin.RequestID, Warnings: rq.warnings().Warned(), Auth: v.Auth})
 	default:
 		rq.write(status, rq.enveloped(out))
 	}
 }
 
-func (b bare[T]) bareValue() any { return b.value }
+func (b bare[T]) bareValue() any { return b.Value }
 
 // page applies ?after= and ?limit= to list, as OpenBao does. Pages are in string order. An empty
 // page is a 404, like an empty list.
@@ -75,9 +75,9 @@ func (rq *request) page(list *wire.Keys) error {
 	if rq.r.URL.RawQuery == "" {
 		return nil
 	}
-	q := rq.query()
-	after, limit := q.Get("after"), 0
-	if text := q.Get("limit"); text != "" {
+	q := queryOf[PageQuery](rq)
+	after, limit := q.After.Text(), 0
+	if text := q.Limit.Text(); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil {
 			rq.s.kms.Core.Withhold(rq.call, errLimit) // the listing was audited as a success, so record that it was not sent
@@ -233,7 +233,7 @@ func milliseconds(d time.Duration) int64 {
 // withEffect adds the "effective" and "barrier_ms" fields to a response body if the write has taken
 // effect on every node. Vault-compatible paths report this only in headers.
 func (rq *request) withEffect(out any) any {
-	if rq.call == nil || !rq.route.own {
+	if rq.call == nil || rq.route.vault {
 		return out
 	}
 	took, everywhere := rq.call.Everywhere()

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
@@ -11,10 +12,14 @@ import (
 
 var errDryRun = errs.New(http.StatusBadRequest, wire.BadRequest, "the query may contain only a single dry_run=true or dry_run=false")
 
+type restoreQuery struct {
+	DryRun Param `json:"dry_run" type:"boolean"` // Report the changes without making them.
+}
+
 // restoreSnapshot returns a handler that restores the backup in the body. force is true for the
 // snapshot-force route.
-func restoreSnapshot(force bool) func(rq *request) error {
-	return func(rq *request) error {
+func restoreSnapshot(force bool) handler {
+	return direct(func(rq *request) error {
 		// Extend the write deadline, because a restore can outlast the server's usual write
 		// timeout.
 		control := http.NewResponseController(rq.w)
@@ -27,15 +32,13 @@ func restoreSnapshot(force bool) func(rq *request) error {
 		}
 		rq.reply(out)
 		return nil
-	}
+	}, responseOf[wire.SnapshotRestore]()).withBody(mediaBackup, nil).withQuery(reflect.TypeFor[restoreQuery]())
 }
 
 func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 	o, wrong := restoreOptions(rq, force)
 	o.ParseError = wrong
-	ctx, cancel := rq.context()
-	defer cancel()
-	r, err := rq.s.kms.Snapshot.RestoreBackup(ctx, rq.call, rq.streamedBody(), o)
+	r, err := rq.s.kms.Snapshot.RestoreBackup(rq.context(), rq.call, rq.streamedBody(), o)
 	if err != nil {
 		return nil, err
 	}
@@ -48,9 +51,9 @@ func restoreBackup(rq *request, force bool) (*wire.SnapshotRestore, error) {
 // restoreOptions parses the query and headers of a restore request.
 func restoreOptions(rq *request, force bool) (snapshot.RestoreOptions, error) {
 	o := snapshot.RestoreOptions{Force: force}
-	q := rq.query()
+	q := queryOf[restoreQuery](rq)
 	var err error
-	if o.DryRun, err = q.explicit("dry_run"); err != nil || len(q) > 1 || len(q) == 1 && !q.Has("dry_run") {
+	if o.DryRun, err = q.DryRun.Explicit(); err != nil || !q.DryRun.Alone() {
 		return o, errDryRun
 	}
 	switch keys := rq.r.Header[wire.HeaderIdempotencyKey]; {

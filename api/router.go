@@ -51,22 +51,21 @@ type endpoint struct {
 
 func isVariable(segment string) bool { return strings.HasPrefix(segment, "{") }
 
-// newRouter builds the router from the route table and the few paths outside /v1/.
-func (s *Server) newRouter(table []*route) router {
-	t := router{groups: map[routeGroup]*mux.Router{}, patterns: map[string]*pattern{}, methods: authMethods(table), mountAt: s.kms.Auth.MountAt}
-	add := func(prefix string, routes ...*route) {
-		for _, r := range routes {
-			p := t.patternFor(prefix + r.pattern)
-			for method := range strings.FieldsSeq(r.methods) {
-				p.methods[method] = endpoint{r, s.metrics.observer(r.action)}
-				p.allowed = strings.TrimPrefix(p.allowed+", "+method, ", ")
-			}
+// newRouter builds the router from the route table.
+func (s *Server) newRouter(areas []Area) router {
+	t := router{groups: map[routeGroup]*mux.Router{}, patterns: map[string]*pattern{}, mountAt: s.kms.Auth.MountAt}
+	var table []*route
+	for _, area := range areas {
+		table = append(table, area.Routes...)
+	}
+	t.methods = authMethods(table)
+	for _, r := range table {
+		p := t.patternFor(r.FullPath())
+		for method := range strings.FieldsSeq(r.methods) {
+			p.methods[method] = endpoint{r, s.metrics.observer(r.action)}
+			p.allowed = strings.TrimPrefix(p.allowed+", "+method, ", ")
 		}
 	}
-	add("/v1/", table...)
-	add("", documentRoutes()...)
-	add("", issuerRoutes()...)
-	add("", &route{methods: "GET", pattern: "/metrics", timeout: quick, auth: public, action: "sys/metrics", serve: serveMetrics})
 	return t
 }
 

@@ -50,13 +50,13 @@ func newServerWithGuests(t *testing.T) *Server {
 	g := guestMethod{s.kms.Auth}
 	s.kms.Auth.Register(g)
 	describe := read(func(*kms.Call) (map[string]string, error) { return map[string]string{"method": "guest"}, nil })
-	s.router = s.newRouter(append(s.routes(),
-		&route{"POST", "auth/guest/login", publicBody, commit, public, vaultAPI, "auth/guest/login", "Log in.", login(g.login)},
-		&route{"GET", "auth/guest/role/{role}", noBody, quick, token, vaultAPI, "auth/guest/role/read", "Describe a role.", describe},
-		&route{"GET", "auth/guest/rules", noBody, quick, token, vaultAPI, "auth/guest/rules/read", "Describe the method.", describe},
-		&route{"GET", "auth/guest/config", noBody, quick, token, vaultAPI, "auth/guest/config/read", "Describe the method.", describe},
-	))
-	return s
+	guests := NewArea("guests", []*route{
+		{methods: "POST", pattern: "auth/guest/login", action: "auth/guest/login", auth: public, vault: true, serve: login(g.login)},
+		{methods: "GET", pattern: "auth/guest/role/{role}", action: "auth/guest/role/read", vault: true, serve: describe},
+		{methods: "GET", pattern: "auth/guest/rules", action: "auth/guest/rules/read", vault: true, serve: describe},
+		{methods: "GET", pattern: "auth/guest/config", action: "auth/guest/config/read", vault: true, serve: describe},
+	})
+	return newServerOf(s.cfg, append(Areas(s.kms), guests))
 }
 
 const guestType, asGuest = `{"type":"guest"}`, `{"role":"web"}`
@@ -111,15 +111,15 @@ func TestPathsOfAuthMethodsWithoutAKnownMount(t *testing.T) {
 // A follower may lack a mount that was just enabled. It asks the leader only if several methods have the route.
 func TestRouterCatchesUpToLearnAMountsType(t *testing.T) {
 	t.Parallel()
-	s := newServerWithGuests(t)
+	s := newServer(t)
 	for rest, want := range map[string]struct {
 		action string
 		asks   bool
-	}{"role/web": {"auth/guest/role/read", true}, "rules": {"auth/guest/rules/read", false}} {
+	}{"role/web": {"auth/kubernetes/role/read", true}, "certs/web": {"auth/cert/role/read", false}} {
 		asked := false
 		s.router.mountAt = func(_ context.Context, _ string, latest bool) (mount, typ string) {
 			if asked = asked || latest; latest {
-				return "auth/new", "guest"
+				return "auth/new", "kubernetes"
 			}
 			return "", ""
 		}

@@ -32,21 +32,17 @@ func benchMatch(b *testing.B, path string) {
 }
 
 // templates returns all path templates in table order.
-func templates(s *Server) []string {
-	all := []string{"/metrics"}
-	for _, r := range s.routes() {
-		all = append(all, "/v1/"+r.pattern)
-	}
-	for _, r := range slices.Concat(documentRoutes(), issuerRoutes()) {
-		all = append(all, r.pattern)
+func templates() (all []string) {
+	for _, r := range routeTable("/") {
+		all = append(all, r.FullPath())
 	}
 	return slices.Compact(all)
 }
 
 // ungroupedRouter returns a single mux router with every pattern.
-func ungroupedRouter(s *Server) *mux.Router {
+func ungroupedRouter() *mux.Router {
 	r := mux.NewRouter()
-	for _, template := range templates(s) {
+	for _, template := range templates() {
 		r.Path(template).Name(template)
 	}
 	return r
@@ -75,10 +71,10 @@ func compareMatch(t *testing.T, s *Server, ungrouped *mux.Router, path string) b
 }
 
 // everyPath returns a matching path and several near misses for each pattern.
-func everyPath(s *Server) []string {
+func everyPath() []string {
 	paths := []string{"", "*", "/", "/metrics", "/metrics/", "//metrics", "metrics", "/issuers/i/jwks.json", "/v1", "/v1/", "/v1/sys/health/"}
 	variable := regexp.MustCompile(`\{\w+\}`)
-	for _, template := range templates(s) {
+	for _, template := range templates() {
 		path := variable.ReplaceAllString(template, "web")
 		paths = append(paths, path, path+"/", path+"/x", path[:len(path)-1], path[1:], "x"+path[1:], strings.Replace(path, "/web", "/", 1), "/"+path,
 			strings.Replace(path, "web", "\xff", 1), strings.ReplaceAll(path, "web", "a\nb c%2F\u00e9\x00"), path+"\n", "\n"+path, strings.ToUpper(path))
@@ -92,7 +88,7 @@ func TestRouterMatchesLikeMux(t *testing.T) {
 	s := newServer(t)
 	words := []string{"", "a.b", "{name}", "\xff\xfe", "%2F", "\n"}
 	seen := map[string]bool{}
-	for _, template := range templates(s) {
+	for _, template := range templates() {
 		for w := range strings.SplitSeq(template, "/") {
 			if !seen[w] {
 				seen[w] = true
@@ -101,7 +97,7 @@ func TestRouterMatchesLikeMux(t *testing.T) {
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	paths := everyPath(s)
+	paths := everyPath()
 	splices, minFound := 20000, 1500
 	if testing.Short() {
 		splices, minFound = 2000, 150
@@ -116,7 +112,7 @@ func TestRouterMatchesLikeMux(t *testing.T) {
 		}
 		paths = append(paths, strings.Join(segments, "/"))
 	}
-	found, ungrouped := 0, ungroupedRouter(s)
+	found, ungrouped := 0, ungroupedRouter()
 	matches := map[string]bool{} // path → result; many splices give a path that was already compared
 	for _, path := range paths {
 		if _, compared := matches[path]; !compared {
@@ -134,10 +130,10 @@ func TestRouterMatchesLikeMux(t *testing.T) {
 // FuzzRouter compares the router with mux over any path.
 func FuzzRouter(f *testing.F) {
 	s := newServer(f)
-	for _, path := range everyPath(s) {
+	for _, path := range everyPath() {
 		f.Add(path)
 	}
-	ungrouped := ungroupedRouter(s)
+	ungrouped := ungroupedRouter()
 	f.Fuzz(func(t *testing.T, path string) { compareMatch(t, s, ungrouped, path) })
 }
 

@@ -1,8 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/signet-kms/signet/kms"
 )
 
 // authKind specifies how a route authenticates its caller.
@@ -21,31 +25,61 @@ const (
 	shares  authKind = "shares"  // a token is required, except at the node itself; see authenticateHolder
 )
 
-// route is one row of the route table.
+// route is one row of the route table. Its zero values are the usual and the safe ones.
 type route struct {
-	methods string        // HTTP methods, separated by spaces; LIST also matches GET ?list=true
-	pattern string        // path below /v1/, with {variables}
-	body    int64         // size limit of the request body, in bytes
-	timeout time.Duration // timeout of the request's context
-	auth    authKind
-	own     bool   // true (signetAPI) if only Signet has this route, false (vaultAPI) if Vault does too
-	action  string // operation name for metrics, and for auditing a request whose body is refused
-	doc     string // description of the route in docs/api.md
+	methods string // HTTP methods, separated by spaces; LIST also matches GET ?list=true
+	pattern string // path below /v1/ unless it begins with a slash, with {variables}
+	action  string // name in package audit/operation; labels metrics, and the record of a request whose body is refused
+	doc     string // description in the OpenAPI document and the API reference
 	serve   handler
+
+	auth authKind // token if it is empty
+	// Vault is true if Vault has this route too. Unknown fields then get a warning instead of an error.
+	vault bool
+	// Body is the size limit of the request body, in bytes. By default it is [ControlBody] if the route
+	// takes POST or PUT, and otherwise [NoBody].
+	body int64
+	// Timeout is the timeout of the request's context. By default it is [Commit] if the route takes POST,
+	// PUT, or DELETE, and otherwise [Quick].
+	timeout time.Duration
 }
 
-// handler serves a routed, authenticated request. On success it writes the response itself. On
-// failure it returns the error, and its caller writes the error response.
-type handler func(rq *request) error
+// Area is a part of the route table, and of the API reference.
+type Area struct {
+	Name   string
+	Routes []*route
+}
 
-// Values of route.own.
-const (
-	signetAPI = true  // Vault has no such path: unknown fields are refused
-	vaultAPI  = false // compatible with Vault: unknown fields are ignored, with a warning
-)
+// NewArea joins groups of routes, and fills in their defaults.
+func NewArea(name string, groups ...[]*route) Area {
+	area := Area{Name: name, Routes: slices.Concat(groups...)}
+	for _, r := range area.Routes {
+		r.setDefaults()
+	}
+	return area
+}
+
+// setDefaults fills in the fields that the row leaves out.
+func (r *route) setDefaults() {
+	body, timeout := int64(noBody), quick
+	if strings.Contains(r.methods, "POST") || strings.Contains(r.methods, "PUT") {
+		body, timeout = controlBody, commit
+	} else if strings.Contains(r.methods, "DELETE") {
+		timeout = commit
+	}
+	r.auth, r.body, r.timeout = cmp.Or(r.auth, token), cmp.Or(r.body, body), cmp.Or(r.timeout, timeout)
+}
+
+// FullPath returns the route's path from the root.
+func (r *route) FullPath() string {
+	if strings.HasPrefix(r.pattern, "/") {
+		return r.pattern
+	}
+	return "/v1/" + r.pattern
+}
 
 // noBody is the body limit for routes that take no body. Routes that stream their body also use it.
-const noBody = 0
+const noBody = -1
 
 const (
 	quick  = 10 * time.Second // timeout for requests that are served from memory
@@ -55,41 +89,22 @@ const (
 	streaming = 2 * time.Hour // timeout for uploads and downloads of unlimited size; see also streamIdleTimeout
 )
 
-// routes returns every endpoint below /v1/. If several patterns match a path, the first one wins.
-// Each section of docs/api.md lists its routes in this order too. The columns of a row are:
-//
-//	methods, pattern, body limit, timeout, authentication, API, action, documentation, handler
-//
-// Many handlers are service methods wrapped in an adapter from adapters.go, such as
-// read(k.Sealing.KeyStatus). The others are functions of this package.
-func (s *Server) routes() []*route {
-	return slices.Concat(
-		s.jwtRoutes(), // before transitRoutes, where {mount} would also match "jwt"
-		s.grantRoutes(),
-		s.transitRoutes(),
-		s.sealRoutes(),
-		s.memberRoutes(),
-		s.backupRoutes(),
-		s.mountRoutes(),
-		s.monitoringRoutes(),
-		s.auditProofRoutes(),
-		s.policyRoutes(),
-		s.quotaRoutes(),
-		s.jwtIssuerRoutes(),
-		s.foreignIssuerRoutes(),
-		s.oauthClientRoutes(),
-		s.jwtKeyRoutes(),
-		s.capabilityRoutes(),
-		s.consoleRoutes(),
-		s.wrappingRoutes(),
-		s.tokenRoutes(),
-		s.transitKeyRoutes(),
-		s.applicationRoutes(),
-		s.appRoleRoutes(),
-		s.appRoleSettingRoutes(),
-		s.jwtAuthRoutes(),
-		s.kubeAuthRoutes(),
-		s.certAuthRoutes(),
-		s.ceremonyRoutes(),
-	)
+// Areas returns the route table. If several patterns match a path, the first one wins. For a table that
+// only describes the routes, k can be an empty Service.
+func Areas(k *kms.Service) []Area {
+	return []Area{
+		NewArea("jwt", jwtRoutes(k)), // before transit, where {mount} would also match "jwt"
+		NewArea("issuers", jwtIssuerRoutes(k), jwtKeyRoutes(k), foreignIssuerRoutes(k)),
+		NewArea("oauth", issuerRoutes(), documentRoutes(), oauthClientRoutes(k), grantRoutes()),
+		NewArea("transit", transitRoutes()),
+		NewArea("keys", transitKeyRoutes(k)),
+		NewArea("tokens", tokenRoutes(k), wrappingRoutes(k), consoleRoutes(k)),
+		NewArea("policies", policyRoutes(k), capabilityRoutes(), quotaRoutes(k)),
+		NewArea("approle", applicationRoutes(k), appRoleRoutes(k), appRoleSettingRoutes()),
+		NewArea("logins", jwtAuthRoutes(k), kubeAuthRoutes(k), certAuthRoutes(k)),
+		NewArea("mounts", mountRoutes(k)),
+		NewArea("seal", sealRoutes(k), ceremonyRoutes(k)),
+		NewArea("cluster", monitoringRoutes(), memberRoutes(k), backupRoutes(k)),
+		NewArea("audit", auditRoutes(k), auditProofRoutes(k)),
+	}
 }

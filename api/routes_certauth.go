@@ -1,32 +1,36 @@
 package api
 
+import "github.com/signet-kms/signet/kms"
+
 // certAuthRoutes returns the routes of the auth method cert.
-func (s *Server) certAuthRoutes() []*route {
-	k := s.kms
+func certAuthRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"POST PUT", "auth/cert/login", publicBody, commit, public, vaultAPI, "auth/cert/login",
-			"Log in with the client certificate of the connection.", login(k.CertAuth.Login)},
-		{"POST PUT", "auth/cert/explain", controlBody, quick, token, signetAPI, "auth/cert/explain",
-			"Show which rules of a role a certificate meets. No token is issued.", write(k.CertAuth.Explain)},
-		{"GET", "auth/cert/config", noBody, quick, token, vaultAPI, "auth/cert/config/read",
-			"Read the method's settings.", read(k.CertAuth.ReadConfig)},
-		{"POST PUT", "auth/cert/config", controlBody, commit, token, vaultAPI, "auth/cert/config/write",
-			"Change the method's settings.", update(k.CertAuth.WriteConfig)},
-		{"LIST", "auth/cert/certs", noBody, quick, token, vaultAPI, "auth/cert/role/list",
-			"List the roles.", list(k.CertAuth.ListRoles)},
-		{"GET", "auth/cert/certs/{role}", noBody, quick, token, vaultAPI, "auth/cert/role/read",
-			"Describe a role.", readNamed(k.CertAuth.ReadRole)},
-		{"POST PUT", "auth/cert/certs/{role}", controlBody, commit, token, vaultAPI, "auth/cert/role/write",
-			"Create or change a role, which trusts CAs or pins one certificate.", updateNamed(k.CertAuth.WriteRole)},
-		{"DELETE", "auth/cert/certs/{role}", noBody, commit, token, vaultAPI, "auth/cert/role/delete",
-			"Delete a role.", remove(k.CertAuth.DeleteRole)},
-		{"LIST", "auth/cert/crls", noBody, quick, token, vaultAPI, "auth/cert/crl/list",
-			"List the CRLs.", list(k.CertAuth.ListCRLs)},
-		{"GET", "auth/cert/crls/{name}", noBody, quick, token, vaultAPI, "auth/cert/crl/read",
-			"Read the serial numbers in a CRL.", readNamed(k.CertAuth.ReadCRL)},
-		{"POST PUT", "auth/cert/crls/{name}", controlBody, commit, token, vaultAPI, "auth/cert/crl/write",
-			"Store a CRL. What it lists can neither log in nor renew.", updateNamed(k.CertAuth.WriteCRL)},
-		{"DELETE", "auth/cert/crls/{name}", noBody, commit, token, vaultAPI, "auth/cert/crl/delete",
-			"Delete a CRL.", remove(k.CertAuth.DeleteCRL)},
+		{methods: "POST PUT", pattern: "auth/cert/login", action: "auth/cert/login", auth: public, vault: true,
+			doc: "Log in with the client certificate of the connection.", serve: login(k.CertAuth.Login)},
+		{methods: "POST PUT", pattern: "auth/cert/explain", action: "auth/cert/explain", timeout: quick,
+			doc:   "Show which rules of a role a certificate meets. No token is issued.",
+			serve: write(k.CertAuth.Explain)},
+		{methods: "GET", pattern: "auth/cert/config", action: "auth/cert/config/read", vault: true,
+			doc: "Read the method's settings.", serve: read(k.CertAuth.ReadConfig)},
+		{methods: "POST PUT", pattern: "auth/cert/config", action: "auth/cert/config/write", vault: true,
+			doc: "Change the method's settings.", serve: update(k.CertAuth.WriteConfig)},
+		{methods: "LIST", pattern: "auth/cert/certs", action: "auth/cert/role/list", vault: true,
+			doc: "List the roles.", serve: list(k.CertAuth.ListRoles)},
+		{methods: "GET", pattern: "auth/cert/certs/{role}", action: "auth/cert/role/read", vault: true,
+			doc: "Describe a role.", serve: readNamed(k.CertAuth.ReadRole)},
+		{methods: "POST PUT", pattern: "auth/cert/certs/{role}", action: "auth/cert/role/write", vault: true,
+			doc:   "Create or change a role, which trusts CAs or pins one certificate.",
+			serve: updateNamed(k.CertAuth.WriteRole)},
+		{methods: "DELETE", pattern: "auth/cert/certs/{role}", action: "auth/cert/role/delete", vault: true,
+			doc: "Delete a role.", serve: remove(k.CertAuth.DeleteRole)},
+		{methods: "LIST", pattern: "auth/cert/crls", action: "auth/cert/crl/list", vault: true,
+			doc: "List the CRLs.", serve: list(k.CertAuth.ListCRLs)},
+		{methods: "GET", pattern: "auth/cert/crls/{name}", action: "auth/cert/crl/read", vault: true,
+			doc: "Read the serial numbers in a CRL.", serve: readNamed(k.CertAuth.ReadCRL)},
+		{methods: "POST PUT", pattern: "auth/cert/crls/{name}", action: "auth/cert/crl/write", vault: true,
+			doc:   "Store a CRL. What it lists can neither log in nor renew.",
+			serve: updateNamed(k.CertAuth.WriteCRL)},
+		{methods: "DELETE", pattern: "auth/cert/crls/{name}", action: "auth/cert/crl/delete", vault: true,
+			doc: "Delete a CRL.", serve: remove(k.CertAuth.DeleteCRL)},
 	}
 }

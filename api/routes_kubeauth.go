@@ -1,24 +1,31 @@
 package api
 
+import "github.com/signet-kms/signet/kms"
+
 // kubeAuthRoutes returns the routes of the auth method kubernetes.
-func (s *Server) kubeAuthRoutes() []*route {
-	k := s.kms
+func kubeAuthRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"POST PUT", "auth/kubernetes/login", jwtLoginBody, commit, public, vaultAPI, "auth/kubernetes/login",
-			"Log in with the token of a service account.", login(k.KubeAuth.Login)},
-		{"POST PUT", "auth/kubernetes/explain", controlBody, quick, token, signetAPI, "auth/kubernetes/explain",
-			"Show which rules of a role a service account's token meets. No token is issued.", write(k.KubeAuth.Explain)},
-		{"GET", "auth/kubernetes/config", noBody, quick, token, vaultAPI, "auth/kubernetes/config/read",
-			"Read the method's settings, without the reviewer's token.", read(k.KubeAuth.ReadConfig)},
-		{"POST PUT", "auth/kubernetes/config", controlBody, commit, token, vaultAPI, "auth/kubernetes/config/write",
-			"Replace the method's settings, which name the API server.", update(k.KubeAuth.WriteConfig)},
-		{"LIST", "auth/kubernetes/role", noBody, quick, token, vaultAPI, "auth/kubernetes/role/list",
-			"List the roles.", list(k.KubeAuth.ListRoles)},
-		{"GET", "auth/kubernetes/role/{role}", noBody, quick, token, vaultAPI, "auth/kubernetes/role/read",
-			"Describe a role.", readNamed(k.KubeAuth.ReadRole)},
-		{"POST PUT", "auth/kubernetes/role/{role}", controlBody, commit, token, vaultAPI, "auth/kubernetes/role/write",
-			"Create or change a role. It needs an audience.", updateNamed(k.KubeAuth.WriteRole)},
-		{"DELETE", "auth/kubernetes/role/{role}", noBody, commit, token, vaultAPI, "auth/kubernetes/role/delete",
-			"Delete a role.", remove(k.KubeAuth.DeleteRole)},
+		{methods: "POST PUT", pattern: "auth/kubernetes/login", action: "auth/kubernetes/login",
+			auth: public, vault: true, body: jwtLoginBody,
+			doc: "Log in with the token of a service account.", serve: login(k.KubeAuth.Login)},
+		{methods: "POST PUT", pattern: "auth/kubernetes/explain", action: "auth/kubernetes/explain", timeout: quick,
+			doc:   "Show which rules of a role a service account's token meets. No token is issued.",
+			serve: write(k.KubeAuth.Explain)},
+		{methods: "GET", pattern: "auth/kubernetes/config", action: "auth/kubernetes/config/read", vault: true,
+			doc: "Read the method's settings, without the reviewer's token.", serve: read(k.KubeAuth.ReadConfig)},
+		{methods: "POST PUT", pattern: "auth/kubernetes/config", action: "auth/kubernetes/config/write",
+			vault: true,
+			doc:   "Replace the method's settings, which name the API server.",
+			serve: update(k.KubeAuth.WriteConfig)},
+		{methods: "LIST", pattern: "auth/kubernetes/role", action: "auth/kubernetes/role/list", vault: true,
+			doc: "List the roles.", serve: list(k.KubeAuth.ListRoles)},
+		{methods: "GET", pattern: "auth/kubernetes/role/{role}", action: "auth/kubernetes/role/read", vault: true,
+			doc: "Describe a role.", serve: readNamed(k.KubeAuth.ReadRole)},
+		{methods: "POST PUT", pattern: "auth/kubernetes/role/{role}", action: "auth/kubernetes/role/write",
+			vault: true,
+			doc:   "Create or change a role. It needs an audience.", serve: updateNamed(k.KubeAuth.WriteRole)},
+		{methods: "DELETE", pattern: "auth/kubernetes/role/{role}", action: "auth/kubernetes/role/delete",
+			vault: true,
+			doc:   "Delete a role.", serve: remove(k.KubeAuth.DeleteRole)},
 	}
 }

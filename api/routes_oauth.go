@@ -1,31 +1,34 @@
 package api
 
-import "github.com/signet-kms/signet/client/wire"
+import (
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+)
 
 // grantRoutes returns the routes for users' grants to OAuth clients.
-func (s *Server) grantRoutes() []*route {
+func grantRoutes() []*route {
 	return []*route{
-		{"POST PUT", "jwt/grant/{issuer}/{profile}", controlBody, commit, token, signetAPI, "jwt/grant",
-			"Record a user's login and consent, and return an authorization code or the tokens.", handle(consent)},
-		{"POST PUT", "jwt/grant/{issuer}", controlBody, commit, token, signetAPI, "jwt/grant/replace",
-			"Replace the scope and the rights of a user's grant.", handle(replaceGrant)},
-		{"POST PUT", "jwt/grants/{issuer}", controlBody, quick, token, signetAPI, "jwt/grants",
-			"List a user's grants.", handle(listGrants)},
+		{methods: "POST PUT", pattern: "jwt/grant/{issuer}/{profile}", action: "jwt/grant",
+			doc:   "Record a user's login and consent, and return an authorization code or the tokens.",
+			serve: handlePrepared(findEmptyFields, consent)},
+		{methods: "POST PUT", pattern: "jwt/grant/{issuer}", action: "jwt/grant/replace",
+			doc: "Replace the scope and the rights of a user's grant.", serve: handle(replaceGrant)},
+		{methods: "POST PUT", pattern: "jwt/grants/{issuer}", action: "jwt/grants", timeout: quick,
+			doc: "List a user's grants.", serve: handle(listGrants)},
 	}
 }
 
 // oauthClientRoutes returns the routes that manage an issuer's OAuth clients.
-func (s *Server) oauthClientRoutes() []*route {
-	k := s.kms
+func oauthClientRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"LIST", "jwt/issuers/{issuer}/clients", noBody, quick, token, signetAPI, "jwt/clients/list",
-			"List an issuer's OAuth clients.", listNamed(k.OAuth.ListClients)},
-		{"GET", "jwt/issuers/{issuer}/clients/{client}", noBody, quick, token, signetAPI, "jwt/clients/read",
-			"Describe an OAuth client.", handle(readClient)},
-		{"POST PUT", "jwt/issuers/{issuer}/clients/{client}", controlBody, commit, token, signetAPI,
-			"jwt/clients/write", "Let an application use the issuer's token endpoint, or replace its settings.",
-			writeBack[wire.OAuthClientData](writeClient)},
-		{"DELETE", "jwt/issuers/{issuer}/clients/{client}", noBody, commit, token, signetAPI, "jwt/clients/delete",
-			"Delete an OAuth client, with its grants and refresh tokens.", handle(deleteClient)},
+		{methods: "LIST", pattern: "jwt/issuers/{issuer}/clients", action: "jwt/clients/list",
+			doc: "List an issuer's OAuth clients.", serve: listNamed(k.OAuth.ListClients)},
+		{methods: "GET", pattern: "jwt/issuers/{issuer}/clients/{client}", action: "jwt/clients/read",
+			doc: "Describe an OAuth client.", serve: handle(readClient)},
+		{methods: "POST PUT", pattern: "jwt/issuers/{issuer}/clients/{client}", action: "jwt/clients/write",
+			doc:   "Let an application use the issuer's token endpoint, or replace its settings.",
+			serve: writeBack[wire.OAuthClientData](writeClient)},
+		{methods: "DELETE", pattern: "jwt/issuers/{issuer}/clients/{client}", action: "jwt/clients/delete",
+			doc: "Delete an OAuth client, with its grants and refresh tokens.", serve: handle(deleteClient)},
 	}
 }

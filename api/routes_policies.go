@@ -1,38 +1,47 @@
 package api
 
+import (
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+)
+
 // policyRoutes returns the routes for policies.
-func (s *Server) policyRoutes() []*route {
-	k := s.kms
+func policyRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"LIST GET", "sys/policies/acl", noBody, quick, token, vaultAPI, "sys/policy/list",
-			"List the policies.", list(k.Auth.ListPolicies)},
-		{"GET", "sys/policies/acl/{policy}", noBody, quick, token, vaultAPI, "sys/policy/read",
-			"Read a policy.", handle(readPolicy)},
-		{"POST PUT", "sys/policies/acl/{policy}", controlBody, commit, token, vaultAPI, "sys/policy/write",
-			"Write a policy.", handle(writePolicy)},
-		{"DELETE", "sys/policies/acl/{policy}", noBody, commit, token, vaultAPI, "sys/policy/delete",
-			"Delete a policy.", remove(k.Auth.DeletePolicy)},
-		{"LIST GET", "sys/policy", noBody, quick, token, vaultAPI, "sys/policy/list",
-			"List the policies in Vault's legacy format.", handle(listPoliciesLegacy)},
-		{"GET", "sys/policy/{policy}", noBody, quick, token, vaultAPI, "sys/policy/read",
-			"Read a policy in Vault's legacy format.", handle(readPolicyLegacy)},
-		{"POST PUT", "sys/policy/{policy}", controlBody, commit, token, vaultAPI, "sys/policy/write",
-			"Write a policy in Vault's legacy format.", handle(writePolicyLegacy)},
-		{"DELETE", "sys/policy/{policy}", noBody, commit, token, vaultAPI, "sys/policy/delete",
-			"Delete a policy through Vault's legacy path.", remove(k.Auth.DeletePolicy)},
-		{"POST PUT", "sys/policies/check", controlBody, quick, token, signetAPI, "sys/policy/check",
-			"Explain which policy rule applies to a path, and why.", handle(checkPolicy)},
+		{methods: "LIST GET", pattern: "sys/policies/acl", action: "sys/policy/list", vault: true,
+			doc: "List the policies.", serve: list(k.Auth.ListPolicies)},
+		{methods: "GET", pattern: "sys/policies/acl/{policy}", action: "sys/policy/read", vault: true,
+			doc: "Read a policy.", serve: handle(readPolicy)},
+		{methods: "POST PUT", pattern: "sys/policies/acl/{policy}", action: "sys/policy/write", vault: true,
+			doc: "Write a policy.", serve: handle(writePolicy)},
+		{methods: "DELETE", pattern: "sys/policies/acl/{policy}", action: "sys/policy/delete", vault: true,
+			doc: "Delete a policy.", serve: remove(k.Auth.DeletePolicy)},
+		{methods: "LIST GET", pattern: "sys/policy", action: "sys/policy/list", vault: true,
+			doc: "List the policies in Vault's legacy format.", serve: handle(listPoliciesLegacy)},
+		{methods: "GET", pattern: "sys/policy/{policy}", action: "sys/policy/read", vault: true,
+			doc: "Read a policy in Vault's legacy format.", serve: handle(readPolicyLegacy)},
+		{methods: "POST PUT", pattern: "sys/policy/{policy}", action: "sys/policy/write", vault: true,
+			doc: "Write a policy in Vault's legacy format.", serve: handle(writePolicyLegacy)},
+		{methods: "DELETE", pattern: "sys/policy/{policy}", action: "sys/policy/delete", vault: true,
+			doc: "Delete a policy through Vault's legacy path.", serve: remove(k.Auth.DeletePolicy)},
+		{methods: "POST PUT", pattern: "sys/policies/check", action: "sys/policy/check", timeout: quick,
+			doc:   "Explain which policy rule applies to a path, and why.",
+			serve: handle(checkPolicy).returning(responseOf[wire.PolicyCheckData](), responseOf[wire.PolicyTextData]())},
 	}
 }
 
 // capabilityRoutes returns the routes that report what a token may do.
-func (s *Server) capabilityRoutes() []*route {
+func capabilityRoutes() []*route {
 	return []*route{
-		{"POST PUT", "sys/capabilities-self", controlBody, quick, token, vaultAPI, "sys/capabilities-self",
-			"List the caller's capabilities on the given paths.", handle(capabilitiesSelf)},
-		{"POST PUT", "sys/capabilities", controlBody, quick, token, vaultAPI, "sys/capabilities",
-			"List a token's capabilities on the given paths.", handle(capabilities)},
-		{"POST PUT", "sys/capabilities-accessor", controlBody, quick, token, vaultAPI, "sys/capabilities-accessor",
-			"List a token's capabilities on the given paths, by its accessor.", handle(capabilitiesAccessor)},
+		{methods: "POST PUT", pattern: "sys/capabilities-self", action: "sys/capabilities-self",
+			vault: true, timeout: quick,
+			doc: "List the caller's capabilities on the given paths.", serve: handle(capabilitiesSelf)},
+		{methods: "POST PUT", pattern: "sys/capabilities", action: "sys/capabilities",
+			vault: true, timeout: quick,
+			doc: "List a token's capabilities on the given paths.", serve: handle(capabilities)},
+		{methods: "POST PUT", pattern: "sys/capabilities-accessor", action: "sys/capabilities-accessor",
+			vault: true, timeout: quick,
+			doc:   "List a token's capabilities on the given paths, by its accessor.",
+			serve: handle(capabilitiesAccessor)},
 	}
 }

@@ -1,85 +1,109 @@
 package api
 
-// sealRoutes returns the routes for health, initialization, the seal and the barrier.
-func (s *Server) sealRoutes() []*route {
-	k := s.kms
+import "github.com/signet-kms/signet/kms"
+
+// sealRoutes returns the routes for initialization, the seal, and the barrier.
+func sealRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"GET", "sys/health", noBody, quick, public, vaultAPI, "sys/health",
-			"Report this node's health, in both the body and the HTTP status.", handle(health)},
-		{"HEAD", "sys/health", noBody, quick, public, vaultAPI, "sys/health",
-			"Report this node's health in the HTTP status only.", handle(health)},
-		{"GET", "sys/init", noBody, quick, public, vaultAPI, "sys/init-status",
-			"Report whether the cluster is initialized.", handle(initStatus)},
-		{"POST PUT", "sys/init", publicBody, making, public, vaultAPI, "sys/init",
-			"Initialize the cluster. The shares and the root token are returned only once.", handle(initCluster)},
-		{"GET", "sys/seal-status", noBody, quick, public, vaultAPI, "sys/seal-status",
-			"Read the seal status and the unseal progress.", handle(sealStatus)},
-		{"POST PUT", "sys/unseal", publicBody, making, public, vaultAPI, "sys/unseal",
-			"Submit one unseal share, or reset the unseal progress.", handle(unseal)},
-		{"POST PUT", "sys/verify-share", publicBody, quick, public, signetAPI, "sys/verify-share",
-			"Check one share without using it.", handle(verifyShare)},
-		{"POST PUT", "sys/seal", noBody, commit, always, vaultAPI, "sys/seal",
-			"Seal this node, which drops all keys from memory. Needs sudo.", handle(sealNode)},
-		{"GET", "sys/key-status", noBody, quick, token, vaultAPI, "sys/key-status",
-			"Describe the barrier's active key version.", read(k.Sealing.KeyStatus)},
-		{"POST PUT", "sys/rotate", noBody, commit, token, vaultAPI, "sys/rotate",
-			"Rotate the barrier key. Needs sudo.", handle(rotateBarrierKey)},
-		{"POST PUT", "sys/rotate/keyring", noBody, commit, token, vaultAPI, "sys/rotate",
-			"Alias for sys/rotate.", handle(rotateBarrierKey)},
-		{"GET", "sys/rotate/config", noBody, quick, token, vaultAPI, "sys/rotate/config",
-			"Read the barrier key's automatic rotation settings.", read(k.Sealing.ReadRotation)},
-		{"POST PUT", "sys/rotate/config", controlBody, commit, token, vaultAPI, "sys/rotate/config",
-			"Change the barrier key's automatic rotation settings. Needs sudo.", update(k.Sealing.ConfigRotation)},
-		{"POST PUT", "sys/migrate-seal", controlBody, making, token, signetAPI, "sys/migrate-seal",
-			"Wrap the root key under the configured seals, or under none. Needs sudo.", handle(migrateSeal)},
+		{methods: "GET", pattern: "sys/init", action: "sys/init-status", auth: public, vault: true,
+			doc: "Report whether the cluster is initialized.", serve: handle(initStatus)},
+		{methods: "POST PUT", pattern: "sys/init", action: "sys/init",
+			auth: public, vault: true, timeout: making,
+			doc:   "Initialize the cluster. The shares and the root token are returned only once.",
+			serve: handle(initCluster)},
+		{methods: "GET", pattern: "sys/seal-status", action: "sys/seal-status", auth: public, vault: true,
+			doc: "Read the seal status and the unseal progress.", serve: handle(sealStatus)},
+		{methods: "POST PUT", pattern: "sys/unseal", action: "sys/unseal",
+			auth: public, vault: true, timeout: making,
+			doc: "Submit one unseal share, or reset the unseal progress.", serve: handle(unseal)},
+		{methods: "POST PUT", pattern: "sys/verify-share", action: "sys/verify-share",
+			auth: public, timeout: quick,
+			doc: "Check one share without using it.", serve: handle(verifyShare)},
+		{methods: "POST PUT", pattern: "sys/seal", action: "sys/seal",
+			auth: always, vault: true, body: noBody,
+			doc: "Seal this node, which drops all keys from memory. Needs sudo.", serve: handle(sealNode)},
+		{methods: "GET", pattern: "sys/key-status", action: "sys/key-status", vault: true,
+			doc: "Describe the barrier's active key version.", serve: read(k.Sealing.KeyStatus)},
+		{methods: "POST PUT", pattern: "sys/rotate", action: "sys/rotate", vault: true, body: noBody,
+			doc: "Rotate the barrier key. Needs sudo.", serve: handle(rotateBarrierKey)},
+		{methods: "POST PUT", pattern: "sys/rotate/keyring", action: "sys/rotate", vault: true, body: noBody,
+			doc: "Alias for sys/rotate.", serve: handle(rotateBarrierKey)},
+		{methods: "GET", pattern: "sys/rotate/config", action: "sys/rotate/config", vault: true,
+			doc: "Read the barrier key's automatic rotation settings.", serve: read(k.Sealing.ReadRotation)},
+		{methods: "POST PUT", pattern: "sys/rotate/config", action: "sys/rotate/config", vault: true,
+			doc:   "Change the barrier key's automatic rotation settings. Needs sudo.",
+			serve: update(k.Sealing.ConfigRotation)},
+		{methods: "POST PUT", pattern: "sys/migrate-seal", action: "sys/migrate-seal", timeout: making,
+			doc:   "Wrap the root key under the configured seals, or under none. Needs sudo.",
+			serve: handle(migrateSeal)},
 	}
 }
 
-// monitoringRoutes returns the routes for the audit log and metrics.
-func (s *Server) monitoringRoutes() []*route {
-	k := s.kms
+// auditRoutes returns the routes that search the audit logs, and those for audit devices.
+func auditRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"POST PUT", "sys/audit-rotate", noBody, commit, token, signetAPI, "sys/audit-rotate",
-			"Close the active segment of this node's audit log. Needs sudo.", read(k.Sys.RotateAuditLog)},
-		{"POST PUT", "sys/audit-hash", dataBody, quick, token, signetAPI, "sys/audit-hash",
-			"Compute the keyed hashes that stand for a value in the audit log. Needs sudo.", write(k.AuditQuery.Hash)},
-		{"GET", "sys/audit/search", noBody, quick, token, signetAPI, "sys/audit/search",
-			"Search or follow the audit logs of all nodes. Needs sudo.", auditQuery(k.AuditQuery.Search)},
-		{"GET", "sys/audit/count", noBody, quick, token, signetAPI, "sys/audit/count",
-			"Count requests in the audit logs of all nodes. Needs sudo.", auditQuery(k.AuditQuery.Count)},
-		{"GET", "sys/audit/inventory", noBody, quick, token, signetAPI, "sys/audit/inventory",
-			"List keys, late rotations and root tokens for an audit report. Needs sudo.",
-			auditQuery(k.AuditQuery.Inventory)},
-		{"GET", "sys/audit", noBody, quick, token, vaultAPI, "sys/mounts",
-			"List the audit devices. Needs sudo.", handle(listMounts)},
-		{"POST PUT", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/write",
-			"On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes refuse:" +
-				" their configuration adds sinks.",
-			updateNamed(k.Mounts.Enable)},
-		{"DELETE", "sys/audit/{name}", controlBody, commit, token, vaultAPI, "sys/mounts/delete",
-			"Stop a development node's audit device. The audit log itself cannot be disabled.", handle(disableMount)},
-		{"GET", "sys/metrics", noBody, quick, public, vaultAPI, "sys/metrics",
-			"Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are" +
-				" configured as public.",
-			serveMetrics},
+		{methods: "POST PUT", pattern: "sys/audit-rotate", action: "sys/audit-rotate", body: noBody,
+			doc:   "Close the active segment of this node's audit log. Needs sudo.",
+			serve: read(k.Sys.RotateAuditLog)},
+		{methods: "POST PUT", pattern: "sys/audit-hash", action: "sys/audit-hash",
+			body: dataBody, timeout: quick,
+			doc:   "Compute the keyed hashes that stand for a value in the audit log. Needs sudo.",
+			serve: write(k.AuditQuery.Hash)},
+		{methods: "GET", pattern: "sys/audit/search", action: "sys/audit/search",
+			doc:   "Search or follow the audit logs of all nodes. Needs sudo.",
+			serve: auditQuery(k.AuditQuery.Search)},
+		{methods: "GET", pattern: "sys/audit/count", action: "sys/audit/count",
+			doc:   "Count requests in the audit logs of all nodes. Needs sudo.",
+			serve: auditQuery(k.AuditQuery.Count)},
+		{methods: "GET", pattern: "sys/audit/inventory", action: "sys/audit/inventory",
+			doc:   "List keys, late rotations and root tokens for an audit report. Needs sudo.",
+			serve: auditQuery(k.AuditQuery.Inventory)},
+		{methods: "GET", pattern: "sys/audit", action: "sys/mounts", vault: true,
+			doc: "List the audit devices. Needs sudo.", serve: handle(listMounts)},
+		{methods: "POST PUT", pattern: "sys/audit/{name}", action: "sys/mounts/write", vault: true,
+			doc: "On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes refuse: " +
+				"their configuration adds sinks.",
+			serve: updateNamed(k.Mounts.Enable)},
+		{methods: "DELETE", pattern: "sys/audit/{name}", action: "sys/mounts/delete",
+			vault: true, body: controlBody,
+			doc:   "Stop a development node's audit device. The audit log itself cannot be disabled.",
+			serve: handleQuery(disableMount)},
 	}
 }
 
 // quotaRoutes returns the routes for rate limits.
-func (s *Server) quotaRoutes() []*route {
-	k := s.kms
+func quotaRoutes(k *kms.Service) []*route {
 	return []*route{
-		{"GET", "sys/quotas/config", noBody, quick, token, vaultAPI, "sys/quotas/read",
-			"Read the settings shared by all rate limits. Needs sudo.", read(k.Quota.ReadConfig)},
-		{"POST PUT", "sys/quotas/config", controlBody, quick, token, vaultAPI, "sys/quotas/write",
-			"Accept the current settings and refuse any change. Needs sudo.", update(k.Quota.WriteConfig)},
-		{"LIST", "sys/quotas/rate-limit", noBody, quick, token, vaultAPI, "sys/quotas/list",
-			"List the rate limits. Needs sudo.", list(k.Quota.List)},
-		{"GET", "sys/quotas/rate-limit/{name}", noBody, quick, token, vaultAPI, "sys/quotas/read",
-			"Describe a rate limit. Needs sudo.", readNamed(k.Quota.Read)},
-		{"POST PUT", "sys/quotas/rate-limit/{name}", controlBody, commit, token, vaultAPI, "sys/quotas/write",
-			"Write a rate limit. Needs sudo.", handle(writeQuota)},
-		{"DELETE", "sys/quotas/rate-limit/{name}", noBody, commit, token, vaultAPI, "sys/quotas/delete",
-			"Delete a rate limit. Needs sudo.", remove(k.Quota.Delete)},
+		{methods: "GET", pattern: "sys/quotas/config", action: "sys/quotas/read", vault: true,
+			doc: "Read the settings shared by all rate limits. Needs sudo.", serve: read(k.Quota.ReadConfig)},
+		{methods: "POST PUT", pattern: "sys/quotas/config", action: "sys/quotas/write",
+			vault: true, timeout: quick,
+			doc:   "Accept the current settings and refuse any change. Needs sudo.",
+			serve: update(k.Quota.WriteConfig)},
+		{methods: "LIST", pattern: "sys/quotas/rate-limit", action: "sys/quotas/list", vault: true,
+			doc: "List the rate limits. Needs sudo.", serve: list(k.Quota.List)},
+		{methods: "GET", pattern: "sys/quotas/rate-limit/{name}", action: "sys/quotas/read", vault: true,
+			doc: "Describe a rate limit. Needs sudo.", serve: readNamed(k.Quota.Read)},
+		{methods: "POST PUT", pattern: "sys/quotas/rate-limit/{name}", action: "sys/quotas/write", vault: true,
+			doc: "Write a rate limit. Needs sudo.", serve: handle(writeQuota)},
+		{methods: "DELETE", pattern: "sys/quotas/rate-limit/{name}", action: "sys/quotas/delete", vault: true,
+			doc: "Delete a rate limit. Needs sudo.", serve: remove(k.Quota.Delete)},
+	}
+}
+
+// monitoringRoutes returns the routes for health checks and metrics.
+func monitoringRoutes() []*route {
+	return []*route{
+		{methods: "GET", pattern: "sys/health", action: "sys/health", auth: public, vault: true,
+			doc: "Report this node's health, in both the body and the HTTP status.", serve: handleQuery(health)},
+		{methods: "HEAD", pattern: "sys/health", action: "sys/health", auth: public, vault: true,
+			doc: "Report this node's health in the HTTP status only.", serve: handleQuery(health)},
+		{methods: "GET", pattern: "sys/metrics", action: "sys/metrics", auth: public, vault: true,
+			doc: "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are " +
+				"configured as public.",
+			serve: metricsHandler()},
+		{methods: "GET", pattern: "/metrics", action: "sys/metrics", auth: public,
+			doc:   "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
+			serve: metricsHandler()},
 	}
 }

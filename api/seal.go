@@ -23,8 +23,6 @@ func (rq *request) wrappingContext(client context.Context) (context.Context, con
 }
 
 func rotateBarrierKey(rq *request, _ *nothing) (nothing, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	_, err := rq.s.kms.Sealing.RotateBarrierKey(ctx, rq.call)
+	_, err := rq.s.kms.Sealing.RotateBarrierKey(rq.context(), rq.call)
 	return nothing{}, err
 }

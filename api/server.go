@@ -73,15 +73,18 @@ type Server struct {
 	metrics      *metrics
 }
 
-// New returns a Server for cfg.Service.
-func New(cfg Config) *Server {
+// newServerOf returns a Server for cfg.Service that serves the routes of the given areas.
+func newServerOf(cfg Config, areas []Area) *Server {
 	s := &Server{cfg: cfg, kms: cfg.Service, log: cfg.Logger.Named("api"), metrics: newMetrics(cfg)}
 	s.seed, s.work = maphash.MakeSeed(), newWorkLimiter()
 	s.bypass.capacity = bypassBudget
 	s.bodies, s.publicBodies = newBudget(bodyBudget, smallBodyBudget), newBudget(publicBudget, smallPublicBudget)
-	s.router = s.newRouter(s.routes())
+	s.router = s.newRouter(areas)
 	return s
 }
+
+// New returns a Server for cfg.Service.
+func New(cfg Config) *Server { return newServerOf(cfg, Areas(cfg.Service)) }
 
 // writeTimeout is how long a client may take to read a response.
 const writeTimeout = 60 * time.Second
@@ -120,12 +123,13 @@ type request struct {
 	proof         *jwt.Proof    // see accessToken
 	oauth         *oauthRequest // nil unless the path is one of issuerRoutes
 	consistency   kms.BeginOptions
-	held          *body         // the request body, if it is kept so that the operation can be retried
-	index, length [1]string     // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
-	early         errs.Warnings // the warnings of a request that has no call yet; see request.warnings
-	empty         *emptyFields  // nil unless the route tells empty fields from absent ones
-	parameters    query         // nil until request.query is called
-	reservation                 // resources reserved for this request until the response is sent
+	held          *body                // the request body, if it is kept so that the operation can be retried
+	index, length [1]string            // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
+	early         errs.Warnings        // the warnings of a request that has no call yet; see request.warnings
+	recorded      atomic.Bool          // see kms.Origin.Recorded
+	cancels       []context.CancelFunc // one for each call of Context
+	parameters    query                // nil until request.query is called
+	reservation                        // resources reserved for this request until the response is sent
 
 	mustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result
 	result   any  // the value that reply encodes, if mustWrap is set
@@ -141,6 +145,7 @@ type request struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.recoverPanic()
 	rq := &request{s: s, w: w, r: r, origin: kms.Origin{RequestID: newRequestID(), Method: methodOf(r)}}
+	rq.origin.Recorded = &rq.recorded
 	unlocated := rq.locateClient()
 	defer rq.drain()
 	h := w.Header()
@@ -224,7 +229,7 @@ func (s *Server) normalize(rq *request) error {
 		rq.gatewaySuffix, rq.origin.Method = true, http.MethodPost
 		return nil
 	}
-	if (r.Method == http.MethodGet || r.Method == methodList) && rq.query().boolean("list").Value {
+	if (r.Method == http.MethodGet || r.Method == methodList) && (Param{rq, "list"}).Bool().Value {
 		rq.origin.Method = methodList
 	}
 	return nil
@@ -298,7 +303,7 @@ func (rq *request) fail(err error) {
 		rq.failOAuth(status, code, texts)
 		return
 	}
-	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, RequestID: rq.origin.RequestID, Accessor: errs.Accessor(err)})
+	rq.write(status, wire.ErrorBody{Errors: texts, Code: code, Field: errs.Field(err), RequestID: rq.origin.RequestID, Accessor: errs.Accessor(err)})
 }
 
 // abort cuts off a response in progress, so that the client sees it is incomplete. It does not
@@ -308,9 +313,11 @@ func (rq *request) abort() {
 	panic(http.ErrAbortHandler)
 }
 
-// context returns the request's context with the route's timeout.
-func (rq *request) context() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(rq.r.Context(), rq.route.timeout)
+// context returns a context that has the route's timeout from now on. It ends with the request.
+func (rq *request) context() context.Context {
+	ctx, cancel := context.WithTimeout(rq.r.Context(), rq.route.timeout)
+	rq.cancels = append(rq.cancels, cancel)
+	return ctx
 }
 
 // newRequestID returns a random UUID (RFC 9562, version 4).

@@ -13,12 +13,12 @@ type singleResponse struct {
 	member func(b []byte, r *transit.Result) []byte // appends the result's fields and a trailing comma
 }
 
-func (a singleResponse) appendData(b []byte) []byte {
+func (a singleResponse) AppendData(b []byte) []byte {
 	b = a.member(append(b, '{'), a.result)
 	b[len(b)-1] = '}'
 	return b
 }
 
-func (a singleResponse) sizeHint() int {
+func (a singleResponse) SizeHint() int {
 	return 64 + len(a.result.Text) + base64.StdEncoding.EncodedLen(len(a.result.Plain))
 }

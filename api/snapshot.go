@@ -13,12 +13,12 @@ import (
 // streamIdleTimeout is how long a streaming upload or download may stall.
 const streamIdleTimeout = 30 * time.Second
 
+const mediaBackup = "application/gzip"
+
 // saveSnapshot streams a backup as it is produced. The length is not known in advance, so a failure
 // aborts the response to show that the backup is incomplete.
 func saveSnapshot(rq *request) error {
-	ctx, cancel := rq.context()
-	defer cancel()
-	b, err := rq.s.kms.Snapshot.Backup(ctx, rq.call)
+	b, err := rq.s.kms.Snapshot.Backup(rq.context(), rq.call)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func saveSnapshot(rq *request) error {
 	if warning := b.Warning(); warning != "" {
 		h.Set(wire.HeaderWarning, warning)
 	}
-	h.Set("Content-Type", "application/gzip")
+	h.Set("Content-Type", mediaBackup)
 	h.Set("Content-Disposition", "attachment; filename="+strconv.Quote(b.Name()))
 	if err := b.Write(&idleTimeoutWriter{w: rq.w, control: http.NewResponseController(rq.w)}); err != nil {
 		rq.s.log.Warn("snapshot download did not complete", "request_id", rq.origin.RequestID, "error", err)
@@ -38,9 +38,7 @@ func saveSnapshot(rq *request) error {
 // saveTombstones streams a tombstones file. The file ends with a marker line, so the client can
 // detect an incomplete download.
 func saveTombstones(rq *request) error {
-	ctx, cancel := rq.context()
-	defer cancel()
-	t, err := rq.s.kms.Snapshot.Tombstones(ctx, rq.call)
+	t, err := rq.s.kms.Snapshot.Tombstones(rq.context(), rq.call)
 	if err != nil {
 		return err
 	}

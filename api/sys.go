@@ -13,14 +13,13 @@ import (
 
 func initStatus(rq *request, _ *nothing) (bare[wire.InitStatus], error) {
 	rq.s.kms.Core.Count("sys/init")
-	return bare[wire.InitStatus]{rq.s.kms.Sealing.InitStatus()}, nil
+	return bare[wire.InitStatus]{Value: rq.s.kms.Sealing.InitStatus()}, nil
 }
 
 func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], error) {
 	var none bare[*wire.InitResponse]
 	asked, err := initRequest(in)
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	asked.AtNode = rq.s.atNode(rq.r)
@@ -35,7 +34,7 @@ func initCluster(rq *request, in *wire.InitRequest) (bare[*wire.InitResponse], e
 	if rq.r.Context().Err() != nil {
 		rq.s.log.Warn("the cluster was initialized, and the client may have hung up; only if nobody received the shares, stop this node, empty its data directory and initialize it again")
 	}
-	return bare[*wire.InitResponse]{made.Response}, nil
+	return bare[*wire.InitResponse]{Value: made.Response}, nil
 }
 
 // initRequest picks the parameters for unseal shares or those for recovery shares.
@@ -70,14 +69,13 @@ func describeSeal(rq *request, st sealing.SealStatus) bare[*wire.SealStatus] {
 	if len(st.Given) > 0 {
 		out.Given = &st.Given
 	}
-	return bare[*wire.SealStatus]{out}
+	return bare[*wire.SealStatus]{Value: out}
 }
 
 func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error) {
 	var none bare[*wire.SealStatus]
 	if in.Migrate.Value {
 		err := errs.New(http.StatusBadRequest, wire.Unsupported, "an unseal does not migrate the seal: give the shares without migrate, then call sys/migrate-seal")
-		rq.s.kms.Core.Reject(rq.origin, nil, err)
 		return none, err
 	}
 	if in.Reset.Value {
@@ -88,9 +86,7 @@ func unseal(rq *request, in *wire.UnsealRequest) (bare[*wire.SealStatus], error)
 	} else if in.Nonce != "" {
 		rq.warnings().Warn("nonce has no effect without reset; a share for a rekey or a new root token goes to that ceremony's update endpoint")
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	st, err := rq.s.kms.Sealing.Unseal(ctx, rq.origin, savedtext.Secret(in.Key.Reveal()))
+	st, err := rq.s.kms.Sealing.Unseal(rq.context(), rq.origin, savedtext.Secret(in.Key.Reveal()))
 	if err != nil {
 		return none, err
 	}
@@ -115,5 +111,5 @@ func sealNode(rq *request, _ *nothing) (nothing, error) {
 
 func leader(rq *request, _ *nothing) (bare[wire.Leader], error) {
 	rq.s.kms.Core.Count("sys/leader")
-	return bare[wire.Leader]{rq.s.kms.Sys.Leader()}, nil
+	return bare[wire.Leader]{Value: rq.s.kms.Sys.Leader()}, nil
 }

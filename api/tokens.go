@@ -25,7 +25,6 @@ func createOrphan(rq *request, in *wire.TokenCreateRequest) (issued, error) {
 
 func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bool) (issued, error) {
 	if err := checkTokenOptions(in); err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return issued{}, err
 	}
 	ttl := in.TTL.Value
@@ -35,9 +34,7 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 		rq.warnings().Warn("Endpoint ignored lease: it is the older name of ttl, which has another value")
 	}
 	rq.call.Warn(auth.FractionWarnings(in)...)
-	ctx, cancel := rq.context()
-	defer cancel()
-	token, info, err := rq.s.kms.Auth.CreateToken(ctx, rq.call, auth.TokenRequest{
+	token, info, err := rq.s.kms.Auth.CreateToken(rq.context(), rq.call, auth.TokenRequest{
 		Policies: in.Policies, Meta: in.Meta, DisplayName: in.DisplayName, TTL: ttl, Period: in.Period.Value,
 		ExplicitMax: in.ExplicitMaxTTL.Value, Uses: in.NumUses.Value, NotRenewable: !in.Renewable.Or(true), Renewable: in.Renewable.Value,
 		NoDefaultPolicy: in.NoDefaultPolicy.Value, Orphan: orphan || in.NoParent.Value, OrphanPath: orphan, Role: role, Type: requestedType(in.Type),
@@ -46,7 +43,7 @@ func issueToken(rq *request, in *wire.TokenCreateRequest, role string, orphan bo
 	if err != nil {
 		return issued{}, err
 	}
-	return issued{authOf(info, token.Reveal())}, nil
+	return issued{Auth: authOf(info, token.Reveal())}, nil
 }
 
 // checkTokenOptions refuses Vault token options that Signet does not support. Ignoring them could
@@ -141,14 +138,12 @@ func renewAccessor(rq *request, in *wire.RenewRequest) (issued, error) {
 }
 
 func renewToken(rq *request, ref auth.TokenRef, in *wire.RenewRequest, token string) (issued, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
 	rq.call.Warn(auth.FractionWarnings(in)...)
-	t, err := rq.s.kms.Auth.RenewToken(ctx, rq.call, ref, in.Increment.Value)
+	t, err := rq.s.kms.Auth.RenewToken(rq.context(), rq.call, ref, in.Increment.Value)
 	if err != nil {
 		return issued{}, err
 	}
-	return issued{authOf(t, token)}, nil
+	return issued{Auth: authOf(t, token)}, nil
 }
 
 func revokeSelf(rq *request, _ *nothing) (nothing, error) {
@@ -176,8 +171,7 @@ func revokeOrphan(rq *request, in *wire.TokenRequest) (nothing, error) {
 func revokeToken(rq *request, ref auth.TokenRef, orphan bool) (nothing, error) {
 	ref.MayBeGone = rq.mayBeGone()
 	ref.Token = kms.TokenFrom(credentialToRevoke(ref.Token.Reveal()))
-	ctx, cancel := rq.context()
-	defer cancel()
+	ctx := rq.context()
 	if wrapping.Names(ref) {
 		return nothing{}, rq.s.kms.Wrapping.RevokeToken(ctx, rq.call, ref, orphan)
 	}

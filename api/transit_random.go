@@ -44,7 +44,6 @@ func random(rq *request, in *wire.RandomRequest) (any, error) {
 	// A small request can produce a large response, so reserve the memory first.
 	for i := range items {
 		if err := rq.reserve(4 * min(max(items[i].Count, 0), transit.MaxRandom)); err != nil {
-			rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 			return nil, err
 		}
 	}

@@ -38,15 +38,15 @@ func rewrap(rq *request, in *wire.RewrapRequest) (any, error) {
 	return out, nil
 }
 
-func dataKeyPlaintext(rq *request, in *wire.DataKeyRequest) (any, error) {
+func dataKeyPlaintext(rq *request, in *wire.DataKeyRequest) (*wire.DataKeyData, error) {
 	return dataKey(rq, in, true)
 }
 
-func dataKeyWrapped(rq *request, in *wire.DataKeyRequest) (any, error) {
+func dataKeyWrapped(rq *request, in *wire.DataKeyRequest) (*wire.DataKeyData, error) {
 	return dataKey(rq, in, false)
 }
 
-func dataKey(rq *request, in *wire.DataKeyRequest, plaintext bool) (any, error) {
+func dataKey(rq *request, in *wire.DataKeyRequest, plaintext bool) (*wire.DataKeyData, error) {
 	r, err := rq.s.kms.Transit.DataKey(rq.call, rq.key(), transit.DataKeyRequest{
 		Bits: in.Bits.Value, Plaintext: plaintext,
 		Item: transit.Item{AAD: fieldOf(in.AssociatedData), Context: fieldOf(in.Context), Nonce: fieldOf(in.Nonce), Version: in.KeyVersion.Value, EncryptPadding: in.PaddingScheme},

@@ -42,7 +42,6 @@ func (rq *request) userInfoRequest() (q jwt.UserInfoRequest, err error) {
 func serveUserInfo(rq *request) error {
 	q, err := rq.userInfoRequest()
 	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, rq.call, err)
 		return err
 	}
 	out, err := rq.s.kms.JWT.UserInfo(rq.call, rq.vars["issuer"], &q)

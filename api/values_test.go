@@ -81,7 +81,7 @@ func TestAcceptsFollower(t *testing.T) {
 		"standbyok": true, "standbyok=": true, "perfstandbyok=True": true, "standbyok=0&perfstandbyok=1": true, "standbyok=on": true, "standbyok=x": true,
 		"": false, "standbyok=false": false, "standbyok=0": false, "standbyok=No": false, "perfstandbyok=False": false,
 	} {
-		if got := acceptsFollower(&request{r: httptest.NewRequest("GET", "/?"+query, nil)}); got != want {
+		if got := queryOf[healthQuery](&request{r: httptest.NewRequest("GET", "/?"+query, nil)}).acceptsFollower(); got != want {
 			t.Errorf("%q: %v", query, got)
 		}
 	}

@@ -55,9 +55,7 @@ func checkWrapping(rq *request) error {
 	if rq.route.auth == public {
 		call = nil
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Wrapping.Check(ctx, call)
+	return rq.s.kms.Wrapping.Check(rq.context(), call)
 }
 
 // sendWrapped stores an encoded response and sends a wrapping token instead. If that fails, it sends
@@ -68,10 +66,10 @@ func sendWrapped(rq *request, status int, body []byte) {
 	r.Wrote = rq.route.timeout != quick || rq.route.action == "jwt/verify" || rq.route.action == "jwt/decrypt" // these two use up single-use JWTs
 	switch out := rq.result.(type) {
 	case issued:
-		if r.Accessor = out.auth.Accessor; rq.route.auth == public {
-			r.Login = out.auth
+		if r.Accessor = out.Auth.Accessor; rq.route.auth == public {
+			r.Login = out.Auth
 		}
-		warnOfShorterLife(rq, "token", out.auth.LeaseDuration)
+		warnOfShorterLife(rq, "token", out.Auth.LeaseDuration)
 	case *wire.SecretIDCreated:
 		r.Accessor = out.Accessor
 		warnOfShorterLife(rq, "secret id", out.TTL)
@@ -80,9 +78,7 @@ func sendWrapped(rq *request, status int, body []byte) {
 		r.Status = http.StatusBadRequest // after other statuses, clients would repeat the unwrap and lose the response
 		rq.warnings().Warn("items of the batch failed, so unwrapping returns its results with status 400")
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	info, err := rq.s.kms.Wrapping.WrapResponse(ctx, rq.call, r)
+	info, err := rq.s.kms.Wrapping.WrapResponse(rq.context(), rq.call, r)
 	if err != nil {
 		rq.fail(err)
 		return
@@ -109,9 +105,7 @@ func wrapData(rq *request, in *wire.WrapRequest) (*wire.WrapInfo, error) {
 		return nil, err
 	}
 	defer clear(body)
-	ctx, cancel := rq.context()
-	defer cancel()
-	return rq.s.kms.Wrapping.Wrap(ctx, rq.call, &wrapping.Response{Status: http.StatusOK, Body: body, RequestID: rq.origin.RequestID})
+	return rq.s.kms.Wrapping.Wrap(rq.context(), rq.call, &wrapping.Response{Status: http.StatusOK, Body: body, RequestID: rq.origin.RequestID})
 }
 
 func unwrapResponse(rq *request, in *wire.TokenRequest) (any, error) {
@@ -119,9 +113,7 @@ func unwrapResponse(rq *request, in *wire.TokenRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := rq.context()
-	defer cancel()
-	r, info, err := rq.s.kms.Wrapping.Unwrap(ctx, rq.call, tokens)
+	r, info, err := rq.s.kms.Wrapping.Unwrap(rq.context(), rq.call, tokens)
 	if info != nil {
 		return info, err
 	}
@@ -137,9 +129,7 @@ func lookupWrapping(rq *request, in *wire.TokenRequest) (*wire.WrappingData, err
 }
 
 func rewrapResponse(rq *request, in *wire.TokenRequest) (*wire.WrapInfo, error) {
-	ctx, cancel := rq.context()
-	defer cancel()
-	info, err := rq.s.kms.Wrapping.Rewrap(ctx, rq.call, kms.TokenFrom(in.Token.Reveal()))
+	info, err := rq.s.kms.Wrapping.Rewrap(rq.context(), rq.call, kms.TokenFrom(in.Token.Reveal()))
 	if err == nil && rq.mustWrap && rq.origin.WrapTTL != time.Duration(info.TTL)*time.Second {
 		rq.warnings().Warn(wire.HeaderWrapTTL + " is ignored: a rewrap keeps the lifetime of the old wrapping token")
 	}
@@ -148,11 +138,8 @@ func rewrapResponse(rq *request, in *wire.TokenRequest) (*wire.WrapInfo, error) 
 
 // beginWithTokens starts the call of a route whose credential may be in the body.
 func beginWithTokens(rq *request, in *wire.TokenRequest) (wrapping.Presented, error) {
-	call, err := rq.begin(false)
-	if err != nil {
-		rq.s.kms.Core.Reject(rq.origin, nil, err)
+	if err := rq.begin(false); err != nil {
 		return wrapping.Presented{}, err
 	}
-	rq.call = call
 	return wrapping.Presented{Client: kms.TokenFrom(tokenOf(rq.r)), Body: kms.TokenFrom(in.Token.Reveal())}, nil
 }

@@ -198,7 +198,7 @@ func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
 	s := newServer(t)
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	wrapped := 0
-	for _, r := range append(allRoutes(s), documentRoutes()...) {
+	for _, r := range append(allRoutes(), documentTable()...) {
 		method, _, _ := strings.Cut(r.methods, " ")
 		if r.wrappable() && (r.timeout == making || method == "DELETE" || strings.HasSuffix(r.pattern, "revoke-self") || r.pattern == "sys/step-down") {
 			continue // these are slow, or remove what later requests need

@@ -8,23 +8,20 @@ import (
 // a Data. The operation calls Call.Overwrites, so that the warning names only the read-only fields that
 // differ. Without that call it names them all.
 func writeBack[Data, Req, Resp any](do func(rq *request, in *Req) (Resp, error)) handler {
-	return func(rq *request) error {
-		var readOnly readback.ReadOnly
-		split := func(text []byte) (body []byte, err error) {
-			if text = trimJSON(text); len(text) == 0 || text[0] != '{' || tooDeep(text) {
-				return text, nil // decodeJSON has the answer to these
-			}
-			if body, readOnly, err = readback.Split[Req, Data](text); err != nil {
-				return nil, badBody(err, text)
-			}
-			return body, nil
+	split := func(text []byte) (body []byte, readOnly readback.ReadOnly, err error) {
+		if text = trimJSON(text); len(text) == 0 || text[0] != '{' || tooDeep(text) {
+			return text, nil, nil // decodeJSON has the answer to these
 		}
-		return handleRewritten(split, func(rq *request, in *Req) (Resp, error) {
-			out, err := do(rq, in)
-			if warning := readOnly.Warning(rq.call.Overwritten); warning != "" {
-				rq.warnings().Warn(warning)
-			}
-			return out, err
-		})(rq)
+		if body, readOnly, err = readback.Split[Req, Data](text); err != nil {
+			return nil, nil, badBody(err, text)
+		}
+		return body, readOnly, nil
 	}
+	return handlePrepared(split, func(rq *request, in *Req, readOnly readback.ReadOnly) (Resp, error) {
+		out, err := do(rq, in)
+		if warning := readOnly.Warning(rq.call.Overwritten); warning != "" {
+			rq.warnings().Warn(warning)
+		}
+		return out, err
+	})
 }

@@ -55,7 +55,7 @@ func (n *Node) Admit(c *Call, op Operation) (*gate.Admission, error) {
 		further = op.Further()
 	}
 	a, err := n.Gate.Admit(&gate.Request{
-		Caller: &c.Caller, RequestID: c.RequestID, Operation: op.Name, Method: c.Method, Path: c.Path,
+		Caller: &c.Caller, RequestID: c.RecordID(), Operation: op.Name, Method: c.Method, Path: c.Path,
 		Need: op.Need, Action: op.Action, Key: op.Key, Further: further, Remote: c.Remote, DeferAudit: op.DeferAudit, Source: c.anonymousSource(),
 		WrapTTL: c.WrapTTL,
 	})

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/signet-kms/signet/kms/clock"
@@ -34,6 +35,18 @@ type Origin struct {
 	CertificateAsked bool                `json:"-"` // the handshake asked for one, or the client's proxy may forward one
 
 	WrapTTL time.Duration // lifetime of the wrapping token that the client asks for, in whole seconds; 0 if none
+
+	// Recorded is set once an operation has taken on the request's audit record. If the request fails
+	// without that, the HTTP layer records the rejection. It may be nil.
+	Recorded *atomic.Bool `json:"-"`
+}
+
+// RecordID returns the request ID for the audit record of the request's outcome, and sets Recorded.
+func (o Origin) RecordID() string {
+	if o.Recorded != nil {
+		o.Recorded.Store(true)
+	}
+	return o.RequestID
 }
 
 // Call is one request in progress. It holds the request's origin, its caller, and its view: the
