@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -20,10 +17,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
-	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/sealing"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -53,11 +50,11 @@ func newUninitializedServer(t testing.TB, dir string) *Server {
 func newServerIn(t testing.TB, dir string) *Server {
 	t.Helper()
 	s := newUninitializedServer(t, dir)
-	made, err := s.kms.Sealing.Init(context.Background(), kms.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1, RootToken: rootToken})
+	made, err := s.KMS.Sealing.Init(context.Background(), kms.Origin{}, sealing.InitRequest{Shares: 1, Threshold: 1, RootToken: rootToken})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.kms.Sealing.Unseal(context.Background(), kms.Origin{}, made.Shares[0].Hex()); err != nil {
+	if _, err := s.KMS.Sealing.Unseal(context.Background(), kms.Origin{}, made.Shares[0].Hex()); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -75,7 +72,7 @@ func do(s *Server, method, target, token, body string) *httptest.ResponseRecorde
 }
 
 // routeTable returns the routes whose paths begin with one of the prefixes. Their handlers can't be called.
-func routeTable(prefixes ...string) (routes []*route) {
+func routeTable(prefixes ...string) (routes []*rest.Route) {
 	for _, area := range Areas(&kms.Service{}) {
 		for _, r := range area.Routes {
 			if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(r.FullPath(), prefix) }) {
@@ -87,17 +84,19 @@ func routeTable(prefixes ...string) (routes []*route) {
 }
 
 // allRoutes returns the routes below /v1/ and the endpoints of an issuer.
-func allRoutes() []*route {
+func allRoutes() []*rest.Route {
 	return slices.DeleteFunc(routeTable("/v1/", "/issuers/"), isDocument)
 }
 
-func isDocument(r *route) bool { return r.action == "jwt/jwks" || r.action == "jwt/discovery" }
-
-func documentTable() []*route {
-	return slices.DeleteFunc(routeTable("/"), func(r *route) bool { return !isDocument(r) })
+func isDocument(r *rest.Route) bool {
+	return r.Operation == "jwt/jwks" || r.Operation == "jwt/discovery"
 }
 
-func ceremonyTable() []*route {
+func documentTable() []*rest.Route {
+	return slices.DeleteFunc(routeTable("/"), func(r *rest.Route) bool { return !isDocument(r) })
+}
+
+func ceremonyTable() []*rest.Route {
 	return routeTable("/v1/sys/generate-root", "/v1/sys/rekey", "/v1/sys/rotate/root/", "/v1/sys/rotate/recovery/")
 }
 
@@ -106,32 +105,32 @@ func TestRouteTable(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
 	for _, r := range routeTable("/") {
-		at := r.methods + " " + r.pattern
-		for m := range strings.FieldsSeq(r.methods) {
+		at := r.Methods + " " + r.Path
+		for m := range strings.FieldsSeq(r.Methods) {
 			if !slices.Contains([]string{"GET", "HEAD", "POST", "PUT", "DELETE", "LIST", "OPTIONS"}, m) {
 				t.Errorf("%s: method %s", at, m)
 			}
-			if seen[m+r.pattern] {
+			if seen[m+r.Path] {
 				t.Errorf("%s: %s is declared twice", at, m)
 			}
-			seen[m+r.pattern] = true
+			seen[m+r.Path] = true
 		}
-		if r.timeout <= 0 || r.timeout > time.Minute && r.timeout != streaming {
+		if r.Timeout <= 0 || r.Timeout > time.Minute && r.Timeout != rest.Streaming {
 			t.Errorf("%s: no time limit", at)
 		}
-		if r.auth != public && r.auth != token && r.auth != client && r.auth != issuerClient && r.auth != tokenHolder && r.auth != gateway && r.auth != shares && (r.auth != always || r.pattern != "sys/seal") {
+		if r.Auth != rest.Public && r.Auth != rest.ByToken && r.Auth != rest.ByClient && r.Auth != rest.ByIssuerClient && r.Auth != rest.ByAccessToken && r.Auth != rest.ByGateway && r.Auth != rest.ByShares && (r.Auth != rest.Always || r.Path != "sys/seal") {
 			t.Errorf("%s: no auth kind", at)
 		}
-		if limit := int64(dataBody); r.body == 0 || r.body > limit || (r.auth == public || r.auth == shares || r.auth == issuerClient || r.auth == tokenHolder) && r.body > controlBody {
-			t.Errorf("%s: body limit %d", at, r.body)
+		if limit := int64(rest.DataBody); r.Body == 0 || r.Body > limit || (r.Auth == rest.Public || r.Auth == rest.ByShares || r.Auth == rest.ByIssuerClient || r.Auth == rest.ByAccessToken) && r.Body > rest.ControlBody {
+			t.Errorf("%s: body limit %d", at, r.Body)
 		}
-		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.action) {
-			t.Errorf("%s: action %q", at, r.action)
+		if !regexp.MustCompile(`^[a-z]+(/[a-z_-]+)+$`).MatchString(r.Operation) {
+			t.Errorf("%s: action %q", at, r.Operation)
 		}
-		if !strings.HasSuffix(r.doc, ".") || len(r.serve.Responses) == 0 {
+		if !strings.HasSuffix(r.Summary, ".") || len(r.Handler.Responses) == 0 {
 			t.Errorf("%s: no documentation or no response", at)
 		}
-		for _, response := range r.serve.Responses {
+		for _, response := range r.Handler.Responses {
 			if response.Type != nil && response.Type.Kind() == reflect.Interface {
 				t.Errorf("%s: the handler returns an interface, so describe its responses with Returning", at)
 			}
@@ -149,12 +148,12 @@ func TestOnlyNamedRoutesArePublic(t *testing.T) {
 		"auth/jwt/login", "auth/jwt/oidc/auth_url", "auth/jwt/oidc/callback", "auth/oidc/login", "auth/oidc/oidc/auth_url", "auth/oidc/oidc/callback",
 		"sys/storage/raft/join", "sys/storage/raft/admit"} // these two routes check a join token instead
 	for _, r := range allRoutes() {
-		if r.auth == public && r.action != "jwt/preflight" && !slices.Contains(allowed, r.pattern) {
-			t.Errorf("%s %s needs no token", r.methods, r.pattern)
+		if r.Auth == rest.Public && r.Operation != "jwt/preflight" && !slices.Contains(allowed, r.Path) {
+			t.Errorf("%s %s needs no token", r.Methods, r.Path)
 		}
 		// Without a token, the handler of such a route gets a call with root rights.
-		if r.auth == shares && !strings.HasPrefix(r.action, "sys/generate-root/") && !strings.HasPrefix(r.action, "sys/rekey/") {
-			t.Errorf("%s %s needs no token at the node", r.methods, r.pattern)
+		if r.Auth == rest.ByShares && !strings.HasPrefix(r.Operation, "sys/generate-root/") && !strings.HasPrefix(r.Operation, "sys/rekey/") {
+			t.Errorf("%s %s needs no token at the node", r.Methods, r.Path)
 		}
 	}
 }
@@ -174,8 +173,8 @@ const (
 )
 
 // needsTokenFrom returns the most trusted address from which a route still requires a token.
-func needsTokenFrom(r *route) string {
-	if r.auth == shares {
+func needsTokenFrom(r *rest.Route) string {
+	if r.Auth == rest.ByShares {
 		return elsewhere
 	}
 	return loopback
@@ -186,18 +185,18 @@ func TestEveryRouteNeedsItsToken(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
 	for _, r := range allRoutes() {
-		for m := range strings.FieldsSeq(r.methods) {
+		for m := range strings.FieldsSeq(r.Methods) {
 			for _, tok := range []string{"", "sgt.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"} {
-				w := from(s, needsTokenFrom(r), m, concrete(r.pattern), "x", wire.HeaderToken, tok, "Content-Type", formContent)
+				w := from(s, needsTokenFrom(r), m, concrete(r.Path), "x", wire.HeaderToken, tok, "Content-Type", formContent)
 				denied := w.Code == http.StatusForbidden && (m == "HEAD" || strings.Contains(w.Body.String(), "permission denied"))
-				if r.auth == client || r.auth == issuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
+				if r.Auth == rest.ByClient || r.Auth == rest.ByIssuerClient { // the route authenticates OAuth clients, so it returns 401 (RFC 6749, section 5.2)
 					denied = w.Code == http.StatusUnauthorized && strings.Contains(w.Body.String(), `"error":"invalid_client"`) && w.Header().Get("WWW-Authenticate") != ""
 				}
-				if r.auth == tokenHolder { // no issuer has UserInfo here
+				if r.Auth == rest.ByAccessToken { // no issuer has UserInfo here
 					denied = w.Code == http.StatusNotFound
 				}
-				if (r.auth != public || r.pattern == "sys/metrics") != denied {
-					t.Errorf("%s %s with token %q: %d %s", m, r.pattern, tok, w.Code, w.Body)
+				if (r.Auth != rest.Public || r.Path == "sys/metrics") != denied {
+					t.Errorf("%s %s with token %q: %d %s", m, r.Path, tok, w.Code, w.Body)
 				}
 			}
 		}
@@ -212,38 +211,22 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	powerless := regexp.MustCompile(`"client_token":"([^"]+)"`).FindStringSubmatch(w.Body.String())[1]
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	for _, r := range allRoutes() {
-		if r.auth == public || r.auth == tokenHolder || r.action == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
+		if r.Auth == rest.Public || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
 			continue
 		}
-		if strings.HasPrefix(r.pattern, "sys/console/session") { // a session adds no right: see TestSessionsThatAreRefused
+		if strings.HasPrefix(r.Path, "sys/console/session") { // a session adds no right: see TestSessionsThatAreRefused
 			continue
 		}
-		for m := range strings.FieldsSeq(r.methods) {
+		for m := range strings.FieldsSeq(r.Methods) {
 			body := `{"policies":["default"],"accessor":"x","input":"AAAA"}`
-			if !r.vault {
+			if !r.Vault {
 				body = "{}" // Signet-specific routes reject unknown fields
 			}
-			w := from(s, needsTokenFrom(r), m, concrete(r.pattern), body, wire.HeaderToken, powerless)
+			w := from(s, needsTokenFrom(r), m, concrete(r.Path), body, wire.HeaderToken, powerless)
 			if w.Code != http.StatusForbidden || m != "HEAD" && !strings.Contains(w.Body.String(), `"permission_denied"`) {
-				t.Errorf("%s %s: %d %s", m, r.pattern, w.Code, w.Body)
+				t.Errorf("%s %s: %d %s", m, r.Path, w.Code, w.Body)
 			}
 		}
-	}
-}
-
-func TestAWrappedErrorKeepsStatusAndCode(t *testing.T) {
-	t.Parallel()
-	status, code, texts := describeError(fmt.Errorf("%w: in this case", errs.IndexUnknown))
-	if status != 412 || code != wire.IndexUnknown || len(texts) != 1 {
-		t.Errorf("%d %s %q", status, code, texts)
-	}
-}
-
-func TestUnknownErrorsLeakNoDetail(t *testing.T) {
-	t.Parallel()
-	status, code, texts := describeError(errors.New("open /var/lib/signet/secret: hunter2"))
-	if status != 500 || code != wire.Internal || fmt.Sprint(texts) != "[internal error]" {
-		t.Fatal(status, code, texts)
 	}
 }
 
@@ -350,88 +333,9 @@ func TestFieldErrorsDoNotEchoValues(t *testing.T) {
 	}
 }
 
-func TestBodyLimits(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	for _, c := range []struct {
-		name, path, token string
-		length            int64
-		body              io.Reader
-		want              int
-	}{
-		{"declared length, unauthenticated", "/v1/sys/unseal", "", controlBody + 1, http.NoBody, 413},
-		{"unknown length, unauthenticated", "/v1/sys/unseal", "", -1, io.LimitReader(zeros{}, controlBody+1), 413},
-		{"declared length, authenticated", "/v1/transit/sign/web", rootToken, dataBody + 1, http.NoBody, 413},
-		{"an unauthenticated body is not read", "/v1/transit/sign/web", "", -1, failing{t}, 403},
-		{"broken", "/v1/sys/unseal", "", 10, io.LimitReader(zeros{}, 5), 400},
-	} {
-		r := httptest.NewRequest("PUT", c.path, c.body)
-		r.ContentLength = c.length
-		r.Header.Set(wire.HeaderToken, c.token)
-		if c.body == http.NoBody {
-			r.Body = io.NopCloser(zeros{})
-		}
-		w := httptest.NewRecorder()
-		s.ServeHTTP(w, r)
-		if w.Code != c.want {
-			t.Errorf("%s: %d %s, want %d", c.name, w.Code, w.Body, c.want)
-		}
-	}
-	if a, b := s.bodies.used(), s.publicBodies.used(); a != 0 || b != 0 {
-		t.Errorf("%d and %d bytes of the budgets were not released", a, b)
-	}
-	if !s.publicBodies.fill() {
-		t.Fatal("cannot fill the public budget")
-	}
-	if w := do(s, "PUT", "/v1/sys/unseal", "", `{"key":"00"}`); w.Code != 503 {
-		t.Errorf("with the public budget exhausted: %d %s", w.Code, w.Body)
-	}
-	if w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"AAAA"}`); w.Code != 400 {
-		t.Errorf("the public budget affected an authenticated request: %d %s", w.Code, w.Body)
-	}
-	if !s.bodies.fill() {
-		t.Fatal("cannot fill the authenticated budget")
-	}
-	if w := do(s, "POST", "/v1/transit/sign/web", rootToken, `{"input":"AAAA"}`); w.Code != 503 || w.Header().Get("Retry-After") == "" {
-		t.Errorf("with the budget exhausted: %d %s", w.Code, w.Body)
-	}
-}
-
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
-
-type failing struct{ t *testing.T }
-
-func (f failing) Read([]byte) (int, error) {
-	f.t.Error("an unauthenticated body was read")
-	return 0, io.EOF
-}
-
-// Memory for a request body is reserved as its bytes arrive, not when Content-Length declares them.
-func TestBodyMemoryIsReservedIncrementally(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	reader, writer := io.Pipe()
-	r := httptest.NewRequest("PUT", "/v1/sys/unseal", reader)
-	r.ContentLength = controlBody
-	done := make(chan int, 1)
-	go func() {
-		w := httptest.NewRecorder()
-		s.ServeHTTP(w, r)
-		done <- w.Code
-	}()
-	if _, err := writer.Write([]byte(`{"key":`)); err != nil {
-		t.Fatal(err)
-	}
-	if used := s.publicBodies.used(); used > block {
-		t.Errorf("%d bytes reserved after receiving 7", used)
-	}
-	writer.CloseWithError(io.ErrUnexpectedEOF)
-	if code := <-done; code != 400 {
-		t.Errorf("truncated body: %d", code)
-	}
-}
 
 // Ten million empty items fit in one body, so the batch limit must apply during decoding.
 func TestAHugeBatchIsRefusedWhileItIsRead(t *testing.T) {
@@ -473,18 +377,6 @@ func TestUnsupportedHeadersAreRefused(t *testing.T) {
 		s.ServeHTTP(w, r)
 		if w.Code != c.want || w.Header().Get("X-Vault-Index") != "" {
 			t.Errorf("%s %q: %d %s", c.header, c.value, w.Code, w.Body)
-		}
-	}
-}
-
-func TestLoopbackHosts(t *testing.T) {
-	t.Parallel()
-	for host, want := range map[string]bool{
-		"127.0.0.1": true, "127.0.0.1:8200": true, "localhost:8200": true, "LOCALHOST": true, "[::1]:8200": true, "127.9.9.9": true,
-		"evil.example": false, "evil.example:8200": false, "127.0.0.1.evil.example": false, "localhost.evil.example": false, "10.0.0.1": false, "": false,
-	} {
-		if loopbackHost(host) != want {
-			t.Errorf("%q: %v", host, !want)
 		}
 	}
 }

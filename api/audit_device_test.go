@@ -13,7 +13,7 @@ import (
 func TestAStoppingNodeEnablesNoAuditDevice(t *testing.T) {
 	t.Parallel()
 	s, file := newServer(t), filepath.Join(t.TempDir(), "copy.log")
-	s.kms.Mounts.Close()
+	s.KMS.Mounts.Close()
 	w := do(s, "POST", "/v1/sys/audit/copy", rootToken, fmt.Sprintf(`{"type":"file","options":{"file_path":%q}}`, file))
 	if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "the node is stopping") {
 		t.Errorf("%d %s", w.Code, w.Body)

@@ -55,7 +55,7 @@ func (p batchTester) meanwhile(recordType, method, path string, body fields) {
 	})
 }
 
-func (p batchTester) index() uint64 { return writesOf(p.t, p.kms) }
+func (p batchTester) index() uint64 { return writesOf(p.t, p.KMS) }
 
 // writesOf counts the log entries of a node, apart from the checkpoints that it makes in the background.
 func writesOf(t testing.TB, k *kms.Service) uint64 {

@@ -64,8 +64,10 @@ type discardWriter struct {
 	status int
 }
 
-func (w *discardWriter) Header() http.Header         { return w.header }
-func (w *discardWriter) WriteHeader(status int)      { w.status = status }
+func (w *discardWriter) Header() http.Header { return w.header }
+
+func (w *discardWriter) WriteHeader(status int) { w.status = status }
+
 func (w *discardWriter) Write(b []byte) (int, error) { return len(b), nil }
 
 func serve(b *testing.B, h http.Handler, path, body string) {

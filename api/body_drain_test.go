@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -111,7 +112,7 @@ func TestHTTP2ErrorIsFlushedBeforeStreamReset(t *testing.T) {
 	t.Parallel()
 	w, readAfter := deadlineRecorder{httptest.NewRecorder()}, false
 	r := httptest.NewRequest("POST", "/v1/transit/sign/web", stalledBody{strings.NewReader("{"), func() { readAfter = w.Flushed }})
-	r.ProtoMajor, r.ContentLength = 2, dataBody+1
+	r.ProtoMajor, r.ContentLength = 2, rest.DataBody+1
 	r.Header.Set(wire.HeaderToken, rootToken)
 	newServer(t).ServeHTTP(w, r)
 	if w.Code != http.StatusRequestEntityTooLarge || !readAfter || w.Header().Get("Connection") != "" {

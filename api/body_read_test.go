@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -18,13 +19,13 @@ func TestTooLargeNamesTheLimitOfTheRoute(t *testing.T) {
 		length int64 // Content-Length, or -1 if unknown
 		want   string
 	}{
-		{"sys/unseal", controlBody + 1, "1 MiB"},
-		{"sys/policies/acl/p", controlBody + 1, "1 MiB"},
+		{"sys/unseal", rest.ControlBody + 1, "1 MiB"},
+		{"sys/policies/acl/p", rest.ControlBody + 1, "1 MiB"},
 		{"sys/policies/acl/p", -1, "1 MiB"},
-		{"transit/sign/web", dataBody + 1, "32 MiB"},
-		{"jwt/introspect/acme", formBody + 1, "256 KiB"},
+		{"transit/sign/web", rest.DataBody + 1, "32 MiB"},
+		{"jwt/introspect/acme", rest.FormBody + 1, "256 KiB"},
 	} {
-		r := httptest.NewRequest("POST", "/v1/"+c.path, io.LimitReader(zeros{}, controlBody+1))
+		r := httptest.NewRequest("POST", "/v1/"+c.path, io.LimitReader(zeros{}, rest.ControlBody+1))
 		r.ContentLength = c.length
 		r.Header.Set(wire.HeaderToken, rootToken)
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/api/internal/rest"
 )
 
 func TestRequestsThatWereRelayedAreNotAtTheNode(t *testing.T) {
@@ -31,16 +33,16 @@ func TestRequestsThatWereRelayedAreNotAtTheNode(t *testing.T) {
 		{"0.0.0.0:8200", "kms.example", "kms.example", false},
 		{"0.0.0.0:8200", "kms.example:8200", "", false},
 	} {
-		s := &Server{cfg: Config{Listener: netip.MustParseAddrPort(c.listen)}}
+		s := &Server{Config: Config{Listener: netip.MustParseAddrPort(c.listen)}}
 		r := httptest.NewRequest("GET", rootAttempt, nil)
 		r.RemoteAddr, r.Host = loopback, c.host
 		if c.serverName != plain {
 			r.TLS = &tls.ConnectionState{ServerName: c.serverName}
 		}
-		if got := s.atNode(r); got != c.want {
+		if got := s.AtNode(r); got != c.want {
 			t.Errorf("%+v: at the node: %t", c, got)
 		}
-		if r.ProtoMinor = 0; s.atNode(r) {
+		if r.ProtoMinor = 0; s.AtNode(r) {
 			t.Errorf("%+v: HTTP/1.0 counts as at the node", c)
 		}
 	}
@@ -49,16 +51,16 @@ func TestRequestsThatWereRelayedAreNotAtTheNode(t *testing.T) {
 func TestLocalCeremoniesCanBeTurnedOff(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.cfg.NoLocalCeremonies = true
+	s.Config.NoLocalCeremonies = true
 	for _, r := range ceremonyTable() {
-		for method := range strings.FieldsSeq(r.methods) {
-			if r.auth == shares {
-				wantReply(t, do(s, method, concrete(r.pattern), "", ""), 403, "unauthenticated_local_ceremonies")
+		for method := range strings.FieldsSeq(r.Methods) {
+			if r.Auth == rest.ByShares {
+				wantReply(t, do(s, method, concrete(r.Path), "", ""), 403, "unauthenticated_local_ceremonies")
 			}
 		}
 	}
 	wantReply(t, do(s, "PUT", rootAttempt, createdToken(t, s, `{"policies":"default"}`), ""), 403, "permission_denied")
 	wantReply(t, do(s, "PUT", rootAttempt, rootToken, ""), 200, `"started_by":"the token`)
-	s.cfg.OpenCeremonies = []string{"generate-root"}
+	s.Config.OpenCeremonies = []string{"generate-root"}
 	wantReply(t, do(s, "GET", rootAttempt, "", ""), 200, "")
 }

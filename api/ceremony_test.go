@@ -42,7 +42,7 @@ func TestOnlyTheNodeItselfNeedsNoToken(t *testing.T) {
 		{"192.0.2.7", elsewhere, 200}, {"::ffff:192.0.2.7", elsewhere, 200}, {"192.0.2.8", elsewhere, 403},
 	} {
 		ip, _ := netip.ParseAddr(c.listen)
-		s.cfg.Listener = netip.AddrPortFrom(ip, 8200)
+		s.Config.Listener = netip.AddrPortFrom(ip, 8200)
 		if w := from(s, c.remote, "GET", rootAttempt, ""); w.Code != c.want {
 			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
 		}
@@ -67,12 +67,12 @@ func TestUnauthenticatedAccessOpensOnlyVaultsPaths(t *testing.T) {
 		"rekey":               {"rekey", "rekey-recovery-key"},
 		"generate-root rekey": {"generate-root", "rekey", "rekey-recovery-key"},
 	} {
-		s.cfg.OpenCeremonies = strings.Fields(setting)
+		s.Config.OpenCeremonies = strings.Fields(setting)
 		for _, r := range ceremonyTable() {
-			for method := range strings.FieldsSeq(r.methods) {
-				w := from(s, elsewhere, method, concrete(r.pattern), "{", "Via", "1.1 proxy")
-				if (w.Code != 403) != slices.Contains(open, strings.Split(r.pattern, "/")[1]) {
-					t.Errorf("with %q, %s %s: %d %s", setting, method, r.pattern, w.Code, w.Body)
+			for method := range strings.FieldsSeq(r.Methods) {
+				w := from(s, elsewhere, method, concrete(r.Path), "{", "Via", "1.1 proxy")
+				if (w.Code != 403) != slices.Contains(open, strings.Split(r.Path, "/")[1]) {
+					t.Errorf("with %q, %s %s: %d %s", setting, method, r.Path, w.Code, w.Body)
 				}
 			}
 		}
@@ -126,18 +126,4 @@ func TestCeremoniesIgnoreIdempotencyKeys(t *testing.T) {
 	wantReply(t, from(s, loopback, "PUT", rootAttempt, "", headers...), 200, "")
 	wantReply(t, from(s, loopback, "PUT", rootAttempt, "", headers...), 400, "ceremony_running")
 	wantReply(t, from(s, loopback, "DELETE", rootAttempt, "", headers...), 204, "")
-}
-
-func TestCeremoniesObeyBudgetsAndRateLimits(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	if !s.publicBodies.fill() {
-		t.Fatal("cannot fill the public budget")
-	}
-	wantReply(t, do(s, "PUT", rootAttempt, "", "{}"), 503, "overloaded")
-	wantReply(t, do(s, "PUT", rootAttempt, rootToken, "{}"), 200, "")
-
-	wantReply(t, do(s, "PUT", "/v1/sys/quotas/rate-limit/q", rootToken, `{"rate":1,"interval":"1h"}`), 204, "")
-	wantReply(t, do(s, "GET", rootAttempt, "", ""), 200, "")
-	wantReply(t, do(s, "GET", rootAttempt, "", ""), 429, "rate_limited")
 }

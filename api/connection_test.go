@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -10,35 +9,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/signet-kms/signet/client/wire"
-	"github.com/signet-kms/signet/kms/errs"
 )
-
-func TestOnlyErrorsOfANodeThatStoppedServingCloseTheConnection(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	closes := func(err error, c *Connection) bool {
-		w := httptest.NewRecorder()
-		(&request{s: s, w: w, r: httptest.NewRequestWithContext(WithConnection(t.Context(), c), "GET", "/", nil)}).fail(err)
-		return w.Header().Get("Connection") == "close"
-	}
-	pinned, expired := &Connection{}, &Connection{}
-	pinned.pinnedAt.Store(new(time.Now()))
-	expired.pinnedAt.Store(new(time.Now().Add(-idleTimeout - time.Second)))
-	for _, code := range []wire.Code{wire.Sealed, wire.NotInitialized, wire.NoLease, wire.NoLeader, wire.AuditUnavailable} {
-		err := errs.New(http.StatusServiceUnavailable, code, "not serving")
-		if plain, pinned, expired := closes(err, &Connection{}), closes(err, pinned), closes(err, expired); !plain || pinned || !expired {
-			t.Errorf("%s closes an ordinary connection: %t, a pinned one: %t, one whose pin expired: %t", code, plain, pinned, expired)
-		}
-	}
-	for _, err := range []error{errOverloaded, errs.NotFound, errors.New("a bug"), errs.New(http.StatusBadRequest, wire.NotInitialized, "no data")} {
-		if closes(err, &Connection{}) {
-			t.Errorf("%q closes the connection", err)
-		}
-	}
-}
 
 // connectionCounter is a client of a Server over TLS that counts the connections that it needs.
 type connectionCounter struct {

@@ -15,7 +15,7 @@ import (
 
 func newConsoleServer(t *testing.T) *Server {
 	s := newServer(t)
-	s.cfg.Console = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
+	s.Config.Console = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	return s
 }
 
@@ -132,7 +132,7 @@ func TestSessionsThatAreRefused(t *testing.T) {
 	last.want(t, 204, "DELETE", "sys/console/session")
 	openTestSession(t, s, token)
 
-	s.cfg.Console = nil
+	s.Config.Console = nil
 	runSteps(t, s, rootToken, mountStep{"POST", "sys/console/session", "", 400, "ui = false"})
 }
 
@@ -163,10 +163,10 @@ func TestPathsOfTheConsole(t *testing.T) {
 			t.Errorf("%+v: %d", c, got)
 		}
 	}
-	if s.cfg.LoopbackOnly = true; status("http://rebound.example/ui/", "") == http.StatusTeapot || status("http://localhost/ui/", "") != http.StatusTeapot {
+	if s.Config.LoopbackOnly = true; status("http://rebound.example/ui/", "") == http.StatusTeapot || status("http://localhost/ui/", "") != http.StatusTeapot {
 		t.Error("a development node must serve the console only under a loopback name")
 	}
-	if s.cfg.Console = nil; status("http://localhost/ui/", "") != http.StatusNotFound {
+	if s.Config.Console = nil; status("http://localhost/ui/", "") != http.StatusNotFound {
 		t.Error("the console is off, but answers")
 	}
 }

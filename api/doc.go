@@ -1,13 +1,9 @@
-// Package api serves Signet's HTTP API as a handler for net/http. It owns the route table, request
-// limits, and the encoding of requests, responses and errors.
+// Package api serves Signet's HTTP API as a handler for net/http. It joins the routes of all areas
+// into one table, and its tests exercise the whole API on a node in the test's process.
 //
-// It never makes authorization decisions or handles key material. Each route calls an operation in
-// one of the kms packages and encodes the result.
+// The packages below internal do the work. Package rest is the HTTP plumbing, and transitapi, jwtapi,
+// authapi, and sysapi have the routes and their handlers. None of them makes authorization decisions
+// or handles key material: each route calls an operation in a kms package and encodes the result.
 //
-// Every request that reaches an operation has size and time limits, an allowed method, a canonical
-// path and, if the route requires one, an authenticated caller. Any error that is not an errs.Error
-// is sent as "internal error", without details.
-//
-// Start reading at routes.go, then follow [Server.ServeHTTP]. To add an endpoint, add a row to its
-// area's part of the table, such as routes_transit.go, with one of the adapters in adapters.go.
+// Start reading at [Areas], then follow [Server.ServeHTTP].
 package api

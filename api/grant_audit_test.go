@@ -107,7 +107,7 @@ func TestTokensAreWithheldWithoutTheirRecord(t *testing.T) {
 		}
 		p.own(nil).fails(503, "temporarily_unavailable").has("code", "audit_unavailable")
 		move(log+".gone", log)
-		for deadline := time.Now().Add(time.Minute); p.kms.Core.Audit.Err() != nil && time.Now().Before(deadline); {
+		for deadline := time.Now().Add(time.Minute); p.KMS.Core.Audit.Err() != nil && time.Now().Before(deadline); {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}

@@ -94,7 +94,7 @@ func newProvider(t *testing.T) *provider {
 	t.Helper()
 	p := &provider{t: t, dir: t.TempDir()}
 	p.Server = newServerIn(t, p.dir)
-	p.kms.Core.Audit.Observe(p.observe)
+	p.KMS.Core.Audit.Observe(p.observe)
 	p.must("jwt/issuers/acme", fields{"issuer": "https://signet.example/issuers/acme", "authorization_endpoint": "https://login.example/authorize", "deletion_allowed": true})
 	p.must("jwt/issuers/acme/profiles/access", ordersProfile())
 	p.must("jwt/issuers/acme/profiles/stock", fields{"audience": []string{"api://stock"}, "scopes": []string{"stock:read"}})

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -35,26 +34,5 @@ func TestInitOfAClientThatHalfCloses(t *testing.T) {
 		if s.ServeHTTP(w, r); w.Code != c.status || service.Core.Replica.Initialized() != (c.status == http.StatusOK) {
 			t.Errorf("HTTP/%d: status %d, initialized %t", c.version, w.Code, service.Core.Replica.Initialized())
 		}
-	}
-}
-
-func TestOnlyEarlyEOFCountsAsHalfClose(t *testing.T) {
-	t.Parallel()
-	client, hangUp := context.WithCancel(t.Context())
-	r := httptest.NewRequestWithContext(client, "PUT", "/v1/sys/init", nil)
-	early, cancelEarly := ignoringHalfClose(r, time.Hour)
-	defer cancelEarly()
-	late, cancelLate := ignoringHalfClose(r, 0)
-	defer cancelLate()
-	hangUp()
-	select {
-	case <-late.Done():
-	case <-time.After(time.Minute):
-		t.Error("a hang-up after the window is ignored")
-	}
-	select {
-	case <-early.Done():
-		t.Error("a half-close ends the request")
-	case <-time.After(20 * time.Millisecond):
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -57,7 +58,7 @@ func TestTokenEndpointErrors(t *testing.T) {
 	p.send("POST", at+"?scope=orders:read", body, "Content-Type", formContent).fails(400, "invalid_request")
 	p.send("POST", at, body, "Content-Type", formContent, wire.HeaderNamespace, "team").fails(400, "invalid_request")
 	p.send("POST", at, body, "Content-Type", "application/json").fails(415, "invalid_request")
-	p.send("POST", at, body+strings.Repeat("&", formBody), "Content-Type", formContent).fails(413, "invalid_request")
+	p.send("POST", at, body+strings.Repeat("&", rest.FormBody), "Content-Type", formContent).fails(413, "invalid_request")
 	p.send("GET", at+"?"+body, "").fails(405, "invalid_request")
 
 	// No refusal has used anything up. Unknown parameters are ignored (RFC 6749, section 3.2).

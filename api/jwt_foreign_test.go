@@ -426,7 +426,7 @@ func TestJWKSFetchLimits(t *testing.T) {
 		if r := a.record(); r.Outcome != audit.OutcomeFailed || strings.Contains(a.Body.String(), "127.0.0.1") {
 			t.Errorf("%s is recorded as %+v", a.Body, r)
 		}
-		if got := f.root("GET", "jwt/foreign/corp", nil).text("data.keys_error"); !strings.Contains(got, cause) || f.kms.JWT.ForeignKeys.KeyFailures()["jwt/foreign/corp"] == nil {
+		if got := f.root("GET", "jwt/foreign/corp", nil).text("data.keys_error"); !strings.Contains(got, cause) || f.KMS.JWT.ForeignKeys.KeyFailures()["jwt/foreign/corp"] == nil {
 			t.Errorf("keys_error is %q, want %q and an alarm", got, cause)
 		}
 	}
@@ -439,7 +439,7 @@ func TestJWKSFetchLimits(t *testing.T) {
 	f.revoke(fields{"batch_input": []fields{{"token": known}, {"jti": "j"}}}).has("data.batch_results.0.code", "issuer_unavailable", "data.batch_results.1.jti", "j")
 
 	f.root("DELETE", "jwt/foreign/corp", nil).ok()
-	for deadline := time.Now().Add(time.Minute); f.kms.JWT.ForeignKeys.Len() != 0; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); f.KMS.JWT.ForeignKeys.Len() != 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the node keeps the keys of a deleted issuer")
 		}

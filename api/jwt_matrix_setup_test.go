@@ -156,7 +156,7 @@ func (s *trustSetup) move(from, to string) {
 		s.root("DELETE", "jwt/foreign/"+s.name, nil).ok()
 	case ownIssuer:
 		s.root("DELETE", "jwt/issuers/"+s.name+"?grace=0s", nil).ok()
-		for s.kms.Core.Replica.View().Issuer(s.name) != nil { // until the scheduler has destroyed it
+		for s.KMS.Core.Replica.View().Issuer(s.name) != nil { // until the scheduler has destroyed it
 			time.Sleep(10 * time.Millisecond)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/jose"
 )
 
@@ -74,8 +75,8 @@ func TestJWTMatrixHasEveryRoute(t *testing.T) {
 	settings := regexp.MustCompile(`^jwt/(issuers|foreign|rotate|rotation|compromise)\b`)
 	var found []string
 	for _, r := range allRoutes() {
-		if r.auth == gateway || r.auth == tokenHolder || r.body == 96<<10 || candidate.MatchString(r.pattern) && !settings.MatchString(r.pattern) {
-			found = append(found, strings.Replace(r.pattern, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
+		if r.Auth == rest.ByGateway || r.Auth == rest.ByAccessToken || r.Body == 96<<10 || candidate.MatchString(r.Path) && !settings.MatchString(r.Path) {
+			found = append(found, strings.Replace(r.Path, "auth/oidc/", "auth/jwt/", 1)) // one method has both names
 		}
 	}
 	const issues, revokes, noJWT = "it issues tokens, and takes no JWT", "it only revokes the token", "it takes no JWT"

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -47,7 +48,7 @@ func TestEveryRequestOnAConnectionIsCheckedAnew(t *testing.T) {
 	t.Parallel()
 	k := newKeptAlive(t)
 	_, text := k.post(rootToken, "auth/token/create", "{}", http.StatusOK)
-	var made wire.Envelope[*nothing]
+	var made wire.Envelope[*rest.Nothing]
 	if err := json.Unmarshal(text, &made); err != nil {
 		t.Fatal(err)
 	}

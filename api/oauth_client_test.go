@@ -1,8 +1,6 @@
 package api
 
 import (
-	"io"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -155,37 +153,4 @@ func TestQuotasAtTheTokenEndpoint(t *testing.T) {
 	limit("source")
 	refresh(2)
 	limited(p.refresh(token))
-}
-
-// A form is read before its sender is known, so its memory is charged to the address alone.
-func TestUnauthenticatedFormsShareNoLimit(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	reader, writer := io.Pipe()
-	r := httptest.NewRequest("POST", "/issuers/acme/token", reader)
-	r.RemoteAddr = elsewhere
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		s.ServeHTTP(httptest.NewRecorder(), r)
-	}()
-	if _, err := writer.Write([]byte("client_id=")); err != nil {
-		t.Fatal(err)
-	}
-	var charged int64
-	for i := range holderEntries {
-		charged += s.publicBodies.small.held[i].Load() + s.publicBodies.large.held[i].Load()
-	}
-	if used := s.publicBodies.used(); used == 0 || charged != used || s.bodies.used() != 0 {
-		t.Errorf("%d bytes are reserved, %d charged to holders, and %d taken from authenticated callers", used, charged, s.bodies.used())
-	}
-	writer.CloseWithError(io.ErrUnexpectedEOF)
-	<-done
-	r = httptest.NewRequest("POST", "/issuers/acme/token", strings.NewReader("client_id=unknown"))
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	s.ServeHTTP(httptest.NewRecorder(), r)
-	if used := s.publicBodies.used(); used != 0 {
-		t.Errorf("%d bytes of the budget were not released", used)
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -36,13 +37,13 @@ func TestDenyOnOnePathOfACeremonyHoldsForAll(t *testing.T) {
 	s := newServer(t)
 	token := createdToken(t, s, `{"policies":["p"]}`)
 	for _, denied := range ceremonyTable() {
-		if denied.auth != shares || denied.methods != "POST PUT" {
+		if denied.Auth != rest.ByShares || denied.Methods != "POST PUT" {
 			continue
 		}
-		writeRules(t, s, "sys/*", "all", denied.pattern, "deny")
+		writeRules(t, s, "sys/*", "all", denied.Path, "deny")
 		for _, r := range ceremonyTable() {
-			if r.auth == shares && r.methods == "POST PUT" {
-				wantAccess(t, s, token, "PUT", r.pattern, r.action != denied.action)
+			if r.Auth == rest.ByShares && r.Methods == "POST PUT" {
+				wantAccess(t, s, token, "PUT", r.Path, r.Operation != denied.Operation)
 			}
 		}
 	}

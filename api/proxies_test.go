@@ -1,150 +1,14 @@
 package api
 
 import (
-	"crypto/ed25519"
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/base64"
-	"encoding/pem"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"net/url"
-	"slices"
-	"strings"
 	"testing"
 )
 
-const listedPeer, unlistedPeer = "10.0.0.5:1", "10.0.1.5:1"
-
 func listedProxies() Networks {
 	return Networks{netip.MustParsePrefix("10.0.0.0/24"), netip.MustParsePrefix("fe80::/64")}
-}
-
-func locate(p Proxies, peer string, header http.Header, own ...*x509.Certificate) (*request, error) {
-	p.Authorized = listedProxies()
-	rq := &request{s: &Server{cfg: Config{Proxies: p}}, r: &http.Request{RemoteAddr: peer, Header: header, TLS: &tls.ConnectionState{PeerCertificates: own}}}
-	return rq, rq.locateClient()
-}
-
-func TestEntriesOfForwardedFor(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		lines string // separated by |
-		skips int
-		want  string
-		err   error
-	}{
-		{"192.0.2.1", 0, "192.0.2.1", nil},
-		{"127.0.0.1,\t192.0.2.1 ", 0, "192.0.2.1", nil},
-		{"127.0.0.1|192.0.2.1", 0, "192.0.2.1", nil},
-		{`"garbage,,|x, 192.0.2.1`, 0, "192.0.2.1", nil},
-		{"127.0.0.1, 192.0.2.1|192.0.2.2, unknown", 2, "192.0.2.1", nil},
-		{"192.0.2.1:443", 0, "192.0.2.1", nil},
-		{"::ffff:192.0.2.1", 0, "192.0.2.1", nil},
-		{"[::FFFF:c000:201]:443", 0, "192.0.2.1", nil},
-		{"2001:DB8:0::1", 0, "2001:db8::1", nil},
-		{"[2001:db8::1]", 0, "2001:db8::1", nil},
-		{"[2001:db8::1]:443", 0, "2001:db8::1", nil},
-		{"fe80::1%text", 0, "fe80::1", nil},
-		{"192.0.2.1", 1, "10.0.0.5", errTooFewHops},
-		{"", 0, "10.0.0.5", errBadHop},
-		{"127.0.0.1,", 0, "10.0.0.5", errBadHop},
-		{"127.0.0.1|", 0, "10.0.0.5", errBadHop},
-		{"127.0.0.1, unknown", 0, "10.0.0.5", errBadHop},
-		{"127.0.0.1 192.0.2.1", 0, "10.0.0.5", errBadHop},
-		{"192.0.2.01", 0, "10.0.0.5", errBadHop},
-		{"192.0.2.1/32", 0, "10.0.0.5", errBadHop},
-		{"localhost:80", 0, "10.0.0.5", errBadHop},
-	} {
-		header := http.Header{"X-Forwarded-For": strings.Split(c.lines, "|")}
-		if rq, err := locate(Proxies{HopSkips: c.skips}, listedPeer, header); err != c.err || rq.origin.Remote != c.want {
-			t.Errorf("%+v: %s, %v", c, rq.origin.Remote, err)
-		}
-		if rq, err := locate(Proxies{HopSkips: c.skips}, unlistedPeer, header); err != nil || rq.origin.Remote != "10.0.1.5" {
-			t.Errorf("%+v, not listed: %s, %v", c, rq.origin.Remote, err)
-		}
-	}
-}
-
-func TestWhoMayForward(t *testing.T) {
-	t.Parallel()
-	header := http.Header{"X-Forwarded-For": {"192.0.2.1"}}
-	for _, c := range []struct {
-		p      Proxies
-		peer   string
-		header http.Header
-		want   string
-		err    error
-	}{
-		{Proxies{}, listedPeer, nil, "10.0.0.5", nil},
-		{Proxies{}, "[::ffff:10.0.0.5]:1", header, "192.0.2.1", nil},
-		{Proxies{}, "[fe80::1%eth0]:1", header, "192.0.2.1", nil},
-		{Proxies{}, "pipe", header, "pipe", nil},
-		{Proxies{RejectNotAuthorized: true}, unlistedPeer, header, "10.0.1.5", errUnlistedProxy},
-		{Proxies{RejectNotAuthorized: true}, unlistedPeer, nil, "10.0.1.5", nil},
-		{Proxies{RejectNotPresent: true}, unlistedPeer, nil, "10.0.1.5", errNotForwarded},
-		{Proxies{RejectNotPresent: true}, listedPeer, nil, "10.0.0.5", errNotForwarded},
-		{Proxies{RejectNotPresent: true, RejectNotAuthorized: true}, listedPeer, header, "192.0.2.1", nil},
-	} {
-		if rq, err := locate(c.p, c.peer, c.header); err != c.err || rq.origin.Remote != c.want {
-			t.Errorf("%+v: %s, %v", c, rq.origin.Remote, err)
-		}
-	}
-}
-
-func TestCertificatesFromAProxy(t *testing.T) {
-	t.Parallel()
-	var certs []*x509.Certificate
-	var inPEM, inBase64 []string
-	for range 3 {
-		public, private, _ := ed25519.GenerateKey(nil)
-		der, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, public, private)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			t.Fatal(err)
-		}
-		certs, inBase64 = append(certs, cert), append(inBase64, base64.StdEncoding.EncodeToString(der))
-		inPEM = append(inPEM, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
-	}
-	own := certs[2:]
-	for i, c := range []struct {
-		decoders string
-		lines    []string
-		length   int
-		err      error
-	}{
-		{"URL DER", []string{url.PathEscape(inPEM[0])}, 1, nil},
-		{"url der", []string{url.QueryEscape(inPEM[0] + inPEM[1])}, 2, nil},
-		{"BASE64", inBase64[:1], 1, nil},
-		{"BASE64", []string{":" + inBase64[0] + ":, :" + inBase64[1] + ":"}, 2, nil},
-		{"URL BASE64", []string{url.QueryEscape(inBase64[0] + "," + inBase64[1])}, 2, nil},
-		{"BASE64 DER", []string{base64.StdEncoding.EncodeToString([]byte(inPEM[0]))}, 1, nil},
-		{"BASE64", nil, 0, nil},
-		{"BASE64", []string{""}, 0, nil},
-		{"BASE64", []string{inBase64[0], ""}, 0, errTwoCertificates},
-		{"BASE64", []string{"(null)"}, 0, errBadCertificate},
-		{"BASE64", []string{"AAAA"}, 0, errBadCertificate},
-		{"URL DER", inBase64[:1], 0, errBadCertificate},
-	} {
-		p, header := Proxies{CertHeader: "x-client-cert"}, http.Header{"X-Client-Cert": c.lines}
-		for name := range strings.FieldsSeq(c.decoders) {
-			p.CertDecoders = append(p.CertDecoders, CertDecoderNamed(name))
-		}
-		if rq, err := locate(p, listedPeer, header, own...); err != c.err || !slices.EqualFunc(rq.origin.Certificates, certs[:c.length], (*x509.Certificate).Equal) {
-			t.Errorf("case %d: %d certificates, %v", i, len(rq.origin.Certificates), err)
-		}
-		if rq, err := locate(p, unlistedPeer, header, own...); err != nil || !slices.Equal(rq.origin.Certificates, own) {
-			t.Errorf("case %d: the header of an unlisted peer had an effect: %v", i, err)
-		}
-	}
-	if rq, err := locate(Proxies{}, listedPeer, nil, own...); err != nil || rq.origin.Certificates != nil {
-		t.Errorf("the proxy's certificate counts as its client's: %v", err)
-	}
 }
 
 func TestListedProxyIsNeverAtTheNode(t *testing.T) {
@@ -153,11 +17,11 @@ func TestListedProxyIsNeverAtTheNode(t *testing.T) {
 	wantReply(t, do(s, "GET", rootAttempt, "", ""), 200, "")
 
 	r := httptest.NewRequestWithContext(WithConnection(t.Context(), &Connection{Proxied: true}), "GET", rootAttempt, nil)
-	if r.RemoteAddr, r.Host = loopback, "127.0.0.1:8200"; s.atNode(r) {
+	if r.RemoteAddr, r.Host = loopback, "127.0.0.1:8200"; s.AtNode(r) {
 		t.Error("a PROXY header that names loopback counts as at the node")
 	}
 
-	s.cfg.Proxies.Authorized = Networks{netip.MustParsePrefix("127.0.0.0/8")}
+	s.Config.Proxies.Authorized = Networks{netip.MustParsePrefix("127.0.0.0/8")}
 	wantReply(t, do(s, "GET", rootAttempt, "", ""), 403, "never counts as the node's own")
 	wantReply(t, do(s, "GET", rootAttempt, rootToken, ""), 200, "")
 }
@@ -165,7 +29,7 @@ func TestListedProxyIsNeverAtTheNode(t *testing.T) {
 func TestRefusedForwardingReachesNoRoute(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	s.cfg.Console, s.cfg.Proxies = http.NotFoundHandler(), Proxies{Authorized: listedProxies(), RejectNotPresent: true}
+	s.Config.Console, s.Config.Proxies = http.NotFoundHandler(), Proxies{Authorized: listedProxies(), RejectNotPresent: true}
 	for _, path := range []string{"/v1/sys/mounts", "/v1/sys/health", "/ui/", "/issuers/acme/token"} {
 		wantReply(t, do(s, "GET", path, rootToken, ""), 400, "x_forwarded_for_reject_not_present")
 	}

@@ -122,7 +122,7 @@ func TestPerAddressRateLimit(t *testing.T) {
 	if w := from(s, "192.0.2.2:1", "GET", "/v1/transit/keys/x", "", "X-Vault-Token", rootToken); w.Code != 404 {
 		t.Errorf("another address: %d %s", w.Code, w.Body)
 	}
-	s.cfg.PublicMetrics = true
+	s.Config.PublicMetrics = true
 	for _, path := range []string{"/metrics", "/v1/sys/metrics"} {
 		if w := from(s, remote, "GET", path, ""); w.Code != 200 || !strings.Contains(w.Body.String(), `signet_rate_limited_total{quota="tight"} 30`) {
 			t.Errorf("public %s: %d", path, w.Code)

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -152,7 +153,7 @@ func TestReferenceOfTheAPI(t *testing.T) {
 		if rows[i].alias {
 			continue
 		}
-		title := groupOf(r.pattern)
+		title := groupOf(r.Path)
 		if texts[title] == nil {
 			texts[title] = &strings.Builder{}
 		}
@@ -175,16 +176,16 @@ func TestReferenceOfTheAPI(t *testing.T) {
 
 // route describes one route. The steps of a ceremony share their types, so each of those is listed
 // once: shown maps a type to the route that lists it.
-func (s *source) route(out *strings.Builder, r *route, handler string, shown map[string]string) {
-	path := strings.NewReplacer("{", ":", "}", "").Replace(r.pattern)
-	method, _, _ := strings.Cut(r.methods, " PUT")
-	auth := r.auth
-	if r.pattern == "sys/metrics" { // the handler checks the token itself
-		auth = token
+func (s *source) route(out *strings.Builder, r *rest.Route, handler string, shown map[string]string) {
+	path := strings.NewReplacer("{", ":", "}", "").Replace(r.Path)
+	method, _, _ := strings.Cut(r.Methods, " PUT")
+	auth := r.Auth
+	if r.Path == "sys/metrics" { // the handler checks the token itself
+		auth = rest.ByToken
 	}
-	fmt.Fprintf(out, "\n### `%s %s`\n\n%s%s\n", method, path, r.doc, map[authKind]string{
-		public: " Needs no token.", client: " Takes a token, or the credentials of an application.", gateway: " The gateway's token must be in `X-Vault-Token`.",
-		shares: " Needs sudo, or no token at the node itself.",
+	fmt.Fprintf(out, "\n### `%s %s`\n\n%s%s\n", method, path, r.Summary, map[rest.Auth]string{
+		rest.Public: " Needs no token.", rest.ByClient: " Takes a token, or the credentials of an application.", rest.ByGateway: " The gateway's token must be in `X-Vault-Token`.",
+		rest.ByShares: " Needs sudo, or no token at the node itself.",
 	}[auth])
 	table := func(title, typ string, more ...member) {
 		members := append(s.members(typ), more...)
@@ -195,7 +196,7 @@ func (s *source) route(out *strings.Builder, r *route, handler string, shown map
 			fmt.Fprintf(out, "\nThe %s is as for `%s`.\n", title, first)
 			return
 		}
-		if auth == shares {
+		if auth == rest.ByShares {
 			shown[typ] = method + " " + path
 		}
 		fmt.Fprintf(out, "\n| %s | | |\n|---|---|---|\n", title)
@@ -203,8 +204,8 @@ func (s *source) route(out *strings.Builder, r *route, handler string, shown map
 			fmt.Fprintf(out, "| `%s` | %s | %s |\n", m.name, m.typ, strings.ReplaceAll(m.doc, "|", "\\|"))
 		}
 	}
-	table("request", s.request(handler), formParameters(r.action)...)
-	if r.action == "jwt/token" {
+	table("request", s.request(handler), formParameters(r.Operation)...)
+	if r.Operation == "jwt/token" {
 		table("response", "wire.TokenResponse")
 	}
 	for _, response := range s.responses(handler) {

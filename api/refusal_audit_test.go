@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 )
 
@@ -26,7 +27,7 @@ func TestRefusalsAreAudited(t *testing.T) {
 		if json.Unmarshal(w.Body.Bytes(), &r) != nil || r.Code == "" {
 			return false
 		}
-		if method == methodList && r.Code == "not_found" && !strings.Contains(path, "/secret-id") { // there the role is missing
+		if method == rest.MethodList && r.Code == "not_found" && !strings.Contains(path, "/secret-id") { // there the role is missing
 			r.Code = "" // an empty list is recorded as a success
 		}
 		requests[r] = method + " " + path + " " + body
@@ -46,11 +47,11 @@ func TestRefusalsAreAudited(t *testing.T) {
 	// endpoint and UserInfo take no Signet token, and such a refusal does not wait for its record.
 	skip := []string{"sys/seal", "auth/token/revoke-self", "{mount}/wrapping_key"}
 	for _, r := range allRoutes() {
-		if r.auth == public || r.action == "jwt/token" || r.action == "jwt/userinfo" || slices.Contains(skip, r.pattern) {
+		if r.Auth == rest.Public || r.Operation == "jwt/token" || r.Operation == "jwt/userinfo" || slices.Contains(skip, r.Path) {
 			continue
 		}
 		for _, body := range []string{"{", "{}"} {
-			refused(strings.Fields(r.methods)[0], concrete(r.pattern), body)
+			refused(strings.Fields(r.Methods)[0], concrete(r.Path), body)
 		}
 	}
 	if w := do(s, "GET", "/v1/auth/token/lookup-self", rootToken, ""); w.Code != 200 {

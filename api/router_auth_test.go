@@ -2,10 +2,10 @@ package api
 
 import (
 	"context"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
@@ -47,16 +47,16 @@ func (g guestMethod) login(ctx context.Context, c *kms.Call, in guestLogin) (kms
 func newServerWithGuests(t *testing.T) *Server {
 	t.Helper()
 	s := newServer(t)
-	g := guestMethod{s.kms.Auth}
-	s.kms.Auth.Register(g)
-	describe := read(func(*kms.Call) (map[string]string, error) { return map[string]string{"method": "guest"}, nil })
-	guests := NewArea("guests", []*route{
-		{methods: "POST", pattern: "auth/guest/login", action: "auth/guest/login", auth: public, vault: true, serve: login(g.login)},
-		{methods: "GET", pattern: "auth/guest/role/{role}", action: "auth/guest/role/read", vault: true, serve: describe},
-		{methods: "GET", pattern: "auth/guest/rules", action: "auth/guest/rules/read", vault: true, serve: describe},
-		{methods: "GET", pattern: "auth/guest/config", action: "auth/guest/config/read", vault: true, serve: describe},
+	g := guestMethod{s.KMS.Auth}
+	s.KMS.Auth.Register(g)
+	describe := rest.Read(func(*kms.Call) (map[string]string, error) { return map[string]string{"method": "guest"}, nil })
+	guests := rest.NewArea("guests", []*rest.Route{
+		{Methods: "POST", Path: "auth/guest/login", Operation: "auth/guest/login", Auth: rest.Public, Vault: true, Handler: rest.Login(g.login)},
+		{Methods: "GET", Path: "auth/guest/role/{role}", Operation: "auth/guest/role/read", Vault: true, Handler: describe},
+		{Methods: "GET", Path: "auth/guest/rules", Operation: "auth/guest/rules/read", Vault: true, Handler: describe},
+		{Methods: "GET", Path: "auth/guest/config", Operation: "auth/guest/config/read", Vault: true, Handler: describe},
 	})
-	return newServerOf(s.cfg, append(Areas(s.kms), guests))
+	return rest.NewServer(s.Config, append(Areas(s.KMS), guests))
 }
 
 const guestType, asGuest = `{"type":"guest"}`, `{"role":"web"}`
@@ -108,27 +108,6 @@ func TestPathsOfAuthMethodsWithoutAKnownMount(t *testing.T) {
 	runSteps(t, s, rootToken, append(sealed, unknown, mountStep{"POST", "auth/lobby/login", asGuest, 503, `"sealed"`})...)
 }
 
-// A follower may lack a mount that was just enabled. It asks the leader only if several methods have the route.
-func TestRouterCatchesUpToLearnAMountsType(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	for rest, want := range map[string]struct {
-		action string
-		asks   bool
-	}{"role/web": {"auth/kubernetes/role/read", true}, "certs/web": {"auth/cert/role/read", false}} {
-		asked := false
-		s.router.mountAt = func(_ context.Context, _ string, latest bool) (mount, typ string) {
-			if asked = asked || latest; latest {
-				return "auth/new", "kubernetes"
-			}
-			return "", ""
-		}
-		if p, _ := s.router.find(httptest.NewRequest("GET", "/v1/auth/new/"+rest, nil)); p == nil || p.methods["GET"].action != want.action || asked != want.asks {
-			t.Errorf("%s: %v, asked the leader: %v", rest, p, asked)
-		}
-	}
-}
-
 func TestLoginOfASecondMethodIsWrapped(t *testing.T) {
 	t.Parallel()
 	s := newServerWithGuests(t)
@@ -143,7 +122,7 @@ func TestRefusalsAreAuditedUnderTheirMethod(t *testing.T) {
 	ask(t, s, "POST", "sys/auth/lobby", guestType, 204)
 	ask(t, s, "POST", "sys/auth/ci", appRoleType, 204)
 	refused := make(chan [2]string, 2)
-	s.kms.Core.Audit.Observe(func(r *audit.Record) {
+	s.KMS.Core.Audit.Observe(func(r *audit.Record) {
 		if r.Outcome == audit.OutcomeRefused {
 			refused <- [2]string{r.Operation, r.OperationName()}
 		}

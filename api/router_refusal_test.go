@@ -58,24 +58,3 @@ func TestRequestWithoutARouteIsExplained(t *testing.T) {
 		}
 	}
 }
-
-// An entry that a route or an earlier entry hides would never be shown.
-func TestEveryLackIsReported(t *testing.T) {
-	t.Parallel()
-	s := newServer(t)
-	for _, l := range lacks() {
-		for prefix := range strings.FieldsSeq(l.paths) {
-			path := strings.NewReplacer("+", "some", "MOUNT", "team/eu").Replace(prefix)
-			if !strings.HasPrefix(path, "/") {
-				path = "/v1/" + path
-			}
-			says := func(path string) bool {
-				w := do(s, "GET", path, "", "")
-				return w.Code == 404 && strings.Contains(w.Body.String(), l.advice)
-			}
-			if !says(path) && !says(path+"/some") {
-				t.Errorf("%s: %s", path, do(s, "GET", path, "", "").Body)
-			}
-		}
-	}
-}

@@ -145,7 +145,7 @@ func TestSessionsShareTheIdempotencyRecordsOfTheirToken(t *testing.T) {
 		}
 	}
 	accessor := w.want(200, "", "GET auth/token/lookup-self", token, "", "").Data["accessor"].(string)
-	counts := w.s.kms.Core.Replica.View().Dedup.OnceCount
+	counts := w.s.KMS.Core.Replica.View().Dedup.OnceCount
 	if n, _ := counts.Get([]byte(accessor)); n != 3 || counts.Len() != 1 {
 		t.Errorf("the token has %d records, and %d callers have some", n, counts.Len())
 	}

@@ -20,7 +20,7 @@ func TestSignRecordsTheNamedClaims(t *testing.T) {
 	c := cipherCalls{t, newServer(t)}
 	c.post("keys/k", `{"type":"ecdsa-p256"}`)
 	records := make(chan audit.Record, 1)
-	c.s.kms.Core.Audit.Observe(func(r *audit.Record) {
+	c.s.KMS.Core.Audit.Observe(func(r *audit.Record) {
 		if r.Operation == "transit/sign" {
 			records <- *r
 		}

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/api/internal/rest"
 	sdk "github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -134,7 +135,7 @@ func TestTransitMessagesNameTheCause(t *testing.T) {
 	t.Parallel()
 	s, made := serverWithKeys(t)
 	sealed, sig := made("ciphertext", "encrypt/aes", `{"plaintext":"aGk="}`), made("signature", "sign/ed", `{"input":"aGk="}`)
-	large := strings.Repeat(" ", dataBody+1)
+	large := strings.Repeat(" ", rest.DataBody+1)
 	open := func(text string) string { return fmt.Sprintf(`{"ciphertext":%q}`, text) }
 	checkRemarks(t, s, []remark{
 		{"transit/encrypt/aes", `{"plaintext":"hello world"}`, 400, "decode plaintext as base64"},

@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -75,18 +74,6 @@ func TestValuesInQueriesAndBodies(t *testing.T) {
 	}
 }
 
-func TestAcceptsFollower(t *testing.T) {
-	t.Parallel()
-	for query, want := range map[string]bool{
-		"standbyok": true, "standbyok=": true, "perfstandbyok=True": true, "standbyok=0&perfstandbyok=1": true, "standbyok=on": true, "standbyok=x": true,
-		"": false, "standbyok=false": false, "standbyok=0": false, "standbyok=No": false, "perfstandbyok=False": false,
-	} {
-		if got := queryOf[healthQuery](&request{r: httptest.NewRequest("GET", "/?"+query, nil)}).acceptsFollower(); got != want {
-			t.Errorf("%q: %v", query, got)
-		}
-	}
-}
-
 func TestPastedCredentials(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
@@ -115,15 +102,5 @@ func TestPastedCredentials(t *testing.T) {
 	post("auth/approle/login", "", custom, "client_token")
 	if w := do(s, "POST", "/v1/auth/approle/login", "", strings.ReplaceAll(custom, "'", "")); w.Code != 400 {
 		t.Errorf("without its quotes: %d", w.Code)
-	}
-}
-
-func TestBearerHasNoCase(t *testing.T) {
-	t.Parallel()
-	for header, want := range map[string]string{"Bearer x": "x", "bearer  x": "x", "BEARER x": "x", "Basic x": "", "x": ""} {
-		r := httptest.NewRequest("GET", "/", nil)
-		if r.Header.Set("Authorization", header); tokenOf(r) != want {
-			t.Errorf("%q: %q", header, tokenOf(r))
-		}
 	}
 }

@@ -29,7 +29,7 @@ path "sys/remount" { capabilities = ["update", "sudo"] }`)
 	w.want(200, `"ciphertext":"vault:v1:`, unwrapRequest, token, "", r.inBody())
 
 	w.want(409, "carried out", "POST sys/remount", token, "60", `{"from":"auth/ci/eu","to":"auth/ci/us"}`) // it ends its own caller
-	if n := w.s.kms.Core.Replica.View().Wrapped.Len(); n != 0 {
+	if n := w.s.KMS.Core.Replica.View().Wrapped.Len(); n != 0 {
 		t.Errorf("%d responses are left", n)
 	}
 }
@@ -38,10 +38,10 @@ func TestAWrappingTokenAloneWrapsAgainOnlyOnce(t *testing.T) {
 	t.Parallel()
 	w := wrapTester{t, newServer(t)}
 	r := w.want(200, `"sgw.`, unwrapRequest, w.wrapped().Info.Token, "60", "")
-	index := writesOf(t, w.s.kms)
+	index := writesOf(t, w.s.KMS)
 	w.want(400, "needs a client token", unwrapRequest, r.Info.Token, "60", "")
 	w.want(400, "needs a client token", unwrapRequest, r.Info.Token, "60", r.inBody())
-	if writesOf(t, w.s.kms) != index {
+	if writesOf(t, w.s.KMS) != index {
 		t.Error("a refused request wrote to the log")
 	}
 	r = w.want(200, `"sgw.`, unwrapRequest, w.token(rootToken, `{"policies":["none"],"no_default_policy":true}`), "60", r.inBody())
@@ -63,7 +63,7 @@ func TestRekeyEndsBatchTokenInFlight(t *testing.T) {
 	root, share := made.RootToken.Reveal(), made.Keys[0].Reveal()
 	wantReply(t, do(s, "PUT", "/v1/sys/unseal", "", fmt.Sprintf(`{"key":%q}`, share)), 200, `"sealed":false`)
 	p := batchTester{&provider{Server: s, t: t}}
-	s.kms.Core.Audit.Observe(p.observe)
+	s.KMS.Core.Audit.Observe(p.observe)
 	token := p.create(root, batchFields(nil))
 	nonce := p.as(root, "sys/rekey/init", fields{"secret_shares": 1, "secret_threshold": 1}).ok().text("nonce")
 	p.after(audit.TypeRequest, func() {

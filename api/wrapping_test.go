@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 )
 
@@ -181,9 +182,9 @@ func TestResponseWrapping(t *testing.T) {
 		for range 32 { // each new token has a share of its own, up to twice the owner's
 			last = t.want(200, "", "POST sys/wrapping/wrap", t.token(parent, ""), "600", `{"a":"`+strings.Repeat("A", 256<<10-300)+`"}`)
 		}
-		_, _, before, _ := s.kms.Core.Replica.View().Counts()
+		_, _, before, _ := s.KMS.Core.Replica.View().Counts()
 		t.want(400, "this caller has too many", "POST auth/token/create", parent, "60", "")
-		if _, _, after, _ := s.kms.Core.Replica.View().Counts(); after != before {
+		if _, _, after, _ := s.KMS.Core.Replica.View().Counts(); after != before {
 			t.Error("the refused request created a token")
 		}
 		t.wrapped()
@@ -199,11 +200,11 @@ func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	wrapped := 0
 	for _, r := range append(allRoutes(), documentTable()...) {
-		method, _, _ := strings.Cut(r.methods, " ")
-		if r.wrappable() && (r.timeout == making || method == "DELETE" || strings.HasSuffix(r.pattern, "revoke-self") || r.pattern == "sys/step-down") {
+		method, _, _ := strings.Cut(r.Methods, " ")
+		if r.Wrappable() && (r.Timeout == rest.Making || method == "DELETE" || strings.HasSuffix(r.Path, "revoke-self") || r.Path == "sys/step-down") {
 			continue // these are slow, or remove what later requests need
 		}
-		w := from(s, loopback, method, concrete(r.pattern), "{}", wire.HeaderToken, rootToken, wire.HeaderWrapTTL, "60")
+		w := from(s, loopback, method, concrete(r.Path), "{}", wire.HeaderToken, rootToken, wire.HeaderWrapTTL, "60")
 		var got struct {
 			Data, Auth any
 			Code       string
@@ -212,11 +213,11 @@ func TestNoRouteIgnoresTheWrapHeader(t *testing.T) {
 		}
 		err := json.Unmarshal(w.Body.Bytes(), &got)
 		switch {
-		case !r.wrappable() && (w.Code != 400 || method != "HEAD" && got.Code != "wrapping_unsupported"):
-			t.Errorf("%s %s is not refused: %d %s", method, r.pattern, w.Code, w.Body)
+		case !r.Wrappable() && (w.Code != 400 || method != "HEAD" && got.Code != "wrapping_unsupported"):
+			t.Errorf("%s %s is not refused: %d %s", method, r.Path, w.Code, w.Body)
 		case w.Code == 204 || method == "HEAD":
 		case err != nil || got.Data != nil || got.Auth != nil || got.Info == nil && got.Code == "" && got.Warnings == nil:
-			t.Errorf("%s %s: %d %s", method, r.pattern, w.Code, w.Body)
+			t.Errorf("%s %s: %d %s", method, r.Path, w.Code, w.Body)
 		case got.Info != nil:
 			wrapped++
 		}

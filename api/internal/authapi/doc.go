@@ -1,0 +1,3 @@
+// Package authapi has the routes that control access: tokens, logins, applications, policies, rate
+// limits, response wrapping, and console sessions.
+package authapi

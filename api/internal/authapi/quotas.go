@@ -1,0 +1,41 @@
+package authapi
+
+import (
+	"strings"
+
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+)
+
+// QuotaRoutes returns the routes for rate limits.
+func QuotaRoutes(k *kms.Service) []*rest.Route {
+	return []*rest.Route{
+		{Methods: "GET", Path: "sys/quotas/config", Operation: "sys/quotas/read", Vault: true,
+			Summary: "Read the settings shared by all rate limits. Needs sudo.", Handler: rest.Read(k.Quota.ReadConfig)},
+		{Methods: "POST PUT", Path: "sys/quotas/config", Operation: "sys/quotas/write",
+			Vault: true, Timeout: rest.Quick,
+			Summary: "Accept the current settings and refuse any change. Needs sudo.",
+			Handler: rest.Update(k.Quota.WriteConfig)},
+		{Methods: "LIST", Path: "sys/quotas/rate-limit", Operation: "sys/quotas/list", Vault: true,
+			Summary: "List the rate limits. Needs sudo.", Handler: rest.List(k.Quota.List)},
+		{Methods: "GET", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/read", Vault: true,
+			Summary: "Describe a rate limit. Needs sudo.", Handler: rest.ReadNamed(k.Quota.Read)},
+		{Methods: "POST PUT", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/write", Vault: true,
+			Summary: "Write a rate limit. Needs sudo.", Handler: rest.Handle(writeQuota)},
+		{Methods: "DELETE", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/delete", Vault: true,
+			Summary: "Delete a rate limit. Needs sudo.", Handler: rest.Remove(k.Quota.Delete)},
+	}
+}
+
+// writeQuota writes a rate limit, and warns if its path covers no route.
+func writeQuota(rq *rest.Request, in *wire.QuotaRequest) (rest.Nothing, error) {
+	if err := rq.Server.KMS.Quota.Write(rq.Context(), rq.Call, rq.Vars["name"], *in); err != nil {
+		return rest.Nothing{}, err
+	}
+	path := strings.TrimSuffix(in.Path.Value, "/")
+	if path != "" && !rq.Serves(path) && (strings.HasSuffix(path, "*") || !rq.Serves(path+"/*")) {
+		rq.Call.WarnMinor("nothing is served at or below this path, so the rate limit does nothing; check its spelling")
+	}
+	return rest.Nothing{}, nil
+}

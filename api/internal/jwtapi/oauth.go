@@ -1,0 +1,184 @@
+package jwtapi
+
+import (
+	"net/http"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+// OAuthRoutes returns the OAuth endpoints that an issuer's metadata names. Like its documents, they
+// are not below /v1/.
+func OAuthRoutes() []*rest.Route {
+	return []*rest.Route{
+		{Methods: "POST", Path: "/issuers/{issuer}/token", Operation: "jwt/token",
+			Auth: rest.ByIssuerClient, Body: rest.FormBody,
+			Summary: "Exchange a code, a refresh token or a client's credentials for an access token (RFC 6749).",
+			Handler: handleForm[tokenForm](serveToken, rest.ResponseOf[rest.Bare[wire.TokenResponse]]())},
+		{Methods: "POST", Path: "/issuers/{issuer}/revoke", Operation: "jwt/revocation",
+			Auth: rest.ByIssuerClient, Body: rest.FormBody,
+			Summary: "Revoke a refresh token or a JWT as the client it was issued to (RFC 7009).",
+			Handler: revocation()},
+		{Methods: "POST", Path: "/issuers/{issuer}/introspect", Operation: "jwt/introspect",
+			Auth: rest.ByIssuerClient, Body: rest.FormBody, Timeout: rest.Quick,
+			Summary: "Report whether a JWT is active, and return its claims (RFC 7662).", Handler: introspection()},
+		{Methods: "GET POST", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/userinfo",
+			Auth: rest.ByAccessToken, Body: rest.FormBody, Timeout: rest.Quick,
+			Summary: "Return the identity claims of the presented access token (OpenID Connect).",
+			Handler: handleForm[userInfoForm](serveUserInfo, rest.RawResponse("application/json"))},
+		{Methods: "OPTIONS", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/preflight", Auth: rest.Public,
+			Summary: "Answer a browser's CORS preflight request.",
+			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
+		{Methods: "OPTIONS", Path: "/issuers/{issuer}/token", Operation: "jwt/preflight", Auth: rest.Public,
+			Summary: "Answer a browser's CORS preflight request.",
+			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
+		{Methods: "OPTIONS", Path: "/issuers/{issuer}/revoke", Operation: "jwt/preflight", Auth: rest.Public,
+			Summary: "Answer a browser's CORS preflight request.",
+			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
+	}
+}
+
+// The OAuth endpoints (RFC 7662 and RFC 7009) take a form and respond without Vault's envelope.
+// Their errors follow RFC 6749, section 5.2.
+
+const mediaForm = "application/x-www-form-urlencoded"
+
+// These types describe the forms in the OpenAPI document. The handlers parse a form into a map.
+type (
+	// clientForm has the credentials of an OAuth client that doesn't use HTTP Basic.
+	clientForm struct {
+		ClientID     string `json:"client_id"`     // The client's name, at an endpoint below /issuers/.
+		ClientSecret string `json:"client_secret"` // A secret ID of the client's role. A public client has none.
+	}
+	// tokenForm is a request to the token endpoint (RFC 6749).
+	tokenForm struct {
+		clientForm
+		// The kind of request.
+		GrantType    string   `json:"grant_type" api:"required" enum:"authorization_code refresh_token client_credentials"`
+		Code         string   `json:"code"`          // The authorization code, for authorization_code.
+		RedirectURI  string   `json:"redirect_uri"`  // The redirect URI that the code was issued for.
+		CodeVerifier string   `json:"code_verifier"` // The PKCE verifier of the code (RFC 7636).
+		RefreshToken string   `json:"refresh_token"` // The refresh token, for refresh_token.
+		Scope        string   `json:"scope"`         // The scopes of the access token, separated by spaces.
+		Resource     []string `json:"resource"`      // An audience of the access token (RFC 8707). It can be repeated.
+		Audience     []string `json:"audience"`      // Another name for resource.
+	}
+	// introspectionForm asks whether a token is active (RFC 7662).
+	introspectionForm struct {
+		clientForm
+		Token    string `json:"token" api:"required"` // The token to check.
+		Audience string `json:"audience"`             // An audience that the token must have.
+	}
+	// revocationForm revokes a token (RFC 7009).
+	revocationForm struct {
+		clientForm
+		Token string `json:"token" api:"required"` // The access token or refresh token to revoke.
+	}
+	// userInfoForm presents an access token in the body of a POST (RFC 6750, section 2.2).
+	userInfoForm struct {
+		AccessToken string `json:"access_token"` // The access token, if it is not in the Authorization header.
+	}
+)
+
+// handleForm returns the handler of an OAuth endpoint whose parameters Form describes.
+func handleForm[Form any](serve func(*rest.Request) error, responses ...rest.Response) rest.Handler {
+	return rest.Direct(serve, responses...).WithBody(mediaForm, reflect.TypeFor[Form]())
+}
+
+func introspection() rest.Handler {
+	return handleForm[introspectionForm](introspectJWT, rest.ResponseOf[rest.Bare[wire.Introspection]](), rest.RawResponse(mediaJWT))
+}
+
+func revocation() rest.Handler {
+	return handleForm[revocationForm](revocationJWT, rest.RawResponse(""))
+}
+
+// introspectJWT implements token introspection (RFC 7662).
+func introspectJWT(rq *rest.Request) error {
+	params, err := rq.ReadForm()
+	form := jwt.Form{Token: withoutBearer(params["token"]), Audience: params["audience"], Unwrap: acceptsOnlyJWT(rq.HTTP.Header), Err: err}
+	if rq.OAuth != nil && err == nil { // below /v1/, callers may rely on other parameters being ignored
+		form.Audience, form.Err = demandedAudience(params)
+	}
+	response, err := rq.Server.KMS.JWT.Introspect(rq.Call, rq.Vars["issuer"], form)
+	if err != nil {
+		return err
+	}
+	rq.WarnInHeader(rq.Warnings().Warned())
+	rq.W.Header()["Pragma"] = noCache
+	if form.Unwrap {
+		sendJWT(rq, response)
+		return nil
+	}
+	rq.Send(http.StatusOK, response)
+	return nil
+}
+
+// withoutBearer removes the scheme from the value of an Authorization header that was sent as a token.
+// An introspection has no other way to tell its caller than to call a valid token inactive.
+func withoutBearer(token string) string {
+	if scheme, rest, ok := strings.Cut(token, " "); ok && strings.EqualFold(scheme, "Bearer") {
+		return rest
+	}
+	return token
+}
+
+// revocationJWT implements token revocation (RFC 7009).
+func revocationJWT(rq *rest.Request) error {
+	params, err := rq.ReadForm()
+	form := jwt.Form{Err: err}
+	if err == nil {
+		form.Token, form.Err = jwtToRevoke(params["token"])
+	}
+	if err := rq.Server.KMS.JWT.RevokeByClient(rq.Context(), rq.Call, rq.Vars["issuer"], form); err != nil {
+		return err
+	}
+	rq.WarnInHeader(rq.Warnings().Warned())
+	delete(rq.W.Header(), "Content-Type")
+	rq.WriteHeader(http.StatusOK)
+	return nil
+}
+
+const mediaJWT = "application/jwt"
+
+// acceptsOnlyJWT reports whether an introspection asks for the token's JWT. A caller that accepts
+// anything else too gets JSON.
+func acceptsOnlyJWT(h http.Header) bool {
+	accept := strings.Join(h["Accept"], ",")
+	media, _, _ := strings.Cut(accept, ";")
+	return !strings.Contains(accept, ",") && strings.EqualFold(strings.TrimSpace(media), mediaJWT)
+}
+
+// sendJWT answers an introspection with a token's JWT. Without one the status is 204: a gateway would
+// pass on the body of any 200.
+func sendJWT(rq *rest.Request, token []byte) {
+	if token == nil {
+		delete(rq.W.Header(), "Content-Type")
+		rq.WriteHeader(http.StatusNoContent)
+		return
+	}
+	rq.W.Header().Set("Content-Type", mediaJWT)
+	rq.W.Header().Set("Content-Length", strconv.Itoa(len(token)))
+	rq.WriteHeader(http.StatusOK)
+	_, _ = rq.W.Write(token) // not by send, whose line break a gateway would copy into a header
+}
+
+func servePreflight(rq *rest.Request) error {
+	rq.Server.KMS.Core.Count("jwt/preflight")
+	h := rq.W.Header()
+	delete(h, "Content-Type")
+	methods := "POST"
+	if rq.OAuth.Use == rest.UseUserInfo {
+		methods = "GET, POST"
+	}
+	h.Set("Access-Control-Allow-Methods", methods)
+	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
+	h.Set("Access-Control-Max-Age", "86400")
+	h.Set("Allow", methods+", OPTIONS")
+	rq.WriteHeader(http.StatusNoContent)
+	return nil
+}

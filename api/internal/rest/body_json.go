@@ -1,0 +1,247 @@
+package rest
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/signet-kms/signet/client/readback"
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+const maxJSONDepth = 64 // maximum nesting depth of JSON
+
+var (
+	errNotObject = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not a JSON object")
+	errTooDeep   = errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is nested too deep: the limit is "+strconv.Itoa(maxJSONDepth)+" levels")
+)
+
+// byteOrderMark may precede a body.
+const byteOrderMark = "\ufeff"
+
+// Decoder options. Vault-compatible paths accept unknown and duplicate fields, because Vault
+// clients and their proxies send them. Signet's own paths refuse both. Field names are always
+// case-sensitive.
+var (
+	LenientJSON = json.JoinOptions(jsontext.AllowDuplicateNames(true))
+	knownJSON   = json.JoinOptions(LenientJSON, json.RejectUnknownMembers(true))
+	strictJSON  = json.JoinOptions(json.RejectUnknownMembers(true))
+)
+
+// decodeJSON decodes a JSON body, treating an empty body or "null" as "{}". Callers set own to true
+// on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
+// fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
+func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
+	body = TrimJSON(body)
+	if len(body) == 0 || string(body) == "null" {
+		return "", nil
+	}
+	if body[0] != '{' {
+		return "", notObject(body)
+	}
+	if TooDeep(body) {
+		return "", errTooDeep
+	}
+	if own {
+		err = unmarshal(body, into, strictJSON)
+	} else if err = unmarshal(body, into, knownJSON); errors.Is(err, json.ErrUnknownName) {
+		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
+		// Such requests are rare, so the extra work is acceptable.
+		in := reflect.ValueOf(into).Elem()
+		in.SetZero()
+		if err = unmarshal(body, into, LenientJSON); err == nil {
+			warning = unknownFields(body, in.Type()).Warning()
+		}
+	}
+	if err != nil {
+		return "", inField(badBody(err, body), err, reflect.TypeOf(into))
+	}
+	resetEmptySettings(body, into)
+	cleanCredentials(into)
+	return warning, nil
+}
+
+// unmarshal is like json.Unmarshal, but reads plain booleans and lists as the types of package
+// wire do. Few bodies need that, so it is done in a second pass.
+func unmarshal(body []byte, into any, options json.Options) error {
+	err := json.Unmarshal(body, into, options)
+	if semantic, ok := errors.AsType[*json.SemanticError](err); !ok || semantic.Err != nil {
+		return err // anything but a value of the wrong kind
+	}
+	reflect.ValueOf(into).Elem().SetZero()
+	return json.Unmarshal(body, into, options, weakJSON)
+}
+
+// weakJSON refuses "", which may come from an unset variable, and would lift a limit or a check.
+var weakJSON = json.WithUnmarshalers(json.JoinUnmarshalers(
+	json.UnmarshalFunc(func(raw []byte, to *bool) error {
+		var b wire.Bool
+		if b.UnmarshalJSON(raw) != nil || string(raw) == `""` {
+			return wire.ErrWantBool
+		}
+		*to = b.Value
+		return nil
+	}),
+	json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *[]string) error {
+		if dec.PeekKind() != '"' {
+			return errors.ErrUnsupported // selects the default
+		}
+		text, err := dec.ReadToken()
+		if err != nil {
+			return err
+		}
+		if *to = wire.ParseList(text.String()); len(*to) == 0 || wire.MayBeOneValue(text.String()) {
+			return wire.ErrWantArray
+		}
+		return nil
+	}),
+))
+
+// TrimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
+func TrimJSON(body []byte) []byte {
+	return bytes.TrimSpace(bytes.TrimPrefix(body, []byte(byteOrderMark)))
+}
+
+// notObject returns the error for a body that does not start with "{".
+func notObject(body []byte) error {
+	text, err := savedtext.Decode(body)
+	switch {
+	case err == nil && len(text) != len(body):
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is UTF-16: JSON is sent as UTF-8")
+	case err != nil || body[0] == '"' || body[0] == '[' || savedtext.DescribeJSONError(text) == "":
+		return errNotObject
+	}
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON, errNotObject.Error()+": "+savedtext.DescribeJSONError(text))
+}
+
+// badBody converts a decoding error into one that names the field and its expected type. It never
+// includes the value, which could be a misplaced secret.
+func badBody(err error, body []byte) error {
+	// Report syntax errors first, even if the decoder stopped earlier at an invalid field.
+	if mistake := savedtext.DescribeJSONError(body); mistake != "" {
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON: "+mistake)
+	}
+	var semantic *json.SemanticError
+	if errors.As(err, &semantic) {
+		where := string(semantic.JSONPointer)
+		if errors.Is(err, json.ErrUnknownName) {
+			return errs.New(http.StatusBadRequest, wire.UnknownField, "unknown field "+kms.Quote(where)+"; this path refuses fields that it does not know")
+		}
+		why := "wrong type" + wantedType(semantic.GoType)
+		for _, want := range wireErrors {
+			if errors.Is(err, want) {
+				why = want.Error()
+			}
+		}
+		return errs.New(http.StatusBadRequest, wire.BadRequest, "field "+kms.Quote(where)+": "+why)
+	}
+	if errors.Is(err, jsontext.ErrDuplicateName) {
+		return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body names a field twice: "+savedtext.DescribeDuplicateName(body))
+	}
+	return errs.New(http.StatusBadRequest, wire.InvalidJSON, "the body is not valid JSON")
+}
+
+// inField marks a rejection with the field of t at which the decoder failed. It stops at a list or a map,
+// and at an unknown name, because the client chooses those.
+func inField(rejection, decoding error, t reflect.Type) error {
+	semantic, ok := errors.AsType[*json.SemanticError](decoding)
+	if !ok || errs.Code(rejection) != string(wire.BadRequest) {
+		return rejection
+	}
+	var names []string
+	for name := range semantic.JSONPointer.Tokens() {
+		for t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		if t.Kind() != reflect.Struct {
+			break
+		}
+		if t = readback.Fields(t)[name]; t == nil {
+			break
+		}
+		names = append(names, name)
+	}
+	if names == nil {
+		return rejection
+	}
+	return errs.InField(strings.Join(names, "."), rejection)
+}
+
+// wantedType describes the JSON that decodes into t, as the end of a message. It returns "" for a type
+// that decodes itself, whose error is among wireErrors.
+func wantedType(t reflect.Type) string {
+	switch {
+	case t == nil:
+		return ""
+	case t.Kind() == reflect.Pointer:
+		return wantedType(t.Elem())
+	case t == reflect.TypeFor[time.Time]():
+		return ": want a time in RFC 3339 format"
+	case reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()), reflect.PointerTo(t).Implements(reflect.TypeFor[json.UnmarshalerFrom]()):
+		return ""
+	}
+	switch zero := reflect.Zero(t); {
+	case t.Kind() == reflect.String:
+		return ": want text, in double quotes"
+	case t.Kind() == reflect.Bool:
+		return ": want true or false"
+	case zero.CanInt(), zero.CanUint():
+		return ": want a whole number in the field's range"
+	case zero.CanFloat():
+		return ": want a number"
+	case t.Kind() == reflect.Map, t.Kind() == reflect.Struct:
+		return ": want an object"
+	case t.Kind() != reflect.Slice:
+		return ""
+	case t.Elem().Kind() == reflect.Uint8:
+		return ": want base64 text"
+	case t.Elem().Kind() == reflect.String:
+		return `: want a list of strings, such as ["a", "b"]`
+	}
+	return ": want a list"
+}
+
+var wireErrors = []error{
+	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
+	wire.ErrWantBoundClaims,
+}
+
+// TooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.
+func TooDeep(b []byte) bool {
+	depth, inString := 0, false
+	for i := 0; i < len(b); i++ {
+		switch c := b[i]; {
+		case inString:
+			if c == '\\' {
+				i++
+			} else if c == '"' {
+				inString = false
+			}
+		case c == '"':
+			// A typical body is mostly one long base64 string, so jump straight to the closing
+			// quote if the string has no escapes.
+			if end := bytes.IndexByte(b[i+1:], '"'); end >= 0 && bytes.IndexByte(b[i+1:i+1+end], '\\') < 0 {
+				i += end + 1
+			} else {
+				inString = true
+			}
+		case c == '{' || c == '[':
+			if depth++; depth > maxJSONDepth {
+				return true
+			}
+		case c == '}' || c == ']':
+			depth--
+		}
+	}
+	return false
+}

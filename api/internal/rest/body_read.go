@@ -1,0 +1,229 @@
+package rest
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Limits on request bodies. Sizes are in bytes.
+const (
+	ControlBody = 1 << 20  // maximum body size on administrative routes, and on those that need no token
+	DataBody    = 32 << 20 // maximum body size on routes that process data, such as encrypt and sign
+
+	bodyBudget        = 544 << 20 // total memory for authenticated bodies; one client address may use about half
+	smallBodyBudget   = 32 << 20  // the part of bodyBudget that is reserved for small bodies
+	publicBudget      = 32 << 20  // total memory for unauthenticated bodies, separate from bodyBudget
+	smallPublicBudget = 8 << 20
+)
+
+// The first two sizes of a request body's buffer, in bytes. The buffer grows only as data arrives,
+// so a client that declares a large Content-Length but sends nothing holds almost no memory.
+const (
+	tiny  = 4 << 10
+	block = 32 << 10 // also the most that one body may reserve from budget.small
+)
+
+// Pools of reusable buffers for request bodies, one for each of the two sizes above. Larger buffers
+// are not reused.
+var (
+	tinyBuffers = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, tiny)} }}
+	buffers     = sync.Pool{New: func() any { return &body{buf: make([]byte, 0, block)} }}
+)
+
+// Time limits for reading headers and bodies, measured from the start of the request. For the first
+// request on a connection, the time runs from when the client connected, even if it sends the
+// request later.
+const (
+	headerTime    = 10 * time.Second
+	smallBody     = 1 << 20 // a body of more bytes than this is given largeBodyTime to arrive
+	smallBodyTime = 10 * time.Second
+	largeBodyTime = 60 * time.Second
+)
+
+// body is a fully buffered request body.
+type body struct {
+	buf      []byte
+	reserved int64
+	from     *pool // memory pool that the reserved bytes are charged to
+	by       holders
+	counted  bool // rate limits have counted its items, so a retry of the request must not
+}
+
+// readBody reads the body within the route's limit. The caller must call drop on the result.
+func (rq *Request) readBody(from *budget) (*body, error) {
+	r, limit := rq.HTTP, max(rq.Route.Body, 0)
+	if r.ContentLength > limit {
+		return nil, rq.Route.tooLarge()
+	}
+	if r.ContentLength > smallBody {
+		rq.extendDeadlines()
+	}
+	b := tinyBuffers.Get().(*body)
+	b.buf, b.reserved, b.from, b.by = b.buf[:0], 0, nil, rq.holders()
+	for {
+		if int64(len(b.buf)) == b.reserved {
+			if !b.reserve(b.step(r.ContentLength), from, r.ContentLength <= block) {
+				b.drop()
+				return nil, errOverloaded
+			}
+			if b.reserved > smallBody {
+				rq.extendDeadlines() // a body without a Content-Length has turned out to be large
+			}
+			b = b.grow()
+		}
+		n, err := r.Body.Read(b.buf[len(b.buf):b.reserved])
+		b.buf = b.buf[:len(b.buf)+n]
+		switch {
+		case int64(len(b.buf)) > limit:
+			err = rq.Route.tooLarge()
+		case err == io.EOF:
+			rq.bodyRead = true
+			if rq.Route.Timeout > Quick || len(b.buf) > tiny {
+				rq.ClearReadDeadline()
+			}
+			return b, nil
+		case err != nil:
+			err = ErrBodyBroken
+		default:
+			continue
+		}
+		b.drop()
+		return nil, err
+	}
+}
+
+// step returns how many more bytes to reserve. length is the Content-Length, or -1 if unknown.
+func (b *body) step(length int64) int64 {
+	switch rest := length + 1 - b.reserved; {
+	case b.reserved == 0:
+		return tiny
+	case b.reserved == tiny:
+		return block - tiny
+	case b.reserved >= length/4 && rest > b.reserved/2:
+		// A quarter of the body has arrived, so trust the declared length and reserve the rest.
+		// Growing in steps would copy the body three more times, and the copies would live until
+		// the next garbage collection.
+		return rest
+	}
+	return max(block, b.reserved/2)
+}
+
+// reserve reserves more bytes of memory for the body and reports whether it succeeded. The last
+// argument allows the use of the budget's pool for small bodies. The whole reservation moves to the
+// large pool when the body outgrows 32 KiB or the small pool is full.
+func (b *body) reserve(step int64, of *budget, small bool) bool {
+	before := int64(0) // bytes already reserved in the small pool, which must move to the large one
+	if b.from != &of.large {
+		if small && b.reserved+step <= block && of.small.acquire(step, b.by) {
+			b.from, b.reserved = &of.small, b.reserved+step
+			return true
+		}
+		before = b.reserved
+	}
+	if !of.large.acquire(before+step, b.by) {
+		return false
+	}
+	if before != 0 {
+		of.small.release(before, b.by)
+	}
+	b.from, b.reserved = &of.large, b.reserved+step
+	return true
+}
+
+// grow enlarges the buffer to the reserved size. As with append, the caller must use the returned
+// body from then on.
+func (b *body) grow() *body {
+	switch {
+	case int64(cap(b.buf)) >= b.reserved:
+		return b
+	case b.reserved > block:
+		old := b.buf
+		b.buf = slices.Grow(old, int(b.reserved)-len(old))
+		clear(old)
+		return b
+	}
+	larger := buffers.Get().(*body)
+	larger.buf, larger.reserved, larger.from, larger.by = append(larger.buf[:0], b.buf...), b.reserved, b.from, b.by
+	b.reserved = 0
+	b.drop()
+	return larger
+}
+
+// drop releases the body's reservation. The buffer is zeroed, because it may contain plaintext, keys or
+// unseal shares.
+func (b *body) drop() {
+	clear(b.buf)
+	if b.reserved != 0 {
+		b.from.release(b.reserved, b.by)
+		b.reserved = 0
+	}
+	switch size := cap(b.buf); {
+	case size < block:
+		tinyBuffers.Put(b)
+	case size <= 2*block:
+		buffers.Put(b)
+	}
+}
+
+// ClearReadDeadline removes the connection's read deadline before a long operation. net/http keeps
+// reading in the background, and would treat a read timeout as a client disconnect.
+func (rq *Request) ClearReadDeadline() {
+	_ = http.NewResponseController(rq.W).SetReadDeadline(time.Time{})
+}
+
+// extendDeadlines gives a large body more time, once per request. It also moves the write deadline,
+// which net/http measures from the end of the headers.
+func (rq *Request) extendDeadlines() {
+	if !rq.extended {
+		rq.extended = true
+		control, until := http.NewResponseController(rq.W), time.Now().Add(largeBodyTime)
+		_ = control.SetReadDeadline(until)
+		_ = control.SetWriteDeadline(until.Add(WriteTimeout))
+	}
+}
+
+// body reads the request body. If the server is retrying the request, it returns the body that the
+// first attempt read.
+func (rq *Request) body(from *budget) (*body, error) {
+	if rq.held != nil {
+		return rq.held, nil
+	}
+	b, err := rq.readBody(from)
+	if err != nil {
+		return nil, err
+	}
+	b.counted = false // bodies are pooled
+	if rq.Route.Timeout != Quick || rq.Server.KMS.Core.Replica.MayBeStale() && !rq.consistency.Latest {
+		rq.held = b
+	}
+	if rq.Call != nil { // authenticate again: the caller's token may have become invalid while the body was arriving
+		if err := rq.Server.KMS.Core.Reauthenticate(rq.Call); err != nil {
+			rq.releaseBody(b)
+			return nil, err
+		}
+	}
+	return b, nil
+}
+
+// releaseBody frees a decoded body, unless it is retained for a retry.
+func (rq *Request) releaseBody(b *body) {
+	if b != rq.held {
+		b.drop()
+	}
+}
+
+// tooLarge returns the error for a body over the route's limit, with the way out if transit has one.
+func (r *Route) tooLarge() error {
+	switch err := bodyTooLarge(r.Body); r.Operation {
+	case "transit/encrypt":
+		return fmt.Errorf("%w; encrypt larger data yourself, with a data key from datakey/plaintext/NAME", err)
+	case "transit/sign", "transit/verify":
+		return fmt.Errorf("%w; send the hash of a larger input, with prehashed=true", err)
+	default:
+		return err
+	}
+}

@@ -1,0 +1,110 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+// Connection is what the listener knows of a connection. Its exported fields must not change once a request has been read.
+type Connection struct {
+	// HealthOnly marks a connection that exceeds the connection limit. It serves one request, which must
+	// be for sys/health or sys/seal-status.
+	HealthOnly bool
+	// Proxied marks a connection that began with a PROXY header, or whose peer is listed as sending one.
+	Proxied bool
+
+	pinnedAt atomic.Pointer[time.Time] // when the connection last carried a node-specific request, or nil
+}
+
+type connectionKey struct{}
+
+// WithConnection returns the context for the requests of c.
+func WithConnection(ctx context.Context, c *Connection) context.Context {
+	return context.WithValue(ctx, connectionKey{}, c)
+}
+
+func connectionOf(r *http.Request) *Connection {
+	if c, ok := r.Context().Value(connectionKey{}).(*Connection); ok {
+		return c
+	}
+	return &Connection{}
+}
+
+var errTooManyConnections = errs.New(http.StatusServiceUnavailable, wire.Overloaded, "too many connections are open, here or from this address: close some, try again shortly, or raise the listener's max_connections or max_connections_per_source")
+
+// checkHealthOnly enforces Connection.HealthOnly.
+func (rq *Request) checkHealthOnly() error {
+	if !connectionOf(rq.HTTP).HealthOnly {
+		return nil
+	}
+	rq.W.Header().Set("Connection", "close")
+	if rq.Origin.Path == "sys/health" || rq.Origin.Path == "sys/seal-status" {
+		return nil
+	}
+	return errTooManyConnections
+}
+
+// nodeSpecific reports whether the route acts on the node that receives the request. The retry or the next step of such
+// a request must reach the same node: for example, shares that are spread over two nodes unseal neither.
+func (r *Route) nodeSpecific() bool {
+	switch r.Operation {
+	case "sys/init", "sys/unseal", "sys/verify-share", "sys/seal", "sys/migrate-seal", "sys/audit-rotate",
+		"sys/storage/raft/join", "sys/rekey/result":
+		return true
+	}
+	return r.Auth == ByShares
+}
+
+// pinConnection makes releaseClient leave the connection open after a node-specific request.
+func (rq *Request) pinConnection() {
+	if rq.Route.nodeSpecific() {
+		now := time.Now()
+		connectionOf(rq.HTTP).pinnedAt.Store(&now)
+	}
+}
+
+// releaseClient closes the connection after an error response which shows that this node has stopped serving. A TCP load
+// balancer moves only new connections, so a busy client would otherwise stay here for as long as the fault lasts.
+// Over HTTP/2 the header becomes a GOAWAY, which lets the connection's other requests finish.
+//
+// A pinned connection stays open for as long as it would have without the failed request.
+func (rq *Request) releaseClient(status int, code wire.Code) {
+	switch code {
+	case wire.Sealed, wire.NotInitialized, wire.NoLease, wire.NoLeader, wire.AuditUnavailable:
+		pinnedAt := connectionOf(rq.HTTP).pinnedAt.Load()
+		if status == http.StatusServiceUnavailable && (pinnedAt == nil || time.Since(*pinnedAt) > idleTimeout) {
+			rq.W.Header().Set("Connection", "close")
+		}
+	}
+}
+
+// HalfCloseWindow is the period at the start of a request in which an EOF is treated as a TCP
+// half-close rather than a disconnect. It is shorter than typical client timeouts.
+const HalfCloseWindow = 250 * time.Millisecond
+
+// IgnoringHalfClose returns a context that is canceled when the client disconnects. Over HTTP/1, it
+// ignores an early disconnect, meaning one within the given window.
+//
+// Some clients, such as nc -N, close their write side right after the request and then wait for the
+// response. net/http reports that as a disconnect, and only its timing sets it apart from a real
+// one.
+func IgnoringHalfClose(r *http.Request, window time.Duration) (context.Context, context.CancelFunc) {
+	if r.ProtoMajor != 1 {
+		return context.WithCancel(r.Context())
+	}
+	began := time.Now()
+	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+	if r.Context().Err() == nil {
+		context.AfterFunc(r.Context(), func() { // AfterFunc's stop function is not needed, because r's context ends when the handler returns
+			if time.Since(began) >= window {
+				cancel()
+			}
+		})
+	}
+	return ctx, cancel
+}

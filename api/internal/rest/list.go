@@ -1,0 +1,52 @@
+package rest
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+// PageQuery selects one page of a list.
+type PageQuery struct {
+	After Param `json:"after"`                // Return only the names that follow this one in string order.
+	Limit Param `json:"limit" type:"integer"` // The maximum number of names. With detail, it is 1 to 1000, and 1000 by default.
+}
+
+// DetailQuery is the query of a list that can also describe its objects.
+type DetailQuery struct {
+	PageQuery
+	Detail Param `json:"detail" type:"boolean"` // Also describe the objects that the caller may read, one page at a time.
+}
+
+// DeletedQuery is the query of a list whose objects can be recovered after their deletion.
+type DeletedQuery struct {
+	DetailQuery
+	Deleted Param `json:"deleted" type:"boolean"` // List the deleted objects that await destruction instead.
+}
+
+// ListDetailed is like [List], but with ?detail=true it describes each object as a Data.
+func ListDetailed[Data any](names func(*kms.Call) ([]string, error), details kms.Listing) Handler {
+	return HandleQuery(func(rq *Request, q *DetailQuery, _ *Nothing) (any, error) {
+		return NamesOrDetails(rq, q, names, details)
+	}).Returning(ResponseOf[wire.Keys](), ResponseOf[wire.DetailedList[Data]]())
+}
+
+// NamesOrDetails lists names or, with ?detail=true, one page of names and their descriptions.
+func NamesOrDetails(rq *Request, q *DetailQuery, names func(*kms.Call) ([]string, error), details kms.Listing) (any, error) {
+	detail, err := q.Detail.Explicit()
+	if err != nil {
+		return nil, err
+	}
+	if !detail {
+		all, err := names(rq.Call)
+		return &wire.Keys{Keys: all}, err
+	}
+	limit, err := strconv.Atoi(cmp.Or(q.Limit.Text(), strconv.Itoa(wire.MaxDetailPage)))
+	if err != nil || rq.query().isMalformed() || limit < 1 || limit > wire.MaxDetailPage {
+		return nil, errs.Errorf(errs.BadRequest, "with ?detail=true, limit must be 1 to %d, and the query must be escaped as %%XX", wire.MaxDetailPage)
+	}
+	return rq.Server.KMS.Core.ListDetails(rq.Call, details, q.After.Text(), limit)
+}

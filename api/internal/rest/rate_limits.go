@@ -1,0 +1,63 @@
+package rest
+
+import (
+	"reflect"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+)
+
+var errCoalesced = errs.Errorf(errs.BadRequest, "a rate limit or the token's num_uses counts these calls, so they cannot share a batch; nothing was counted: send each by itself")
+
+// limitSource applies the rate limits for the source address. It runs before authentication, so
+// that a request over the limit costs only a map lookup.
+func (s *Server) limitSource(rq *Request) error {
+	o := rq.Origin
+	if o.Path == "/metrics" {
+		o.Path = "sys/metrics"
+	}
+	if o.Path == "sys/metrics" && s.Config.PublicMetrics {
+		return nil
+	}
+	if rq.HTTP.Header.Get(wire.HeaderCoalesce) == wire.CoalesceBatch && s.KMS.Quota.CoversSource(o) {
+		return errCoalesced
+	}
+	return s.KMS.Quota.LimitSource(o)
+}
+
+// authenticateCoalescing is authenticateToken that also answers wire.HeaderCoalesce.
+func (rq *Request) authenticateCoalescing() error {
+	asked := rq.HTTP.Header.Get(wire.HeaderCoalesce)
+	if asked == wire.CoalesceBatch {
+		rq.Call.RateChecked = true // either no limit covers the batch, or it is refused without being counted
+	}
+	if err := rq.authenticateToken(); err != nil || asked == "" {
+		return err
+	}
+	switch counted := rq.Call.Token.Uses != 0 || rq.Call.UseConsumed || rq.Server.KMS.Quota.Covers(rq.Call); {
+	case !counted:
+		rq.W.Header().Set(wire.HeaderCoalesce, wire.CoalesceAllowed)
+	case asked == wire.CoalesceBatch:
+		rq.Call.Uncounted = true
+		return errCoalesced
+	}
+	return nil
+}
+
+// limitItems applies the rate limits that count the items of a batch. in points to the request decoded
+// from b.
+func (rq *Request) limitItems(b *body, in any) error {
+	if b.counted || rq.anonymous() {
+		return nil
+	}
+	b.counted = true
+	return rq.Server.KMS.Quota.LimitItems(rq.Call, func() int {
+		// Reflection covers every route that takes a batch, and runs only if such a limit exists.
+		if request := reflect.ValueOf(in).Elem(); request.Kind() == reflect.Struct {
+			if batch := request.FieldByName("BatchInput"); batch.Kind() == reflect.Slice {
+				return batch.Len()
+			}
+		}
+		return 0
+	})
+}

@@ -1,0 +1,87 @@
+package rest
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/jwt"
+)
+
+// Request holds the state of one HTTP request.
+type Request struct {
+	Server        *Server
+	W             http.ResponseWriter
+	HTTP          *http.Request
+	Route         *Route
+	Vars          map[string]string // values of the route's path variables, by name
+	Origin        kms.Origin
+	Call          *kms.Call     // the request's state in package kms; nil on public routes
+	Token         string        // the caller's token, kept for the responses of lookup-self and renew-self
+	Status        int           // HTTP status on success; 0 means 200
+	Outcome       wire.Code     // error code under which the request is counted in metrics; empty on success
+	GatewaySuffix bool          // a gateway had appended an end user's path to the URL; see cutGatewayPath
+	Proof         *jwt.Proof    // see accessToken
+	OAuth         *OAuthRequest // nil unless the path is one of issuerRoutes
+	consistency   kms.BeginOptions
+	held          *body                // the request body, if it is kept so that the operation can be retried
+	index, length [1]string            // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
+	early         errs.Warnings        // the warnings of a request that has no call yet; see request.warnings
+	recorded      atomic.Bool          // see kms.Origin.Recorded
+	cancels       []context.CancelFunc // one for each call of Context
+	parameters    query                // nil until request.query is called
+	reservation                        // resources reserved for this request until the response is sent
+
+	MustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result
+	result   any  // the value that reply encodes, if mustWrap is set
+
+	queryReported bool // the client has been told of parameters without effect, or need not be
+
+	extended   bool // extendDeadlines was called
+	bodyRead   bool // the body was read to the end
+	needsDrain bool // discard the rest of the body after responding
+}
+
+// Context returns a context that has the route's timeout from now on. It ends with the request.
+func (rq *Request) Context() context.Context {
+	ctx, cancel := context.WithTimeout(rq.HTTP.Context(), rq.Route.Timeout)
+	rq.cancels = append(rq.cancels, cancel)
+	return ctx
+}
+
+// refuse audits and rejects a request that did not reach a route.
+func (rq *Request) refuse(err error) {
+	if rq.Origin.Path == "" {
+		rq.Origin.Path = "(not canonical)"
+	}
+	rq.Server.KMS.Core.Reject(rq.Origin, nil, err)
+	rq.fail(err)
+	rq.Server.metrics.requests.WithLabelValues(unrouted, string(rq.Outcome)).Inc()
+}
+
+// Abort cuts off a response in progress, so that the client sees it is incomplete. It does not
+// return.
+func (rq *Request) Abort() {
+	rq.Outcome = outcomeAborted
+	panic(http.ErrAbortHandler)
+}
+
+// newRequestID returns a random UUID (RFC 9562, version 4).
+func newRequestID() string {
+	var b [16]byte
+	_, _ = rand.Read(b[:]) // never fails: crypto/rand crashes the process instead
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	var out [36]byte
+	hex.Encode(out[0:8], b[0:4])
+	hex.Encode(out[9:13], b[4:6])
+	hex.Encode(out[14:18], b[6:8])
+	hex.Encode(out[19:23], b[8:10])
+	hex.Encode(out[24:36], b[10:16])
+	out[8], out[13], out[18], out[23] = '-', '-', '-', '-'
+	return string(out[:])
+}

@@ -1,0 +1,19 @@
+package rest
+
+import (
+	"strings"
+	"testing"
+)
+
+// The search for unknown fields must stop early if a body is full of them.
+func TestUnknownFieldSearchIsBounded(t *testing.T) {
+	t.Parallel()
+	body := "{" + strings.Repeat(`"a":1,"b":2,`, 50_000) + `"c":3}`
+	var in struct {
+		A int `json:"a"`
+	}
+	warning, err := decodeJSON([]byte(body), &in, false)
+	if err != nil || in.A != 1 || !strings.HasSuffix(warning, "[b]") {
+		t.Fatal(warning, err, in)
+	}
+}

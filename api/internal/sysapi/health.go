@@ -1,0 +1,107 @@
+package sysapi
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// MonitoringRoutes returns the routes for health checks and metrics.
+func MonitoringRoutes() []*rest.Route {
+	return []*rest.Route{
+		{Methods: "GET", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
+			Summary: "Report this node's health, in both the body and the HTTP status.", Handler: rest.HandleQuery(health)},
+		{Methods: "HEAD", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
+			Summary: "Report this node's health in the HTTP status only.", Handler: rest.HandleQuery(health)},
+		{Methods: "GET", Path: "sys/metrics", Operation: "sys/metrics", Auth: rest.Public, Vault: true,
+			Summary: "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are " +
+				"configured as public.",
+			Handler: rest.MetricsHandler()},
+		{Methods: "GET", Path: "/metrics", Operation: "sys/metrics", Auth: rest.Public,
+			Summary: "The same as `sys/metrics`, at the path that Prometheus scrapes by default.",
+			Handler: rest.MetricsHandler()},
+	}
+}
+
+// healthQuery lets a load balancer choose the HTTP status of each state. A status must be from 200 to 599.
+type healthQuery struct {
+	StandbyOK     rest.Param `json:"standbyok" type:"boolean"`     // Respond with the leader's status at a serving follower too.
+	PerfStandbyOK rest.Param `json:"perfstandbyok" type:"boolean"` // The same as standbyok.
+
+	Active      rest.Param `json:"activecode" type:"integer" default:"200"`      // The status of the leader.
+	Standby     rest.Param `json:"standbycode" type:"integer" default:"429"`     // The status of a serving follower.
+	Sealed      rest.Param `json:"sealedcode" type:"integer" default:"503"`      // The status of a sealed node.
+	Uninit      rest.Param `json:"uninitcode" type:"integer" default:"501"`      // The status of a node that is not initialized.
+	Removed     rest.Param `json:"removedcode" type:"integer" default:"503"`     // The status of a node that was removed from its cluster.
+	HAUnhealthy rest.Param `json:"haunhealthycode" type:"integer" default:"503"` // The status of a node without a leader or a lease.
+
+	DRSecondary rest.Param `json:"drsecondarycode" type:"integer" api:"compat"`        // No effect: no node is a DR secondary.
+	PerfStandby rest.Param `json:"performancestandbycode" type:"integer" api:"compat"` // No effect: no node is a performance standby.
+}
+
+// health reports the node's state in the HTTP status: 200 for the leader, 429 for a serving
+// follower, 501 if uninitialized, and 503 if sealed, not serving or stopping. Vault's query
+// parameters replace the status of each state that Vault has.
+func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.Health], error) {
+	rq.Server.KMS.Core.Count("sys/health")
+	followerOK, asked := q.acceptsFollower(), askedStatuses(rq, q)
+	h := rq.Server.KMS.Sys.Health()
+	switch reason := wire.Code(h.Reason); {
+	case !h.Initialized:
+		rq.Status = cmp.Or(asked["uninitcode"], http.StatusNotImplemented)
+	case h.Removed && asked["removedcode"] != 0:
+		// Vault's clients take an unsealed node that is no standby for the active one.
+		rq.Status, h.Standby = asked["removedcode"], true
+	case h.Sealed:
+		rq.Status = cmp.Or(asked["sealedcode"], http.StatusServiceUnavailable)
+	case !h.Serving && !h.Removed && (reason == wire.NoLeader || reason == wire.NoLease) && asked["haunhealthycode"] != 0:
+		rq.Status, h.Standby = asked["haunhealthycode"], true
+	case !h.Serving:
+		rq.Status = http.StatusServiceUnavailable
+	case rq.Server.Draining():
+		rq.Status, h.Reason, h.Why = http.StatusServiceUnavailable, string(reasonStopping), whyStopping
+	case h.Standby && !followerOK:
+		rq.Status = cmp.Or(asked["standbycode"], http.StatusTooManyRequests)
+	default:
+		rq.Status = cmp.Or(asked["activecode"], http.StatusOK)
+	}
+	if !h.Serving || h.Reason == string(reasonStopping) { // the metrics count only these cases as failures
+		rq.Outcome = wire.Code(h.Reason)
+	}
+	out := &wire.Health{
+		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
+		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
+		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
+	}
+	out.SealTokenTTL, out.SealWarning = rq.Server.KMS.Sealing.SealTokens()
+	return rest.Bare[*wire.Health]{Value: out}, nil
+}
+
+// askedStatuses returns the valid status parameters by name.
+func askedStatuses(rq *rest.Request, q *healthQuery) map[string]int {
+	asked := map[string]int{}
+	for _, p := range []rest.Param{q.Active, q.DRSecondary, q.HAUnhealthy, q.PerfStandby, q.Removed, q.Sealed, q.Standby, q.Uninit} {
+		if n, err := strconv.Atoi(strings.TrimSpace(p.Text())); err == nil && n >= 200 && n <= 599 {
+			asked[p.Name()] = n
+		} else if p.Given() {
+			rq.Warnings().Warn(p.Name() + " was ignored: it must be a status from 200 to 599")
+		}
+	}
+	return asked
+}
+
+// acceptsFollower reads ?standbyok and ?perfstandbyok. It refuses no value, because that would take every
+// node out of its balancer.
+func (q *healthQuery) acceptsFollower() bool {
+	standby := q.StandbyOK.SwitchedOn()
+	return q.PerfStandbyOK.SwitchedOn() || standby
+}
+
+// reasonStopping is the reason that sys/health reports after Drain.
+const reasonStopping wire.Code = "stopping"
+
+const whyStopping = "this node is stopping: it is finishing requests in progress"

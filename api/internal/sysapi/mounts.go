@@ -1,0 +1,68 @@
+package sysapi
+
+import (
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+)
+
+// MountRoutes returns the routes that manage engines and auth methods.
+func MountRoutes(k *kms.Service) []*rest.Route {
+	return []*rest.Route{
+		{Methods: "GET", Path: "sys/mounts", Operation: "sys/mounts", Vault: true,
+			Summary: "List the mounted engines.", Handler: rest.Handle(listMounts)},
+		{Methods: "GET", Path: "sys/mounts/{name}", Operation: "sys/mounts", Vault: true,
+			Summary: "Describe a mounted engine. Its name may contain slashes.", Handler: rest.ReadNamed(k.Mounts.Read)},
+		{Methods: "POST PUT", Path: "sys/mounts/{name}", Operation: "sys/mounts/write", Vault: true,
+			Summary: "Enable a transit engine.", Handler: rest.UpdateNamed(k.Mounts.Enable)},
+		{Methods: "DELETE", Path: "sys/mounts/{name}", Operation: "sys/mounts/delete",
+			Vault: true, Body: rest.ControlBody,
+			Summary: "Disable a transit engine. Its keys are destroyed after the grace period.",
+			Handler: rest.HandleQuery(disableMount)},
+		{Methods: "GET", Path: "sys/mounts/{name}/tune", Operation: "sys/mounts", Vault: true,
+			Summary: "Read the settings of an engine, or of an auth method named auth/PATH.",
+			Handler: rest.ReadNamed(k.Mounts.ReadTune)},
+		{Methods: "POST PUT", Path: "sys/mounts/{name}/tune", Operation: "sys/mounts/write", Vault: true,
+			Summary: "Change the settings of an engine, or of an auth method named auth/PATH.",
+			Handler: rest.UpdateNamed(k.Mounts.Tune)},
+		{Methods: "POST PUT", Path: "sys/remount", Operation: "sys/mounts/move", Vault: true,
+			Summary: "Move an engine or an auth method to another path. Needs sudo.", Handler: rest.Write(k.Mounts.Move)},
+		{Methods: "GET", Path: "sys/remount/status/{name}", Operation: "sys/mounts", Vault: true,
+			Summary: "Describe the latest move of a mount, which is always complete.",
+			Handler: rest.ReadNamed(k.Mounts.MoveStatus)},
+		{Methods: "GET", Path: "sys/deleted-mounts", Operation: "sys/mounts",
+			Summary: "List the disabled engines whose keys are not destroyed yet.", Handler: rest.Read(k.Mounts.Deleted)},
+		{Methods: "POST PUT", Path: "sys/deleted-mounts/{name}/undelete", Operation: "sys/mounts/undelete",
+			Summary: "Recover a disabled engine, by its accessor. Needs sudo.",
+			Handler: rest.UpdateNamed(k.Mounts.Undelete)},
+		{Methods: "DELETE", Path: "sys/deleted-mounts/{name}", Operation: "sys/mounts/destroy",
+			Summary: "Destroy the keys of a disabled engine now. Needs sudo.", Handler: rest.Remove(k.Mounts.Destroy)},
+		{Methods: "GET", Path: "sys/auth", Operation: "sys/mounts", Vault: true,
+			Summary: "List the auth methods.", Handler: rest.Handle(listMounts)},
+		{Methods: "GET", Path: "sys/auth/{name}", Operation: "sys/mounts", Vault: true,
+			Summary: "Describe an auth method. Its name may contain slashes.", Handler: rest.ReadNamed(k.Mounts.Read)},
+		{Methods: "POST PUT", Path: "sys/auth/{name}", Operation: "sys/mounts/write", Vault: true,
+			Summary: "Enable an auth method, which then serves the routes of auth/TYPE at auth/NAME. Needs sudo.",
+			Handler: rest.UpdateNamed(k.Mounts.Enable)},
+		{Methods: "DELETE", Path: "sys/auth/{name}", Operation: "sys/mounts/delete",
+			Vault: true, Body: rest.ControlBody,
+			Summary: "Disable an auth method, delete its roles and revoke its tokens. Needs sudo.",
+			Handler: rest.HandleQuery(disableMount)},
+		{Methods: "GET", Path: "sys/auth/{name}/tune", Operation: "sys/mounts", Vault: true,
+			Summary: "Read an auth method's settings.", Handler: rest.ReadNamed(k.Mounts.ReadTune)},
+		{Methods: "POST PUT", Path: "sys/auth/{name}/tune", Operation: "sys/mounts/write", Vault: true,
+			Summary: "Change an auth method's settings. Needs sudo.", Handler: rest.UpdateNamed(k.Mounts.Tune)},
+	}
+}
+
+func listMounts(rq *rest.Request, _ *rest.Nothing) (wire.Mounts, error) {
+	return rq.Server.KMS.Mounts.List(rq.Call, rq.MountRef().Kind)
+}
+
+func disableMount(rq *rest.Request, q *rest.GraceQuery, _ *rest.Nothing) (rest.Nothing, error) {
+	grace, err := q.Period()
+	if err != nil {
+		return rest.Nothing{}, err
+	}
+	return rest.Nothing{}, rq.Server.KMS.Mounts.Disable(rq.Context(), rq.Call, rq.MountRef(), grace)
+}
