@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
+	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/wire"
 )
@@ -177,8 +178,8 @@ func TestTheDefaultPolicy(t *testing.T) {
 		t.Errorf("capabilities: %s", r)
 	}
 	refused := 0
-	for _, route := range apitest.Routes(t) {
-		if route.Auth == "public" || strings.HasSuffix(route.Pattern, "-self") || route.Pattern == "sys/policies/check" || route.Pattern == "sys/wrapping/wrap" {
+	for _, route := range fixture.Routes() {
+		if route.Auth == rest.Public || strings.HasSuffix(route.Pattern, "-self") || route.Pattern == "sys/policies/check" || route.Pattern == "sys/wrapping/wrap" {
 			continue
 		}
 		if strings.HasPrefix(route.Pattern, "sys/console/session") { // a session needs no policy, and adds no right
@@ -188,7 +189,7 @@ func TestTheDefaultPolicy(t *testing.T) {
 			apitest.WantError(t, fixture.PostForm(n, route.Fill(), token, nil), 401, "invalid_credentials")
 			continue
 		}
-		if route.Auth == "tokenHolder" { // and here only an end user's access token
+		if route.Auth == rest.ByAccessToken { // and here only an end user's access token
 			continue
 		}
 		for _, method := range route.Methods {

@@ -23,7 +23,7 @@ func TestEveryWriteSentTwiceHasOneEffect(t *testing.T) {
 		return len(fixture.Records(t, n, func(r audit.Parsed) bool { return r.Type == audit.TypeIntent }))
 	}
 	number := 0
-	for _, route := range fixture.WriteRoutes(t) {
+	for _, route := range fixture.WriteRoutes() {
 		for _, method := range route.Methods {
 			number++
 			what, key := method+" "+route.Pattern, fmt.Sprintf("key %d", number)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
+	"github.com/signet-kms/signet/api/internal/rest"
 )
 
 // No issuer endpoint returns a private key or shared secret. The test calls every issuer route with
@@ -38,7 +39,7 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 			t.Errorf("%s %s answers %s", method, path, what)
 		}
 	}
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		if !strings.Contains(route.Pattern, "{issuer}") || route.Pattern == "jwt/foreign/{issuer}" { // a foreign issuer has no key here
 			continue
 		}
@@ -52,10 +53,10 @@ func TestNoIssuerEndpointAnswersAPrivateKey(t *testing.T) {
 				if _, form := body.(string); form {
 					headers = []string{"Content-Type", fixture.FormType}
 				}
-				if route.Auth == "gateway" { // the end user's token goes in Authorization
+				if route.Auth == rest.ByGateway { // the end user's token goes in Authorization
 					headers = []string{"Authorization", "Bearer " + tokens[name]}
 				}
-				if route.Auth == "tokenHolder" {
+				if route.Auth == rest.ByAccessToken {
 					n.Must("jwt/issuers/"+name+"/profiles/openid", object{"audience": []string{"api"}, "scopes": []string{"openid"}})
 					body, headers = nil, []string{"Authorization", "Bearer " + n.Must("jwt/sign/"+name+"/openid", object{"sub": "user:1", "scope": "openid"}).Text("data", "token")}
 				}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/fixture"
+	"github.com/signet-kms/signet/api/internal/rest"
 )
 
 // No endpoint returns a private key in any encoding. The test calls every route with every method,
@@ -46,7 +47,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 	answered := map[string]bool{} // route → whether it succeeded at least once
 	imports := 0
 	share := n.Shares()[0] // replaced by every rekey
-	call := func(route apitest.Route, method, path string, key string) {
+	call := func(route fixture.Route, method, path string, key string) {
 		token := n.Root()
 		if strings.HasSuffix(path, "self") || strings.HasPrefix(path, "auth/token/") {
 			// Use a throwaway token, since the call may revoke it.
@@ -109,7 +110,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			body = object{"token": fixture.WrappingToken(t, n)}
 		}
 		var r apitest.Reply
-		if route.Auth == "shares" {
+		if route.Auth == rest.ByShares {
 			r, share = callWithinCeremony(t, n, method, path, share)
 		} else {
 			r = n.Do(method, path, token, body, headers...)
@@ -125,7 +126,7 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			apitest.WantError(t, r, 400, "export_refused")
 		}
 	}
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		if route.Pattern == "sys/seal" {
 			continue // this route would seal the node; TestSealDropsTheKeys covers it
 		}

@@ -241,7 +241,7 @@ func (w *watcher) everydayWork() {
 	ok(w.do("POST", "auth/token/renew-self", w.token, nil))
 	ok(w.do("GET", "sys/metrics", root, nil))
 	w.logins(ok)
-	for _, route := range apitest.Routes(w.t) {
+	for _, route := range fixture.Routes() {
 		if route.Pattern == "sys/seal" || strings.HasPrefix(route.Pattern, "auth/") {
 			continue
 		}

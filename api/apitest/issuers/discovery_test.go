@@ -134,7 +134,7 @@ func TestCORSOnlyOnDocumentsAndClientEndpoints(t *testing.T) {
 			t.Errorf("%s: credentials are asked for", path)
 		}
 	}
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		path := route.Fill("{name}", "web", "{kind}", "signing-key")
 		for _, method := range []string{"OPTIONS", route.Methods[0]} {
 			if path == "sys/seal" {

@@ -363,7 +363,7 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 		"min_available_version": 1, "deletion_allowed": true,
 	}
 	walked := 0
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		if !strings.HasPrefix(route.Pattern, "{mount}/") || !strings.Contains(route.Pattern, "{name}") {
 			continue
 		}

@@ -90,7 +90,7 @@ func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 		single[name] = v
 	}
 	refused := 0
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		if !strings.Contains(route.Pattern, "{name}") || !strings.HasPrefix(route.Pattern, "{mount}/") {
 			continue
 		}

@@ -217,10 +217,10 @@ func TestSealedNodeReturns503(t *testing.T) {
 	n.Restart()
 	open := map[string]bool{
 		"sys/health": true, "sys/seal-status": true, "sys/leader": true, "sys/metrics": true, "sys/init": true, "sys/unseal": true, "sys/verify-share": true,
-		"sys/storage/raft/join": true,
+		"sys/storage/raft/join": true, "/metrics": true,
 	}
 	walked := 0
-	for _, route := range apitest.Routes(t) {
+	for _, route := range fixture.Routes() {
 		path := route.Fill("{name}", "web", "{kind}", "signing-key")
 		for _, method := range route.Methods {
 			for _, tok := range []string{n.Root(), token, "", "wrong"} {

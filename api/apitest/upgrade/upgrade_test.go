@@ -39,7 +39,7 @@ func TestRollingUpgradeFromLevel6(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel6.Path(t)))
 	load := fixture.NewSDKLoad(t, c, 1)
-	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes(t), hasMounts: true}
+	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes(), hasMounts: true}
 	logins := newUpgradedLogins(t, c)
 	for i, n := range c.Nodes {
 		if got := fixture.FeatureLevels(t, c.Nodes[2])["cluster"]; got != 6 {
@@ -84,7 +84,7 @@ func TestRollingUpgradeFromTheLastRelease(t *testing.T) {
 	t.Parallel()
 	c := apitest.NewCluster(t, 3, apitest.Runs(fixture.ReleasedAtLevel1.Path(t)))
 	load := fixture.NewSDKLoad(t, c, 1)
-	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes(t)}
+	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes()}
 	w.under(c.Nodes[1])
 	fixture.NewIssuer(t, c.Nodes[1], "acme", nil)
 	c.Nodes[1].Must("jwt/issuers/acme/profiles/access", object{})
@@ -274,7 +274,7 @@ func searchDuringUpgrade(t *testing.T, upgraded *apitest.Node, old []*apitest.No
 type everyWrite struct {
 	t      *testing.T
 	c      *apitest.Cluster
-	routes []apitest.Route
+	routes []fixture.Route
 	round  int
 	number int
 
@@ -394,7 +394,7 @@ func TestRollingUpgradeFromLevel10(t *testing.T) {
 	var kept, removed []string
 
 	load := fixture.NewSDKLoad(t, c, 1)
-	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes(t), hasMounts: true}
+	w := &everyWrite{t: t, c: c, routes: fixture.WriteRoutes(), hasMounts: true}
 	for i, n := range c.Nodes {
 		if got := fixture.FeatureLevels(t, c.Nodes[2])["cluster"]; got != 10 {
 			t.Errorf("with %d nodes of this build the cluster is at level %d", i, got)
