@@ -9,6 +9,9 @@ import (
 	"github.com/signet-kms/signet/api/internal/sysapi"
 	"github.com/signet-kms/signet/api/internal/transitapi"
 	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/auth/certauth"
+	"github.com/signet-kms/signet/kms/auth/jwtauth"
+	"github.com/signet-kms/signet/kms/auth/kubeauth"
 )
 
 // These names of package rest configure a server and its listener.
@@ -32,8 +35,13 @@ func CertDecoderNamed(name string) rest.CertDecoder { return rest.CertDecoderNam
 // New returns a Server for cfg.Service.
 func New(cfg Config) *Server { return rest.NewServer(cfg, Areas(cfg.Service)) }
 
-// Areas returns the route table. If several patterns match a path, the first one wins. For a table that
-// only describes the routes, k can be an empty Service.
+// Description returns the route table for tests and generators. Its handlers can't be called.
+func Description() []rest.Area {
+	methods := map[string]*jwtauth.Service{"jwt": {}, "oidc": {}}
+	return Areas(&kms.Service{JWTAuth: methods, KubeAuth: &kubeauth.Service{}, CertAuth: &certauth.Service{}})
+}
+
+// Areas returns the route table. If several patterns match a path, the first one wins.
 func Areas(k *kms.Service) []rest.Area {
 	return []rest.Area{
 		rest.NewArea("jwt", jwtapi.TokenRoutes(k)), // before transit, where {mount} would also match "jwt"

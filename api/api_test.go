@@ -73,7 +73,7 @@ func do(s *Server, method, target, token, body string) *httptest.ResponseRecorde
 
 // routeTable returns the routes whose paths begin with one of the prefixes. Their handlers can't be called.
 func routeTable(prefixes ...string) (routes []*rest.Route) {
-	for _, area := range Areas(&kms.Service{}) {
+	for _, area := range Description() {
 		for _, r := range area.Routes {
 			if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(r.FullPath(), prefix) }) {
 				routes = append(routes, r)

@@ -19,8 +19,11 @@ import (
 	"github.com/signet-kms/signet/raftstore"
 )
 
-// TestAreas returns the route table. TestMain sets it.
-var TestAreas func(*kms.Service) []Area
+// TestMain sets these to api.Areas and to the result of api.Description.
+var (
+	TestAreas       func(*kms.Service) []Area
+	TestDescription []Area
+)
 
 const rootToken = "root"
 
@@ -70,7 +73,7 @@ func do(s *Server, method, target, token, body string) *httptest.ResponseRecorde
 
 // routeTable returns the routes whose paths begin with one of the prefixes. Their handlers can't be called.
 func routeTable(prefixes ...string) (routes []*Route) {
-	for _, area := range TestAreas(&kms.Service{}) {
+	for _, area := range TestDescription {
 		for _, r := range area.Routes {
 			if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(r.FullPath(), prefix) }) {
 				routes = append(routes, r)

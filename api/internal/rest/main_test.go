@@ -9,6 +9,6 @@ import (
 
 // TestMain hands the real route table to the tests inside the package, which can't import it.
 func TestMain(m *testing.M) {
-	rest.TestAreas = api.Areas
+	rest.TestAreas, rest.TestDescription = api.Areas, api.Description()
 	m.Run()
 }
