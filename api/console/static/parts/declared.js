@@ -24,9 +24,9 @@ export const issuer = {
   "jwks_max_age": {"type":"duration","default":300,"hint":"How long verifiers may cache the JWKS, from 1 second to 24 hours."},
   "leeway": {"type":"duration","default":30,"zeroCounts":true,"hint":"The clock skew to tolerate in verification, at most 60 seconds."},
   "rotation.period": {"type":"duration","hint":"The time between automatic rotations, such as `30d`, or 0 for never. It must be at least `lead_time` plus `jwks_max_age`, and at most 10 years."},
-  "rotation.lead_time": {"type":"duration","hint":"How long a new key version is published before it signs. The default and minimum is twice `jwks_max_age`, and the maximum is 90 days."},
+  "rotation.lead_time": {"type":"duration","hint":"How long a new key version is published before it signs, by default twice `jwks_max_age`. That is also the minimum, and the maximum is 90 days."},
   "deletion_allowed": {"type":"check","hint":"Allow the issuer to be deleted."},
-  "authorization_endpoint": {"type":"text","hint":"The URL of your login page, which the issuer's metadata lists for OAuth clients. An empty string removes it."},
+  "authorization_endpoint": {"type":"text","hint":"The URL of your login page, which the issuer's metadata lists for OAuth clients; an empty string removes it."},
   "outbound": {"type":"check","fixed":true,"hint":"Sign tokens for a third-party API that has the key on record. Signet doesn't publish an outbound issuer's keys or verify its tokens."},
 };
 

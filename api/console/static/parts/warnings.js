@@ -5,17 +5,21 @@ import { html, useEffect, useState } from "./html.js";
 import { Text } from "./text.js";
 
 const most = 20;
-let add;
+let texts = [], redraw; // the component can't hold the texts, because each screen mounts it anew
+
+function setTexts(next) {
+  texts = next;
+  redraw?.(next);
+}
 
 /** Adds warnings to the page's notice. */
-export const warn = (texts) => add?.(texts);
+export const warn = (more) => setTexts([...new Set([...texts, ...more])].slice(-most));
 
 export const WarningLines = ({ texts }) => texts?.map((text) => html`<p>Warning: <${Text} value=${text} fold=${2000} /></p>`);
 
 /** The page's notice. It is emptied when the session ends, so that the next user doesn't see it. */
 export function PageWarnings({ session }) {
-  const [texts, setTexts] = useState([]);
-  add = (more) => setTexts((old) => [...new Set([...old, ...more])].slice(-most));
+  [, redraw] = useState();
   useEffect(() => void (session || setTexts([])), [!session]);
   const dismiss = () => (setTexts([]), document.querySelector("main").focus({ preventScroll: true }));
   return texts.length > 0 && html`
