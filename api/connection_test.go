@@ -1,7 +1,9 @@
 package api
 
 import (
+	"bufio"
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -18,6 +20,7 @@ type connectionCounter struct {
 	*httptest.Server
 	t      *testing.T
 	opened atomic.Int32
+	http1  net.Conn // the open HTTP/1 connection, or nil
 }
 
 func countConnections(t *testing.T, handler http.Handler, http2 bool) *connectionCounter {
@@ -37,7 +40,7 @@ func countConnections(t *testing.T, handler http.Handler, http2 bool) *connectio
 func (c *connectionCounter) call(method, path, body string) int {
 	r, _ := http.NewRequestWithContext(c.t.Context(), method, c.URL+"/v1/"+path, strings.NewReader(body))
 	r.Header.Set(wire.HeaderToken, rootToken)
-	resp, err := c.Client().Do(r)
+	resp, err := c.roundTrip(r)
 	if err == nil {
 		defer resp.Body.Close()
 		_, err = io.Copy(io.Discard, resp.Body)
@@ -47,6 +50,30 @@ func (c *connectionCounter) call(method, path, body string) int {
 		return 0
 	}
 	return resp.StatusCode
+}
+
+// roundTrip keeps an HTTP/1 connection until the server closes it. Go's client won't do: on a busy machine,
+// it drops a connection whose writing goroutine is 50 ms late.
+func (c *connectionCounter) roundTrip(r *http.Request) (*http.Response, error) {
+	if c.EnableHTTP2 {
+		return c.Client().Do(r)
+	}
+	if c.http1 == nil {
+		conn, err := tls.Dial("tcp", r.URL.Host, c.Client().Transport.(*http.Transport).TLSClientConfig)
+		if err != nil {
+			return nil, err
+		}
+		c.t.Cleanup(func() { _ = conn.Close() })
+		c.http1 = conn
+	}
+	if err := r.Write(c.http1); err != nil {
+		return nil, err
+	}
+	resp, err := http.ReadResponse(bufio.NewReader(c.http1), r)
+	if err == nil && resp.Close {
+		c.http1 = nil
+	}
+	return resp, err
 }
 
 // signsUntilReconnect reports whether one of a few rejected requests needed a new connection. Over HTTP/2 it may not be

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -61,6 +62,19 @@ func connectBalanced(t *testing.T, cfg Config, useTLS bool) (*Client, *balancer)
 	return c, b
 }
 
+// awaitIdleConnection sends requests until the client has kept a connection. One request is not always enough:
+// on a busy machine, net/http drops an HTTP/1 connection whose writing goroutine is 50 ms late.
+func awaitIdleConnection(t *testing.T, c *Client) {
+	t.Helper()
+	var kept atomic.Bool
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{PutIdleConn: func(err error) { kept.Store(err == nil) }})
+	for i := 0; !kept.Load(); i++ {
+		if _, err := c.Transit("").RotateKey(ctx, "web"); err != nil || i == 100 {
+			t.Fatalf("the client has kept no connection: %v", err)
+		}
+	}
+}
+
 func stoppedServing(code wire.Code) http.HandlerFunc { return refuse(503, code, "Connection", "close") }
 
 func TestCallLeavesANodeBehindABalancer(t *testing.T) {
@@ -109,9 +123,7 @@ func TestSealedIsFinalOnANewConnection(t *testing.T) {
 	t.Parallel()
 	c, b := connectBalanced(t, Config{}, false)
 	only := b.add(both)
-	if err := doRead(c); err != nil {
-		t.Fatal(err)
-	}
+	awaitIdleConnection(t, c)
 	only.handler.Store(stoppedServing(wire.Sealed))
 	for _, want := range []int32{2, 1} { // only the first call finds an open connection
 		only.requests.Store(0)
@@ -130,9 +142,7 @@ func TestSealedIsNotRetriedForACeremonyOrWithoutRetries(t *testing.T) {
 	for attempts, do := range map[int]func(*Client) error{0: ceremony, 1: doRead} {
 		c, b := connectBalanced(t, Config{Retry: Retry{Attempts: attempts}}, false)
 		first := b.add(both)
-		if err := doRead(c); err != nil {
-			t.Fatal(err)
-		}
+		awaitIdleConnection(t, c)
 		first.handler.Store(stoppedServing(wire.Sealed))
 		second := b.add(both)
 		if err := do(c); !errors.Is(err, ErrSealed) || second.requests.Load() != 0 {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"strings"
@@ -184,11 +185,15 @@ func TestIdleConnectionsAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
+	// On a busy machine, net/http drops some connections without offering them to its pool.
+	var dropped atomic.Int64
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{PutIdleConn: func(error) { dropped.Add(-1) }})
 	for range 3 {
+		dropped.Add(calls)
 		var all sync.WaitGroup
 		for range calls {
 			all.Go(func() {
-				if _, err := c.Sys().SealStatus(context.Background()); err != nil {
+				if _, err := c.Sys().SealStatus(ctx); err != nil {
 					t.Error(err)
 				}
 			})
@@ -201,7 +206,7 @@ func TestIdleConnectionsAreKept(t *testing.T) {
 		}
 		all.Wait()
 	}
-	if opened.Load() != calls {
+	if opened.Load() > calls+dropped.Load() || dropped.Load() == 3*calls {
 		t.Errorf("%d connections for %d calls at a time", opened.Load(), calls)
 	}
 }
