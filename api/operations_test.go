@@ -73,7 +73,7 @@ func TestServicesAgreeWithTheTableOfOperations(t *testing.T) {
 		send := func(token string, create bool) {
 			path := concrete(r.Path)
 			if strings.HasSuffix(r.Path, "}") {
-				path += fmt.Sprint(i, create) // names an object that does not exist
+				path += fmt.Sprintf("%d%t", i, create) // names an object that does not exist
 			}
 			body := ""
 			if r.Operation == "transit/encrypt" {

@@ -48,7 +48,7 @@ func (rq *Request) authenticateToken() error {
 	return rq.identifyCaller()
 }
 
-// identifyCaller looks up rq.token and applies the per-token rate limits.
+// identifyCaller looks up rq.Token and applies the per-token rate limits.
 func (rq *Request) identifyCaller() error {
 	if err := rq.Server.KMS.Core.Identify(rq.Call, rq.Token); err != nil {
 		return err

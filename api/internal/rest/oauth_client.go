@@ -17,7 +17,7 @@ import (
 // UseUserInfo stands for the one endpoint whose caller is no client.
 const UseUserInfo approle.ClientUse = -1
 
-// issuerEndpoint describes a path of issuerRoutes. Policies, rate limits and the audit log know it
+// issuerEndpoint describes an issuer's OAuth endpoint. Policies, rate limits and the audit log know it
 // by policyPath, so that one rule covers an operation below /v1/ and here. ok is false for other paths.
 func issuerEndpoint(path string) (policyPath string, use approle.ClientUse, ok bool) {
 	rest, ok := strings.CutPrefix(path, "/issuers/")
@@ -37,7 +37,7 @@ func issuerEndpoint(path string) (policyPath string, use approle.ClientUse, ok b
 	return "", 0, false
 }
 
-// enterIssuerEndpoint prepares a request to a path of issuerRoutes, even one that is refused before
+// enterIssuerEndpoint prepares a request to an issuer's OAuth endpoint, even one that is refused before
 // it is routed. Pages of any origin may get, use and revoke tokens, because no cookie is involved.
 func (rq *Request) enterIssuerEndpoint(path string) {
 	policyPath, use, ok := issuerEndpoint(path)
@@ -56,7 +56,7 @@ var (
 	exposedHeaders = []string{"DPoP-Nonce, WWW-Authenticate"} // RFC 9449, section 7.1
 )
 
-// OAuthRequest is the state of a request to a path of issuerRoutes.
+// OAuthRequest is the state of a request to an issuer's OAuth endpoint.
 type OAuthRequest struct {
 	Use    approle.ClientUse
 	bearer bool                // the caller sent a token instead of a client's credentials

@@ -42,7 +42,7 @@ var (
 	errBadCertificate  = errs.New(http.StatusBadRequest, wire.BadRequest, "the header with the client's certificate cannot be read: check what the proxy sends, and the node's x_forwarded_for_client_cert_header_decoders")
 )
 
-// locateClient sets the address and the certificates of rq.origin, from which every limit, bound and
+// locateClient sets the address and the certificates of rq.Origin, from which every limit, bound and
 // record takes them. After an error, the address is the best one known.
 func (rq *Request) locateClient() (err error) {
 	r, o, p := rq.HTTP, &rq.Origin, &rq.Server.Config.Proxies

@@ -27,14 +27,14 @@ type Request struct {
 	Outcome       wire.Code     // error code under which the request is counted in metrics; empty on success
 	GatewaySuffix bool          // a gateway had appended an end user's path to the URL; see cutGatewayPath
 	Proof         *jwt.Proof    // see accessToken
-	OAuth         *OAuthRequest // nil unless the path is one of issuerRoutes
+	OAuth         *OAuthRequest // nil unless the path is an issuer's OAuth endpoint
 	consistency   kms.BeginOptions
 	held          *body                // the request body, if it is kept so that the operation can be retried
 	index, length [1]string            // storage for the values of X-Signet-Index and Content-Length, to avoid allocations
-	early         errs.Warnings        // the warnings of a request that has no call yet; see request.warnings
+	early         errs.Warnings        // the warnings of a request that has no call yet; see Request.Warnings
 	recorded      atomic.Bool          // see kms.Origin.Recorded
 	cancels       []context.CancelFunc // one for each call of Context
-	parameters    query                // nil until request.query is called
+	parameters    query                // nil until Request.query is called
 	reservation                        // resources reserved for this request until the response is sent
 
 	MustWrap bool // send wraps the body that it is given; cleared for bodies that hold no result

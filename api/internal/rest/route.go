@@ -17,7 +17,7 @@ const (
 	ByClient Auth = "client" // a valid token or application credentials; errors use the OAuth format
 
 	ByAccessToken  Auth = "holder" // an end user's access token, which the operation checks
-	ByIssuerClient Auth = "oauth"  // like client, but an issuer's OAuth clients are accepted too; see authenticateOAuth
+	ByIssuerClient Auth = "oauth"  // like ByClient, but an issuer's OAuth clients are accepted too; see authenticateOAuth
 
 	ByGateway Auth = "gateway" // the token must be in X-Vault-Token; Authorization has the end user's JWT
 	ByShares  Auth = "shares"  // a token is required, except at the node itself; see authenticateHolder

@@ -136,7 +136,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // recoverPanic logs a panic and aborts the connection, so that the client cannot mistake a partial
 // response for a complete one.
 func (s *Server) recoverPanic() {
-	if bug := recover(); bug == http.ErrAbortHandler { // the handler aborted on purpose; see request.abort
+	if bug := recover(); bug == http.ErrAbortHandler { // the handler aborted on purpose; see Request.Abort
 		panic(bug)
 	} else if bug != nil {
 		s.Log.Error("a request panicked; this is a bug", "panic", bug, "stack", string(debug.Stack()))
