@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/settings"
 )
 
 // IssuerRoutes returns the routes that manage issuers and their profiles.
@@ -146,12 +147,9 @@ func definitionOf(request *readback.Profile) ([]byte, error) {
 	if err != nil {
 		return nil, errs.New(http.StatusBadRequest, wire.BadRequest, err.Error())
 	}
-	for _, d := range []struct {
-		name string
-		is   wire.Duration
-	}{{"ttl", in.TTL}, {"max_ttl", in.MaxTTL}, {"max_nbf", in.MaxNBF}, {"backdate", in.Backdate}} {
-		if d.is.Value%time.Second != 0 {
-			return nil, errs.New(http.StatusBadRequest, wire.BadRequest, "'"+d.name+"' must be in whole seconds")
+	for _, f := range settings.Flat[wire.Profile]() {
+		if d, _ := f.Value(in).(wire.Duration); d.Value%time.Second != 0 {
+			return nil, errs.Invalid(f.Name, "must be in whole seconds")
 		}
 	}
 	definition, err := json.Marshal(in)
