@@ -57,13 +57,13 @@ func TestTokenRoleErrorsNameTheirField(t *testing.T) {
 	}
 }
 
-// A normal warning makes the response a 200, as it is in Vault.
-func TestTokenRoleWithTooLongALifetimeWarnsInTheBody(t *testing.T) {
+// Released versions respond with 204 here, so the warning must stay minor.
+func TestTokenRoleBeyondTheMaximumKeepsItsStatus(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
 	c := n.RootCall("auth/token/roles/r")
 	n.Succeeds(n.Auth.WriteTokenRole(t.Context(), c, "r", wire.TokenRoleRequest{TokenExplicitMaxTTL: wire.DurationOf(1000 * time.Hour)}))
-	if got := c.Warned(errs.Normal); len(got) != 1 || len(c.Warned()) != 1 || !strings.Contains(got[0], "token_explicit_max_ttl") {
-		t.Errorf("normal warnings: %q; all: %q", got, c.Warned())
+	if got := c.Warned(errs.Minor); len(got) != 1 || len(c.Warned()) != 1 || !strings.Contains(got[0], "token_explicit_max_ttl") {
+		t.Errorf("minor warnings: %q; all: %q", got, c.Warned())
 	}
 }

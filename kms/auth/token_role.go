@@ -159,16 +159,13 @@ func roleWarnings(r *authstate.TokenRole, m *mounts.Mount) (out []string) {
 	if clock.Seconds(r.Period) > longest || clock.Seconds(r.TTL) > longest {
 		out = append(out, fmt.Sprintf("token_period or token_ttl exceeds the longest lifetime of %s; tokens are capped at that", longest))
 	}
-	if explicit := clock.Seconds(r.ExplicitMax); r.Period == 0 && explicit > longest { // Vault also responds with 200 here
-		out = append(out, CutByMount("token_explicit_max_ttl", explicit, m))
-	}
 	return out
 }
 
 // overriddenSettings names the settings of a role that others of its settings, or the mount m, override.
 func overriddenSettings(r *authstate.TokenRole, m *mounts.Mount) []string {
-	longest := int64(LongestTTL(m) / time.Second) // roleWarnings covers the lifetimes beyond it
-	capped := authstate.TokenSettings{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: min(r.ExplicitMax, longest)}
+	longest := int64(LongestTTL(m) / time.Second) // roleWarnings covers a TTL or period beyond it
+	capped := authstate.TokenSettings{TTL: min(r.TTL, longest), Period: min(r.Period, longest), ExplicitMax: r.ExplicitMax}
 	out := lifetimeWarnings(&capped, m)
 	if i := slices.IndexFunc(r.Allowed, func(name string) bool { return disallows(r, name) }); i >= 0 {
 		out = append(out, fmt.Sprintf("the policy %q is both allowed and disallowed, so requests that ask for it, or that name no policies, are refused", r.Allowed[i]))
