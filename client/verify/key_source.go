@@ -34,7 +34,7 @@ func newKeySource(r *remote, issuer, jwksURL string, fetched func()) *keySource 
 	if jwksURL == "" {
 		s.discovery.url = below(issuer, ".well-known/openid-configuration")
 	}
-	s.cache = keycache.New(r.ctx, keycache.Options[keySet]{Fetch: s.update, Now: time.Now, DemandEvery: askInterval, Automatic: true})
+	s.cache = keycache.New(r.ctx, keycache.Options[keySet]{Fetch: s.update, Report: s.report, Now: time.Now, DemandEvery: askInterval, Automatic: true})
 	s.cache.Refresh()
 	return s
 }
@@ -111,8 +111,11 @@ func (s *keySource) update(next *keycache.State[keySet]) error {
 		s.pause = min(max(2*s.pause, time.Second), askInterval)
 		next.Due = time.Now().Add(s.pause)
 	}
-	s.remote.report("fetch the issuer's keys", next.Err, err)
 	return err
+}
+
+func (s *keySource) report(previous, latest error) {
+	s.remote.report("fetch the issuer's keys", previous, latest)
 }
 
 func (s *keySource) fetch(next *keycache.State[keySet]) error {

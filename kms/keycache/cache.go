@@ -31,6 +31,10 @@ type Options[K any] struct {
 	// result becomes Err. It must return soon after the cache's context ends.
 	Fetch func(next *State[K]) error
 
+	// Report, which may be nil, gets the errors of the previous and of the latest fetch. It runs after the
+	// new state has taken effect, so that a slow logger can't keep a withdrawn key in use.
+	Report func(previous, latest error)
+
 	Now         func() time.Time
 	DemandEvery time.Duration // the minimum time between two fetches that Demand starts early
 	Automatic   bool          // if true, a timer calls Refresh whenever a fetch is due
@@ -88,7 +92,14 @@ func (c *Cache[K]) fetch(next State[K]) {
 	if next.Err == nil && err != nil {
 		next.Failing = c.options.Now()
 	}
+	previous := next.Err
 	next.Err = err
+	if c.options.Report != nil {
+		c.mu.Lock()
+		c.state.Store(&next)
+		c.mu.Unlock()
+		c.options.Report(previous, err)
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
