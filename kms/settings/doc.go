@@ -1,8 +1,8 @@
 // Package settings reads the facts that a request or response type declares about its fields. The OpenAPI document,
 // apply, the CLI's write commands, and the console's forms all get them from here.
 //
-// It enforces nothing. Services apply their own defaults and validate their own input, and tests compare what they do
-// with the tags.
+// It enforces nothing. Services validate their own input. Some take their defaults from the tags, and a test
+// compares the defaults of the others with them.
 //
 // # Tags
 //
