@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	_ "embed"
 
 	"github.com/signet-kms/signet/api/internal/authapi"
 	"github.com/signet-kms/signet/api/internal/jwtapi"
@@ -32,6 +33,11 @@ func WithConnection(ctx context.Context, c *Connection) context.Context {
 // CertDecoderNamed returns the decoder of a proxy's certificate header that has the given name, or nil.
 func CertDecoderNamed(name string) rest.CertDecoder { return rest.CertDecoderNamed(name) }
 
+// openAPIDocument is generated from [Areas] by scripts/generate; see package openapi.
+//
+//go:embed openapi.json
+var openAPIDocument []byte
+
 // New returns a Server for cfg.Service.
 func New(cfg Config) *Server { return rest.NewServer(cfg, Areas(cfg.Service)) }
 
@@ -55,7 +61,8 @@ func Areas(k *kms.Service) []rest.Area {
 		rest.NewArea("logins", authapi.JWTRoutes(k), authapi.KubernetesRoutes(k), authapi.CertRoutes(k)),
 		rest.NewArea("mounts", sysapi.MountRoutes(k)),
 		rest.NewArea("seal", sysapi.SealRoutes(k), sysapi.CeremonyRoutes(k)),
-		rest.NewArea("cluster", sysapi.MonitoringRoutes(), sysapi.MemberRoutes(k), sysapi.BackupRoutes(k)),
+		rest.NewArea("cluster", sysapi.MonitoringRoutes(), sysapi.MemberRoutes(k), sysapi.BackupRoutes(k),
+			sysapi.OpenAPIRoutes(openAPIDocument)),
 		rest.NewArea("audit", sysapi.AuditRoutes(k), sysapi.AuditProofRoutes(k)),
 	}
 }

@@ -44,7 +44,7 @@ func newUninitializedServer(t testing.TB, dir string) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = service.Close() })
-	return New(Config{Service: service, Logger: hclog.NewNullLogger()})
+	return newCheckedServer(t, Config{Service: service, Logger: hclog.NewNullLogger()})
 }
 
 func newServerIn(t testing.TB, dir string) *Server {
@@ -212,6 +212,9 @@ func TestNoRouteAnswersWithoutPolicy(t *testing.T) {
 	do(s, "POST", "/v1/transit/keys/k", rootToken, `{"type":"ed25519"}`)
 	for _, r := range allRoutes() {
 		if r.Auth == rest.Public || r.Auth == rest.ByAccessToken || r.Operation == "jwt/token" { // these take no token of Signet's: see TestClientAuthentication
+			continue
+		}
+		if r.Path == "sys/internal/specs/openapi" { // see TestOpenAPIDocumentIsServed
 			continue
 		}
 		if strings.HasPrefix(r.Path, "sys/console/session") { // a session adds no right: see TestSessionsThatAreRefused

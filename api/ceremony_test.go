@@ -127,3 +127,18 @@ func TestCeremoniesIgnoreIdempotencyKeys(t *testing.T) {
 	wantReply(t, from(s, loopback, "PUT", rootAttempt, "", headers...), 400, "ceremony_running")
 	wantReply(t, from(s, loopback, "DELETE", rootAttempt, "", headers...), 204, "")
 }
+
+// content returns a response's data or auth block, or the whole response if it has no envelope.
+func content(t *testing.T, response []byte) string {
+	t.Helper()
+	var envelope map[string]json.RawMessage
+	if err := json.Unmarshal(response, &envelope); err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range []string{"data", "auth"} {
+		if part := string(envelope[field]); strings.HasPrefix(part, "{") {
+			return part
+		}
+	}
+	return string(response)
+}

@@ -25,7 +25,7 @@ func TestInitOfAClientThatHalfCloses(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer service.Close()
-	s := New(Config{Service: service, Logger: hclog.NewNullLogger()})
+	s := newCheckedServer(t, Config{Service: service, Logger: hclog.NewNullLogger()})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // as net/http does when the client closes its sending side (HTTP/1) or resets the stream (HTTP/2)
 	for _, c := range []struct{ version, status int }{{2, http.StatusServiceUnavailable}, {1, http.StatusOK}} {

@@ -33,7 +33,7 @@ func TestUnsealResetNeedsShare(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := New(Config{Service: service, Logger: hclog.NewNullLogger()})
+	s := newCheckedServer(t, Config{Service: service, Logger: hclog.NewNullLogger()})
 	send := func(remote, body string) (status int, seal wire.SealStatus) {
 		t.Helper()
 		w := from(s, remote, "PUT", "/v1/sys/unseal", body)

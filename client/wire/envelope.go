@@ -6,14 +6,14 @@ import "github.com/go-json-experiment/json/jsontext"
 // fields are always present. T is a pointer or map type, so that Data can be null, as it is in a
 // login response.
 type Envelope[T any] struct {
-	RequestID     string    `json:"request_id"`
+	RequestID     string    `json:"request_id"`     // The ID of the request in the audit log.
 	LeaseID       string    `json:"lease_id"`       // always ""; present for compatibility with Vault
 	Renewable     bool      `json:"renewable"`      // always false; a token's renewability is in Auth
 	LeaseDuration int       `json:"lease_duration"` // always 0; a token's TTL is in Auth
-	Data          T         `json:"data"`
-	WrapInfo      *struct{} `json:"wrap_info"` // always null: a wrapped response is a WrappedResponse
-	Warnings      Warnings  `json:"warnings"`
-	Auth          *Auth     `json:"auth"`
+	Data          T         `json:"data"`           // The result, or null if there is none.
+	WrapInfo      *struct{} `json:"wrap_info"`      // always null: a wrapped response is a WrappedResponse
+	Warnings      Warnings  `json:"warnings"`       // Warnings about the request, or null.
+	Auth          *Auth     `json:"auth"`           // The token that was issued or renewed, or null.
 }
 
 // Warnings are human-readable notes about a successful request. An empty list is encoded as null.
@@ -30,19 +30,19 @@ func (w Warnings) MarshalJSONTo(enc *jsontext.Encoder) error {
 // Auth describes a newly created or renewed token. All fields are always filled in, because callers
 // of renew-self treat a partial Auth as a failure.
 type Auth struct {
-	ClientToken      Secret            `json:"client_token"`
-	Accessor         string            `json:"accessor"`
-	Policies         []string          `json:"policies"`
-	TokenPolicies    []string          `json:"token_policies"`
-	IdentityPolicies []string          `json:"identity_policies"`
-	Metadata         map[string]string `json:"metadata"`
-	LeaseDuration    int64             `json:"lease_duration"` // the token's TTL in seconds; 0 means no expiry
-	Renewable        bool              `json:"renewable"`
-	Orphan           bool              `json:"orphan"`
-	EntityID         string            `json:"entity_id"`
-	TokenType        string            `json:"token_type"`      // "service" or "batch"
-	NumUses          int64             `json:"num_uses"`        // remaining uses; 0 means unlimited
-	MFARequirement   *struct{}         `json:"mfa_requirement"` // always null; present for compatibility with Vault
+	ClientToken      Secret            `json:"client_token"`      // The token itself.
+	Accessor         string            `json:"accessor"`          // The token's accessor, which identifies it safely.
+	Policies         []string          `json:"policies"`          // The names of the token's policies.
+	TokenPolicies    []string          `json:"token_policies"`    // The same as `policies`.
+	IdentityPolicies []string          `json:"identity_policies"` // Always empty, because Signet has no entities.
+	Metadata         map[string]string `json:"metadata"`          // The token's metadata.
+	LeaseDuration    int64             `json:"lease_duration"`    // the token's TTL in seconds; 0 means no expiry
+	Renewable        bool              `json:"renewable"`         // Whether the token can be renewed.
+	Orphan           bool              `json:"orphan"`            // Whether the token has no parent.
+	EntityID         string            `json:"entity_id"`         // Always empty, because Signet has no entities.
+	TokenType        string            `json:"token_type"`        // "service" or "batch"
+	NumUses          int64             `json:"num_uses"`          // remaining uses; 0 means unlimited
+	MFARequirement   *struct{}         `json:"mfa_requirement"`   // always null; present for compatibility with Vault
 }
 
 // ErrorBody is the body of a response with status 400 or above. The exception is a 400 caused by a
@@ -65,7 +65,7 @@ type ErrorBody struct {
 
 // Keys is the response data for a LIST request.
 type Keys struct {
-	Keys []string `json:"keys"`
+	Keys []string `json:"keys"` // The names of the objects.
 }
 
 func writeStrings(enc *jsontext.Encoder, list []string) error {

@@ -68,11 +68,14 @@ func (s *Service) Read(c *node.Call, r Ref) (out wire.Mount, err error) {
 	return out, err
 }
 
-// Tuning is the response to a read of a mount's settings. The options are not in wire.MountTune, which
-// programs compare with ==.
+// Tuning is the response to a read of a mount's settings.
+//
+// The options are not in wire.MountTune, which programs compare with ==.
+//
+//settings:describe
 type Tuning struct {
 	wire.MountTune
-	Options map[string]string `json:"options,omitempty"`
+	Options map[string]string `json:"options,omitempty"` // The options that were set, which have no effect.
 }
 
 // ReadTune is like Read, but returns only the settings, with the lifetimes that are in effect.

@@ -61,8 +61,14 @@ const (
 	renewPath   = sessionPath + "/renew"
 )
 
+// openAPIPath is the path of the OpenAPI document. As in Vault, a token needs no rule to read it.
+const openAPIPath = "sys/internal/specs/openapi"
+
 // withoutRule returns the capabilities that the caller has on path without a rule that grants them.
 func (c Caller) withoutRule(path string) (caps Capability) {
+	if c.HasToken && path == openAPIPath && c.ACL.Capabilities(path)&Deny == 0 {
+		return Read
+	}
 	session := c.HasToken && (path == sessionPath || path == renewPath)
 	if !session && (c.Endpoint == "" || path != c.Endpoint) {
 		return 0

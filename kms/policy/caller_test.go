@@ -37,3 +37,16 @@ func TestEndpointNeedsNoRuleButObeysDeny(t *testing.T) {
 		t.Error("the empty path counts as an endpoint")
 	}
 }
+
+func TestOpenAPIDocumentNeedsATokenButNoRule(t *testing.T) {
+	t.Parallel()
+	if c := (Caller{HasToken: true}); c.Capabilities(openAPIPath) != Read || c.Allow(openAPIPath+"/x", Read) {
+		t.Error("a token without rules must be able to read the document, and do nothing else")
+	}
+	if (Caller{}).Allow(openAPIPath, Read) {
+		t.Error("a caller without a token can read the document")
+	}
+	if (Caller{HasToken: true, ACL: compile(t, allow("sys/*", "deny"))}).Allow(openAPIPath, Read) {
+		t.Error("a deny rule has no effect")
+	}
+}

@@ -93,6 +93,9 @@ func Explain(ps []*Policy, path string, need Capability) Explanation {
 	switch {
 	case !x.Allowed && (free.Has(need) || need == 0 && x.satisfies(x.Capabilities)):
 		x.Allowed, x.Reason = true, "a console session needs no rule: a deny stops its opening and renewal, and nothing stops its logout"
+		if path == openAPIPath {
+			x.Reason = "every token may read the OpenAPI document unless a rule denies it"
+		}
 		return x.Explanation
 	case x.Allowed && !x.satisfies(x.Capabilities) && !free.Has(need), path == renewPath && x.Rule.Pattern == "":
 		granted := x.Rule.Capabilities

@@ -52,7 +52,9 @@ func collect(t reflect.Type, index []int, omittable bool) (fields []Field) {
 			if err := f.readTags(sf.Tag); err != nil {
 				panic(fmt.Sprintf("settings: %s: %v", f.key, err))
 			}
-			f.DefaultValue() // panics if the default doesn't fit the type
+			if !f.IsGroup() { // a query parameter is a struct too, and its default is only text
+				f.DefaultValue() // panics if the default doesn't fit the type
+			}
 			fields = append(fields, f)
 		}
 	}

@@ -182,6 +182,9 @@ func TestTheDefaultPolicy(t *testing.T) {
 		if route.Auth == rest.Public || strings.HasSuffix(route.Pattern, "-self") || route.Pattern == "sys/policies/check" || route.Pattern == "sys/wrapping/wrap" {
 			continue
 		}
+		if route.Pattern == "sys/internal/specs/openapi" { // every token may read the OpenAPI document
+			continue
+		}
 		if strings.HasPrefix(route.Pattern, "sys/console/session") { // a session needs no policy, and adds no right
 			continue
 		}

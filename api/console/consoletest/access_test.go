@@ -3,6 +3,7 @@ package consoletest
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -138,7 +139,12 @@ func TestAccessByRequestID(t *testing.T) {
 	}
 
 	// The screen's list of paths that need sudo has every route that the reference marks so.
-	routes := regexp.MustCompile("### `(\\w+)[^`]* (\\S+)`.*\n\n.*\\. Needs sudo\\.").FindAllStringSubmatch(readFile(t, "../../../docs/api.md"), -1)
+	var routes [][]string
+	pages, _ := filepath.Glob("../../../docs/api/*.md")
+	for _, page := range pages {
+		entry := regexp.MustCompile("### `(\\w+)[^`]* (\\S+)`.*\n\n.*\\. Needs sudo\\.")
+		routes = append(routes, entry.FindAllStringSubmatch(readFile(t, page), -1)...)
+	}
 	if len(routes) < 30 {
 		t.Fatalf("only %d routes need sudo", len(routes))
 	}

@@ -22,7 +22,7 @@ func ApplicationRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Delete an application that no role refers to, and revoke its tokens.",
 			Handler: rest.Remove(k.Auth.DeleteApplication)},
 		{Methods: "POST PUT", Path: "identity/applications/{name}/block", Operation: "identity/applications/block",
-			Summary: "Block an application, so that all its requests are refused.",
+			Summary: "Block an application, so that all its requests are denied.",
 			Handler: rest.UpdateNamed(k.Auth.BlockApplication)},
 		{Methods: "POST PUT", Path: "identity/applications/{name}/unblock", Operation: "identity/applications/unblock",
 			Summary: "Unblock an application.", Handler: rest.Handle(unblockApplication)},

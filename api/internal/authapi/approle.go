@@ -1,6 +1,8 @@
 package authapi
 
 import (
+	"strings"
+
 	"github.com/signet-kms/signet/api/internal/rest"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms"
@@ -11,7 +13,7 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "POST PUT", Path: "auth/approle/login", Operation: "auth/approle/login",
 			Auth: rest.Public, Vault: true,
-			Summary: "Log in with a role id and a secret id.", Handler: rest.Login(k.AppRole.Login)},
+			Summary: "Log in with a role ID and a secret ID.", Handler: rest.Login(k.AppRole.Login)},
 		{Methods: "LIST", Path: "auth/approle/role", Operation: "auth/approle/role/list", Vault: true,
 			Summary: "List the roles.", Handler: rest.List(k.AppRole.ListRoles)},
 		{Methods: "GET", Path: "auth/approle/role/{role}", Operation: "auth/approle/role/read", Vault: true,
@@ -19,39 +21,40 @@ func AppRoleRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}", Operation: "auth/approle/role/write", Vault: true,
 			Summary: "Create or change a role.", Handler: rest.UpdateNamed(k.AppRole.WriteRole)},
 		{Methods: "DELETE", Path: "auth/approle/role/{role}", Operation: "auth/approle/role/delete", Vault: true,
-			Summary: "Delete a role and its secret ids.", Handler: rest.Remove(k.AppRole.DeleteRole)},
+			Summary: "Delete a role and its secret IDs.", Handler: rest.Remove(k.AppRole.DeleteRole)},
 		{Methods: "GET", Path: "auth/approle/role/{role}/role-id", Operation: "auth/approle/role-id/read",
 			Vault:   true,
-			Summary: "Read a role's id.", Handler: rest.ReadNamed(k.AppRole.ReadRoleID)},
+			Summary: "Read a role's ID.", Handler: rest.ReadNamed(k.AppRole.ReadRoleID)},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/role-id", Operation: "auth/approle/role-id/write",
 			Vault:   true,
-			Summary: "Set a role's id.", Handler: writeRoleSetting("role_id")},
+			Summary: "Set a role's ID.", Handler: writeRoleSetting("role_id")},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id", Operation: "auth/approle/secret-id/create",
 			Vault:   true,
-			Summary: "Generate a secret id. It is returned only once.", Handler: rest.Handle(createSecretID)},
+			Summary: "Generate a secret ID. It is returned only once.", Handler: rest.Handle(createSecretID)},
 		{Methods: "LIST", Path: "auth/approle/role/{role}/secret-id", Operation: "auth/approle/secret-id/list",
 			Vault:   true,
-			Summary: "List the accessors of a role's secret ids.", Handler: rest.ListNamed(k.AppRole.ListSecretIDs)},
+			Summary: "List the accessors of a role's secret IDs.", Handler: rest.ListNamed(k.AppRole.ListSecretIDs)},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/custom-secret-id", Operation: "auth/approle/secret-id/create",
 			Vault:   true,
-			Summary: "Register a secret id chosen by the caller.", Handler: rest.Handle(createCustomSecretID)},
+			Summary: "Register a secret ID chosen by the caller.", Handler: rest.Handle(createCustomSecretID)},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id/lookup", Operation: "auth/approle/secret-id/lookup",
 			Vault: true, Timeout: rest.Quick,
-			Summary: "Describe a secret id.",
+			Summary: "Describe a secret ID.",
 			Handler: rest.Handle(lookupSecretID).Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
 		{Methods: "POST PUT DELETE", Path: "auth/approle/role/{role}/secret-id/destroy", Operation: "auth/approle/secret-id/destroy",
 			Vault:   true,
-			Summary: "Destroy a secret id.", Handler: rest.HandleQuery(destroySecretID)},
+			Summary: "Destroy a secret ID.", Handler: rest.HandleQuery(destroySecretID)},
 		{Methods: "POST PUT", Path: "auth/approle/role/{role}/secret-id-accessor/lookup", Operation: "auth/approle/secret-id/lookup",
 			Vault: true, Timeout: rest.Quick,
-			Summary: "Describe a secret id by its accessor.",
+			Summary: "Describe a secret ID by its accessor.",
 			Handler: rest.Handle(lookupSecretIDAccessor).Returning(rest.ResponseOf[wire.SecretIDData](), rest.ResponseOf[rest.Nothing]())},
 		{Methods: "POST PUT DELETE", Path: "auth/approle/role/{role}/secret-id-accessor/destroy", Operation: "auth/approle/secret-id/destroy",
 			Vault:   true,
-			Summary: "Destroy a secret id by its accessor.", Handler: rest.HandleQuery(destroySecretIDAccessor)},
+			Summary: "Destroy a secret ID by its accessor.", Handler: rest.HandleQuery(destroySecretIDAccessor)},
 		{Methods: "POST PUT", Path: "auth/approle/tidy/secret-id", Operation: "auth/approle/tidy",
 			Vault: true, Body: rest.NoBody,
-			Summary: "Remove expired secret ids now.", Handler: rest.Handle(tidySecretIDs)},
+			Summary: "Remove expired secret IDs now.", Handler: rest.Handle(tidySecretIDs).Returning(
+				rest.ResponseOf[rest.Nothing]().When("202", ""))},
 	}
 }
 
@@ -60,10 +63,10 @@ func AppRoleSettingRoutes() (routes []*rest.Route) {
 	const base = "auth/approle/role/{role}/"
 	for _, s := range []struct{ path, field, words string }{
 		{"policies", "token_policies", "token policies"},
-		{"bind-secret-id", "bind_secret_id", "secret id requirement"},
+		{"bind-secret-id", "bind_secret_id", "secret ID requirement"},
 		{"secret-id-bound-cidrs", "secret_id_bound_cidrs", "allowed CIDRs for login"},
-		{"secret-id-num-uses", "secret_id_num_uses", "use limit for secret ids"},
-		{"secret-id-ttl", "secret_id_ttl", "secret id TTL"},
+		{"secret-id-num-uses", "secret_id_num_uses", "use limit for secret IDs"},
+		{"secret-id-ttl", "secret_id_ttl", "secret ID TTL"},
 		{"token-ttl", "token_ttl", "token TTL"},
 		{"token-max-ttl", "token_max_ttl", "maximum token TTL"},
 		{"token-num-uses", "token_num_uses", "use limit for tokens"},
@@ -86,15 +89,21 @@ func AppRoleSettingRoutes() (routes []*rest.Route) {
 
 // readRoleSetting, writeRoleSetting and clearRoleSetting return handlers for a single role setting.
 func readRoleSetting(setting string) rest.Handler {
-	return rest.Handle(func(rq *rest.Request, _ *rest.Nothing) (map[string]any, error) {
+	return withOnly(setting, rest.Handle(func(rq *rest.Request, _ *rest.Nothing) (map[string]any, error) {
 		return rq.Server.KMS.AppRole.ReadSetting(rq.Call, rq.Vars["role"], setting)
-	})
+	}).Returning(rest.ResponseOf[wire.AppRoleData]()))
 }
 
 func writeRoleSetting(setting string) rest.Handler {
-	return rest.Handle(func(rq *rest.Request, in *wire.AppRoleRequest) (rest.Nothing, error) {
+	return withOnly(setting, rest.Handle(func(rq *rest.Request, in *wire.AppRoleRequest) (rest.Nothing, error) {
 		return rest.Nothing{}, rq.Server.KMS.AppRole.SetSetting(rq.Context(), rq.Call, rq.Vars["role"], setting, *in)
-	})
+	}))
+}
+
+// withOnly declares that h uses only one setting of a role, and that setting's older name if it has one.
+func withOnly(setting string, h rest.Handler) rest.Handler {
+	h.Only = []string{setting, strings.TrimPrefix(setting, "token_")}
+	return h
 }
 
 func clearRoleSetting(setting string) rest.Handler {

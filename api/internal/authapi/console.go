@@ -16,7 +16,7 @@ func ConsoleRoutes(k *kms.Service) []*rest.Route {
 				"?own_token=true, the token of an external login ends with the session.",
 			Handler: rest.HandleQuery(openSession)},
 		{Methods: "DELETE", Path: "sys/console/session", Operation: "sys/console/session/close",
-			Summary: "End the caller's console session.", Handler: rest.Handle(closeSession)},
+			Summary: "Revoke the caller's console session.", Handler: rest.Handle(closeSession)},
 		{Methods: "POST PUT", Path: "sys/console/session/renew", Operation: "sys/console/session/renew",
 			Body:    rest.NoBody,
 			Summary: "Restart the idle time of the caller's console session.", Handler: rest.Fetch(k.Auth.RenewSession)},

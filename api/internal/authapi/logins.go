@@ -138,7 +138,7 @@ func CertRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "auth/cert/crls/{name}", Operation: "auth/cert/crl/read", Vault: true,
 			Summary: "Read the serial numbers in a CRL.", Handler: rest.ReadNamed(k.CertAuth.ReadCRL)},
 		{Methods: "POST PUT", Path: "auth/cert/crls/{name}", Operation: "auth/cert/crl/write", Vault: true,
-			Summary: "Store a CRL. What it lists can neither log in nor renew.",
+			Summary: "Store a CRL. The certificates that it lists can no longer log in or renew.",
 			Handler: rest.UpdateNamed(k.CertAuth.WriteCRL)},
 		{Methods: "DELETE", Path: "auth/cert/crls/{name}", Operation: "auth/cert/crl/delete", Vault: true,
 			Summary: "Delete a CRL.", Handler: rest.Remove(k.CertAuth.DeleteCRL)},

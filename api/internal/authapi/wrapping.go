@@ -21,7 +21,9 @@ func WrappingRoutes(k *kms.Service) []*rest.Route {
 			Auth: rest.Public, Vault: true,
 			Summary: "Exchange a wrapping token for its response, once. Send it as the client token, or in the body " +
 				"along with any valid client token.",
-			Handler: rest.Handle(unwrapResponse).Returning(rest.RawResponse("application/json"))},
+			Handler: rest.Handle(unwrapResponse).Returning(
+				rest.RawResponse("application/json").When("200", "The body is the response that was wrapped."),
+				rest.RawResponse("application/json").When("400", "The wrapped response is a batch with failed items."))},
 		{Methods: "GET POST PUT", Path: "sys/wrapping/lookup", Operation: "sys/wrapping/lookup",
 			Auth: rest.Public, Vault: true, Timeout: rest.Quick,
 			Summary: "Describe a wrapping token without using it.", Handler: rest.Handle(lookupWrapping)},
@@ -31,7 +33,7 @@ func WrappingRoutes(k *kms.Service) []*rest.Route {
 			Summary: "List the owners of wrapped responses, with their bytes. Needs sudo.",
 			Handler: rest.Read(k.Wrapping.Owners)},
 		{Methods: "DELETE", Path: "sys/wrapping/owners/{name}", Operation: "sys/wrapping/owners/revoke",
-			Summary: "Revoke all wrapping tokens of the owner with this id. Needs sudo.",
+			Summary: "Revoke all wrapping tokens of the owner with this ID. Needs sudo.",
 			Handler: rest.Remove(k.Wrapping.RevokeOwner)},
 	}
 }

@@ -14,8 +14,14 @@ import (
 // /issuers/{issuer} (RFC 8414, section 3; OpenID Connect Discovery 1.0, section 4).
 func DocumentRoutes() []*rest.Route {
 	at := func(path, operation, summary, media string, kind jwt.DocumentKind) *rest.Route {
+		document := rest.ResponseOf[rest.Bare[issuerMetadata]]()
+		if kind == jwt.DocumentJWKS {
+			document = rest.ResponseOf[rest.Bare[JWKS]]()
+		}
+		document.Media = media
+		cached := rest.RawResponse("").When("304", "The copy that `If-None-Match` names is current.")
 		return &rest.Route{Methods: "GET HEAD OPTIONS", Path: path, Operation: operation, Auth: rest.Public,
-			Summary: summary, Handler: rest.Direct(serveDocument(media, kind), rest.RawResponse(media))}
+			Summary: summary, Handler: rest.Direct(serveDocument(media, kind), document, cached)}
 	}
 	return []*rest.Route{
 		at("/issuers/{issuer}/jwks.json", "jwt/jwks",

@@ -2,6 +2,7 @@ package jwtapi
 
 import (
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -37,7 +38,7 @@ func IssuerRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/read",
 			Summary: "Read a profile, which restricts the claims of its tokens.", Handler: rest.Handle(readProfile)},
 		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/write",
-			Summary: "Write a profile.", Handler: rest.WriteBack[wire.ProfileData](writeProfile)},
+			Summary: "Write a profile.", Handler: rest.WriteBack[wire.ProfileData](writeProfile).WithBody("", reflect.TypeFor[wire.ProfileRequest]())},
 		{Methods: "DELETE", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/delete",
 			Summary: "Delete a profile; its tokens stay valid.", Handler: rest.Handle(deleteProfile)},
 	}
@@ -108,10 +109,10 @@ func ForeignRoutes(k *kms.Service) []*rest.Route {
 			Summary: "List the foreign issuers. With `?detail=true` it [describes them](access.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.ForeignIssuerData](k.JWT.ListForeign, k.JWT.ForeignListing())},
 		{Methods: "GET", Path: "jwt/foreign/{issuer}", Operation: "jwt/foreign/read",
-			Summary: "Describe a foreign issuer, and say why this node cannot fetch its keys.",
+			Summary: "Describe a foreign issuer, including any error in fetching its keys.",
 			Handler: rest.ReadNamed(k.JWT.ReadForeign)},
 		{Methods: "POST PUT", Path: "jwt/foreign/{issuer}", Operation: "jwt/foreign/write",
-			Summary: "Create or replace a foreign issuer, whose tokens jwt/verify, jwt/authorize and jwt/revoke then take.",
+			Summary: "Create or replace a foreign issuer, whose tokens jwt/verify, jwt/authorize and jwt/revoke then accept.",
 			Handler: rest.WriteBack[wire.ForeignIssuerData](writeForeignIssuer)},
 		{Methods: "DELETE", Path: "jwt/foreign/{issuer}", Operation: "jwt/foreign/delete",
 			Summary: "Delete a foreign issuer; the revocations of its tokens stay.",

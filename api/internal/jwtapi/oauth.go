@@ -29,15 +29,15 @@ func OAuthRoutes() []*rest.Route {
 		{Methods: "GET POST", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/userinfo",
 			Auth: rest.ByAccessToken, Body: rest.FormBody, Timeout: rest.Quick,
 			Summary: "Return the identity claims of the presented access token (OpenID Connect).",
-			Handler: handleForm[userInfoForm](serveUserInfo, rest.RawResponse("application/json"))},
+			Handler: handleForm[userInfoForm](serveUserInfo, rest.RawResponse("application/json")).Or(challenges()...)},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/userinfo", Operation: "jwt/preflight", Auth: rest.Public,
-			Summary: "Answer a browser's CORS preflight request.",
+			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/token", Operation: "jwt/preflight", Auth: rest.Public,
-			Summary: "Answer a browser's CORS preflight request.",
+			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 		{Methods: "OPTIONS", Path: "/issuers/{issuer}/revoke", Operation: "jwt/preflight", Auth: rest.Public,
-			Summary: "Answer a browser's CORS preflight request.",
+			Summary: "Respond to a browser's CORS preflight request.",
 			Handler: rest.Direct(servePreflight, rest.ResponseOf[rest.Nothing]())},
 	}
 }
@@ -51,36 +51,43 @@ const mediaForm = "application/x-www-form-urlencoded"
 type (
 	// clientForm has the credentials of an OAuth client that doesn't use HTTP Basic.
 	clientForm struct {
-		ClientID     string `json:"client_id"`     // The client's name, at an endpoint below /issuers/.
-		ClientSecret string `json:"client_secret"` // A secret ID of the client's role. A public client has none.
+		ClientID     string      `json:"client_id"`     // The client's name, at an endpoint below /issuers/.
+		ClientSecret wire.Secret `json:"client_secret"` // A secret ID of the client's role. A public client has none.
 	}
 	// tokenForm is a request to the token endpoint (RFC 6749).
 	tokenForm struct {
 		clientForm
 		// The kind of request.
-		GrantType    string   `json:"grant_type" api:"required" enum:"authorization_code refresh_token client_credentials"`
-		Code         string   `json:"code"`          // The authorization code, for authorization_code.
-		RedirectURI  string   `json:"redirect_uri"`  // The redirect URI that the code was issued for.
-		CodeVerifier string   `json:"code_verifier"` // The PKCE verifier of the code (RFC 7636).
-		RefreshToken string   `json:"refresh_token"` // The refresh token, for refresh_token.
-		Scope        string   `json:"scope"`         // The scopes of the access token, separated by spaces.
-		Resource     []string `json:"resource"`      // An audience of the access token (RFC 8707). It can be repeated.
-		Audience     []string `json:"audience"`      // Another name for resource.
+		GrantType string `json:"grant_type" api:"required" enum:"authorization_code refresh_token client_credentials"`
+		// The authorization code, required for `authorization_code`. It is valid once, for 60 seconds.
+		Code wire.Secret `json:"code"`
+		// The URI that the code was sent to, required for `authorization_code`.
+		RedirectURI  string      `json:"redirect_uri"`
+		CodeVerifier wire.Secret `json:"code_verifier"` // The PKCE verifier (RFC 7636), required for `authorization_code`.
+		RefreshToken wire.Secret `json:"refresh_token"` // The refresh token, required for `refresh_token`.
+		// The scopes of the access token, separated by spaces. The default is all granted scopes, or none for
+		// `client_credentials`. Signet rejects near misses such as `scopes` and `scope[]`.
+		Scope string `json:"scope"`
+		// An audience of the access token (RFC 8707). You can repeat it. Signet rejects near misses such as `aud`.
+		Resource []string `json:"resource"`
+		Audience []string `json:"audience"` // Another name for `resource`.
 	}
 	// introspectionForm asks whether a token is active (RFC 7662).
 	introspectionForm struct {
 		clientForm
-		Token    string `json:"token" api:"required"` // The token to check.
-		Audience string `json:"audience"`             // An audience that the token must have.
+		Token wire.Secret `json:"token" api:"required"` // The token to check.
+		// An audience that the token must have. Below `/issuers/`, `aud` and `resource` mean the same.
+		Audience string `json:"audience"`
 	}
 	// revocationForm revokes a token (RFC 7009).
 	revocationForm struct {
 		clientForm
-		Token string `json:"token" api:"required"` // The access token or refresh token to revoke.
+		// One JWT, refresh token, or authorization code. Signet rejects a list of tokens.
+		Token wire.Secret `json:"token" api:"required"`
 	}
 	// userInfoForm presents an access token in the body of a POST (RFC 6750, section 2.2).
 	userInfoForm struct {
-		AccessToken string `json:"access_token"` // The access token, if it is not in the Authorization header.
+		AccessToken wire.Secret `json:"access_token"` // The access token, if it is not in the Authorization header.
 	}
 )
 
@@ -90,7 +97,17 @@ func handleForm[Form any](serve func(*rest.Request) error, responses ...rest.Res
 }
 
 func introspection() rest.Handler {
-	return handleForm[introspectionForm](introspectJWT, rest.ResponseOf[rest.Bare[wire.Introspection]](), rest.RawResponse(mediaJWT))
+	return handleForm[introspectionForm](introspectJWT, rest.ResponseOf[rest.Bare[wire.Introspection]](),
+		rest.RawResponse(mediaJWT).When("200", "With `Accept: application/jwt`, the body is the token's JWT."),
+		rest.RawResponse("").When("204", "With `Accept: application/jwt`, the token is not active."))
+}
+
+// challenges describes how the gateway and UserInfo endpoints deny an end user's token.
+func challenges() []rest.Response {
+	return []rest.Response{
+		rest.RawResponse("").When("401", "The access token is missing or not valid; see `WWW-Authenticate`."),
+		rest.RawResponse("").When("403", "The access token lacks a scope; see `WWW-Authenticate`."),
+	}
 }
 
 func revocation() rest.Handler {

@@ -30,13 +30,15 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Decrypt a nested JWT and verify the signed token inside it.",
 			Handler: rest.Handle(decryptJWT).Returning(rest.ResponseOf[wire.JWTDecryptData]())},
 		{Methods: "POST PUT", Path: "jwt/status/{issuer}", Operation: "jwt/status", Body: rest.DataBody,
-			Summary: "Report a JWT's state and history, and whether it was issued here. Repeat with the id until it is " +
-				"done. Needs sudo.",
+			Summary: "Report a JWT's state and history, and whether it was issued here. " +
+				"Send the request again with the returned `id` until it is done. Needs sudo.",
 			Handler: rest.WriteNamed(k.Provenance.Status)},
 		{Methods: "GET HEAD POST", Path: "jwt/authorize/{issuer}", Operation: "jwt/authorize",
 			Auth: rest.ByGateway, Body: rest.NoBody, Timeout: rest.Quick,
 			Summary: "Authorize an end user's request for a gateway. The HTTP status is the decision.",
-			Handler: rest.Direct(authorizeJWT, rest.RawResponse("")).WithQuery(reflect.TypeFor[gatewayQuery]())},
+			Handler: rest.Direct(authorizeJWT, rest.RawResponse("").When("200", "The request is allowed. "+
+				"Headers such as `X-Signet-Subject` have the token's claims; see [Gateways](gateways.md).")).
+				Or(challenges()...).WithQuery(reflect.TypeFor[gatewayQuery]())},
 		{Methods: "POST", Path: "jwt/introspect/{issuer}", Operation: "jwt/introspect",
 			Auth: rest.ByClient, Body: rest.FormBody, Timeout: rest.Quick,
 			Summary: "Report whether a JWT is active, and return its claims (RFC 7662).", Handler: introspection()},

@@ -25,15 +25,25 @@ type Handler struct {
 	Body      reflect.Type // struct that describes the request body; nil if there is none or it is a stream
 	BodyMedia string       // media type of the request body; empty for JSON
 	Query     reflect.Type // struct with a [Param] for each query parameter; nil if there is none
-	Responses []Response   // the forms of a successful response
+	Responses []Response   // the forms of a response that is not an error
+	Only      []string     // if it is not nil, the route uses only these fields of the body and the response
 }
 
-// Response describes one form of a successful response.
+// Response describes one form of a response that is not an error.
 type Response struct {
 	// Type is the Go type that the JSON is encoded from. It is inside Vault's envelope unless it is
 	// [Nothing], [Issued], or a [Bare]. It is nil if Media describes the response.
 	Type  reflect.Type
-	Media string // media type of a response that is not encoded from a type; empty if it has no body
+	Media string // media type, unless the response is application/json from a Type or has no body
+
+	Status  string // empty for 200, or for 204 if Type is Nothing; "default" if the client can choose the status
+	Meaning string // tells the reader when the server sends this form
+}
+
+// When returns r with the given status and meaning.
+func (r Response) When(status, meaning string) Response {
+	r.Status, r.Meaning = status, meaning
+	return r
 }
 
 // ResponseOf describes a response that is encoded from T.
@@ -47,6 +57,11 @@ func RawResponse(media string) Response { return Response{Media: media} }
 func (h Handler) Returning(responses ...Response) Handler {
 	h.Responses = responses
 	return h
+}
+
+// Or adds further forms of the response.
+func (h Handler) Or(responses ...Response) Handler {
+	return h.Returning(append(h.Responses, responses...)...)
 }
 
 // WithBody describes a request body that the handler reads by itself.

@@ -13,13 +13,13 @@ import (
 	"github.com/signet-kms/signet/kms/auth/approle"
 )
 
-// oauthError is the error body of the OAuth routes.
-type oauthError struct {
-	Error       string    `json:"error"`
-	Description string    `json:"error_description,omitzero"`
-	Errors      []string  `json:"errors"` // this field and the next two are Signet's usual error fields
-	Code        wire.Code `json:"code"`
-	RequestID   string    `json:"request_id"`
+// OAuthError is the error body of the OAuth endpoints (RFC 6749, section 5.2), with Signet's usual fields added.
+type OAuthError struct {
+	Error       string    `json:"error"`                      // The OAuth error code, such as `invalid_grant`.
+	Description string    `json:"error_description,omitzero"` // A message for people.
+	Errors      []string  `json:"errors"`                     // Messages for people, as in other errors.
+	Code        wire.Code `json:"code"`                       // Signet's own error code.
+	RequestID   string    `json:"request_id"`                 // The ID of the request in the audit log.
 }
 
 // tokenErrors are the codes that are OAuth errors themselves.
@@ -41,7 +41,7 @@ func DescriptionRune(r rune) rune {
 
 // failOAuth writes an OAuth error response. It does not reveal why authentication failed.
 func (rq *Request) failOAuth(status int, code wire.Code, texts []string) {
-	out := oauthError{Error: "invalid_request", Description: strings.Map(DescriptionRune, strings.Join(texts, "; ")), Errors: texts, Code: code, RequestID: rq.Origin.RequestID}
+	out := OAuthError{Error: "invalid_request", Description: strings.Map(DescriptionRune, strings.Join(texts, "; ")), Errors: texts, Code: code, RequestID: rq.Origin.RequestID}
 	tokenEndpoint := rq.OAuth != nil && rq.OAuth.Use == approle.UseToken
 	switch {
 	case rq.OAuth != nil && !rq.OAuth.bearer && (code == wire.InvalidToken || code == wire.InvalidCredentials || code == wire.ApplicationBlocked):

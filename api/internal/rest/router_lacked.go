@@ -54,7 +54,7 @@ func lacks() []lack {
 		{"sys/generate-root sys/decode-token", "Signet has no such step of generate-root; begin at sys/generate-root/attempt, send shares to sys/generate-root/update, " +
 			"and decode the token with the client"},
 		{"sys/internal/ui/mounts", "Signet has no sys/internal/ui/mounts; read sys/mounts and sys/auth"},
-		{"sys/internal/specs", "Signet has no OpenAPI document; docs/api.md lists every endpoint"},
+		{"sys/internal/specs", "the OpenAPI document is at sys/internal/specs/openapi"},
 		{"sys/internal/counters sys/billing sys/reporting", "Signet has no client counts or billing; sys/audit/count counts requests"},
 		{"sys/internal", "Signet has no sys/internal, which Vault's own web UI needs; the console is at /ui/"},
 		{"sys/license sys/activation-flags sys/experiments", "Signet has no licence, activation flags or experiments: nothing needs to be turned on"},

@@ -38,7 +38,9 @@ func parseWrapTTL(rq *Request) error {
 // Wrappable reports whether the route's responses can be wrapped. That excludes streams, responses
 // whose form an RFC or a gateway dictates, and all that must work without a caller or a quorum.
 func (r *Route) Wrappable() bool {
-	return r.Auth == ByToken && r.Timeout != Streaming && r.Operation != "sys/console/session/open" && !strings.HasPrefix(r.Operation, auditTilesPrefix) ||
+	isRaw := r.Timeout == Streaming || strings.HasPrefix(r.Operation, auditTilesPrefix) ||
+		r.Operation == "sys/internal/specs/openapi"
+	return r.Auth == ByToken && !isRaw && r.Operation != "sys/console/session/open" ||
 		mountpath.IsLogin(r.Operation) || r.Operation == "sys/wrapping/unwrap"
 }
 

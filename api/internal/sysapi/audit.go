@@ -3,6 +3,7 @@ package sysapi
 import (
 	"context"
 	"net/http"
+	"reflect"
 	"strconv"
 
 	"github.com/signet-kms/signet/api/internal/rest"
@@ -17,21 +18,21 @@ func AuditRoutes(k *kms.Service) []*rest.Route {
 			Handler: rest.Read(k.Sys.RotateAuditLog)},
 		{Methods: "POST PUT", Path: "sys/audit-hash", Operation: "sys/audit-hash",
 			Body: rest.DataBody, Timeout: rest.Quick,
-			Summary: "Compute the keyed hashes that stand for a value in the audit log. Needs sudo.",
+			Summary: "Compute the HMACs that represent a value in the audit log. Needs sudo.",
 			Handler: rest.Write(k.AuditQuery.Hash)},
 		{Methods: "GET", Path: "sys/audit/search", Operation: "sys/audit/search",
 			Summary: "Search or follow the audit logs of all nodes. Needs sudo.",
-			Handler: auditQuery(k.AuditQuery.Search)},
+			Handler: auditQuery(k.AuditQuery.Search).WithQuery(reflect.TypeFor[auditSearchQuery]())},
 		{Methods: "GET", Path: "sys/audit/count", Operation: "sys/audit/count",
 			Summary: "Count requests in the audit logs of all nodes. Needs sudo.",
-			Handler: auditQuery(k.AuditQuery.Count)},
+			Handler: auditQuery(k.AuditQuery.Count).WithQuery(reflect.TypeFor[auditCountQuery]())},
 		{Methods: "GET", Path: "sys/audit/inventory", Operation: "sys/audit/inventory",
 			Summary: "List keys, late rotations and root tokens for an audit report. Needs sudo.",
 			Handler: auditQuery(k.AuditQuery.Inventory)},
 		{Methods: "GET", Path: "sys/audit", Operation: "sys/mounts", Vault: true,
 			Summary: "List the audit devices. Needs sudo.", Handler: rest.Handle(listMounts)},
 		{Methods: "POST PUT", Path: "sys/audit/{name}", Operation: "sys/mounts/write", Vault: true,
-			Summary: "On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes refuse: " +
+			Summary: "On a development node, copy the audit log to the option file_path. Needs sudo. Other nodes reject this: " +
 				"their configuration adds sinks.",
 			Handler: rest.UpdateNamed(k.Mounts.Enable)},
 		{Methods: "DELETE", Path: "sys/audit/{name}", Operation: "sys/mounts/delete",
@@ -48,11 +49,11 @@ func AuditProofRoutes(k *kms.Service) []*rest.Route {
 			Summary: "List the hash trees over the audit logs of all nodes, with their keys, checkpoints and findings.",
 			Handler: rest.Fetch(k.Proof.Logs)},
 		{Methods: "POST PUT", Path: "sys/audit-log/checkpoint", Operation: "sys/audit-log/checkpoint",
-			Summary: "Have every node make a checkpoint of its audit log, and keep what a later proof from it needs.",
+			Summary: "Have every node make a checkpoint of its audit log, and keep the hashes that later proofs need.",
 			Handler: rest.Write(k.Proof.Checkpoint)},
 		{Methods: "POST PUT", Path: "sys/audit-log/verify", Operation: "sys/audit-log/verify",
-			Summary: "Have every node compare its audit log with its checkpoint. Repeat with the id until it is done. " +
-				"Needs sudo.",
+			Summary: "Have every node compare its audit log with its checkpoint. " +
+				"Send the request again with the returned `id` until it is done. Needs sudo.",
 			Handler: rest.Write(k.Proof.Verify)},
 		{Methods: "POST PUT", Path: "sys/audit-log/consistency", Operation: "sys/audit-log/consistency",
 			Summary: "Prove that a checkpoint of an audit log extends an earlier one.",
@@ -61,7 +62,7 @@ func AuditProofRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Return an audit record with the proof that it is in its node's log. Needs sudo.",
 			Handler: rest.Write(k.Proof.Receipt)},
 		{Methods: "POST PUT", Path: "sys/audit-log/acknowledge", Operation: "sys/audit-log/acknowledge",
-			Summary: "End the alarms of findings against an audit log, with a reason. Needs sudo.",
+			Summary: "Acknowledge the integrity failures of an audit log, which clears their alarms. Needs sudo.",
 			Handler: rest.Update(k.Proof.Acknowledge)},
 		{Methods: "GET", Path: "sys/audit-tiles/{tree}/checkpoint", Operation: "sys/audit-tiles/checkpoint",
 			Timeout: rest.Commit,
@@ -69,7 +70,7 @@ func AuditProofRoutes(k *kms.Service) []*rest.Route {
 			Handler: rest.Direct(serveAuditCheckpoint, rest.RawResponse("text/plain"))},
 		{Methods: "GET", Path: "sys/audit-tiles/{tree}/tile/{level}/{index}", Operation: "sys/audit-tiles/tile",
 			Timeout: rest.Commit,
-			Summary: "Read a hash tile of an audit log. The index is such as 000, x001/234 or 000.p/5.",
+			Summary: "Read a hash tile of an audit log. The index has a form such as `000`, `x001/234`, or `000.p/5`.",
 			Handler: rest.Direct(serveAuditTile, rest.RawResponse("application/octet-stream"))},
 	}
 }

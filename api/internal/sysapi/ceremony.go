@@ -58,10 +58,18 @@ func CeremonyRoutes(service *kms.Service) (routes []*rest.Route) {
 				Summary: "Restart the verification under a new nonce.", Handler: ceremonyStep(k.RestartVerification)},
 		}...)
 	}
-	return append(routes,
+	routes = append(routes,
 		&rest.Route{Methods: "GET", Path: "sys/rotate/root/result", Operation: "sys/rekey/result",
 			Summary: "Describe the last rekey and the data that earlier shares still open. Needs sudo.",
 			Handler: ceremonyRead(k.RekeyResult)})
+	for _, r := range routes { // a step declares its response with and without the envelope, and each path has one of them
+		if both := r.Handler.Responses; len(both) == 2 && rest.VaultCeremony(r.Path) == "" {
+			r.Handler.Responses = both[:1]
+		} else if len(both) == 2 {
+			r.Handler.Responses = both[1:]
+		}
+	}
+	return routes
 }
 
 // ceremonyStep is like [rest.Write], but allows time for an external KMS, and omits the envelope on

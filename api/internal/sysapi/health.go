@@ -12,11 +12,14 @@ import (
 
 // MonitoringRoutes returns the routes for health checks and metrics.
 func MonitoringRoutes() []*rest.Route {
+	healthHandler := rest.HandleQuery(health).Or(rest.ResponseOf[rest.Bare[wire.Health]]().When("default",
+		"By default, the status is 429 at a serving follower, 501 before initialization, and 503 at a node that is "+
+			"sealed or can't serve."))
 	return []*rest.Route{
 		{Methods: "GET", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
-			Summary: "Report this node's health, in both the body and the HTTP status.", Handler: rest.HandleQuery(health)},
+			Summary: "Report this node's health, in both the body and the HTTP status.", Handler: healthHandler},
 		{Methods: "HEAD", Path: "sys/health", Operation: "sys/health", Auth: rest.Public, Vault: true,
-			Summary: "Report this node's health in the HTTP status only.", Handler: rest.HandleQuery(health)},
+			Summary: "Report this node's health in the HTTP status only.", Handler: healthHandler},
 		{Methods: "GET", Path: "sys/metrics", Operation: "sys/metrics", Auth: rest.Public, Vault: true,
 			Summary: "Read metrics in the Prometheus text format. Needs a token unless the node is sealed or metrics are " +
 				"configured as public.",

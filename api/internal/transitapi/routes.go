@@ -17,11 +17,11 @@ func CryptoRoutes() []*rest.Route {
 			Summary: "Verify a signature.", Handler: rest.Batched[wire.VerifyData, wire.VerifyResult](verify)},
 		{Methods: "POST PUT", Path: "{mount}/encrypt/{name}", Operation: "transit/encrypt",
 			Vault: true, Body: rest.DataBody, Timeout: rest.Quick,
-			Summary: "Encrypt plaintext with a key. If config/keys allows it, a caller with create can make a missing key.",
-			Handler: rest.Batched[wire.EncryptData, wire.EncryptResult](encrypt)},
+			Summary: "Encrypt plaintext with a key. If `config/keys` allows it, a caller with `create` also creates a missing key.",
+			Handler: failable[wire.EncryptData, wire.EncryptResult](encrypt)},
 		{Methods: "POST PUT", Path: "{mount}/decrypt/{name}", Operation: "transit/decrypt",
 			Vault: true, Body: rest.DataBody, Timeout: rest.Quick,
-			Summary: "Decrypt ciphertext.", Handler: rest.Batched[wire.DecryptData, wire.DecryptResult](decrypt)},
+			Summary: "Decrypt ciphertext.", Handler: failable[wire.DecryptData, wire.DecryptResult](decrypt)},
 		{Methods: "POST PUT", Path: "{mount}/sign/{name}/{hash}", Operation: "transit/sign",
 			Vault: true, Body: rest.DataBody, Timeout: rest.Quick,
 			Summary: "Sign input with a key and the hash named in the path.",
@@ -40,7 +40,7 @@ func CryptoRoutes() []*rest.Route {
 		{Methods: "POST PUT", Path: "{mount}/rewrap/{name}", Operation: "transit/rewrap",
 			Vault: true, Body: rest.DataBody, Timeout: rest.Quick,
 			Summary: "Re-encrypt a ciphertext without revealing the plaintext.",
-			Handler: rest.Batched[wire.EncryptData, wire.EncryptResult](rewrap)},
+			Handler: failable[wire.EncryptData, wire.EncryptResult](rewrap)},
 		{Methods: "POST PUT", Path: "{mount}/datakey/plaintext/{name}", Operation: "transit/datakey",
 			Vault: true, Timeout: rest.Quick,
 			Summary: "Generate a data key and return it both encrypted and in plaintext.",
@@ -135,6 +135,12 @@ func KeyRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Export the public key of one version, given as a number or as latest.",
 			Handler: rest.HandleQuery(export)},
 		{Methods: "GET", Path: "{mount}/backup/{name}", Operation: "transit/export", Vault: true,
-			Summary: "Always refused: private keys cannot be exported.", Handler: rest.Handle(backupKey)},
+			Summary: "Always fails: private keys cannot be exported.", Handler: rest.Handle(backupKey)},
 	}
+}
+
+// failable is like [rest.Batched], for an operation whose failed items can change the status; see setBatchStatus.
+func failable[Data, Result, Req any](do func(rq *rest.Request, in *Req) (any, error)) rest.Handler {
+	return rest.Batched[Data, Result](do).Or(rest.ResponseOf[wire.BatchData[Result]]().When("default",
+		"If items of a batch fail, the status is 400 (200 for a rewrap), or the `partial_failure_response_code`."))
 }

@@ -1,0 +1,216 @@
+package openapi
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/api/internal/rest"
+)
+
+// Reference returns the Markdown pages of docs/api/, by file name. A route's entry ends with its text in examples, whose
+// keys are the routes' methods and paths, such as "POST PUT sys/init".
+func (d *Document) Reference(examples map[string]string) map[string]string {
+	pages := map[string]string{}
+	for _, t := range d.Tags {
+		p := &page{doc: d, listedAt: map[*schema]string{}}
+		p.printf("# API: %s\n\n%s\n\n", t.Title, t.Description)
+		p.printf("For authentication, the response envelope, and errors, see the [API conventions](api.md). " +
+			"This page is generated from the server's routes and types by `scripts/generate`.\n\n")
+		entries := entriesOf(t)
+		p.printf("| Endpoint | Summary |\n|---|---|\n")
+		for _, e := range entries {
+			p.printf("| %s | %s. |\n", linkTo(e[0]), e[0].Summary)
+		}
+		p.printf("\n## Endpoints\n")
+		for _, e := range entries {
+			p.entry(e[0], e[1:])
+			p.printf("%s", examples[e[0].route.Methods+" "+e[0].route.Path])
+		}
+		p.objects()
+		pages[t.Name+".md"] = manualLink.ReplaceAllString(p.String(), "[$1](../$2$3)")
+	}
+	return pages
+}
+
+// entriesOf returns one entry for each route: its operation, followed by those that do the same at other paths.
+func entriesOf(t *tag) (entries [][]*operation) {
+	for _, op := range t.operations {
+		r := op.route
+		if methods := methodsOf(r); slices.Contains(methods, "POST") && op.method != "POST" ||
+			!slices.Contains(methods, "POST") && op.method != methods[0] {
+			continue
+		}
+		i := slices.IndexFunc(entries, func(e []*operation) bool {
+			first := e[0].route
+			return first.Methods == r.Methods && first.Summary == r.Summary && sameOperation(first, r)
+		})
+		if i < 0 {
+			entries = append(entries, []*operation{op})
+		} else {
+			entries[i] = append(entries[i], op)
+		}
+	}
+	return entries
+}
+
+// sameOperation reports whether two routes do the same. The auth methods jwt and oidc differ only in their names.
+func sameOperation(a, b *rest.Route) bool {
+	return a.Operation == strings.Replace(b.Operation, "auth/oidc/", "auth/jwt/", 1)
+}
+
+// page is a page of the reference while it is printed.
+type page struct {
+	strings.Builder
+	doc      *Document
+	listedAt map[*schema]string // object → link to the endpoint that lists its fields
+	linked   []string           // names of the objects that fields refer to
+}
+
+func (p *page) printf(format string, args ...any) { fmt.Fprintf(p, format, args...) }
+
+// heading returns a title such as "POST jwt/sign/:issuer/:profile".
+func heading(op *operation) string {
+	return strings.NewReplacer(" PUT", "", "{", ":", "}", "").Replace(op.route.Methods + " " + op.route.Path)
+}
+
+var notInAnchor = regexp.MustCompile(`[^\w -]`)
+
+func anchor(title string) string {
+	return "#" + strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
+}
+
+func linkTo(op *operation) string { return fmt.Sprintf("[`%s`](%s)", heading(op), anchor(heading(op))) }
+
+func (p *page) entry(op *operation, aliases []*operation) {
+	p.printf("\n### `%s`\n\n%s\n", heading(op), op.text)
+	if len(aliases) > 0 {
+		var paths []string
+		for _, alias := range aliases {
+			paths = append(paths, strings.NewReplacer("{", ":", "}", "").Replace(alias.route.Path))
+		}
+		p.printf("\nThis endpoint is also available at %s.\n", quoted(paths))
+	}
+	if op.query != nil {
+		p.printf("\n**Query parameters:**\n")
+		p.table(op.query)
+	}
+	if op.Body != nil {
+		for name, m := range op.Body.Content {
+			if name == mediaJSON {
+				p.part(op, "**Request:** JSON.", m.Schema)
+			} else {
+				p.part(op, "**Request:** `"+name+"`.", m.Schema)
+			}
+		}
+	}
+	label := "**Response:**"
+	for _, f := range op.forms {
+		what := "`" + f.media + "`"
+		switch {
+		case f.media == "":
+			what = "no body"
+		case f.within != "":
+			what = "the result in `" + f.within + "`"
+		case f.media == mediaJSON:
+			what = "JSON that has no envelope"
+		}
+		status := strings.Replace(f.status, "default", "Another status", 1)
+		p.part(op, sentences(label, status+", with "+what+".", f.meaning), f.schema)
+		label = "**Or:**"
+	}
+}
+
+// part prints a request or response. It lists the fields of each object only once on a page.
+func (p *page) part(op *operation, lead string, s *schema) {
+	if s == nil {
+		p.printf("\n%s\n", lead)
+		return
+	}
+	switch object := p.doc.resolve(s); {
+	case object.Properties == nil:
+		p.printf("\n%s Type: %s.\n", lead, p.typeOf(s))
+	case p.listedAt[object] == linkTo(op):
+		p.printf("\n%s The fields are the same as above.\n", lead)
+	case p.listedAt[object] != "":
+		p.printf("\n%s The fields are the same as for %s.\n", lead, p.listedAt[object])
+	default:
+		p.listedAt[object] = linkTo(op)
+		p.printf("\n%s\n", lead)
+		p.table(object)
+	}
+}
+
+// objects prints the objects that fields have referred to, which may refer to more.
+func (p *page) objects() {
+	for i := 0; i < len(p.linked); i++ {
+		if i == 0 {
+			p.printf("\n## Objects\n")
+		}
+		object := p.doc.Components.Schemas[p.linked[i]]
+		p.printf("\n### %s\n", p.linked[i])
+		if object.Description != "" {
+			p.printf("\n%s\n", object.Description)
+		}
+		p.table(object)
+	}
+}
+
+// table lists an object's fields. It has a column for the defaults of a request, and marks optional fields of a response.
+func (p *page) table(object *schema) {
+	if object.direction == inRequest {
+		p.printf("\n| Name | Type | Default | Description |\n|---|---|---|---|\n")
+	} else {
+		p.printf("\n| Name | Type | Description |\n|---|---|---|\n")
+	}
+	for _, f := range object.Properties {
+		cells := []string{"`" + f.name + "`", p.typeOf(f.schema)}
+		switch required := slices.Contains(object.Required, f.name); {
+		case object.direction == inRequest && required:
+			cells = append(cells, "**required**")
+		case f.isConditional:
+			cells = append(cells, "see description")
+		case object.direction == inRequest:
+			cells = append(cells, cmp.Or(f.fallback, "optional"))
+		case !required:
+			cells[1] += ", optional"
+		}
+		p.printf("| %s | %s |\n", strings.Join(cells, " | "), strings.ReplaceAll(f.text, "|", `\|`))
+	}
+}
+
+// typeOf describes a schema in a few words, with links to the objects in it.
+func (p *page) typeOf(s *schema) string {
+	var choices []string
+	for _, choice := range s.AnyOf {
+		choices = append(choices, p.typeOf(choice))
+	}
+	types, _ := s.Type.([]string)
+	for _, typ := range types {
+		choice := *s
+		choice.Type = typ
+		choices = append(choices, p.typeOf(&choice))
+	}
+	switch name := strings.TrimPrefix(s.Ref, schemaPrefix); {
+	case choices != nil:
+		return strings.Join(choices, " or ")
+	case name != "" && p.doc.resolve(s).Properties == nil:
+		return strings.ToLower(name) // a duration
+	case name != "":
+		if !slices.Contains(p.linked, name) {
+			p.linked = append(p.linked, name)
+		}
+		return fmt.Sprintf("[%s](%s)", name, anchor(name))
+	case s.Type == "array":
+		return "list of " + p.typeOf(s.Items)
+	case s.Type == "object" && s.Values != nil && (s.Values.Type != nil || s.Values.Ref != "" || s.Values.AnyOf != nil):
+		return "map of " + p.typeOf(s.Values)
+	case s.Type == "string":
+		return cmp.Or(s.Encoding, map[string]string{"date-time": "time", "password": "secret string"}[s.Format], "string")
+	case s.Type == nil:
+		return "JSON"
+	}
+	return fmt.Sprint(s.Type)
+}

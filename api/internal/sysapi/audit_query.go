@@ -1,0 +1,58 @@
+package sysapi
+
+import "github.com/signet-kms/signet/api/internal/rest"
+
+// These types describe the parameters of audit queries in the OpenAPI document. Package auditquery parses them.
+type (
+	auditFilter struct {
+		From rest.Param `json:"from"` // Select records from this time on, in RFC 3339 format.
+		To   rest.Param `json:"to"`   // Select records before this time, in RFC 3339 format.
+		// An accessor, an application, an OAuth client, a token's display name, or a role whose logins to select.
+		Who         rest.Param `json:"who"`
+		Accessor    rest.Param `json:"accessor"`    // The accessor of the caller's token.
+		Application rest.Param `json:"application"` // The caller's application.
+		Address     rest.Param `json:"address"`     // The caller's IP address, or a CIDR block.
+		RequestID   rest.Param `json:"request_id"`  // The ID of one request.
+		Operation   rest.Param `json:"operation"`   // An operation such as `transit/sign`, or a prefix such as `jwt/*`.
+		Code        rest.Param `json:"code"`        // An error code.
+		Mount       rest.Param `json:"mount"`       // The path of a transit engine or an auth method.
+		Key         rest.Param `json:"key"`         // The name of a key or an issuer, or `MOUNT/NAME`.
+		KID         rest.Param `json:"kid"`         // The key ID of one key version.
+		JTI         rest.Param `json:"jti"`         // The ID of one JWT.
+		Hash        rest.Param `json:"hash"`        // Up to 64 HMACs from records or `sys/audit-hash`, separated by commas.
+		Node        rest.Param `json:"node"`        // The nodes to ask, separated by commas. The default is all nodes.
+		After       rest.Param `json:"after"`       // The cursor from the previous response, to continue after it.
+
+		KeyVersion rest.Param `json:"key_version" type:"integer"` // The number of one key version.
+		// The kind of request.
+		Kind rest.Param `json:"kind" enum:"use login read change node"`
+		// The type of record.
+		Type rest.Param `json:"type" enum:"request intent outcome chunk summary node"`
+		// How the request ended.
+		Outcome rest.Param `json:"outcome" enum:"ok refused failed unknown withheld"`
+		// Text that one of the record's values must contain, in any case. You can repeat this parameter.
+		Text rest.Param `json:"text" type:"array"`
+		// `NAME:VALUE` leaves out the records that the parameter `NAME=VALUE` selects. You can repeat this parameter.
+		Exclude rest.Param `json:"exclude" type:"array"`
+		FromSeq rest.Param `json:"from_seq" type:"integer"` // The first sequence number to select. Needs exactly one `node`.
+		ToSeq   rest.Param `json:"to_seq" type:"integer"`   // The last sequence number to select. Needs exactly one `node`.
+		// Leave out successful reads other than backups, and the renewals of console sessions.
+		SkipReads rest.Param `json:"skip_reads" type:"boolean"`
+		// Treat the result as complete without the logs of nodes that were removed from the cluster.
+		SkipRemoved rest.Param `json:"skip_removed" type:"boolean"`
+	}
+	auditSearchQuery struct {
+		auditFilter
+		Order rest.Param `json:"order" default:"newest" enum:"newest oldest"` // Which records come first.
+		Limit rest.Param `json:"limit" type:"integer" default:"100"`          // The size of a page, at most 1,000 records.
+		// Return new records, oldest first. Send the previous response's `tail` as `after`. You can't combine this with
+		// `order=newest`, `to`, `from_seq`, or `to_seq`.
+		Follow rest.Param `json:"follow" type:"boolean"`
+		Wait   rest.Param `json:"wait"` // With `follow`, how long to wait for a new record, at most `30s`.
+	}
+	auditCountQuery struct {
+		auditFilter
+		By    rest.Param `json:"by"`    // Up to six fields to group the requests by, separated by commas.
+		Every rest.Param `json:"every"` // Group the requests into periods of this length, such as `1h`.
+	}
+)
