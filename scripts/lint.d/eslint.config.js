@@ -1,5 +1,6 @@
 import js from "@eslint/js";
 import globals from "globals";
+import typescript from "typescript-eslint";
 
 export default [
   { ignores: ["**/vendor/"] },
@@ -11,4 +12,5 @@ export default [
       "no-control-regex": "off", // the parsers look for control characters on purpose
     },
   },
+  ...typescript.configs.recommended.map((config) => ({ ...config, files: ["**/*.ts"] })),
 ];
