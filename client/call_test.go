@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const (
@@ -386,7 +387,7 @@ func TestTLSErrorsAreNotRetried(t *testing.T) {
 		}
 	}
 	c, _ := connect(t, Config{Addresses: []string{strings.Replace(secure.URL, "https://", "http://", 1)}})
-	if err := doWrite(c); !errors.Is(err, ErrInvalidRequest) || !strings.Contains(err.Error(), "HTTPS server") {
+	if err := doWrite(c); !errors.Is(err, ErrInvalidRequest) || !wording.Says(t, err.Error(), "@https-server") {
 		t.Errorf("https where http was meant: %v", err)
 	}
 	if hits != 0 || len(plain.requests()) != 0 {

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/signet-kms/signet/scripts/wording"
 	"github.com/signet-kms/signet/seal/barrier"
 )
 
@@ -79,13 +80,15 @@ func TestTextForms(t *testing.T) {
 	}
 }
 
-// refusals returns invalid inputs and their errors, for a 3-of-5 seal with share 1 already
-// submitted.
-func refusals(t testing.TB, r *Record, shares []Share) map[string]struct {
+type badShare struct {
 	text string
 	want error
 	says string
-} {
+}
+
+// refusals returns invalid inputs and their errors, for a 3-of-5 seal with share 1 already
+// submitted.
+func refusals(t testing.TB, r *Record, shares []Share) map[string]badShare {
 	_, foreign, _, err := Create(Params{ClusterID: "another-cluster", Shares: 5, Threshold: 3})
 	if err != nil {
 		t.Fatal(err)
@@ -102,61 +105,57 @@ func refusals(t testing.TB, r *Record, shares []Share) map[string]struct {
 			break
 		}
 	}
-	return map[string]struct {
-		text string
-		want error
-		says string
-	}{
-		"repeated":             {shares[0].Hex(), ErrShareRepeated, "(share 1)"},
-		"repeated in base64":   {shares[0].Base64(), ErrShareRepeated, "(share 1)"},
-		"nothing":              {"", ErrShareLength, "no share was given"},
-		"white space":          {" \n\t", ErrShareLength, "no share was given"},
-		"hex cut by one":       {h[:95], ErrShareLength, "it has 95 characters; a share has 96 in hex, 64 in base64"},
-		"hex cut by a byte":    {h[:94], ErrShareLength, "it has 94 characters"},
-		"hex cut to 64":        {h[:64], ErrShareLength, "it has 64 characters"},
-		"hex cut in front":     {h[2:], ErrShareLength, "it has 94 characters"},
-		"hex too long":         {h + "00", ErrShareLength, "it has 98 characters"},
-		"hex twice":            {h + h, ErrShareLength, "it has 192 characters"},
-		"base64 cut by one":    {b[:63], ErrShareLength, "it has 63 characters"},
-		"base64 cut by four":   {b[:60], ErrShareLength, "it has 60 characters"},
-		"base64 too long":      {b + "AAAA", ErrShareLength, "it has 68 characters"},
-		"a flood":              {strings.Repeat("a", 1<<20), ErrShareLength, "it has 1048576 bytes"},
-		"stray in hex":         {h[:16] + "g" + h[17:], ErrShareEncoding, "(character 17 of 96)"},
-		"O for 0":              {h[:1] + "O" + h[2:], ErrShareEncoding, "(character 2 of 96)"},
-		"stray and short":      {h[:16] + "g" + h[17:90], ErrShareEncoding, "(character 17 of 90)"},
-		"stray in base64":      {b[:16] + "!" + b[17:], ErrShareEncoding, "(character 17 of 64)"},
-		"url-safe base64":      {b[:16] + "_" + b[17:], ErrShareEncoding, "(character 17 of 64)"},
-		"padded base64":        {b + "==", ErrShareEncoding, "(character 65 of 66)"},
-		"broken line":          {h[:48] + "\n" + h[48:], ErrShareEncoding, "(character 49 of 97)"},
-		"broken base64 line":   {b[:32] + "\n" + b[32:], ErrShareEncoding, "(character 33 of 65)"},
-		"not ASCII":            {h[:16] + "é" + h[17:], ErrShareEncoding, "(character 17 of 96)"},
-		"invisible":            {h[:16] + "\u200b" + h[16:], ErrShareEncoding, "is invisible (U+200B)"},
-		"wrapped":              {h[:80] + "\n" + h[80:], ErrShareEncoding, "is a line break"},
-		"root token":           {"sgt." + strings.Repeat("x", 43), ErrShareEncoding, "this is an auth token, not a share"},
-		"join token":           {"sgj1.id." + strings.Repeat("x", 43), ErrShareEncoding, "this is a join token"},
-		"nonce":                {"9f6afff9-24fc-410b-b51e-6ecbd0b10352", ErrShareEncoding, "this is a nonce"},
-		"encrypted, base64":    {"wV4D" + b + b, ErrShareLength, "decrypt it first"},
-		"encrypted, hex":       {"c15e03" + h + h, ErrShareLength, "decrypt it first"},
-		"Vault's":              {b[:44], ErrShareLength, "Vault's unseal keys have this length"},
-		"prefix":               {"0x" + h, ErrShareEncoding, "(character 2 of 98)"},
-		"swapped characters":   {string(swapped), ErrShareDamaged, "it is labelled as share 2"},
-		"implausible index":    {h[:22] + "00" + h[24:], ErrShareDamaged, "the original"},
+	return map[string]badShare{
+		"repeated":             {shares[0].Hex(), ErrShareRepeated, "@share-1"},
+		"repeated in base64":   {shares[0].Base64(), ErrShareRepeated, "@share-1"},
+		"nothing":              {"", ErrShareLength, "@no-share-was-given"},
+		"white space":          {" \n\t", ErrShareLength, "@no-share-was-given"},
+		"hex cut by one":       {h[:95], ErrShareLength, "@95-characters-share-96-in-hex"},
+		"hex cut by a byte":    {h[:94], ErrShareLength, "@it-has-94-characters"},
+		"hex cut to 64":        {h[:64], ErrShareLength, "@it-has-64-characters"},
+		"hex cut in front":     {h[2:], ErrShareLength, "@it-has-94-characters"},
+		"hex too long":         {h + "00", ErrShareLength, "@it-has-98-characters"},
+		"hex twice":            {h + h, ErrShareLength, "@it-has-192-characters"},
+		"base64 cut by one":    {b[:63], ErrShareLength, "@it-has-63-characters"},
+		"base64 cut by four":   {b[:60], ErrShareLength, "@it-has-60-characters"},
+		"base64 too long":      {b + "AAAA", ErrShareLength, "@it-has-68-characters"},
+		"a flood":              {strings.Repeat("a", 1<<20), ErrShareLength, "@it-has-1048576-bytes"},
+		"stray in hex":         {h[:16] + "g" + h[17:], ErrShareEncoding, "@character-17-of-96"},
+		"O for 0":              {h[:1] + "O" + h[2:], ErrShareEncoding, "@character-2-of-96"},
+		"stray and short":      {h[:16] + "g" + h[17:90], ErrShareEncoding, "@character-17-of-90"},
+		"stray in base64":      {b[:16] + "!" + b[17:], ErrShareEncoding, "@character-17-of-64"},
+		"url-safe base64":      {b[:16] + "_" + b[17:], ErrShareEncoding, "@character-17-of-64"},
+		"padded base64":        {b + "==", ErrShareEncoding, "@character-65-of-66"},
+		"broken line":          {h[:48] + "\n" + h[48:], ErrShareEncoding, "@character-49-of-97"},
+		"broken base64 line":   {b[:32] + "\n" + b[32:], ErrShareEncoding, "@character-33-of-65"},
+		"not ASCII":            {h[:16] + "é" + h[17:], ErrShareEncoding, "@character-17-of-96"},
+		"invisible":            {h[:16] + "\u200b" + h[16:], ErrShareEncoding, "@is-invisible-u-200b"},
+		"wrapped":              {h[:80] + "\n" + h[80:], ErrShareEncoding, "@is-a-line-break"},
+		"root token":           {"sgt." + strings.Repeat("x", 43), ErrShareEncoding, "@auth-token-not-share"},
+		"join token":           {"sgj1.id." + strings.Repeat("x", 43), ErrShareEncoding, "@this-is-a-join-token"},
+		"nonce":                {"9f6afff9-24fc-410b-b51e-6ecbd0b10352", ErrShareEncoding, "@this-is-a-nonce"},
+		"encrypted, base64":    {"wV4D" + b + b, ErrShareLength, "@decrypt-it-first"},
+		"encrypted, hex":       {"c15e03" + h + h, ErrShareLength, "@decrypt-it-first"},
+		"Vault's":              {b[:44], ErrShareLength, "@vaults-unseal-keys-length"},
+		"prefix":               {"0x" + h, ErrShareEncoding, "@character-2-of-98"},
+		"swapped characters":   {string(swapped), ErrShareDamaged, "@labelled-as-share-2"},
+		"implausible index":    {h[:22] + "00" + h[24:], ErrShareDamaged, "@the-original"},
 		"noise":                {strings.Repeat("5a", 48), ErrShareDamaged, ""},
-		"newer layout":         {rewrite(s, func(raw *shareBytes) { raw[0] = 2 }).Hex(), ErrShareVersion, "share version 2"},
+		"newer layout":         {rewrite(s, func(raw *shareBytes) { raw[0] = 2 }).Hex(), ErrShareVersion, "@share-version-2"},
 		"another cluster":      {foreign[1].Hex(), ErrShareForeign, "this cluster's is " + hex.EncodeToString(clusterTag(testCluster))},
-		"older generation":     {generation(0), ErrShareGeneration, "share 2 is of generation 0, want 1"},
-		"newer generation":     {generation(2), ErrShareNewer, "share 2 is of generation 2, want 1"},
-		"unverified rekey":     {generation(2), ErrShareGeneration, "the old shares are still the valid ones"},
-		"abandoned rekey":      {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 2 }).Hex(), ErrShareWrong, "probably left over from a cancelled or unfinished rekey"},
-		"long label":           {"Alice (2026): " + h, ErrShareEncoding, "remove any label"},
-		"joined hex":           {h + h + h, ErrShareLength, "line breaks between them are missing"},
-		"joined base64":        {b + b, ErrShareLength, "line breaks between them are missing"},
-		"joined with labels":   {h + "share 2: " + h, ErrShareEncoding, "each share on its own line"},
-		"index 0":              {index(0), ErrShareIndex, "share 0, there are 5"},
-		"index n+1":            {index(6), ErrShareIndex, "share 6, there are 5"},
-		"index 255":            {index(255), ErrShareIndex, "share 255, there are 5"},
-		"another's index":      {index(3), ErrShareWrong, "it is labelled as share 3"},
-		"forged value":         {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "it is labelled as share 2"},
+		"older generation":     {generation(0), ErrShareGeneration, "@share-2-of-generation-0-want-1"},
+		"newer generation":     {generation(2), ErrShareNewer, "@share-2-of-generation-2-want-1"},
+		"unverified rekey":     {generation(2), ErrShareGeneration, "@old-shares-still-valid-ones"},
+		"abandoned rekey":      {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 2 }).Hex(), ErrShareWrong, "@probably-left-over-from-cancelled"},
+		"long label":           {"Alice (2026): " + h, ErrShareEncoding, "@remove-any-label"},
+		"joined hex":           {h + h + h, ErrShareLength, "@line-breaks-between-them-missing"},
+		"joined base64":        {b + b, ErrShareLength, "@line-breaks-between-them-missing"},
+		"joined with labels":   {h + "share 2: " + h, ErrShareEncoding, "@each-share-on-own-line"},
+		"index 0":              {index(0), ErrShareIndex, "@share-0-there-are-5"},
+		"index n+1":            {index(6), ErrShareIndex, "@share-6-there-are-5"},
+		"index 255":            {index(255), ErrShareIndex, "@share-255-there-are-5"},
+		"another's index":      {index(3), ErrShareWrong, "@labelled-as-share-3"},
+		"forged value":         {rewrite(s, func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "@labelled-as-share-2"},
 		"forged repeated":      {rewrite(shares[0], func(raw *shareBytes) { raw[offValue] ^= 1 }).Hex(), ErrShareWrong, "share 1"},
 		"value not canonical":  {rewrite(s, func(raw *shareBytes) { raw[offSum-1] |= 0xf0 }).Hex(), ErrShareWrong, "share 2"},
 		"a share of only zero": {strings.Repeat("0", 96), ErrShareDamaged, ""},
@@ -174,7 +173,7 @@ func TestBadSharesGetSpecificErrorsAndDoNotCount(t *testing.T) {
 			t.Errorf("%s: %v", desc, err)
 			continue
 		}
-		if !strings.Contains(err.Error(), c.says) {
+		if !wording.Says(t, err.Error(), c.says) {
 			t.Errorf("%s does not say %q: %v", desc, c.says, err)
 		}
 		if p != before || b != nil {

@@ -1,6 +1,10 @@
 package algname
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/signet-kms/signet/scripts/wording"
+)
 
 func TestAdvice(t *testing.T) {
 	t.Parallel()
@@ -10,18 +14,18 @@ func TestAdvice(t *testing.T) {
 		choices []string
 		want    string
 	}{
-		{"ES256", types, "here that is called ecdsa-p256"},
-		{"ES256", hashes, "here that is called sha2-256"},
-		{"RSA_2048", types, "here that is called rsa-2048"},
-		{"rsa\u20112048\u200b", types, "here that is called rsa-2048"},
-		{"RS256", types, "here that is called rsa-2048 or rsa-4096"},
-		{"SHA-512", hashes, "here that is called sha2-512"},
-		{"aes256-cmac", types, "Signet does not have that algorithm: want one of ecdsa-p256, rsa-2048, rsa-4096"},
-		{"md5", hashes, "want one of sha2-256, sha2-512"},
-		{"", hashes, "want one of sha2-256, sha2-512"},
+		{"ES256", types, "@here-called-ecdsa-p256"},
+		{"ES256", hashes, "@here-called-sha2-256"},
+		{"RSA_2048", types, "@here-called-rsa-2048"},
+		{"rsa\u20112048\u200b", types, "@here-called-rsa-2048"},
+		{"RS256", types, "@here-called-rsa-2048-or-rsa-4096"},
+		{"SHA-512", hashes, "@here-called-sha2-512"},
+		{"aes256-cmac", types, "@does-not-algorithm-want-one"},
+		{"md5", hashes, "@want-one-of-sha2-256-sha2-512"},
+		{"", hashes, "@want-one-of-sha2-256-sha2-512"},
 	} {
-		if got := Advice(c.word, c.choices); got != c.want {
-			t.Errorf("%q: %q, want %q", c.word, got, c.want)
+		if advice := Advice(c.word, c.choices); !wording.Says(t, advice, c.want) {
+			t.Errorf("%q: %q, want %q", c.word, advice, c.want)
 		}
 	}
 }

@@ -3,9 +3,12 @@ package policy
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func mustParse(tb testing.TB, name, text string) *Policy {
@@ -85,91 +88,92 @@ func TestParseRefuses(t *testing.T) {
 	caps := func(value string) string { return in("capabilities = " + value) }
 	for _, c := range []struct{ name, text, want string }{
 		// Invalid block and attribute names.
-		{"unknown block", `pth "a" { policy = "read" }`, `1:1: unknown name "pth"; allowed here: path`},
-		{"unknown top attribute", "owner = \"x\"", `1:1: unknown name "owner"`},
-		{"path as attribute", `path = "a"`, `1:1: a block must be path "…" { … } with one path`},
-		{"path with an equals sign", `path "a" = { policy = "read" }`, `1:1: a block must be path`},
-		{"unknown attribute", in(`capability = ["read"]`), `2:1: unknown name "capability"; allowed here: capabilities, policy`},
-		{"allowed_parameters", in(`allowed_parameters = { "x" = [] }`), "2:1: allowed_parameters is not supported"},
-		{"denied_parameters block", in("denied_parameters {\n}"), "2:1: denied_parameters is not supported"},
-		{"required_parameters", caps(`["read"]` + "\n  required_parameters = [\"x\"]"), "3:3: required_parameters is not supported"},
-		{"control_group", in("control_group = {\n}"), "2:1: control_group is not supported"},
-		{"mfa_methods", in(`mfa_methods = ["x"]`), "2:1: mfa_methods is not supported"},
-		{"expiration", in(`expiration = "2030-01-01"`), "2:1: expiration is not supported"},
-		{"block in a path", in("other \"x\" {\n}"), `2:1: unknown name "other"`},
+		{"unknown block", `pth "a" { policy = "read" }`, "1:1: @unknown-name-pth-allowed-here-path"},
+		{"unknown top attribute", "owner = \"x\"", "1:1: @unknown-name-owner"},
+		{"path as attribute", `path = "a"`, "1:1: @block-must-path-with-one-path"},
+		{"path with an equals sign", `path "a" = { policy = "read" }`, "1:1: @a-block-must-be-path"},
+		{"unknown attribute", in(`capability = ["read"]`), "2:1: @unknown-name-capability-allowed-here-capabilities-policy"},
+		{"allowed_parameters", in(`allowed_parameters = { "x" = [] }`), "2:1: @allowed-parameters-is-not-supported"},
+		{"denied_parameters block", in("denied_parameters {\n}"), "2:1: @denied-parameters-is-not-supported"},
+		{"required_parameters", caps(`["read"]` + "\n  required_parameters = [\"x\"]"), "3:3: @required-parameters-is-not-supported"},
+		{"control_group", in("control_group = {\n}"), "2:1: @control-group-is-not-supported"},
+		{"mfa_methods", in(`mfa_methods = ["x"]`), "2:1: @mfa-methods-is-not-supported"},
+		{"expiration", in(`expiration = "2030-01-01"`), "2:1: @expiration-is-not-supported"},
+		{"block in a path", in("other \"x\" {\n}"), "2:1: @unknown-name-other"},
 		// Invalid capabilities.
-		{"unknown capability", caps(`["read", "wrtie"]`), `2:25: unknown capability "wrtie"; allowed: create, delete, deny`},
-		{"upper case capability", caps(`["Read"]`), `unknown capability "Read"`},
-		{"root as capability", caps(`["root"]`), `unknown capability "root"`},
+		{"unknown capability", caps(`["read", "wrtie"]`), "2:25: @unknown-capability-wrtie-allowed-create-delete-deny"},
+		{"upper case capability", caps(`["Read"]`), "@unknown-capability-read"},
+		{"root as capability", caps(`["root"]`), "@unknown-capability-root"},
 		{"empty capability", caps(`[""]`), `2:17: `},
-		{"capability without quotes", caps(`[read]`), "2:17: a capability must be a string in quotes"},
-		{"true as capability", caps(`[true]`), "2:17: a capability must be a string in quotes"},
-		{"null as capability", caps(`[null]`), "2:17: a capability must be a string in quotes"},
-		{"capabilities as a string", caps(`"read"`), "2:16: capabilities must be a list of strings"},
-		{"capabilities null", caps(`null`), "2:16: capabilities must be a list of strings"},
-		{"nested list", caps(`[["read"]]`), "2:17: a capability must be a string in quotes"},
-		{"unknown shorthand", in(`policy = "all"`), `2:10: unknown policy "all"; allowed: deny, read, sudo, write`},
-		{"shorthand null", in(`policy = null`), "2:10: policy must be one string"},
-		{"attribute twice", in("policy = \"deny\"\npolicy = \"sudo\""), `3:1: "policy" is written twice`},
-		{"attribute twice, once in quotes", in("policy = \"deny\"\n\"policy\" = \"sudo\""), `3:1: "policy" is written twice`},
-		{"restriction in quotes", in(`"allowed_parameters" = { }`), "2:1: allowed_parameters is not supported"},
-		{"capabilities as a block", in(`capabilities { }`), `2:14: capabilities is followed by =`},
-		{"no comma in a list", caps(`["read" "list"]`), "2:24: a comma or ] must follow a capability"},
-		{"two commas", in(`policy = "read",, comment = "x"`), "2:17: a path's block holds"},
+		{"capability without quotes", caps(`[read]`), "2:17: @capability-must-string-in-quotes"},
+		{"true as capability", caps(`[true]`), "2:17: @capability-must-string-in-quotes"},
+		{"null as capability", caps(`[null]`), "2:17: @capability-must-string-in-quotes"},
+		{"capabilities as a string", caps(`"read"`), "2:16: @capabilities-must-list-of-strings"},
+		{"capabilities null", caps(`null`), "2:16: @capabilities-must-list-of-strings"},
+		{"nested list", caps(`[["read"]]`), "2:17: @capability-must-string-in-quotes"},
+		{"unknown shorthand", in(`policy = "all"`), "2:10: @unknown-policy-all-allowed-deny-read"},
+		{"shorthand null", in(`policy = null`), "2:10: @policy-must-be-one-string"},
+		{"attribute twice", in("policy = \"deny\"\npolicy = \"sudo\""), "3:1: @policy-is-written-twice"},
+		{"attribute twice, once in quotes", in("policy = \"deny\"\n\"policy\" = \"sudo\""), "3:1: @policy-is-written-twice"},
+		{"restriction in quotes", in(`"allowed_parameters" = { }`), "2:1: @allowed-parameters-is-not-supported"},
+		{"capabilities as a block", in(`capabilities { }`), "2:14: @capabilities-is-followed"},
+		{"no comma in a list", caps(`["read" "list"]`), "2:24: @comma-or-must-follow-capability"},
+		{"two commas", in(`policy = "read",, comment = "x"`), "2:17: @a-paths-block-holds"},
 		// Invalid block labels.
-		{"no label", `path { policy = "read" }`, "1:1: a block must be path"},
-		{"two labels", `path "a" "b" { policy = "read" }`, "1:1: a block must be path"},
+		{"no label", `path { policy = "read" }`, "1:1: @a-block-must-be-path"},
+		{"two labels", `path "a" "b" { policy = "read" }`, "1:1: @a-block-must-be-path"},
 		// Values that are not string literals.
-		{"interpolation", caps(`["${"read"}"]`), `2:18: "${" is not allowed: a policy holds literal strings only`},
-		{"interpolated path", `path "a/${b}" { policy = "read" }`, `1:9: "${" is not allowed`},
-		{"template control", caps(`["%{if true}read%{endif}"]`), `unknown capability "%{if true}r`},
-		{"function", caps(`concat(["read"])`), `2:16: capabilities must be a list of strings`},
-		{"namespaced function", caps(`a::b`), `2:16: capabilities must be a list of strings`},
-		{"conditional", caps(`true ? ["read"] : []`), `2:16: capabilities must be a list of strings`},
-		{"for", caps(`[for x in ["read"] : x]`), "2:17: a capability must be a string in quotes"},
-		{"index", caps(`a[0]`), `2:16: capabilities must be a list of strings`},
-		{"addition", caps(`["read"] + ["list"]`), `2:25: "+" is not allowed`},
-		{"heredoc", in("policy = <<EOT\nread\nEOT"), "2:10: a heredoc is not allowed: it ends in a line break"},
-		{"parentheses", caps(`(["read"])`), `"(" is not allowed`},
-		{"huge number", caps("1e999999999"), `2:16: "1" is not allowed`},
-		{"long number", caps(strings.Repeat("9", 5000)), "is not allowed"},
-		{"escaped interpolation", `path "a/$${b}" { policy = "read" }`, `"${" is not allowed`},
-		{"unknown escape", `path "a\q" { policy = "read" }`, `1:6: the string has a \ that begins no known escape`},
+		{"interpolation", caps(`["${"read"}"]`), "2:18: @not-allowed-policy-holds-literal-strings-only"},
+		{"interpolated path", `path "a/${b}" { policy = "read" }`, "1:9: @is-not-allowed"},
+		{"template control", caps(`["%{if true}read%{endif}"]`), "@unknown-capability-if-true-r"},
+		{"function", caps(`concat(["read"])`), "2:16: @capabilities-must-list-of-strings"},
+		{"namespaced function", caps(`a::b`), "2:16: @capabilities-must-list-of-strings"},
+		{"conditional", caps(`true ? ["read"] : []`), "2:16: @capabilities-must-list-of-strings"},
+		{"for", caps(`[for x in ["read"] : x]`), "2:17: @capability-must-string-in-quotes"},
+		{"index", caps(`a[0]`), "2:16: @capabilities-must-list-of-strings"},
+		{"addition", caps(`["read"] + ["list"]`), "2:25: @is-not-allowed-2"},
+		{"heredoc", in("policy = <<EOT\nread\nEOT"), "2:10: @heredoc-not-allowed-ends-in-line-break"},
+		{"parentheses", caps(`(["read"])`), "@is-not-allowed-3"},
+		{"huge number", caps("1e999999999"), "2:16: @1-is-not-allowed"},
+		{"long number", caps(strings.Repeat("9", 5000)), "@is-not-allowed-4"},
+		{"escaped interpolation", `path "a/$${b}" { policy = "read" }`, "@is-not-allowed-5"},
+		{"unknown escape", `path "a\q" { policy = "read" }`, "1:6: @string-begins-no-known-escape"},
 		// Malformed structure.
-		{"unclosed block", `path "a" {`, "1:11: the text ends too early"},
-		{"unclosed block before another", "path \"a\" {\n policy = \"read\"\npath \"b\" {}", "3:1: a rule begins here, but the previous one is not closed: } is missing"},
-		{"a dash of an editor", `path "a–b" {}`, `1:6: path "a\u2013b": a path must not hold the character "\u2013"`},
-		{"unclosed list", `path "a" { capabilities = ["read"`, "1:34: the text ends too early: a comma or ]"},
-		{"no block", `path "a"`, "1:9: the text ends too early: a path's block begins with {"},
-		{"a brace too many", `path "a" { policy = "read" } }`, `1:30: expected a rule: path "…" { … }`},
-		{"unclosed string", `path "a`, "1:6: the string has no end: a quote is missing"},
-		{"unclosed comment", "path \"a\" { policy = \"read\" }\n/* path", "2:1: the comment has no end"},
-		{"half a comment", `/ path`, `1:1: "/" is not allowed`},
-		{"deep braces", strings.Repeat("{", 30000), "1:2: the text is not JSON"},
-		{"deep brackets", "path \"a\" {\ncapabilities = " + strings.Repeat("[", 30000), "2:17: a capability must be a string in quotes"},
-		{"deep templates", `path "` + strings.Repeat(`${"`, 10000), `"${" is not allowed`},
-		{"single quotes", `path 'a' { policy = "read" }`, "1:6: ' is not a valid quote: use a straight double quote"},
-		{"curly quotes", "# typed in a chat\npath “a” { policy = “read” }", "2:6: “ is not a valid quote"},
-		{"a curly quote at the end", "path \"a” {\n policy = \"read\" }", "1:8: ” is not a valid quote"},
-		{"curly quotes on a value", `path "a" { capabilities = [“read”] }`, "1:28: “ is not a valid quote"},
-		{"semicolon", `path "a" { policy = "read"; }`, `";" is not allowed`},
-		{"newline in a string", "path \"a\nb\" { policy = \"read\" }", "1:6: the string has no end on its line: a quote is missing"},
+		{"unclosed block", `path "a" {`, "1:11: @the-text-ends-too-early"},
+		{"unclosed block before another", "path \"a\" {\n policy = \"read\"\npath \"b\" {}", "3:1: @rule-begins-here-but-previous-one"},
+		{"a dash of an editor", `path "a–b" {}`, "1:6: @path-2013b-path-must-not-hold"},
+		{"unclosed list", `path "a" { capabilities = ["read"`, "1:34: @text-ends-too-early-comma"},
+		{"no block", `path "a"`, "1:9: @text-ends-too-early-paths-block"},
+		{"a brace too many", `path "a" { policy = "read" } }`, "1:30: @expected-a-rule-path"},
+		{"unclosed string", `path "a`, "1:6: @string-no-end-quote-missing"},
+		{"unclosed comment", "path \"a\" { policy = \"read\" }\n/* path", "2:1: @the-comment-has-no-end"},
+		{"half a comment", `/ path`, "1:1: @is-not-allowed-6"},
+		{"deep braces", strings.Repeat("{", 30000), "1:2: @the-text-is-not-json"},
+		{"deep brackets", "path \"a\" {\ncapabilities = " + strings.Repeat("[", 30000), "2:17: @capability-must-string-in-quotes"},
+		{"deep templates", `path "` + strings.Repeat(`${"`, 10000), "@is-not-allowed-5"},
+		{"single quotes", `path 'a' { policy = "read" }`, "1:6: @not-valid-quote-use-straight-double-quote"},
+		{"curly quotes", "# typed in a chat\npath “a” { policy = “read” }", "2:6: @is-not-a-valid-quote"},
+		{"a curly quote at the end", "path \"a” {\n policy = \"read\" }", "1:8: @is-not-a-valid-quote-2"},
+		{"curly quotes on a value", `path "a" { capabilities = [“read”] }`, "1:28: @is-not-a-valid-quote"},
+		{"semicolon", `path "a" { policy = "read"; }`, "@is-not-allowed-7"},
+		{"newline in a string", "path \"a\nb\" { policy = \"read\" }", "1:6: @string-no-end-on-line-quote-missing"},
 		// Forbidden characters.
-		{"NUL", "path \"a\x00\" { policy = \"read\" }", "1:8: the character U+0000 is not allowed"},
-		{"lone carriage return", "# a\rpath \"a\" { policy = \"read\" }", "1:4: a carriage return"},
-		{"not UTF-8", "# \xff", "1:3: the text is not UTF-8"},
-		{"bidirectional override", "# \u202e", "1:3: the character U+202E is not allowed"},
-		{"zero width", "path \"a\u200b\" { policy = \"deny\" }", "1:8: the character U+200B"},
-		{"line separator", "# a\u2028path \"a\" { policy = \"deny\" }", "1:4: the character U+2028"},
-		{"next line", "# a\u0085path \"a\" { policy = \"deny\" }", "1:4: the character U+0085"},
+		{"NUL", "path \"a\x00\" { policy = \"read\" }", "1:8: @character-u-0000-not-allowed"},
+		{"lone carriage return", "# a\rpath \"a\" { policy = \"read\" }", "1:4: @a-carriage-return"},
+		{"not UTF-8", "# \xff", "1:3: @text-not-utf-8"},
+		{"bidirectional override", "# \u202e", "1:3: @character-u-202e-not-allowed"},
+		{"zero width", "path \"a\u200b\" { policy = \"deny\" }", "1:8: @the-character-u-200b"},
+		{"line separator", "# a\u2028path \"a\" { policy = \"deny\" }", "1:4: @the-character-u-2028"},
+		{"next line", "# a\u0085path \"a\" { policy = \"deny\" }", "1:4: @the-character-u-0085"},
 		{"second byte order mark", "\ufeff\ufeff", "U+FEFF"},
-		{"too long", "#" + strings.Repeat("x", MaxText), "1:1: the text is longer than 65536 bytes"},
-		{"too many paths", strings.Repeat("path \"a\" { policy = \"read\" }\n", MaxRules+1), "1025:6: a policy must not have more than 1024 paths"},
+		{"too long", "#" + strings.Repeat("x", MaxText), "1:1: @text-longer-than-65536-bytes"},
+		{"too many paths", strings.Repeat("path \"a\" { policy = \"read\" }\n", MaxRules+1), "1025:6: @policy-must-not-more-than-1024-paths"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkRefused(t, c.text, c.want) })
 	}
 }
 
+// checkRefused checks that Parse rejects text with the message want, which may follow a place such as "2:17: ".
 func checkRefused(t *testing.T, text, want string) {
 	t.Helper()
 	p, err := Parse("test", text)
@@ -183,7 +187,8 @@ func checkRefused(t *testing.T, text, want string) {
 	if se.Line < 1 || se.Column < 1 || se.Policy != "test" {
 		t.Fatalf("no place in %#v", se)
 	}
-	if !strings.Contains(err.Error(), "test:"+want) && !strings.Contains(se.Text, want) {
+	place := regexp.MustCompile(`^\d+:\d+: `).FindString(want)
+	if !strings.Contains(err.Error(), "test:"+place) || !wording.Says(t, se.Text, want[len(place):]) {
 		t.Fatalf("got  %v\nwant …%s…", err, want)
 	}
 	if len(err.Error()) > 600 {
@@ -194,35 +199,35 @@ func checkRefused(t *testing.T, text, want string) {
 func TestParseRefusesPaths(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ path, want string }{
-		{"", "must not be empty"},
-		{"/", "must not be empty"},
-		{"//a", "character"}, // the parser strips only one leading slash, which leaves an empty first segment
-		{"a//b", "empty segment"},
+		{"", "@must-not-be-empty"},
+		{"/", "@must-not-be-empty"},
+		{"//a", "@character"}, // the parser strips only one leading slash, which leaves an empty first segment
+		{"a//b", "@empty-segment"},
 		{"a/./b", `"." or ".."`},
 		{"a/../b", `"." or ".."`},
 		{"..", `"." or ".."`},
-		{"a/*/b", "'*' is a wildcard only as the last character"},
-		{"a/**", "'*' is a wildcard only as the last character"},
-		{"*a", "'*' is a wildcard only as the last character"},
-		{"a/+*", "'+' must be a whole segment"},
-		{"a/b+/c", "'+' must be a whole segment"},
-		{"a/+b*", "'+' must be a whole segment"},
-		{"++", "'+' must be a whole segment"},
-		{"a b", `the character " "`},
-		{"a%2fb", `the character "%"`},
-		{"a?list=true", `the character "?"`},
-		{"a#b", `the character "#"`},
-		{`a\\b`, `the character "\\"`},
-		{"аdmin", "the character"}, // begins with a Cyrillic letter
-		{"secret/{{identity.entity.id}}/*", "templates are not supported"},
-		{"v1/transit/keys", `must not begin with "v1/"`},
-		{"/v1/transit/keys", `must not begin with "v1/"`},
-		{strings.Repeat("a", MaxPattern+1), "longer than 512 bytes"},
+		{"a/*/b", "@wildcard-only-as-last-character"},
+		{"a/**", "@wildcard-only-as-last-character"},
+		{"*a", "@wildcard-only-as-last-character"},
+		{"a/+*", "@must-be-a-whole-segment"},
+		{"a/b+/c", "@must-be-a-whole-segment"},
+		{"a/+b*", "@must-be-a-whole-segment"},
+		{"++", "@must-be-a-whole-segment"},
+		{"a b", "@the-character"},
+		{"a%2fb", "@the-character-2"},
+		{"a?list=true", "@the-character-3"},
+		{"a#b", "@the-character-4"},
+		{`a\\b`, "@the-character-5"},
+		{"аdmin", "@the-character-6"}, // begins with a Cyrillic letter
+		{"secret/{{identity.entity.id}}/*", "@templates-are-not-supported"},
+		{"v1/transit/keys", "@must-not-begin-with-v1"},
+		{"/v1/transit/keys", "@must-not-begin-with-v1"},
+		{strings.Repeat("a", MaxPattern+1), "@longer-than-512-bytes"},
 	} {
 		t.Run(c.path, func(t *testing.T) {
 			want := c.want
 			if c.path == "//a" {
-				want = "empty segment"
+				want = "@empty-segment"
 			}
 			checkRefused(t, fmt.Sprintf("path \"%s\" { policy = \"deny\" }", c.path), want)
 			if !strings.Contains(c.path, `\`) {
@@ -235,26 +240,26 @@ func TestParseRefusesPaths(t *testing.T) {
 func TestParseRefusesJSON(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, text, want string }{
-		{"unknown name", `{"pth": {}}`, `1:2: unknown name "pth"`},
-		{"name in another case", `{"Path": {}}`, `unknown name "Path"`},
-		{"path twice", `{"path": {}, "path": {}}`, `1:14: "path" is written twice`},
-		{"same path twice", `{"path": {"a": {"policy": "deny"}, "a": {"policy": "sudo"}}}`, `1:36: "a" is written twice`},
-		{"attribute twice", `{"path": {"a": {"policy": "deny", "policy": "sudo"}}}`, `"policy" is written twice`},
-		{"unsupported", `{"path": {"a": {"allowed_parameters": {"x": []}}}}`, "1:17: allowed_parameters is not supported"},
-		{"unknown capability", "{\"path\": {\"a\": {\n\"capabilities\": [\"read\", \"all\"]}}}", `2:26: unknown capability "all"`},
-		{"unknown shorthand", `{"path": {"a": {"policy": "all"}}}`, `unknown policy "all"`},
-		{"capability of another type", `{"path": {"a": {"capabilities": [null]}}}`, "a capability must be a string"},
-		{"nested list", `{"path": {"a": {"capabilities": [["read"]]}}}`, "a capability must be a string"},
-		{"capabilities as a string", `{"path": {"a": {"capabilities": "read"}}}`, "capabilities must be a list"},
-		{"policy null", `{"path": {"a": {"policy": null}}}`, "policy must be a string; allowed: deny"},
-		{"path as a string", `{"path": "a"}`, "1:10: path must be an object"},
-		{"path as a list of strings", `{"path": ["a"]}`, "1:11: path must be an object"},
-		{"deep", `{"path": ` + strings.Repeat("[", 60000), "1:11: path must be an object"},
-		{"curly quotes", `{“path”: {}}`, "1:2: “ is not a valid quote"},
-		{"more after it", `{"path": {}} {}`, "nothing may follow"},
-		{"cut", `{"path": {"a": {"policy": "re`, "1:27: the text is not JSON"},
-		{"cut between tokens", `{"path": {`, "the text ends too early"},
-		{"no JSON", `{path: {}}`, "the text is not JSON"},
+		{"unknown name", `{"pth": {}}`, "1:2: @unknown-name-pth"},
+		{"name in another case", `{"Path": {}}`, "@unknown-name-path"},
+		{"path twice", `{"path": {}, "path": {}}`, "1:14: @path-is-written-twice"},
+		{"same path twice", `{"path": {"a": {"policy": "deny"}, "a": {"policy": "sudo"}}}`, "1:36: @a-is-written-twice"},
+		{"attribute twice", `{"path": {"a": {"policy": "deny", "policy": "sudo"}}}`, "@policy-is-written-twice-2"},
+		{"unsupported", `{"path": {"a": {"allowed_parameters": {"x": []}}}}`, "1:17: @allowed-parameters-is-not-supported"},
+		{"unknown capability", "{\"path\": {\"a\": {\n\"capabilities\": [\"read\", \"all\"]}}}", "2:26: @unknown-capability-all"},
+		{"unknown shorthand", `{"path": {"a": {"policy": "all"}}}`, "@unknown-policy-all"},
+		{"capability of another type", `{"path": {"a": {"capabilities": [null]}}}`, "@capability-must-string"},
+		{"nested list", `{"path": {"a": {"capabilities": [["read"]]}}}`, "@capability-must-string"},
+		{"capabilities as a string", `{"path": {"a": {"capabilities": "read"}}}`, "@capabilities-must-be-a-list"},
+		{"policy null", `{"path": {"a": {"policy": null}}}`, "@policy-must-string-allowed-deny"},
+		{"path as a string", `{"path": "a"}`, "1:10: @path-must-be-an-object"},
+		{"path as a list of strings", `{"path": ["a"]}`, "1:11: @path-must-be-an-object"},
+		{"deep", `{"path": ` + strings.Repeat("[", 60000), "1:11: @path-must-be-an-object"},
+		{"curly quotes", `{“path”: {}}`, "1:2: @is-not-a-valid-quote"},
+		{"more after it", `{"path": {}} {}`, "@nothing-may-follow"},
+		{"cut", `{"path": {"a": {"policy": "re`, "1:27: @the-text-is-not-json"},
+		{"cut between tokens", `{"path": {`, "@the-text-ends-too-early-2"},
+		{"no JSON", `{path: {}}`, "@the-text-is-not-json-2"},
 	} {
 		t.Run(c.name, func(t *testing.T) { checkRefused(t, c.text, c.want) })
 	}

@@ -2,12 +2,12 @@ package sealing
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestInitNeedsEveryPeerToHaveNoCluster(t *testing.T) {
@@ -27,14 +27,14 @@ func TestInitNeedsEveryPeerToHaveNoCluster(t *testing.T) {
 	}{
 		{peers{self}, ""},
 		{peers{empty, self, self}, ""},
-		{peers{empty}, "does not have this node"},
-		{peers{self, down, rival, member}, "b has one already"},
-		{peers{self, down, rival}, "an init has begun at c"},
-		{peers{self, crashed}, "an init has begun at d"},
-		{peers{self, empty, down}, "e cannot be asked whether it has one: refused"},
+		{peers{empty}, "@does-not-have-this-node"},
+		{peers{self, down, rival, member}, "@b-has-one-already"},
+		{peers{self, down, rival}, "@init-begun-at-c"},
+		{peers{self, crashed}, "@init-begun-at-d"},
+		{peers{self, empty, down}, "@e-cannot-asked-whether-one-refused"},
 	} {
 		err := judgePeers(c.answers, "mine")
-		if c.want == "" && err != nil || c.want != "" && !(errors.Is(err, errs.BadRequest) && strings.Contains(err.Error(), c.want)) {
+		if c.want == "" && err != nil || c.want != "" && !(errors.Is(err, errs.BadRequest) && wording.Says(t, err.Error(), c.want)) {
 			t.Errorf("%v: got %v, want %q", c.answers, err, c.want)
 		}
 	}

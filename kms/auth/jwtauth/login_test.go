@@ -30,43 +30,43 @@ func TestRulesOfARole(t *testing.T) {
 		role, claims object
 		cause, told  string
 	}{
-		{nil, object{"sub": "other"}, "bound_subject", "error validating token: invalid subject (sub) claim"},
-		{nil, object{"sub": []string{mockissuer.Subject}}, "bound_subject", "invalid subject"},
-		{nil, object{"exp": now - 61}, "exp", "token is expired"},
+		{nil, object{"sub": "other"}, "bound_subject", "error validating token: invalid subject (sub) claim"}, // Vault's text, which must not change
+		{nil, object{"sub": []string{mockissuer.Subject}}, "bound_subject", "invalid subject"},                // Vault's text, which must not change
+		{nil, object{"exp": now - 61}, "exp", "token is expired"},                                             // Vault's text, which must not change
 		{object{"clock_skew_leeway": "1h"}, object{"exp": now - 61}, "", ""},
-		{object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "exp", "token is expired"},
+		{object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "exp", "token is expired"}, // Vault's text, which must not change
 		{nil, object{"exp": float64(now) + 600.5, "nbf": 0}, "", ""},
-		{nil, object{"exp": strconv.FormatInt(now+600, 10)}, "exp", "not a number"},
-		{nil, object{"exp": 0}, "exp", "not a number"},
-		{nil, object{"nbf": now + 3000}, "nbf", "token not yet valid"},
-		{nil, object{"nbf": now, "iat": now + 3000}, "nbf", "issued in the future"},
+		{nil, object{"exp": strconv.FormatInt(now+600, 10)}, "exp", "@not-a-number"},
+		{nil, object{"exp": 0}, "exp", "@not-a-number"},
+		{nil, object{"nbf": now + 3000}, "nbf", "token not yet valid"},              // Vault's text, which must not change
+		{nil, object{"nbf": now, "iat": now + 3000}, "nbf", "issued in the future"}, // Vault's text, which must not change
 		{nil, object{"exp": nil}, "", ""},
-		{nil, object{"exp": nil, "iat": now - 211}, "exp", "token is expired"},
+		{nil, object{"exp": nil, "iat": now - 211}, "exp", "token is expired"}, // Vault's text, which must not change
 		{object{"expiration_leeway": "1h"}, object{"exp": nil, "iat": now - 211}, "", ""},
-		{nil, object{"iat": nil}, "nbf", "token not yet valid"},
+		{nil, object{"iat": nil}, "nbf", "token not yet valid"}, // Vault's text, which must not change
 		{object{"not_before_leeway": "2h"}, object{"iat": nil}, "", ""},
-		{nil, object{"exp": nil, "iat": nil}, "exp", "no issued at (iat)"},
-		{bind("ref", "main"), nil, "bound_claims.ref", `error validating claims: claim "ref" is missing`},
-		{bind("ref", "main"), object{"ref": "Main"}, "bound_claims.ref", `claim "ref" does not match any associated bound claim values`},
-		{bind("ref", "*"), object{"ref": "main"}, "bound_claims.ref", "does not match"},
+		{nil, object{"exp": nil, "iat": nil}, "exp", "no issued at (iat)"},                                                               // Vault's text, which must not change
+		{bind("ref", "main"), nil, "bound_claims.ref", `error validating claims: claim "ref" is missing`},                                // Vault's text, which must not change
+		{bind("ref", "main"), object{"ref": "Main"}, "bound_claims.ref", `claim "ref" does not match any associated bound claim values`}, // Vault's text, which must not change
+		{bind("ref", "*"), object{"ref": "main"}, "bound_claims.ref", "@does-not-match"},
 		{bind("groups", []string{"a", "b"}), object{"groups": []string{"c", "b"}}, "", ""},
-		{bind("groups", "a"), object{"groups": []string{}}, "bound_claims.groups", "does not match"},
+		{bind("groups", "a"), object{"groups": []string{}}, "bound_claims.groups", "@does-not-match"},
 		{bind("ok", true), object{"ok": true}, "", ""},
-		{bind("ok", "true"), object{"ok": true}, "bound_claims.ok", "does not match"},
-		{bind("id", 5), object{"id": "5"}, "bound_claims.id", "does not match"},
+		{bind("ok", "true"), object{"ok": true}, "bound_claims.ok", "@does-not-match"},
+		{bind("id", 5), object{"id": "5"}, "bound_claims.id", "@does-not-match"},
 		{bind("id", 9007199254740993), object{"id": 9007199254740993}, "", ""},
-		{bind("id", 9007199254740993), object{"id": 9007199254740992}, "bound_claims.id", "does not match"},
+		{bind("id", 9007199254740993), object{"id": 9007199254740992}, "bound_claims.id", "@does-not-match"},
 		{glob, object{"ref": "refs/heads/a/b"}, "", ""},
-		{glob, object{"ref": "refs/tags/refs/heads/a"}, "bound_claims.ref", "does not match"},
+		{glob, object{"ref": "refs/tags/refs/heads/a"}, "bound_claims.ref", "@does-not-match"},
 		{bind("/k8s.io/a~1b/1/name", "web"), nested, "", ""},
-		{bind("/k8s.io/a~1b/2", "x"), nested, "bound_claims./k8s.io/a~1b/2", "is missing"},
-		{bind("/none/ref", "main"), object{"ref": "main"}, "bound_claims./none/ref", "is missing"},
-		{bind("/ref/0", "main"), object{"ref": "main"}, "bound_claims./ref/0", "is missing"},
-		{object{"user_claim": "email"}, nil, "user_claim", `claim "email" not found in token`},
-		{object{"user_claim": "k8s.io"}, nested, "user_claim", "could not be converted to string"},
+		{bind("/k8s.io/a~1b/2", "x"), nested, "bound_claims./k8s.io/a~1b/2", "@is-missing"},
+		{bind("/none/ref", "main"), object{"ref": "main"}, "bound_claims./none/ref", "@is-missing"},
+		{bind("/ref/0", "main"), object{"ref": "main"}, "bound_claims./ref/0", "@is-missing"},
+		{object{"user_claim": "email"}, nil, "user_claim", `claim "email" not found in token`},     // Vault's text, which must not change
+		{object{"user_claim": "k8s.io"}, nested, "user_claim", "could not be converted to string"}, // Vault's text, which must not change
 		{object{"user_claim": "/k8s.io/a~1b/0", "user_claim_json_pointer": true}, nested, "", ""},
-		{object{"claim_mappings": "k8s.io=k"}, nested, "claim_mappings.k8s.io", "error converting claim 'k8s.io' to string"},
-		{personRole(), nil, "role_type", "role with oidc role_type is not allowed"},
+		{object{"claim_mappings": "k8s.io=k"}, nested, "claim_mappings.k8s.io", "error converting claim 'k8s.io' to string"}, // Vault's text, which must not change
+		{personRole(), nil, "role_type", "role with oidc role_type is not allowed"},                                          // Vault's text, which must not change
 	} {
 		name := "r" + strconv.Itoa(i)
 		m.role(name, jobRole(), c.role)
@@ -81,21 +81,21 @@ func TestAudienceAsStringOrListIsBound(t *testing.T) {
 		m.want(fmt.Sprint(aud), m.login("r", m.issuer.Token(object{"aud": aud})), "", "")
 	}
 	for _, aud := range []any{"c", "a,b", "", []string{"c"}, []string{}, []any{[]string{"a"}}, object{"a": "a"}, nil} {
-		m.want(fmt.Sprint(aud), m.login("r", m.issuer.Token(object{"aud": aud})), "bound_audiences", "invalid audience (aud) claim")
+		m.want(fmt.Sprint(aud), m.login("r", m.issuer.Token(object{"aud": aud})), "bound_audiences", "invalid audience (aud) claim") // Vault's text, which must not change
 	}
 	_, err := m.tryRole("r", object{"bound_audiences": []string{}})
-	wantBadRequest(t, nil, err, "'bound_audiences' is required")
+	wantBadRequest(t, nil, err, "@bound-audiences-is-required")
 }
 
 func TestDiscoveryBindsTheIssuer(t *testing.T) {
 	m := newMethod(t)
 	m.role("r", jobRole())
 	for _, iss := range []any{"https://other.example", m.issuer.URL + "/", []string{m.issuer.URL}, nil} {
-		m.want(fmt.Sprint(iss), m.login("r", m.issuer.Token(object{"iss": iss})), "bound_issuer", "invalid issuer (iss) claim")
+		m.want(fmt.Sprint(iss), m.login("r", m.issuer.Token(object{"iss": iss})), "bound_issuer", "invalid issuer (iss) claim") // Vault's text, which must not change
 	}
 	m.configure(m.issuer.Config(), object{"bound_issuer": "https://other.example"})
 	m.want("bound_issuer", m.login("r", m.issuer.Token(object{"iss": "https://other.example"})), "", "")
-	m.want("the name in discovery", m.login("r", m.issuer.Token(nil)), "bound_issuer", "invalid issuer")
+	m.want("the name in discovery", m.login("r", m.issuer.Token(nil)), "bound_issuer", "invalid issuer") // Vault's text, which must not change
 }
 
 // withHeader replaces a token's header.
@@ -110,14 +110,14 @@ func TestUnknownKidsFetchOnce(t *testing.T) {
 	m.want("a known kid", m.login("r", token), "", "")
 	before := m.issuer.Requests(mockissuer.JWKSPath)
 	for i := range 5 {
-		m.want("an unknown kid", m.login("r", withHeader(token, fmt.Sprintf(`{"alg":"ES256","kid":"%d"}`, i))), "signature", "no known key")
+		m.want("an unknown kid", m.login("r", withHeader(token, fmt.Sprintf(`{"alg":"ES256","kid":"%d"}`, i))), "signature", "no known key") // Vault's text, which must not change
 	}
 	if got := m.issuer.Requests(mockissuer.JWKSPath) - before; got != 1 {
 		t.Errorf("%d fetches", got)
 	}
 	m.issuer.Rotate()
 	m.configure(m.issuer.Config())
-	m.want("a withdrawn key, after the settings were written again", m.login("r", token), "signature", "no known key")
+	m.want("a withdrawn key, after the settings were written again", m.login("r", token), "signature", "no known key") // Vault's text, which must not change
 }
 
 func TestFailedLoginMakesNoToken(t *testing.T) {
@@ -128,17 +128,17 @@ func TestFailedLoginMakesNoToken(t *testing.T) {
 	before := m.LastChange()
 	var last outcome
 	for _, c := range []struct{ role, jwt, cause, told string }{
-		{"", token, "role", "missing role"},
-		{"other", token, "role", `role "other" could not be found`},
-		{token, token, "role", "role (not a name) could not be found"},
-		{"r", " \n", "jwt", "missing token"},
-		{"r", "abc", "jwt", "error validating token"},
-		{"r", withHeader(unsigned, `{"alg":"none"}`), "jwt", "error validating token"},
-		{"r", withHeader(token, `{"alg":"ES256","crit":["b64"]}`), "jwt", "error validating token"},
-		{"r", withHeader(token, `{"alg":"HS256"}`), "jwt_supported_algs", "no known key"},
-		{"r", unsigned + strings.Repeat("A", 86), "signature", "no known key"},
-		{"r", m.issuer.Token(object{"copy": token}), "metadata", "looks like a token"},
-		{"r", m.issuer.Token(object{"sub": token}), "bound_subject", "invalid subject"},
+		{"", token, "role", "missing role"},                         // Vault's text, which must not change
+		{"other", token, "role", `role "other" could not be found`}, // Vault's text, which must not change
+		{token, token, "role", "@role-not-name-could-not-found"},
+		{"r", " \n", "jwt", "missing token"},                                                        // Vault's text, which must not change
+		{"r", "abc", "jwt", "error validating token"},                                               // Vault's text, which must not change
+		{"r", withHeader(unsigned, `{"alg":"none"}`), "jwt", "error validating token"},              // Vault's text, which must not change
+		{"r", withHeader(token, `{"alg":"ES256","crit":["b64"]}`), "jwt", "error validating token"}, // Vault's text, which must not change
+		{"r", withHeader(token, `{"alg":"HS256"}`), "jwt_supported_algs", "no known key"},           // Vault's text, which must not change
+		{"r", unsigned + strings.Repeat("A", 86), "signature", "no known key"},                      // Vault's text, which must not change
+		{"r", m.issuer.Token(object{"copy": token}), "metadata", "@looks-like-a-token"},
+		{"r", m.issuer.Token(object{"sub": token}), "bound_subject", "invalid subject"}, // Vault's text, which must not change
 	} {
 		last = m.login(c.role, c.jwt)
 		m.want(c.told, last, c.cause, c.told)
@@ -151,7 +151,7 @@ func TestFailedLoginMakesNoToken(t *testing.T) {
 	}
 	m.Succeeds(m.Mounts.Enable(t.Context(), m.RootCall("sys/auth/bare"), mount.Ref{Kind: mount.AuthMethods, Path: "bare"}, decode[wire.EnableMountRequest](object{"type": "jwt"})))
 	m.path = "auth/bare/"
-	m.want("without settings", m.login("r", token), "config", "could not load configuration")
+	m.want("without settings", m.login("r", token), "config", "could not load configuration") // Vault's text, which must not change
 }
 
 func TestLoginNamesTheCaller(t *testing.T) {
@@ -226,7 +226,7 @@ func TestExplanationGoesOnAfterAFailure(t *testing.T) {
 	if out.Accepted || strings.Join(got, ", ") != want {
 		t.Errorf("the checks are %v", got)
 	}
-	wantMembers(t, out, `the token has \"other\"`, "valid until 1970-01-01T00:16:40Z", "a string does not match a number or boolean")
+	wantMembers(t, out, "@the-token-has-other", "@valid-until-1970-01-01t00-16-40z", "@string-does-not-match-number-or-boolean")
 	if out, warnings := explain(object{"jwt": m.issuer.Token(object{"ok": "true", "ref": "main"}), "certificate": "a"}); !out.Accepted || len(warnings) != 1 {
 		t.Errorf("a good token: %+v, %q", out, warnings)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 const redirectURI = "http://localhost:8250/oidc/callback"
@@ -74,7 +75,7 @@ func TestAuthURL(t *testing.T) {
 	}
 	m.configure(m.issuer.Config(), object{"oidc_client_id": "", "oidc_client_secret": ""})
 	_, c, err := m.authURL(nil)
-	m.want("without a client", outcome{call: c, err: err}, "oidc_client_id", "not configured")
+	m.want("without a client", outcome{call: c, err: err}, "oidc_client_id", "@not-configured")
 }
 
 func TestChecksOfTheIDToken(t *testing.T) {
@@ -117,14 +118,14 @@ func TestCallbackNeedsItsInitiator(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
 	mine, theirs := m.consent(), m.consent()
-	m.want("another client_nonce", m.callback(mine, object{"client_nonce": "theirs"}), "client_nonce", "invalid client_nonce")
-	m.want("no client_nonce", m.callback(mine, object{"client_nonce": nil}), "client_nonce", "invalid client_nonce")
+	m.want("another client_nonce", m.callback(mine, object{"client_nonce": "theirs"}), "client_nonce", "invalid client_nonce") // Vault's text, which must not change
+	m.want("no client_nonce", m.callback(mine, object{"client_nonce": nil}), "client_nonce", "invalid client_nonce")           // Vault's text, which must not change
 	if got := m.issuer.Requests(mockissuer.TokenPath); got != 0 {
 		t.Errorf("%d codes were redeemed", got)
 	}
-	m.want("the code of another login", m.callback(mine, object{"code": theirs["code"]}), "code", "Error exchanging oidc code")
+	m.want("the code of another login", m.callback(mine, object{"code": theirs["code"]}), "code", "Error exchanging oidc code") // Vault's text, which must not change
 	m.want("the initiator", m.callback(mine), "", "")
-	m.want("a second time", m.callback(mine), "code", "Error exchanging oidc code")
+	m.want("a second time", m.callback(mine), "code", "Error exchanging oidc code") // Vault's text, which must not change
 }
 
 func TestStateIsBound(t *testing.T) {
@@ -132,7 +133,7 @@ func TestStateIsBound(t *testing.T) {
 	other := enable(m.Node, "other")
 	m.role("person", personRole())
 	other.role("person", personRole())
-	const told = "Expired or missing OAuth state"
+	const told = "Expired or missing OAuth state" // Vault's text, which must not change
 	body := m.consent()
 	state := body["state"].(string)
 	sealed, _ := base64.RawURLEncoding.DecodeString(state)
@@ -147,7 +148,7 @@ func TestStateIsBound(t *testing.T) {
 		m.want("the state "+bad, m.callback(body, object{"state": bad}), "state", told)
 	}
 	m.want("another mount", other.callback(body), "state", told)
-	m.want("no code", m.callback(body, object{"code": ""}), "code", "No code")
+	m.want("no code", m.callback(body, object{"code": ""}), "code", "No code") // Vault's text, which must not change
 	m.role("person", object{"allowed_redirect_uris": "https://signet.example/ui/"})
 	m.want("a withdrawn redirect URI", m.callback(body), "allowed_redirect_uris", told)
 	m.role("person", personRole())
@@ -180,15 +181,15 @@ func TestCodeIsRedeemedOnceIfTheRoleChanges(t *testing.T) {
 func TestCallbackEscapesProviderErrors(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
-	for code, detail := range map[string]string{"invalid_grant": "the error invalid_grant", "invalid_client": "check oidc_client_id", "<script>": "status 400 and no id_token"} {
+	for code, detail := range map[string]string{"invalid_grant": "@the-error-invalid-grant", "invalid_client": "@check-oidc-client-id", "<script>": "@status-400-and-no-id-token"} {
 		m.issuer.Handle(mockissuer.TokenPath, func(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusBadRequest)
 			fmt.Fprintf(w, `{"error":%q,"error_description":"<script>%s"}`, code, r.PostFormValue("code"))
 		})
 		body := m.consent()
 		o := m.callback(body)
-		m.want(code, o, "code", "Error exchanging oidc code")
-		if said := fmt.Sprint(o.err, o.call.RefusalFields); !strings.Contains(said, detail) || strings.Contains(said, "<") || strings.Contains(said, body["code"].(string)) {
+		m.want(code, o, "code", "Error exchanging oidc code") // Vault's text, which must not change
+		if said := fmt.Sprint(o.err, o.call.RefusalFields); !wording.Says(t, said, detail) || strings.Contains(said, "<") || strings.Contains(said, body["code"].(string)) {
 			t.Errorf("%s: %s", code, said)
 		}
 	}
@@ -209,7 +210,7 @@ func TestACodeOfAnotherProviderIsNotSent(t *testing.T) {
 	m := newMethod(t)
 	m.role("person", personRole())
 	response := m.consent()
-	m.want("another iss", m.callback(response, object{"iss": "https://other.example"}), "iss", "another provider")
+	m.want("another iss", m.callback(response, object{"iss": "https://other.example"}), "iss", "@another-provider")
 	if n := m.issuer.Requests(mockissuer.TokenPath); n != 0 {
 		t.Errorf("the provider got %d token requests", n)
 	}

@@ -2,6 +2,7 @@ package kubeauth_test
 
 import (
 	"encoding/base64"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
@@ -19,36 +21,36 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 		changes          object
 		refusal, warning string
 	}{
-		{f.writeConfig, object{"kubernetes_host": ""}, "no host provided", ""},
-		{f.writeConfig, object{"kubernetes_host": "cluster.example:6443"}, "begins with https://", ""},
-		{f.writeConfig, object{"kubernetes_host": "http://cluster.example"}, "must begin with https://", ""},
-		{f.writeConfig, object{"kubernetes_host": "https://cluster.example?a"}, "a query", ""},
-		{f.writeConfig, object{"issuer": jwt(nil)}, "looks like a token", ""},
-		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "decoded from base64", ""},
-		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "must be one token", ""},
+		{f.writeConfig, object{"kubernetes_host": ""}, "@no-host-provided", ""},
+		{f.writeConfig, object{"kubernetes_host": "cluster.example:6443"}, "@begins-with", ""},
+		{f.writeConfig, object{"kubernetes_host": "http://cluster.example"}, "@must-begin-with", ""},
+		{f.writeConfig, object{"kubernetes_host": "https://cluster.example?a"}, "@a-query", ""},
+		{f.writeConfig, object{"issuer": jwt(nil)}, "@looks-like-a-token", ""},
+		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "@decoded-from-base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "@must-be-one-token", ""},
 		{f.writeConfig, object{"pem_keys": "sa.pub"}, "pem_keys", ""},
-		{f.writeConfig, object{"disable_iss_validation": false}, "", "no effect without issuer"},
-		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "issuer has no effect"},
-		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)}, "", "token_reviewer_jwt expires at"},
-		{f.writeConfig, object{"token_reviewer_jwt": nil}, "", "each caller's token reviews itself"},
+		{f.writeConfig, object{"disable_iss_validation": false}, "", "@no-effect-without-issuer"},
+		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "@issuer-has-no-effect"},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)}, "", "@token-reviewer-jwt-expires"},
+		{f.writeConfig, object{"token_reviewer_jwt": nil}, "", "@each-callers-token-reviews-itself"},
 
-		{f.writeRole, object{"audience": ""}, "projected serviceAccountToken", ""},
-		{f.writeRole, object{"audience": jwt(nil)}, "looks like a token", ""},
-		{f.writeRole, object{"audience": strings.Repeat("x", 5000)}, "limited to", ""},
-		{f.writeRole, object{"bound_service_account_names": ""}, `"bound_service_account_names" can not be empty`, ""},
-		{f.writeRole, object{"bound_service_account_namespaces": ""}, `"bound_service_account_namespaces" can not be empty`, ""},
-		{f.writeRole, object{"bound_service_account_namespaces": "*,shop"}, `can not mix "*"`, ""},
-		{f.writeRole, object{"alias_name_source": "name"}, "invalid alias_name_source", ""},
-		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "YAML is not read", ""},
-		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "matches nothing"},
-		{f.writeRole, object{"bound_service_account_names": "*"}, "", `bound_service_account_names now admits "*"`},
-		{f.writeRole, object{selector: `{"matchLabels": {"a": "b"}}`}, "", "bound_service_account_namespaces now admits"},
+		{f.writeRole, object{"audience": ""}, "@projected-serviceaccounttoken", ""},
+		{f.writeRole, object{"audience": jwt(nil)}, "@looks-like-a-token", ""},
+		{f.writeRole, object{"audience": strings.Repeat("x", 5000)}, "@limited-to", ""},
+		{f.writeRole, object{"bound_service_account_names": ""}, "@bound-service-account-names-can-not-empty", ""},
+		{f.writeRole, object{"bound_service_account_namespaces": ""}, "@bound-service-account-namespaces-can-not-empty", ""},
+		{f.writeRole, object{"bound_service_account_namespaces": "*,shop"}, "@can-not-mix", ""},
+		{f.writeRole, object{"alias_name_source": "name"}, "@invalid-alias-name-source", ""},
+		{f.writeRole, object{selector: "matchLabels:\n  team: shop"}, "@yaml-is-not-read", ""},
+		{f.writeRole, object{"bound_service_account_names": "shop:web"}, "", "@matches-nothing"},
+		{f.writeRole, object{"bound_service_account_names": "*"}, "", "@bound-service-account-names-now-admits"},
+		{f.writeRole, object{selector: `{"matchLabels": {"a": "b"}}`}, "", "@bound-service-account-namespaces-now-admits"},
 	} {
 		call, err := c.write(c.changes)
-		if (err == nil) != (c.refusal == "") || err != nil && (!says(err, errs.BadRequest, c.refusal) || strings.Contains(err.Error(), "eyJ")) {
+		if (err == nil) != (c.refusal == "") || err != nil && (!errors.Is(err, errs.BadRequest) || !wording.Says(t, err.Error(), c.refusal) || strings.Contains(err.Error(), "eyJ")) {
 			t.Errorf("%v, want %q", err, c.refusal)
 		}
-		if got := strings.Join(call.Warned(), "; "); !strings.Contains(got, c.warning) {
+		if got := strings.Join(call.Warned(), "; "); !wording.Says(t, got, c.warning) {
 			t.Errorf("warnings %q, want %q", got, c.warning)
 		}
 	}
