@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // newScripted returns a two-node cluster and node0's transport, through which the test sends RPCs
@@ -91,7 +93,7 @@ func TestNodeRestartsAfterApplyingUncommittedEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, wipe := strings.Index(err.Error(), "start this node again"), strings.Index(err.Error(), "wipe")
-	if again < 0 || wipe < again || !strings.Contains(err.Error(), "compare it with the other nodes before anything is wiped") {
+	if again < 0 || wipe < again || !wording.Says(t, err.Error(), "@compare-with-other-nodes-before-anything-wiped") {
 		t.Errorf("it advises: %v", err)
 	}
 	must(t, c.stores[1].Close())

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // A normal start logs nothing at Info level or above.
@@ -75,7 +77,7 @@ func TestFailedVoteRequestsAreLoggedOnceAMinute(t *testing.T) {
 		t.Errorf("failed heartbeats were logged %d times", got)
 	}
 	q.Error("something else", "target", "n1")
-	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !strings.Contains(out.String(), "something else") {
+	if got := strings.Count(out.String(), voteRequestFailed); got != 2 || !wording.Says(t, out.String(), "@something-else") {
 		t.Errorf("logged %d times:\n%s", got, out.String())
 	}
 	var r failureLogLimiter

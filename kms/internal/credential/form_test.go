@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // The tests of package api try each kind of credential at each endpoint.
@@ -20,8 +21,8 @@ func TestMisplacedPassesTheWantedForm(t *testing.T) {
 			t.Errorf("form %d: %s", form, cause)
 		}
 	}
-	for text, want := range map[string]string{"Bearer " + token: "Authorization", `"` + token + `"`: "quotes", token + "\u200b": "U+200B", "sgb.x": "batch token"} {
-		if cause := Misplaced(text, FormSecretID); !strings.Contains(cause, want) {
+	for text, want := range map[string]string{"Bearer " + token: "Authorization", `"` + token + `"`: "quotes", token + "\u200b": "U+200B", "sgb.x": "@batch-token"} {
+		if cause := Misplaced(text, FormSecretID); !wording.Says(t, cause, want) {
 			t.Errorf("%q does not name %s", cause, want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"github.com/signet-kms/signet/scripts/wording"
 )
 
 // dump verifies a raft log file and returns its records, each as {bucket, key, value}.
@@ -123,7 +124,7 @@ func TestAChildMustBeginWithItsParentsKey(t *testing.T) {
 			clear(elements.list[0].key) // still in order
 		}
 	}
-	if _, err := dump(file); err == nil || !strings.Contains(err.Error(), "does not begin with the key that its parent has") {
+	if _, err := dump(file); err == nil || !wording.Says(t, err.Error(), "@does-not-begin-with-key-parent") {
 		t.Errorf("got %v", err)
 	}
 }

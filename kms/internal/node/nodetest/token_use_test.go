@@ -81,8 +81,8 @@ func TestTokenUseIsAuditedAndConsumedEvenIfDenied(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = n.Call(text, "POST", "auth/token/create")
-	n.GrantRoot(c) // bypass policy, so that only the token's use limit can cause the refusal
-	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"default"}}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "restricted use token") {
+	n.GrantRoot(c)                                                                                                                                                                                     // bypass policy, so that only the token's use limit can cause the refusal
+	if _, _, err := n.Auth.CreateToken(t.Context(), c, auth.TokenRequest{Policies: []string{"default"}}); !errors.Is(err, errs.BadRequest) || !strings.Contains(err.Error(), "restricted use token") { // Vault's text, which must not change
 		t.Errorf("CreateToken with a limited-use token: %v", err)
 	}
 	c = n.Call(text, "GET", "auth/token/lookup-self")
