@@ -83,7 +83,13 @@ func (f stoppedLog) retile() {
 }
 
 func changeFourthLine(lines [][]byte) [][]byte {
-	lines[3] = bytes.Replace(lines[3], []byte("127.0.0.1"), []byte("127.0.0.2"), 1)
+	// Only the time is in every record: an event of the node may have taken the place of a request.
+	digit := &lines[3][bytes.Index(lines[3], []byte(`Z"`))-1]
+	if *digit == '1' {
+		*digit = '2'
+	} else {
+		*digit = '1'
+	}
 	return lines
 }
 

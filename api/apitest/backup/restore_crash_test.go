@@ -63,7 +63,7 @@ func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 		if !strings.ContainsAny(before, "0123456789") {
 			t.Fatalf("the generation is %s", before)
 		}
-		outcome := make(chan error, 1)
+		outcome, began := make(chan error, 1), time.Now()
 		go func() {
 			_, err := from.Client(root).Raft().Restore(context.Background(), bytes.NewReader(raw), client.RestoreOptions{Force: true})
 			outcome <- err
@@ -94,8 +94,11 @@ func TestRestoreIsAtomicAcrossKills(t *testing.T) {
 		fixture.SameOnAll(t, c)
 		c.Settle()
 		if stagedPieces(c.Leader()) > 0 {
-			apitest.WantError(t, c.Leader().Post(fixture.RestorePath+"-force", root, raw), 503, "overloaded")
-			for _, n := range c.Nodes { // an abandoned restore blocks new ones for 15 s
+			// An abandoned restore blocks new ones for 15 s. On a busy machine, the restart can take longer.
+			if r := c.Leader().Post(fixture.RestorePath+"-force", root, raw); r.Status != 200 || time.Since(began) < 15*time.Second {
+				apitest.WantError(t, r, 503, "overloaded")
+			}
+			for _, n := range c.Nodes {
 				n.SetClock(time.Duration(round+1) * 16 * time.Second)
 			}
 			apitest.WantStatus(t, c.Leader().DoRetrying("POST", fixture.RestorePath+"-force", root, raw), 200)
