@@ -340,10 +340,3 @@ func hiding(overlay []cli.Setting, names ...string) []cli.Setting {
 	}
 	return overlay
 }
-
-func versionText(n int) string {
-	if n == 0 {
-		return "none"
-	}
-	return fmt.Sprint(n)
-}
