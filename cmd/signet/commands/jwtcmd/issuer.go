@@ -2,7 +2,6 @@ package jwtcmd
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
