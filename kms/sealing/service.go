@@ -36,6 +36,7 @@ type Service struct {
 		wrong     wrongShares
 	}
 	progress   atomic.Pointer[unsealProgress] // how far unsealing with shares has got; nil if no unseal is in progress
+	opening    atomic.Bool                    // true while open runs
 	autoUnseal autoUnsealState
 
 	initAttempt atomic.Pointer[string] // random id of the init that is running; nil if none is

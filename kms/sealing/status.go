@@ -35,7 +35,7 @@ func (s *Service) SealStatus() SealStatus {
 	if p := s.progress.Load(); p != nil && p.Generation == record.Generation {
 		st.Progress, st.Given, st.Nonce = p.Submitted, p.given, p.Nonce
 	}
-	if v := s.replica.View(); v != nil {
+	if v := s.replica.View(); v != nil && !s.Sealed() {
 		st.Sealed, st.ClusterName = false, v.Cluster.Name
 	} else {
 		st.Waiting = s.autoUnseal.text()
@@ -47,8 +47,11 @@ func (s *Service) SealStatus() SealStatus {
 	return st
 }
 
-// Sealed reports whether the node is sealed.
-func (s *Service) Sealed() bool { return s.replica.View() == nil }
+// Sealed reports whether the node is sealed. A node that has decrypted its state still rejects
+// requests as sealed until its unseal is on record, so it must not claim to be unsealed before then.
+func (s *Service) Sealed() bool {
+	return s.replica.View() == nil || s.opening.Load() && s.replica.ServingPeriod.Load() == 0
+}
 
 // migrationDue reports whether a seal migration is needed: the configured seals differ from those
 // that wrap the root key in the seal record r.

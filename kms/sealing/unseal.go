@@ -139,6 +139,8 @@ func (s *Service) publishProgress(progress seal.Progress, number int) {
 // record comes first, so that no key is used under an unseal that a crash could erase from the log.
 // If the log cannot keep the record, the node stays sealed.
 func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Record) error {
+	s.opening.Store(true)
+	defer s.opening.Store(false)
 	v, err := s.decrypt(opened)
 	if err != nil {
 		return s.explainMissedRekey(err)

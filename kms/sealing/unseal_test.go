@@ -55,6 +55,9 @@ func TestUnsealIsRecordedBeforeTheNodeServes(t *testing.T) {
 			if r.Operation == "sys/unseal" {
 				_, err := n.Core.Begin(node.Origin{})
 				atRecord = append(atRecord, err)
+				if !n.Sealing.SealStatus().Sealed || !n.Sys.Health().Sealed {
+					t.Errorf("%s: the node reports that it is unsealed while it rejects requests as sealed", name)
+				}
 			}
 		})
 		unseal(n)

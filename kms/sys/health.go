@@ -33,7 +33,7 @@ type Health struct {
 // Health returns this node's status. It requires no token.
 func (s *Service) Health() Health {
 	h := Health{Initialized: s.replica.Initialized(), Sealed: true, Now: clock.Now(), Version: s.cfg.Version, NodeID: s.store.Identity().NodeID}
-	if v := s.replica.View(); v != nil {
+	if v := s.replica.View(); v != nil && !s.sealing.Sealed() {
 		h.Sealed, h.ClusterName, h.ClusterID, h.Level = false, v.Cluster.Name, v.Cluster.ID, v.Membership.Level
 		h.AuditFindings = v.Trees.OpenFindings()
 		if t := v.Trees.Current(h.NodeID, s.store.Identity().Incarnation); t != nil {
