@@ -116,11 +116,16 @@ func Lines(names []string) func(io.Writer) error {
 // A Row holds the cells of one table line.
 type Row []any
 
-// Columns returns a function that writes rows in aligned columns, for use with [Env.Print].
+// Columns returns a function that writes rows in aligned columns, for use with [Env.Print]. At a terminal, it
+// applies terminalText.
 func Columns(rows ...Row) func(io.Writer) error {
 	return func(w io.Writer) error {
 		tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		for _, r := range rows {
+		terminal := isTerminal(w)
+		for n, r := range rows {
+			if terminal {
+				r = reworded(r, n == 0)
+			}
 			cells := make([]string, len(r))
 			for i, cell := range r {
 				cells[i] = Cell(cell)
@@ -141,6 +146,8 @@ func Cell(cell any) string {
 			return "-"
 		}
 		return Printable(v)
+	case Literal:
+		return Cell(string(v))
 	case bool:
 		if v {
 			return "yes"
@@ -174,8 +181,10 @@ func Printable(s string) string {
 
 // ToTerminal reports whether stdout is a terminal. If it is not, a script may be reading the output, whose existing
 // columns, labels and units must not change.
-func (c *Env) ToTerminal() bool {
-	f, ok := c.Stdout.(*os.File)
+func (c *Env) ToTerminal() bool { return isTerminal(c.Stdout) }
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 

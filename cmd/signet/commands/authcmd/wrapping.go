@@ -71,7 +71,7 @@ func printUnwrapped(c *cli.Env, fields map[string]jsontext.Value, name string) e
 	}
 	var rows []cli.Row
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		rows = append(rows, cli.Row{name, cli.Printable(fieldText(fields[name]))})
+		rows = append(rows, cli.Row{cli.Literal(name), cli.Printable(fieldText(fields[name]))})
 	}
 	if err := c.PrintOnce(fields, cli.Columns(rows...), lost); err != nil || name == "" {
 		return err

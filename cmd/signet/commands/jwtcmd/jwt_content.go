@@ -44,7 +44,7 @@ func objectRows(prefix string, object []byte, format func(name string, value jso
 				}
 			}
 		}
-		rows = append(rows, cli.Row{prefix + cli.Printable(shown), text})
+		rows = append(rows, cli.Row{cli.Literal(prefix + cli.Printable(shown)), text})
 	}
 	return rows
 }
