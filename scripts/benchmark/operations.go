@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
@@ -33,6 +35,7 @@ func allOperations() []operation {
 		{"ES256 sign, HTTP/2", 16, all, signOverHTTP2},
 		{"ES256 sign, one caller", 1, peers, sign("ecdsa-p256")},
 		{"ES256 sign, the SDK's `Signer`, 64 callers", 64, []kind{signet}, signCoalesced},
+		{"ES256 sign, batch of 100", 16, peers, signBatch},
 		{"ES256 verify", 16, all, verify},
 		{"Ed25519 sign", 16, all, sign("ed25519")},
 		{"AES-256-GCM encrypt", 16, all, post("transit/encrypt/aes256-gcm96", withMessage("plaintext"), `"ciphertext":"vault:v1:`)},
@@ -107,6 +110,11 @@ func post(path, body, want string) preparer {
 }
 
 func sign(key string) preparer { return post("transit/sign/"+key, withMessage("input"), signed) }
+
+func signBatch(ctx context.Context, s *server) (call, error) {
+	items := strings.Join(slices.Repeat([]string{withMessage("input")}, 100), ",")
+	return post("transit/sign/ecdsa-p256", `{"batch_input":[`+items+`]}`, signed)(ctx, s)
+}
 
 func signOverHTTP2(_ context.Context, s *server) (call, error) {
 	return s.expect(s.http2, s.token, "POST", "transit/sign/ecdsa-p256", withMessage("input"), signed), nil
