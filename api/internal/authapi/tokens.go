@@ -31,7 +31,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Handler: rest.Remove(k.Auth.DeleteTokenRole)},
 		{Methods: "LIST", Path: "auth/token/accessors", Operation: "auth/token/accessors", Vault: true,
 			Summary: "List the accessors of all tokens. Needs sudo. With `?detail=true` it [describes " +
-				"them](access.md#lists-with-details).",
+				"them](access-reference.md#lists-with-details).",
 			Handler: rest.ListDetailed[wire.TokenData](k.Auth.ListAccessors, auth.AccessorListing(k.Auth))},
 		{Methods: "GET POST PUT", Path: "auth/token/lookup-self", Operation: "auth/token/lookup",
 			Vault: true, Timeout: rest.Quick,
@@ -59,7 +59,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 			Summary: "Revoke a token and keep its children. Needs sudo.", Handler: rest.Handle(revokeOrphan)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-prefix/{prefix}", Operation: "auth/token/revoke-prefix",
 			Vault: true,
-			Summary: "Revoke the tokens that were [issued at or below a path](access.md#revoke-tokens-by-path), such as " +
+			Summary: "Revoke the tokens that were [issued at or below a path](access-reference.md#revoke-tokens-by-path), such as " +
 				"`auth/approle/login`, and their children. Needs sudo.",
 			Handler: rest.WriteNamed(k.Auth.RevokePath)},
 		{Methods: "POST PUT", Path: "sys/leases/revoke-force/{prefix}", Operation: "auth/token/revoke-prefix",

@@ -63,12 +63,12 @@ var areaTexts = map[string][2]string{
 		"[your keys](keys.md). In their paths, `mount` is the path of a transit engine, which is `transit` by default."},
 	"keys": {"Keys", "These endpoints create, rotate, import, and delete the [keys](keys.md) of a transit engine. " +
 		"In their paths, `mount` is the engine's path, which is `transit` by default."},
-	"tokens": {"Tokens and response wrapping", "These endpoints manage the [tokens](access.md#tokens) that callers " +
+	"tokens": {"Tokens and response wrapping", "These endpoints manage the [tokens](service-tokens.md) that callers " +
 		"send to Signet, [wrapped responses](response-wrapping.md), and the sessions of the web console."},
-	"policies": {"Policies and rate limits", "[Policies](access.md#policies) decide which paths a token may use, " +
-		"and [rate limits](access.md#rate-limits) decide how often."},
+	"policies": {"Policies and rate limits", "[Policies](access.md) decide which paths a token may use, " +
+		"and [rate limits](rate-limits.md) decide how often."},
 	"approle": {"AppRole and applications", "A service logs in to AppRole with a role ID and a secret ID. An " +
-		"[application](access.md#approle-and-applications) groups the roles and tokens of one service."},
+		"[application](approle.md) groups the roles and tokens of one service."},
 	"logins": {"JWT, OIDC, Kubernetes, and certificate logins", "These auth methods exchange an identity from " +
 		"elsewhere for a Signet token. To set one up, see [Logins](logins.md)."},
 	"mounts": {"Mounts", "These endpoints enable, configure, move, and disable the transit engines and auth " +
