@@ -17,18 +17,19 @@ import (
 
 const usage = `usage: signet-kube [--signing-key KEY] [--encryption-key KEY] [flags]
 
-Serves kube-apiserver's sockets for service account tokens and for Secrets, with keys
-in Signet. KEY is NAME, or MOUNT/NAME for another mount than transit.
+Lets kube-apiserver sign service account tokens and encrypt Secrets with keys in Signet,
+through two Unix sockets. KEY is a key's name, or MOUNT/NAME if its mount isn't transit.
 
 %s
 Environment:
-  SIGNET_ADDR          the addresses of all Signet nodes, with commas between them
-  SIGNET_CACERT        PEM file that verifies their certificates
-  SIGNET_CLIENT_CERT   with SIGNET_CLIENT_KEY: PEM files to log in with, unless AppRole is used
-  SIGNET_ROLE          the role of that login (default: any that admits the certificate)
-  SIGNET_AUTH_MOUNT    path of the auth method (default: cert or approle)
+  SIGNET_ADDR          comma-separated addresses of all Signet nodes
+  SIGNET_CACERT        PEM file with the CA of the nodes' certificates
+  SIGNET_CLIENT_CERT   PEM file with the certificate to log in with, unless you use AppRole
+  SIGNET_CLIENT_KEY    PEM file with that certificate's private key
+  SIGNET_ROLE          role for that login (default: any role that accepts the certificate)
+  SIGNET_AUTH_MOUNT    mount path of the auth method (default: cert or approle)
 
-Exit codes: 0 stopped by a signal, or the check passed; 1 failed; 2 wrong usage.
+Exit codes: 0 stopped by a signal, or --check passed; 1 failure; 2 incorrect usage.
 `
 
 type config struct {
@@ -56,17 +57,17 @@ func parseConfig(args []string, stdout io.Writer) (*config, error) {
 		})
 	}
 	flags.Func("signing-key", "sign service account tokens with this `KEY`, on "+signerSocket, c.signingKey.set)
-	flags.Func("encryption-key", "protect Secrets with this `KEY`, on "+secretsSocket, c.encryptionKey.set)
-	flags.StringVar(&c.roleIDFile, "role-id-file", "", "log in by AppRole, with the role id in this `file`")
-	flags.StringVar(&c.secretIDFile, "secret-id-file", "", "`file` with the secret id, read again when it changes")
-	flags.StringVar(&c.socketDir, "socket-dir", "/run/signet-kube", "`directory` of the sockets")
-	flags.StringVar(&c.stateDir, "state-dir", "/var/lib/signet-kube", "`directory` for public keys and key ids")
-	flags.StringVar(&c.listen, "listen", "127.0.0.1:8210", "`address` of /livez, /readyz and /metrics")
-	duration(&c.maxLifetime, "max-token-lifetime", "365d", "longest `time` that a token is valid")
-	keyFiles := flags.StringArray("public-key-file", nil, "also accept tokens of the keys in this PEM `file`; may be repeated")
-	duration(&c.refresh, "refresh", "30s", "`time` between two reads of a key")
-	duration(&c.grace, "grace", "1m", "`time` for which a failure of Signet leaves kube-apiserver ready")
-	flags.BoolVar(&c.check, "check", false, "log in, use each key once, print the result and exit")
+	flags.Func("encryption-key", "encrypt Secrets with this `KEY`, on "+secretsSocket, c.encryptionKey.set)
+	flags.StringVar(&c.roleIDFile, "role-id-file", "", "log in with AppRole, using the role ID in this `file`")
+	flags.StringVar(&c.secretIDFile, "secret-id-file", "", "`file` with the secret ID, which is reloaded when it changes")
+	flags.StringVar(&c.socketDir, "socket-dir", "/run/signet-kube", "`directory` in which to create the sockets")
+	flags.StringVar(&c.stateDir, "state-dir", "/var/lib/signet-kube", "`directory` that stores public keys and key IDs")
+	flags.StringVar(&c.listen, "listen", "127.0.0.1:8210", "listen `address` for /livez, /readyz, and /metrics")
+	duration(&c.maxLifetime, "max-token-lifetime", "365d", "maximum `time` that a token can be valid")
+	keyFiles := flags.StringArray("public-key-file", nil, "also accept tokens signed by the keys in this PEM `file` (repeatable)")
+	duration(&c.refresh, "refresh", "30s", "`time` between checks for changes to a key")
+	duration(&c.grace, "grace", "1m", "`time` that kube-apiserver stays ready while requests to Signet fail")
+	flags.BoolVar(&c.check, "check", false, "log in, use each key once, print the result, and exit")
 	showVersion := flags.Bool("version", false, "print the version")
 	if err := flags.Parse(args); err != nil {
 		return nil, err

@@ -16,19 +16,19 @@ import (
 
 const usage = `usage: signet-seal-cloud wrap|unwrap KEY
 
-Encrypts or decrypts stdin with a key of a cloud KMS, and writes the result to stdout.
-It is made for a seal "exec" of Signet. KEY is one of:
+Encrypts or decrypts stdin with a key in a cloud KMS, and writes the result to stdout.
+Use it as the command of an "exec" seal to auto-unseal Signet. KEY is one of:
 
   arn:aws:kms:REGION:ACCOUNT:key/ID
   awskms://alias/NAME?region=REGION
   projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/NAME
   https://VAULT.vault.azure.net/keys/NAME/VERSION
 
-Credentials are found as by the cloud's own tools: in the environment, in their files,
-or from the identity of the machine or the Pod.
+It finds credentials in the same places as the cloud provider's own tools: environment
+variables, configuration files, or the identity of the machine or Pod.
 
-Exit codes: 0 done, 64 wrong usage, 65 input rejected, 66 no such key, 69 KMS not
-available, 77 access denied, 1 anything else.
+Exit codes: 0 success, 64 incorrect usage, 65 input rejected, 66 key not found,
+69 KMS unavailable, 77 access denied, 1 any other error.
 `
 
 // Exit statuses from sysexits(3), which the server explains to the operator.

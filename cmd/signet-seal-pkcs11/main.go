@@ -19,15 +19,15 @@ import (
 const usage = `usage: signet-seal-pkcs11 wrap|unwrap --module FILE --token LABEL --key LABEL --pin-file FILE
 
 Encrypts or decrypts stdin with AES-GCM in a PKCS #11 token, and writes the result to
-stdout. It is made for a seal "exec" of Signet.
+stdout. Use it as the command of an "exec" seal to auto-unseal Signet with an HSM.
 
   --module FILE     the absolute path of the token's PKCS #11 library
   --token LABEL     the label of the token
-  --key LABEL       the label of an AES key that may encrypt and decrypt
-  --pin-file FILE   a file with the user's PIN, which other users cannot read
+  --key LABEL       the label of an AES key that is allowed to encrypt and decrypt
+  --pin-file FILE   a file with the user's PIN, which must not be readable by other users
 
-Exit codes: 0 done, 64 wrong usage, 65 input rejected, 66 no such key, 69 token not
-available, 77 access denied, 1 anything else.
+Exit codes: 0 success, 64 incorrect usage, 65 input rejected, 66 key not found,
+69 token unavailable, 77 access denied, 1 any other error.
 `
 
 // Exit statuses from sysexits(3), which the server explains to the operator.

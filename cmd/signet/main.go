@@ -43,9 +43,10 @@ const (
 func newRootCommand(c *cli.Env) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "signet",
-		Short: "sign, verify, encrypt and decrypt with keys that never leave the server",
-		Long: `Signet keeps private keys in a sealed server, signs, verifies, encrypts and
-decrypts with them on request, and records every use of a key.`,
+		Short: "sign, verify, encrypt, and decrypt with keys that never leave the server",
+		Long: `Signet is a key management server. It stores your private keys, uses them to
+sign, verify, encrypt, and decrypt on request, and records every use in an audit
+log.`,
 		Version: buildinfo.Version,
 		Args:    cli.SubcommandRequired,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -88,24 +89,31 @@ decrypts with them on request, and records every use of a key.`,
 
 const environmentHelp = `{{if not .HasParent}}
 Environment:
-  SIGNET_ADDR         address of the server (https://127.0.0.1:8200), or of several
-                      nodes of one cluster with commas between them: the first one
-                      that serves is used; status and unseal go to every node, and
-                      single-node commands, such as seal, to the first only
-  SIGNET_TOKEN        token; without it the one that "signet login" stored
-  SIGNET_ROLE         without either token, each command logs in with this role and:
-  SIGNET_JWT_FILE     a file with the JWT of a CI job or a Pod, or
-  SIGNET_JWT          the JWT itself
-  SIGNET_AUTH_METHOD  jwt (the default), kubernetes or cert
-  SIGNET_AUTH_MOUNT   the method's path below auth/ (default: its name)
-  SIGNET_CACERT       PEM file of the CA of the server's certificate
-  SIGNET_CLIENT_CERT  PEM file of a client certificate
-  SIGNET_CLIENT_KEY   PEM file of its key
-  SIGNET_FORMAT       table or json
+  SIGNET_ADDR         address of the server (default https://127.0.0.1:8200), or
+                      the comma-separated addresses of a cluster's nodes. Most
+                      commands use the first node that is ready. The status and
+                      unseal commands use every node. Commands that act on one
+                      node, such as seal, use only the first address.
+  SIGNET_TOKEN        token to use (default: the one that "signet login" stored)
+  SIGNET_ROLE         role that each command logs in with if there is no token
+  SIGNET_JWT_FILE     file with the JWT for that login, from a CI job or a Pod
+  SIGNET_JWT          the JWT itself, as an alternative to SIGNET_JWT_FILE
+  SIGNET_AUTH_METHOD  auth method for that login: jwt (default), kubernetes, or cert
+  SIGNET_AUTH_MOUNT   the method's mount path, without auth/ (default: its name)
+  SIGNET_CACERT       PEM file with the CA of the server's certificate
+  SIGNET_CLIENT_CERT  PEM file with a client certificate
+  SIGNET_CLIENT_KEY   PEM file with the client certificate's private key
+  SIGNET_FORMAT       output format: table or json
   SIGNET_MIN_STREAM_VERSION
-                      2 makes decrypt and rewrap reject streams of version 1
+                      set to 2 to make decrypt and rewrap reject version 1 streams
 
-Exit codes: 0 done, 1 server or network error, 2 usage, 3 sealed, 4 negative verdict,
-            5 incomplete answer from the audit logs, 6 a key has leaked,
-            7 the cluster differs from the files
+Exit codes:
+  0  success
+  1  server or network error
+  2  incorrect usage
+  3  the server is sealed
+  4  a check failed, such as the verification of a signature
+  5  the result from the audit logs may be incomplete
+  6  a key has leaked
+  7  the cluster differs from the files (signet apply --dry-run)
 {{end}}`

@@ -72,7 +72,7 @@ func Date() string { return read().Time }
 
 // NewCommand returns "signet version".
 func NewCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "version", Short: "print version, commit and Go version", Args: cli.ExactArgs()}
+	cmd := &cobra.Command{Use: "version", Short: "print the version, commit, and Go version", Args: cli.ExactArgs()}
 	return c.Action(cmd, func(context.Context, []string) error {
 		b := read()
 		commit := b.Commit

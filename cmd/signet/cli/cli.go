@@ -71,10 +71,10 @@ func (c *Env) Note(text string) { _, _ = io.WriteString(c.Stderr, "signet: "+tex
 // Action sets the function that cmd runs, adds the flags -o and --field, and returns cmd. The output format and
 // the idempotency key are validated before the function is called.
 func (c *Env) Action(cmd *cobra.Command, do func(ctx context.Context, args []string) error) *cobra.Command {
-	cmd.Flags().StringVarP(&c.output, "output", "o", "", "`format`: table or json (default: SIGNET_FORMAT, or table)")
+	cmd.Flags().StringVarP(&c.output, "output", "o", "", "output `format`: table or json (default: SIGNET_FORMAT, or table)")
 	ownField := cmd.Flag("field") == nil
 	if ownField {
-		cmd.Flags().StringVar(&c.field, "field", "", "print only the value with this `name` in the JSON output")
+		cmd.Flags().StringVar(&c.field, "field", "", "print only the field of the JSON output that has this `name`")
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if ownField && cmd.Flags().Changed("field") && c.field == "" {

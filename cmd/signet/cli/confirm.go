@@ -16,7 +16,7 @@ type Confirmer struct {
 // NewConfirmer adds the flag --yes to cmd.
 func NewConfirmer(c *Env, cmd *cobra.Command) *Confirmer {
 	q := &Confirmer{c: c}
-	cmd.Flags().BoolVar(&q.yes, "yes", false, "do not ask at a terminal")
+	cmd.Flags().BoolVar(&q.yes, "yes", false, "skip the confirmation prompt")
 	return q
 }
 

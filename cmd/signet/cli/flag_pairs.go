@@ -13,7 +13,8 @@ import (
 func AddPairsFlag(cmd *cobra.Command, name, help string) map[string]string {
 	pairs := map[string]string{}
 	cmd.Flags().Var(pairsFlag{to: pairs}, name, help)
-	cmd.Flags().Var(pairsFlag{to: pairs, literal: true}, name+"-literal", "like --"+name+", but one `name=value` that is never split at commas")
+	cmd.Flags().Var(pairsFlag{to: pairs, literal: true}, name+"-literal",
+		"like --"+name+", but takes a single `name=value` pair that may contain commas")
 	return pairs
 }
 

@@ -15,7 +15,8 @@ const IdempotencyFlag = "idempotency-key"
 // Idempotent adds --idempotency-key to cmd and returns cmd. Use it only for a command that makes
 // exactly one write request.
 func Idempotent(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().String(IdempotencyFlag, "", "repeating the command with the same `key` within a day has no further effect")
+	cmd.Flags().String(IdempotencyFlag, "",
+		"unique `key` that makes the command safe to retry: for one day, a retry with the same key has no further effect")
 	return cmd
 }
 

@@ -37,7 +37,7 @@ func AddSettings[Request, Data any](c *Env, cmd *cobra.Command, overlay []Settin
 // AddFile adds --file. group names the commands of the object, such as "token role".
 func (s *SettingFlags[Request, Data]) AddFile(group string) *SettingFlags[Request, Data] {
 	s.cmd.Flags().StringP("file", "f", "",
-		"JSON `file` with the settings, as signet "+group+" read -o json prints them; - is stdin; flags override it")
+		"read the settings from a JSON `file` (- for stdin), in the format of signet "+group+" read -o json; flags override the file")
 	return s
 }
 

@@ -28,18 +28,21 @@ func newApplyCommand(c *cli.Env) *cobra.Command {
 	var dryRun, prune, yes bool
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE|DIR",
-		Short: "make the cluster's configuration what files say",
-		Long: `Compares files in HCL or JSON with the cluster, shows the difference, asks, and
-makes the changes. A setting that a block leaves out goes back to its default.
-All files are checked before the first write, and an interrupted run can be repeated.
+		Short: "make the cluster's configuration match a set of files",
+		Long: `Compares HCL or JSON files with the cluster, shows the differences, and applies
+them after you confirm. If a block omits a setting, the setting is reset to its
+default. All files are validated before the first change, and you can safely run
+the command again after an interruption.
 
-The blocks are ` + strings.Join(blockNames()[:7], ", ") + ",\n" + strings.Join(blockNames()[7:], ", ") + `.
-Their settings are those of the API; "signet export" prints examples.
+The block types are ` + strings.Join(blockNames()[:7], ", ") + `,
+` + strings.Join(blockNames()[7:], ", ") + `.
+Their settings have the same names as in the API. For examples, run "signet export".
 
-With --prune, the built-in mount and auth methods go back to their defaults if the
-files have no block for them, except for settings that are stricter than the default.
+With --prune, the built-in mount and auth methods are reset to their defaults if
+the files have no block for them. Settings that are stricter than the default
+are kept.
 
-With --dry-run, the exit code is 7 if the cluster differs from the files.`,
+With --dry-run, the command exits with 7 if the cluster differs from the files.`,
 		Example: `  signet export >setup.hcl
   signet apply -f setup.hcl
   signet apply -f config/ --prune --dry-run`,
@@ -50,11 +53,12 @@ With --dry-run, the exit code is 7 if the cluster differs from the files.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringArrayVarP(&files, "file", "f", nil, "a `FILE`, a directory of .hcl and .json files, or - for stdin; may be repeated")
+	cmd.Flags().StringArrayVarP(&files, "file", "f", nil,
+		"`FILE` to apply, a directory of .hcl and .json files, or - for stdin (repeatable)")
 	cli.Whole(cmd, "file")
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show the difference")
-	cmd.Flags().BoolVar(&prune, "prune", false, "remove what the files do not have, except keys, issuers and mounts")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show the differences without applying them")
+	cmd.Flags().BoolVar(&prune, "prune", false, "delete objects that aren't in the files, except keys, issuers, and mounts")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if os.Getenv("GOMEMLIMIT") == "" {
 			debug.SetMemoryLimit(softMemoryLimit)
@@ -103,12 +107,13 @@ With --dry-run, the exit code is 7 if the cluster differs from the files.`,
 func newExportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "print the cluster's configuration as a file for apply",
-		Long: `Prints mounts, keys, issuers, profiles, clients, applications, auth methods, roles,
-policies and rate limits in HCL, or with -o json in JSON. Defaults are left out.
+		Short: "print the cluster's configuration as a file for signet apply",
+		Long: `Prints the cluster's mounts, keys, issuers, profiles, clients, applications,
+auth methods, roles, policies, and rate limits as HCL, or as JSON with -o json.
+Settings that have their default value are omitted.
 
-It is no backup: it has no key material and no secret. Applied to another cluster,
-it makes new keys.`,
+The output is not a backup, because it contains no key material or secrets. If
+you apply it to another cluster, that cluster generates new keys.`,
 		Args: cli.ExactArgs(),
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {

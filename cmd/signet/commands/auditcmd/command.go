@@ -51,7 +51,7 @@ func action(c *cli.Env, cmd *cobra.Command, flags *filterFlags, do func(context.
 		return nil
 	}
 	cmd.Flags().VarP(cli.ChoiceFlag{To: &r.format, Choices: []string{formatTable, formatJSON, formatCSV}},
-		"output", "o", "`format`: table, json or csv (default: SIGNET_FORMAT, or table)")
+		"output", "o", "output `format`: table, json, or csv (default: SIGNET_FORMAT, or table)")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		name, _ := strings.CutPrefix(err.Error(), "unknown flag: --")
 		if ours := flagInstead(cmd, name); ours != "" {

@@ -15,16 +15,20 @@ import (
 func newCountCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "count", Short: "count requests in the audit logs of all nodes",
-		Long: `Counts the requests that match all given flags. A write is one request, and so is a
-batch, whose size is in ITEMS. --by takes who, accessor, display_name, application,
-policies, address, node, type, operation, path, mount, key, key_version, kid, issuer,
-profile, outcome, code and fields.NAME. The exit code is 5 if the answer may lack records;
-stderr says why. Requires read and sudo on sys/audit/count.`,
+		Long: `Counts the requests that match all of the given flags. A write or a batch counts
+as one request, and the ITEMS column counts the items in batches.
+
+With --by, you can group the counts by who, accessor, display_name, application,
+policies, address, node, type, operation, path, mount, key, key_version, kid,
+issuer, profile, outcome, code, and fields.NAME.
+
+If records may be missing from the result, the command explains why on stderr
+and exits with 5. Requires read and sudo on sys/audit/count.`,
 		Example: `  signet audit count --key web --since 1w --by who,operation
   signet audit count --outcome refused --since 1d --every 1h`,
 	}
 	by := cmd.Flags().StringSlice("by", nil, "`fields` to group by")
-	width := cmd.Flags().String("every", "", "group by time, in steps of this `duration`, such as 1h or 1d")
+	width := cmd.Flags().String("every", "", "group by time, in intervals of this `duration`, such as 1h or 1d")
 	return action(c, cmd, addFilters(cmd), func(ctx context.Context, r *run) error {
 		every, timed := parseAge(*width)
 		if *width != "" && !timed {

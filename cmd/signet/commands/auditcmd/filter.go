@@ -92,38 +92,43 @@ func (f *filterFlags) texts(cmd *cobra.Command, to *[]string, name, help string)
 
 // addScope adds the flags that select times and nodes.
 func (f *filterFlags) addScope(cmd *cobra.Command) {
-	f.text(cmd, &f.since, "since", "from this `time` on: an age (90m, 7d, 1w), a date, or a date and time; UTC unless it has an offset")
-	f.text(cmd, &f.until, "until", "before this `time`; a date includes that day")
-	cmd.Flags().StringSliceVar(&f.filter.Nodes, "node", nil, "ask only the nodes with these `ids`")
-	cmd.Flags().BoolVar(&f.filter.SkipRemoved, "skip-removed", false, "do not report removed members as missing")
+	f.text(cmd, &f.since, "since",
+		"start at this `time`: an age (90m, 7d, 1w), a date, or a date and time, in UTC unless it has an offset")
+	f.text(cmd, &f.until, "until", "stop before this `time`; a date includes that whole day")
+	cmd.Flags().StringSliceVar(&f.filter.Nodes, "node", nil, "query only the nodes with these `IDs`")
+	cmd.Flags().BoolVar(&f.filter.SkipRemoved, "skip-removed", false, "don't report the logs of removed nodes as missing")
 }
 
 // addFilters adds all flags that select records.
 func addFilters(cmd *cobra.Command) *filterFlags {
 	f := new(filterFlags)
 	f.addScope(cmd)
-	f.text(cmd, &f.filter.Who, "who", "the `caller`: a token's name or accessor, an application, an OAuth client, or a role that logs in")
-	f.text(cmd, &f.filter.Accessor, "accessor", "`accessor` of the caller's token")
-	f.text(cmd, &f.filter.Application, "application", "`name` of the caller's application")
-	f.text(cmd, &f.filter.Address, "remote", "the caller's IP `address`, or a CIDR block")
-	f.text(cmd, &f.filter.RequestID, "request-id", "`id` of a request")
-	f.text(cmd, &f.filter.Type, "type", "record `type`: request, intent, outcome, chunk, summary or node")
-	f.text(cmd, &f.filter.Operation, "operation", "`name` of the operation, such as transit/sign or 'jwt/*'")
-	f.text(cmd, &f.filter.Key, "key", "`name` of a key or an issuer")
-	f.text(cmd, &f.filter.Mount, "mount", "`path` of a transit engine, or of an auth method with auth/")
-	f.text(cmd, &f.version, "key-version", "`number` of the key version")
-	f.text(cmd, &f.filter.KID, "kid", "`id` of the key version")
-	f.text(cmd, &f.filter.JTI, "jti", "`id` of a JWT, or - to take it from a JWT on stdin")
-	f.text(cmd, &f.filter.Outcome, "outcome", "`outcome`: ok, refused, failed, unknown or withheld")
-	f.text(cmd, &f.filter.Code, "code", "error `code`, such as permission_denied")
-	f.text(cmd, &f.filter.Kind, "kind", "`kind` of request: use (of a key), change, login, read or node")
-	f.texts(cmd, &f.filter.Texts, "text", "`text` that some value contains, in any case; may be repeated")
-	f.texts(cmd, &f.filter.Exclude, "exclude", "leave out the matches of this `filter:value`, such as who:ci or request_id:ID; may be repeated")
-	cmd.Flags().BoolVar(&f.filter.SkipReads, "skip-reads", false, "leave out successful reads other than backups, and renewals of console sessions")
-	f.text(cmd, &f.seqs, "seq", "the record with this `number`, or a range such as 100-140; needs one --node")
-	f.text(cmd, &f.valueFile, "value-file", "`file` (- for stdin) with a message, plaintext, signature, ciphertext or JWT to find by its keyed hash; needs --key")
+	f.text(cmd, &f.filter.Who, "who",
+		"match this `caller`: a token's name or accessor, an application, an OAuth client, or the role of a login")
+	f.text(cmd, &f.filter.Accessor, "accessor", "match the `accessor` of the caller's token")
+	f.text(cmd, &f.filter.Application, "application", "match the `name` of the caller's application")
+	f.text(cmd, &f.filter.Address, "remote", "match the caller's IP `address`, or a CIDR range")
+	f.text(cmd, &f.filter.RequestID, "request-id", "match this request `ID`")
+	f.text(cmd, &f.filter.Type, "type", "match this record `type`: request, intent, outcome, chunk, summary, or node")
+	f.text(cmd, &f.filter.Operation, "operation", "match the `name` of the operation, such as transit/sign or 'jwt/*'")
+	f.text(cmd, &f.filter.Key, "key", "match the `name` of a key or an issuer")
+	f.text(cmd, &f.filter.Mount, "mount", "match the `path` of a transit engine, or of an auth method (starting with auth/)")
+	f.text(cmd, &f.version, "key-version", "match this key version `number`")
+	f.text(cmd, &f.filter.KID, "kid", "match this key `ID`")
+	f.text(cmd, &f.filter.JTI, "jti", "match this JWT `ID`; with -, read a JWT from stdin and use its jti")
+	f.text(cmd, &f.filter.Outcome, "outcome", "match this `outcome`: ok, refused, failed, unknown, or withheld")
+	f.text(cmd, &f.filter.Code, "code", "match this error `code`, such as permission_denied")
+	f.text(cmd, &f.filter.Kind, "kind", "match this `kind` of request: use (of a key), change, login, read, or node")
+	f.texts(cmd, &f.filter.Texts, "text", "match records in which any value contains this `text`, ignoring case (repeatable)")
+	f.texts(cmd, &f.filter.Exclude, "exclude",
+		"exclude the records that match this `filter:value`, such as who:ci or request_id:ID (repeatable)")
+	cmd.Flags().BoolVar(&f.filter.SkipReads, "skip-reads", false,
+		"exclude console session renewals, and successful reads other than backups")
+	f.text(cmd, &f.seqs, "seq", "match this sequence `number`, or a range such as 100-140; requires exactly one --node")
+	f.text(cmd, &f.valueFile, "value-file",
+		"match the HMAC of the message, plaintext, signature, ciphertext, or JWT in this `file` (- for stdin); requires --key")
 	f.text(cmd, &f.claim, "claim", "`name` of the JWT claim whose value is in --value-file")
-	cmd.Flags().StringSliceVar(&f.filter.Hashes, "hash", nil, "any of these keyed `hashes`, copied from records")
+	cmd.Flags().StringSliceVar(&f.filter.Hashes, "hash", nil, "match any of these `HMACs`, as they appear in audit records")
 	return f
 }
 

@@ -21,13 +21,17 @@ const maxCandidates = 10_000
 func newProveCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "prove {--request-id ID | --jti JTI | --node NODE --seq SEQ}", Short: "print a receipt that proves one audit record",
-		Long: `Prints a record with the proof that it is in its node's log (c2sp.org/tlog-proof).
-Anybody with the trust file can check it offline: see signet audit check-receipt. It
-shows that one record in full, and no other.
+		Long: `Prints a receipt: one audit record, with proof that the record is in its node's
+log (c2sp.org/tlog-proof). Anyone who has the trust file can check the receipt
+offline with "signet audit check-receipt". The receipt reveals that whole
+record, but no other.
 
-For a request it takes the record that tells the outcome, and for a jti the one that
-issued the token; stderr says which. Requires update and sudo on sys/audit-log/receipt,
-and to find the record read and sudo on sys/audit/search.`,
+With --request-id, the command selects the record that has the request's
+outcome. With --jti, it selects the record of the token's issuance. It reports
+its choice on stderr.
+
+Requires update and sudo on sys/audit-log/receipt. Finding the record also
+requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit prove --request-id 0c1f5a3e-8a0b-4c56-9d2e-7b1a40f6c3d9 > receipt.txt
   signet audit prove --jti - < token.jwt > receipt.txt
   signet audit prove --node n1 --seq 4711 > receipt.txt`,
@@ -39,10 +43,10 @@ and to find the record read and sudo on sys/audit/search.`,
 		},
 	}
 	flags := new(filterFlags)
-	flags.text(cmd, &flags.filter.RequestID, "request-id", "`id` of a request")
-	flags.text(cmd, &flags.filter.JTI, "jti", "`id` of a JWT, or - to take it from a JWT on stdin")
-	flags.texts(cmd, &flags.filter.Nodes, "node", "`id` of the node that has the record")
-	flags.text(cmd, &flags.seqs, "seq", "`number` of the record; needs --node")
+	flags.text(cmd, &flags.filter.RequestID, "request-id", "`ID` of the request to prove")
+	flags.text(cmd, &flags.filter.JTI, "jti", "`ID` of the JWT to prove; with -, read a JWT from stdin and use its jti")
+	flags.texts(cmd, &flags.filter.Nodes, "node", "`ID` of the node that has the record")
+	flags.text(cmd, &flags.seqs, "seq", "sequence `number` of the record; requires --node")
 	return c.Action(cmd, func(ctx context.Context, _ []string) (err error) {
 		if ways := []string{flags.filter.RequestID, flags.filter.JTI, flags.seqs}; len(slices.DeleteFunc(ways, func(s string) bool { return s == "" })) != 1 {
 			return cli.Usage(cmd, "name the record in one way: --request-id, --jti, or --node with --seq")

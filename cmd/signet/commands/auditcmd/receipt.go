@@ -23,13 +23,15 @@ type checkedReceipt struct {
 
 func newCheckReceiptCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "check-receipt FILE --trust FILE", Short: "check a receipt without a server, and show its record", Args: cli.ExactArgs("FILE"),
-		Long: `Checks that the record in a receipt from signet audit prove is in a log whose key is in
-the trust file, and that the witnesses which that file demands have cosigned it. It
-needs no server. Exits with 4 if the receipt does not hold.`,
+		Use: "check-receipt FILE --trust FILE", Short: "check a receipt offline, and show its record", Args: cli.ExactArgs("FILE"),
+		Long: `Checks a receipt from "signet audit prove" without contacting a server. The
+record must be in a log whose key is in the trust file, and the witnesses that
+the trust file requires must have cosigned that log. Exits with 4 if the receipt
+is invalid.`,
 		Example: "  signet audit check-receipt receipt.txt --trust trust.txt",
 	}
-	trustName := cli.AddNonEmptyFlag(cmd, "trust", "`file` from signet audit trust, with the logs' public keys; required")
+	trustName := cli.AddNonEmptyFlag(cmd, "trust",
+		"trust `file` with the logs' public keys, from signet audit trust (required)")
 	cli.Single(cmd, "trust")
 	return c.Action(cmd, func(_ context.Context, args []string) error {
 		switch {

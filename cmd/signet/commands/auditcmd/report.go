@@ -38,10 +38,14 @@ type callerTally struct {
 
 func newReportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "report", Short: "report key use, unused keys, late rotations, tokens and refusals",
-		Long: `Reports keys by use, keys without use, tokens made and refusals by caller for a period,
-and the late rotations and root tokens of this moment. The exit code is 5 if the answer
-may lack records. Requires read and sudo on sys/audit/count and sys/audit/inventory.`,
+		Use: "report", Short: "report key usage, unused keys, overdue rotations, tokens, and denied requests",
+		Long: `Prints a report for a period of time. It shows how often each key was used,
+which keys weren't used, and how many tokens and denied requests each caller
+had. It also lists the rotations that are overdue now, and the root tokens that
+exist now.
+
+Exits with 5 if records may be missing from the result. Requires read and sudo
+on sys/audit/count and sys/audit/inventory.`,
 		Example: `  signet audit report --since 30d -o csv > report.csv`,
 	}
 	flags := &filterFlags{since: "30d"}

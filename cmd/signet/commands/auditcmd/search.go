@@ -20,17 +20,20 @@ const (
 
 func newSearchCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "search", Short: "find records in the audit logs of all nodes",
-		Long: `Prints the records that match all given flags, newest first. With -o json each line
-has the log's own bytes. If the answer may lack records, the reason is on stderr
-and the exit code is 5. Requires read and sudo on sys/audit/search.`,
+		Use: "search", Short: "search the audit logs of all nodes",
+		Long: `Prints the records that match all of the given flags, newest first. With -o
+json, each line is a record exactly as the log stores it.
+
+If records may be missing from the result, the command explains why on stderr
+and exits with 5. Requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit search --key web --since 1h
   signet audit search --jti - < token.jwt
   signet audit search --who token-ci --outcome refused -o csv`,
 	}
 	var limit wire.Int
-	cmd.Flags().VarP(cli.CountFlag{To: &limit}, "limit", "n", "most records; 0 for all (default: 100 in a table, all in JSON and CSV)")
-	oldestFirst := cmd.Flags().Bool("oldest-first", false, "begin with the oldest record")
+	cmd.Flags().VarP(cli.CountFlag{To: &limit}, "limit", "n",
+		"maximum number of records, or 0 for all (default: 100 in a table, all in JSON and CSV)")
+	oldestFirst := cmd.Flags().Bool("oldest-first", false, "print the oldest records first")
 	return action(c, cmd, addFilters(cmd), func(ctx context.Context, r *run) error {
 		if !limit.Set && r.format == formatTable {
 			limit.Value = tableLimit

@@ -22,14 +22,17 @@ const (
 func newTailCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "tail", Short: "print the latest audit records of all nodes, and follow new ones",
-		Long: `Prints the latest matching records, oldest first. With -f it then prints new ones until
-it is interrupted, except for those that following causes. A node that stops answering is
-named on stderr, and its records follow when it is back. The exit code is 5 if any are
+		Long: `Prints the latest matching records, oldest first. With -f, the command keeps
+printing new records until you interrupt it, but omits the records of its own
+polling.
+
+If a node stops responding, the command says so on stderr, and prints that
+node's records when the node is back. Exits with 5 if any records are still
 missing at the end. Requires read and sudo on sys/audit/search.`,
 		Example: `  signet audit tail -f --outcome refused`,
 	}
-	lines := cmd.Flags().Int64P("lines", "n", 10, "`number` of earlier records")
-	follow := cmd.Flags().BoolP("follow", "f", false, "wait for new records")
+	lines := cmd.Flags().Int64P("lines", "n", 10, "`number` of existing records to print")
+	follow := cmd.Flags().BoolP("follow", "f", false, "keep printing new records")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
 		case *lines < 0 || *lines > maxTailLines:

@@ -19,13 +19,17 @@ import (
 func newTrustCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "trust", Short: "print the public keys of the audit logs", Args: cli.ExactArgs(),
-		Long: `Prints the trust file (c2sp.org/tlog-policy) that verify and check-receipt take with
---trust. Keep it where the nodes' administrators cannot change it. Each log has a key of
-its own, so get a new file after a node has joined. Exits with 5 if a member has no log
-with a key yet. Requires read on sys/audit-log/trees.
+		Long: `Prints the trust file (c2sp.org/tlog-policy), which you pass to
+"signet audit verify" and "signet audit check-receipt" with --trust. Store it
+where the nodes' administrators can't change it. Each node's log has its own
+key, so save a new trust file after a node joins.
 
-If the nodes have witnesses, the file demands a majority of those that all have. Compare
-their keys with those that the witnesses' operators publish.`,
+If the nodes have witnesses, the file requires a majority of the witnesses that
+all nodes share. Compare the witnesses' keys with the keys that their operators
+publish.
+
+Exits with 5 if a node's log doesn't have a key yet. Requires read on
+sys/audit-log/trees.`,
 		Example: "  signet audit trust > trust.txt",
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
@@ -44,10 +48,13 @@ their keys with those that the witnesses' operators publish.`,
 func newCheckpointCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "checkpoint", Short: "print signed checkpoints of all audit logs, for a later verify --since", Args: cli.ExactArgs(),
-		Long: `Has every node make a checkpoint, and prints them as one file. Keep it outside the
-cluster: signet audit verify --since then shows that no earlier record was changed, even
-by somebody who had the cluster's keys. For a node that does not answer, the file has
-the last checkpoint that the cluster holds, and the exit code is 5. Requires update on
+		Long: `Asks every node to create a checkpoint, and prints the checkpoints as one file.
+Store the file outside the cluster. Later, "signet audit verify --since" can use
+it to prove that no earlier record has changed, even if an attacker had the
+cluster's keys.
+
+If a node doesn't respond, the file contains the last checkpoint that the
+cluster has for that node, and the command exits with 5. Requires update on
 sys/audit-log/checkpoint.`,
 		Example: "  signet audit checkpoint > checkpoints.txt",
 	}
@@ -99,16 +106,17 @@ func fileText(c *cli.Env, text string) func(io.Writer) error {
 
 func newAcknowledgeCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "acknowledge NUMBER... --reason TEXT", Short: "end the alarm of findings against an audit log",
-		Long: `Puts on record who has looked into the findings with these numbers, and why they need
-no alarm. signet audit verify goes on naming them, and fails unless it is given
---accept-acknowledged. Requires update and sudo on sys/audit-log/acknowledge.`,
+		Use: "acknowledge NUMBER... --reason TEXT", Short: "acknowledge audit log integrity failures, and clear their alarm",
+		Long: `Records that you have investigated the findings (audit log integrity failures)
+with these numbers, and clears their alarm. "signet audit verify" continues to
+list them, and fails unless you pass --accept-acknowledged. Requires update and
+sudo on sys/audit-log/acknowledge.`,
 		Example: `  signet audit acknowledge 1 2 --reason "disk replaced, ticket 4711"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return cli.ExactArgs("NUMBER")(cmd, args[:min(1, len(args))])
 		},
 	}
-	reason := cli.AddNonEmptyFlag(cmd, "reason", "`text` that stays on record with the findings; required")
+	reason := cli.AddNonEmptyFlag(cmd, "reason", "`text` that explains the findings, stored with them (required)")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		var numbers []uint64
 		for _, word := range strings.Fields(strings.ReplaceAll(strings.Join(args, " "), ",", " ")) {

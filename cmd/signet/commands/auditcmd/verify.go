@@ -23,22 +23,26 @@ type VerifyDirectory func(ctx context.Context, c *cli.Env, dir string, copies []
 // NewVerifyCommand returns "signet audit verify".
 func NewVerifyCommand(c *cli.Env, offline VerifyDirectory) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify [DIRECTORY [COPY...]]", Short: "check that the audit logs are what the nodes wrote",
-		Long: `Has every node compare its audit log with its checkpoint, and prints for each that it
-is whole, or which records were changed, removed, reordered or cut off. Requires update
-and sudo on sys/audit-log/verify, and for --since update on sys/audit-log/consistency.
+		Use: "verify [DIRECTORY [COPY...]]", Short: "check that the audit logs haven't been tampered with",
+		Long: `Asks every node to compare its audit log with its signed checkpoint. For each
+node, the command reports that the log is intact ("whole"), or lists the records
+that were changed, removed, reordered, or truncated. Requires update and sudo on
+sys/audit-log/verify. --since also requires update on sys/audit-log/consistency.
 
-With DIRECTORY it needs no server, and only reads: a node's audit directory, which may
-be in use, or a copy of it. It checks that every record is well-formed and no seq is
-missing, and with --trust that the records are those of the signed checkpoint. To copy
-a directory that is in use, copy tree/ and position first, and the records last.
+With DIRECTORY, the command checks a node's audit directory, or a copy of one,
+without contacting a server. It only reads, so the directory may be in use. It
+checks that every record is well-formed and that no sequence number is missing.
+With --trust, it also compares the records with the signed checkpoint. To copy a
+directory that is in use, copy tree/ and position first, and the records last.
 
-COPY is a plain or gzipped file that logrotate created or that was moved elsewhere.
-Copies fill gaps. A seq that appears in two files must have the same line in both.
-Verify a backup of the directory by itself, not as a COPY.
+Each COPY is a plain or gzipped log file that logrotate created or that you
+moved elsewhere. Its records fill gaps in DIRECTORY. If two files have the same
+sequence number, the records must be identical. To verify a backup of the whole
+directory, pass it as DIRECTORY, not as a COPY.
 
-Exits with 4 for any problem, finding or fork, and otherwise with 5 if something could
-not be checked, as when a node, or a witness that the trust file demands, does not answer.`,
+Exits with 4 if there is any problem, finding, or fork. Otherwise, exits with 5
+if something couldn't be checked, for example because a node or a required
+witness didn't respond.`,
 		Example: `  signet audit verify
   signet audit verify --trust trust.txt --since last-month.txt
   signet audit verify /var/lib/signet/audit --trust trust.txt
@@ -46,9 +50,12 @@ not be checked, as when a node, or a witness that the trust file demands, does n
 		Args: cobra.ArbitraryArgs,
 	}
 	var o verdict.Options
-	trust := cli.AddNonEmptyFlag(cmd, "trust", "`file` from signet audit trust, whose keys must have signed the checkpoints")
-	since := cli.AddNonEmptyFlag(cmd, "since", "`file` from signet audit checkpoint, which the logs must continue")
-	cmd.Flags().BoolVar(&o.AcceptAcknowledged, "accept-acknowledged", false, "do not fail for acknowledged findings, or for the problems that they explain")
+	trust := cli.AddNonEmptyFlag(cmd, "trust",
+		"require the checkpoints to be signed by the keys in this `file`, from signet audit trust")
+	since := cli.AddNonEmptyFlag(cmd, "since",
+		"require the logs to extend the checkpoints in this `file`, from signet audit checkpoint")
+	cmd.Flags().BoolVar(&o.AcceptAcknowledged, "accept-acknowledged", false,
+		"don't fail because of acknowledged findings, or the problems that they explain")
 	cli.Single(cmd, "trust", "since")
 	return c.Action(cmd, func(ctx context.Context, args []string) (err error) {
 		if *trust != "" {

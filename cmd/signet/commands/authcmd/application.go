@@ -40,18 +40,19 @@ func newApplicationCommand(c *cli.Env) *cobra.Command {
 	write := &cobra.Command{
 		Use: "write NAME", Short: "register or change an application", Args: cli.ExactArgs("NAME"),
 		Long: `Registers an application, or updates the given fields of an existing one. An
-application is a service that requests tokens and signatures. It logs in through the
-roles that refer to it; see "signet approle". At each login, its policies are added to
-the role's.`,
+application is a service that requests tokens and signatures. It logs in through
+a role that refers to it; see "signet approle". Each login gets the
+application's policies in addition to the role's.`,
 		Example: `  signet application write web --owner team-a --policy signer --metadata tenant=acme
   signet approle write web --application web`,
 	}
-	return cli.Group("application", "register, show, block and delete applications",
+	return cli.Group("application", "register, show, block, and delete applications",
 		applications.write(cli.Idempotent(write), "application", nil),
 		applications.read(named("read NAME", "show an application", ""), "name"),
 		newApplicationListCommand(c), newApplicationBlockCommand(c), newApplicationUnblockCommand(c),
 		applications.delete(cli.Idempotent(named("delete NAME", "delete an application",
-			"Deletes an application and revokes its tokens. No role may still refer to it."))))
+			`Deletes an application and revokes its tokens. First delete or change any role
+that refers to the application.`))))
 }
 
 // timeRow shows a field that holds a time. unset is the row for null, and may be nil.
@@ -74,7 +75,7 @@ func optionalTime(at *time.Time) any {
 
 func newApplicationListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "list the applications", Args: cli.ExactArgs()}
-	detail := cmd.Flags().Bool("detail", false, "show each application's state, owner, policies and roles")
+	detail := cmd.Flags().Bool("detail", false, "show each application's state, owner, policies, and roles")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -93,9 +94,10 @@ func newApplicationListCommand(c *cli.Env) *cobra.Command {
 
 func newApplicationBlockCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "block NAME --reason TEXT", Short: "refuse all requests from an application", Args: cli.ExactArgs("NAME"),
-		Long: `Refuses the application's tokens, logins and credentials, starting with the next
-request. The reason is recorded and included in the error that callers get.`,
+		Use: "block NAME --reason TEXT", Short: "deny all requests from an application", Args: cli.ExactArgs("NAME"),
+		Long: `Rejects the application's tokens, logins, and credentials, starting with the
+next request. Signet records the reason, and includes it in the error that
+callers receive.`,
 	}
 	reason := cmd.Flags().String("reason", "", "`text` explaining the block (required)")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {

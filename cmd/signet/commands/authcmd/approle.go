@@ -38,20 +38,22 @@ func newAppRoleCommand(c *cli.Env) *cobra.Command {
 	}
 	write := &cobra.Command{
 		Use: "write ROLE", Short: "create or update a role", Args: cli.ExactArgs("ROLE"),
-		Long: `Creates a role, or updates the given fields of an existing one. A client that presents
-the role id and one of the role's secret ids gets a token with the role's policies. If
-the role has an application, the token belongs to that application and also gets its
-policies.`,
+		Long: `Creates a role, or updates the given fields of an existing one. A client that
+presents the role ID and one of the role's secret IDs gets a token with the
+role's policies. If the role has an application, the token belongs to that
+application and also gets its policies.`,
 		Example: `  signet approle write web --application web --policy signer --ttl 1h --secret-id-ttl 24h
   signet approle role-id web
   signet approle secret-id create web --num-uses 1`,
 	}
-	group := cli.Group("approle", "let machines log in with a role id and a secret id",
+	group := cli.Group("approle", "let machines log in with a role ID and a secret ID",
 		roles.write(cli.Idempotent(write), "approle", nil), roles.read(named("read ROLE", "show a role", ""), "role"), roles.list(),
-		roles.delete(cli.Idempotent(named("delete ROLE", "delete a role and its secret ids",
-			"Deletes a role and its secret ids. Tokens of its logins stay until they expire, and\ncannot be renewed."))),
+		roles.delete(cli.Idempotent(named("delete ROLE", "delete a role and its secret IDs",
+			`Deletes a role and its secret IDs. Tokens from earlier logins stay valid until
+they expire, but can't be renewed.`))),
 		newAppRoleIDCommand(c), newSecretIDCommand(c), newAppRoleLoginCommand(c))
-	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new("approle")}, "mount", "`path` of the AppRole method below auth/")
+	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new("approle")}, "mount",
+		"mount `path` of the AppRole method, without auth/")
 	return group
 }
 
@@ -74,11 +76,11 @@ func useLimit(n int64) any {
 
 func newAppRoleIDCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "role-id ROLE", Short: "print or set a role id", Args: cli.ExactArgs("ROLE"),
-		Long: `Prints the role id, which is not a secret. --set replaces it, and the old id stops
-working.`,
+		Use: "role-id ROLE", Short: "print or set a role ID", Args: cli.ExactArgs("ROLE"),
+		Long: `Prints the role ID, which is not a secret. With --set, replaces the role ID, and
+the old one stops working.`,
 	}
-	id := cmd.Flags().String("set", "", "the new `id`")
+	id := cmd.Flags().String("set", "", "replace the role ID with this `ID`")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -100,12 +102,13 @@ working.`,
 func newAppRoleLoginCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "login ROLE_ID", Short: "log in and print the token", Args: roleIDArgs,
-		Long: `Logs in with a role id and a secret id, which is typed without echo or piped in,
-and prints the token. It needs no token.`,
+		Long: `Logs in with a role ID and a secret ID, and prints the new token. The command
+reads the secret ID from a hidden prompt or stdin. You don't need a token to run
+it.`,
 		Example: "  signet approle login \"$ROLE_ID\" < /run/secrets/secret-id",
 	}
-	none := cmd.Flags().Bool("no-secret-id", false, "log in to a role that does not require a secret id")
-	wrapped := cmd.Flags().Bool("wrapped", false, "read a wrapping token that holds the secret id")
+	none := cmd.Flags().Bool("no-secret-id", false, "log in to a role that doesn't require a secret ID")
+	wrapped := cmd.Flags().Bool("wrapped", false, "read a wrapping token that contains the secret ID")
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
 		if *wrapped && *none {
 			return cli.Usage(cmd, "--wrapped and --no-secret-id exclude each other")

@@ -11,24 +11,24 @@ import (
 )
 
 func newSecretIDCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("secret-id", "create, list, look up and destroy secret ids",
+	return cli.Group("secret-id", "create, list, look up, and destroy secret IDs",
 		newSecretIDCreateCommand(c), newSecretIDListCommand(c), newSecretIDLookupCommand(c), newSecretIDDestroyCommand(c))
 }
 
 func newSecretIDCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create ROLE", Short: "create a secret id, shown once", Args: cli.ExactArgs("ROLE"),
-		Long: `Creates a secret id for a role and prints it. It cannot be shown again. With --custom
-you supply the value, at a hidden prompt or on stdin.`,
+		Use: "create ROLE", Short: "create a secret ID, and show it once", Args: cli.ExactArgs("ROLE"),
+		Long: `Creates a secret ID for a role and prints it. It can't be shown again. With
+--custom, you supply the value at a hidden prompt or on stdin.`,
 	}
 	f := cmd.Flags()
 	var req wire.SecretIDRequest
-	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, not longer than the role allows")
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime of the secret ID, up to the role's limit")
 	uses := f.Int("num-uses", 0, "maximum `number` of logins, up to the role's limit")
-	meta := cli.AddPairsFlag(cmd, "metadata", "`name=value` to attach to the tokens")
-	from := f.StringSlice("cidr", nil, "`address` or prefix that logins may come from")
-	bound := f.StringSlice("bound-cidr", nil, "`address` or prefix that the tokens may be used from")
-	custom := f.Bool("custom", false, "read the secret id from the terminal or stdin")
+	meta := cli.AddPairsFlag(cmd, "metadata", "`name=value` pairs to attach to the tokens")
+	from := f.StringSlice("cidr", nil, "allow logins only from this IP `address` or CIDR range")
+	bound := f.StringSlice("bound-cidr", nil, "allow the tokens to be used only from this IP `address` or CIDR range")
+	custom := f.Bool("custom", false, "read the secret ID from a hidden prompt or stdin, instead of generating it")
 	return c.Action(cli.Wrappable(cli.Idempotent(cmd)), func(ctx context.Context, args []string) error {
 		cli.SetIfChanged(f.Changed("num-uses"), &req.NumUses, wire.IntOf(*uses))
 		cli.SetIfChanged(len(meta) > 0, &req.Metadata, wire.KeyValues(meta))
@@ -57,7 +57,7 @@ you supply the value, at a hidden prompt or on stdin.`,
 }
 
 func newSecretIDListCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "list ROLE", Short: "list the accessors of a role's secret ids", Args: cli.ExactArgs("ROLE")}
+	cmd := &cobra.Command{Use: "list ROLE", Short: "list the accessors of a role's secret IDs", Args: cli.ExactArgs("ROLE")}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -75,7 +75,7 @@ func newSecretIDListCommand(c *cli.Env) *cobra.Command {
 }
 
 func newSecretIDLookupCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "lookup ROLE ACCESSOR", Short: "look up a secret id by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR")}
+	cmd := &cobra.Command{Use: "lookup ROLE ACCESSOR", Short: "look up a secret ID by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR")}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -100,9 +100,10 @@ func orNever(at time.Time) any {
 }
 
 func newSecretIDDestroyCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "destroy ROLE ACCESSOR", Short: "destroy a secret id by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR"),
-		Long: `Destroys a secret id, so that it can no longer be used to log in. Tokens from earlier
-logins stay valid. A secret id that is already gone is no error.`}
+	cmd := &cobra.Command{Use: "destroy ROLE ACCESSOR", Short: "destroy a secret ID by its accessor", Args: cli.ExactArgs("ROLE", "ACCESSOR"),
+		Long: `Destroys a secret ID, so that it can no longer be used to log in. Tokens from
+earlier logins stay valid. The command also succeeds if the secret ID no longer
+exists.`}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()
 		if err != nil {

@@ -19,13 +19,13 @@ import (
 
 func newExplainCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "explain [FILE|-]", Short: "show which rule of a role a JWT or a certificate fails",
-		Long: `Checks a JWT or a client certificate as a login would, prints the result of each rule,
-and issues no token. Without FILE, it reads stdin or a hidden prompt. The exit code is 4
-if a login would be refused.
+		Use: "explain [FILE|-]", Short: "show why a JWT or a certificate can't log in with a role",
+		Long: `Checks a JWT or a client certificate in the same way as a login, and prints the
+result of each rule without issuing a token. Without FILE, reads from a hidden
+prompt or stdin. Exits with 4 if the login would be rejected.
 
-It requires update on auth/MOUNT/explain and read on the role. The role's
-token_bound_cidrs are not checked, and a certificate needs no key.`,
+You don't need the certificate's private key. The role's token_bound_cidrs
+aren't checked. Requires update on auth/MOUNT/explain, and read on the role.`,
 		Example: "  signet auth explain id-token --role deploy\n  signet auth explain pod-token --method kubernetes --role web\n  signet auth explain client.pem",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 { // do not echo an argument: it may be the JWT
@@ -35,9 +35,11 @@ token_bound_cidrs are not checked, and a certificate needs no key.`,
 		},
 	}
 	var typ string
-	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: []string{"jwt", "oidc", "kubernetes", "cert"}}, "method", "`name` of the method (default: cert for a certificate, otherwise SIGNET_AUTH_METHOD or jwt)")
-	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` of the method below auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
-	role := cli.AddNonEmptyFlag(cmd, "role", "`name` of the role (default: SIGNET_ROLE, or the one that a login would choose)")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: []string{"jwt", "oidc", "kubernetes", "cert"}}, "method",
+		"`name` of the auth method (default: cert for a certificate, otherwise SIGNET_AUTH_METHOD or jwt)")
+	mount := cli.AddNonEmptyFlag(cmd, "mount",
+		"mount `path` of the auth method, without auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
+	role := cli.AddNonEmptyFlag(cmd, "role", "`name` of the role (default: SIGNET_ROLE, or the role that a login would use)")
 	cli.Single(cmd, "role")
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		name := append(args, "-")[0]

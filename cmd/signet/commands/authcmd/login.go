@@ -17,21 +17,22 @@ var errBadLogin = errors.New("the server does not know this token, and nothing w
 
 func newLoginCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "login [-]", Short: "log in and store the token for the next commands", Args: loginArgs,
-		Long: `Without --method, reads a token from a hidden prompt or stdin and checks it with the
-server. With --method, gets a new one:
+		Use: "login [-]", Short: "log in and store the token for later commands", Args: loginArgs,
+		Long: `Without --method, reads an existing token from a hidden prompt or stdin, and
+checks it with the server. With --method, logs in to get a new token:
 
   oidc        in your browser, at your single sign-on provider
-  jwt         with another issuer's JWT, from a file, a variable or stdin
+  jwt         with another issuer's JWT, from a file, a variable, or stdin
   kubernetes  with a service account's JWT, by default the Pod's
   cert        with SIGNET_CLIENT_CERT and SIGNET_CLIENT_KEY
 
-The token is stored in ~/.signet-token, readable only by you. Later commands use it
-whenever SIGNET_ADDR lists one of the addresses that it lists now, and may then send it
-to any address in that list. Logins at other servers are kept.
+The token is stored in ~/.signet-token, which only you can read, and is tied to
+the addresses that are in SIGNET_ADDR now. A later command uses the token if its
+SIGNET_ADDR includes one of those addresses, and may then send the token to any
+address in its SIGNET_ADDR. Your logins at other servers are kept.
 
-A CI job or a Pod needs no login step: without a token, each command logs in with
-SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in signet --help.`,
+A CI job or a Pod doesn't need this command. Without a token, each command logs
+in with SIGNET_ROLE and SIGNET_JWT_FILE. See the variables in "signet --help".`,
 		Example: `  signet login < token
   signet login --method oidc
   signet login --method jwt --role deploy --jwt-file id-token`,

@@ -41,9 +41,10 @@ type browserLogin struct {
 
 func (b *browserLogin) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.IntVar(&b.port, "port", 8250, "oidc: `number` of the port in the redirect URI http://localhost:PORT"+callbackPath+" (0: any free one)")
-	f.BoolVar(&b.noBrowser, "no-browser", false, "oidc: only print the URL")
-	f.DurationVar(&b.timeout, "timeout", 5*time.Minute, "oidc: how long to wait for the browser")
+	f.IntVar(&b.port, "port", 8250,
+		"with oidc: port `number` in the redirect URI http://localhost:PORT"+callbackPath+", or 0 for any free port")
+	f.BoolVar(&b.noBrowser, "no-browser", false, "with oidc: print the URL instead of opening a browser")
+	f.DurationVar(&b.timeout, "timeout", 5*time.Minute, "with oidc: how long to wait for the login in the browser")
 }
 
 func (b *browserLogin) login(ctx context.Context, c *cli.Env, method client.JWTAuth, l client.LoginSettings) (*wire.Auth, error) {

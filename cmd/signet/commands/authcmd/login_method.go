@@ -22,10 +22,13 @@ type loginFlags struct {
 
 func (l *loginFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.Var(methodFlag{cli.ChoiceFlag{To: &l.Method, Choices: []string{"token", "oidc", "jwt", "kubernetes", "cert"}}}, "method", "`name` of the method: token (the default), oidc, jwt, kubernetes or cert")
+	f.Var(methodFlag{cli.ChoiceFlag{To: &l.Method, Choices: []string{"token", "oidc", "jwt", "kubernetes", "cert"}}}, "method",
+		"`name` of the auth method: token (the default), oidc, jwt, kubernetes, or cert")
 	f.Var(cli.NonEmptyFlag{To: &l.Role}, "role", "`name` of the role (default: SIGNET_ROLE, or the mount's default)")
-	f.Var(cli.NonEmptyFlag{To: &l.Mount}, "mount", "`path` of the method below auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
-	f.Var(cli.NonEmptyFlag{To: &l.JWTFile}, "jwt-file", "`file` with the JWT; - is stdin (default: SIGNET_JWT_FILE or SIGNET_JWT)")
+	f.Var(cli.NonEmptyFlag{To: &l.Mount}, "mount",
+		"mount `path` of the auth method, without auth/ (default: SIGNET_AUTH_MOUNT, or the method's name)")
+	f.Var(cli.NonEmptyFlag{To: &l.JWTFile}, "jwt-file",
+		"read the JWT from this `file`, or - for stdin (default: SIGNET_JWT_FILE or SIGNET_JWT)")
 	f.BoolVar(&l.noStore, "no-store", false, "print the new token instead of storing it")
 	l.browser.addFlags(cmd)
 }

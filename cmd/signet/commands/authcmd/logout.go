@@ -20,12 +20,13 @@ type logoutResult struct {
 
 func newLogoutCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "logout", Short: "revoke the stored token and forget it", Args: cli.ExactArgs(),
-		Long: `Revokes the token that signet login stored for this server, with the tokens that were
-created with it, and removes it from your home directory. Logins at other servers and
-SIGNET_TOKEN are left alone. A batch token cannot be revoked, and is only removed.`,
+		Use: "logout", Short: "revoke and remove the stored token", Args: cli.ExactArgs(),
+		Long: `Revokes the token that "signet login" stored for this server, along with its
+child tokens, and removes it from your home directory. Your logins at other
+servers and SIGNET_TOKEN aren't affected. A batch token can't be revoked, so it
+is only removed.`,
 	}
-	noRevoke := cmd.Flags().Bool("no-revoke", false, "only forget the token, and do not contact the server")
+	noRevoke := cmd.Flags().Bool("no-revoke", false, "remove the stored token without revoking it or contacting the server")
 	yes := cmd.Flags().Bool("yes", false, "revoke a root token without the confirmation prompt")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if _, err := c.Connect(); err != nil { // nothing is stored for an invalid address, which must not pass for a logout

@@ -18,12 +18,12 @@ import (
 )
 
 func newAuthCommand(c *cli.Env) *cobra.Command {
-	group := cli.Group("auth", "let CI jobs, Pods, machines and people log in without a stored secret",
-		newJWTMethodCommand(c, "jwt", "let CI jobs and others log in with another issuer's JWT",
+	group := cli.Group("auth", "let CI jobs, Pods, machines, and people log in without a stored secret",
+		newJWTMethodCommand(c, "jwt", "let CI jobs and other workloads log in with another issuer's JWT",
 			"--oidc-discovery-url https://token.actions.githubusercontent.com",
 			"deploy --bound-audience https://signet.example \\\n    --bound-claim repository=acme/shop --bound-claim ref=refs/heads/main \\\n"+
 				"    --claim-mapping run_id=run --policy signer --token-type batch --ttl 10m"),
-		newJWTMethodCommand(c, "oidc", "let people log in at a single sign-on provider",
+		newJWTMethodCommand(c, "oidc", "let people log in with single sign-on",
 			"--oidc-discovery-url https://sso.example \\\n    --oidc-client-id signet --oidc-client-secret-file - --default-role staff",
 			"staff --allowed-redirect-uri http://localhost:8250"+callbackPath+" \\\n    --bound-claim groups=security --user-claim email --oidc-scope email --policy admin \\\n    --ttl 8h --max-ttl 8h"),
 		newKubernetesMethodCommand(c), newCertMethodCommand(c), newExplainCommand(c))
@@ -56,13 +56,14 @@ func (m method[CR, CD, RR, RD]) command(c *cli.Env) *cobra.Command {
 		return store[RR, RD]{api.WriteRole, api.ReadRole, api.ListRoles, api.DeleteRole}
 	}
 	group := cli.Group(m.name, m.short,
-		cli.Group("config", "manage the method's settings", m.writeConfig(config),
+		cli.Group("config", "manage the auth method's settings", m.writeConfig(config),
 			config.read(&cobra.Command{Use: "read", Short: "show the settings, without their secrets", Args: cli.ExactArgs()}, "")),
-		cli.Group("role", "manage who may log in, and the tokens they get",
+		cli.Group("role", "manage the roles that control who can log in, and which tokens they get",
 			m.writeRole(roles), roles.read(named("read ROLE", "show a role", ""), ""), roles.list(),
 			roles.delete(cli.Idempotent(named("delete ROLE", "delete a role",
-				"Deletes a role. Tokens of its logins stay until they expire, and cannot be renewed.")))))
-	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new(m.name)}, "mount", "`path` of the method below auth/")
+				`Deletes a role. Tokens from earlier logins stay valid until they expire, but
+can't be renewed.`)))))
+	group.PersistentFlags().Var(cli.NonEmptyFlag{To: new(m.name)}, "mount", "mount `path` of the auth method, without auth/")
 	return group
 }
 
@@ -113,7 +114,8 @@ func withMethodHints(cmd *cobra.Command, mount string, err error) error {
 func (m method[CR, CD, RR, RD]) writeConfig(config object[CR, CD]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write", Short: "replace the settings", Args: cli.ExactArgs(),
-		Long:    "Replaces all settings, secrets included: those that are not given go back to their defaults.",
+		Long: `Replaces all of the auth method's settings, including its secrets. Settings that
+you omit are reset to their defaults.`,
 		Example: "  signet auth " + m.name + " config write " + m.configExample,
 	}
 	flags := cli.AddSettings[CR, CD](config.c, cmd, m.config).AddFile("auth " + m.name + " config")
@@ -151,10 +153,13 @@ func droppedSettings[Request any](old any, req Request) (lost []string) {
 func (m method[CR, CD, RR, RD]) writeRole(roles object[RR, RD]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write ROLE", Short: "create or update a role", Args: cli.ExactArgs("ROLE"),
-		Long: `Creates a role, or updates the given fields of an existing one. A repeatable flag
-replaces its whole list or map, so repeat what is to stay; an empty value clears it.
-At a terminal, the command asks before it drops a binding. A login must pass all of the
-role's rules; try them with signet auth explain.`,
+		Long: `Creates a role, or updates the given fields of an existing one. A repeatable
+flag replaces its whole list or map, so include the values that you want to
+keep. An empty value clears the list. At a terminal, the command asks before it
+removes a binding.
+
+A login must pass all of the role's rules. To test them, use
+"signet auth explain".`,
 		Example: "  signet auth " + m.name + " role write " + m.roleExample,
 	}
 	confirm := cli.NewConfirmer(roles.c, cmd)
@@ -210,9 +215,10 @@ func newCRLCommand(c *cli.Env) *cobra.Command {
 	}
 	write := &cobra.Command{
 		Use: "write NAME FILE", Short: "store or replace a revocation list", Args: cli.ExactArgs("NAME", "FILE"),
-		Long: "Stores a certificate revocation list in PEM or DER. Signet fetches none, so write it\nagain whenever the CA issues a new one.",
+		Long: `Stores a certificate revocation list (CRL) in PEM or DER format. Signet doesn't
+download CRLs, so run this command again whenever the CA issues a new one.`,
 	}
-	return cli.Group("crl", "manage the lists of revoked certificates",
+	return cli.Group("crl", "manage certificate revocation lists (CRLs)",
 		crls.action(cli.Idempotent(write), func(ctx context.Context, s calls, name string) error {
 			crl, err := c.ReadPEM(write.Flags().Arg(1), "X509 CRL", "")
 			if err == nil {

@@ -16,14 +16,15 @@ import (
 const maxPolicy = 1 << 20
 
 func newPolicyCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("policy", "write, read, list, delete and check policies",
+	return cli.Group("policy", "write, read, list, delete, and check policies",
 		newPolicyWriteCommand(c), newPolicyReadCommand(c), newPolicyListCommand(c), newPolicyDeleteCommand(c), newPolicyCheckCommand(c))
 }
 
 func newPolicyWriteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write NAME FILE|-", Short: "create or replace a policy", Args: cli.ExactArgs("NAME", "FILE or -"),
-		Long:    "Creates or replaces a policy from a file, or from stdin with -. The syntax is Vault's.",
+		Long: `Creates or replaces a policy from a file, or from stdin with -. Policies use the
+same syntax as in Vault.`,
 		Example: "  signet policy write web - <<'.'\n  path \"transit/sign/web\" { capabilities = [\"update\"] }\n  .",
 	}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {

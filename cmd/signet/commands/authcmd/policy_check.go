@@ -22,24 +22,28 @@ type policyCheck struct {
 
 func newPolicyCheckCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "check [PATH]", Short: "show which rule decides a path, and why",
-		Long: `Shows the capabilities granted on a path, the deciding rule and its policy, and why
-other matching rules do not apply. By default it checks the current token. --accessor
-checks another token, --policy only the named policies, and --file a policy that need
-not be stored. Checking other tokens or policies requires sudo on sys/policies/check,
-or read on each policy. With --draft-of, the file replaces one of the checked policies.
+		Use: "check [PATH]", Short: "show whether a path is allowed, and which policy rule decides that",
+		Long: `Shows the capabilities that are granted on a path, the rule and policy that
+grant them, and why other matching rules don't apply.
 
-Without PATH, --file only validates the policy and reports the position of any error.
-Exits with 4 if access is denied or the policy is invalid.`,
+By default, the command checks your current token. Use --accessor to check
+another token, --policy to check only the named policies, or --file to check a
+policy that you haven't stored. With --draft-of, the file takes the place of one
+of the checked policies. Checking other tokens or policies requires sudo on
+sys/policies/check, or read on each policy.
+
+Without PATH, --file only validates the policy and reports the position of any
+error. Exits with 4 if access is denied or the policy is invalid.`,
 		Example: "  signet policy check transit/sign/web --capability update\n" +
 			"  signet policy check transit/sign/web --policy web --policy default\n  signet policy check --file web.hcl",
 	}
 	var q policyCheck
 	f := cmd.Flags()
-	capabilities := f.StringSlice("capability", nil, "required capability: create, read, update, delete, list, sudo (repeatable)")
+	capabilities := f.StringSlice("capability", nil,
+		"capability to check for: create, read, update, delete, list, or sudo (repeatable)")
 	policies := f.StringSlice("policy", nil, "check the policy with this `name` (repeatable)")
 	accessor := f.String("accessor", "", "check the token with this `accessor`")
-	f.StringVar(&q.file, "file", "", "the policy in this `file`, - for stdin")
+	f.StringVar(&q.file, "file", "", "check the policy in this `file`, or - for stdin")
 	f.StringVar(&q.req.DraftOf, "draft-of", "", "check --file in place of the policy with this `name`")
 	cli.Single(cmd, "accessor", "file", "draft-of")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {

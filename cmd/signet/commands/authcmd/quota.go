@@ -27,7 +27,7 @@ func newQuotaCommand(c *cli.Env) *cobra.Command {
 			{Name: "count_items", Label: cli.None, Zero: "no"},
 		},
 	}
-	return cli.Group("quota", "write, read, list and delete rate limits",
+	return cli.Group("quota", "write, read, list, and delete rate limits",
 		newQuotaWriteCommand(quotas), quotas.read(named("read NAME", "show a rate limit", ""), "name"),
 		quotas.list(), quotas.delete(named("delete NAME", "delete a rate limit", "")))
 }
@@ -53,18 +53,20 @@ func rateRow(q cli.Fields) cli.Row {
 func newQuotaWriteCommand(quotas quotaObject) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write NAME --rate N", Short: "create or replace a rate limit", Args: cli.ExactArgs("NAME"),
-		Long: `Creates or replaces a rate limit: the number of requests per interval for each source
-address, each token, or each application across all its tokens. That number is both
-the sustained rate and the burst size. Capacity refills evenly, so after a pause one
-interval can admit almost twice as many requests.
+		Long: `Creates or replaces a rate limit, which is a number of requests per interval for
+each source address, token, or application. That number is both the sustained
+rate and the burst size. Capacity refills evenly, so after a pause, almost twice
+that many requests can pass in one interval.
 
-A request must pass every limit that covers its path, so two limits on one path give
-two windows. A path covers itself and everything below it. A trailing "*" matches any
-suffix, and an empty path covers everything. Requests over a limit get status 429 and
-the time to retry. A batch is one request, unless --count-items is given.
+A limit applies to its path and everything below it. A trailing "*" matches any
+suffix, and an empty path matches all requests. A request must pass every limit
+that applies to it, so you can combine a short and a long interval on one path.
 
-Unseal, seal and status requests are never limited. Tokens that may write limits can
-always manage them.`,
+Requests over a limit get status 429, along with the time to wait before a
+retry. A batch counts as one request unless you set --count-items.
+
+Unseal, seal, and status requests are never limited. A token that is allowed to
+write rate limits can always manage them.`,
 		Example: `  signet quota write burst --rate 10 --per token --path transit
   signet quota write daily --rate 5000 --interval 24h --per token --path transit
   signet quota write everybody --rate 200 --block 1m`,

@@ -11,7 +11,7 @@ import (
 )
 
 func newTokenCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("token", "create, look up, list, renew and revoke tokens",
+	return cli.Group("token", "create, look up, list, renew, and revoke service tokens",
 		newTokenCreateCommand(c), newTokenLookupCommand(c), newTokenListCommand(c), newTokenRenewCommand(c),
 		newTokenRevokeCommand(c), newTokenRoleCommand(c))
 }
@@ -45,8 +45,8 @@ func tokenArgs(cmd *cobra.Command) *tokenSelector {
 func newTokenLookupCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lookup [-]", Short: "show the current token or another one",
-		Long: `Shows the current token. To select another one, use --accessor, or - to read it from a
-hidden prompt or stdin.`,
+		Long: `Shows the current token. To show another token, use --accessor, or pass - to
+read the token from a hidden prompt or stdin.`,
 	}
 	w := tokenArgs(cmd)
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
@@ -78,11 +78,12 @@ hidden prompt or stdin.`,
 func newTokenListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "list the accessors of all tokens", Args: cli.ExactArgs(),
-		Long: `Lists the accessors of all tokens. An accessor can look up, renew and revoke a token,
-but cannot authenticate. Requires list and sudo on auth/token/accessors, and for
---detail update on auth/token/lookup-accessor.`,
+		Long: `Lists the accessors of all tokens. You can use an accessor to look up, renew, or
+revoke a token, but not to authenticate. Requires list and sudo on
+auth/token/accessors. --detail also requires update on
+auth/token/lookup-accessor.`,
 	}
-	detail := cmd.Flags().Bool("detail", false, "show each token's name, application, policies and expiry")
+	detail := cmd.Flags().Bool("detail", false, "show each token's name, application, policies, and expiration time")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
 		if err != nil {
@@ -102,12 +103,13 @@ but cannot authenticate. Requires list and sudo on auth/token/accessors, and for
 func newTokenRenewCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "renew [-]", Short: "renew the current token or another one",
-		Long: `Renews the current token. To select another one, use --accessor, or - to read it from
-a hidden prompt or stdin.`,
+		Long: `Renews the current token. To renew another token, use --accessor, or pass - to
+read the token from a hidden prompt or stdin.`,
 	}
 	w := tokenArgs(cmd)
 	var increment wire.Duration
-	cmd.Flags().Var(cli.DurationFlag{To: &increment}, "increment", "lifetime from now, such as 12h (default: its original lifetime)")
+	cmd.Flags().Var(cli.DurationFlag{To: &increment}, "increment",
+		"new lifetime, counted from now, such as 12h (default: the token's original lifetime)")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
 		if err != nil {

@@ -14,14 +14,15 @@ import (
 func newTokenCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create", Short: "create a token", Args: cli.ExactArgs(),
-		Long: `Creates a token and prints it. Without --policy, it gets the policies of the current
-token or of the role.
+		Long: `Creates a token and prints it. Without --policy, the new token gets the policies
+of the current token or of the role.
 
-A periodic token is valid for its period, which restarts at each renewal. Creating one
-requires sudo, or a role with a period.
+A periodic token is valid for its period, which restarts at each renewal.
+Creating one requires sudo, or a role with a period.
 
-A batch token is not stored, so creating it needs no write. It cannot be renewed, be
-revoked by itself or create tokens. It ends when it expires or when its parent does.`,
+A batch token isn't stored, so creating one doesn't write to storage. It can't
+be renewed, revoked individually, or used to create other tokens. It is valid
+until it expires, or until its parent token expires or is revoked.`,
 		Example: `  signet token create --policy web --ttl 12h
   signet token create --policy deploy --num-uses 1 --ttl 10m
   signet token create --policy web --type batch --ttl 15m
@@ -30,11 +31,11 @@ revoked by itself or create tokens. It ends when it expires or when its parent d
 	f := cmd.Flags()
 	var req wire.TokenCreateRequest
 	policies := f.StringSlice("policy", nil, "`policy` of the new token (repeatable)")
-	meta := cli.AddPairsFlag(cmd, "meta", "`name=value`, shown by token lookup")
-	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, such as 12h or 30d")
+	meta := cli.AddPairsFlag(cmd, "meta", "metadata as `name=value` pairs, shown by signet token lookup")
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime of the token, such as 12h or 30d")
 	f.Var(cli.DurationFlag{To: &req.Period}, "period", "lifetime granted by each renewal, with no overall limit")
 	f.Var(cli.DurationFlag{To: &req.ExplicitMaxTTL}, "explicit-max-ttl", "maximum lifetime including renewals")
-	numUses := f.Int("num-uses", 0, "maximum `number` of requests (0: no limit)")
+	numUses := f.Int("num-uses", 0, "maximum `number` of requests, or 0 for no limit")
 	role := f.String("role", "", "`name` of the token role to use")
 	f.StringVar(&req.DisplayName, "display-name", "", "`name` shown in lookups and in the audit log")
 	f.Var(cli.NonEmptyFlag{To: &req.Type}, "type", "`type` of the token: service or batch (default: the role's, or service)")

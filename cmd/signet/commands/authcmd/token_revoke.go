@@ -14,14 +14,15 @@ import (
 
 func newTokenRevokeCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "revoke -|--accessor A|--self|--path PATH", Short: "revoke a token and the tokens created with it",
-		Long: `Revokes a token and all tokens created with it. Select the token with --self,
---accessor, or - to read it from a hidden prompt or stdin. A token that is already
-gone is no error.
+		Use: "revoke -|--accessor A|--self|--path PATH", Short: "revoke a token and its child tokens",
+		Long: `Revokes a token and all tokens that were created with it. Select the token with
+--self or --accessor, or pass - to read it from a hidden prompt or stdin. The
+command also succeeds if the token no longer exists.
 
---path revokes all tokens that were issued at or below a path, as "token lookup" shows
-it, and the batch tokens of the logins there. It requires sudo. Secret ids stay valid,
-so their holders can log in again.`,
+--path revokes all tokens that were issued at or below a path, including the
+batch tokens of logins at that path. "signet token lookup" shows a token's
+creation path. --path requires sudo. Secret IDs stay valid, so clients that have
+one can log in again.`,
 		Example: `  signet token revoke --accessor "$ACCESSOR"
   signet token revoke --path auth/approle/login
   signet token revoke --path auth/token/create/ci`,
@@ -31,7 +32,7 @@ so their holders can log in again.`,
 	self := cmd.Flags().Bool("self", false, "revoke the current token")
 	path := cli.AddNonEmptyFlag(cmd, "path", "revoke all tokens that were issued at or below this `path`")
 	cli.Single(cmd, "path")
-	keep := cmd.Flags().Bool("keep-children", false, "keep the tokens created with it (only with -)")
+	keep := cmd.Flags().Bool("keep-children", false, "don't revoke the token's child tokens (only with -)")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if chosen := countTrue(w.stdin, *w.accessor != "", *self, *path != ""); chosen != 1 {
 			return cli.Usage(cmd, "say which token: one of -, --accessor, --self and --path")

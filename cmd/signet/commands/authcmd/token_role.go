@@ -42,17 +42,18 @@ func newTokenRoleCommand(c *cli.Env) *cobra.Command {
 	}
 	write := &cobra.Command{
 		Use: "write NAME", Short: "create or update a token role", Args: cli.ExactArgs("NAME"),
-		Long: `Creates a token role, or updates the given fields of an existing one. Existing tokens
-are not affected.
+		Long: `Creates a token role, or updates the given fields of an existing one. Existing
+tokens aren't affected.
 
-Anyone with update on auth/token/create/NAME can obtain the policies that the role
-allows by name or pattern, even without holding them. If the role lists none, tokens
-get the caller's policies. Disallowed policies are never granted.`,
+Anyone with update on auth/token/create/NAME can obtain the policies that the
+role allows by name or pattern, even if they don't have those policies
+themselves. If the role lists no policies, tokens get the caller's policies.
+Disallowed policies are never granted.`,
 		Example: `  signet token role write ci --allowed-policy deploy --period 1h --orphan
   signet token role write once --allowed-policy-glob 'team-*' --num-uses 1 --bound-cidr 10.0.0.0/8
   signet token role write jobs --allowed-policy deploy --token-type batch --orphan --renewable=false --ttl 15m`,
 	}
-	return cli.Group("role", "write, read, list and delete token roles",
+	return cli.Group("role", "write, read, list, and delete token roles",
 		roles.write(write, "token role", nil), roles.read(named("read NAME", "show a token role", ""), "name"), roles.list(),
 		roles.delete(named("delete NAME", "delete a token role", "Deletes a token role. Tokens created with it stay valid.")))
 }

@@ -22,17 +22,18 @@ import (
 
 func newUnwrapCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "unwrap [-]", Short: "exchange a wrapping token for its response, once", Args: cli.SecretFromStdin,
-		Long: `Reads a wrapping token from a hidden prompt or stdin, uses it up, and prints the response
-that it wraps. It needs no other token.
+		Use: "unwrap [-]", Short: "exchange a single-use wrapping token for the response that it wraps", Args: cli.SecretFromStdin,
+		Long: `Reads a wrapping token from a hidden prompt or stdin, and prints the response
+that it wraps. The wrapping token can't be used again. You don't need any other
+token.
 
-With --creation-path, the token is used only if it wraps the response of that path. This
-shows whether somebody replaced the token on its way.`,
+With --creation-path, the command unwraps the token only if the response came
+from that path. Use it to detect a token that was replaced in transit.`,
 		Example: `  signet approle secret-id create web --wrap-ttl 2m > wrapped
   signet unwrap --creation-path auth/approle/role/web/secret-id --field secret_id < wrapped`,
 	}
 	field := cli.AddNonEmptyFlag(cmd, "field", "print only the field with this `name`, such as secret_id or client_token")
-	path := cli.AddNonEmptyFlag(cmd, "creation-path", "refuse a token that wraps the response of another `path`")
+	path := cli.AddNonEmptyFlag(cmd, "creation-path", "reject the token unless its response came from this `path`")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, token, err := connectWithWrappingToken(ctx, c)
 		if err != nil {
@@ -89,7 +90,7 @@ func fieldText(value jsontext.Value) string {
 }
 
 func newWrappingCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("wrapping", "wrap your own data, and look up, replace or revoke wrapping tokens",
+	return cli.Group("wrapping", "wrap your own data, and look up, replace, or revoke wrapping tokens",
 		newWrappingWrapCommand(c), newWrappingLookupCommand(c), newWrappingRewrapCommand(c), newWrappingOwnersCommand(c), newWrappingRevokeOwnerCommand(c))
 }
 
@@ -124,8 +125,9 @@ func newWrappingWrapCommand(c *cli.Env) *cobra.Command {
 
 func newWrappingLookupCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "lookup [-]", Short: "describe a wrapping token without using it", Args: cli.SecretFromStdin,
-		Long: "Describes the wrapping token from a hidden prompt or stdin. It needs no other token.",
+		Use: "lookup [-]", Short: "show a wrapping token's details without using it", Args: cli.SecretFromStdin,
+		Long: `Reads a wrapping token from a hidden prompt or stdin, and shows its details
+without using it. You don't need any other token.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, token, err := connectWithWrappingToken(ctx, c)
@@ -145,8 +147,9 @@ func newWrappingLookupCommand(c *cli.Env) *cobra.Command {
 func newWrappingRewrapCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rewrap [-]", Short: "replace a wrapping token before it expires", Args: cli.SecretFromStdin,
-		Long: `Uses up the wrapping token from a hidden prompt or stdin, and prints a new one for the
-same response, with a full lifetime.`,
+		Long: `Reads a wrapping token from a hidden prompt or stdin, and prints a new one that
+wraps the same response and has a full lifetime. The old wrapping token stops
+working.`,
 	}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		cl, token, err := connectWithWrappingToken(ctx, c)
@@ -163,10 +166,11 @@ same response, with a full lifetime.`,
 
 func newWrappingOwnersCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "owners", Short: "list who holds the room for wrapped responses", Args: cli.ExactArgs(),
-		Long: `Lists the owners of the responses that wait to be unwrapped, largest first. An owner is an
-application, a role, or a token with its descendants. The last columns show which of its
-tokens holds the most. Needs sudo.`,
+		Use: "owners", Short: "show who is using the storage for wrapped responses", Args: cli.ExactArgs(),
+		Long: `Lists the owners of the responses that haven't been unwrapped yet, starting with
+the owner that uses the most storage. An owner is an application, a role, or a
+token and its descendants. The last two columns show which of the owner's tokens
+uses the most. Requires the sudo capability.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -191,8 +195,9 @@ tokens holds the most. Needs sudo.`,
 func newWrappingRevokeOwnerCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke-owner ID", Short: "revoke all wrapping tokens of an owner", Args: cli.ExactArgs("ID"),
-		Long: `Revokes all wrapping tokens of the owner with an id from "signet wrapping owners". Their
-responses are lost, also those that a recipient still expects. Needs sudo.`,
+		Long: `Revokes all wrapping tokens of an owner. To find the owner's ID, run
+"signet wrapping owners". The wrapped responses are lost, even if a recipient is
+still waiting for one. Requires the sudo capability.`,
 	}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, missed, err := connectToRevoke(c)

@@ -43,18 +43,18 @@ type benchOptions struct {
 func NewCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "bench OPERATION", Short: "measure the server's throughput and latency", Args: cli.ExactArgs("OPERATION"),
-		Long: `Repeats an operation for a fixed time and prints throughput and latency.
+		Long: `Repeats an operation for a fixed time, and prints the throughput and latency.
 The operations are:
 ` + benchOpHelp() + `
 
-Each worker's first operation is verified, and is not counted. With --rate, the
-latency of a delayed operation is measured from its scheduled start. An operation
-tries each address once. Errors are counted by code and do not stop the run,
-unless every first operation fails. Ctrl-C ends the run early. The exit code is 1
-if more operations fail than succeed.
+Each worker's first operation is verified, and isn't counted. With --rate, the
+latency of a delayed operation is measured from its scheduled start. An
+operation tries each address once. Errors are counted by error code, and don't
+stop the run unless every worker's first operation fails. Press Ctrl-C to stop
+early. Exits with 1 if more operations fail than succeed.
 
-The operations are real: each writes an audit record on the server, and
-encryptions count against the key's limit.`,
+The operations are real: each one writes an audit record on the server, and
+encryptions count toward the key's limit.`,
 		Example: "  signet bench sign --key web --duration 10s --concurrency 16\n  signet bench encrypt --key box --batch 100 --size 1024 -o json",
 	}
 	var o benchOptions
@@ -62,10 +62,10 @@ encryptions count against the key's limit.`,
 	mount := transitcmd.MountFlag(cmd)
 	f.StringVar(&o.key, "key", "", "`name` of the key")
 	f.DurationVar(&o.duration, "duration", 10*time.Second, "length of the run, up to 1h")
-	f.IntVar(&o.concurrency, "concurrency", 1, "`N` concurrent operations, up to 1024")
-	f.IntVar(&o.batch, "batch", 0, "send batches of `N` inputs, up to 1000 (0: no batching)")
-	f.IntVar(&o.size, "size", 32, "`bytes` per input")
-	f.Float64Var(&o.rate, "rate", 0, "at most `N` operations per second (0: unlimited)")
+	f.IntVar(&o.concurrency, "concurrency", 1, "run `N` operations concurrently, up to 1024")
+	f.IntVar(&o.batch, "batch", 0, "send batches of `N` inputs, up to 1000, or 0 for no batching")
+	f.IntVar(&o.size, "size", 32, "size of each input in `bytes`")
+	f.Float64Var(&o.rate, "rate", 0, "send at most `N` operations per second, or 0 for no limit")
 	transitcmd.HashFlags(cmd, &o.sign)
 	o.token.flags(cmd)
 	return c.Action(cmd, func(ctx context.Context, args []string) error {

@@ -45,10 +45,10 @@ func benchOps() []benchOp {
 		{"hmac", "compute the HMAC of inputs", takesInputs, benchHMAC},
 		{"hash", "hash an input with SHA-256", takesMount | takesSize, benchHash},
 		{"random", "get random bytes", takesMount | takesSize, benchRandom},
-		{"key-read", "read a key's description", takesMount | takesKey, benchKeyRead},
+		{"key-read", "read a key's metadata", takesMount | takesKey, benchKeyRead},
 		{"jwt-sign", "issue tokens", takesToken | takesBatch, benchJWTSign},
 		{"jwt-verify", "verify existing tokens", takesToken | takesBatch, benchJWTVerify},
-		{"token-lookup", "look up the token in use", 0, benchTokenLookup},
+		{"token-lookup", "look up the current token", 0, benchTokenLookup},
 	}
 }
 

@@ -18,8 +18,8 @@ type benchToken struct{ issuer, profile, sub, aud string }
 
 func (b *benchToken) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&b.issuer, "issuer", "", "`name` of the issuer of tokens")
-	f.StringVar(&b.profile, "profile", "", "`name` of the profile of tokens")
+	f.StringVar(&b.issuer, "issuer", "", "`name` of the issuer that signs the tokens")
+	f.StringVar(&b.profile, "profile", "", "`name` of the token profile")
 	f.StringVar(&b.sub, "sub", "user:1", "`subject` of the tokens")
 	f.StringVar(&b.aud, "aud", "", "`audience` of the tokens (default: from the profile)")
 }

@@ -15,31 +15,34 @@ import (
 
 // NewClientCommand returns "signet client".
 func NewClientCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("client", "write, read, list and delete an issuer's OAuth clients",
+	return cli.Group("client", "write, read, list, and delete an issuer's OAuth clients",
 		newClientWriteCommand(c), newClientReadCommand(c), newClientListCommand(c), newClientDeleteCommand(c))
 }
 
 func newClientWriteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write ISSUER NAME --profile PROFILE", Short: "create or replace an OAuth client", Args: cli.ExactArgs("ISSUER", "NAME"),
-		Long: `Lets the application NAME use the issuer's token endpoint, with NAME as its client_id.
-Register the application first: signet application write NAME
+		Long: `Allows the application NAME to use the issuer's token endpoint, with NAME as its
+client_id. Register the application first: signet application write NAME
 
-The command replaces all settings of an existing client, and keeps its grants. If that
-drops or changes a setting, it asks first at a terminal, and warns otherwise. To change
-one setting, give the others with -f, as "signet client read -o json" prints them.
+For an existing client, the command replaces all settings and keeps the grants.
+If that removes or changes a setting, the command asks for confirmation at a
+terminal, and prints a warning otherwise. To change a single setting, pass the
+others with -f, in the format of "signet client read -o json".
 
-The client's secrets are the secret ids of one of the application's roles. A page or a
-phone app cannot keep a secret: give it --auth-method none and --dpop, which binds its
-tokens to a key that it holds. If it cannot make DPoP proofs, --allow-unbound-tokens
-accepts that whoever steals its tokens can use them.`,
+A confidential client's secrets are the secret IDs of one of the application's
+roles. A public client, such as a browser or mobile app, can't keep a secret.
+Give it --auth-method none and --dpop, which binds its tokens to the client's
+own key. If it can't create DPoP proofs, use --allow-unbound-tokens to accept
+the risk that anyone who steals its tokens can use them.`,
 		Example: `  signet client write acme web --profile access --grant-type client_credentials
   signet client write acme shop --profile access --grant-type authorization_code,refresh_token \
     --redirect-uri https://shop.example/cb --auth-method none --dpop
   signet client read acme shop -o json | signet client write acme shop -f - --profile access,stock`,
 	}
 	flags := cli.AddSettings[wire.OAuthClient, wire.OAuthClientData](c, cmd, clientOverlay(wire.OAuthClientData{})).AddFile("client")
-	unbound := cmd.Flags().Bool("allow-unbound-tokens", false, "accept that the tokens are bound to no key; --auth-method none needs this or --dpop")
+	unbound := cmd.Flags().Bool("allow-unbound-tokens", false,
+		"allow a public client's tokens to be used without DPoP; --auth-method none requires this flag or --dpop")
 	confirm := cli.NewConfirmer(c, cmd)
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		var given wire.OAuthClient
@@ -100,9 +103,9 @@ func newClientListCommand(c *cli.Env) *cobra.Command {
 func newClientDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete ISSUER NAME", Short: "delete an OAuth client", Args: cli.ExactArgs("ISSUER", "NAME"),
-		Long: `Deletes a client with all its grants and refresh tokens. This cannot be undone. Its
-access tokens stay valid until they expire, or until:
-signet jwt revoke ISSUER --client-id NAME`,
+		Long: `Deletes a client, along with all of its grants and refresh tokens. This can't be
+undone. The client's access tokens stay valid until they expire. To revoke them
+too, run "signet jwt revoke ISSUER --client-id NAME".`,
 	}
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadClient(ctx, args[0], args[1])

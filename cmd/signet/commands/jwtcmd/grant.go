@@ -14,7 +14,7 @@ import (
 
 // NewGrantCommand returns "signet grant".
 func NewGrantCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("grant", "record, list, replace and revoke users' consent to OAuth clients, and refresh tokens",
+	return cli.Group("grant", "manage users' OAuth grants (consent) and refresh tokens",
 		newGrantCreateCommand(c), newGrantListCommand(c), newGrantReplaceCommand(c), newGrantRevokeCommand(c), newGrantRefreshCommand(c))
 }
 
@@ -37,18 +37,22 @@ func requireFlags(cmd *cobra.Command, names ...string) error {
 
 func newGrantCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create ISSUER PROFILE --sub SUBJECT --client-id CLIENT", Short: "log a user in to a client, and print the tokens or a code",
+		Use: "create ISSUER PROFILE --sub SUBJECT --client-id CLIENT", Short: "log a user in to a client, and print the tokens or an authorization code",
 		Args: cli.ExactArgs("ISSUER", "PROFILE"),
-		Long: `Records that a user has logged in and allowed a client a scope, as a login server does.
-Prints an access token, a refresh token and, with the scope openid, an ID token, once.
-With --redirect-uri and --code-challenge, prints an authorization code instead, which is
-valid for 60 seconds.
-Requires update on jwt/grant/ISSUER/PROFILE, with which one can log anybody in.
+		Long: `Records that a user has logged in and granted a scope to a client, as a login
+server does. Prints an access token and a refresh token, plus an ID token if the
+scope includes openid. They can't be shown again. With --redirect-uri and
+--code-challenge, prints an authorization code instead, which is valid for 60
+seconds.
 
-The scope is added to the user's grant. Identity claims, such as email and auth_time,
-and the profile's per-login claims stay with this login. All other claims are rights,
-and replace those of the grant. If that changes the user's other logins, the command
-asks first at a terminal, and warns otherwise.
+Requires update on jwt/grant/ISSUER/PROFILE. A caller with that capability can
+log in as any user.
+
+The scope is added to the user's grant. Identity claims, such as email and
+auth_time, and the profile's per-login claims apply only to this login. All
+other claims (the user's "rights") replace the claims of the grant, which all of
+the user's logins at this client share. If that affects other logins, the
+command asks for confirmation at a terminal, and prints a warning otherwise.
 
 Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 		Example: "  signet grant create acme access --sub user:1 --client-id shop --scope orders:read --claim role=clerk\n" +
@@ -59,12 +63,13 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 	var pairs []string
 	addGrantFlags(cmd, &req.Subject, &req.ClientID)
 	f := cmd.Flags()
-	f.Var(cli.ScopeFlag{To: &req.Scope}, "scope", "space-separated `scopes`; may be repeated")
-	f.StringArrayVar((*[]string)(&req.Audience), "aud", nil, "`audience` of the tokens; may be repeated (default: from the profile)")
-	f.StringVar(&req.RedirectURI, "redirect-uri", "", "the client's `URI` that the code is for")
-	f.StringVar(&req.CodeChallenge, "code-challenge", "", "the client's PKCE `challenge`, with the method S256")
-	f.StringVar(&req.Nonce, "nonce", "", "the client's `nonce`, for the first ID token")
-	f.StringVar(&req.DPoPJKT, "dpop-jkt", "", "`thumbprint` of the client's DPoP key, to which the code or the tokens are bound")
+	f.Var(cli.ScopeFlag{To: &req.Scope}, "scope", "space-separated `scopes` (repeatable)")
+	f.StringArrayVar((*[]string)(&req.Audience), "aud", nil,
+		"`audience` of the tokens (repeatable; default: from the profile)")
+	f.StringVar(&req.RedirectURI, "redirect-uri", "", "the client's redirect `URI`, to which the authorization code is bound")
+	f.StringVar(&req.CodeChallenge, "code-challenge", "", "the client's PKCE code `challenge`, created with the S256 method")
+	f.StringVar(&req.Nonce, "nonce", "", "the client's `nonce`, to include in the first ID token")
+	f.StringVar(&req.DPoPJKT, "dpop-jkt", "", "bind the code or the tokens to the DPoP key with this `thumbprint`")
 	cli.Single(cmd, "nonce", "dpop-jkt")
 	claims.add(cmd)
 	addContextFlag(cmd, &pairs)
@@ -118,8 +123,9 @@ func consentTable(d wire.ConsentData) func(io.Writer) error {
 func newGrantListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list ISSUER --sub SUBJECT", Short: "list a user's grants and logins", Args: cli.ExactArgs("ISSUER"),
-		Long: `Lists what a user has allowed each client, and then the user's logins, such as one for
-each device. To end one: signet jwt revoke ISSUER --sub SUBJECT --family FAMILY`,
+		Long: `Lists what a user has granted to each client, followed by the user's logins,
+such as one for each device. To revoke a single login, run
+"signet jwt revoke ISSUER --sub SUBJECT --family FAMILY".`,
 	}
 	subject := cmd.Flags().String("sub", "", "the user's `subject` (required)")
 	cli.Single(cmd, "sub")
@@ -164,10 +170,10 @@ func grantsTable(grants ...wire.Grant) func(io.Writer) error {
 
 func newGrantReplaceCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "replace ISSUER --sub SUBJECT --client-id CLIENT --scope SCOPES", Short: "replace the scope and the rights of a grant", Args: cli.ExactArgs("ISSUER"),
-		Long: `Replaces both the scope and the rights of a user's grant: without --claim or
---claims-file, the grant has no rights afterwards. The change applies from the next
-refresh on. Access tokens keep their content until they expire.`,
+		Use: "replace ISSUER --sub SUBJECT --client-id CLIENT --scope SCOPES", Short: "replace the scope and claims of a grant", Args: cli.ExactArgs("ISSUER"),
+		Long: `Replaces both the scope and the claims of a user's grant. Without --claim or
+--claims-file, the grant is left with no claims. The change takes effect at the
+next refresh. Existing access tokens keep their content until they expire.`,
 		Example: "  signet grant replace acme --sub user:1 --client-id shop --scope orders:read --claim role=viewer",
 	}
 	var req wire.GrantRequest
@@ -196,10 +202,10 @@ refresh on. Access tokens keep their content until they expire.`,
 
 func newGrantRevokeCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "revoke ISSUER --sub SUBJECT --client-id CLIENT", Short: "withdraw a user's consent to a client", Args: grantRevokeArgs,
-		Long: `Removes a user's grant to a client, with its refresh and access tokens. Once the command
-returns, no node accepts them. To end a single login, or all of a user's or a client's,
-use signet jwt revoke.`,
+		Use: "revoke ISSUER --sub SUBJECT --client-id CLIENT", Short: "revoke a user's grant to a client", Args: grantRevokeArgs,
+		Long: `Removes a user's grant to a client, and revokes its refresh tokens and access
+tokens. Once the command returns, no node accepts them. To revoke a single
+login, or all logins of a user or a client, use "signet jwt revoke".`,
 		Example: "  signet grant revoke acme --sub user:1 --client-id shop",
 	}
 	var req wire.JWTRevokeRequest

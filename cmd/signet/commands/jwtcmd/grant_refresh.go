@@ -19,23 +19,26 @@ const refreshAgainHint = "run the command again at once with the same refresh to
 func newGrantRefreshCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "refresh ISSUER [-] --client-id CLIENT", Short: "exchange a refresh token for new tokens", Args: refreshArgs,
-		Long: `Calls the issuer's token endpoint as the client, and prints an access token and the next
-refresh token. It needs no Signet token. With -o json, it prints the endpoint's response.
+		Long: `Calls the issuer's token endpoint as the client, and prints a new access token
+and refresh token. You don't need a Signet token. With -o json, prints the
+endpoint's response.
 
-The refresh token is typed without echo or piped in. The input may be the whole response
-of the token endpoint, or the output of this command or of signet grant create.
+The command reads the refresh token from a hidden prompt or stdin. You can also
+pipe in the token endpoint's whole response, or the output of this command or of
+"signet grant create".
 
-Keep the new refresh token in place of the old one. Using an old one counts as theft,
-and ends the login.`,
+Replace your stored refresh token with the new one. Signet treats the reuse of
+an old refresh token as theft, and revokes the login.`,
 		Example: `  signet grant refresh acme --client-id shop -o json < tokens.json > next.json && mv next.json tokens.json
   signet grant refresh acme --client-id web --client-secret-file /run/secrets/web < tokens.json`,
 	}
 	var opts client.TokenOptions
 	f := cmd.Flags()
 	clientID := f.String("client-id", "", "`name` of the client (required)")
-	secretFile := f.String("client-secret-file", "", "`file` with the client's secret, unless its auth method is none")
-	f.Var(cli.ScopeFlag{To: &opts.Scope}, "scope", "narrow this access token to these space-separated `scopes`; may be repeated")
-	f.StringVar(&opts.Resource, "aud", "", "narrow this access token to one `audience` of the login")
+	secretFile := f.String("client-secret-file", "",
+		"read the client secret from this `file`; not needed for a public client")
+	f.Var(cli.ScopeFlag{To: &opts.Scope}, "scope", "limit this access token to these space-separated `scopes` (repeatable)")
+	f.StringVar(&opts.Resource, "aud", "", "limit this access token to one `audience` of the login")
 	cli.Single(cmd, "client-id", "aud")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
 		if err := requireFlags(cmd, "client-id"); err != nil {

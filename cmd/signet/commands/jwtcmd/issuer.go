@@ -17,7 +17,7 @@ import (
 
 // NewIssuerCommand returns "signet issuer".
 func NewIssuerCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("issuer", "create, list, read, configure, rotate and delete issuers of tokens",
+	return cli.Group("issuer", "create, list, read, configure, rotate, and delete JWT issuers",
 		newIssuerCreateCommand(c), newIssuerListCommand(c), newIssuerReadCommand(c), newIssuerPublicKeyCommand(c), newIssuerConfigCommand(c),
 		newIssuerDeleteCommand(c), newIssuerUndeleteCommand(c), newIssuerForeignCommand(c),
 		newIssuerRotateCommand(c), newIssuerSetVersionCommand(c), newIssuerActivateCommand(c), newIssuerRotationCommand(c),
@@ -67,34 +67,39 @@ func addIssuerFlags(c *cli.Env, cmd *cobra.Command, overlay []cli.Setting) func(
 
 func newIssuerCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create NAME [--issuer URL]", Short: "create an issuer with its key",
-		Long: `Creates an issuer: the URL that tokens carry as iss, an algorithm, and a key that
-signs only this issuer's tokens. The URL is permanent. A rotation can change the
-algorithm and the key type.
+		Use: "create NAME [--issuer URL]", Short: "create an issuer and its signing key",
+		Long: `Creates an issuer, which consists of the URL that its tokens have in their iss
+claim, an algorithm, and a key that signs only this issuer's tokens. You can't
+change the URL later. You can change the algorithm and the key type when you
+rotate the key.
 
-If the URL points to /issuers/NAME on this server, such as
-https://signet.example/issuers/NAME, the server publishes keys and metadata where
-verifiers expect them. That is the default. For any other URL, publish the documents listed by "signet
-issuer read" there yourself, or set --jwks-uri.
+By default, the URL points to /issuers/NAME on this server, such as
+https://signet.example/issuers/NAME, and the server publishes the JWKS and
+metadata where verifiers expect them. If you choose another URL, publish the
+documents that "signet issuer read" lists at that URL yourself, or set
+--jwks-uri.
 
---import takes over the key of an existing signer. Set --kid to the kid in its tokens,
-so that they keep verifying here and elsewhere. Set --token-ttl to their maximum
-lifetime (default ten years): the key stays published and accepts them for that long
-after the next rotation. The key is wrapped on this machine. Destroy the file once a
-token from the previous signer verifies.
+--import migrates the key of an existing signer. Set --kid to the kid in that
+signer's tokens, so that they continue to verify, both in Signet and elsewhere.
+Set --token-ttl to their maximum lifetime (ten years by default). After the next
+rotation, the key stays in the JWKS and verifies those tokens for that long. The
+key is encrypted on this machine before it is sent. Once you have verified a
+token from the previous signer, destroy the key file.
 
-For an HS algorithm, the file holds the raw secret or a JWK. If the previous signer
-base64-decodes its secret, decode it first:
+For an HS algorithm, the file contains the raw secret or a JWK. If the previous
+signer base64-decodes its secret, decode it first:
 
   base64 -d secret.txt | signet issuer create NAME --issuer URL --alg HS256 --import -
 
---outbound creates an issuer for a partner who has its key on record and dictates its
-tokens, such as GitHub, Apple or Google. --issuer is then any text, or absent, and
-nothing is published or verified here. --import also takes a key with its certificate,
-a Google service account's JSON file, Apple's .p8 file (whose name gives the kid) and a
-raw VAPID key. A generated key is printed by: signet issuer public-key NAME
+--outbound creates an issuer of tokens for a third-party API, such as GitHub,
+Apple, or Google. The third party registers the issuer's public key and defines
+the token format. --issuer is then optional and can be any text, and Signet
+doesn't publish the keys or verify the tokens. --import also accepts a key with
+its certificate, a Google service account's JSON file, an Apple .p8 file (whose
+name provides the kid), or a raw VAPID key. To print a generated public key, run
+"signet issuer public-key NAME".
 
-Next, define the content of its tokens: signet profile write NAME PROFILE`,
+Next, define the content of the tokens with "signet profile write NAME PROFILE".`,
 		Example: `  signet issuer create acme --issuer https://signet.example/issuers/acme
   signet issuer create acme --issuer https://acme.example --alg PS256 --key-type rsa-3072 --rotation-period 30d
   signet issuer create acme --issuer https://acme.example --import old.pem --kid 2024-key --token-ttl 24h
@@ -137,11 +142,12 @@ Next, define the content of its tokens: signet profile write NAME PROFILE`,
 func newIssuerConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config NAME", Short: "change the settings of an issuer",
-		Long: `Changes the given settings. The issuer URL cannot be changed, and the algorithm and
-key type only by signet issuer rotate.
+		Long: `Changes the given settings. You can't change the issuer's URL. To change the
+algorithm or the key type, use "signet issuer rotate".
 
-Automatic rotation replaces an imported key with a generated one. If --rotation-period
-would do that, the command asks first at a terminal, and warns otherwise.`,
+Automatic rotation replaces an imported key with a generated one. If
+--rotation-period would cause that, the command asks for confirmation at a
+terminal, and prints a warning otherwise.`,
 		Example: "  signet issuer config acme --rotation-period 30d --lead-time 1h\n  signet issuer config acme --deletion-allowed",
 	}
 	overlay := issuerOverlay(wire.IssuerData{})
@@ -183,7 +189,7 @@ func newIssuerReadCommand(c *cli.Env) *cobra.Command {
 func newIssuerListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "list the issuers", Args: cli.ExactArgs()}
 	deleted := cmd.Flags().Bool("deleted", false, "list deleted issuers that can still be undeleted")
-	detail := cmd.Flags().Bool("detail", false, "show each issuer's URL, algorithm, versions and rotation period")
+	detail := cmd.Flags().Bool("detail", false, "show each issuer's URL, algorithm, versions, and rotation period")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, _ []string) error {
 		if *deleted && *detail {
 			return cli.Usage(cmd, "--detail cannot be used with --deleted")
@@ -214,16 +220,19 @@ func newIssuerListCommand(c *cli.Env) *cobra.Command {
 func newIssuerDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME [--grace DURATION]", Short: "delete an issuer", Args: cli.ExactArgs("NAME"),
-		Long: `Deletes an issuer. First allow it with: signet issuer config NAME --deletion-allowed
+		Long: `Deletes an issuer. You must first allow that with
+"signet issuer config NAME --deletion-allowed".
 
-A deleted issuer stops signing and publishing keys, so verifiers reject its tokens
-once they fetch the keys again. The issuer and its key are destroyed after the grace
-period, seven days by default. Until then, signet issuer undelete restores it. A grace
-period under seven days requires the sudo capability.`,
+A deleted issuer stops signing and stops publishing its JWKS, so verifiers
+reject its tokens once they fetch the JWKS again. The issuer and its key are
+destroyed after a grace period, which is seven days by default. Until then, you
+can restore them with "signet issuer undelete". A grace period of less than
+seven days requires the sudo capability.`,
 		Example: "  signet issuer delete acme\n  signet issuer delete acme --grace 30d",
 	}
 	var grace wire.Duration
-	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace", "how long it can be undeleted, such as 24h or 30d (default: 7d)")
+	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace",
+		"how long the issuer can still be undeleted, such as 24h or 30d (default: 7d)")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		var err error
 		if grace.Set {
@@ -249,8 +258,8 @@ period under seven days requires the sudo capability.`,
 
 func newIssuerUndeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "undelete NAME", Short: "restore a deleted issuer",
-		Long: `Restores a deleted issuer with its key and profiles. To see the candidates, run:
-signet issuer list --deleted`}
+		Long: `Restores a deleted issuer with its key and profiles. To see which issuers you
+can restore, run "signet issuer list --deleted".`}
 	return onIssuer(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, name string) (wire.IssuerData, error) {
 		return j.UndeleteIssuer(ctx, name)
 	})
@@ -302,15 +311,16 @@ func issuerOverlay(i wire.IssuerData) []cli.Setting {
 	}
 	overlay := []cli.Setting{
 		{Name: "name"},
-		{Name: "outbound", Help: "sign for a third-party API that has the key on record; permanent"},
+		{Name: "outbound", Help: "create an issuer of tokens for a third-party API; this can't be changed later"},
 		{
 			Name: "issuer", Zero: "none",
-			Help: "https `URL` of the issuer; with --import, the iss of the existing tokens; with --outbound, any text or none",
+			Help: "HTTPS `URL` of the issuer; with --import, " +
+				"the iss claim of the existing tokens; with --outbound, optional and any text",
 		},
 		{
 			Name: "alg",
-			Help: "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65 or HS256 (default ES256); " +
-				"kube-apiserver's --oidc-* flags by default, and Entra's federation, take only RS256",
+			Help: "JOSE algorithm, such as ES256, PS256, RS256, EdDSA, ML-DSA-65, or HS256 (default ES256); " +
+				"Microsoft Entra federation accepts only RS256, and by default so do the --oidc-* flags of kube-apiserver",
 		},
 		{Name: "key_type", Label: "key type"},
 		{Name: "jwks_uri", Arg: "URL", Label: "jwks uri", Zero: noJWKS},

@@ -17,28 +17,31 @@ import (
 )
 
 func newIssuerForeignCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("foreign", "write, read, list and delete issuers outside Signet",
+	return cli.Group("foreign", "write, read, list, and delete external identity providers",
 		newForeignWriteCommand(c), newForeignReadCommand(c), newForeignListCommand(c), newForeignDeleteCommand(c))
 }
 
 func newForeignWriteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write NAME", Short: "create or replace a foreign issuer", Args: cli.ExactArgs("NAME"),
-		Long: `Creates or replaces a foreign issuer: an identity provider whose access tokens signet
-jwt verify, signet jwt revoke and gateways then take under NAME. A write replaces all
-settings, and every node fetches the keys again.
+		Long: `Creates or replaces a foreign issuer, which is an external identity provider.
+You can then use NAME as the issuer in "signet jwt verify", "signet jwt revoke",
+and gateways to check the provider's access tokens. The command replaces all
+settings, and every node fetches the provider's JWKS again.
 
-Every write needs --issuer, --jwks-url, --alg, --audience, --subject, and --max-ttl,
-unless the file has them.
+You must always provide --issuer, --jwks-url, --alg, --audience, --subject, and
+--max-ttl, either as flags or in the file.
 
-Give a --claim that only the provider's access tokens fit, or its ID tokens pass too.`,
+Add a --claim that only the provider's access tokens match. Otherwise, Signet
+also accepts the provider's ID tokens.`,
 		Example: `  signet issuer foreign write corp --issuer https://idp.example --jwks-url https://idp.example/keys \
     --alg RS256 --audience my-app --subject 'corp:{{sub}}' --max-ttl 24h --claim /typ=Bearer
   signet issuer foreign read corp -o json | signet issuer foreign write corp -f - --max-ttl 1h`,
 	}
 	overlay := foreignOverlay(wire.ForeignIssuerData{})
 	flags := cli.AddSettings[wire.ForeignIssuer, wire.ForeignIssuerData](c, cmd, overlay).AddFile("issuer foreign")
-	claims := cmd.Flags().StringArray("claim", nil, "`/POINTER=VALUE` that a token must have; values for one pointer are alternatives (repeatable)")
+	claims := cmd.Flags().StringArray("claim", nil,
+		"require a claim to have a value, written as `/POINTER=VALUE`; repeat a pointer to allow several values")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) (err error) {
 		if err := refuseEmpty(cmd, "file", "jwks-ca"); err != nil {
 			return err
@@ -101,8 +104,9 @@ func newForeignListCommand(c *cli.Env) *cobra.Command {
 
 func newForeignDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "delete NAME", Short: "delete a foreign issuer", Args: cli.ExactArgs("NAME"),
-		Long: `Deletes a foreign issuer. Its tokens are no longer accepted. Their revocations stay, and
-apply to a later foreign issuer with the same iss.`}
+		Long: `Deletes a foreign issuer, so that Signet no longer accepts its tokens.
+Revocations of those tokens are kept, and apply to any later foreign issuer with
+the same iss.`}
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		_, readErr := j.ReadForeignIssuer(ctx, args[0])
 		if err := j.DeleteForeignIssuer(ctx, args[0]); err != nil {

@@ -39,9 +39,13 @@ type importFlags struct {
 
 func (f *importFlags) add(c *cli.Env, cmd *cobra.Command) {
 	f.env, f.keys = c, keyfile.NewReader(c, cmd)
-	cmd.Flags().StringVar(&f.file, "import", "", "`file` with an existing private key (PEM, DER, JWK, OpenSSH) or, for an HS alg, the secret; for an outbound issuer also a key with its certificate, a Google service account's JSON or a raw VAPID key; - for stdin")
-	cmd.Flags().StringVar(&f.kid, "kid", "", "with --import: the `kid` in the key's tokens (default: the one that the file gives, or the RFC 7638 thumbprint)")
-	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl", "with --import: maximum lifetime of the tokens signed elsewhere, such as 24h (default 10 years)")
+	cmd.Flags().StringVar(&f.file, "import", "",
+		"import the private key (PEM, DER, JWK, or OpenSSH) or HS secret in this `file`, or - for stdin; "+
+			"an outbound issuer also accepts a key with its certificate, a Google service account's JSON, or a raw VAPID key")
+	cmd.Flags().StringVar(&f.kid, "kid", "",
+		"with --import: the `kid` in the key's existing tokens (default: the kid from the file, or the RFC 7638 thumbprint)")
+	cmd.Flags().Var(cli.DurationFlag{To: &f.ttl}, "token-ttl",
+		"with --import: maximum lifetime of the tokens that the previous signer issued, such as 24h (default 10 years)")
 }
 
 // wrapped reads the --import file and returns its key, wrapped for the server. It returns nil

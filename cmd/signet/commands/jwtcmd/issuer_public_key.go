@@ -21,27 +21,28 @@ import (
 
 func newIssuerPublicKeyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "public-key NAME", Short: "print an issuer's public key, to register it with a partner", Args: cli.ExactArgs("NAME"),
-		Long: `Prints the public key of the version that signs, in one of these forms:
+		Use: "public-key NAME", Short: "print an issuer's public key, to register it with a third party", Args: cli.ExactArgs("NAME"),
+		Long: `Prints the public key of the issuer's signing version, in one of these forms:
 
   pem          SubjectPublicKeyInfo in PEM
-  base64       the same on one line, as Snowflake's RSA_PUBLIC_KEY takes it
-  fingerprint  SHA256: and its hash in base64, as Snowflake's iss has it
+  base64       the same on one line, for Snowflake's RSA_PUBLIC_KEY
+  fingerprint  SHA256: followed by the key's hash in base64, for Snowflake's iss
   jwk          a JWK
-  jwks         a JWK set with this one key
-  vapid        the point of a P-256 key in base64url, as Web Push takes it
-  certificate  the version's certificate in PEM, as Microsoft Entra takes it
+  jwks         a JWKS that contains only this key
+  vapid        the point of a P-256 key in base64url, for Web Push
+  certificate  the version's certificate in PEM, for Microsoft Entra
 
---self-sign gives a version of an outbound issuer a self-signed certificate, unless it
-has a certificate. That is stored, since tokens name it by its thumbprint. To replace
-it, or to choose its name and lifetime, use signet issuer set-version.`,
+For an outbound issuer, --self-sign creates a self-signed certificate if the
+version doesn't have a certificate yet. Signet stores the certificate, because
+tokens refer to it by its thumbprint. To replace it, or to choose its name and
+lifetime, use "signet issuer set-version".`,
 		Example: "  signet issuer public-key partner --form jwk\n  signet issuer public-key partner --next\n  signet issuer public-key entra --self-sign > entra.crt",
 	}
 	f, form := cmd.Flags(), ""
 	f.Var(cli.ChoiceFlag{To: &form, Choices: []string{"pem", "base64", "fingerprint", "jwk", "jwks", "vapid", "certificate"}}, "form", "`form` to print (default pem, or certificate with --self-sign)")
-	given := addVersionFlag(cmd, "the version to print (default: the one that signs)")
-	next := f.Bool("next", false, "print the version that waits to sign")
-	selfSign := f.Bool("self-sign", false, "make a self-signed certificate if the version has no certificate")
+	given := addVersionFlag(cmd, "the version to print (default: the signing version)")
+	next := f.Bool("next", false, "print the pending version, which will sign next")
+	selfSign := f.Bool("self-sign", false, "create a self-signed certificate if the version has no certificate")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
 		version, err := given()
 		switch {

@@ -32,32 +32,36 @@ func onRotation(c *cli.Env, cmd *cobra.Command, do func(j client.JWT, ctx contex
 
 func newIssuerRotateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate NAME", Short: "publish the next key of an issuer",
-		Long: `Publishes the next version of an issuer's key. It starts signing after the lead time,
-when every verifier has fetched it. The previous version keeps verifying until its
-last token expires, so no request fails.
+		Use: "rotate NAME", Short: "rotate an issuer's signing key",
+		Long: `Adds a new version of an issuer's key to its JWKS. The new version starts
+signing after the lead time, which gives verifiers time to fetch it. The
+previous version stays in the JWKS until its last token expires, so no request
+fails.
 
---alg gives the next version, and those after it, another algorithm. Verifiers with a
-list of algorithms must allow it before it signs. Microsoft Entra's federation takes
-only RS256, and so does kube-apiserver unless --oidc-signing-algs allows more.
+--alg changes the algorithm of the new version and all later ones. Verifiers
+that have a list of allowed algorithms must allow the new algorithm before the
+version starts signing. Microsoft Entra federation accepts only RS256, and so
+does kube-apiserver unless --oidc-signing-algs allows others.
 
-An outbound issuer's next version waits until you have registered it with the partner
-and run: signet issuer activate NAME
+For an outbound issuer, the new version stays pending. Register it with the
+third party, and then run "signet issuer activate NAME".
 
-With --import, the next key is read from a file and wrapped on this machine. Destroy
-the file after the import.
+With --import, the new key is read from a file, and encrypted on this machine
+before it is sent. Destroy the file after the import.
 
-An imported key that is replaced can never sign again, and whoever has it on record
-must get the next one in time. Without --import, the command then asks first at a
-terminal. It warns in any case. An outbound issuer's imported key stays usable, so
-there the command only warns.
+Once an imported key is replaced, it can never sign again, so anyone who has a
+copy of its public key needs the new one in time. The command warns you about
+this. At a terminal, it also asks for confirmation, unless you use --import or
+the issuer is outbound. An outbound issuer's imported key remains usable.
 
-To cancel a pending rotation: signet issuer cancel-rotation NAME`,
+To cancel a pending rotation, run "signet issuer cancel-rotation NAME".`,
 		Example: "  signet issuer rotate acme\n  signet issuer rotate acme --alg RS256",
 	}
 	var req wire.RotateIssuerRequest
-	cmd.Flags().Var(cli.StringFlag{To: &req.Alg}, "alg", "JOSE algorithm of the next version, such as RS256 or ML-DSA-65 (default: that of the version that signs)")
-	cmd.Flags().Var(cli.StringFlag{To: &req.KeyType}, "key-type", "for RSA algorithms: rsa-2048, rsa-3072 or rsa-4096 (default: that of the version that signs, or rsa-2048)")
+	cmd.Flags().Var(cli.StringFlag{To: &req.Alg}, "alg",
+		"JOSE algorithm of the new version, such as RS256 or ML-DSA-65 (default: the same as the signing version)")
+	cmd.Flags().Var(cli.StringFlag{To: &req.KeyType}, "key-type",
+		"key type for an RSA algorithm: rsa-2048, rsa-3072, or rsa-4096 (default: the same as the signing version, or rsa-2048)")
 	var from importFlags
 	from.add(c, cmd)
 	confirm := cli.NewConfirmer(c, cmd)
@@ -95,11 +99,11 @@ To cancel a pending rotation: signet issuer cancel-rotation NAME`,
 func isPending(v wire.IssuerVersion) bool { return v.State == wire.StatePending }
 
 func newIssuerRotationCommand(c *cli.Env) *cobra.Command {
-	return onRotation(c, &cobra.Command{Use: "rotation NAME", Short: "show the past and scheduled events of an issuer's keys"}, client.JWT.Rotation)
+	return onRotation(c, &cobra.Command{Use: "rotation NAME", Short: "show an issuer's past and scheduled key rotations"}, client.JWT.Rotation)
 }
 
 func newIssuerCancelCommand(c *cli.Env) *cobra.Command {
-	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "withdraw a published key before it starts signing"}), client.JWT.CancelRotation)
+	return onRotation(c, cli.Idempotent(&cobra.Command{Use: "cancel-rotation NAME", Short: "cancel a rotation before the new key starts signing"}), client.JWT.CancelRotation)
 }
 
 // rotationTable shows an issuer's key rotation events, with each event's time relative to now.
@@ -163,7 +167,8 @@ func fromNow(at, now time.Time) string {
 
 const kidHelp = `
 
-KID may also be a version's number, if no kid is spelled so and you may read the issuer.`
+KID can also be a version number, if you are allowed to read the issuer and no kid
+equals that number.`
 
 // kidOf returns the kid that an argument stands for: that of the version with this number, or else itself.
 func kidOf(ctx context.Context, c *cli.Env, j client.JWT, issuer, word string) string {
@@ -183,11 +188,14 @@ func kidOf(ctx context.Context, c *cli.Env, j client.JWT, issuer, word string) s
 func newIssuerCompromiseCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "compromise NAME KID [--dry-run]", Short: "mark an issuer's key as compromised", Args: cli.ExactArgs("NAME", "KID"),
-		Long: `Marks the key version with this kid as compromised, immediately and permanently. It is
-removed from the published keys, all its tokens are rejected regardless of their issue
-time, and another version takes over signing. External verifiers may use their cached
-keys for up to the issuer's --jwks-max-age. No version of an outbound issuer takes over
-until you activate it, and its partner accepts the key until you remove it there.
+		Long: `Marks the key version with this kid as compromised, immediately and permanently.
+Signet removes the version from the JWKS, rejects all of its tokens regardless
+of when they were issued, and starts signing with another version. External
+verifiers may keep using their cached JWKS for up to the issuer's
+--jwks-max-age.
+
+An outbound issuer doesn't switch to another version until you activate one. The
+third party continues to accept the compromised key until you remove it there.
 
 --dry-run shows the impact without changing anything. It also requires the sudo
 capability.` + kidHelp,
@@ -250,11 +258,15 @@ func compromiseTable(d wire.CompromiseData, now time.Time) func(io.Writer) error
 
 func newIssuerStateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "state NAME KID STATE", Short: "suspend, resume or destroy an issuer's key", Args: cli.ExactArgs("NAME", "KID", "STATE"),
-		Long: `Sets the state of the key version with this kid. Use suspended to disable it, active
-or retired to resume it, and destroyed to permanently erase a retired or compromised
-version. Use retired also to end a version of an outbound issuer that no longer signs.
-For other transitions, use rotate, activate and compromise.` + kidHelp,
+		Use: "state NAME KID STATE", Short: "suspend, resume, or destroy an issuer's key", Args: cli.ExactArgs("NAME", "KID", "STATE"),
+		Long: `Sets the state of the key version with this kid:
+
+  suspended          disables the version
+  active or retired  resumes a suspended version
+  retired            also retires an outbound issuer's version that no longer signs
+  destroyed          permanently erases a retired or compromised version
+
+For other state changes, use the rotate, activate, and compromise commands.` + kidHelp,
 		Example: "  signet issuer state acme 1vn0... suspended --reason 'laptop lost'\n  signet issuer state github 1 retired",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")

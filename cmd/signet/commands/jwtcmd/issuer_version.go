@@ -26,15 +26,16 @@ func addVersionFlag(cmd *cobra.Command, usage string) func() (int, error) {
 
 func newIssuerActivateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "activate NAME", Short: "choose the key with which an outbound issuer signs",
-		Long: `Makes the version that waits since signet issuer rotate the one that signs. Register it
-with the partner first.
+		Use: "activate NAME", Short: "choose the key version that an outbound issuer signs with",
+		Long: `Starts signing with the pending version that "signet issuer rotate" created.
+Register that version with the third party first.
 
-The former version stays active, so --version goes back to it. Once the partner no
-longer has it on record, end it with signet issuer state: retired, then destroyed.`,
+The previous version stays active, so you can switch back to it with --version.
+Once you have removed it at the third party, use "signet issuer state" to set it
+to retired, and then to destroyed.`,
 		Example: "  signet issuer activate github\n  signet issuer activate github --version 1",
 	}
-	given := addVersionFlag(cmd, "the version that shall sign (default: the one that waits)")
+	given := addVersionFlag(cmd, "the version to sign with (default: the pending version)")
 	return onRotation(c, cli.Idempotent(cmd), func(j client.JWT, ctx context.Context, issuer string) (wire.RotationData, error) {
 		version, err := given()
 		if err != nil {
@@ -46,23 +47,26 @@ longer has it on record, end it with signet issuer state: retired, then destroye
 
 func newIssuerSetVersionCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set-version NAME", Short: "set the kid, iss or certificate of an outbound issuer's key", Args: cli.ExactArgs("NAME"),
-		Long: `Stores what the partner has on record for a version of an outbound issuer's key. What
-you leave out stays as it is. For the version that signs, the next token has the change.
+		Use: "set-version NAME", Short: "set the kid, iss, or certificate of an outbound issuer's key", Args: cli.ExactArgs("NAME"),
+		Long: `Stores the kid, iss, or certificate that the third party has registered for a
+version of an outbound issuer's key. Values that you omit don't change. If you
+change the signing version, the change applies to the next token.
 
---self-sign makes a new certificate, in place of any earlier one. To print it, run:
-signet issuer public-key NAME --form certificate`,
+--self-sign creates a new certificate, which replaces any earlier one. To print
+it, run "signet issuer public-key NAME --form certificate".`,
 		Example: "  signet issuer set-version google --kid 0123abcd\n  signet issuer set-version entra --version 2 --certificate entra.crt\n  signet issuer set-version entra --self-sign --ttl 180d",
 	}
 	var req wire.IssuerVersionRequest
 	var made wire.SelfSignedCertificate
-	f, given := cmd.Flags(), addVersionFlag(cmd, "the version to change (default: the one that waits, or else the one that signs)")
-	f.Var(cli.StringFlag{To: &req.KID}, "kid", "the `kid` in its tokens")
-	f.Var(cli.StringFlag{To: &req.Issuer}, "iss", "the `iss` of its tokens, in place of the issuer's")
-	reset := f.StringSlice("clear", nil, "return `kid` or iss to what the version had at first")
-	file := f.String("certificate", "", "PEM `file` with the key's certificate, and then its chain; - for stdin")
-	selfSign := f.Bool("self-sign", false, "make a self-signed certificate")
-	f.Var(cli.StringFlag{To: &made.CommonName}, "common-name", "with --self-sign: the certificate's `name` (default: the issuer's)")
+	f, given := cmd.Flags(), addVersionFlag(cmd,
+		"the version to change (default: the pending version, or else the signing version)")
+	f.Var(cli.StringFlag{To: &req.KID}, "kid", "the `kid` header of the version's tokens")
+	f.Var(cli.StringFlag{To: &req.Issuer}, "iss", "the `iss` claim of the version's tokens, which overrides the issuer's")
+	reset := f.StringSlice("clear", nil, "reset `kid` or iss to the version's original value")
+	file := f.String("certificate", "", "PEM `file` with the key's certificate followed by its chain, or - for stdin")
+	selfSign := f.Bool("self-sign", false, "create a self-signed certificate")
+	f.Var(cli.StringFlag{To: &made.CommonName}, "common-name",
+		"with --self-sign: the certificate's common `name` (default: the issuer's name)")
 	f.Var(cli.DurationFlag{To: &made.TTL}, "ttl", "with --self-sign: the certificate's lifetime (default 365d)")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		version, err := given()

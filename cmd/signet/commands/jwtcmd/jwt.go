@@ -18,7 +18,7 @@ const maxTokenInput = 64<<10 + 16
 
 // NewCommand returns "signet jwt". The decode subcommand comes from package offline.
 func NewCommand(c *cli.Env, decode *cobra.Command) *cobra.Command {
-	return cli.Group("jwt", "issue, verify, decrypt, revoke, trace and read tokens for other services",
+	return cli.Group("jwt", "issue, verify, decrypt, revoke, trace, and decode JWTs",
 		newJWTSignCommand(c), newJWTVerifyCommand(c), newJWTDecryptCommand(c), newJWTRevokeCommand(c), newJWTIntrospectCommand(c), newJWTStatusCommand(c), decode)
 }
 
@@ -46,8 +46,8 @@ func TokenArgs(names ...string) cobra.PositionalArgs {
 // UntrustedTokenHelp ends the help of each command that calls [ReadToken].
 const UntrustedTokenHelp = `
 
-After --, the argument is the token itself, never a file or stdin. Scripts must pass
-an untrusted token that way.`
+An argument after -- is always the token itself, never a file name or stdin. In
+scripts, always pass an untrusted token after --.`
 
 // ReadToken returns the JWT that args[at] refers to, without surrounding whitespace. The argument
 // is the token itself, a file name, or "-" for stdin. An omitted argument also means stdin. If the

@@ -16,10 +16,10 @@ import (
 func newJWTDecryptCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "decrypt ISSUER [TOKEN|FILE|-]", Short: "decrypt and verify an encrypted token", Args: TokenArgs("ISSUER"),
-		Long: `Decrypts a token with a key named in one of the issuer's profiles, and verifies the
-signed token inside. The content is shown only if that token is valid, because anyone
-can encrypt to a public key. Exits with 4 if it is not valid. Without TOKEN, reads
-from stdin.` + UntrustedTokenHelp,
+		Long: `Decrypts a token with a key that one of the issuer's profiles names, and
+verifies the signed token inside. Because anyone can encrypt to a public key,
+the content is shown only if the signed token is valid. Exits with 4 if it
+isn't. Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
 		Example: "  signet jwt sign acme sealed --sub user:1 --aud a | signet jwt decrypt acme --aud a",
 	}
 	var req wire.JWTVerifyRequest

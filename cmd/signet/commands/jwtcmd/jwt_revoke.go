@@ -17,30 +17,34 @@ import (
 func newJWTRevokeCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke ISSUER [TOKEN|FILE|-]", Short: "revoke a token, or all tokens of a subject or application", Args: TokenArgs("ISSUER"),
-		Long: `Revokes one token, given as TOKEN, on stdin or by --jti. With --sub or --client-id,
-revokes all tokens issued for that subject or to that application, up to now or to
---issued-before. Once the command returns, no node accepts the revoked tokens.
+		Long: `Revokes one token, which you pass as TOKEN, on stdin, or with --jti. With --sub
+or --client-id, revokes all tokens that were issued for that subject or to that
+application, up to now or up to --issued-before. Once the command returns, no
+node accepts the revoked tokens.
 
---sub and --client-id together remove that user's grant to the client, with its
-refresh and access tokens.
+With both --sub and --client-id, removes the user's grant to the client, and
+revokes its refresh tokens and access tokens.
 
---sub with --family or --sid ends one login, such as that of a lost phone, and revokes
-the user's access tokens at its client. signet grant list shows the logins.
+With --sub and either --family or --sid, revokes one login, such as the login on
+a lost phone. That also revokes the user's access tokens for that client. To see
+a user's logins, run "signet grant list".
 
-A refresh token, in FILE or on stdin, ends its login and revokes the user's access
-tokens at that client. The grant stays. The input may be the whole response of the
-token endpoint, or the output of signet grant create or refresh.` + UntrustedTokenHelp,
+If you pass a refresh token in FILE or on stdin, the command revokes its login
+and the user's access tokens for that client, but keeps the grant. You can also
+pass the token endpoint's whole response, or the output of "signet grant create"
+or "signet grant refresh".` + UntrustedTokenHelp,
 		Example: "  signet jwt revoke acme -- \"$token\"\n  signet jwt revoke acme --sub user:1\n  signet jwt revoke acme --sub user:1 --client-id shop\n  signet jwt revoke acme --sub user:1 --sid phone\n  signet jwt revoke acme < tokens.json",
 	}
 	var req wire.JWTRevokeRequest
 	flags := cmd.Flags()
 	flags.StringVar(&req.JTI, "jti", "", "revoke the token with this `jti`")
-	flags.StringVar(&req.Subject, "sub", "", "all tokens for this `subject`")
-	flags.StringVar(&req.ClientID, "client-id", "", "all tokens that were issued to this `application`")
-	flags.Var(cli.TimeFlag{To: &req.IssuedBefore}, "issued-before", "with either --sub or --client-id: those issued before this `time` (2026-11-22T07:00:00Z, or seconds since 1970)")
+	flags.StringVar(&req.Subject, "sub", "", "revoke all tokens for this `subject`")
+	flags.StringVar(&req.ClientID, "client-id", "", "revoke all tokens that were issued to this `application`")
+	flags.Var(cli.TimeFlag{To: &req.IssuedBefore}, "issued-before",
+		"with either --sub or --client-id: revoke only tokens issued before this `time` (2026-11-22T07:00:00Z, or a Unix timestamp)")
 	flags.Var(cli.TimeFlag{To: &req.Expires}, "expires", "with --jti: the `time` at which the token expires")
-	flags.StringVar(&req.Family, "family", "", "with --sub: end the login with this `id`")
-	flags.StringVar(&req.SID, "sid", "", "with --sub: end the logins that were given this claim `sid`")
+	flags.StringVar(&req.Family, "family", "", "with --sub: revoke the login with this refresh token family `ID`")
+	flags.StringVar(&req.SID, "sid", "", "with --sub: revoke the logins that have this `sid` claim")
 	cli.Single(cmd, "jti", "sub", "client-id", "family", "sid", "issued-before", "expires")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		if err := refuseEmpty(cmd, "family", "sid"); err != nil { // or all of the user's logins would end
@@ -142,10 +146,10 @@ func revokedTable(d wire.JWTRevokeData) func(io.Writer) error {
 
 func newJWTIntrospectCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "introspect ISSUER [TOKEN|FILE|-]", Short: "ask about a token as a resource server does (RFC 7662)", Args: TokenArgs("ISSUER"),
-		Long: `Asks the server whether a token is active, and shows the response a resource server
-would get. Exits with 4 if it is not active; signet jwt verify shows the reason.
-Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
+		Use: "introspect ISSUER [TOKEN|FILE|-]", Short: "check a token with OAuth token introspection (RFC 7662)", Args: TokenArgs("ISSUER"),
+		Long: `Asks the server whether a token is active, and shows the response that a
+resource server would get. Exits with 4 if the token isn't active. To see why,
+use "signet jwt verify". Without TOKEN, reads from stdin.` + UntrustedTokenHelp,
 	}
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
 		token, err := ReadToken(c, args, 1)

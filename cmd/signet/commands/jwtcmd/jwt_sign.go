@@ -35,19 +35,20 @@ type claimFlags struct {
 }
 
 func (f *claimFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&f.claims, "claim", nil, "a claim, `NAME=TEXT` or NAME:=JSON; may be repeated")
+	cmd.Flags().StringArrayVar(&f.claims, "claim", nil, "add a claim, written as `NAME=TEXT` or NAME:=JSON (repeatable)")
 	cli.Whole(cmd, "claim")
 	cmd.Flags().StringVar(&f.file, "claims-file", "", "`file` with a JSON object of claims, or - for stdin")
 }
 
 func addContextFlag(cmd *cobra.Command, pairs *[]string) {
-	cmd.Flags().StringArrayVar(pairs, "context", nil, "`NAME=TEXT` describing the end user's request, recorded only in the audit log; may be repeated")
+	cmd.Flags().StringArrayVar(pairs, "context", nil,
+		"`NAME=TEXT` that describes the end user's request, recorded only in the audit log (repeatable)")
 	cli.Whole(cmd, "context")
 }
 
 func newJWTSignCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "sign ISSUER PROFILE", Short: "issue a token", Args: cli.ExactArgs("ISSUER", "PROFILE"),
+		Use: "sign ISSUER PROFILE", Short: "issue a JWT", Args: cli.ExactArgs("ISSUER", "PROFILE"),
 		Long: `Issues a token from a profile and prints only the token. If the request violates the
 profile, the error names the rule.
 
@@ -57,11 +58,12 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 	var f jwtSignFlags
 	flags := cmd.Flags()
 	flags.StringVar(&f.sub, "sub", "", "subject of the token")
-	flags.StringArrayVar(&f.aud, "aud", nil, "`audience` of the token; may be repeated (default: from the profile)")
+	flags.StringArrayVar(&f.aud, "aud", nil, "`audience` of the token (repeatable; default: from the profile)")
 	flags.StringVar(&f.scope, "scope", "", "space-separated `scopes`") // not joined: a later one may be meant to narrow
-	flags.StringArrayVar(&f.scopeList, "scope-item", nil, "one `scope`, which may hold spaces and commas, for a profile whose scope format is list; may be repeated")
+	flags.StringArrayVar(&f.scopeList, "scope-item", nil,
+		"a single `scope` that may contain spaces and commas, for a profile whose scope format is list (repeatable)")
 	cli.Whole(cmd, "scope-item")
-	flags.Var(cli.DurationFlag{To: &f.ttl}, "ttl", "lifetime (default: from the profile)")
+	flags.Var(cli.DurationFlag{To: &f.ttl}, "ttl", "lifetime of the token (default: from the profile)")
 	flags.Var(cli.DurationFlag{To: &f.nbf}, "nbf", "delay before the token becomes valid")
 	f.add(cmd)
 	addContextFlag(cmd, &f.context)

@@ -16,16 +16,22 @@ import (
 
 func newJWTStatusCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "status ISSUER [TOKEN|FILE|-]", Short: "show a token's state and history, and whether it was issued here", Args: TokenArgs("ISSUER"),
-		Long: `Searches the audit logs of all nodes for a token. It does not use the token up. Exits with
-0 if it was issued here, whatever its state; with 6 if it has a valid signature and was never
-issued here, which means that the key has leaked; with 4 if neither a record nor a valid
-signature speaks for it; and with 5 if the logs cannot tell. Requires update and sudo on
-jwt/status/ISSUER. Without TOKEN and --jti, reads from stdin.` + UntrustedTokenHelp,
+		Use: "status ISSUER [TOKEN|FILE|-]", Short: "show a token's state and history, and whether Signet issued it", Args: TokenArgs("ISSUER"),
+		Long: `Searches the audit logs of all nodes for a token. This doesn't consume a
+single-use token. Without TOKEN or --jti, reads from stdin. Requires update and
+sudo on jwt/status/ISSUER.
+
+The exit code tells you where the token came from:
+
+  0  Signet issued the token, whatever its state is now
+  4  there is no record of the token, and it has no valid signature
+  5  the audit logs aren't sufficient to tell
+  6  the signature is valid, but Signet never issued the token: the key has leaked` + UntrustedTokenHelp,
 		Example: "  signet jwt status acme - < token.jwt\n  signet jwt status acme --jti 3q2-7wAAAAAAAAAAAAAAAA",
 	}
 	var req wire.JWTStatusRequest
-	cmd.Flags().StringVar(&req.JTI, "jti", "", "look for this `id` instead of a token; a forger can copy it")
+	cmd.Flags().StringVar(&req.JTI, "jti", "",
+		"search for this JWT `ID` instead of a token; a forged token can have the same ID as a real one")
 	cli.Single(cmd, "jti")
 	return onJWT(c, cmd, func(ctx context.Context, j client.JWT, args []string) error {
 		switch {

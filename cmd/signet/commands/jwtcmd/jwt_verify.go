@@ -17,12 +17,13 @@ import (
 func newJWTVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify [ISSUER] [TOKEN|FILE|-]", Short: "verify a token",
-		Long: `Asks the server whether a token is from this issuer and currently valid, and shows its
-content. Exits with 4 if it is not valid. Without TOKEN, reads from stdin.
-Without ISSUER, the token's iss chooses among all issuers; a script should name one.
+		Long: `Asks the server whether a token comes from this issuer and is currently valid,
+and shows its content. Exits with 4 if the token isn't valid. Without TOKEN,
+reads from stdin. Without ISSUER, the token's iss claim selects any of the
+server's issuers, so always name the issuer in scripts.
 
-A token that is bound to a key (DPoP) is not valid without --allow-bound, because
-this command does not see the request's proof.` + UntrustedTokenHelp,
+This command can't check a DPoP proof, so it rejects a token that is bound to a
+key unless you pass --allow-bound.` + UntrustedTokenHelp,
 		Example: "  signet jwt verify acme --aud api://orders -- \"$token\"\n  signet jwt sign acme access --sub user:1 --aud a | signet jwt verify acme",
 	}
 	var req wire.JWTVerifyRequest
@@ -74,14 +75,17 @@ func noteBound(c *cli.Env, active bool, tokenType string) {
 // requirementFlags adds flags for the conditions that a token must meet to pass verification.
 func requirementFlags(c *cli.Env, cmd *cobra.Command, req *wire.JWTVerifyRequest) {
 	flags := cmd.Flags()
-	flags.StringVar(&req.Audience, "aud", "", "required `audience`")
-	flags.StringVar(&req.Typ, "typ", "", "required `type` (default: any)")
-	flags.StringVar(&req.Profile, "profile", "", "`profile` that the token must match: type, audiences, subject, scopes and forced claims")
-	flags.Var(cli.ScopeFlag{To: &req.Scope}, "scope", "required `scopes`, space-separated; may be repeated")
+	flags.StringVar(&req.Audience, "aud", "", "require this `audience`")
+	flags.StringVar(&req.Typ, "typ", "", "require this `type` in the typ header (default: any)")
+	flags.StringVar(&req.Profile, "profile", "",
+		"require the token to match this `profile` in its type, audiences, subject, scopes, and forced claims")
+	flags.Var(cli.ScopeFlag{To: &req.Scope}, "scope", "require these space-separated `scopes` (repeatable)")
 	flags.Var(cli.DurationFlag{To: &req.MaxAge}, "max-age", "maximum time since the token was issued")
-	flags.BoolVar(&req.SingleUse, "single-use", false, "consume the token: a later check with --single-use reports it as replayed")
+	flags.BoolVar(&req.SingleUse, "single-use", false,
+		"consume the token, so that a later check with --single-use reports it as replayed")
 	flags.BoolVar(&req.Explain, "explain", false, "also list every check and its result, not only the first failure")
-	flags.BoolVar(&req.AllowBound, "allow-bound", false, "accept a token that is bound to a key, although its proof is not checked")
+	flags.BoolVar(&req.AllowBound, "allow-bound", false,
+		"accept a token that is bound to a key, without checking its DPoP proof")
 	cli.Single(cmd, "aud", "typ", "profile", "max-age")
 	cmd.PreRun = func(*cobra.Command, []string) {
 		for _, name := range []string{"aud", "typ", "profile", "scope"} {

@@ -19,28 +19,29 @@ import (
 
 // NewProfileCommand returns "signet profile".
 func NewProfileCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("profile", "write, update, read, list and delete an issuer's token profiles",
+	return cli.Group("profile", "write, update, read, list, and delete an issuer's token profiles",
 		newProfileWriteCommand(c), newProfileUpdateCommand(c), newProfileReadCommand(c), newProfileListCommand(c), newProfileDeleteCommand(c))
 }
 
 func newProfileWriteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "write ISSUER NAME [-f FILE|-]", Short: "create or replace a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
-		Long: `Creates or replaces a profile, which defines the allowed content of one kind of token.
-Using the profile requires update on jwt/sign/ISSUER/NAME.
+		Long: `Creates or replaces a profile, which is the template and rules for one kind of
+token. Issuing a token from the profile requires update on jwt/sign/ISSUER/NAME.
 
-Settings that are not given return to their defaults. If that widens or resets an
-existing profile, the command asks first at a terminal, and warns otherwise. To change
-single settings, use signet profile update.
+Settings that you omit are reset to their defaults. If that resets a setting of
+an existing profile or makes the profile less restrictive, the command asks for
+confirmation at a terminal, and prints a warning otherwise. To change individual
+settings, use "signet profile update".
 
-The flags cover the common settings. For the rest, use a JSON file (- for stdin):
-the output of "signet profile read -o json", or its profile field.
+The flags cover the common settings. For the rest, pass a JSON file with -f. It
+can be the output of "signet profile read -o json", or just its profile field.
 
-Without --audience, callers may choose any audience. Without --allow, they may add any
-claim that is not reserved. With --no-claims, they may add none.
+Without --audience, callers may choose any audience. Without --allow, they may
+add any claim that isn't reserved. With --no-claims, they can't add any claims.
 
---omit, --backdate, --scope-format, --scope-item and --header are for the profiles of an
-outbound issuer, whose tokens a partner dictates.`,
+--omit, --backdate, --scope-format, --scope-item, and --header are for the
+profiles of an outbound issuer, whose token format is defined by a third party.`,
 		Example: `  signet profile write acme access --audience api://orders --subject '^user:' --scope orders:read
   signet profile write acme access --force 'tenant="{{application.metadata.tenant}}"' --no-claims
   signet profile write acme sealed --encrypt-to recipient.jwk --encrypt-alg ECDH-ES+A256KW
@@ -74,11 +75,11 @@ outbound issuer, whose tokens a partner dictates.`,
 func newProfileUpdateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "update ISSUER NAME", Short: "change the given settings of a profile", Args: cli.ExactArgs("ISSUER", "NAME"),
-		Long: `Changes the given settings of an existing profile, and keeps all others. A repeatable
-flag replaces its whole list, so repeat the values that are to stay. A JSON file has
-only the fields to change.
+		Long: `Changes the given settings of an existing profile, and keeps all others. A
+repeatable flag replaces its whole list, so include the values that you want to
+keep. A JSON file should contain only the fields to change.
 
---clear returns a field to its default, which for most limits allows anything. The
+--clear resets a field to its default, which for most limits means no restriction. The
 fields are ` + inLines(profile.Members()),
 		Example: `  signet profile update acme access --ttl 5m
   signet profile update acme access --scope orders:read --scope orders:write --clear claims.required`,
@@ -88,7 +89,7 @@ fields are ` + inLines(profile.Members()),
 		f.Usage, _, _ = strings.Cut(f.Usage, " (default")
 		f.Usage, _, _ = strings.Cut(f.Usage, ", by default")
 	})
-	clear := cmd.Flags().StringSlice("clear", nil, "`field` to return to its default (repeatable)")
+	clear := cmd.Flags().StringSlice("clear", nil, "reset this `field` to its default (repeatable)")
 	return onJWT(c, cli.Idempotent(cmd), func(ctx context.Context, j client.JWT, args []string) error {
 		texts := slices.DeleteFunc(input.settings.Given(), func(name string) bool { return cmd.Flag(name).Value.Type() != "string" })
 		if err := refuseEmpty(cmd, append(texts, "file", "encrypt-to", "encrypt-key")...); err != nil {
@@ -130,8 +131,9 @@ func addProfileInput(c *cli.Env, cmd *cobra.Command, content string) *profileInp
 	in := &profileInput{c: c, cmd: cmd, content: content, encrypt: addEncryptFlags(cmd)}
 	in.settings = cli.AddSettings[wire.Profile, wire.Profile](c, cmd, profileOverlay(wire.Profile{}))
 	f := cmd.Flags()
-	f.StringVarP(&in.file, "file", "f", "", "read "+content+" from a JSON `file`; - is stdin")
-	f.StringArrayVar(&in.scopeItems, "scope-item", nil, "like --scope, for one `scope` that may hold spaces and commas; needs the scope format list (repeatable)")
+	f.StringVarP(&in.file, "file", "f", "", "read "+content+" from a JSON `file`, or - for stdin")
+	f.StringArrayVar(&in.scopeItems, "scope-item", nil,
+		"like --scope, but takes a single `scope` that may contain spaces and commas; requires --scope-format list (repeatable)")
 	cli.Whole(cmd, "scope-item")
 	f.BoolVar(&in.noClaims, "no-claims", false, "do not let callers add claims")
 	return in

@@ -21,10 +21,10 @@ type encryptFlags struct{ to, key, alg, enc string }
 func addEncryptFlags(cmd *cobra.Command) *encryptFlags {
 	var e encryptFlags
 	f := cmd.Flags()
-	f.StringVar(&e.to, "encrypt-to", "", "encrypt tokens to the public JWK in a `file`; - is stdin")
-	f.StringVar(&e.key, "encrypt-key", "", "encrypt tokens with the transit `key` of this name; signet jwt decrypt reads them")
-	f.StringVar(&e.alg, "encrypt-alg", "", "JWE `alg`: ECDH-ES, ECDH-ES+A256KW or RSA-OAEP-256; dir for an AES key")
-	f.StringVar(&e.enc, "encrypt-enc", "A256GCM", "JWE `enc`: A128GCM, A256GCM or A256CBC-HS512")
+	f.StringVar(&e.to, "encrypt-to", "", "encrypt tokens to the public JWK in this `file`, or - for stdin")
+	f.StringVar(&e.key, "encrypt-key", "", "encrypt tokens with this transit `key`; signet jwt decrypt can decrypt them")
+	f.StringVar(&e.alg, "encrypt-alg", "", "JWE `alg`: ECDH-ES, ECDH-ES+A256KW, RSA-OAEP-256, or dir for an AES key")
+	f.StringVar(&e.enc, "encrypt-enc", "A256GCM", "JWE `enc`: A128GCM, A256GCM, or A256CBC-HS512")
 	return &e
 }
 

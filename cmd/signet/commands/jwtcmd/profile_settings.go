@@ -36,7 +36,7 @@ func profileOverlay(p wire.Profile) []cli.Setting {
 		{Name: "subject", Arg: "expression", Zero: "any"},
 		{Name: "scopes", Flag: "scope", Arg: "scope", Commas: true, Zero: "none"},
 		{
-			Name: "claims.forced", Flag: "force", Help: "`claim=JSON` that the server always sets (repeatable)",
+			Name: "claims.forced", Flag: "force", Help: "set this `claim=JSON` in every token (repeatable)",
 			Value: forced, Read: forced.read, Label: "forced claims", Text: forcedText(p.Claims.Forced), Zero: "none",
 		},
 		{Name: "claims.required", Flag: "require", Arg: "claim", Commas: true, Label: "required claims", Zero: "none"},
@@ -56,7 +56,8 @@ func profileOverlay(p wire.Profile) []cli.Setting {
 		{Name: "scope_format", Arg: "format", Piped: row("scope format", p.ScopeFormat.Value)},
 		{
 			Name: "header", Value: header, Read: header.read, Text: forcedText(p.Header),
-			Help: "`member=JSON` to add to the header; true for x5t, x5t#S256 or x5c takes the value from the key's certificate (repeatable)",
+			Help: "add this `field=JSON` to the token's header; for x5t, x5t#S256, " +
+				"and x5c, true takes the value from the key's certificate (repeatable)",
 		},
 	}
 	for i := range overlay {

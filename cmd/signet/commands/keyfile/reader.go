@@ -38,7 +38,8 @@ type Reader struct {
 // NewReader adds --line-break to cmd and returns a Reader that obeys it.
 func NewReader(c *cli.Env, cmd *cobra.Command) *Reader {
 	r := &Reader{env: c}
-	cmd.Flags().Var(cli.ChoiceFlag{To: &r.lineBreak, Choices: []string{"keep", "drop"}}, "line-break", "keep or drop: whether a line break at the end of a secret is part of it (default: ask); with keep the file is the secret, byte for byte")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &r.lineBreak, Choices: []string{"keep", "drop"}}, "line-break",
+		"keep or drop a line break at the end of a secret; keep imports the file byte for byte (default: ask)")
 	return r
 }
 

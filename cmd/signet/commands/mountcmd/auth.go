@@ -29,12 +29,12 @@ func authPath(path string) string {
 func newAuthEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "enable METHOD", Short: "enable an auth method", Args: cli.ExactArgs("METHOD"),
-		Long: `Enables jwt, oidc, kubernetes, cert or approle at auth/METHOD, or at --mount. Requires
-the sudo capability.`,
+		Long: `Enables the jwt, oidc, kubernetes, cert, or approle auth method at auth/METHOD,
+or at the path in --mount. Requires the sudo capability.`,
 		Example: "  signet auth enable oidc\n  signet auth enable jwt --mount github --max-lease-ttl 1h",
 	}
 	cli.AcceptVaultFlags(cmd, map[string]string{"path": "mount"}, nil)
-	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` below auth/ (default: the method's name)")
+	mount := cli.AddNonEmptyFlag(cmd, "mount", "mount `path` of the auth method, without auth/ (default: the method's name)")
 	settings := settingsFlags(cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if !slices.Contains(AuthTypes(), args[0]) {
@@ -62,7 +62,8 @@ func newAuthListCommand(c *cli.Env) *cobra.Command {
 func newAuthDisableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "disable MOUNT", Short: "disable an auth method", Args: cli.ExactArgs("MOUNT"),
-		Long: "Disables the method at a path below auth/. Its settings, roles and tokens are removed at\nonce. Requires the sudo capability.",
+		Long: `Disables the auth method at auth/MOUNT, and immediately deletes its settings,
+roles, and tokens. Requires the sudo capability.`,
 	}
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		return disable(ctx, c, m, authPath(args[0]), wire.Duration{})

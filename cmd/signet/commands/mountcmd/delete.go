@@ -15,13 +15,15 @@ import (
 
 func newDisableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "disable PATH", Short: "disable a mount and delete what it holds", Args: cli.ExactArgs("PATH"),
-		Long: `Disables a mount and frees its path. A transit engine's keys are destroyed after the
-grace period; until then, signet mount undelete brings the engine back. An auth method's
-roles, secret ids and tokens are removed at once.`,
+		Use: "disable PATH", Short: "disable a mount and delete its contents", Args: cli.ExactArgs("PATH"),
+		Long: `Disables a mount and frees its path. A transit engine's keys are destroyed after
+a grace period. Until then, you can restore the engine with
+"signet mount undelete". An auth method's roles, secret IDs, and tokens are
+deleted immediately.`,
 	}
 	var grace wire.Duration
-	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace", "how long a transit engine can be undeleted, such as 24h or 30d (default: 7d)")
+	cmd.Flags().Var(cli.DurationFlag{To: &grace}, "grace",
+		"how long a transit engine can still be undeleted, such as 24h or 30d (default: 7d)")
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if grace.Set && grace.Value == 0 {
 			return cli.Usage(cmd, "a grace period of 0 destroys the keys at once: disable the mount, then run signet mount destroy")
@@ -80,10 +82,11 @@ func withAccessorHint(err error) error {
 
 func newUndeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "undelete ACCESSOR", Short: "bring back a disabled engine with its keys", Args: cli.ExactArgs("ACCESSOR"),
-		Long: "Brings back a disabled engine. Requires the sudo capability. To see the candidates, run:\nsignet mount list --deleted",
+		Use: "undelete ACCESSOR", Short: "restore a disabled engine with its keys", Args: cli.ExactArgs("ACCESSOR"),
+		Long: `Restores a disabled transit engine with its keys. To see which engines you can
+restore, run "signet mount list --deleted". Requires the sudo capability.`,
 	}
-	path := cmd.Flags().String("path", "", "the engine's new `path` (default: the one it had)")
+	path := cmd.Flags().String("path", "", "the engine's new `path` (default: its previous path)")
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if cmd.Flags().Changed("path") && strings.Trim(*path, "/") == "" {
 			return cli.Usage(cmd, "--path is empty")

@@ -65,12 +65,16 @@ func printDone(c *cli.Env, what, path string) error {
 func settingsFlags(cmd *cobra.Command) func() wire.MountSettings {
 	var s wire.MountSettings
 	f := cmd.Flags()
-	description := f.String("description", "", "`text` that says what the mount is for")
-	tokenType := cli.AddNonEmptyFlag(cmd, "token-type", "`type` of an auth method's tokens: default-service, default-batch, service or batch")
-	f.Var(cli.DurationFlag{To: &s.DefaultLeaseTTL.Duration}, "default-lease-ttl", "default lifetime of an auth method's tokens (0: the system's)")
-	f.Var(cli.DurationFlag{To: &s.MaxLeaseTTL.Duration}, "max-lease-ttl", "longest lifetime of an auth method's tokens (0: the system's)")
+	description := f.String("description", "", "`text` that describes the mount")
+	tokenType := cli.AddNonEmptyFlag(cmd, "token-type",
+		"`type` of an auth method's tokens: default-service, default-batch, service, or batch")
+	f.Var(cli.DurationFlag{To: &s.DefaultLeaseTTL.Duration}, "default-lease-ttl",
+		"default lifetime of an auth method's tokens, or 0 for the system default")
+	f.Var(cli.DurationFlag{To: &s.MaxLeaseTTL.Duration}, "max-lease-ttl",
+		"maximum lifetime of an auth method's tokens, or 0 for the system maximum")
 	var visibility string
-	f.Var(cli.ChoiceFlag{To: &visibility, Choices: []string{"hidden", "unauth"}}, "listing-visibility", "`word`: unauth puts an oidc method on the console's login page, hidden takes it off")
+	f.Var(cli.ChoiceFlag{To: &visibility, Choices: []string{"hidden", "unauth"}}, "listing-visibility",
+		"`visibility` of an oidc method on the console's login page: unauth shows it, and hidden hides it")
 	return func() wire.MountSettings {
 		cli.SetIfChanged(visibility != "", &s.ListingVisibility, wire.StringOf(visibility))
 		cli.SetIfChanged(f.Changed("description"), &s.Description, wire.StringOf(*description))
@@ -81,13 +85,15 @@ func settingsFlags(cmd *cobra.Command) func() wire.MountSettings {
 
 func newEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "enable PATH", Short: "enable a transit engine, or an auth method below auth/", Args: cli.ExactArgs("PATH"),
-		Long: `Enables a transit engine at PATH, or an auth method if PATH begins with auth/. Other
-commands reach it with --mount. An auth method requires the sudo capability.`,
+		Use: "enable PATH", Short: "enable a transit engine or an auth method at a path", Args: cli.ExactArgs("PATH"),
+		Long: `Enables a transit engine at PATH, or an auth method if PATH starts with auth/.
+To use the mount in other commands, pass --mount. Enabling an auth method
+requires the sudo capability.`,
 		Example: "  signet mount enable team/eu\n  signet key create web --mount team/eu\n  signet mount enable auth/ci --max-lease-ttl 1h\n  signet mount enable auth/github --type jwt",
 	}
 	var typ string
-	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: append(AuthTypes(), "transit")}, "type", "`type` of an auth method: approle (the default), jwt, oidc, kubernetes or cert")
+	cmd.Flags().Var(cli.ChoiceFlag{To: &typ, Choices: append(AuthTypes(), "transit")}, "type",
+		"`type` of the auth method: approle (the default), jwt, oidc, kubernetes, or cert")
 	settings := settingsFlags(cmd)
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		switch path := strings.Trim(args[0], "/"); {
@@ -147,9 +153,10 @@ func tune(ctx context.Context, c *cli.Env, cmd *cobra.Command, m client.Mounts, 
 
 func newMoveCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "move FROM TO", Short: "give a mount another path", Args: cli.ExactArgs("FROM", "TO"),
-		Long: `Moves a mount with its keys or roles and its rate limits. Policies still name the old
-path, and an auth method's tokens are revoked. Requires the sudo capability.`,
+		Use: "move FROM TO", Short: "move a mount to another path", Args: cli.ExactArgs("FROM", "TO"),
+		Long: `Moves a mount to another path, along with its keys or roles and its rate limits.
+Policies aren't updated, so they still refer to the old path. Moving an auth
+method revokes its tokens. Requires the sudo capability.`,
 	}
 	return action(c, cli.Idempotent(cmd), func(ctx context.Context, m client.Mounts, args []string) error {
 		if err := m.Move(ctx, args[0], args[1]); err != nil {
@@ -180,7 +187,7 @@ func newReadCommand(c *cli.Env) *cobra.Command {
 
 func newListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "list the engines and auth methods", Args: cli.ExactArgs()}
-	deleted := cmd.Flags().Bool("deleted", false, "list the disabled engines whose keys are not destroyed yet")
+	deleted := cmd.Flags().Bool("deleted", false, "list the disabled engines whose keys haven't been destroyed yet")
 	return action(c, cmd, func(ctx context.Context, m client.Mounts, _ []string) error {
 		if *deleted {
 			return listDeleted(ctx, c, m)

@@ -28,9 +28,10 @@ type decodeResult struct {
 func NewJWTDecodeCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "decode [TOKEN|FILE|-]", Short: "show a token's content without verifying it", Args: jwtcmd.TokenArgs(),
-		Long: `Shows a token's header and claims, and any format rules it violates. It does not
-contact a server and verifies nothing: anyone can create a token with any content.
-Exits with 2 if the input is not a token. Without TOKEN, reads from stdin.` + jwtcmd.UntrustedTokenHelp,
+		Long: `Shows a token's header and claims, and any format rules that it violates. The
+command doesn't contact a server or verify the token, so don't trust the
+content: anyone can create a token that says anything. Exits with 2 if the input
+isn't a token. Without TOKEN, reads from stdin.` + jwtcmd.UntrustedTokenHelp,
 		Example: "  signet jwt decode -- \"$token\"",
 	}
 	return c.Action(cmd, func(_ context.Context, args []string) error {

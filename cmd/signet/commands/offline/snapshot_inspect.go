@@ -15,9 +15,9 @@ import (
 func NewSnapshotInspectCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "inspect FILE", Short: "show a backup's metadata, without a server", Args: cli.ExactArgs("FILE"),
-		Long: `Reads a whole backup, verifies its checksums and shows its metadata, without
-contacting a server. This detects damage but not forgery; for that, use 'signet
-operator snapshot verify'.`,
+		Long: `Reads a whole backup, verifies its checksums, and shows its metadata, without
+contacting a server. This detects a damaged backup, but not a forged one. To
+detect forgery, use "signet operator snapshot verify".`,
 	}
 	return c.Action(cmd, func(_ context.Context, args []string) error {
 		f, err := os.Open(savedtext.ExpandHome(args[0]))

@@ -11,15 +11,16 @@ import (
 
 // NewAuditCommand returns "signet audit". The verify subcommand comes from package auditcmd.
 func NewAuditCommand(c *cli.Env, verify *cobra.Command) *cobra.Command {
-	return cli.Group("audit", "search, rotate, verify and prove the audit log", newAuditRotateCommand(c), verify)
+	return cli.Group("audit", "search, rotate, verify, and prove the audit log", newAuditRotateCommand(c), verify)
 }
 
 func newAuditRotateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rotate", Short: "close the active segment of a node's audit log", Args: cli.ExactArgs(),
-		Long: `Closes the active segment of the audit log and starts a new one, on the node at the
-first address. Requests are served throughout. A node also rotates by size, by age and
-on SIGHUP. Requires update and sudo on sys/audit-rotate.`,
+		Use: "rotate", Short: "start a new segment of a node's audit log", Args: cli.ExactArgs(),
+		Long: `Closes the active segment of the audit log and starts a new one, on the node at
+the first address in SIGNET_ADDR. The node keeps handling requests. Nodes also
+rotate their logs by size, by age, and on SIGHUP. Requires update and sudo on
+sys/audit-rotate.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()

@@ -21,12 +21,15 @@ func newAutopilotCommand(c *cli.Env) *cobra.Command {
 func newAutopilotStateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "state", Short: "show the leader's view of node health", Args: cli.ExactArgs(),
-		Long: `Shows the leader's view of the cluster: which nodes respond, which are healthy and
-since when, and how many voters can fail before writes stop. A node is healthy if it
-responds, can write its audit log, has heard from the leader recently and is not far
-behind; see signet operator raft autopilot config. An unsealed node must also be able to
-get a lease from the leader. A warning names each address that cannot be reached, and
-the error. The timers restart when the leader changes.`,
+		Long: `Shows the leader's view of the cluster: which nodes respond, which are healthy
+and since when, and how many voters can fail before writes stop. For each
+address that can't be reached, a warning gives the error.
+
+A node is healthy if it responds, can write its audit log, has heard from the
+leader recently, and isn't far behind. An unsealed node must also be able to get
+a lease from the leader. For the thresholds, see
+"signet operator raft autopilot config". The timers restart when the leader
+changes.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -55,7 +58,8 @@ the error. The timers restart when the leader changes.`,
 func newAutopilotConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "config", Short: "show or change the autopilot settings", Args: cli.ExactArgs(),
-		Long: "Shows the autopilot settings. The flags of config set describe each one.",
+		Long: `Shows the autopilot settings. For a description of each setting, see
+"signet operator raft autopilot config set --help".`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -77,21 +81,28 @@ func newAutopilotSetCommand(c *cli.Env) *cobra.Command {
 	var req wire.AutopilotConfigRequest
 	cmd := &cobra.Command{
 		Use: "set", Short: "change the autopilot settings", Args: cli.ExactArgs(),
-		Long: `Changes the given autopilot settings and leaves the others as they are.
+		Long: `Changes the given autopilot settings, and keeps all others.
 
-With --cleanup-dead-servers, the leader permanently removes a node that has not
-responded for --dead-server-last-contact-threshold. Unlike after signet operator raft
-remove, a standing join token still admits that node with an empty data directory.
-The leader removes one node at a time, only while a majority of voters responds, and
-always keeps at least --min-quorum voters. The timers restart when the leader changes.`,
+With --cleanup-dead-servers, the leader permanently removes a node that hasn't
+responded for --dead-server-last-contact-threshold. The node can still rejoin
+with an empty data directory and a standing (reusable) join token, which isn't
+possible after "signet operator raft remove".
+
+The leader removes one node at a time, and only while a quorum of voters
+responds. It always keeps at least --min-quorum voters. The timers restart when
+the leader changes.`,
 		Example: "  signet operator raft autopilot config set --cleanup-dead-servers --min-quorum 3 --dead-server-last-contact-threshold 24h",
 	}
 	f := cmd.Flags()
 	cli.AddBoolFlag(cmd, &req.CleanupDeadServers, "cleanup-dead-servers", "remove dead nodes automatically")
-	f.Var(cli.DurationFlag{To: &req.DeadServerLastContactThreshold}, "dead-server-last-contact-threshold", "time without contact after which a node is dead, at least 1m")
-	f.Var(cli.DurationFlag{To: &req.LastContactThreshold}, "last-contact-threshold", "maximum time since a healthy node heard from the leader")
-	f.Var(cli.CountFlag{To: &req.MaxTrailingLogs}, "max-trailing-logs", "maximum number of log entries that a healthy node may lag")
-	f.Var(cli.CountFlag{To: &req.MinQuorum}, "min-quorum", "minimum number of voters that cleanup keeps, 3 to 7")
+	f.Var(cli.DurationFlag{To: &req.DeadServerLastContactThreshold}, "dead-server-last-contact-threshold",
+		"how long a node must be unreachable to count as dead, at least 1m")
+	f.Var(cli.DurationFlag{To: &req.LastContactThreshold}, "last-contact-threshold",
+		"how long a node can go without hearing from the leader and still count as healthy")
+	f.Var(cli.CountFlag{To: &req.MaxTrailingLogs}, "max-trailing-logs",
+		"how many log entries a node can be behind and still count as healthy")
+	f.Var(cli.CountFlag{To: &req.MinQuorum}, "min-quorum",
+		"minimum number of voters to keep when removing dead nodes, from 3 to 7")
 	f.Var(cli.DurationFlag{To: &req.ServerStabilizationTime}, "server-stabilization-time", "how long a node must be healthy before it becomes a voter")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if req == (wire.AutopilotConfigRequest{}) {

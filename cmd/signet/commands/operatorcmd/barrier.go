@@ -13,9 +13,10 @@ import (
 func newRotateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate", Short: "rotate the barrier key", Args: cli.ExactArgs(),
-		Long: `Creates a new version of the barrier key, which encrypts everything the server stores.
-Data encrypted with older versions stays readable. Shares, keys and tokens do not
-change. The server also rotates automatically after 90 days; see rotate-config.`,
+		Long: `Creates a new version of the barrier key, which encrypts everything that the
+server stores. Data that was encrypted with older versions stays readable.
+Unseal key shares, keys, and tokens don't change. By default, the server also
+rotates the barrier key every 90 days; see "signet operator rotate-config".`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -55,15 +56,17 @@ many changes it has encrypted.`,
 func newRotateConfigCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-config", Short: "show or configure automatic barrier key rotation", Args: cli.ExactArgs(),
-		Long: `Shows the settings for automatic barrier key rotation, after applying any flags. The
-key is rotated when it reaches an age or has encrypted a number of changes.`,
+		Long: `Changes the settings for automatic barrier key rotation if you pass any flags,
+and then shows the settings. The key is rotated when it reaches a maximum age,
+or when it has encrypted a maximum number of changes.`,
 		Example: "  signet operator rotate-config\n  signet operator rotate-config --interval 30d --max-operations 1000000",
 	}
 	var req wire.RotationRequest
 	f := cmd.Flags()
-	enabled := f.Bool("enabled", true, "rotate automatically")
+	enabled := f.Bool("enabled", true, "rotate the barrier key automatically")
 	operations := f.Int("max-operations", 0, "rotate after `N` changes, at least 1000")
-	f.Var(cli.DurationFlag{To: &req.Interval}, "interval", "rotate at this age, such as 30d (0: never by age)")
+	f.Var(cli.DurationFlag{To: &req.Interval}, "interval",
+		"rotate when the key reaches this age, such as 30d, or 0 for no age limit")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if f.Changed("enabled") {
 			req.Enabled = wire.BoolOf(*enabled)

@@ -17,10 +17,11 @@ type ceremonyFlags struct {
 }
 
 func (f *ceremonyFlags) register(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.init, "init", false, "only start a ceremony, and print its nonce")
+	cmd.Flags().BoolVar(&f.init, "init", false, "start a ceremony and print its nonce, without entering any shares")
 	cmd.Flags().StringVar(&f.nonce, "nonce", "", "add shares to the ceremony with this `nonce`")
-	cmd.Flags().BoolVar(&f.status, "status", false, "show this node's ceremony and who started it")
-	cmd.Flags().BoolVar(&f.cancel, "cancel", false, "end this node's ceremony; without a token, this may ask for a share")
+	cmd.Flags().BoolVar(&f.status, "status", false, "show the ceremony in progress on this node, and who started it")
+	cmd.Flags().BoolVar(&f.cancel, "cancel", false,
+		"cancel the ceremony on this node; without a token, this may ask for a share")
 }
 
 // check rejects flags that would be ignored. Each conflict is a flag's name, followed by the names

@@ -14,22 +14,26 @@ import (
 
 func newGenerateRootCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "generate-root [-]", Short: "create a root token from a threshold of shares", Args: cli.SecretFromStdin,
-		Long: `Reads a threshold of shares, from hidden prompts or one per line from a pipe, and prints
-a new root token. A bad share is reported and does not count. On the node's own machine
-this needs no token; from elsewhere it needs one with sudo. Existing tokens stay valid.
+		Use: "generate-root [-]", Short: "generate a new root token from unseal key shares", Args: cli.SecretFromStdin,
+		Long: `Reads the threshold number of unseal key shares, and prints a new root token.
+Enter the shares at hidden prompts, or pipe them in, one per line. An invalid
+share is reported and doesn't count. Existing tokens stay valid.
 
-To collect shares from several people, start with --init and keep the one-time password
-(otp). Each holder then runs the command with --nonce, against the same node. The last
-one receives an encoded token, which --decode combines with the password.
+On the node's own machine, you don't need a token. From anywhere else, you need
+a token with the sudo capability.
 
-Exits with 4 if --nonce added a share but more are needed.`,
+To collect shares from several people, start a ceremony with --init, and keep
+the one-time password (OTP) that it prints. Each share holder then runs the
+command with --nonce against the same node. The last holder receives an encoded
+token. Run the command with --decode to combine that token with the password.
+
+Exits with 4 if --nonce added a share but more shares are needed.`,
 		Example: "  signet operator generate-root\n  signet operator generate-root < shares\n  signet operator generate-root --init --pgp-key alice.asc",
 	}
 	var f ceremonyFlags
 	f.register(cmd)
 	decode := cmd.Flags().Bool("decode", false, "read an encoded token and its one-time password, and print the root token")
-	cmd.Flags().String("pgp-key", "", "encrypt the token to the public key in this `file`")
+	cmd.Flags().String("pgp-key", "", "encrypt the token to the PGP public key in this `file`")
 	const otpHint = "--init prints the one-time password, and --decode reads it from a prompt or from stdin"
 	const rootOnly = "there are only root tokens: omit the flag"
 	cli.AcceptVaultFlags(cmd, nil, map[string]string{"otp": otpHint, "generate-otp": otpHint, "dr-token": rootOnly, "recovery-token": rootOnly})

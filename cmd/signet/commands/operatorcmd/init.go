@@ -15,22 +15,24 @@ import (
 
 func newInitCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "init", Short: "initialize a new server, once", Args: cli.ExactArgs(),
-		Long: `Initializes a new server and prints the shares and the root token. They cannot be
-shown again. The server stays sealed until it is given the threshold number of shares.
-A server configured with a "transit" or "exec" seal unseals automatically, and needs
-its shares only if that seal is unavailable.
+		Use: "init", Short: "initialize a new server", Args: cli.ExactArgs(),
+		Long: `Initializes a new server, and prints its unseal key shares and the root token.
+They cannot be shown again. The server stays sealed until it receives the
+threshold number of shares. A server with a "transit" or "exec" seal unseals
+automatically, and needs its shares to unseal only if that seal is unavailable.
 
---join-nodes also prints a standing join token, with which the other nodes of a cluster
-join by themselves. A server with retry_join is initialized only from its own machine,
-and only while all listed nodes answer that they have no cluster.`,
+--join-nodes also prints a standing (reusable) join token, which lets the other
+nodes of a cluster join automatically. If a server has retry_join, you can
+initialize it only from its own machine, and only while all of the listed nodes
+report that they don't belong to a cluster.`,
 		Example: "  signet operator init\n  SIGNET_ADDR=https://127.0.0.1:8200 signet operator init --join-nodes n1,n2,n3",
 	}
-	shares := cmd.Flags().Int("shares", 5, "make `N` shares")
-	threshold := cmd.Flags().Int("threshold", 3, "any `K` of them unseal the server")
-	joinNodes := cmd.Flags().StringArray("join-nodes", nil, "create a standing join token for these `IDS`, with commas between them, this node's too")
+	shares := cmd.Flags().Int("shares", 5, "create `N` unseal key shares")
+	threshold := cmd.Flags().Int("threshold", 3, "require `K` of the shares to unseal the server")
+	joinNodes := cmd.Flags().StringArray("join-nodes", nil,
+		"create a standing (reusable) join token for these comma-separated node `IDS`, which must include this node's ID")
 	addPGPKeysFlag(cmd)
-	cmd.Flags().String("root-token-pgp-key", "", "encrypt the root token to the public key in this `file`")
+	cmd.Flags().String("root-token-pgp-key", "", "encrypt the root token to the PGP public key in this `file`")
 	cli.AcceptVaultFlags(cmd, map[string]string{
 		"key-shares": "shares", "key-threshold": "threshold", "recovery-shares": "shares", "recovery-threshold": "threshold", "recovery-pgp-keys": "pgp-keys",
 	}, map[string]string{"status": "see whether the server is initialized with: signet status", "stored-shares": "the server never stores shares: omit the flag"})

@@ -16,16 +16,18 @@ import (
 func newMigrateSealCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "migrate-seal", Short: "switch between auto-unseal and manual unsealing", Args: cli.ExactArgs(),
-		Long: `Wraps the root key with exactly the seals in the server's configuration, so that the
-server unseals automatically at each start. Run it again after rotating the key in the
-external KMS. The shares do not change and still unseal the server. After --to shamir,
-only the shares do.
+		Long: `Encrypts the root key with exactly the seals that are in the server's
+configuration, so that the server unseals automatically at each start. Run the
+command again after you rotate the key in the external KMS. The unseal key
+shares don't change, and can still unseal the server. After --to shamir, only
+the shares can unseal it.
 
-The configuration is read at startup. Add the seal and restart before migrating, and
-remove it only after --to shamir. All nodes of a cluster need the same seals.`,
+The server reads its configuration at startup. Add a seal and restart the server
+before you migrate to that seal, and remove a seal only after you have run --to
+shamir. All nodes of a cluster need the same seals.`,
 		Example: "  signet operator migrate-seal\n  signet operator migrate-seal --to shamir",
 	}
-	to := cmd.Flags().String("to", "", "use only seals of this `type`: transit or exec, or shamir for none")
+	to := cmd.Flags().String("to", "", "use only seals of this `type`: transit, exec, or shamir to turn off auto-unseal")
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, _ []string) error {
 		if *to != "" && *to != "transit" && *to != "exec" && *to != "shamir" {
 			return cli.Usage(cmd, "--to is transit, exec or shamir")

@@ -48,7 +48,7 @@ func pgpKeyFlag(cmd *cobra.Command, flag string) (string, error) {
 }
 
 func addPGPKeysFlag(cmd *cobra.Command) {
-	cmd.Flags().StringSlice("pgp-keys", nil, "encrypt each share to one of these public key `files`, in order")
+	cmd.Flags().StringSlice("pgp-keys", nil, "encrypt each share to one of these PGP public key `files`, in order")
 }
 
 // pgpKeysFlag reads the files of --pgp-keys. Without --shares, it sets *shares to their number.

@@ -10,7 +10,7 @@ import (
 )
 
 func newRaftCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("raft", "list, admit, remove and change the nodes of a cluster",
+	return cli.Group("raft", "list, add, remove, and change the nodes of a cluster",
 		newRaftListCommand(c), newRaftJoinTokenCommand(c), newRaftJoinCommand(c), newRaftRemoveCommand(c),
 		newRaftPromoteCommand(c), newRaftDemoteCommand(c), newRaftTransferCommand(c),
 		newAutopilotCommand(c), newJoinTokensCommand(c), newRevokeJoinTokenCommand(c))
@@ -19,29 +19,30 @@ func newRaftCommand(c *cli.Env) *cobra.Command {
 func newRaftListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "list the cluster's nodes and their status", Args: cli.ExactArgs(),
-		Long: `Lists the nodes of the cluster. Any node can answer. For a node that does not respond,
-the unknown values are shown as "-". If a node cannot be reached or cannot reach the
-leader, a warning names the address and the error.
+		Long: `Lists the nodes of the cluster. You can send the command to any node. If a node
+doesn't respond, its unknown values are shown as "-". If a node is unreachable
+or can't reach the leader, a warning gives the address and the error.
 
-ROLE     leader, voter, "waiting for its vote" until it has caught up, or replica,
-         which never votes
-SEALED   whether it still needs its shares; a sealed node votes but does not serve
-SERVING  whether it serves requests: it is unsealed and holds a lease from the leader
-HEALTHY  whether its audit log is writable and its disk has free space
-LAG      number of log entries it has not received yet
-VERSION  its software version
-LEVEL    highest feature level it supports; the cluster upgrades automatically to
-         the lowest of these (see signet status)
+  ROLE     leader, voter, replica (which never votes), or "catching up" for a node
+           that will become a voter ("waiting for its vote" in piped output)
+  SEALED   whether the node is sealed; a sealed node votes, but handles no requests
+  SERVING  whether the node handles requests: it is unsealed and has a lease
+  HEALTHY  whether the node's audit log is writable and its disk has free space
+  LAG      number of log entries that the node hasn't received yet
+  VERSION  the node's software version
+  LEVEL    highest feature level that the node supports; the cluster automatically
+           moves up to the lowest of these levels (see signet status)
 
---detail adds:
+--detail adds these columns:
 
-LEASE MS      time left on its serving lease
-CLOCK MS      how far its clock is ahead of the voters' median
-AUDIT FREE    free space on the file system of its audit log
-SEALED SINCE  when it started or was sealed, if it is sealed
-SHARES        number of valid shares it has received, if it is sealed`,
+  LEASE MS      time left on the node's lease from the leader
+  CLOCK MS      how far the node's clock is ahead of the voters' median
+  AUDIT FREE    free space on the file system of the node's audit log
+  SEALED SINCE  for a sealed node, when it started or was sealed
+  SHARES        for a sealed node, how many valid shares it has received`,
 	}
-	detail := cmd.Flags().Bool("detail", false, "add columns for the lease, the clock, the audit disk and the unseal progress")
+	detail := cmd.Flags().Bool("detail", false,
+		"add columns for the lease, clock offset, audit disk space, and unseal progress")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
 		if err != nil {

@@ -12,13 +12,15 @@ import (
 func newRaftRemoveCommand(c *cli.Env) *cobra.Command {
 	return memberCommand(c, cli.Idempotent(&cobra.Command{
 		Use: "remove NODE_ID", Short: "permanently remove a node from the cluster", Args: cli.ExactArgs("NODE_ID"),
-		Long: `Permanently removes a node, running or not, and returns once it can no longer serve
-requests. Existing standing join tokens stop admitting it, so to rejoin, it needs an empty
-data directory and a new join token. Wipe its old data directory, which still holds the
-cluster's encrypted state. Send the command to any other node of the cluster.
+		Long: `Permanently removes a node, whether or not it is running, and returns once the
+node can no longer handle requests. Send the command to any other node of the
+cluster. Afterward, wipe the node's data directory, which still contains the
+cluster's encrypted state.
 
-If a node has lost its data and has a standing join token, don't remove it. Start it with
-an empty data directory, and it rejoins by itself.`,
+To rejoin, the node needs an empty data directory and a new join token, because
+existing standing (reusable) join tokens no longer accept it. If a node has only
+lost its data and has a standing join token, don't remove it. Start it with an
+empty data directory, and it rejoins automatically.`,
 	}), "removed", func(r client.Raft, ctx context.Context, nodeID string) error {
 		return removeNode(ctx, c, r, nodeID)
 	})
@@ -43,15 +45,17 @@ func removeNode(ctx context.Context, c *cli.Env, r client.Raft, nodeID string) e
 
 func newRaftPromoteCommand(c *cli.Env) *cobra.Command {
 	return memberCommand(c, cli.Idempotent(&cobra.Command{
-		Use: "promote NODE_ID", Short: "make a replica a voter", Args: cli.ExactArgs("NODE_ID"),
-		Long: "Makes a replica a voter as soon as it has caught up; see: signet operator raft list",
+		Use: "promote NODE_ID", Short: "promote a replica to a voter", Args: cli.ExactArgs("NODE_ID"),
+		Long: `Promotes a replica to a voter as soon as it has caught up. To see its progress,
+run "signet operator raft list".`,
 	}), "promoted", client.Raft.Promote)
 }
 
 func newRaftDemoteCommand(c *cli.Env) *cobra.Command {
 	return memberCommand(c, cli.Idempotent(&cobra.Command{
-		Use: "demote NODE_ID", Short: "make a voter a replica", Args: cli.ExactArgs("NODE_ID"),
-		Long: "Makes a voter a replica. It keeps serving. A leader transfers leadership first.",
+		Use: "demote NODE_ID", Short: "demote a voter to a replica", Args: cli.ExactArgs("NODE_ID"),
+		Long: `Demotes a voter to a replica. The node keeps handling requests. If it is the
+leader, it transfers leadership first.`,
 	}), "demoted", client.Raft.Demote)
 }
 
@@ -82,7 +86,8 @@ requests complete. Send the command to any node of the cluster.`,
 func newStepDownCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "step-down", Short: "transfer leadership to the most up-to-date voter", Args: cli.ExactArgs(),
-		Long: "The same as: signet operator raft transfer",
+		Long: `Transfers leadership to the most up-to-date voter, like
+"signet operator raft transfer".`,
 	}
 	return transferAction(c, cmd)
 }

@@ -17,20 +17,23 @@ import (
 func newRaftJoinTokenCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "join-token NODE_ID...", Short: "create a token that lets a node join",
-		Long: `Creates and prints a single-use token that lets the node with this id join the
-cluster. It cannot be shown again. The token also identifies the cluster, so the node
-cannot be tricked into joining a different one.
+		Long: `Creates and prints a single-use token that lets the node with this ID join the
+cluster. The token can't be shown again. It also identifies the cluster, so the
+node can't be tricked into joining a different one.
 
-With --standing, the token is for several nodes, members or not, and lasts until it is
-revoked. A listed node that has lost its disk replaces its silent predecessor with it.
-A node that an operator removes is taken off the list.`,
+With --standing, the token is reusable. It covers several nodes, whether or not
+they have already joined, and by default is valid until you revoke it. A listed
+node that has lost its disk can use it to rejoin, replacing its unreachable
+former self. If you remove a node from the cluster, it is also removed from the
+token's list.`,
 		Example: "  signet operator raft join-token n2 > join-token     (then chmod 600, and to the node)\n  signet operator raft join-token reader1 --replica --ttl 10m\n" +
 			"  signet operator raft join-token --standing n1 n2 n3",
 	}
 	var req wire.JoinTokenRequest
 	f := cmd.Flags()
-	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl", "lifetime, a minute to a day (default 1h); with --standing, up to ten years (default: no expiry)")
-	standing := f.Bool("standing", false, "for several nodes, and any number of uses")
+	f.Var(cli.DurationFlag{To: &req.TTL}, "ttl",
+		"lifetime of the token, from 1m to 24h (default 1h); with --standing, up to ten years (default: no expiration)")
+	standing := f.Bool("standing", false, "create a reusable token for several nodes")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		switch ids := nodeIDs(args); {
 		case *standing && len(ids) > 0:
@@ -40,7 +43,7 @@ A node that an operator removes is taken off the list.`,
 		}
 		return cli.ExactArgs("NODE_ID")(cmd, args)
 	}
-	replica := f.Bool("replica", false, "join as a replica, which serves all requests but does not vote")
+	replica := f.Bool("replica", false, "let the node join as a replica, which handles all requests but doesn't vote")
 	cli.AcceptVaultFlags(cmd, map[string]string{"non-voter": "replica"}, nil)
 	return c.Action(cli.Wrappable(cmd), func(ctx context.Context, args []string) error {
 		req.NodeID = args[0]
@@ -94,16 +97,18 @@ func nodeIDs(args []string) []string {
 
 func newRaftJoinCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "join --leader URL [-]", Short: "make the node at SIGNET_ADDR a member of a cluster", Args: joinArgs,
-		Long: `Joins the uninitialized node at SIGNET_ADDR to a cluster. The join token is read from
-a hidden prompt, stdin or a file. --leader may be any node of the cluster, which
-forwards the request to the leader. No auth token is needed.`,
+		Use: "join --leader URL [-]", Short: "join the node at SIGNET_ADDR to a cluster", Args: joinArgs,
+		Long: `Joins the uninitialized node at SIGNET_ADDR to a cluster. The command reads the
+join token from a hidden prompt, stdin, or a file. --leader can be any node of
+the cluster, because nodes forward the request to the leader. You don't need any
+other token.`,
 		Example: "  SIGNET_ADDR=https://10.0.0.2:8200 signet operator raft join --leader https://10.0.0.1:8200 < join-token",
 	}
 	f := cmd.Flags()
-	leader := f.String("leader", "", "`URL` of a node of the cluster, as the joining node reaches it")
-	ca := f.String("leader-ca", "", "PEM `file` of the CA of that node's certificate (default: the joining node's system roots)")
-	from := f.String("token-file", "-", "`file` with the join token, or - for the terminal or stdin")
+	leader := f.String("leader", "", "`URL` of any node of the cluster, reachable from the joining node")
+	ca := f.String("leader-ca", "",
+		"PEM `file` with the CA of that node's certificate (default: the joining node's system CAs)")
+	from := f.String("token-file", "-", "read the join token from this `file`, or - for a hidden prompt or stdin")
 	const tokenOnly = "a node proves itself with a join token; see: signet operator raft join-token --help"
 	cli.AcceptVaultFlags(cmd, nil, map[string]string{
 		"leader-ca-cert": "name the PEM file with --leader-ca", "leader-client-cert": tokenOnly, "leader-client-key": tokenOnly,
@@ -178,7 +183,8 @@ func readJoinToken(ctx context.Context, c *cli.Env, from string) (client.Secret,
 func newJoinTokensCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "join-tokens", Short: "list the join tokens that have not expired", Args: cli.ExactArgs(),
-		Long: "Lists the ids of unexpired join tokens. The tokens themselves are not stored.",
+		Long: `Lists the IDs of the join tokens that haven't expired. The tokens themselves
+aren't stored, so they can't be shown.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()
@@ -208,8 +214,8 @@ func newJoinTokensCommand(c *cli.Env) *cobra.Command {
 func newRevokeJoinTokenCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke-join-token ID", Short: "revoke a join token", Args: cli.ExactArgs("ID"),
-		Long: `Revokes a join token by its id; see signet operator raft join-tokens. A node that
-already joined with it remains a member.`,
+		Long: `Revokes a join token by its ID, which "signet operator raft join-tokens" shows.
+Nodes that have already joined with the token stay in the cluster.`,
 	}
 	return c.Action(cli.Idempotent(cmd), func(ctx context.Context, args []string) error {
 		cl, err := c.Connect()

@@ -21,17 +21,20 @@ type rekeyFlags struct {
 
 func newRekeyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "rekey [-]", Short: "replace the root key and all shares", Args: cli.SecretFromStdin,
-		Long: `Reads a threshold of the old shares, from hidden prompts or one per line from a pipe, and
-prints new shares, once. The OLD shares stay valid until every new one has been entered
-again, either right away or later with --verify. On the node's own machine this needs no
-token; from elsewhere it needs one with sudo.
+		Use: "rekey [-]", Short: "replace the root key and all unseal key shares", Args: cli.SecretFromStdin,
+		Long: `Reads the threshold number of old unseal key shares, and prints new shares,
+which can't be shown again. Enter the old shares at hidden prompts, or pipe them
+in, one per line. The OLD shares stay valid until you have confirmed every new
+share by entering it, either right away or later with --verify.
 
-To collect shares from several people, start with --init. Each holder then runs the
-command with --nonce, against the same node. The last one receives all new shares, so
-encrypt them with --pgp-keys.
+On the node's own machine, you don't need a token. From anywhere else, you need
+a token with the sudo capability.
 
-Exits with 4 if shares were accepted but the new ones are not in effect yet.`,
+To collect shares from several people, start a ceremony with --init. Each share
+holder then runs the command with --nonce against the same node. The last holder
+receives all of the new shares, so encrypt them with --pgp-keys.
+
+Exits with 4 if shares were accepted but the new shares aren't in effect yet.`,
 		Example: "  signet operator rekey --shares 5 --threshold 3\n  (set -C; signet operator rekey < old-shares > new-shares)\n  signet operator rekey --verify < new-shares",
 	}
 	var f rekeyFlags
@@ -54,9 +57,11 @@ func (f *rekeyFlags) register(cmd *cobra.Command) {
 	f.ceremonyFlags.register(cmd)
 	addPGPKeysFlag(cmd)
 	flags := cmd.Flags()
-	flags.IntVar(&f.shares, "shares", 0, "make `N` shares (default: one per PGP key, or as many as now)")
-	flags.IntVar(&f.threshold, "threshold", 0, "any `K` of them unseal the server (default: as now)")
-	flags.BoolVar(&f.verify, "verify", false, "enter new shares; the last one puts them into effect")
+	flags.IntVar(&f.shares, "shares", 0, "create `N` new shares (default: one per PGP key, or the current number)")
+	flags.IntVar(&f.threshold, "threshold", 0,
+		"require `K` of the new shares to unseal the server (default: the current threshold)")
+	flags.BoolVar(&f.verify, "verify", false,
+		"confirm new shares by entering them; they take effect when the last one is entered")
 	flags.BoolVar(&f.noVerify, "no-verify", false, "put the new shares into effect as soon as they are printed")
 	// There is one set of shares, so both of Vault's targets mean the same.
 	flags.VarPF(cli.ChoiceFlag{To: new(string), Choices: []string{"barrier", "recovery"}}, "target", "", "").Hidden = true

@@ -16,7 +16,7 @@ import (
 )
 
 func newSnapshotCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc) *cobra.Command {
-	return cli.Group("snapshot", "save, inspect and restore backups",
+	return cli.Group("snapshot", "save, inspect, and restore backups",
 		newSnapshotSaveCommand(c), inspect, newSnapshotVerifyCommand(c), newSnapshotRestoreCommand(c, restore), newSnapshotStatusCommand(c),
 		newSnapshotTombstonesCommand(c), newSnapshotEnableCommand(c), newSnapshotListCommand(c))
 }
@@ -24,9 +24,10 @@ func newSnapshotCommand(c *cli.Env, inspect *cobra.Command, restore RestoreFunc)
 func newSnapshotSaveCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "save FILE", Short: "write a backup of the whole cluster", Args: cli.ExactArgs("FILE"),
-		Long: `Writes a backup of the whole cluster to FILE, which must not exist. The backup is
-encrypted, and the shares decrypt it. FILE appears only once it is complete and synced
-to disk. Requires read on sys/storage/raft/snapshot.`,
+		Long: `Writes a backup of the whole cluster to FILE, which must not exist yet. The
+backup is encrypted, and the unseal key shares can decrypt it. FILE appears only
+once it is complete and synced to disk. Requires read on
+sys/storage/raft/snapshot.`,
 		Example: "  signet operator snapshot save backup-$(date +%F).snapshot",
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
@@ -61,9 +62,9 @@ type snapshotVerdict struct {
 func newSnapshotVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify FILE", Short: "verify a backup on the server", Args: cli.ExactArgs("FILE"),
-		Long: `Sends a backup to the server, which decrypts and fully verifies it without changing
-anything. Exits with 4 if it is damaged, forged or from another cluster. Requires
-update and sudo on sys/storage/raft/snapshot-verify.`,
+		Long: `Sends a backup to the server, which decrypts and fully verifies it without
+changing anything. Exits with 4 if the backup is damaged, forged, or from
+another cluster. Requires update and sudo on sys/storage/raft/snapshot-verify.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		f, err := openBackup(args[0])

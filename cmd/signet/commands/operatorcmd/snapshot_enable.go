@@ -13,18 +13,20 @@ import (
 
 func newSnapshotEnableCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "enable [NAME...]", Short: "re-enable keys after a restore into an empty directory", Args: cobra.ArbitraryArgs,
-		Long: `Returns the key versions that a restore into an empty directory disabled to their
-previous state, active or retired. Versions suspended before the restore stay
-suspended. Without names, lists the keys that are still disabled. Requires read and
-sudo on sys/storage/raft/restored, and update and sudo on
-sys/storage/raft/restored/enable.
+		Use: "enable [NAME...]", Short: "re-enable keys after disaster recovery", Args: cobra.ArbitraryArgs,
+		Long: `Restoring a backup into an empty data directory disables all key versions. This
+command returns them to their previous state, active or retired. Versions that
+were suspended before the restore stay suspended. Without NAME or --all, lists
+the keys that are still disabled.
 
-Review the keys first: the restore has no record of anything destroyed, compromised or
-revoked after the tombstones were written.`,
+Review the keys first. The restored cluster doesn't know about anything that was
+destroyed, compromised, or revoked after the tombstone file was saved.
+
+Requires read and sudo on sys/storage/raft/restored, and update and sudo on
+sys/storage/raft/restored/enable.`,
 		Example: "  signet operator snapshot enable\n  signet operator snapshot enable web mail\n  signet operator snapshot enable --all",
 	}
-	mount := cmd.Flags().String("mount", "transit", "path of the transit engine that holds the keys")
+	mount := cmd.Flags().String("mount", "transit", "path of the transit engine that contains the keys")
 	all := cmd.Flags().Bool("all", false, "enable all keys that the restore disabled")
 	return c.Action(cmd, func(ctx context.Context, names []string) error {
 		if *all && len(names) > 0 {

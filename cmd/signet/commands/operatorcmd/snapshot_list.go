@@ -14,9 +14,10 @@ import (
 func newSnapshotListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "list the scheduled backups of all nodes", Args: cli.ExactArgs(),
-		Long: `Lists the newest 100 scheduled backups in the backup directories of all nodes. Any node
-can answer. The schedule's status, the next attempt and the last failure go to stderr;
--o json has them as fields. Requires read on sys/storage/raft/snapshots.`,
+		Long: `Lists the newest 100 scheduled backups in the backup directories of all nodes.
+You can send the command to any node. The schedule's status, next attempt, and
+last failure are printed on stderr, or as fields with -o json. Requires read on
+sys/storage/raft/snapshots.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()

@@ -20,33 +20,38 @@ import (
 
 func newSnapshotRestoreCommand(c *cli.Env, restore RestoreFunc) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "restore a backup into the cluster that wrote it, or into an empty directory", Args: cli.ExactArgs("FILE"),
-		Long: `Sends a backup to the cluster that wrote it, which verifies it fully and restores it
-atomically. Missing objects return. Policies, roles, rate limits and settings revert,
-even if they were more permissive. Keys, versions and credentials that were destroyed,
-revoked, compromised or disabled since the backup never return, even with --force.
-Newer keys are kept. Newer tokens, secret ids and join tokens are revoked, except the
-caller's token.
+		Use: "restore FILE", Short: "restore a backup into its cluster, or into an empty directory for disaster recovery", Args: cli.ExactArgs("FILE"),
+		Long: `Sends a backup to the cluster that created it, which verifies the backup fully
+and restores it atomically:
 
-A deleted key, issuer or engine stays deleted. It needs no restore: use 'key undelete',
-'issuer undelete' or 'mount undelete'.
+  - Missing objects are restored, and newer keys are kept.
+  - Policies, roles, rate limits, and settings revert to the backup, even if they
+    were more permissive then.
+  - Keys, versions, and credentials that were destroyed, revoked, compromised, or
+    disabled since the backup are never restored, even with --force.
+  - Newer tokens, secret IDs, and join tokens are revoked, except your own token.
+  - A deleted key, issuer, or engine stays deleted. To recover one, use "signet key
+    undelete", "signet issuer undelete", or "signet mount undelete" instead.
 
---dry-run shows the changes and the shares that decrypt the backup, and changes
-nothing. A backup that predates another restore needs --force. Requires update and
-sudo on sys/storage/raft/snapshot, or with --force on sys/storage/raft/snapshot-force.
+--dry-run shows the changes, and which shares decrypt the backup, without
+changing anything. If the backup is older than a previous restore, you must pass
+--force. Requires update and sudo on sys/storage/raft/snapshot, or with --force,
+on sys/storage/raft/snapshot-force.
 
-If the cluster is lost, --config FILE creates a new one from the backup. That node
-must be stopped and have an empty data directory, and becomes the first member. The
-backup is decrypted with the configured seals or with its shares, entered as for
-unseal. All key versions are disabled, all tokens and secret ids are revoked, and the
-old cluster's nodes are refused. --tombstones reapplies the destructions and
-revocations made after the backup. Without it, --accept-resurrection is required. Keys
-and versions that are newer than the backup are lost, until a later backup is restored
-into the new cluster with --force.`,
+If the cluster is lost, --config FILE creates a new cluster from the backup. The
+node in that file becomes the first node, and must be stopped and have an empty
+data directory. The backup is decrypted with the configured seals, or with
+unseal key shares that you enter. The new cluster disables all key versions,
+revokes all tokens and secret IDs, and rejects the old cluster's nodes.
+
+--tombstones reapplies the destructions and revocations that happened after the
+backup. Without it, you must pass --accept-resurrection. Keys and versions that
+are newer than the backup are lost, unless you later restore a newer backup into
+the new cluster with --force.`,
 		Example: "  signet operator snapshot restore b.snapshot --dry-run\n  signet operator snapshot restore b.snapshot --yes\n  signet operator snapshot restore b.snapshot --config /etc/signet/signet.hcl --tombstones newest.tombstones",
 	}
 	dry := cmd.Flags().Bool("dry-run", false, "show the changes without applying them")
-	force := cmd.Flags().Bool("force", false, "allow a backup that predates another restore")
+	force := cmd.Flags().Bool("force", false, "allow a backup that is older than a previous restore")
 	yes := cmd.Flags().Bool("yes", false, "skip the confirmation prompt")
 	empty := &RestoreFlags{}
 	empty.register(cmd)
@@ -245,7 +250,10 @@ type RestoreFlags struct {
 }
 
 func (f *RestoreFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.Config, "config", "", "configuration `file` of a node with an empty data directory, which becomes the cluster's first member")
-	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "", "with --config: `file` written by 'operator snapshot tombstones'")
-	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false, "with --config: restore without tombstones, undoing destructions, revocations and blocks made since the backup")
+	cmd.Flags().StringVar(&f.Config, "config", "",
+		"create a new cluster on the node with this configuration `file`, whose data directory must be empty")
+	cmd.Flags().StringVar(&f.Tombstones, "tombstones", "",
+		"with --config: reapply the destructions and revocations in this `file`, from signet operator snapshot tombstones")
+	cmd.Flags().BoolVar(&f.Accept, "accept-resurrection", false,
+		"with --config: restore without tombstones, which undoes the destructions, revocations, and blocks since the backup")
 }

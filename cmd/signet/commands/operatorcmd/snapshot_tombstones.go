@@ -11,14 +11,14 @@ import (
 
 func newSnapshotTombstonesCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "tombstones FILE", Short: "save the destructions and revocations that a restore must keep", Args: cli.ExactArgs("FILE"),
-		Long: `Writes a tombstone file, which must not exist yet. It lists the keys and versions that
-are destroyed, compromised, retired or suspended, the applications and whether they
-are blocked, and the JWT revocations. It holds no secrets, and is authenticated so
-that it cannot be altered.
+		Use: "tombstones FILE", Short: "save a record of deletions and revocations for disaster recovery", Args: cli.ExactArgs("FILE"),
+		Long: `Writes a tombstone file to FILE, which must not exist yet. The file lists the
+keys and versions that are destroyed, compromised, retired, or suspended, the
+applications and whether they are blocked, and the JWT revocations. It contains
+no secrets, and is authenticated so that it can't be altered.
 
-A backup has no record of later events, so a restore into an empty data directory
-combines it with the newest tombstones. Write them often and store them away from the
+A backup doesn't know about later events, so disaster recovery combines the
+backup with your newest tombstone file. Save one often, and store it outside the
 cluster. Requires read and sudo on sys/storage/raft/tombstones.`,
 		Example: "  signet operator snapshot tombstones $(date +%FT%H%M).tombstones",
 	}

@@ -22,9 +22,9 @@ type status struct {
 func NewStatusCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "show whether the server is sealed and healthy", Args: cli.ExactArgs(),
-		Long: `Shows whether the server is initialized, sealed and healthy, and which node is the
-leader. Needs no token. With several addresses in SIGNET_ADDR, prints one line per
-node. Exits with 3 if a server is sealed.`,
+		Long: `Shows whether the server is initialized, sealed, and healthy, and which node is
+the leader. If SIGNET_ADDR has several addresses, prints one line for each node.
+You don't need a token. Exits with 3 if a server is sealed.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error { return showStatus(ctx, c) })
 }

@@ -15,15 +15,16 @@ import (
 
 func newUnsealCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "unseal [-]", Short: "submit a share to unseal the server", Args: cli.SecretFromStdin,
-		Long: `Submits one share, entered at a hidden prompt. If stdin is a pipe, each line is a
-share. An invalid share is reported immediately and does not count. The command
-then exits with 1 and ignores later lines; earlier shares still count.
+		Use: "unseal [-]", Short: "submit an unseal key share to unseal the server", Args: cli.SecretFromStdin,
+		Long: `Submits one unseal key share, which you enter at a hidden prompt. If stdin is a
+pipe, each line is a share. If a share is invalid, the command reports it,
+ignores the remaining lines, and exits with 1. The shares before it still count.
 
-With several addresses in SIGNET_ADDR, gives the shares to each sealed node and prints
-one line per node. Exits with 1 if the first node fails or any node refuses a share,
-and with 3 if several shares leave the first node unsealed but another sealed. Another
-node that is down or not in the cluster gets a warning.`,
+If SIGNET_ADDR has several addresses, the command sends the shares to every
+sealed node, and prints one line for each node. It exits with 1 if the first
+node fails or any node rejects a share. It exits with 3 if you submitted several
+shares and they unsealed the first node, but another node is still sealed. If
+another node is down or isn't in the cluster, the command prints a warning.`,
 		Example: "  signet operator unseal\n  signet operator unseal < shares",
 	}
 	reset := cmd.Flags().Bool("reset", false, "discard the shares submitted so far")
@@ -135,8 +136,9 @@ func noteStop(ctx context.Context, cl *client.Client, err error, number, of int,
 
 func newVerifyShareCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify-share [-]", Short: "check a share without using it", Args: cli.SecretFromStdin,
-		Long: "Checks a share, typed without echo or piped in, against the server. It does not count towards unsealing.",
+		Use: "verify-share [-]", Short: "check an unseal key share without using it", Args: cli.SecretFromStdin,
+		Long: `Reads an unseal key share from a hidden prompt or stdin, and checks it with the
+server. The share doesn't count toward unsealing.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cfg := client.FromEnvironment()
@@ -159,10 +161,11 @@ func newVerifyShareCommand(c *cli.Env) *cobra.Command {
 
 func newSealCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "seal", Short: "drop the keys from the server's memory", Args: cli.ExactArgs(),
-		Long: `Seals the server: it drops all keys from memory and serves nothing until it is
-unsealed again. Only the first address in SIGNET_ADDR is sealed. Other nodes of the
-cluster keep serving until each is sealed separately.`,
+		Use: "seal", Short: "seal the server, which removes all keys from its memory", Args: cli.ExactArgs(),
+		Long: `Seals the server. It removes all keys from memory, and rejects requests until
+you unseal it. The command seals only the node at the first address in
+SIGNET_ADDR. The other nodes of the cluster keep handling requests until you
+seal each of them.`,
 	}
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		cl, err := c.Connect()

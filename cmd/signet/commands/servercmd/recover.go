@@ -29,14 +29,17 @@ func OperatorCommands(c *cli.Env) []*cobra.Command { return []*cobra.Command{new
 func newRecoverCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "recover", Short: "recover a cluster that has permanently lost its quorum", Args: cli.ExactArgs(),
-		Long: `Recovers from the permanent loss of a majority of voters, using the data of a stopped
-surviving node. It shows this node's state and reads the ids of the lost nodes from
-stdin. The remaining nodes form the cluster in a new epoch. The lost nodes are refused
-permanently, and must be wiped before they can join again. Writes that they
-acknowledged but this node never received are lost.
+		Long: `Recovers a cluster that has permanently lost a majority of its voters, using the
+data of a surviving node. Use it only as a last resort, because any write that
+the lost nodes acknowledged but this node never received is lost.
 
-With several survivors, run it on each with the same ids before starting any of them.
-Use it only as a last resort.`,
+Stop the node first. The command shows the node's state, and reads the IDs of
+the lost nodes from stdin. The remaining nodes then form the cluster in a new
+epoch. The cluster permanently rejects the lost nodes, so you must wipe them
+before they can join again.
+
+If several nodes survived, run the command on each of them with the same IDs
+before you start any of them.`,
 		Example: "  signet operator recover --config /etc/signet/signet.hcl --preview\n  signet operator recover --config /etc/signet/signet.hcl",
 	}
 	file := cmd.Flags().String("config", "", "configuration `file` of the node")

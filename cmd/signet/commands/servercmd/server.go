@@ -69,18 +69,21 @@ func NewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "server",
 		Short: "run a node",
-		Long: `Runs a node until SIGTERM or SIGINT.
+		Long: `Runs a node until it receives SIGTERM or SIGINT.
 
---config FILE runs a production node, which starts sealed. Initialize it with 'signet
-operator init' and unseal it with 'signet operator unseal'. With a "transit" or "exec"
-seal it unseals automatically.
+--config FILE runs a production node, which starts sealed. Initialize it with
+"signet operator init", and unseal it with "signet operator unseal". A node with
+a "transit" or "exec" seal unseals automatically.
 
---dev runs a single node for experiments: plain HTTP on loopback, already initialized
-and unsealed. Without --data-dir, its data is deleted on exit.
+--dev runs a single development node, which uses plain HTTP on loopback and is
+already initialized and unsealed. Without --data-dir, its data is deleted when
+it exits.
 
-The TLS certificate is reloaded when its files change. SIGHUP reloads it at once,
-rotates the audit log, and reloads the log level.
-Once listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
+The node reloads its TLS certificate when the files change. On SIGHUP, it
+reloads the certificate and the log level immediately, and rotates the audit
+log.
+
+Once it is listening, the node prints one line on stdout: signet ready addr=… sealed=…`,
 		Example: "  signet server --config /etc/signet/signet.hcl --check\n  signet server --config /etc/signet/signet.hcl\n  signet server --dev --dev-root-token root",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cli.IsFile(args[0]) {
@@ -96,9 +99,11 @@ Once listening, the node prints one line on stdout: signet ready addr=… sealed
 		},
 	}
 	cmd.Flags().StringVar(&f.config, "config", "", "configuration file (HCL or JSON)")
-	cmd.Flags().BoolVar(&f.check, "check", false, "validate the configuration and the files, ports and directories it names, and exit")
-	cmd.Flags().BoolVar(&f.dev, "dev", false, "development node: loopback, plaintext, unsealed at once")
-	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "", "root token of a development node (default: a random one, printed)")
+	cmd.Flags().BoolVar(&f.check, "check", false,
+		"validate the configuration, including its files, ports, and directories, and exit")
+	cmd.Flags().BoolVar(&f.dev, "dev", false, "run an unsealed development node, with plain HTTP on loopback")
+	cmd.Flags().StringVar(&f.rootToken, "dev-root-token", "",
+		"root token of a development node (default: a random token, printed at startup)")
 	cmd.Flags().StringVar(&f.listen, "listen", "", "address of a development node (default 127.0.0.1:8200)")
 	cmd.Flags().StringVar(&f.dataDir, "data-dir", "", "data directory of a development node (default: a temporary one)")
 	acceptVaultFlags(cmd)

@@ -23,7 +23,7 @@ const day = 24 * time.Hour
 
 // NewCommand returns "signet tls".
 func NewCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("tls", "make a CA and certificates for the nodes, without a server", newCACommand(c), newCertCommand(c))
+	return cli.Group("tls", "create a CA and TLS certificates, without a server", newCACommand(c), newCertCommand(c))
 }
 
 // result is what both commands print. Its paths are absolute.
@@ -37,10 +37,11 @@ type result struct {
 func newCACommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ca",
-		Short: "make a CA: ca.crt and ca.key",
-		Long: `Makes a certificate authority with an ECDSA P-256 key. Clients and nodes need ca.crt.
-ca.key is needed only by 'signet tls cert' and to sign CRLs. Whoever has it can pose as a
-node, so keep it off the nodes. No file is overwritten.`,
+		Short: "create a CA: ca.crt and ca.key",
+		Long: `Creates a certificate authority with an ECDSA P-256 key. Give ca.crt to your
+clients and nodes. You need ca.key only to run "signet tls cert" and to sign
+CRLs. Anyone who has ca.key can impersonate a node, so don't store it on the
+nodes. The command never overwrites a file.`,
 		Example: "  signet tls ca --dir tls",
 		Args:    cli.ExactArgs(),
 	}
@@ -68,14 +69,19 @@ node, so keep it off the nodes. No file is overwritten.`,
 func newCertCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cert NAME [HOST...]",
-		Short: "make a node's or a client's certificate: NAME.crt and NAME.key",
-		Long: `Makes a key and a server certificate for NAME, each HOST, localhost, 127.0.0.1 and ::1.
-Give every DNS name and IP address at which the node is reached, also a load balancer's.
-A HOST may begin with '*.'. No file is overwritten: to renew, write to a new --dir, and
-copy the files over the node's, which reloads them.
+		Short: "create a node or client certificate: NAME.crt and NAME.key",
+		Long: `Creates a key and a server certificate for NAME, each HOST,
+localhost, 127.0.0.1, and ::1. List every DNS name and IP address that clients
+use to reach the node, including those of a load balancer. A HOST can start with
+"*.".
 
-With --client, the certificate is for logins and cannot serve. It has only NAME and each
-HOST, which may be a URI such as a SPIFFE id.`,
+The command never overwrites a file. To renew a certificate, write it to a new
+--dir and copy the files over the node's files. The node reloads them
+automatically.
+
+With --client, creates a client certificate for logins, which a server can't
+use. It contains only NAME and each HOST, and a HOST can be a URI such as a
+SPIFFE ID.`,
 		Example: "  signet tls cert n1 10.0.0.1 signet.example.com --dir tls\n  signet tls cert n1 10.0.0.1 signet.example.com --ca-dir tls --dir renewed\n  signet tls cert web spiffe://shop.example/web --client --dir clients",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return cli.ExactArgs("NAME")(cmd, args[:min(1, len(args))])
@@ -83,7 +89,7 @@ HOST, which may be a URI such as a SPIFFE id.`,
 	}
 	dir, ttl := addFlags(cmd, 365)
 	caDir := cli.AddNonEmptyFlag(cmd, "ca-dir", "`directory` with ca.crt and ca.key (default: --dir)")
-	forClient := cmd.Flags().Bool("client", false, "make a client certificate, for the auth method cert")
+	forClient := cmd.Flags().Bool("client", false, "create a client certificate for the cert auth method")
 	return c.Action(cmd, func(_ context.Context, args []string) error {
 		template, err := newTemplate(ttl.Value)
 		if err != nil {
@@ -145,8 +151,9 @@ export SIGNET_CACERT=%s`
 
 func addFlags(cmd *cobra.Command, days int) (dir *string, ttl *wire.Duration) {
 	ttl = &wire.Duration{Value: time.Duration(days) * day}
-	cmd.Flags().Var(cli.DurationFlag{To: ttl}, "ttl", fmt.Sprintf("lifetime (default %dd)", days))
-	return cli.AddNonEmptyFlag(cmd, "dir", "`directory` for the files, made if it is missing (default: the current one)"), ttl
+	cmd.Flags().Var(cli.DurationFlag{To: ttl}, "ttl", fmt.Sprintf("lifetime of the certificate (default %dd)", days))
+	return cli.AddNonEmptyFlag(cmd, "dir",
+		"output `directory`, which is created if necessary (default: the current directory)"), ttl
 }
 
 func printResult(w io.Writer, files pairFiles, cert *x509.Certificate, advice string) error {

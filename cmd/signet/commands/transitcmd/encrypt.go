@@ -20,17 +20,19 @@ const maxCiphertext = 32 << 20
 func newEncryptCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "encrypt KEY FILE|-", Short: "encrypt a file or stdin",
-		Long: `Encrypts a file, or stdin with -, and prints the ciphertext, which begins with vault:v.
+		Long: `Encrypts a file, or stdin with -, and prints the ciphertext, which starts with
+vault:v.
 
-Above 24 MiB, or with --stream, the file is encrypted here under a new data key, and only
-that key is sent. The result is binary. "signet decrypt" takes both forms.`,
+If the input is larger than 24 MiB, or with --stream, the command encrypts it
+locally with a new data key, and sends only that key to the server. The result
+is a binary stream. "signet decrypt" accepts both formats.`,
 		Example: "  signet encrypt box note.txt >note.enc\n  tar -c data | signet encrypt box - --stream --out data.tar.enc",
 	}
 	var req wire.EncryptRequest
 	aadFlag(cmd, &req.AssociatedData)
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
-	stream := cmd.Flags().Bool("stream", false, "encrypt under a data key, whatever the size")
+	stream := cmd.Flags().Bool("stream", false, "encrypt locally with a data key, regardless of the input's size")
 	to := outFlag(c, cmd)
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		var input []byte
@@ -57,13 +59,16 @@ func newDecryptCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "decrypt KEY FILE|-", Short: "decrypt a ciphertext",
 		Long: `Decrypts a ciphertext from a file, or from stdin with -, and writes the original
-plaintext byte for byte. With -o json the plaintext is base64-encoded.
+plaintext byte for byte. With -o json, the plaintext is base64-encoded.
 
-A stream may have any size. If it was changed or cut, no output is left that looks
-complete; only between two pipes must the reader check the exit code.
+A stream can have any size. If it was modified or truncated, the command fails
+without writing any plaintext, unless both its input and its output are pipes.
+In that case, the reader may already have received the intact part, and must
+check the exit code.
 
-A stream of version 1 can be forged, so it is decrypted with a warning. Convert such
-streams with "signet rewrap --upgrade-stream", then set --min-stream-version 2.`,
+A version 1 stream can be forged, so the command prints a warning when it
+decrypts one. Convert such streams with "signet rewrap --upgrade-stream", and
+then set --min-stream-version 2.`,
 	}
 	var req wire.DecryptRequest
 	aadFlag(cmd, &req.AssociatedData)
@@ -98,13 +103,14 @@ streams with "signet rewrap --upgrade-stream", then set --min-stream-version 2.`
 func newRewrapCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rewrap KEY FILE|-", Short: "re-encrypt a ciphertext with a newer key version",
-		Long: `Reads a ciphertext from a file, or from stdin with -, and prints it re-encrypted with
-the latest version of the key. The plaintext never leaves the server. Of a stream, only
-the data key is re-encrypted, and the rest is copied unchecked.
+		Long: `Reads a ciphertext from a file, or from stdin with -, and prints it re-encrypted
+with the latest version of the key. The plaintext never leaves the server. For a
+stream, only the data key is re-encrypted, and the rest is copied without being
+checked.
 
-With --upgrade-stream, a stream of version 1 is instead decrypted here and encrypted
-again as version 2. That needs permission to decrypt and to encrypt. Other input is
-rewrapped as usual.`,
+With --upgrade-stream, a version 1 stream is decrypted locally and encrypted
+again as version 2, which requires permission to decrypt and to encrypt. Other
+input is rewrapped as usual.`,
 		Example: "  signet key rotate box\n  signet rewrap box secret.enc\n  signet rewrap box old.enc --upgrade-stream --out new.enc",
 	}
 	var req wire.RewrapRequest
@@ -112,7 +118,7 @@ rewrapped as usual.`,
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
 	minStreamFlag(cmd)
-	upgrade := cmd.Flags().Bool("upgrade-stream", false, "convert a stream of version 1 to version 2")
+	upgrade := cmd.Flags().Bool("upgrade-stream", false, "convert a version 1 stream to version 2")
 	to := outFlag(c, cmd)
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		ciphertext, stream, err := readCiphertext(cmd, in)

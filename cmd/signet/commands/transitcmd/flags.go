@@ -17,8 +17,9 @@ import (
 // signFlags adds the flags shared by sign and verify.
 func signFlags(cmd *cobra.Command, o *wire.SignOptions) {
 	HashFlags(cmd, o)
-	cli.AddBoolFlag(cmd, &o.Prehashed, "prehashed", "the input is already a hash, as raw bytes")
-	cmd.Flags().Var(saltFlag{&o.SaltLength}, "salt", "RSA PSS: length in bytes, hash, empty (verify only), or auto (default; also 0)")
+	cli.AddBoolFlag(cmd, &o.Prehashed, "prehashed", "treat the input as an existing hash, in raw bytes")
+	cmd.Flags().Var(saltFlag{&o.SaltLength}, "salt",
+		"RSA-PSS salt length: a number of bytes, hash, empty (only to verify), or auto (the default; 0 also means auto)")
 }
 
 // HashFlags adds --hash, --padding and --marshaling.
@@ -26,21 +27,25 @@ func HashFlags(cmd *cobra.Command, o *wire.SignOptions) {
 	cmd.Flags().Var(algorithmFlag{to: &o.HashAlgorithm, choices: []string{
 		wire.HashSHA2_224, wire.HashSHA2_256, wire.HashSHA2_384, wire.HashSHA2_512,
 		wire.HashSHA3_224, wire.HashSHA3_256, wire.HashSHA3_384, wire.HashSHA3_512, wire.HashSHA1, wire.HashNone,
-	}}, "hash", "hash of the input: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
-	cmd.Flags().Var(algorithmFlag{to: &o.SignatureAlgorithm, choices: []string{wire.PaddingPSS, wire.PaddingPKCS1v15}}, "padding", "RSA: pss (default) or pkcs1v15")
-	cmd.Flags().Var(algorithmFlag{to: &o.MarshalingAlgorithm, choices: []string{wire.MarshalingASN1, wire.MarshalingJWS}}, "marshaling", "asn1 (default) or jws")
+	}}, "hash", "hash function for the input: sha2-256 (default), sha2-384, sha2-512, sha3-256, …")
+	cmd.Flags().Var(algorithmFlag{to: &o.SignatureAlgorithm, choices: []string{wire.PaddingPSS, wire.PaddingPKCS1v15}}, "padding",
+		"RSA signature padding: pss (default) or pkcs1v15")
+	cmd.Flags().Var(algorithmFlag{to: &o.MarshalingAlgorithm, choices: []string{wire.MarshalingASN1, wire.MarshalingJWS}}, "marshaling",
+		"signature encoding: asn1 (default) or jws")
 }
 
 func keyVersionFlag(cmd *cobra.Command, to *wire.Int) {
-	cmd.Flags().Var(versionFlag{to}, "key-version", "use version `N` of the key (0: the current version)")
+	cmd.Flags().Var(versionFlag{to}, "key-version", "use version `N` of the key, or 0 for the current version")
 }
 
 func aadFlag(cmd *cobra.Command, to *wire.Bytes) {
-	cmd.Flags().Var(bytesFlag{to}, "aad", "associated data: this `text` is not encrypted, but needed again to decrypt")
+	cmd.Flags().Var(bytesFlag{to}, "aad",
+		"authenticate this `text` as associated data, which isn't encrypted but is required to decrypt")
 }
 
 func contextFlag(cmd *cobra.Command, to *wire.Bytes) {
-	cmd.Flags().Var(bytesFlag{to}, "context", "for a derived key: use the key of this `text`; other keys ignore it, with a warning")
+	cmd.Flags().Var(bytesFlag{to}, "context",
+		"derivation context `text` for a derived key; other keys ignore it, with a warning")
 }
 
 // checkTextFlags refuses an empty --context. It warns of a --context or --aad in base64, which is how
@@ -152,5 +157,5 @@ func (f saltFlag) Type() string { return "length" }
 
 // MountFlag adds --mount to cmd.
 func MountFlag(cmd *cobra.Command) *string {
-	return cmd.Flags().String("mount", "transit", "`path` of the transit engine that holds the keys")
+	return cmd.Flags().String("mount", "transit", "`path` of the transit engine that contains the keys")
 }

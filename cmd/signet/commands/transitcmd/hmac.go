@@ -21,8 +21,9 @@ func macHashes() []string {
 func newHMACCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "hmac KEY FILE|-", Short: "compute the HMAC of a file or stdin",
-		Long: `Computes and prints the HMAC of a file, or of stdin with -. Every key, regardless of
-type, has its own HMAC key. To check an HMAC: signet verify --hmac`,
+		Long: `Computes and prints the HMAC of a file, or of stdin with -. You can use a key of
+any type, because every key has its own HMAC key. To check an HMAC, use
+"signet verify --hmac".`,
 		Example: "  signet hmac web release.tar\n  signet verify web --hmac vault:v1:qL8c… release.tar",
 	}
 	var req wire.HMACRequest

@@ -17,7 +17,7 @@ import (
 
 // NewKeyCommand returns "signet key".
 func NewKeyCommand(c *cli.Env) *cobra.Command {
-	return cli.Group("key", "create, import, list, read, rotate, configure, trim and delete keys",
+	return cli.Group("key", "create, import, list, read, rotate, configure, trim, and delete keys",
 		newKeyCreateCommand(c), newKeyImportCommand(c), newKeyImportVersionCommand(c), newKeyListCommand(c), newKeyReadCommand(c),
 		newKeyRotateCommand(c), newKeyConfigCommand(c),
 		newKeyTrimCommand(c), newKeyDeleteCommand(c), newKeyUndeleteCommand(c), newKeyStateCommand(c), newKeyUpsertCommand(c),
@@ -57,7 +57,7 @@ func newKeyCreateCommand(c *cli.Env) *cobra.Command {
 	var req wire.KeyCreateRequest
 	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: allowedValues("type")}, "type", "type of the key (required)")
 	sets := cli.ChoiceFlag{To: &req.ParameterSet.Value, Choices: allowedValues("parameter_set")}
-	cmd.Flags().Var(sets, "parameter-set", "with --type ml-dsa: 44, 65 or 87")
+	cmd.Flags().Var(sets, "parameter-set", "with --type ml-dsa: the parameter set, which is 44, 65, or 87")
 	apply := keyFlags(c, cmd, &req, &req.KeyLabels, []cli.Setting{
 		{Name: "type", Flag: cli.None},
 		{Name: "parameter_set", Flag: cli.None},
@@ -114,7 +114,7 @@ func applyParameterSet(cmd *cobra.Command, req *wire.KeyCreateRequest) error {
 func newKeyListCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "list the keys", Args: cli.ExactArgs()}
 	deleted := cmd.Flags().Bool("deleted", false, "list deleted keys that can still be undeleted")
-	detail := cmd.Flags().Bool("detail", false, "show each key's type, versions, state, encryptions, owner and tags")
+	detail := cmd.Flags().Bool("detail", false, "show each key's type, versions, state, encryption count, owner, and tags")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, _ []string) error {
 		if *deleted && *detail {
 			return cli.Usage(cmd, "--detail cannot be used with --deleted")
@@ -134,9 +134,10 @@ func newKeyListCommand(c *cli.Env) *cobra.Command {
 }
 
 func newKeyRotateCommand(c *cli.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "rotate NAME", Short: "make a new version of a key",
-		Long: `Creates a new version of a key. It signs and encrypts from now on, or after the key's
-lead time if one is set. Older versions still verify and decrypt.`}
+	cmd := &cobra.Command{Use: "rotate NAME", Short: "create a new version of a key",
+		Long: `Creates a new version of a key. The new version starts to sign and encrypt
+immediately, or after the key's rotation lead time if you have set one. Older
+versions still verify and decrypt.`}
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.RotateKey(ctx, name)
 	})
@@ -150,7 +151,10 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 	var req wire.KeyConfigRequest
 	apply := keyFlags(c, cmd, &req, &req.KeyLabels, []cli.Setting{
 		{Name: "min_decryption_version", Arg: "version"},
-		{Name: "min_encryption_version", Arg: "version"},
+		{
+			Name: "min_encryption_version", Arg: "version",
+			Help: "the oldest version that can encrypt or sign; with 0, a request can choose any version that can still decrypt or verify",
+		},
 		{Name: "auto_rotate_period", Help: "the time between automatic rotations, such as 30d, or 0 to turn them off"},
 	})
 	noTags := cmd.Flags().Bool("no-tags", false, "remove all tags")
@@ -172,7 +176,7 @@ func newKeyConfigCommand(c *cli.Env) *cobra.Command {
 // keyFlags adds a flag for each setting of req, which contains labels. It returns a function that reads the flags.
 func keyFlags[Request any](c *cli.Env, cmd *cobra.Command, req *Request, labels *wire.KeyLabels, overlay []cli.Setting) func(context.Context) error {
 	flags := cli.AddSettings[Request, wire.KeyData](c, cmd, append(overlay, cli.Setting{Name: "tags", Flag: cli.None}))
-	tags := cli.AddPairsFlag(cmd, "tag", "tags as name=value; may be repeated, and replaces all earlier tags")
+	tags := cli.AddPairsFlag(cmd, "tag", "replace all tags with these name=value pairs (repeatable)")
 	return func(ctx context.Context) error {
 		cli.SetIfChanged(len(tags) != 0, &labels.Tags, new(wire.Map(tags)))
 		return flags.Apply(ctx, req)

@@ -13,14 +13,17 @@ import (
 
 func newKeyCSRCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "csr NAME [--subject DN | --template FILE]", Short: "make a certificate request for a key", Args: cli.ExactArgs("NAME"),
-		Long: `Prints a certificate request (PKCS #10, PEM) that the key has signed. Its subject and
-extensions come from --subject and --san, or from a template: a request that was made with any key.`,
+		Use: "csr NAME [--subject DN | --template FILE]", Short: "create a certificate signing request (CSR) for a key", Args: cli.ExactArgs("NAME"),
+		Long: `Prints a certificate signing request (PKCS #10) in PEM format, signed by the
+key. The subject and extensions come from --subject and --san, or from
+--template, which is an existing request for any key.`,
 		Example: "  signet key csr web --subject 'CN=web.example,O=Acme' --san web.example",
 	}
-	template := cmd.Flags().String("template", "", "`FILE` with a certificate request in PEM, or - for stdin (default: an empty subject)")
-	subject := cli.AddNonEmptyFlag(cmd, "subject", "`DN` such as CN=web,O=Acme or /O=Acme/CN=web")
-	names := cmd.Flags().StringArray("san", nil, "subject alternative `name`: a DNS name, an IP or mail address, or a URI; may be repeated")
+	template := cmd.Flags().String("template", "",
+		"copy the subject and extensions from the PEM request in this `FILE`, or - for stdin (default: an empty subject)")
+	subject := cli.AddNonEmptyFlag(cmd, "subject", "subject `DN`, such as CN=web,O=Acme or /O=Acme/CN=web")
+	names := cmd.Flags().StringArray("san", nil,
+		"subject alternative `name`: a DNS name, IP address, email address, or URI (repeatable)")
 	return onVersion(c, cmd, func(ctx context.Context, t client.Transit, args []string, version int) (err error) {
 		var text string
 		switch named := *subject != "" || len(*names) != 0; {
@@ -46,8 +49,9 @@ extensions come from --subject and --san, or from a template: a request that was
 func newKeySetCertificateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set-certificate NAME FILE", Short: "store the certificate chain of a key", Args: cli.ExactArgs("NAME", "FILE"),
-		Long: `Stores a certificate chain with a key version, in place of any earlier one. FILE holds
-PEM, with the key's own certificate first. Use - for stdin.`,
+		Long: `Stores a certificate chain with a key version, replacing any earlier chain. FILE
+contains the certificates in PEM format, starting with the key's own
+certificate. Use - for stdin.`,
 		Example: "  signet key set-certificate web fullchain.pem",
 	}
 	return onVersion(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string, version int) error {

@@ -15,19 +15,21 @@ func newKeyDeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME [--grace DURATION|--now]", Short: "delete a key",
 		Args: cli.ExactArgs("NAME"),
-		Long: `Deletes a key. First allow it with: signet key config NAME --deletion-allowed
+		Long: `Deletes a key. You must first allow that with
+"signet key config NAME --deletion-allowed".
 
-A deleted key cannot be used, and is destroyed after the grace period, seven days by
-default. Until then, signet key undelete restores it. A grace period under seven days
-requires the sudo capability.
+A deleted key can't be used, and is destroyed after a grace period, which is
+seven days by default. Until then, you can restore it with
+"signet key undelete". A grace period of less than seven days requires the sudo
+capability.
 
---now destroys the key immediately, even if it is already deleted. This cannot be
-undone: the key can never sign again, and its ciphertexts cannot be decrypted.`,
+--now destroys the key immediately, even if it is already deleted. This can't be
+undone: the key can never sign again, and its ciphertexts can't be decrypted.`,
 		Example: "  signet key delete web\n  signet key delete web --grace 30d\n  signet key delete web --now --yes",
 	}
 	f := cmd.Flags()
 	var grace wire.Duration
-	f.Var(cli.DurationFlag{To: &grace}, "grace", "how long it can be undeleted, such as 24h or 30d (default: 7d)")
+	f.Var(cli.DurationFlag{To: &grace}, "grace", "how long the key can still be undeleted, such as 24h or 30d (default: 7d)")
 	now := f.Bool("now", false, "destroy the key immediately and permanently")
 	yes := f.Bool("yes", false, "with --now: skip the confirmation prompt")
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
@@ -86,8 +88,8 @@ func destroyKey(ctx context.Context, c *cli.Env, t client.Transit, name string, 
 
 func newKeyUndeleteCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "undelete NAME", Short: "restore a deleted key",
-		Long: `Restores a deleted key with all its versions. To see the candidates, run:
-signet key list --deleted`}
+		Long: `Restores a deleted key with all of its versions. To see which keys you can
+restore, run "signet key list --deleted".`}
 	return onKey(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, name string) (wire.KeyData, error) {
 		return t.UndeleteKey(ctx, name)
 	})
@@ -96,8 +98,9 @@ signet key list --deleted`}
 func newKeyTrimCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "trim NAME --min-available-version N", Short: "erase the oldest versions of a key permanently",
-		Long: `Permanently erases the versions of a key below N. Disable them first: N must not
-exceed the key's minimum decryption and encryption versions.`,
+		Long: `Permanently erases the versions of a key that are below N. First take them out
+of use with "signet key config": N can't be greater than the key's minimum
+decryption version or its minimum encryption version.`,
 		Example: "  signet key config web --min-decryption-version 3 --min-encryption-version 3\n  signet key trim web --min-available-version 3",
 	}
 	from := cmd.Flags().Int("min-available-version", 0, "the oldest version `N` to keep (required)")

@@ -13,14 +13,16 @@ import (
 )
 
 // keyFileHelp describes the FILE argument of the import commands.
-const keyFileHelp = `FILE holds a private key in PEM, DER, JWK or OpenSSH format, or the raw bytes of a
-symmetric key. Use - for stdin.
+const keyFileHelp = `FILE contains a private key in PEM, DER, JWK, or OpenSSH format, or the raw
+bytes of a symmetric key. Use - for stdin.
 
-The key is encrypted locally with the server's wrapping key and never leaves this
-machine in the clear. Destroy the file after the import: it is a copy of the key.
+The key is encrypted locally with the server's wrapping key, so it never leaves
+this machine in plaintext. Destroy the file after the import, because it is a
+copy of the key.
 
-With --public, FILE holds a public key in PEM. The version then verifies and, with RSA,
-encrypts. It can get its private key later, with import-version.`
+With --public, FILE contains a public key in PEM format. That version can verify
+signatures, and with RSA, it can also encrypt. You can add its private key later
+with "signet key import-version".`
 
 // readPublicKey reads a PEM public key. It refuses other content, because the file is sent as it is.
 func readPublicKey(c *cli.Env, name string) (string, error) {
@@ -29,17 +31,19 @@ func readPublicKey(c *cli.Env, name string) (string, error) {
 
 func newKeyImportCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key", Args: cli.ExactArgs("NAME", "FILE"),
+		Use: "import NAME FILE --type TYPE [--allow-rotation]", Short: "import an existing key (BYOK)", Args: cli.ExactArgs("NAME", "FILE"),
 		Long:    "Imports a key that was generated elsewhere.\n\n" + keyFileHelp + "\n\nThe types are:\n  " + strings.Join(keyTypes(), ", "),
 		Example: "  signet key import web web.pem --type ecdsa-p256\n  openssl pkcs8 -topk8 -nocrypt -in old.pem | signet key import web - --type rsa-2048",
 	}
 	var req wire.KeyImportRequest
 	cmd.Flags().Var(algorithmFlag{to: &req.Type, choices: keyTypes()}, "type", "type of the key (required)")
 	keys := keyfile.NewReader(c, cmd)
-	rotation := cmd.Flags().Bool("allow-rotation", false, "let the server generate later versions; once it has, no more can be imported")
-	public := cmd.Flags().Bool("public", false, "import a public key alone")
-	cli.AddBoolFlag(cmd, &req.Derived, "derived", "derive a key for each context")
-	cli.AddBoolFlag(cmd, &req.ConvergentEncryption, "convergent", "give equal plaintexts under one context equal ciphertexts; needs --derived")
+	rotation := cmd.Flags().Bool("allow-rotation", false,
+		"allow the server to generate later versions; after the first rotation, you can't import any more versions")
+	public := cmd.Flags().Bool("public", false, "import only a public key")
+	cli.AddBoolFlag(cmd, &req.Derived, "derived", "derive a separate key for each request's context")
+	cli.AddBoolFlag(cmd, &req.ConvergentEncryption, "convergent",
+		"with --derived, encrypt equal plaintexts to equal ciphertexts")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		if req.Type == "" {
 			return cli.Usage(cmd, "--type is missing: "+strings.Join(keyTypes(), ", "))
@@ -71,12 +75,18 @@ func newKeyImportCommand(c *cli.Env) *cobra.Command {
 func newKeyImportVersionCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import-version NAME FILE", Short: "import a new version of an imported key", Args: cli.ExactArgs("NAME", "FILE"),
-		Long:    "Imports a new version of an imported key. It signs and encrypts from now on.\nThe private key of a version that has only a public key completes that version instead:\nthe latest, or the one given with --key-version.\n\n" + keyFileHelp,
+		Long: `Imports a new version of an imported key, which signs and encrypts from then on.
+
+If you import the private key of a version that has only a public key, the
+command adds the private key to that version instead. This applies to the latest
+version, or to the one in --key-version.
+
+` + keyFileHelp,
 		Example: "  signet key import-version web next.pem",
 	}
 	keys := keyfile.NewReader(c, cmd)
-	public := cmd.Flags().Bool("public", false, "import a public key alone")
-	version := cmd.Flags().Int("key-version", 0, "complete version `N`, which has only a public key")
+	public := cmd.Flags().Bool("public", false, "import only a public key")
+	version := cmd.Flags().Int("key-version", 0, "add the private key to version `N`, which has only a public key")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		switch completes := cmd.Flags().Changed("key-version"); {
 		case completes && *version <= 0:

@@ -25,13 +25,14 @@ import (
 func newKeyReadCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "read NAME", Short: "show a key and its versions", Args: cli.ExactArgs("NAME"),
-		Long: `Shows a key and its newest 100 versions. With --public, prints only the public key, as
-PEM. Where encryptions are limited, their count is an upper bound: nodes reserve them
-in blocks, in advance.`,
+		Long: `Shows a key and its newest 100 versions. With --public, prints only the public
+key, in PEM format. The ENCRYPTIONS column, for keys that have an encryption
+limit, is an upper bound, because nodes reserve encryptions in blocks before
+they use them.`,
 	}
 	public := cmd.Flags().Bool("public", false, "print the public key only")
 	version := cmd.Flags().Int("key-version", 0, "show only version `N` (default with --public: the signing version)")
-	keyContext := cmd.Flags().String("context", "", "with --public, for a derived key: show the public key of this `text`")
+	keyContext := cmd.Flags().String("context", "", "with --public: show the derived public key for this context `text`")
 	all := cmd.Flags().Bool("all-versions", false, "show all versions")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		var key wire.KeyData

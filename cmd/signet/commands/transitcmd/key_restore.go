@@ -13,19 +13,20 @@ import (
 
 func newKeyRestoreCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "restore FILE [--name NAME] [--force]", Short: "restore a key backup of Vault or OpenBao", Args: cli.ExactArgs("FILE or - (stdin)"),
-		Long: `Restores a key from a backup that Vault or OpenBao made, with all its versions and
-settings. FILE holds any output of "vault read transit/backup/NAME". Use - for stdin.
+		Use: "restore FILE [--name NAME] [--force]", Short: "restore a key from a Vault or OpenBao key backup", Args: cli.ExactArgs("FILE or - (stdin)"),
+		Long: `Restores a key, with all of its versions and settings, from a key backup that
+Vault or OpenBao created. FILE contains the output of
+"vault read transit/backup/NAME", in any format. Use - for stdin.
 
-The backup holds the private keys in clear, and only TLS protects it on its way. Pipe it,
-or destroy the file afterwards.
+The backup contains the private keys in plaintext, and only TLS protects it in
+transit. Pipe it into this command, or destroy the file afterward.
 
-With --force, a newer backup adds its new versions to a key that was restored before.
-No key is ever overwritten.`,
+With --force, you can use a newer backup to add new versions to a key that you
+restored earlier. The command never overwrites a key.`,
 		Example: "  vault read -field=backup transit/backup/orders | signet key restore -\n  signet key restore orders.backup --name shop-orders",
 	}
-	name := cmd.Flags().String("name", "", "`NAME` of the key here (default: its name in the backup)")
-	force := cmd.Flags().Bool("force", false, "update an earlier copy of the same key")
+	name := cmd.Flags().String("name", "", "`NAME` of the key in Signet (default: its name in the backup)")
+	force := cmd.Flags().Bool("force", false, "add new versions to a previously restored copy of the same key")
 	return onTransit(c, cli.Idempotent(cmd), func(ctx context.Context, t client.Transit, args []string) error {
 		if cmd.Flags().Changed("name") && *name == "" { // probably an unset shell variable
 			return cli.Usage(cmd, "--name is empty")

@@ -16,13 +16,14 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
 		Use: "state NAME VERSION STATE", Short: "change the state of a key version", Args: cli.ExactArgs("NAME", "VERSION", "STATE"),
 		Long: `Changes the state of one version of a key:
 
-  suspended    unusable until set back to active (or retired)
-  retired      verifies and decrypts, but does not sign or encrypt
+  suspended    unusable until you set it back to active (or retired)
+  retired      verifies and decrypts, but doesn't sign or encrypt
   compromised  permanently unusable
   destroyed    key material is permanently erased; the version must be retired,
-               compromised or pending, and the sudo capability is required
+               compromised, or pending, and you need the sudo capability
 
-If the latest version cannot sign, no version does: rotate the key to get a new one.`,
+If the latest version can't sign, Signet doesn't fall back to an older one.
+Rotate the key to get a new version.`,
 		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")

@@ -13,9 +13,10 @@ import (
 func newKeyUpsertCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "upsert", Short: "show or set whether encrypt creates missing keys", Args: cli.ExactArgs(),
-		Long: `Shows whether encrypt creates a missing key on this mount, and changes that with
---enabled or --enabled=false. It is off by default. A caller also needs the create
-capability on the encrypt path.`,
+		Long: `Shows whether an encrypt request on this mount creates its key if the key
+doesn't exist. This is off by default. To change it, pass --enabled or
+--enabled=false. The caller of encrypt also needs the create capability on the
+encrypt path.`,
 		Example: "  signet key upsert --enabled",
 	}
 	var enabled wire.Bool

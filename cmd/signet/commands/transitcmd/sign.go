@@ -15,8 +15,9 @@ import (
 func newSignCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "sign KEY FILE|-", Short: "sign a file or stdin",
-		Long: `Signs a file, or stdin with -, and prints the signature. With an ECDSA or RSA key the
-file may have any size: above 24 MiB it is hashed here, and only the hash is sent.`,
+		Long: `Signs a file, or stdin with -, and prints the signature. With an ECDSA or RSA
+key, the file can have any size: if it is larger than 24 MiB, the command hashes
+it locally and sends only the hash.`,
 		Example: "  signet sign web release.tar",
 	}
 	var req wire.SignRequest
@@ -36,12 +37,14 @@ file may have any size: above 24 MiB it is hashed here, and only the hash is sen
 
 func newVerifyCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "verify KEY {--signature S|--hmac H} FILE|-", Short: "verify the signature or hmac of a file or stdin",
-		Long: `Verifies a signature or an HMAC and prints valid or invalid. Exits with 4 if it is
-invalid. For an HMAC, the only other option needed is the --hash it was computed with.
+		Use: "verify KEY {--signature S|--hmac H} FILE|-", Short: "verify the signature or HMAC of a file or stdin",
+		Long: `Verifies a signature or an HMAC, and prints valid or invalid. Exits with 4 if it
+is invalid. For an HMAC, the only other option that you need is the --hash that
+it was computed with.
 
---signature and --hmac take the value, which may be untrusted. To read it from a file,
-use --signature-file or --hmac-file. --signature also takes the name of a regular file.`,
+--signature and --hmac take the value itself, which may come from an untrusted
+source. To read the value from a file, use --signature-file or --hmac-file.
+--signature also accepts the name of a regular file.`,
 		Example: "  signet verify web --signature vault:v1:MEUC… release.tar\n  signet verify web --signature-file release.sig release.tar",
 	}
 	var req wire.VerifyRequest
