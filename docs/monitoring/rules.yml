@@ -138,47 +138,47 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped"
-          runbook: docs/operations.md#health
+          runbook: docs/troubleshooting.md#starting-and-unsealing
       - alert: SignetNotServing
         expr: signet_serving == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is sealed or does not serve"
-          runbook: docs/operations.md#health
+          runbook: docs/troubleshooting.md#requests-fail
       - alert: SignetNoLeader
         expr: sum by (job) (signet_leader) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The cluster has no leader"
-          runbook: docs/cluster.md
+          runbook: docs/cluster-reference.md#when-nodes-fail
       # In the next two rules, the offset stands in for "for", whose timer would restart whenever the cause changes.
       - alert: SignetPeerUnreachable
         expr: signet_peer_unreachable > 0 and on (job, instance, node_id) signet_peer_unreachable offset 2m > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $labels.node_id }} at {{ $labels.address }}: {{ $labels.cause }}"
-          runbook: docs/cluster.md#when-the-network-fails
+          runbook: docs/troubleshooting.md#a-node-cannot-reach-another-node
       - alert: SignetLeaderUnreachable
         expr: signet_leader_unreachable > 0 and on (job, instance, node_id) signet_leader_unreachable offset 1m > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node_id }} cannot reach the leader at {{ $labels.address }}: {{ $labels.cause }}"
-          runbook: docs/cluster.md#when-the-network-fails
+          runbook: docs/troubleshooting.md#a-node-cannot-reach-another-node
       - alert: SignetRaftLag
         expr: signet_raft_lag_entries > 1000
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is behind the leader"
-          runbook: docs/cluster.md
+          runbook: docs/troubleshooting.md#cluster
       - alert: SignetAuditUnwritable
         expr: signet_audit_healthy == 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log"
-          runbook: docs/operations.md#metrics
+          runbook: docs/operations.md#disks
       - alert: SignetAuditDamaged
         expr: signet_audit_damaged_segments > 0 or increase(signet_audit_foreign_files_total[1h]) > 0
         labels: {severity: critical}
@@ -190,7 +190,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot rotate, compress or prune its audit log"
-          runbook: docs/operations.md#metrics
+          runbook: docs/troubleshooting.md#audit-log-and-monitoring
       - alert: SignetSinkBehind
         expr: signet_audit_sink_lag_seconds > 300
         for: 5m
@@ -209,20 +209,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A scheduled backup failed on {{ $labels.instance }}"
-          runbook: docs/backup-and-recovery.md
+          runbook: docs/troubleshooting.md#cluster
       - alert: SignetAutoUnsealFails
         expr: increase(signet_seal_unwrap_failures_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "A seal of {{ $labels.instance }} did not unwrap the root key"
-          runbook: docs/auto-unseal.md
+          runbook: docs/troubleshooting.md#starting-and-unsealing
       - alert: SignetConnectionsRefused
         expr: increase(signet_connections_refused_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
-          runbook: docs/operations.md#metrics
+          runbook: docs/operations.md#connections
       - alert: SignetAlarmsIncomplete
         expr: signet_alarm_silent_peers > 0 or increase(signet_alarm_dropped_networks_total[1h]) > 0
         for: 15m

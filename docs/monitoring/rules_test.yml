@@ -135,7 +135,7 @@ tests:
           - exp_labels: {job: signet, instance: a, node_id: n2, address: "n2:8201", cause: connection refused, severity: warning}
             exp_annotations:
               summary: "a cannot reach n2 at n2:8201: connection refused"
-              runbook: docs/cluster.md#when-the-network-fails
+              runbook: docs/troubleshooting.md#a-node-cannot-reach-another-node
   - name: events are summed over nodes that cannot reach each other
     interval: 1m
     input_series:

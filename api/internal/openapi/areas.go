@@ -76,7 +76,7 @@ var areaTexts = map[string][2]string{
 	"seal": {"Seal and ceremonies", "These endpoints initialize the cluster, seal and unseal a node, " +
 		"and run the ceremonies that generate a root token or replace the unseal key shares (a rekey).\n\n" +
 		"A ceremony exists only in one node's memory, so send all of its requests to that node. They need a token " +
-		"with sudo, unless they come [from the node itself](shares-and-root-token.md#where-a-ceremony-runs): from a " +
+		"with sudo, unless they come [from the node itself](seal-reference.md#where-a-ceremony-runs): from a " +
 		"loopback address or the listener's own address, with no sign of a proxy or browser.\n\n" +
 		"Each step of a ceremony has several paths. On Vault's paths (`sys/generate-root`, `sys/rekey`, and " +
 		"`sys/rekey-recovery-key`), responses have no envelope, and the setting `enable_unauthenticated_access` " +
