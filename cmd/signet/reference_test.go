@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,19 +16,40 @@ import (
 
 var update = flag.Bool("update", false, "write docs/cli.md")
 
-const cliHead = `# Command line
+const cliHead = `# Command-line reference
 
-Generated from the commands: ` + "`go test ./cmd/signet -run TestReferenceOfCommands -update`" + `.
+This page describes every ´signet´ command and its flags. To read the same text in a terminal, run
+´signet key create --help´ or ´man signet-key-create´. The page is generated from the help texts by ´scripts/generate´.
 
-Every command has ` + "`--help`" + `, and those that print results take ` + "`-o json`" + `. [Configuration](configuration.md#environment-of-the-command-line-and-the-go-sdk) has the
-environment variables, [Operations](operations.md#exit-codes) the exit codes.
+To tell the CLI which server and token to use, set its [environment variables](configuration.md#environment-variables).
+If you call it from a script, see [Exit codes](scripting.md#exit-codes).
+
+## Common flags
+
+A command's table lists these flags only if they work differently there. Its ´--help´ shows which of them it accepts.
+
+| Flag | Commands | Description |
+|---|---|---|
+| ´-h, --help´ | All | Print the command's help. |
+| ´-o, --output format´ | Those that print a result | Print a ´table´ or ´json´. The default is ´SIGNET_FORMAT´, or ´table´. |
+| ´--field name´ | Those that print a result | Print only the value that has this name in the JSON output. |
+| ´--idempotency-key key´ | Most that make a change | Make a retry safe. If you run the command again with the same key within a day, it has no further effect. |
+| ´--mount path´ | Those for keys or for an auth method | Use the transit engine or auth method at this [mount](mounts.md) instead of the default one. |
 `
+
+// isCommon reports whether cliHead describes a flag. If a command gives such a flag another meaning than
+// signet key create does, its table lists the flag too.
+func isCommon(cmd *cobra.Command, f *pflag.Flag) bool {
+	model, _, _ := cmd.Root().Find([]string{"key", "create"})
+	return slices.Contains([]string{"output", "field", "idempotency-key", "mount"}, f.Name) &&
+		f.Usage == model.Flag(f.Name).Usage
+}
 
 // docs/cli.md must match the commands' help texts.
 func TestReferenceOfCommands(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	out.WriteString(cliHead)
+	out.WriteString(strings.ReplaceAll(cliHead, "´", "`"))
 	root := newRootCommand(&cli.Env{})
 	for _, group := range root.Groups() {
 		fmt.Fprintf(&out, "\n## %s\n", strings.TrimSuffix(group.Title, ":"))
@@ -45,7 +67,7 @@ func TestReferenceOfCommands(t *testing.T) {
 		return
 	}
 	if have, err := os.ReadFile(path); err != nil || string(have) != out.String() {
-		t.Errorf("%s is out of date (%v): run this test with -update", path, err)
+		t.Errorf("%s is out of date (%v): run scripts/generate cli", path, err)
 	}
 }
 
@@ -69,11 +91,11 @@ func describeCommand(out *strings.Builder, cmd *cobra.Command) {
 	}
 	rows := 0
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden || f.Name == "help" {
+		if f.Hidden || f.Name == "help" || isCommon(cmd, f) {
 			return
 		}
 		if rows++; rows == 1 {
-			out.WriteString("\n| flag | |\n|---|---|\n")
+			out.WriteString("\n| Flag | Description |\n|---|---|\n")
 		}
 		value, usage := pflag.UnquoteUsage(f)
 		name := "--" + f.Name
