@@ -67,7 +67,8 @@ trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
 refused() { if "$@"; then echo "this was not refused: $*"; exit 1; elif [ $? = 127 ]; then echo "this did not run: $*"; exit 1; fi; }
 `
 
-func runPage(t *testing.T, script string) {
+// runPage runs a script, and returns its output.
+func runPage(t *testing.T, script string) string {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {
 		t.Fatal(err)
@@ -102,9 +103,11 @@ func runPage(t *testing.T, script string) {
 	cmd := exec.CommandContext(ctx, "bash", file)
 	cmd.Dir, cmd.Env = dir, env
 	cmd.WaitDelay = 5 * time.Second
-	if out, err := cmd.CombinedOutput(); err != nil {
+	out, err := cmd.CombinedOutput()
+	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
+	return string(out)
 }
 
 // gpgHome returns an empty directory for GnuPG, and stops its agent after the test.
