@@ -1,0 +1,40 @@
+"""MkDocs hooks that build the site from plain Markdown, so that the pages need nothing that GitHub can't show."""
+
+import re
+from pathlib import Path
+
+PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
+GENERATED = ("api/", "cli.md", "errors.md", "monitoring/metrics.md")
+
+
+def on_config(config):
+    """Make a group from each section of the index. A page goes into the first section that links to it."""
+    docs = Path(config.docs_dir)
+    seen = set()
+
+    def entries(text, prefix=""):
+        for title, page in PAGE_LINK.findall(text):
+            if page.startswith(prefix) and page not in seen:
+                seen.add(page)
+                if page == "api.md":  # this page is the index of docs/api
+                    yield {title: [{"Conventions": page}, *entries((docs / page).read_text("utf-8"), "api/")]}
+                else:
+                    yield {title.replace("`", ""): page}
+
+    config.nav = [{"Home": "README.md"}]
+    for section in (docs / "README.md").read_text("utf-8").split("\n## ")[1:]:
+        title, _, text = section.partition("\n")
+        if pages := list(entries(text)):
+            config.nav.append({title: pages})
+
+
+def on_page_markdown(markdown, page, **_):
+    """Rank generated pages below the others in search results, and read tables as GitHub does."""
+    if page.file.src_uri.startswith(GENERATED):
+        page.meta["search"] = {"boost": 0.1}
+    # GitHub needs a backslash before a pipe in a table's code span, and Python-Markdown would print it.
+    return re.sub(r"(?m)^\|.*", lambda row: re.sub(r"`[^`]*`", unescape_pipes, row[0]), markdown)
+
+
+def unescape_pipes(code):
+    return code[0].replace("\\|", "|")

@@ -1,0 +1,41 @@
+# The documentation site. Build it with scripts/site. hooks.py reads the navigation from docs/README.md.
+site_name: Signet
+site_description: The manual of Signet, a key management and signing daemon
+docs_dir: ../../docs
+hooks: [hooks.py]
+exclude_docs: |
+  node_modules/
+  __pycache__/
+
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+theme:
+  name: material
+  font: false # web fonts would come from another host
+  icon:
+    logo: material/key-variant
+  features: [content.code.copy, navigation.footer, navigation.top, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      toggle: { icon: material/weather-night, name: Switch to the dark theme }
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      toggle: { icon: material/weather-sunny, name: Switch to the light theme }
+
+plugins:
+  - search:
+      # Splitting at punctuation makes min_decryption_version and --min-decryption-version match each other.
+      separator: '[\s\-_,.:;!?=/|\[\]{}()"`]+|&[lg]t;'
+
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - sane_lists
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # as on GitHub
