@@ -1,7 +1,10 @@
 """MkDocs hooks that build the site from plain Markdown, so that the pages need nothing that GitHub can't show."""
 
 import re
+from itertools import count
 from pathlib import Path
+
+from markdown.extensions import toc
 
 PAGE_LINK = re.compile(r"\[([^\]]+)\]\(([\w/-]+\.md)\)")
 GENERATED = ("api/", "cli.md", "errors.md", "monitoring/metrics.md")
@@ -29,12 +32,24 @@ def on_config(config):
 
 
 def on_page_markdown(markdown, page, **_):
-    """Rank generated pages below the others in search results, and read tables as GitHub does."""
+    """Rank guides first and generated pages last in search results, and read tables as GitHub does."""
     if page.file.src_uri.startswith(GENERATED):
-        page.meta["search"] = {"boost": 0.1}
+        page.meta["search"] = {"boost": 0.15}
+    elif page.parent and page.parent.title == "Reference":
+        page.meta["search"] = {"boost": 0.6}
     # GitHub needs a backslash before a pipe in a table's code span, and Python-Markdown would print it.
     return re.sub(r"(?m)^\|.*", lambda row: re.sub(r"`[^`]*`", unescape_pipes, row[0]), markdown)
 
 
 def unescape_pipes(code):
     return code[0].replace("\\|", "|")
+
+
+def unique_anchor(anchor, taken):
+    """Number a repeated heading as GitHub does: name-1, where Python-Markdown would write name_1."""
+    anchor = next(name for n in count() if (name := f"{anchor}-{n}" if n else anchor) not in taken)
+    taken.add(anchor)
+    return anchor
+
+
+toc.unique = unique_anchor

@@ -3,6 +3,7 @@ site_name: Signet
 site_description: The manual of Signet, a key management and signing daemon
 docs_dir: ../../docs
 hooks: [hooks.py]
+extra_javascript: [{ path: query.js, type: module }]
 exclude_docs: |
   node_modules/
   __pycache__/
@@ -15,6 +16,7 @@ validation:
 
 theme:
   name: material
+  custom_dir: theme
   font: false # web fonts would come from another host
   icon:
     logo: material/key-variant
@@ -29,8 +31,10 @@ theme:
 
 plugins:
   - search:
-      # Splitting at punctuation makes min_decryption_version and --min-decryption-version match each other.
-      separator: '[\s\-_,.:;!?=/|\[\]{}()"`]+|&[lg]t;'
+      # Words end at punctuation, except that a name such as min_decryption_version stays whole.
+      separator: '[\s\-,.:;!?=/|\[\]{}()"`]+|&[lg]t;'
+      fields:
+        title: { boost: 100 } # with the default of 1,000, one word in a heading beats all words in a text
 
 markdown_extensions:
   - pymdownx.highlight
