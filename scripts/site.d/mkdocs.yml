@@ -3,6 +3,7 @@ site_name: Signet
 site_description: The manual of Signet, a key management and signing daemon
 docs_dir: ../../docs
 hooks: [hooks.py]
+extra_css: [signet.css]
 extra_javascript: [{ path: query.js, type: module }]
 exclude_docs: |
   node_modules/
@@ -22,12 +23,14 @@ theme:
     logo: material/key-variant
   features: [content.code.copy, navigation.footer, navigation.top, search.highlight]
   palette:
+    - media: "(prefers-color-scheme)"
+      toggle: { icon: material/brightness-auto, name: Switch to the light theme }
     - media: "(prefers-color-scheme: light)"
       scheme: default
-      toggle: { icon: material/weather-night, name: Switch to the dark theme }
+      toggle: { icon: material/weather-sunny, name: Switch to the dark theme }
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
-      toggle: { icon: material/weather-sunny, name: Switch to the light theme }
+      toggle: { icon: material/weather-night, name: Use the system's theme }
 
 plugins:
   - search:
