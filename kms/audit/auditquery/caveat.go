@@ -213,7 +213,7 @@ func (f *fanout) caveatsOfPage(more bool) (texts []string) {
 		}
 		texts = p.addForgeries(texts)
 		f.doubts = append(f.doubts, p.answer.Progress.Doubts...)
-		if rules := p.answer.Rules; rules < 1 && f.differsWithoutRules(p.answer) || rules < 2 && f.differsUnderRules1(p.answer) {
+		if p.answer.Rules < 1 && f.differsWithoutRules(p.answer) {
 			texts = append(texts, fmt.Sprintf("node %s runs an earlier release, whose filters by caller, kind, outcome and key version "+
 				"miss or miscount some records; finish the upgrade", p.id))
 		}
@@ -258,6 +258,17 @@ func (f *fanout) differsWithoutRules(a *answer) bool {
 		filter.KID != "" && filter.KIDKey == "" && usesKeys ||
 		asks("transit/rewrap") && f.mayBeRewrapped() ||
 		filter.Outcome == audit.OutcomeOK && usesKeys && (slices.ContainsFunc(a.Hits, isBatch) || a.Counts.Total.Requests > 0)
+}
+
+// warnOfRules1 names the nodes that have classified some records as their own release does. It is a warning and not a
+// caveat, because that release calls the same result complete, and an upgrade must not change a search's exit code.
+func (f *fanout) warnOfRules1() {
+	for _, p := range f.parts {
+		if p.answer != nil && p.answer.Rules < 2 && f.differsUnderRules1(p.answer) {
+			f.call.Warnf("node %s runs an earlier release, which counts a read of a missing object as refused, "+
+				"and a list of grants or a renew-self as a change; finish the upgrade", p.id)
+		}
+	}
 }
 
 // differsUnderRules1 is like differsWithoutRules, for a node from before matchRules 2. For such a node, a

@@ -31,7 +31,7 @@ func TestAnswerOfAnEarlierReleaseIsMarkedWhereItMayDiffer(t *testing.T) {
 	}
 }
 
-func TestAnswerUnderRules1IsMarkedWhereItMayDiffer(t *testing.T) {
+func TestAnswerUnderRules1IsCompleteButWarnsWhereItMayDiffer(t *testing.T) {
 	t.Parallel()
 	hit := search.Hit{Line: `{"operation":"transit/keys/read","accessor":"a","outcome":"refused","code":"not_found"}`}
 	for text, want := range map[string]bool{
@@ -44,9 +44,11 @@ func TestAnswerUnderRules1IsMarkedWhereItMayDiffer(t *testing.T) {
 		}
 		for rules := 1; rules <= matchRules; rules++ {
 			p := &part{position: new(position), answer: &answer{Rules: rules, Hits: []search.Hit{hit}}}
-			f := &fanout{query: q, filter: q.Filter, parts: []*part{p}}
-			if got := f.caveatsOfPage(false); (len(got) > 0) != (want && rules == 1) {
-				t.Errorf("%s, rules %d: %q", text, rules, got)
+			f := &fanout{call: new(node.Call), query: q, filter: q.Filter, parts: []*part{p}}
+			f.warnOfRules1()
+			warnings, caveats := f.call.Warned(), f.caveatsOfPage(false)
+			if caveats != nil || (warnings != nil) != (want && rules == 1) {
+				t.Errorf("%s, rules %d: warnings %q, caveats %q", text, rules, warnings, caveats)
 			}
 		}
 	}

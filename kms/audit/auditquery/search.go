@@ -91,6 +91,7 @@ func (s *Service) run(c *node.Call, operation, rawQuery string, ask func(*fanout
 		ask(f)
 		if q.after == "" {
 			f.explainFilters()
+			f.warnOfRules1()
 		}
 		return nil
 	})
