@@ -21,8 +21,10 @@ func TestHeaderWarnings(t *testing.T) {
 	// A write that doesn't show its own warnings gets them at the top of the page, on any screen.
 	p.importParts()
 	write := `part("api").then(({ post }) => post("auth/approle/role/web", { token_policies: "typo" })).then(() => true)`
+	p.Eval(`document.querySelector("main").style.paddingBottom = "200vh", scrollTo(0, innerHeight), true`)
 	p.Eval(write)
 	p.Await("Warning:", "typo")
+	p.Until(`document.querySelector(".page-warnings").getBoundingClientRect().top >= 0`)
 	p.check("page-warnings")
 	p.Eval(`location.hash = "#/cluster"`)
 	p.Await("Audit logs", "Warning:", "typo")

@@ -21,6 +21,8 @@ export const WarningLines = ({ texts }) => texts?.map((text) => html`<p>Warning:
 export function PageWarnings({ session }) {
   [, redraw] = useState();
   useEffect(() => void (session || setTexts([])), [!session]);
+  // A sticky notice could cover the focused control, so the page scrolls to a new warning instead.
+  useEffect(() => void document.querySelector(".page-warnings")?.scrollIntoView({ block: "nearest" }), [texts]);
   const dismiss = () => (setTexts([]), document.querySelector("main").focus({ preventScroll: true }));
   return texts.length > 0 && html`
     <div class="page-warnings">
