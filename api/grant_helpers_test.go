@@ -254,13 +254,21 @@ func (a answer) has(pairs ...string) answer {
 	return a
 }
 
-// refused checks an error below /v1/, and that its message has the given text.
+// refused checks an error below /v1/, and its message. See [says] for the forms of text.
 func (a answer) refused(status int, code wire.Code, text string) answer {
 	a.t.Helper()
-	if a.Code != status || a.text("code") != string(code) || !strings.Contains(a.text("errors"), text) {
+	if a.Code != status || a.text("code") != string(code) || !a.saysInErrors(text) {
 		a.t.Errorf("got %d %s, want %d %s with %q", a.Code, a.Body, status, code, text)
 	}
 	return a
+}
+
+// saysInErrors is like [says], but only for the messages of an error.
+func (a answer) saysInErrors(want string) bool {
+	if keyedMessage.MatchString(want) {
+		return a.text("errors") != "" && says(a.t, a.Body.String(), want)
+	}
+	return strings.Contains(a.text("errors"), want)
 }
 
 // fails checks an OAuth error (RFC 6749, section 5.2), and that it was audited.

@@ -80,7 +80,7 @@ func (f *abroad) revoke(body fields) answer { return f.root("POST", "jwt/revoke/
 // warnsOf checks that the response has a warning with the text, or none at all if text is "".
 func (f *abroad) warnsOf(a answer, text string) {
 	f.t.Helper()
-	if got := a.ok().text("warnings"); !strings.Contains(got, text) || text == "" && got != "" {
+	if got := a.ok().text("warnings"); !says(f.t, got, text) || text == "" && got != "" {
 		f.t.Errorf("the warnings are %q, want %q", got, text)
 	}
 }
@@ -101,33 +101,33 @@ func TestForeignIssuerSettings(t *testing.T) {
 		change fields
 		text   string
 	}{
-		{fields{"issuer": nil, "jwks_url": nil, "algs": nil, "audience": nil, "subject": nil, "max_ttl": nil}, "missing: algs, audience, issuer, jwks_url, max_ttl, subject"},
-		{fields{"algs": []string{"HS256"}}, "'algs' must be"}, {fields{"algs": []string{"none"}}, "'algs' must be"},
-		{fields{"max_ttl": 0}, "'max_ttl' must be"}, {fields{"max_ttl": "745h"}, "'max_ttl' must be"}, {fields{"max_ttl": "1500ms"}, "'max_ttl' must be"},
-		{fields{"leeway": 61}, "'leeway' must be"},
-		{fields{"subject": "{{sub}}"}, "'subject' must be like"}, {fields{"subject": "corp{{sub}}"}, "'subject' must be like"}, {fields{"subject": "corp:"}, "'subject' must be like"},
-		{fields{"subject": "corp:{{oid}}:{{sub}}"}, "'subject' must be like"}, {fields{"subject": "a b:{{sub}}"}, "'subject' must be like"},
-		{fields{"subject": "token:{{sub}}"}, "must not begin with token:"},
-		{fields{"issuer": many(9)}, "1 to 8 values"}, {fields{"audience": []string{""}}, "empty or longer"}, {fields{"issuer": "https://idp.example\n"}, "white space"},
-		{fields{"audience": "sgt." + strings.Repeat("a", 48)}, "looks like a token"},
-		{fields{"claims": fields{"typ": []string{"a"}}}, "not a JSON pointer"}, {fields{"claims": fields{"/a~b": []string{"a"}}}, "not a JSON pointer"},
-		{fields{"claims": fields{"/typ": []string{}}}, "1 to 64 values"}, {fields{"claims": manyRules}, "limited to 64 rules"},
-		{fields{"jwks_url": "/keys"}, "jwks_url: want a URL"}, {fields{"jwks_ca_pem": "ca.pem"}, "its CA"},
-		{fields{"issuer": "https://signet.example/issuers/acme/"}, "another issuer has this issuer URL"},
+		{fields{"issuer": nil, "jwks_url": nil, "algs": nil, "audience": nil, "subject": nil, "max_ttl": nil}, "algs @missing-algs-audience-issuer-jwks-url"},
+		{fields{"algs": []string{"HS256"}}, "algs @algs-must-be"}, {fields{"algs": []string{"none"}}, "algs @algs-must-be"},
+		{fields{"max_ttl": 0}, "max_ttl @max-ttl-must"}, {fields{"max_ttl": "745h"}, "max_ttl @max-ttl-must"}, {fields{"max_ttl": "1500ms"}, "max_ttl @max-ttl-must"},
+		{fields{"leeway": 61}, "leeway @leeway-must-be"},
+		{fields{"subject": "{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "corp{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "corp:"}, "subject @subject-must-be-like"},
+		{fields{"subject": "corp:{{oid}}:{{sub}}"}, "subject @subject-must-be-like"}, {fields{"subject": "a b:{{sub}}"}, "subject @subject-must-be-like"},
+		{fields{"subject": "token:{{sub}}"}, "subject @must-not-begin-with-token"},
+		{fields{"issuer": many(9)}, "issuer @1-to-8-values"}, {fields{"audience": []string{""}}, "audience @empty-or-longer"}, {fields{"issuer": "https://idp.example\n"}, "issuer @white-space"},
+		{fields{"audience": "sgt." + strings.Repeat("a", 48)}, "audience @looks-like-a-token"},
+		{fields{"claims": fields{"typ": []string{"a"}}}, "claims @not-a-json-pointer"}, {fields{"claims": fields{"/a~b": []string{"a"}}}, "claims @not-a-json-pointer"},
+		{fields{"claims": fields{"/typ": []string{}}}, "claims @1-to-64-values"}, {fields{"claims": manyRules}, "claims @limited-to-64-rules"},
+		{fields{"jwks_url": "/keys"}, "jwks_url @jwks-url-want-a-url"}, {fields{"jwks_ca_pem": "ca.pem"}, "jwks_url @its-ca"},
+		{fields{"issuer": "https://signet.example/issuers/acme/"}, "@another-issuer-issuer-url"},
 	} {
 		f.write(tc.change).refused(400, wire.BadRequest, tc.text)
 	}
 	other := &abroad{f.provider, f.idp, "acme"}
-	other.write(fields{"issuer": "x"}).refused(400, wire.BadRequest, "an issuer of Signet has this name")
+	other.write(fields{"issuer": "x"}).refused(400, wire.BadRequest, "@issuer-of-name")
 	other.name = "sgt." + strings.Repeat("a", 48)
-	other.write(fields{"issuer": "x", "subject": "x:{{sub}}"}).refused(400, wire.BadRequest, "name looks like a token")
-	f.root("PUT", "jwt/issuers/corp", fields{"issuer": "https://new.example"}).refused(400, wire.BadRequest, "a foreign issuer has this name")
-	f.root("PUT", "jwt/issuers/new", fields{"issuer": f.idp.URL}).refused(400, wire.BadRequest, "a foreign issuer has this name or this iss")
-	f.root("DELETE", "jwt/foreign/acme", nil).refused(400, wire.BadRequest, "delete it at jwt/issuers/acme")
+	other.write(fields{"issuer": "x", "subject": "x:{{sub}}"}).refused(400, wire.BadRequest, "name @name-looks-like-a-token")
+	f.root("PUT", "jwt/issuers/corp", fields{"issuer": "https://new.example"}).refused(400, wire.BadRequest, "@foreign-issuer-name")
+	f.root("PUT", "jwt/issuers/new", fields{"issuer": f.idp.URL}).refused(400, wire.BadRequest, "@foreign-issuer-name-or-iss")
+	f.root("DELETE", "jwt/foreign/acme", nil).refused(400, wire.BadRequest, "@delete-at-jwt-issuers-acme")
 
-	f.warnsOf(f.write(fields{"claims": nil}), "ID tokens pass")
-	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "under a new name")
-	f.warnsOf(f.write(fields{"jwks_ca_pem": nil}), "give the server's CA in 'jwks_ca_pem' (signet issuer foreign write --jwks-ca)")
+	f.warnsOf(f.write(fields{"claims": nil}), "@id-tokens-pass")
+	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "@under-a-new-name")
+	f.warnsOf(f.write(fields{"jwks_ca_pem": nil}), "@give-servers-ca-in-jwks-ca")
 	f.write(nil).notes("subject", "corp:{{sub}}", "issuer", f.idp.URL)
 
 	read := f.root("GET", "jwt/foreign/corp", nil).has("data.name", "corp", "data.subject", "corp:{{sub}}", "data.claims./typ.0", "Bearer", "data.keys_error", "")
@@ -142,7 +142,7 @@ func TestForeignIssuerSettings(t *testing.T) {
 		f.root("DELETE", "jwt/foreign/corp", nil).ok()
 	}
 	f.root("GET", "jwt/foreign/corp", nil).refused(404, wire.NotFound, "")
-	f.root("POST", "jwt/verify/corp", fields{"token": f.token(nil)}).refused(400, wire.IssuerNotFound, "there is no issuer")
+	f.root("POST", "jwt/verify/corp", fields{"token": f.token(nil)}).refused(400, wire.IssuerNotFound, "@no-issuer")
 	f.send("PUT", "/v1/jwt/foreign/corp", read.Body.String(), wire.HeaderToken, maker).ok()
 }
 
@@ -193,7 +193,7 @@ func TestForeignTokens(t *testing.T) {
 			t.Errorf("%v at a gateway: %d", tc.claims, a.Code)
 		}
 	}
-	f.warnsOf(f.judge(f.token(fields{"typ": "ID"}), "wrong_type"), "/typ is missing or has none")
+	f.warnsOf(f.judge(f.token(fields{"typ": "ID"}), "wrong_type"), "@typ-missing-or-none")
 	token := f.token(nil)
 	signed := token[:strings.LastIndexByte(token, '.')]
 	f.judge(signed+"."+strings.Repeat("A", 86), "bad_signature")
@@ -240,7 +240,7 @@ func TestForeignIssuerHasNoOtherOperations(t *testing.T) {
 		f.send("POST", "/v1/jwt/introspect/corp", "token=a", wire.HeaderToken, rootToken, "Content-Type", formContent),
 		f.send("POST", "/v1/jwt/revocation/corp", "token=a", wire.HeaderToken, rootToken, "Content-Type", formContent),
 	} {
-		if a.Code < 400 || !strings.Contains(a.Body.String(), "corp is a foreign issuer") {
+		if a.Code < 400 || !says(t, a.Body.String(), "@corp-is-a-foreign-issuer") {
 			t.Errorf("%s: %d %s", a.record().Path, a.Code, a.Body)
 		}
 	}
@@ -299,9 +299,9 @@ func TestForeignRevocation(t *testing.T) {
 
 	good := f.token(nil)
 	f.revoke(fields{"token": f.token(fields{"exp": now - 3600})}).has("data.expired", "true").wroteNothing()
-	f.revoke(fields{"token": "a.b"}).refused(400, wire.BadRequest, "not a well-formed")
-	f.revoke(fields{"token": f.token(fields{"iss": "first"})}).refused(400, wire.BadRequest, "another iss")
-	f.revoke(fields{"token": good[:len(good)-86] + strings.Repeat("A", 86)}).refused(400, wire.BadRequest, "none of its present keys")
+	f.revoke(fields{"token": "a.b"}).refused(400, wire.BadRequest, "@not-a-well-formed")
+	f.revoke(fields{"token": f.token(fields{"iss": "first"})}).refused(400, wire.BadRequest, "@another-iss")
+	f.revoke(fields{"token": good[:len(good)-86] + strings.Repeat("A", 86)}).refused(400, wire.BadRequest, "@none-of-its-present-keys")
 	for range 2 {
 		f.root("POST", "jwt/revoke/renamed", fields{"token": good}, "Idempotency-Key", "0123456789abcdef0123456789abcdef").has("data.effective", "everywhere")
 	}
@@ -350,7 +350,7 @@ func TestForeignSubCollision(t *testing.T) {
 	}
 	f.judge(f.token(fields{"sub": "partner:alice"}), "").has("data.subject", "corp:partner:alice", "data.client_id", "")
 	f.judge(f.token(fields{"sub": nil}), "").has("data.subject", "")
-	other.write(fields{"subject": "corp:eu:{{sub}}"}).refused(400, wire.BadRequest, "could not be told apart")
+	other.write(fields{"subject": "corp:eu:{{sub}}"}).refused(400, wire.BadRequest, "@could-not-be-told-apart")
 
 	other.revoke(fields{"batch_input": []fields{{"sub": "user:1"}, {"jti": claims["jti"]}}}).ok()
 	other.judge(other.token(claims), "revoked")
@@ -358,8 +358,8 @@ func TestForeignSubCollision(t *testing.T) {
 	f.must("jwt/revoke/acme", fields{"batch_input": []fields{{"sub": "user:1"}, {"jti": claims["jti"]}, {"client_id": "shop"}}})
 	f.must("identity/applications/shop/block", fields{"reason": "a test"})
 	f.judge(token, "")
-	f.warnsOf(other.revoke(fields{"sub": "corp:user:1"}), "whose tokens stay active")
-	f.warnsOf(f.must("jwt/revoke/acme", fields{"sub": "corp:user:1"}), "whose tokens stay active")
+	f.warnsOf(other.revoke(fields{"sub": "corp:user:1"}), "@whose-tokens-stay-active")
+	f.warnsOf(f.must("jwt/revoke/acme", fields{"sub": "corp:user:1"}), "@whose-tokens-stay-active")
 
 	f.warnsOf(f.write(nil), "acme/access, acme/stock")
 	for _, name := range []string{"access", "stock"} {
@@ -415,18 +415,18 @@ func TestJWKSFetchLimits(t *testing.T) {
 		"redirect": func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, stranger.idp.URL+mockissuer.JWKSPath, http.StatusFound)
 		},
-		"more than 256 KiB": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) },
-		"more than 100 keys": func(w http.ResponseWriter, _ *http.Request) {
+		"@more-than-256-kib": func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 2<<20)) },
+		"@more-than-100-keys": func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = io.WriteString(w, `{"keys":[{}`+strings.Repeat(",{}", 100)+`]}`)
 		},
 	} {
 		f.idp.Handle(mockissuer.JWKSPath, serve)
 		f.warnsOf(f.write(nil), cause)
-		a := f.gateway("", "Bearer "+known).refused(503, wire.IssuerUnavailable, "was not judged")
+		a := f.gateway("", "Bearer "+known).refused(503, wire.IssuerUnavailable, "@was-not-judged")
 		if r := a.record(); r.Outcome != audit.OutcomeFailed || strings.Contains(a.Body.String(), "127.0.0.1") {
 			t.Errorf("%s is recorded as %+v", a.Body, r)
 		}
-		if got := f.root("GET", "jwt/foreign/corp", nil).text("data.keys_error"); !strings.Contains(got, cause) || f.KMS.JWT.ForeignKeys.KeyFailures()["jwt/foreign/corp"] == nil {
+		if got := f.root("GET", "jwt/foreign/corp", nil).text("data.keys_error"); !says(t, got, cause) || f.KMS.JWT.ForeignKeys.KeyFailures()["jwt/foreign/corp"] == nil {
 			t.Errorf("keys_error is %q, want %q and an alarm", got, cause)
 		}
 	}
