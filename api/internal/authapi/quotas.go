@@ -22,7 +22,7 @@ func QuotaRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/read", Vault: true,
 			Summary: "Describe a rate limit. Needs sudo.", Handler: rest.ReadNamed(k.Quota.Read)},
 		{Methods: "POST PUT", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/write", Vault: true,
-			Summary: "Write a rate limit. Needs sudo.", Handler: rest.Handle(writeQuota)},
+			Summary: "Create or replace a rate limit. Needs sudo.", Handler: rest.Handle(writeQuota)},
 		{Methods: "DELETE", Path: "sys/quotas/rate-limit/{name}", Operation: "sys/quotas/delete", Vault: true,
 			Summary: "Delete a rate limit. Needs sudo.", Handler: rest.Remove(k.Quota.Delete)},
 	}

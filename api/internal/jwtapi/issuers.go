@@ -38,7 +38,8 @@ func IssuerRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "GET", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/read",
 			Summary: "Read a profile, which restricts the claims of its tokens.", Handler: rest.Handle(readProfile)},
 		{Methods: "POST PUT", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/write",
-			Summary: "Write a profile.", Handler: rest.WriteBack[wire.ProfileData](writeProfile).WithBody("", reflect.TypeFor[wire.ProfileRequest]())},
+			Summary: "Create or replace a profile. With `merge`, change only the fields that you send.",
+			Handler: rest.WriteBack[wire.ProfileData](writeProfile).WithBody("", reflect.TypeFor[wire.ProfileRequest]())},
 		{Methods: "DELETE", Path: "jwt/issuers/{issuer}/profiles/{profile}", Operation: "jwt/profiles/delete",
 			Summary: "Delete a profile; its tokens stay valid.", Handler: rest.Handle(deleteProfile)},
 	}

@@ -29,10 +29,12 @@ const introduction = "The HTTP API of Signet, a key management and signing serve
 	"- The schemas show the canonical form of each value. The server also accepts lenient forms, such as a " +
 	"comma-separated string for a list.\n" +
 	"- A request field's default is in its description. An optional field without a stated default is empty, 0, or " +
-	"false. If an operation changes an existing object, an absent field keeps its value.\n" +
+	"false. If an operation changes an existing object, an absent field keeps its value. " +
+	"An operation that *replaces* an object says so, and resets absent fields to their defaults.\n" +
 	"- Later releases may add fields to responses, so ignore the fields that you don't know.\n" +
 	"- Signet rejects an escaped slash (`%2F`) in a path, and most generated clients escape path parameters. " +
-	"To reach a mount such as `team/eu`, make your client leave the slash as it is.\n" +
+	"If a value contains a slash, as the mount `team/eu`, a token's path, or a tile's index does, make your client " +
+	"leave the slash as it is.\n" +
 	"- The paths of an auth method are listed at its default mount, such as `auth/approle`. " +
 	"For another mount, replace that part of the path."
 
