@@ -288,7 +288,7 @@ func (cl call) responseError(got *response) error {
 	}
 	if err := json.Unmarshal(got.body, &body); err == nil && body.Code != "" {
 		out.Code, out.Errors, out.RequestID, out.Accessor = body.Code, body.Errors, body.RequestID, body.Accessor
-		out.Field, out.OAuthError = body.Field, body.OAuth
+		out.Subcode, out.Field, out.OAuthError = body.Subcode, body.Field, body.OAuth
 	} else if cl.holder != nil && len(got.body) == 0 {
 		out.readChallenge(got.challenge)
 	} else if text := oneLine(string(got.body)); text != "" {
@@ -338,7 +338,7 @@ func fetch[T any](ctx context.Context, c *Client, cl call) (T, error) {
 	if err := c.do(ctx, cl, &env); err != nil {
 		return zero, err
 	}
-	c.warnAll(env.Warnings)
+	c.warnAll(env.Warnings, env.WarningSubcodes...)
 	if env.Data == nil {
 		return zero, cl.badResponse("missing data")
 	}
@@ -358,16 +358,25 @@ func (c *Client) run(ctx context.Context, cl call) error {
 	if err := cl.decode(got, &env); err != nil {
 		return err
 	}
-	c.warnAll(env.Warnings)
+	c.warnAll(env.Warnings, env.WarningSubcodes...)
 	return nil
 }
 
-func (c *Client) warnAll(warnings []string) {
-	for _, w := range warnings {
-		if c.warn != nil {
-			c.warn(oneLine(w))
+func (c *Client) warnAll(warnings []string, subcodes ...wire.Subcode) {
+	for i, subcode := range subcodesOf(warnings, subcodes) {
+		if c.warnCoded != nil {
+			c.warnCoded(subcode, oneLine(warnings[i]))
+		} else if c.warn != nil {
+			c.warn(oneLine(warnings[i]))
 		}
 	}
+}
+
+// subcodesOf returns exactly one subcode for each warning, however many the server has sent.
+func subcodesOf(warnings []string, sent []wire.Subcode) []wire.Subcode {
+	subcodes := make([]wire.Subcode, len(warnings))
+	copy(subcodes, sent)
+	return subcodes
 }
 
 // decode unmarshals a response into out. Its errors give the location of a bad value but not the

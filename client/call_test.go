@@ -292,6 +292,49 @@ func TestWarningsReachTheCaller(t *testing.T) {
 	}
 }
 
+func TestEachWarningGetsOneSubcode(t *testing.T) {
+	t.Parallel()
+	for sent, want := range map[string][]wire.Subcode{
+		``:                                    {"", ""}, // an older server
+		`,"warning_subcodes":["","replaced"]`: {"", wire.SubcodeReplaced},
+		`,"warning_subcodes":["a"]`:           {"a", ""},
+		`,"warning_subcodes":["a","b","c"]`:   {"a", "b"},
+	} {
+		var got []wire.Subcode
+		c, _ := connect(t, Config{
+			Warn:      func(string) { t.Error("Warn was called in addition to WarnCoded") },
+			WarnCoded: func(subcode wire.Subcode, _ string) { got = append(got, subcode) },
+		}, serve(t, reply(200, `{"data":`+keyBody+`,"warnings":["one","two"]`+sent+`}`)))
+		if err := doWrite(c); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v", sent, got, err)
+		}
+		if raw, err := c.Raw(t.Context(), "POST", "any", nil); err != nil || !slices.Equal(raw.WarningSubcodes, want) {
+			t.Errorf("%s: Raw got %q, %v", sent, raw.WarningSubcodes, err)
+		}
+	}
+}
+
+func TestErrorsMatchBySubcodeOrByAnOlderServersText(t *testing.T) {
+	t.Parallel()
+	for fields, want := range map[string]error{
+		`"code":"bad_request","errors":["any"]`:                                nil,
+		`"code":"bad_request","subcode":"needs_sudo","errors":["any"]`:         ErrPermissionDenied,
+		`"code":"bad_request","errors":["root or sudo privileges required"]`:   ErrPermissionDenied,
+		`"code":"invalid_credentials","errors":["any","other"]`:                nil,
+		`"code":"invalid_credentials","subcode":"no_verdict","errors":["any"]`: ErrUnavailable,
+
+		`"code":"invalid_credentials","errors":["any","the node could not get a verdict on the credential: x"]`: ErrUnavailable,
+	} {
+		c, _ := connect(t, Config{}, serve(t, reply(400, "{"+fields+"}")))
+		err := doRead(c)
+		for _, sentinel := range []error{ErrPermissionDenied, ErrUnavailable} {
+			if errors.Is(err, sentinel) != (sentinel == want) {
+				t.Errorf("%s: %v, want a match with only %v", fields, err, want)
+			}
+		}
+	}
+}
+
 // Saving or verifying a backup that is too large for a normal restore produces a warning.
 func TestWarningsAboutSnapshots(t *testing.T) {
 	t.Parallel()

@@ -69,6 +69,9 @@ type Config struct {
 	// Warn is called for each warning in a response, for example when a key to be created already
 	// exists. If it is nil, warnings are dropped.
 	Warn func(warning string)
+	// WarnCoded, if it is set, is called instead of Warn. It also gets the warning's subcode, which is
+	// empty for most warnings, and for all warnings of a server before 0.6.0.
+	WarnCoded func(subcode wire.Subcode, warning string)
 	// NoCoalescing gives every call of [Signer.Sign] and [JWT.Sign] a request of its own. By default,
 	// concurrent calls share batch requests, which costs the server much less. A batch has one
 	// request ID. Calls that a rate limit or a token's num_uses counts never share one.
@@ -92,16 +95,17 @@ type Retry struct {
 
 // Client is a client for one Signet cluster. It is safe for concurrent use.
 type Client struct {
-	nodes   *nodes
-	token   TokenSource
-	http    *http.Client
-	pools   map[*url.URL]*http1Pool // node.base → its pool, if it has one
-	timeout time.Duration
-	retry   Retry
-	warn    func(string)
-	sleep   func(context.Context, time.Duration) error
-	noIndex bool
-	index   atomic.Uint64 // highest raft log index seen in a response; see Client.Index
+	nodes     *nodes
+	token     TokenSource
+	http      *http.Client
+	pools     map[*url.URL]*http1Pool // node.base → its pool, if it has one
+	timeout   time.Duration
+	retry     Retry
+	warn      func(string)
+	warnCoded func(wire.Subcode, string)
+	sleep     func(context.Context, time.Duration) error
+	noIndex   bool
+	index     atomic.Uint64 // highest raft log index seen in a response; see Client.Index
 
 	addresses  []string // Config.Addresses
 	onLogin    func(*wire.Auth)
@@ -133,9 +137,10 @@ func New(cfg Config) (*Client, error) {
 			MinWait:  orDefault(cfg.Retry.MinWait, 100*time.Millisecond),
 			MaxWait:  orDefault(cfg.Retry.MaxWait, 5*time.Second),
 		},
-		warn:    cfg.Warn,
-		sleep:   sleep,
-		noIndex: cfg.NoIndex,
+		warn:      cfg.Warn,
+		warnCoded: cfg.WarnCoded,
+		sleep:     sleep,
+		noIndex:   cfg.NoIndex,
 
 		addresses: slices.Clone(cfg.Addresses),
 		onLogin:   cfg.OnLogin,

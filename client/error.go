@@ -54,6 +54,9 @@ type Error struct {
 	// [wire.InvalidCredentials].
 	OAuthError string
 
+	// Subcode tells apart some errors that share a Code. It is usually empty.
+	Subcode wire.Subcode
+
 	// RetryAfter is the delay the server requested before a retry, or 0 if it gave none.
 	RetryAfter time.Duration
 
@@ -115,13 +118,19 @@ func (e *Error) Is(target error) bool {
 
 // noVerdict reports whether a login failed because of another server. Its status, code and first text are Vault's.
 func (e *Error) noVerdict() bool {
+	if e.Subcode != "" {
+		return e.Subcode == wire.SubcodeNoVerdict
+	}
+	// A server before 0.6.0 sends no subcode, so fall back to its text.
 	return e.Code == wire.InvalidCredentials && len(e.Errors) == 2 && strings.HasPrefix(e.Errors[1], "the node could not get a verdict on the credential:")
 }
 
 // wasForbidden reports whether e is a refusal that servers of 0.4.0 answer with 403. Programs test for
-// those with ErrPermissionDenied. The text about sudo is Vault's, and is never reworded.
+// those with ErrPermissionDenied.
 func (e *Error) wasForbidden() bool {
 	return e.Code == wire.TokenNotFound && !strings.HasPrefix(e.Path, "sys/wrapping/") ||
+		e.Subcode == wire.SubcodeNeedsSudo ||
+		// A server before 0.6.0 sends no subcode, so fall back to its text.
 		e.Code == wire.BadRequest && len(e.Errors) == 1 && strings.HasPrefix(e.Errors[0], "root or sudo privileges required")
 }
 

@@ -34,7 +34,7 @@ func (m authMount) login(ctx context.Context, cl call, names ...string) (_ *wire
 	if err := m.c.do(ctx, cl, &env); err != nil {
 		return nil, err
 	}
-	m.c.warnAll(env.Warnings)
+	m.c.warnAll(env.Warnings, env.WarningSubcodes...)
 	if env.Auth == nil || env.Auth.ClientToken.Reveal() == "" {
 		return nil, cl.badResponse("missing token")
 	}

@@ -12,8 +12,9 @@ import (
 
 // RawResponse is the result of [Client.Raw].
 type RawResponse struct {
-	Data     jsontext.Value // nil if the response has none
-	Warnings []string       // these are not passed to Config.Warn
+	Data            jsontext.Value // nil if the response has none
+	Warnings        []string       // these are not passed to Config.Warn
+	WarningSubcodes []wire.Subcode // one for each warning; empty for a warning that has none
 }
 
 // Raw calls any path below /v1/, with the retries and the failover of the other calls. It is for programs that
@@ -36,5 +37,5 @@ func (c *Client) Raw(ctx context.Context, method, path string, body any) (RawRes
 	if err := cl.decode(got, &env); err != nil {
 		return RawResponse{}, err
 	}
-	return RawResponse{Data: env.Data, Warnings: env.Warnings}, nil
+	return RawResponse{env.Data, env.Warnings, subcodesOf(env.Warnings, env.WarningSubcodes)}, nil
 }

@@ -101,7 +101,7 @@ func (r Raft) VerifySnapshot(ctx context.Context, body io.Reader) (wire.Snapshot
 	if err := r.c.upload(ctx, cl, body, &env); err != nil {
 		return wire.SnapshotReport{}, err
 	}
-	r.c.warnAll(env.Warnings)
+	r.c.warnAll(env.Warnings, env.WarningSubcodes...)
 	if env.Data == nil {
 		return wire.SnapshotReport{}, cl.badResponse("missing data")
 	}
@@ -137,7 +137,7 @@ func (r Raft) Restore(ctx context.Context, body io.Reader, o RestoreOptions) (wi
 	if err := r.c.upload(ctx, cl, body, &env); err != nil {
 		return wire.SnapshotRestore{}, err
 	}
-	r.c.warnAll(env.Warnings)
+	r.c.warnAll(env.Warnings, env.WarningSubcodes...)
 	if env.Data == nil {
 		return wire.SnapshotRestore{}, cl.badResponse("missing data")
 	}

@@ -124,7 +124,7 @@ func (t Token) auth(ctx context.Context, path, method string, body any) (*wire.A
 	if err := t.c.do(ctx, cl, &env); err != nil {
 		return nil, err
 	}
-	t.c.warnAll(env.Warnings)
+	t.c.warnAll(env.Warnings, env.WarningSubcodes...)
 	// Renewing by accessor returns no token, and a batch token has no accessor.
 	if env.Auth == nil || env.Auth.Accessor == "" && (env.Auth.TokenType != wire.BatchToken || env.Auth.ClientToken.Reveal() == "") {
 		return nil, cl.badResponse("missing token")

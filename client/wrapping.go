@@ -167,7 +167,7 @@ func (w Wrapping) Unwrap(ctx context.Context, token Secret, data any) (*wire.Aut
 	if err := cl.decode(got, &env); err != nil {
 		return nil, err
 	}
-	w.c.warnAll(env.Warnings)
+	w.c.warnAll(env.Warnings, env.WarningSubcodes...)
 	if data != nil && len(env.Data) != 0 {
 		err = cl.decode(&response{body: env.Data}, data)
 	}

@@ -14,6 +14,10 @@ type Envelope[T any] struct {
 	WrapInfo      *struct{} `json:"wrap_info"`      // always null: a wrapped response is a WrappedResponse
 	Warnings      Warnings  `json:"warnings"`       // Warnings about the request, or null.
 	Auth          *Auth     `json:"auth"`           // The token that was issued or renewed, or null.
+	// One stable code for each item of `warnings`, or an empty string for a warning that has none. The codes are
+	// `no_such_token`, `already_revoked`, `replaced`, `redirect_uri_not_allowed`, and `no_verdict`, and later releases
+	// may add more. The field is absent if no warning has a code.
+	WarningSubcodes []Subcode `json:"warning_subcodes,omitempty"`
 }
 
 // Warnings are human-readable notes about a successful request. An empty list is encoded as null.
@@ -53,6 +57,10 @@ type ErrorBody struct {
 	// Code is stable and machine-readable. It is empty only in a response from an intermediary,
 	// such as a proxy.
 	Code Code `json:"code"`
+	// Subcode tells apart some errors that share a code. It is `no_verdict` if a login failed because another server
+	// did, `needs_sudo` if an option of a new token needs sudo, or one of the subcodes of `sys/health`. Later releases
+	// may add more.
+	Subcode Subcode `json:"subcode,omitzero"`
 	// Field is the name of the request field that caused the error. The names of nested fields are
 	// joined with dots, as in "claims.required". It is omitted if no single field is at fault.
 	Field string `json:"field,omitzero"`

@@ -117,6 +117,10 @@ type Health struct {
 	Reason       Code   `json:"reason,omitzero"`
 	Why          string `json:"why,omitzero"`           // An explanation of `reason`.
 	FeatureLevel uint64 `json:"feature_level,omitzero"` // The cluster's feature level. It is absent while the node is sealed.
+	// A more specific code for some values of `reason`: `wrong_clock` if the leader rejects writes because of its
+	// clock, `removed` if the node is no longer part of the cluster, `joining` while it waits to join a cluster, or
+	// `no_cluster` if it also has no join token and has found no initialized peer.
+	Subcode Subcode `json:"subcode,omitzero"`
 	// The percentage of the node's older audit records that haven't been added to its hash tree yet, rounded up. It is
 	// absent once all are added, and while the node is sealed.
 	AuditAdoptionLeft int `json:"audit_adoption_left,omitzero"`

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -119,9 +120,11 @@ func (r *TokenRequest) checkSudo(c *node.Call, role *authstate.TokenRole) error 
 	switch {
 	case maySudo(c):
 	case r.Orphan && !r.OrphanPath && role == nil:
-		return field.Errorf("no_parent", "root or sudo privileges required to create orphan token")
+		return errs.WithSubcode(wire.SubcodeNeedsSudo,
+			field.Errorf("no_parent", "root or sudo privileges required to create orphan token"))
 	case r.Period != 0 && (role == nil || role.Period == 0):
-		return field.Errorf("period", "root or sudo privileges required to create periodic token")
+		return errs.WithSubcode(wire.SubcodeNeedsSudo,
+			field.Errorf("period", "root or sudo privileges required to create periodic token"))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -45,16 +46,16 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref TokenRef, o
 				case ref.Token.Reveal() == "":
 					return nil, errs.Errorf(errs.BadRequest, "missing token ID: name it in 'token'; an accessor goes to auth/token/revoke-accessor")
 				case flaw != "" && c.View.Cluster.Dev: // its root token has any form, and the status stays 204
-					c.WarnMinor("nothing was revoked: the token " + flaw)
+					c.WarnCoded(errs.Minor, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
 				case flaw != "":
-					c.Warn("nothing was revoked: the token " + flaw)
+					c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, "nothing was revoked: the token "+flaw)
 				default:
-					c.WarnMinor("nothing was revoked: the token had already expired or been revoked")
+					c.WarnCoded(errs.Minor, wire.SubcodeAlreadyRevoked, "nothing was revoked: the token had already expired or been revoked")
 				}
 				return nil, nil // the token does not exist; revoking twice is not an error
 			}
 			if ref.MayBeGone && IsGone(err) {
-				c.Warn(NothingRevoked)
+				c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, NothingRevoked)
 				return nil, nil
 			}
 			return nil, s.node.AfterBarrier(ctx, c, err)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // Severity decides whether a warning may turn a response without a body into one with a body.
@@ -23,6 +25,7 @@ const (
 type warning struct {
 	text     string
 	severity Severity
+	subcode  wire.Subcode
 }
 
 // Warnings collects the warnings of one request, in order. The zero value is an empty list.
@@ -32,9 +35,14 @@ type Warnings struct{ list []warning }
 // the items of a batch don't repeat a warning.
 func (w *Warnings) WarnAs(severity Severity, texts ...string) {
 	for _, text := range texts {
-		if next := (warning{text, severity}); !slices.Contains(w.list, next) {
-			w.list = append(w.list, next)
-		}
+		w.WarnCoded(severity, "", text)
+	}
+}
+
+// WarnCoded is like WarnAs, for a warning that clients recognize by its subcode.
+func (w *Warnings) WarnCoded(severity Severity, subcode wire.Subcode, text string) {
+	if next := (warning{text, severity, subcode}); !slices.Contains(w.list, next) {
+		w.list = append(w.list, next)
 	}
 }
 
@@ -56,6 +64,20 @@ func (w *Warnings) Warned(severities ...Severity) (texts []string) {
 		}
 	}
 	return texts
+}
+
+// WarnedSubcodes returns the subcode of each text that Warned returns, or nil if none of them has one.
+func (w *Warnings) WarnedSubcodes(severities ...Severity) (subcodes []wire.Subcode) {
+	coded := false
+	for _, found := range w.list {
+		if len(severities) == 0 || slices.Contains(severities, found.severity) {
+			subcodes, coded = append(subcodes, found.subcode), coded || found.subcode != ""
+		}
+	}
+	if !coded {
+		return nil
+	}
+	return subcodes
 }
 
 // MaxNamed is the maximum number of names in one warning. It also limits how many policy rules get

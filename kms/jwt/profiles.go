@@ -67,7 +67,8 @@ func (s *Service) WriteProfile(ctx context.Context, c *node.Call, issuer, name s
 		return wire.ProfileData{}, err
 	}
 	if text := change.String(); text != "" {
-		c.Warn("the write has replaced the whole profile, which " + text + "; to change only the given fields, send 'merge' (signet profile update)")
+		c.WarnCoded(errs.Normal, wire.SubcodeReplaced,
+			"the write has replaced the whole profile, which "+text+"; to change only the given fields, send 'merge' (signet profile update)")
 	}
 	c.Warn(profileWarnings(definition, old)...)
 	p := c.View.Profile(issuer, name)

@@ -63,7 +63,8 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		c.Warn("the client no longer has " + strings.Join(dropped, ", "))
 	}
 	if replaced != nil {
-		c.Warn("the write has replaced the whole client, which drops or changes what it had in " + strings.Join(replaced, ", "))
+		c.WarnCoded(errs.Normal, wire.SubcodeReplaced,
+			"the write has replaced the whole client, which drops or changes what it had in "+strings.Join(replaced, ", "))
 	}
 	warnOfClient(c, client)
 	// The response to a retry repeats the request, because the stored client may be newer.

@@ -63,7 +63,8 @@ func (s *Service) Write(ctx context.Context, c *node.Call, name string, req wire
 			a.Note("count_items", "true")
 		}
 		if lost := lostSettings(c.View.Quota(q.Name), &q, req); lost != nil {
-			c.WarnMinor("the write has replaced the whole limit, and reset " + strings.Join(lost, ", ") + "; send each setting that is to stay")
+			c.WarnCoded(errs.Minor, wire.SubcodeReplaced,
+				"the write has replaced the whole limit, and reset "+strings.Join(lost, ", ")+"; send each setting that is to stay")
 		}
 		return &authstate.PutQuota{Quota: q}, nil
 	})

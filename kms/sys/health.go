@@ -20,6 +20,7 @@ type Health struct {
 	Removed     bool // true if the node does not serve, and is no longer a member
 	Reason      string
 	Why         string
+	Subcode     wire.Subcode
 	Now         time.Time
 	Version     string
 	NodeID      string
@@ -47,7 +48,7 @@ func (s *Service) Health() Health {
 	h.Serving = err == nil
 	if err != nil {
 		h.Removed = s.replica.Excluded()
-		h.Reason, h.Why = errs.Code(err), err.Error()
+		h.Reason, h.Why, h.Subcode = errs.Code(err), err.Error(), errs.Subcode(err)
 		if why := s.sealing.SealStatus().Waiting; h.Sealed && why != "" {
 			h.Why += ": " + why
 		}
@@ -56,7 +57,7 @@ func (s *Service) Health() Health {
 	}
 	h.Standby = h.Serving && !s.store.Leading()
 	if err := s.replica.CheckClock(); h.Serving && err != nil {
-		h.Standby, h.Reason, h.Why = true, errs.Code(err), err.Error()
+		h.Standby, h.Reason, h.Why, h.Subcode = true, errs.Code(err), err.Error(), errs.Subcode(err)
 	}
 	return h
 }

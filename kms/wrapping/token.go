@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/auth"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
@@ -69,22 +70,23 @@ func (s *Service) RevokeToken(ctx context.Context, c *node.Call, ref auth.TokenR
 			return &state.RevokeWrapped{TakeWrapped: state.TakeWrapped{Hash: e.Hash}}, nil
 		}
 		if ref.Accessor != "" && ref.MayBeGone {
-			c.Warn(auth.NothingRevoked)
+			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, auth.NothingRevoked)
 			return nil, nil
 		}
 		if ref.Accessor != "" {
 			return nil, s.node.AfterBarrier(ctx, c, errAccessor)
 		}
 		if _, ours := ref.Token.WrappingExpiry(c.View.Cluster.TokenKey); !ours {
-			c.Warn("nothing was revoked: the token is incomplete or not from this cluster")
+			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, "nothing was revoked: the token is incomplete or not from this cluster")
 		} else {
-			c.WarnMinor("nothing was revoked: the wrapping token had already expired or been used")
+			c.WarnCoded(errs.Minor, wire.SubcodeAlreadyRevoked,
+				"nothing was revoked: the wrapping token had already expired or been used")
 		}
 		return nil, nil
 	})
 	if proposed && errors.Is(err, errs.TokenNotFound) { // the token was used or expired meanwhile
 		if err = nil; ref.MayBeGone {
-			c.Warn(auth.NothingRevoked)
+			c.WarnCoded(errs.Normal, wire.SubcodeNoSuchToken, auth.NothingRevoked)
 		} else if ref.Accessor != "" {
 			err = errAccessor
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 )
 
 // repeatsData reports whether Vault repeats the data fields at the top level for this path.
@@ -19,10 +20,19 @@ func repeatsData(pattern string) bool {
 	}, first)
 }
 
+// envelope returns an envelope without data. It has the warnings of the given severities, or else all warnings.
+func (rq *Request) envelope(severities ...errs.Severity) *wire.Envelope[any] {
+	w := rq.Warnings()
+	return &wire.Envelope[any]{
+		RequestID: rq.Origin.RequestID, Warnings: w.Warned(severities...), WarningSubcodes: w.WarnedSubcodes(severities...),
+	}
+}
+
 // enveloped wraps response data in Vault's envelope. On legacy paths it also copies the data fields
 // to the top level, where clients such as vault-ruby and node-vault expect them.
 func (rq *Request) enveloped(out any) any {
-	e := &wire.Envelope[any]{RequestID: rq.Origin.RequestID, Data: rq.withEffect(out), Warnings: rq.Warnings().Warned()}
+	e := rq.envelope()
+	e.Data = rq.withEffect(out)
 	if !rq.Route.Vault || !repeatsData(rq.Route.Path) {
 		return e
 	}

@@ -98,7 +98,10 @@ func (rq *Request) fail(err error) {
 		rq.failOAuth(status, code, texts)
 		return
 	}
-	rq.WriteJSON(status, wire.ErrorBody{Errors: texts, Code: code, Field: errs.Field(err), RequestID: rq.Origin.RequestID, Accessor: errs.Accessor(err)})
+	rq.WriteJSON(status, wire.ErrorBody{
+		Errors: texts, Code: code, Subcode: errs.Subcode(err), Field: errs.Field(err),
+		RequestID: rq.Origin.RequestID, Accessor: errs.Accessor(err),
+	})
 }
 
 // ItemError converts a batch item's error with describeError.

@@ -62,7 +62,9 @@ func (rq *Request) Reply(out any) {
 		rq.warnOfUnreadParameters()
 		rq.WriteJSON(status, rq.enveloped(v))
 	case Issued:
-		rq.WriteJSON(status, &wire.Envelope[*Nothing]{RequestID: rq.Origin.RequestID, Warnings: rq.Warnings().Warned(), Auth: v.Auth})
+		e := rq.envelope()
+		e.Auth = v.Auth
+		rq.WriteJSON(status, e)
 	default:
 		rq.WriteJSON(status, rq.enveloped(out))
 	}
@@ -133,7 +135,7 @@ func (rq *Request) replyNothing(status int) {
 		return
 	}
 	rq.warnOfUnreadParameters()
-	rq.WriteJSON(status, &wire.Envelope[*Nothing]{RequestID: rq.Origin.RequestID, Warnings: rq.Warnings().Warned(inBody...)})
+	rq.WriteJSON(status, rq.envelope(inBody...))
 }
 
 func (rq *Request) WriteJSON(status int, v any) {

@@ -66,7 +66,7 @@ func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.
 	case !h.Serving:
 		rq.Status = http.StatusServiceUnavailable
 	case rq.Server.Draining():
-		rq.Status, h.Reason, h.Why = http.StatusServiceUnavailable, string(reasonStopping), whyStopping
+		rq.Status, h.Reason, h.Why, h.Subcode = http.StatusServiceUnavailable, string(reasonStopping), whyStopping, ""
 	case h.Standby && !followerOK:
 		rq.Status = cmp.Or(asked["standbycode"], http.StatusTooManyRequests)
 	default:
@@ -77,7 +77,7 @@ func health(rq *rest.Request, q *healthQuery, _ *rest.Nothing) (rest.Bare[*wire.
 	}
 	out := &wire.Health{
 		Initialized: h.Initialized, Sealed: h.Sealed, Standby: h.Standby, ServerTimeUTC: h.Now.Unix(), Version: h.Version, ClusterName: h.ClusterName, ClusterID: h.ClusterID,
-		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, FeatureLevel: h.Level,
+		NodeID: h.NodeID, Reason: wire.Code(h.Reason), Why: h.Why, Subcode: h.Subcode, FeatureLevel: h.Level,
 		AuditAdoptionLeft: h.AuditAdoptionLeft, AuditFindings: h.AuditFindings,
 	}
 	out.SealTokenTTL, out.SealWarning = rq.Server.KMS.Sealing.SealTokens()

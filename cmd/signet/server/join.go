@@ -156,7 +156,8 @@ func withTokenAdvice(err error, peer members.PeerStatus, nodeID string) error {
 	const advice = "%w; 'signet operator raft join-token %s' creates a token for its join_token_file"
 	switch noToken := errors.Is(err, errTokenFile); {
 	case noToken && !peer.Initialized:
-		return fmt.Errorf(advice+", or for a new cluster 'signet operator init --join-nodes' on one node", err, nodeID)
+		return errs.WithSubcode(wire.SubcodeNoCluster,
+			fmt.Errorf(advice+", or for a new cluster 'signet operator init --join-nodes' on one node", err, nodeID))
 	case noToken, errors.Is(err, errs.InvalidCredentials):
 		return fmt.Errorf(advice, err, nodeID)
 	}

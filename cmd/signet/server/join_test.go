@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/members"
@@ -53,6 +54,9 @@ func TestJoinAdviceFitsTheFailure(t *testing.T) {
 		peer.Initialized = c.cluster
 		if got := withTokenAdvice(c.err, peer, "n2").Error(); strings.Contains(got, "join-token n2") != c.token || strings.Contains(got, "operator init") != c.init {
 			t.Errorf("%+v: %s", c, got)
+		}
+		if got := errs.Subcode(withTokenAdvice(c.err, peer, "n2")); (got == wire.SubcodeNoCluster) != c.init {
+			t.Errorf("%+v: the subcode is %q", c, got)
 		}
 	}
 }

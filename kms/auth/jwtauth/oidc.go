@@ -71,7 +71,8 @@ func (s *Service) AuthURL(ctx context.Context, c *node.Call, req wire.OIDCAuthUR
 			a.Fail("role_type", refused("the role is not of the type oidc"), "the role has the type jwt")
 		case !mayRedirect(a.Role.JWT, uri):
 			noURL = true
-			a.Fail("allowed_redirect_uris", refused("the redirect_uri is not among the role's allowed_redirect_uris"),
+			told := refused("the redirect_uri is not among the role's allowed_redirect_uris")
+			a.Fail("allowed_redirect_uris", errs.WithSubcode(wire.SubcodeRedirectURI, told),
 				"the request has %.200q, and the role allows %q", uri, a.Role.JWT.RedirectURIs)
 		default:
 			out.AuthURL = s.authURL(ctx, a, uri, req.ClientNonce.Reveal())
@@ -79,7 +80,7 @@ func (s *Service) AuthURL(ctx context.Context, c *node.Call, req wire.OIDCAuthUR
 		}
 	})
 	if noURL && errors.Is(err, errs.LoginRefused) && !errs.IsStale(err) {
-		c.Warn(err.Error())
+		c.WarnCoded(errs.Normal, errs.Subcode(err), err.Error())
 		err = nil
 	}
 	return out, err

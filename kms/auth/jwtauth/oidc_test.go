@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,6 +68,8 @@ func TestAuthURL(t *testing.T) {
 	for _, body := range refused {
 		if text, c, err := m.authURL(body); text != "" || err != nil || len(c.Warned(errs.Normal)) != 1 || c.RefusalFields["cause"] == "" {
 			t.Errorf("%v: %q, %v, %q", body, text, err, c.Warned(errs.Normal))
+		} else if got := c.WarnedSubcodes(); slices.Contains(got, wire.SubcodeRedirectURI) != (body["redirect_uri"] != nil) {
+			t.Errorf("%v: the subcodes are %q", body, got)
 		}
 	}
 	for _, field := range []string{"role", "redirect_uri", "client_nonce"} {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/mockissuer"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -92,7 +94,11 @@ func TestOutageIsNoVerdict(t *testing.T) {
 	m.role("r", jobRole())
 	advised := func() bool {
 		var advice interface{ Advice() string }
-		return errors.As(m.login("r", i.Token(object{"sub": "other"})).err, &advice)
+		err := m.login("r", i.Token(object{"sub": "other"})).err
+		if errors.As(err, &advice) != (errs.Subcode(err) == wire.SubcodeNoVerdict) {
+			t.Errorf("the advice and the subcode of %v disagree", err)
+		}
+		return advice != nil
 	}
 	if advised() {
 		t.Error("a wrong subject is said to be an outage")

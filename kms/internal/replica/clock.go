@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/raftstore"
@@ -21,9 +22,11 @@ func (r *Replica) CheckClock() error {
 	off := r.ClockOffset()
 	switch {
 	case off > MaxClockOffset:
-		return errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it refuses writes and transfers leadership: correct its clock", off.Round(time.Second))
+		return errs.WithSubcode(wire.SubcodeWrongClock,
+			errs.Errorf(errs.NoLeader, "this leader's clock is %v behind the other nodes, so it refuses writes and transfers leadership: correct its clock", off.Round(time.Second)))
 	case off < -MaxClockOffset:
-		return errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it refuses writes and transfers leadership: correct its clock", -off.Round(time.Second))
+		return errs.WithSubcode(wire.SubcodeWrongClock,
+			errs.Errorf(errs.NoLeader, "this leader's clock is %v ahead of the other nodes, so it refuses writes and transfers leadership: correct its clock", -off.Round(time.Second)))
 	}
 	return nil
 }
@@ -50,7 +53,8 @@ func (r *Replica) checkClockAfterJump() error {
 		return nil
 	}
 	if r.HasPeers() && !r.store.Leases().KnowsClocks() {
-		return errs.Errorf(errs.NoLeader, "this leader's clock was set a moment ago and has not been compared with the other nodes yet; try again in a second")
+		return errs.WithSubcode(wire.SubcodeWrongClock,
+			errs.Errorf(errs.NoLeader, "this leader's clock was set a moment ago and has not been compared with the other nodes yet; try again in a second"))
 	}
 	r.clockJumped.Store(false)
 	return r.CheckClock()

@@ -1,9 +1,11 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/raftstore"
 )
@@ -33,11 +35,13 @@ func (r *Replica) CheckInitialized() error {
 
 var errNotInitialized = errs.Errorf(errs.NotInitialized, "%s, or let this node join an existing cluster with 'signet operator raft join'", errs.NotInitialized)
 
-var errRemoved = errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; "+rejoinAdvice)
+var errRemoved = errs.WithSubcode(wire.SubcodeRemoved,
+	errs.Errorf(errs.NoLeader, "this node was removed from the cluster permanently and the others refuse it; "+rejoinAdvice))
 
 // errRefused is returned by a node whose peers reject it. While it was down, either it was removed
 // or the cluster was recovered without it. The node cannot tell which.
-var errRefused = errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there; "+rejoinAdvice)
+var errRefused = errs.WithSubcode(wire.SubcodeRemoved,
+	errs.Errorf(errs.NoLeader, "the other members refuse this node's certificate: it was removed, or the cluster was recovered without it; look at 'signet operator raft list' there; "+rejoinAdvice))
 
 const rejoinAdvice = "give it an empty data directory to join as a new node; " +
 	"it also needs a new join token, unless 'signet operator raft join-tokens' shows a standing one that still lists it"
@@ -68,16 +72,15 @@ func (r *Replica) removed() bool {
 
 // SetJoinError stores the reason why a join failed. The node's status shows it until a join
 // succeeds.
-func (r *Replica) SetJoinError(why error) {
-	text := why.Error()
-	r.joinError.Store(&text)
-}
+func (r *Replica) SetJoinError(why error) { r.joinError.Store(&why) }
 
 func (r *Replica) joining() error {
 	if why := r.joinError.Load(); why != nil {
-		return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster, and is not admitted: %s; it tries again by itself", *why)
+		return errs.WithSubcode(cmp.Or(errs.Subcode(*why), wire.SubcodeJoining), errs.Errorf(errs.NotInitialized,
+			"this node waits to join a cluster, and is not admitted: %s; it tries again by itself", (*why).Error()))
 	}
-	return errs.Errorf(errs.NotInitialized, "this node waits to join a cluster; try again shortly")
+	return errs.WithSubcode(wire.SubcodeJoining,
+		errs.Errorf(errs.NotInitialized, "this node waits to join a cluster; try again shortly"))
 }
 
 // Initialized reports whether the cluster is initialized. It also reports true while the node has

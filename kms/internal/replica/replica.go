@@ -35,9 +35,9 @@ type Replica struct {
 
 	view        atomic.Pointer[View] // the view that new requests use; nil while the node is sealed
 	viewChanged broadcast
-	waiters     sync.Map               // proposal ID of a forwarded write → chan localOutcome for its result
-	joinError   atomic.Pointer[string] // why the last attempt to join failed
-	redefined   atomic.Uint64          // index of the latest command that may have changed a definition or the feature level
+	waiters     sync.Map              // proposal ID of a forwarded write → chan localOutcome for its result
+	joinError   atomic.Pointer[error] // why the last attempt to join failed
+	redefined   atomic.Uint64         // index of the latest command that may have changed a definition or the feature level
 	metrics     clusterMetrics
 
 	clockMonitor clockMonitor

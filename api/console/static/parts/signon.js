@@ -16,10 +16,10 @@ function refused(error) {
 export async function beginSignOn(mount, role) {
   const at = path`auth/${mount.split("/")}/oidc`, nonce = crypto.randomUUID(), uri = new URL(`vault/${at}/callback`, location).href;
   const body = { role, redirect_uri: uri, client_nonce: nonce };
-  const { data, warnings, request_id } = await request("POST", at + "/auth_url", { body, token: "", ownWarnings: true }).catch(refused);
+  const { data, warnings, warning_subcodes: subcodes, request_id } = await request("POST", at + "/auth_url", { body, token: "", ownWarnings: true }).catch(refused);
   if (!data.auth_url) { // Vault's way to refuse
     const error = new Error(warnings?.join("; ") || "the login could not begin");
-    if (!error.message.includes("allowed_redirect_uris")) refused(Object.assign(error, { code: "invalid_credentials", requestID: request_id }));
+    if (!subcodes?.includes("redirect_uri_not_allowed")) refused(Object.assign(error, { code: "invalid_credentials", requestID: request_id }));
     throw advised(error, "Ask an operator to add this URI to the role, and to the client at the provider:", { uri });
   }
   if (!/^https?:/.test(data.auth_url)) throw new Error("the provider's authorization endpoint is not a web address");

@@ -204,8 +204,9 @@ func (c *cluster) postEach(ch *change, requests ...post) error {
 
 func (c *cluster) send(ch *change, method, path string, body any) error {
 	got, err := c.client.Raw(c.ctx, method, path, body)
-	for _, text := range got.Warnings {
-		if !strings.HasPrefix(text, "the write has replaced") { // which is the purpose here, and the plan has shown it
+	for i, text := range got.Warnings {
+		// Replacing is the purpose here, and the plan has shown it. The text is the fallback for a server before 0.6.0.
+		if got.WarningSubcodes[i] != wire.SubcodeReplaced && !strings.HasPrefix(text, "the write has replaced") {
 			ch.warnings = append(ch.warnings, text)
 		}
 	}

@@ -68,8 +68,10 @@ one can log in again.`,
 // Revoking a whole token twice has always printed "revoked", which is true and which scripts read.
 func connectToRevoke(c *cli.Env) (_ *client.Client, missed *bool, _ error) {
 	cfg, missed := client.FromEnvironment(), new(bool)
-	cfg.Warn = func(text string) {
-		*missed = *missed || strings.HasPrefix(text, "nothing was revoked") && !strings.Contains(text, "had already expired")
+	cfg.WarnCoded = func(subcode wire.Subcode, text string) {
+		// The text is the fallback for a server before 0.6.0, which sends no subcode.
+		*missed = *missed || subcode == wire.SubcodeNoSuchToken ||
+			subcode == "" && strings.HasPrefix(text, "nothing was revoked") && !strings.Contains(text, "had already expired")
 		c.Note("warning: " + text)
 	}
 	cl, err := c.ConnectWith(cfg)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/replica"
@@ -27,7 +28,8 @@ func TestALeaderWithAWrongClockWritesNothing(t *testing.T) {
 		if !errors.Is(err, errs.NoLeader) || n.LastChange() != before {
 			t.Errorf("off by %v: %v, state %d after %d", off, err, n.LastChange(), before)
 		}
-		if h := n.Sys.Health(); !h.Serving || !h.Standby || h.Reason != errs.NoLeader.Code() || h.Why == "" {
+		if h := n.Sys.Health(); !h.Serving || !h.Standby || h.Reason != errs.NoLeader.Code() || h.Why == "" ||
+			h.Subcode != wire.SubcodeWrongClock {
 			t.Errorf("off by %v: %+v", off, h)
 		}
 		if st := n.Core.Replica.OwnStatus(false); st.Sealed || !st.Healthy {

@@ -130,8 +130,8 @@ function* ofAlarms(records, raisedHere, here, told) {
   }
 }
 
-function* ofThisNode({ node_id: id, reason, why }, seal) {
-  const noMajority = reason === "no_leader" && !/clock|removed/.test(why); // the fault is then probably on other nodes
+function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
+  const noMajority = reason === "no_leader" && !["wrong_clock", "removed"].includes(subcode); // the fault is then probably on other nodes
   if (reason) yield need(NOW, phrase`${named(id)} does not serve.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
   if (noMajority) {
     yield need(NOW, "Check the other voters and the network.", "A leader needs a majority. Only if that is lost permanently, stop this node and preview a recovery.",

@@ -65,13 +65,13 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
       <//>`}`;
 }
 
-// A node with retry_join says so in `why`, and mentions init only while it knows of no cluster.
-const Empty = ({ why }) => why.includes("waits to join") ? html`
+// Only a node with retry_join has these subcodes.
+const Empty = ({ why, subcode }) => ["joining", "no_cluster"].includes(subcode) ? html`
   <p class="lead">It is configured to join a cluster. If its join_token_file contains a standing (reusable) join token
     that lists this node, it joins by itself. Otherwise, create a join token on the cluster and put it into that file.</p>
   <${Notice} tone="warn">It reports: <${Text} value=${why} fold=${1000} /><//>
   <${Command} text="signet operator raft join-token NODE_ID" />
-  ${why.includes("operator init") && html`
+  ${subcode === "no_cluster" && html`
     <p>If there is no cluster yet, run this once, on one node's own machine. It prints a join token for all.</p>
     <${Command} text="signet operator init --join-nodes NODE_IDS" />`}` : html`
   <div class="box pad stack">
@@ -85,14 +85,14 @@ const Empty = ({ why }) => why.includes("waits to join") ? html`
   </div>`;
 
 export default function Unseal({ node }) {
-  const { node_id: id = "this node", initialized, why } = node.data;
+  const { node_id: id = "this node", initialized, why, subcode } = node.data;
   const seal = useSealStatus();
   useEffect(() => void (seal.data?.sealed === false && node.reload()), [seal.data]);
   return html`
     <${Heading} title="Node ${id} is ${initialized ? "sealed" : "not initialized"}" />
     <div class="column measure unseal">
       ${!isSecureContext && html`<${Notice} tone="bad"><b>This connection is not encrypted.</b> Anyone on the network can read a share. Use HTTPS or an SSH tunnel.<//>`}
-      ${!initialized ? html`<${Empty} why=${why} />` : html`
+      ${!initialized ? html`<${Empty} why=${why} subcode=${subcode} />` : html`
         <${Loaded} from=${seal}>${(status) => !status.sealed ? html`<${Notice} tone="good">The node is unsealed.<//>`
           : status.t ? html`<${Shares} status=${status} reload=${seal.reload} />`
           : html`<${Notice}>The node is starting or joining, and takes shares once it has the cluster's log. It reports: <${Text} value=${why} /><//>`}<//>`}
