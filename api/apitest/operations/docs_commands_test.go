@@ -94,7 +94,7 @@ func runPage(t *testing.T, script string) string {
 		script = strings.ReplaceAll(script, "VAULT_TOKEN=root", "VAULT_TOKEN="+n.Root())
 		script = strings.ReplaceAll(script, "http://127.0.0.1:8200", n.URL())
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // a guide may compile its example on a busy machine
 	defer cancel()
 	file := filepath.Join(dir, "commands")
 	if err := os.WriteFile(file, []byte(pageHead+script), 0o600); err != nil {

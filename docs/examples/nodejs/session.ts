@@ -17,9 +17,10 @@ export function connect(baseUrl: string, role_id: string, secret_id: string) {
   let pendingLogin: Promise<void> | undefined;
 
   async function logIn() {
+    const started = Date.now();
     const { auth } = ok(await anonymous.POST("/v1/auth/approle/login", { body: { role_id, secret_id } }));
     token = auth.client_token;
-    nextLogin = Date.now() + (auth.lease_duration * 1000 * 2) / 3;
+    nextLogin = started + (auth.lease_duration * 1000 * 2) / 3;
   }
 
   async function sendWithToken(request: Request, rejected?: string): Promise<Response> {

@@ -31,7 +31,8 @@ class Session:
 
     def _log_in_if_needed(self, rejected: str | None = None) -> str:
         with self._lock:
-            if time.time() >= self._next_login or self._client.token == rejected:
+            now = time.time()
+            if now >= self._next_login or self._client.token == rejected:
                 auth = self._client.auth.approle.login(**self._credentials)["auth"]
-                self._next_login = time.time() + auth["lease_duration"] * 2 / 3
+                self._next_login = now + auth["lease_duration"] * 2 / 3
             return str(self._client.token)
