@@ -187,7 +187,7 @@ func TestSettingsWithoutEffectGetWarnings(t *testing.T) {
 		{profileAt, fields{"merge": true, "audience": []string{"api "}}, "@an-audience-has-white-space"},
 		{profileAt, fields{"audit_claims": []string{"role"}, "claims": fields{"allowed": []string{"roles"}}}, "@role-has-no-effect"},
 		{profileAt, recipient(fields{"kid": otherKey.text("keys.0.kid")}), "@form-of-a-thumbprint"},
-		{profileAt, recipient(fields{"kid": "k", "x5t": "AAAA"}), "@kid-alone-x5t"},
+		{profileAt, recipient(fields{"kid": "k", "x5t": "AAAA", "key_ops": []string{}, "ext": true}), "@kid-alone-x5t"},
 		{profileAt, recipient(fields{"kid": "k", "x": otherKey.text("keys.0.x"), "y": otherKey.text("keys.0.y")}), "@kid-of-the-one-before"},
 		{profileAt, recipient(fields{"x5c": [][]byte{selfSigned(t)}}), "@x5c-is-for-another-key"},
 		{clientsAt + "web", secretClient().with(fields{"grant_types": []string{"client_credentials"}}), "@no-longer-authorization-code-refresh-token"},

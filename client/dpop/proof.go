@@ -110,6 +110,10 @@ func signerOf(t *jose.Token) (string, error) {
 		return "", invalid("its alg is not one of " + strings.Join(algs, ", "))
 	}
 	key, err := jose.ParseJWK(header.JWK)
+	if err == nil && key.CheckVerify(t.Header.Alg) != nil {
+		// Tolerate how libraries state a key's purpose. Its numbers must be canonical, or thumbprints would differ.
+		key, err = jose.ParseForeignJWK(header.JWK)
+	}
 	if err == nil {
 		err = key.CheckVerify(t.Header.Alg)
 	}

@@ -191,6 +191,22 @@ func TestEveryAlgorithm(t *testing.T) {
 	}
 }
 
+func TestKeyAsWebCryptoExportsIt(t *testing.T) {
+	t.Parallel()
+	const url = "https://api.example/orders"
+	public, private, _ := ed25519.GenerateKey(nil)
+	for members, good := range map[string]bool{
+		`","alg":"Ed25519","key_ops":["verify"],"ext":true`: true, `","key_ops":["sign"]`: true, `","use":"enc"`: false, `="`: false,
+	} {
+		header := `{"typ":"dpop+jwt","alg":"EdDSA","jwk":{"kty":"OKP","crv":"Ed25519","x":"` + encode(string(public)) + members + `}}`
+		input := []byte(encode(header) + "." + encode(`{"jti":"1","htm":"GET","htu":"`+url+`","iat":1}`))
+		proof := string(jose.AppendSignature(input, ed25519.Sign(private, input)))
+		if _, err := Parse(Request{[]string{proof}, "GET", url, ""}); (err == nil) != good {
+			t.Errorf("%s: %v", members, err)
+		}
+	}
+}
+
 func TestProverRefuses(t *testing.T) {
 	t.Parallel()
 	for _, key := range []crypto.Signer{nil, must(ecdsa.GenerateKey(elliptic.P224(), rand.Reader)), must(rsa.GenerateKey(rand.Reader, 1024))} {

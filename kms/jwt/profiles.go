@@ -242,7 +242,7 @@ func checkEncrypt(c *node.Call, mount string, e *profile.Encrypt) error {
 		return checkTransitKey(c, mount, e)
 	}
 	bad := func(err error) error { return badProfile(&profile.Error{Field: "encrypt.recipient", Why: err.Error()}) }
-	k, err := jose.ParseJWK(e.Recipient)
+	k, err := jose.ParseForeignJWK(e.Recipient)
 	if err != nil {
 		return bad(err)
 	}

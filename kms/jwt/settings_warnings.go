@@ -146,7 +146,7 @@ func recipientOf(p *profile.Profile) (kid string, spki []byte) {
 	if p.Encrypt == nil {
 		return "", nil
 	}
-	k, err := jose.ParseJWK(p.Encrypt.Recipient)
+	k, err := jose.ParseForeignJWK(p.Encrypt.Recipient)
 	if err != nil {
 		return "", nil
 	}

@@ -185,7 +185,7 @@ func (c Change) String() string {
 
 // reader identifies the key that opens the tokens, however its JWK is written.
 func (e *Encrypt) reader() string {
-	k, err := jose.ParseJWK(e.Recipient)
+	k, err := jose.ParseForeignJWK(e.Recipient)
 	if err != nil {
 		return "transit " + e.TransitKey
 	}

@@ -189,7 +189,7 @@ func completeProfile(o *object, s settings) error {
 	if s["encrypt.recipient"] == nil {
 		return nil
 	}
-	key, err := jose.ParseJWK(p.Encrypt.Recipient)
+	key, err := jose.ParseForeignJWK(p.Encrypt.Recipient)
 	if err != nil {
 		return &fault{"encrypt.recipient", "is refused: " + err.Error()}
 	}
