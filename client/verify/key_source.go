@@ -13,7 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/keycache"
 )
 
-// askInterval is the minimum time between fetches for unknown keys, and the longest pause after a failure.
+// askInterval is the minimum time between fetches that tokens cause, and the longest pause after a failure.
 const askInterval = 10 * time.Second
 
 // keySource keeps an issuer's keys current. A timer starts each fetch, so that a service drops a compromised
@@ -45,13 +45,13 @@ func (s *keySource) knownHeader(segment string) *jose.Header {
 
 // checkSignature returns nil if one of the issuer's keys has signed t.
 func (s *keySource) checkSignature(ctx context.Context, t *jose.Token) error {
-	var signed bool
-	found, err := s.await(ctx, func(set *keySet) (found bool) {
+	var found bool
+	signed, err := s.await(ctx, func(set *keySet) (signed bool) {
 		found, signed = set.check(t)
-		return found
+		return signed // even if the kid is known, the issuer may have replaced its key
 	})
 	switch {
-	case err != nil:
+	case err != nil && (!found || ctx.Err() != nil): // during an outage, the last good key with this kid still decides
 		return err
 	case !found && t.Header.Alg.Symmetric():
 		return refuse(UnknownKey, "it is signed with a shared secret, which is never published: only Signet can verify it, at jwt/verify")

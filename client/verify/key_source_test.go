@@ -97,6 +97,21 @@ func TestAttacks(t *testing.T) {
 	})
 }
 
+func TestKeyReplacedUnderItsKID(t *testing.T) {
+	inBubble(t, func(t *testing.T, i *issuer) {
+		v, next := i.verifier(), signer{i.kid, newSigner().private}
+		i.publish(next)
+		want(t, v, next.token(), nil)
+		if want(t, v, i.token(), verify.BadSignature); i.count(jwks) != 2 {
+			t.Errorf("%d fetches within the limit", i.count(jwks))
+		}
+		i.answer("", respond(503, ""))
+		sleep(10 * time.Second)
+		want(t, v, i.token(), verify.BadSignature)
+		want(t, v, next.token(), nil)
+	})
+}
+
 // The keys of a fetch that began before the key was published must not be the last word.
 func TestUnknownKeyDuringAFetch(t *testing.T) {
 	inBubble(t, func(t *testing.T, i *issuer) {

@@ -3,6 +3,6 @@
 // its limits. The package imports only the standard library, and is not part of the SDK's interface.
 //
 // Reading the keys never waits. At most one fetch runs at a time, in its own goroutine, and all callers who
-// need newer keys share it. A token with an unknown key can start a fetch early, but only at a limited rate.
+// need newer keys share it. A token that no key verifies can start a fetch early, but only at a limited rate.
 // While fetches fail, the last good keys remain usable for 24 hours.
 package keycache
