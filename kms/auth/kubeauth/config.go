@@ -48,7 +48,7 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.Kubern
 		if reviewer := savedtext.JWT(req.TokenReviewerJWT.Reveal()); reviewer != "" {
 			k.Reviewer = stored.Secret(reviewer)
 		}
-		if err := s.checkConfig(k); err != nil {
+		if err := errs.First(s.checkConfig(k), checkReviewer(c, string(k.Reviewer))); err != nil {
 			return err
 		}
 		a.Note("host", k.Host)
@@ -70,8 +70,6 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 		return field.Errorf("kubernetes_host", "kubernetes_host: the URL must not have a query or a fragment")
 	case gate.LooksSecret(k.Host) || gate.LooksSecret(k.Issuer):
 		return errs.Errorf(errs.BadRequest, "kubernetes_host or issuer looks like a token, and would be visible to anyone who can read the settings")
-	case !isBearer(string(k.Reviewer)):
-		return field.Errorf("token_reviewer_jwt", "token_reviewer_jwt must be one token, without spaces or line breaks")
 	}
 	cl := s.newCluster(k)
 	if cl.err != nil {
@@ -82,15 +80,6 @@ func (s *Service) checkConfig(k *authstate.KubernetesConfig) error {
 	}
 	return nil
 }
-
-// isBearer reports whether token can stand in an Authorization header.
-func isBearer(token string) bool {
-	return !strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' })
-}
-
-// shortReviewerLife is the remaining lifetime below which a reviewer's token is probably a mistake: kubectl
-// issues one for an hour by default.
-const shortReviewerLife = 30 * 24 * time.Hour
 
 // warnOfConfig warns of settings with which logins are likely to fail. old may be nil.
 func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig) {
@@ -106,15 +95,6 @@ func (s *Service) warnOfConfig(c *node.Call, old, k *authstate.KubernetesConfig)
 			severity = errs.Normal
 		}
 		c.WarnAs(severity, "the mount now has no token_reviewer_jwt, and this node has no Pod token for that host, so "+callerNeeds)
-	}
-	if token, err := jose.Parse(string(k.Reviewer)); err == nil {
-		if claims, err := jose.ParseClaims(token.Payload); err == nil {
-			severity := errs.Minor
-			if time.Unix(claims.Expires.Unix(), 0).Before(time.Unix(0, c.Now()).Add(shortReviewerLife)) {
-				severity = errs.NeedsAction
-			}
-			c.WarnAs(severity, "token_reviewer_jwt expires at "+formatDate(claims.Expires)+", and no login succeeds after that")
-		}
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 	f := newFixture(t)
 	const selector = "bound_service_account_namespace_selector"
+	encoded := base64.StdEncoding.EncodeToString([]byte(jwt(nil) + "\n"))
 	for _, c := range []struct {
 		write            func(object) (*node.Call, error)
 		changes          object
@@ -28,6 +29,15 @@ func TestSettingsAreRefusedOrWarnedOf(t *testing.T) {
 		{f.writeConfig, object{"issuer": jwt(nil)}, "@looks-like-a-token", ""},
 		{f.writeConfig, object{"kubernetes_ca_cert": base64.StdEncoding.EncodeToString([]byte(f.ca))}, "@decoded-from-base64", ""},
 		{f.writeConfig, object{"token_reviewer_jwt": "one\ntwo three"}, "@must-be-one-token", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(object{"exp": 1600000000})}, "@reviewer-expired", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": encoded}, "@reviewer-in-base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": encoded[:76] + "\n" + encoded[76:]}, "@reviewer-in-base64", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "<your reviewer JWT>"}, "@reviewer-placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "$SA_JWT_TOKEN"}, "@reviewer-placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "{{ .Values.token }}"}, "@reviewer-placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "@/var/run/secrets/kubernetes.io/serviceaccount/token"}, "@reviewer-placeholder", ""},
+		{f.writeConfig, object{"token_reviewer_jwt": "kubeconfig-u-abc:static"}, "", "@reviewer-not-a-jwt"},
+		{f.writeConfig, object{"token_reviewer_jwt": jwt(nil)[:60]}, "", "@reviewer-not-a-jwt"},
 		{f.writeConfig, object{"pem_keys": "sa.pub"}, "pem_keys", ""},
 		{f.writeConfig, object{"disable_iss_validation": false}, "", "@no-effect-without-issuer"},
 		{f.writeConfig, object{"issuer": "https://cluster.example"}, "", "@issuer-has-no-effect"},
