@@ -127,7 +127,9 @@ func TestForeignIssuerSettings(t *testing.T) {
 
 	f.warnsOf(f.write(fields{"claims": nil}), "@id-tokens-pass")
 	f.warnsOf(f.write(fields{"subject": "idp|{{sub}}"}), "@under-a-new-name")
-	f.warnsOf(f.write(fields{"jwks_ca_pem": nil}), "@give-servers-ca-in-jwks-ca")
+	f.write(fields{"jwks_ca_pem": nil}).refused(400, wire.BadRequest, "@give-servers-ca-in-jwks-ca")
+	f.write(fields{"jwks_url": f.idp.URL + "/typo"}).refused(400, wire.BadRequest, "status 404").has("field", "jwks_url")
+	f.judge(f.token(nil), "")
 	f.write(nil).notes("subject", "corp:{{sub}}", "issuer", f.idp.URL)
 
 	read := f.root("GET", "jwt/foreign/corp", nil).has("data.name", "corp", "data.subject", "corp:{{sub}}", "data.claims./typ.0", "Bearer", "data.keys_error", "")
@@ -210,6 +212,32 @@ func TestForeignTokens(t *testing.T) {
 	f.judge(once, "replayed")
 	f.write(fields{"algs": []string{"RS256"}}).ok()
 	f.judge(token, "bad_signature")
+}
+
+// Amazon Cognito names the client in an access token's client_id, and in an ID token's aud.
+func TestForeignAudienceClaim(t *testing.T) {
+	f := newAbroad(t)
+	access := f.token(fields{"aud": nil, "client_id": mockissuer.Audience})
+	f.warnsOf(f.judge(access, "wrong_audience"), "audience_claim")
+	for _, name := range []string{"client_id", "/client_id"} {
+		f.write(fields{"audience_claim": name}).has("data.audience_claim", name).notes("audience_claim", name)
+		f.judge(access, "", fields{"audience": mockissuer.Audience})
+		f.gateway("", "Bearer "+access).ok()
+		f.judge(access, "wrong_audience", fields{"audience": "other"})
+		f.judge(f.token(fields{"client_id": "stranger"}), "wrong_audience")
+		f.warnsOf(f.judge(f.token(nil), "wrong_audience"), "ID token")
+	}
+	for _, name := range []string{"iss", "/a~b", "client_id "} {
+		f.write(fields{"audience_claim": name}).refused(400, wire.BadRequest, "").has("field", "audience_claim")
+	}
+	f.write(nil).has("data.audience_claim", "")
+	f.judge(access, "wrong_audience")
+}
+
+func TestForeignGroupsOverage(t *testing.T) {
+	f := newAbroad(t)
+	f.write(fields{"claims": fields{"/groups": []string{"ops"}}}).ok()
+	f.warnsOf(f.judge(f.token(fields{"_claim_names": fields{"groups": "src1"}}), "wrong_type"), "overage")
 }
 
 func TestForeignBoundTokenAtAGateway(t *testing.T) {

@@ -17,6 +17,9 @@ type ForeignIssuer struct {
 	Algs []string `json:"algs,omitzero" api:"required" enum:"ES256 ES384 ES512 RS256 RS384 RS512 PS256 PS384 PS512 EdDSA Ed25519" widens:"add unset=other"`
 	// The accepted audiences. A token's `aud` claim must contain one of them.
 	Audience Audience `json:"audience,omitzero" api:"required" widens:"add unset=other"`
+	// The claim to compare with the audiences instead of `aud`, such as `client_id` for Amazon Cognito. It is a name or
+	// a JSON pointer.
+	AudienceClaim String `json:"audience_claim,omitzero"`
 	// How Signet names the provider's users, such as `corp:{{sub}}`. The prefix must end with `:`, `|`, or `/`, and
 	// must not overlap with the prefix of another foreign issuer.
 	Subject String `json:"subject,omitzero" api:"required"`

@@ -11,11 +11,12 @@ type JWTAuthConfigRequest struct {
 	JWKSURL String `json:"jwks_url,omitzero"`
 	// PEM CA certificates for `jwks_url`. By default, Signet uses the system's CAs.
 	JWKSCAPEM String `json:"jwks_ca_pem,omitzero"`
-	// Up to 8 JWKS URLs, each with its own CA certificates.
+	// Up to 8 JWKS URLs, each with its own CA certificates and, optionally, its own issuer.
 	JWKSPairs []JWKSPair `json:"jwks_pairs,omitzero"`
 	// The issuer's public keys, each in PEM or as a JWK or JWKS.
 	JWTValidationPubkeys PublicKeys `json:"jwt_validation_pubkeys,omitzero" widens:"add unset=other"`
-	// Value that the `iss` claim must have, which is required without discovery.
+	// Value that the `iss` claim must have. It is required unless you use discovery or set it in each item of
+	// `jwks_pairs`.
 	BoundIssuer String `json:"bound_issuer,omitzero"`
 	// Algorithms that the JWTs may be signed with, such as `RS256`.
 	JWTSupportedAlgs StringList `json:"jwt_supported_algs,omitzero" widens:"add unset=other"`
@@ -40,6 +41,8 @@ type JWTAuthConfigRequest struct {
 type JWKSPair struct {
 	JWKSURL   string `json:"jwks_url" api:"required"` // URL of the JWKS.
 	JWKSCAPEM string `json:"jwks_ca_pem"`             // PEM CA certificates for the URL, or empty for the system's CAs.
+	// The only `iss` that these keys may sign. Set it in every item, or else set the mount's `bound_issuer`.
+	BoundIssuer string `json:"bound_issuer,omitzero"`
 }
 
 // JWTAuthConfigData is the response data for GET auth/:mount/config for the methods jwt and oidc. It never
@@ -74,6 +77,9 @@ type JWTRoleRequest struct {
 	UserClaimJSONPointer Bool `json:"user_claim_json_pointer,omitzero"`
 	// Accepted audiences, of which the JWT must have one. A role of type `jwt` requires this field.
 	BoundAudiences StringList `json:"bound_audiences,omitzero" widens:"add unset=other"`
+	// Claim to compare with the bound audiences instead of `aud`, such as `client_id` for Amazon Cognito. It is a name
+	// or a JSON pointer, and requires a role of type `jwt`.
+	AudienceClaim String `json:"audience_claim,omitzero"`
 	// Value that the `sub` claim must have. A role of type `jwt` requires this field or `bound_claims`.
 	BoundSubject String `json:"bound_subject,omitzero" widens:"change unset=any"`
 	// Claims that the JWT must have. Each name or JSON pointer maps to the required value, or to a list of accepted
@@ -113,6 +119,8 @@ type JWTRoleData struct {
 	BoundAudiences       []string    `json:"bound_audiences"`         // Audiences of which the JWT must have one.
 	BoundSubject         string      `json:"bound_subject"`           // Value that the `sub` claim must have.
 	BoundClaims          BoundClaims `json:"bound_claims"`            // Claims that the JWT must have, with their values.
+	// Claim that is compared with `bound_audiences`. It is absent if that claim is `aud`.
+	AudienceClaim string `json:"audience_claim,omitzero"`
 	// Whether the values in `bound_claims` match exactly or are patterns.
 	BoundClaimsType string            `json:"bound_claims_type" enum:"string glob"`
 	ClaimMappings   map[string]string `json:"claim_mappings"` // Claims that are copied, each with its metadata key.

@@ -188,9 +188,9 @@ func (w *verifier) explainAudience(t *checkedToken) wire.JWTCheck {
 		return notChecked(wire.JWTCheckAudience, "the request requires no audience")
 	}
 	if reason := t.claims.CheckAudience(&w.required); reason != jose.ReasonNone {
-		return failed(wire.JWTCheckAudience, reason, "the token's aud does not contain the required audience")
+		return failed(wire.JWTCheckAudience, reason, "the token's "+t.audienceClaim()+" does not contain the required audience")
 	}
-	return passed(wire.JWTCheckAudience, "the token's aud contains the required audience")
+	return passed(wire.JWTCheckAudience, "the token's "+t.audienceClaim()+" contains the required audience")
 }
 
 func (w *verifier) explainTime(t *checkedToken) wire.JWTCheck {

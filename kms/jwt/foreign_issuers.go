@@ -51,8 +51,9 @@ func openForeignKeys(n *node.Node, r *issuerstate.ForeignRules) keysource.Opened
 }
 
 // WriteForeign creates or replaces a foreign issuer, and every node drops the keys that it has fetched for
-// it. The keys are fetched once as a test, without any lock; a failure is a warning. The caller needs the
-// update capability; create is enough for a new issuer. Errors: errs.BadRequest, errs.ClusterLevel.
+// it. The keys are fetched once as a test, without any lock. A failure is an error if the write changes the URL or
+// CA of an existing issuer, and otherwise a warning. The caller needs the update capability;
+// create is enough for a new issuer. Errors: errs.BadRequest, errs.ClusterLevel.
 func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, req wire.ForeignIssuer) (wire.ForeignIssuerData, error) {
 	op := node.Operation{Name: "jwt/foreign/write", Need: policy.Update}
 	if (c.View.Foreign(name) == nil || c.EarlierResult() != nil) && c.Caller.Allow(c.Path, policy.Create) {
@@ -86,6 +87,10 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 		}
 		if keys.Keys.Check(ctx) != nil {
 			keysError = keysErrorText(keys.Failure())
+			if old != nil && keys.Keys.Check(ctx, keysource.Server{URL: old.Rules.JWKSURL, CA: old.Rules.JWKSCA}) != nil {
+				return nil, errs.InField("jwks_url", errs.Errorf(errs.BadRequest,
+					"the new jwks_url or its CA yields no keys, so the old settings are still in use: %s", keysError))
+			}
 			warnings = append(warnings, "no token is accepted until the keys can be fetched: "+keysError)
 		}
 		for field, value := range map[string]string{
@@ -93,6 +98,9 @@ func (s *Service) WriteForeign(ctx context.Context, c *node.Call, name string, r
 			"subject": rules.Prefix + subjectPlaceholder, "max_ttl": fmt.Sprint(rules.MaxTTL), "leeway": fmt.Sprint(rules.Leeway), "claims": fmt.Sprint(rules.Claims),
 		} {
 			a.Note(field, value)
+		}
+		if rules.AudienceClaim != "" {
+			a.Note("audience_claim", rules.AudienceClaim)
 		}
 		return &issuerstate.PutForeign{Name: name, UUID: random.UUID(), Rules: *rules, Basis: stored.BasedOn(old)}, nil
 	})

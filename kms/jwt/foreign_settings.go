@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/claimvalue"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -34,7 +35,7 @@ const (
 func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	r := &issuerstate.ForeignRules{
 		URLs: req.Issuer, JWKSURL: strings.TrimSpace(req.JWKSURL.Value), JWKSCA: req.JWKSCAPEM.Value, Algs: req.Algs, Audiences: req.Audience,
-		MaxTTL: int64(req.MaxTTL.Value / time.Second),
+		MaxTTL: int64(req.MaxTTL.Value / time.Second), AudienceClaim: req.AudienceClaim.Value,
 		Leeway: int64(cmp.Or(req.Leeway, settings.Defaults[wire.ForeignIssuer]().Leeway).Value / time.Second),
 	}
 	var missing []string
@@ -63,6 +64,9 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 	r.Prefix, err = subjectPrefix(req.Subject.Value)
 	err = errs.First(err, checkValues("issuer", "", r.URLs, issuerstate.MaxForeignURLs), checkValues("jwks_url", "", []string{r.JWKSURL}, 1),
 		checkValues("algs", "", r.Algs, maxForeignValues), checkValues("audience", "", r.Audiences, maxForeignValues))
+	if r.AudienceClaim != "" {
+		err = errs.First(err, checkValues("audience_claim", "", []string{r.AudienceClaim}, 1), CheckAudienceClaim(r.AudienceClaim))
+	}
 	for _, pointer := range slices.Sorted(maps.Keys(req.Claims)) {
 		if pointer == "" || !jsontext.Pointer(pointer).IsValid() {
 			return nil, errs.InField("claims", errs.Errorf(errs.BadRequest,
@@ -72,6 +76,17 @@ func foreignRules(req *wire.ForeignIssuer) (*issuerstate.ForeignRules, error) {
 		r.Claims = append(r.Claims, issuerstate.ClaimRule{Pointer: pointer, Values: req.Claims[pointer]})
 	}
 	return r, err
+}
+
+// CheckAudienceClaim checks the audience_claim of a foreign issuer or a role.
+func CheckAudienceClaim(name string) error {
+	switch pointer := claimvalue.Pointer(name); {
+	case !jsontext.Pointer(pointer).IsValid():
+		return errs.Invalid("audience_claim", "must be a claim's name or a JSON pointer, such as client_id or /client_id")
+	case pointer == "/iss":
+		return errs.Invalid("audience_claim", "must not be iss, which is the same in all of the issuer's tokens")
+	}
+	return nil
 }
 
 // checkValues checks texts that are compared with a token's claims, and shown to whoever reads the settings.
@@ -153,6 +168,9 @@ func foreignData(f *issuerstate.Foreign) wire.ForeignIssuerData {
 	}}
 	if r.JWKSCA != "" {
 		out.JWKSCAPEM = wire.StringOf(r.JWKSCA)
+	}
+	if r.AudienceClaim != "" {
+		out.AudienceClaim = wire.StringOf(r.AudienceClaim)
 	}
 	for _, rule := range r.Claims {
 		out.Claims[rule.Pointer] = rule.Values

@@ -79,8 +79,8 @@ func onlyForeign(base *errs.Error, name string) error {
 		"only jwt/verify, jwt/authorize and jwt/revoke take its name, and its settings are at %s%[1]s", name, foreignPath))
 }
 
-// signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if it lacks
-// the token's. Error: errs.IssuerUnavailable.
+// signedAbroad is [IssuerView.signed] for a foreign issuer. It waits for the issuer's keys only if none of
+// its own verifies the token. Error: errs.IssuerUnavailable.
 func (s *Service) signedAbroad(ctx context.Context, f *foreignView, text string) (t checkedToken, _ jose.Reason, err error) {
 	t = checkedToken{jwt: text, foreign: f}
 	if t.token, err = jose.Parse(text); err != nil {
@@ -131,11 +131,41 @@ func (w *verifier) signedForeign(text string) (checkedToken, jose.Reason, error)
 	rules := &t.foreign.Rules
 	w.required.Now = nowSeconds(w.c) // the keys may have taken seconds
 	w.required.Issuer = rules.URLs[max(0, slices.Index(rules.URLs, t.claims.Issuer))]
+	if rules.AudienceClaim != "" {
+		t.claims.Audience = nil
+		for _, v := range claimvalue.Elements(t.find(claimvalue.Pointer(rules.AudienceClaim))) {
+			if text, ok := claimvalue.String(v); ok {
+				t.claims.Audience = append(t.claims.Audience, text)
+			}
+		}
+	}
 	w.required.Audience = rules.Audiences[0]
 	if at := slices.IndexFunc(rules.Audiences, func(aud string) bool { return slices.Contains(t.claims.Audience, aud) }); at >= 0 {
 		w.required.Audience = cmp.Or(w.audience, rules.Audiences[at])
 	}
 	return t, reason, err
+}
+
+// find returns the token's claim at a JSON pointer, or nil.
+func (t *checkedToken) find(pointer string) jsontext.Value {
+	return claimvalue.Find(t.claims.Raw, pointer)
+}
+
+// audienceClaim names the claim that holds the token's audience.
+func (t *checkedToken) audienceClaim() string {
+	if t.foreign == nil {
+		return "aud"
+	}
+	return cmp.Or(t.foreign.Rules.AudienceClaim, "aud")
+}
+
+// noAudienceHint explains the rejection of a foreign token that has no audience.
+func (t *checkedToken) noAudienceHint() string {
+	if name := t.foreign.Rules.AudienceClaim; name != "" {
+		return "the token lacks " + name + ", which is the foreign issuer's audience_claim: it may be an ID token"
+	}
+	return "the token has no aud; if the provider uses another claim, such as Amazon Cognito's client_id, " +
+		"name it in the foreign issuer's audience_claim"
 }
 
 // misfit says which of its issuer's rules a foreign token breaks, or returns "". They take the place of a
@@ -146,7 +176,13 @@ func (t *checkedToken) misfit(now int64) string {
 	}
 	rules, claims := &t.foreign.Rules, t.claims
 	for _, rule := range rules.Claims {
-		if !slices.ContainsFunc(claimvalue.Elements(claimvalue.Find(claims.Raw, rule.Pointer)), func(v jsontext.Value) bool {
+		claim := t.find(rule.Pointer)
+		if claim == nil {
+			if why := claimvalue.WhyAbsent(rule.Pointer, t.find); why != "" {
+				return "the token lacks the claim " + rule.Pointer + ": " + why
+			}
+		}
+		if !slices.ContainsFunc(claimvalue.Elements(claim), func(v jsontext.Value) bool {
 			text, ok := claimvalue.Scalar(v)
 			return ok && slices.Contains(rule.Values, text)
 		}) {
@@ -193,7 +229,7 @@ func (t *checkedToken) boundKey() string {
 // explainForeignKey says why a foreign token has the reason unknown_key or bad_signature.
 func explainForeignKey(t *checkedToken) string {
 	switch {
-	case !slices.Contains(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
+	case !keysource.Lists(t.foreign.Rules.Algs, string(t.token.Header.Alg)):
 		return "the token's alg is not one of the foreign issuer's algs"
 	case t.reason == jose.ReasonUnknownKey:
 		return "the foreign issuer publishes no key for the token's kid and alg; this node asks it again at most once in 30 s"

@@ -62,6 +62,8 @@ func (w *verifier) hintAtVerdict(text string, t *checkedToken) {
 		warning = boundHint
 	case t.reason == jose.ReasonWrongIssuer:
 		of("the token's iss is not the issuer's URL", profile.NearMiss(t.claims.Issuer, []string{w.issuer.URL}))
+	case t.reason == jose.ReasonWrongAudience && t.foreign != nil && len(t.claims.Audience) == 0:
+		warning = t.noAudienceHint()
 	case t.reason == jose.ReasonWrongAudience:
 		of("the required audience is not the token's", profile.NearMiss(w.required.Audience, t.claims.Audience))
 	case t.reason == jose.ReasonInsufficientScope:

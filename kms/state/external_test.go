@@ -209,3 +209,24 @@ func TestRestoreRevertsARoleOnlyForTheSameCallers(t *testing.T) {
 		}
 	}
 }
+
+func configWithPairIssuer() *authstate.PutExternalConfig {
+	c := externalConfig("")
+	c.Config.JWT.JWKS = []authstate.JWKSSource{{URL: "https://east.example/keys", Issuer: "east"}}
+	return c
+}
+
+func roleWithAudienceClaim() *authstate.PutExternalRole {
+	c := externalRole("main", 60)
+	c.Role.JWT.AudienceClaim = "client_id"
+	return c
+}
+
+func TestPairIssuersAndAudienceClaimsWaitForLevel11(t *testing.T) {
+	t.Parallel()
+	for _, c := range []Command{configWithPairIssuer(), roleWithAudienceClaim(), foreignWithAudienceClaim()} {
+		if got := LevelOf(At(c, stored.TokensLevel)); got != stored.Release06Level {
+			t.Errorf("%T needs level %d", c, got)
+		}
+	}
+}

@@ -149,3 +149,9 @@ func TestRestoreBringsNoIssuerInPlaceOfAForeignOne(t *testing.T) {
 		t.Errorf("restored: %v", merged.IssuerNamesAfter("", 9))
 	}
 }
+
+func foreignWithAudienceClaim() *issuerstate.PutForeign {
+	c := putForeign("pool", "pool:", "https://idp.example")
+	c.Rules.AudienceClaim = "client_id"
+	return c
+}

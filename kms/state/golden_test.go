@@ -174,6 +174,10 @@ func goldenCommands() map[string]Command {
 		"rotate-issuer-alg":      &issuerstate.RotateIssuer{Issuer: "acme", Version: rsaVersion("acme", 2, "RS256")},
 		"delete-foreign":         &issuerstate.DeleteForeign{Name: "corp"},
 
+		"put-external-config-issuers":      configWithPairIssuer(),
+		"put-external-role-audience-claim": roleWithAudienceClaim(),
+		"put-foreign-audience-claim":       foreignWithAudienceClaim(),
+
 		"put-external-config":    externalConfig("https://ci.example"),
 		"put-external-role":      externalRole("main", 60),
 		"narrow-external-config": &authstate.PutExternalConfig{Config: externalConfig("b").Config, EndUnproven: true},

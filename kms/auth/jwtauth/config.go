@@ -42,7 +42,7 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.JWTAuthConfigData, err err
 		}
 		for _, set := range config.JWKS {
 			if config.Pairs {
-				out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA})
+				out.JWKSPairs = append(out.JWKSPairs, wire.JWKSPair{JWKSURL: set.URL, JWKSCAPEM: set.CA, BoundIssuer: set.Issuer})
 			} else {
 				out.JWKSURL, out.JWKSCAPEM = set.URL, set.CA
 			}
@@ -53,13 +53,13 @@ func (s *Service) ReadConfig(c *node.Call) (out *wire.JWTAuthConfigData, err err
 }
 
 // WriteConfig replaces the mount's settings, and every node drops the keys that it has fetched. The keys
-// are fetched once as a test. As in Vault, failed discovery is an error; a failed JWKS URL gets a warning.
-// So does failed discovery at the stored URL, or nobody could drop a withdrawn key during an outage.
+// are fetched once as a test. As in Vault, a failure is an error. It is only a warning for a stored URL, or
+// nobody could drop a withdrawn key during an outage, and for the JWKS URLs of a mount's first settings.
 func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAuthConfigRequest) error {
 	return s.Method.WriteConfig(ctx, c, "config", "config/write", policy.Update, func(a *gate.Admission, stored *authstate.ExternalConfig) error {
 		config := configOf(&req)
 		source, err := sourceOf(&req, config)
-		if err = errs.First(err, checkConfig(&req, config)); err != nil {
+		if err = errs.First(err, checkIssuers(config), checkConfig(&req, config)); err != nil {
 			return err
 		}
 		i := s.newIssuer(config)
@@ -67,29 +67,46 @@ func (s *Service) WriteConfig(ctx context.Context, c *node.Call, req wire.JWTAut
 		if i.Err != nil {
 			return field.Errorf(source, "%s: %v", source, i.Err)
 		}
-		if err := s.tryIssuer(ctx, c, i, stored.JWT, config); err != nil {
+		if config.DiscoveryURL != "" {
+			err = s.tryDiscovery(ctx, c, i, stored.JWT, config)
+		} else {
+			err = tryKeySets(ctx, c, i, stored.JWT, source)
+		}
+		if err != nil {
 			return err
 		}
 		if m, err := s.Mount(c, "config"); err == nil {
-			warnOfPublicIssuer(c, config, c.View.ExternalRoles(m)...)
+			warnOfIssuers(c, config, c.View.ExternalRoles(m)...)
 		}
 		a.Note("key_source", source)
-		a.Note("bound_issuer", cmp.Or(config.Issuer, config.DiscoveryURL))
+		a.Note("bound_issuer", cmp.Or(config.Issuer, config.DiscoveryURL, strings.Join(config.PairIssuers(), " ")))
 		stored.JWT = config
 		return nil
 	})
 }
 
-// tryIssuer fetches the keys and endpoints of i, the issuer of config. It returns an error only if discovery
-// fails with settings that differ from old, which may be nil. Other failures get a warning.
-func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, config *authstate.JWTConfig) error {
-	err := i.Keys.Check(ctx)
-	if config.DiscoveryURL == "" {
-		if err != nil {
-			c.Warn("logins fail until the keys can be fetched: " + outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem"))
+// stillInUse follows the error of a write that would have left a mount without keys.
+const stillInUse = "; the old settings and keys are still in use: to drop the keys, write the current settings again"
+
+// tryKeySets fetches the keys of i, which come from the field source. It returns an error only if a URL fails that the
+// settings old don't have with the same CA. Other failures get a warning, as do all if old is nil.
+func tryKeySets(ctx context.Context, c *node.Call, i *issuer, old *authstate.JWTConfig, source string) error {
+	cause := func(err error) string { return outbound.NameCA(gate.Scrub(err.Error()), "jwks_ca_pem") }
+	if old != nil {
+		if err := i.Keys.Check(ctx, serversOf(old)...); err != nil {
+			return field.Errorf(source, "error checking jwks URL: %s", cause(err)+stillInUse)
 		}
-		return nil
 	}
+	if err := i.Keys.Check(ctx); err != nil {
+		c.Warn("logins fail until the keys can be fetched: " + cause(err))
+	}
+	return nil
+}
+
+// tryDiscovery fetches the keys and endpoints of i, the issuer of config. It returns an error only if discovery
+// fails with settings that differ from old, which may be nil. Other failures get a warning.
+func (s *Service) tryDiscovery(ctx context.Context, c *node.Call, i *issuer, old, config *authstate.JWTConfig) error {
+	err := i.Keys.Check(ctx)
 	known := old != nil && old.DiscoveryBase() == config.DiscoveryBase() && old.IssuerName() == config.IssuerName() &&
 		strings.TrimSpace(old.DiscoveryCA) == strings.TrimSpace(config.DiscoveryCA)
 	failing := "logins fail until the keys can be fetched"
@@ -112,7 +129,7 @@ func (s *Service) tryIssuer(ctx context.Context, c *node.Call, i *issuer, old, c
 		c.Warn("every node has dropped the issuer's old keys, and " + failing + ": " + cause)
 		return nil
 	case old != nil:
-		cause += "; the old settings and keys are still in use: to drop the keys, write the current settings again"
+		cause += stillInUse
 	}
 	return field.Errorf("oidc_discovery_url", "error checking oidc discovery URL: %s", cause)
 }
@@ -129,7 +146,9 @@ func configOf(req *wire.JWTAuthConfigRequest) *authstate.JWTConfig {
 		pairs = []wire.JWKSPair{{JWKSURL: req.JWKSURL.Value, JWKSCAPEM: req.JWKSCAPEM.Value}}
 	}
 	for _, pair := range pairs {
-		config.JWKS = append(config.JWKS, authstate.JWKSSource{URL: strings.TrimSpace(pair.JWKSURL), CA: pair.JWKSCAPEM})
+		config.JWKS = append(config.JWKS, authstate.JWKSSource{
+			URL: strings.TrimSpace(pair.JWKSURL), CA: pair.JWKSCAPEM, Issuer: strings.TrimSpace(pair.BoundIssuer),
+		})
 	}
 	return config
 }
@@ -152,8 +171,6 @@ func sourceOf(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) (stri
 
 func checkConfig(req *wire.JWTAuthConfigRequest, config *authstate.JWTConfig) error {
 	switch discovery := config.DiscoveryURL != ""; {
-	case !discovery && config.Issuer == "":
-		return field.Errorf("bound_issuer", "'bound_issuer' is required without 'oidc_discovery_url': set it to the iss claim of the tokens")
 	case !discovery && config.DiscoveryCA != "":
 		return field.Errorf("oidc_discovery_ca_pem", "'oidc_discovery_ca_pem' has no effect without 'oidc_discovery_url'; the CA of 'jwks_url' is 'jwks_ca_pem'")
 	case req.JWKSURL.Value == "" && req.JWKSCAPEM.Value != "":

@@ -1,6 +1,7 @@
 package jwtauth
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -21,9 +22,14 @@ func (v *verification) checkSubject() {
 
 var errAudience = invalidToken("invalid audience (aud) claim: audience claim does not match any expected audience")
 
-// hasAudience reports whether aud, a string or a list, has one of wanted.
+// audience returns aud, or the claim that the role names in its place.
+func (v *verification) audience() jsontext.Value {
+	return v.claims.find(cmp.Or(v.role.AudienceClaim, "aud"))
+}
+
+// hasAudience reports whether the audience, a string or a list, has one of wanted.
 func (v *verification) hasAudience(wanted ...string) bool {
-	return bound{texts: wanted}.matches(v.claims["aud"], false)
+	return bound{texts: wanted}.matches(v.audience(), false)
 }
 
 // checkAudience fails on a jwt role without audiences too, should there ever be one (CVE-2024-5798).
@@ -32,8 +38,14 @@ func (v *verification) checkAudience() {
 	case v.role.OIDC && len(want) == 0: // the client id is the audience
 	case v.hasAudience(want...):
 		v.Pass("bound_audiences")
+	case v.role.AudienceClaim != "":
+		v.Fail("bound_audiences", errAudience, "the token has %s in %q, and the role wants one of %q",
+			show(v.audience()), v.role.AudienceClaim, want)
+	case v.audience() == nil:
+		v.Fail("bound_audiences", errAudience, "the token has none, and the role wants one of %q; if the issuer uses "+
+			"another claim, such as Amazon Cognito's client_id, name it in the role's audience_claim", want)
 	default:
-		v.Fail("bound_audiences", errAudience, "the token has %s, and the role wants one of %q", show(v.claims["aud"]), want)
+		v.Fail("bound_audiences", errAudience, "the token has %s, and the role wants one of %q", show(v.audience()), want)
 	}
 }
 
@@ -44,7 +56,7 @@ func (v *verification) checkBoundClaims() {
 	for _, b := range v.rule.bounds {
 		switch name, claim := "bound_claims."+b.claim, v.claims.find(b.claim); {
 		case claim == nil:
-			v.Fail(name, refused("error validating claims: claim %q is missing", b.claim), "the token lacks the claim, and the role wants %s%s", show(b.written), v.remark)
+			v.Fail(name, refused("error validating claims: claim %q is missing", b.claim), "the token lacks the claim, and the role wants %s%s", show(b.written), v.whyAbsent(b.claim))
 		case !b.matches(claim, v.role.Glob):
 			v.Fail(name, refused("error validating claims: claim %q does not match any associated bound claim values", b.claim),
 				"the token has %s, and the role wants %s%s", show(claim), show(b.written), b.nearMiss(claim))
@@ -52,6 +64,14 @@ func (v *verification) checkBoundClaims() {
 			v.Pass(name)
 		}
 	}
+}
+
+// whyAbsent returns what follows the detail of a missing claim. It may be empty.
+func (v *verification) whyAbsent(name string) string {
+	if why := claimvalue.WhyAbsent(claimvalue.Pointer(name), v.claims.find); why != "" {
+		return "; " + why + v.remark
+	}
+	return v.remark
 }
 
 // nearMiss points out a difference that is only one of type, such as true and "true".
@@ -73,7 +93,7 @@ func (v *verification) identity() *external.Identity {
 	}
 	switch id.Name, _ = claimvalue.Scalar(user); {
 	case user == nil:
-		v.Fail("user_claim", refused("claim %q not found in token", v.role.UserClaim), "the token lacks the claim %q%s", v.role.UserClaim, v.remark)
+		v.Fail("user_claim", refused("claim %q not found in token", v.role.UserClaim), "the token lacks the claim %q%s", v.role.UserClaim, v.whyAbsent(v.role.UserClaim))
 	case id.Name == "":
 		v.Fail("user_claim", refused("claim %q could not be converted to string", v.role.UserClaim), "the claim %q is %s, which is no name", v.role.UserClaim, show(user))
 	default:
@@ -86,6 +106,9 @@ func (v *verification) identity() *external.Identity {
 		} else if claim != nil {
 			v.Fail("claim_mappings."+name, refused("error converting claim '%s' to string", name), "the token has %s, and metadata holds no list or object", show(claim))
 		}
+	}
+	if iss := v.claims.text("iss"); len(v.Config.JWT.PairIssuers()) > 1 { // two issuers may use one name for different callers
+		id.Name, id.Meta[issuerKey] = iss+"#"+id.Name, iss
 	}
 	if id.Meta[roleKey] = v.Role.ShortName(); v.Failed() {
 		return nil

@@ -2,7 +2,6 @@ package jwtauth
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -97,31 +96,4 @@ func (s *Service) redeem(ctx context.Context, source string, config *authstate.J
 		err = fmt.Errorf("%w; check oidc_client_id and oidc_client_secret", err)
 	}
 	return &redemption{err: err}
-}
-
-// userinfo returns the provider's claims about subject, or none if it has no such endpoint (OpenID
-// Connect Core 1.0, section 5.3).
-func (r *redemption) userinfo(ctx context.Context, source, subject string) (claims, error) {
-	if r.userinfoURL == "" || r.accessToken.Reveal() == "" {
-		return nil, nil
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.userinfoURL, nil)
-	if err != nil {
-		return nil, errors.New("the provider's userinfo_endpoint is not a URL")
-	}
-	req.Header = http.Header{"Authorization": {"Bearer " + r.accessToken.Reveal()}, "Accept": {"application/json"}}
-	resp, err := r.client.Do(req, outbound.Caller{Source: source, Authenticated: true}) // the provider has accepted the code
-	if err != nil {
-		return nil, err
-	}
-	info, err := parseClaims(resp.Body)
-	switch {
-	case resp.Status != http.StatusOK:
-		return nil, fmt.Errorf("it answered with status %d", resp.Status)
-	case err != nil:
-		return nil, fmt.Errorf("it %w", err)
-	case info.text("sub") != subject:
-		return nil, errors.New("it is about another subject than the ID token")
-	}
-	return info, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
@@ -44,6 +45,9 @@ func digestOf(values ...any) string {
 }
 
 func ruleDigest(r *authstate.JWTRule) string {
+	if r.AudienceClaim != "" { // without it, the digest must stay as it is in stored proofs
+		return digestOf(r.Audiences, r.Subject, r.Claims, r.Glob, r.AudienceClaim)
+	}
 	return digestOf(r.Audiences, r.Subject, r.Claims, r.Glob)
 }
 
@@ -55,7 +59,7 @@ func (v *verification) proof() []byte {
 	if v.role.OIDC || len(payload) > maxKeptClaims {
 		payload = v.claims.smallest(maxKeptClaims)
 	}
-	config := v.Config.JWT
+	config := v.config
 	p := proof{
 		Issuer: config.IssuerName(), Keys: digestOf(config.KeySources()), Signer: signer{v.signer, string(v.token.Header.Alg)},
 		Rule: ruleDigest(v.role), Claims: string(payload),
@@ -104,10 +108,12 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	var p proof
 	unreadable := json.Unmarshal(t.Proof, &p)
 	kept, err := parseClaims([]byte(p.Claims))
-	switch {
-	case a.Config == nil || unreadable != nil || err != nil:
+	if a.Config == nil || unreadable != nil || err != nil {
 		return errs.Errorf(errs.TokenNotRenewable, "the claims of the login cannot be checked; log in again")
-	case p.Issuer != a.Config.JWT.IssuerName():
+	}
+	config := a.Config.JWT.For(kept.text("iss"))
+	switch {
+	case config == nil || p.Issuer != config.IssuerName():
 		return errNoLongerAccepted("bound_issuer")
 	case a.Role.JWT.OIDC != (p.Client != ""):
 		return errNoLongerAccepted("role_type")
@@ -128,22 +134,22 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 	if reason, _ := jwt.CheckLogin(c, cred); reason == jose.ReasonRevoked || reason == jose.ReasonKeyCompromised {
 		return errNoLongerAccepted(string(reason))
 	}
-	return s.checkSigner(ctx, a.Config.JWT, &p)
+	return s.checkSigner(ctx, a.Config.JWT, kept.text("iss"), &p)
 }
 
 // checkSigner requires that the mount still accepts the login's algorithm. If an operator has changed the mount's
 // keys or key URLs since, it must also still have the login's key. An issuer that merely rotates its keys ends no renewals.
-func (s *Service) checkSigner(ctx context.Context, config *authstate.JWTConfig, p *proof) error {
-	if len(config.Algs) != 0 && !slices.Contains(config.Algs, p.Signer.Alg) {
+func (s *Service) checkSigner(ctx context.Context, config *authstate.JWTConfig, iss string, p *proof) error {
+	if len(config.Algs) != 0 && !keysource.Lists(config.Algs, p.Signer.Alg) {
 		return errNoLongerAccepted("jwt_supported_algs")
 	}
-	if p.Keys == digestOf(config.KeySources()) {
+	if p.Keys == digestOf(config.For(iss).KeySources()) {
 		return nil
 	}
 	i := s.Issuers.Get(config)
 	has, err := false, i.Err
 	if err == nil {
-		has, err = i.Keys.Has(ctx, p.Signer.Key)
+		has, err = i.Keys.For(iss).Has(ctx, p.Signer.Key)
 	}
 	switch {
 	case err != nil:

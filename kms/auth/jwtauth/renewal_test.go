@@ -99,6 +99,7 @@ func TestRenewalFindsTheKeyAtItsNewSource(t *testing.T) {
 		m.configure(config)
 		m.wantRenewal(config, token, "")
 	}
+	m.configure(jwks)
 	i.Handle(mockissuer.JWKSPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 	if m.configure(jwks); !errors.Is(m.renew(token), errs.Busy) {
 		t.Errorf("a new source that is down: %v", m.renew(token))

@@ -18,6 +18,7 @@ import (
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 )
@@ -45,7 +46,7 @@ func describe(role *authstate.ExternalRole) *wire.JWTRoleData {
 		TokenSettingsData: external.Describe(role), RoleType: roleType(r), UserClaim: r.UserClaim, UserClaimJSONPointer: r.UserClaimPointer,
 		BoundAudiences: r.Audiences, BoundSubject: r.Subject, BoundClaimsType: "string", ClaimMappings: r.Mappings, GroupsClaim: r.GroupsClaim,
 		ClockSkewLeeway: r.ClockSkew, ExpirationLeeway: r.ExpirationLeeway, NotBeforeLeeway: r.NotBeforeLeeway,
-		AllowedRedirectURIs: r.RedirectURIs, OIDCScopes: r.Scopes, MaxAge: r.MaxAge,
+		AllowedRedirectURIs: r.RedirectURIs, OIDCScopes: r.Scopes, MaxAge: r.MaxAge, AudienceClaim: r.AudienceClaim,
 	}
 	if r.Glob {
 		out.BoundClaimsType = "glob"
@@ -78,7 +79,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 		a.Note("role_type", roleType(&r))
 		role.JWT = &r
 		if config := c.View.ExternalConfig(m); config != nil {
-			warnOfPublicIssuer(c, config.JWT, role)
+			warnOfIssuers(c, config.JWT, role)
 			s.warnOfSharedRedirectURI(c, config.JWT, &r)
 		}
 		return nil
@@ -89,6 +90,7 @@ func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req 
 func bindings(role *authstate.ExternalRole) []external.Binding {
 	r := role.JWT
 	all := []external.Binding{{Name: "role_type", Values: []string{roleType(r)}}}
+	all = append(all, external.Binding{Name: "audience_claim", Values: []string{cmp.Or(r.AudienceClaim, "aud")}})
 	all = append(all, external.Declared[wire.JWTRoleRequest](describe(role), false)...)
 	for _, b := range compile(r).bounds {
 		values := b.texts
@@ -125,7 +127,9 @@ func warnOfPublicIssuer(c *node.Call, config *authstate.JWTConfig, roles ...*aut
 
 // change applies the fields that the request has.
 func change(r *authstate.JWTRule, req *wire.JWTRoleRequest) (err error) {
-	for to, from := range map[*string]wire.String{&r.UserClaim: req.UserClaim, &r.Subject: req.BoundSubject, &r.GroupsClaim: req.GroupsClaim} {
+	for to, from := range map[*string]wire.String{
+		&r.UserClaim: req.UserClaim, &r.Subject: req.BoundSubject, &r.GroupsClaim: req.GroupsClaim, &r.AudienceClaim: req.AudienceClaim,
+	} {
 		if from.Set {
 			*to = from.Value
 		}
@@ -182,13 +186,15 @@ func checkRule(r *authstate.JWTRule, compiled *rule) error {
 		return field.Errorf("bound_audiences", "'bound_audiences' has an empty item")
 	case r.OIDC && len(r.RedirectURIs) == 0:
 		return field.Errorf("allowed_redirect_uris", "'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified; for the tokens of CI jobs and the like, set role_type=jwt")
+	case r.OIDC && r.AudienceClaim != "":
+		return field.Errorf("audience_claim", "'audience_claim' requires role_type=jwt, because an ID token always names its client in aud")
 	case !r.OIDC && len(r.Audiences) == 0:
 		return field.Errorf("bound_audiences", "'bound_audiences' is required: without it, a token that was made for any other service would log in")
 	case !r.OIDC && !compiled.narrows(r):
 		return field.Errorf("bound_claims", "the role needs 'bound_subject', or an entry in 'bound_claims' that not every token matches: "+
 			"at an issuer such as GitHub, anybody can get a token with any audience")
 	}
-	return nil
+	return jwt.CheckAudienceClaim(r.AudienceClaim)
 }
 
 func checkMappings(mappings map[string]string) error {

@@ -57,14 +57,18 @@ func compile(r *authstate.JWTRule) *rule {
 func (b bound) matches(claim jsontext.Value, glob bool) bool {
 	return slices.ContainsFunc(claimvalue.Elements(claim), func(v jsontext.Value) bool {
 		text, ok := claimvalue.String(v)
-		switch {
-		case !ok:
+		if !ok {
 			return slices.Contains(b.literals, string(v))
-		case glob:
-			return auth.AnyGlob(b.texts, text)
 		}
-		return slices.Contains(b.texts, text)
+		return b.matchesText(text, glob)
 	})
+}
+
+func (b bound) matchesText(text string, glob bool) bool {
+	if glob {
+		return auth.AnyGlob(b.texts, text)
+	}
+	return slices.Contains(b.texts, text)
 }
 
 func (b bound) hasStar() bool {
@@ -76,6 +80,7 @@ func (c *rule) narrows(r *authstate.JWTRule) bool {
 	anything := func(text string) bool { return r.Glob && text != "" && strings.Trim(text, "*") == "" }
 	return r.Subject != "" || slices.ContainsFunc(c.bounds, func(b bound) bool {
 		name, _, _ := strings.Cut(strings.TrimPrefix(b.claim, "/"), "/")
-		return name != "iss" && name != "aud" && !slices.ContainsFunc(b.texts, anything)
+		audience := name == "aud" || r.AudienceClaim != "" && claimvalue.Pointer(b.claim) == claimvalue.Pointer(r.AudienceClaim)
+		return name != "iss" && !audience && !slices.ContainsFunc(b.texts, anything)
 	})
 }

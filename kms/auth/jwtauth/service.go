@@ -38,9 +38,7 @@ type issuer struct {
 func (s *Service) newIssuer(config *authstate.JWTConfig) *issuer {
 	settings := keysource.Settings{
 		Pasted: config.Keys, Discovery: keysource.Server{URL: config.DiscoveryURL, CA: config.DiscoveryCA}, Issuer: config.Issuer,
-	}
-	for _, set := range config.JWKS {
-		settings.JWKS = append(settings.JWKS, keysource.Server(set))
+		JWKS: serversOf(config),
 	}
 	for _, alg := range config.Algs {
 		settings.Algs = append(settings.Algs, jose.Alg(alg))
@@ -51,6 +49,13 @@ func (s *Service) newIssuer(config *authstate.JWTConfig) *issuer {
 		return &issuer{Opened: keysource.Open(nil, err)}
 	}
 	return &issuer{keysource.Open(keysource.New(policy, settings)), client}
+}
+
+func serversOf(config *authstate.JWTConfig) (servers []keysource.Server) {
+	for _, set := range config.JWKS {
+		servers = append(servers, keysource.Server(set))
+	}
+	return servers
 }
 
 func (i *issuer) Close() {

@@ -124,11 +124,6 @@ func TestEverySourceOfKeys(t *testing.T) {
 		m.Succeeds(err)
 		wantMembers(t, data, member, `"namespace_in_state":false`, `"oidc_response_mode":"query"`, `"oidc_response_types":["code"]`, `"provider_config":{}`)
 	}
-	warnings, err := m.tryConfig(pair, object{"jwks_url": i.URL + "/other", "bound_issuer": i.URL})
-	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "status 404") {
-		t.Errorf("a JWKS URL that fails: %v, %q", err, warnings)
-	}
-	m.want("without keys", m.login("r", i.Token(nil)), "keys", "@could-not-be-fetched")
 }
 
 func TestRoleRefusals(t *testing.T) {

@@ -25,6 +25,7 @@ const (
 // verification checks the claims of one token against the role of its attempt.
 type verification struct {
 	*external.Attempt
+	config *authstate.JWTConfig // the mount's settings for the token's issuer; nil if it doesn't trust that issuer
 	role   *authstate.JWTRule
 	rule   *rule
 	token  *jose.Token
@@ -50,13 +51,22 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		a.Fail("jwt", invalidToken(unverified+why), "the token is not a signed JWT with a JSON object of claims: %v", err)
 		return nil
 	}
-	config := a.Config.JWT
-	i, want := s.Issuers.Get(config), config.Issuer
+	// The unverified iss only selects the keys, which must then verify the token.
+	const told = unverified + "no known key successfully validated the token signature"
+	iss := v.claims.text("iss")
+	if v.config = a.Config.JWT.For(iss); v.config == nil {
+		a.Fail("bound_issuer", invalidToken(told), "the token has %s, and the mount wants one of %q",
+			show(v.claims["iss"]), a.Config.JWT.PairIssuers())
+		if !a.Explain {
+			return nil
+		}
+		return v
+	}
+	i, want := s.Issuers.Get(a.Config.JWT), v.config.Issuer
 	if err = i.Err; err == nil {
-		v.signer, err = i.Keys.Signer(ctx, token)
+		v.signer, err = i.Keys.For(iss).Signer(ctx, token)
 	}
 	unavailable := i.Err != nil || errors.Is(err, keysource.ErrUnavailable)
-	told := unverified + "no known key successfully validated the token signature"
 	switch {
 	case err == nil:
 		a.Pass("signature")
@@ -81,7 +91,7 @@ func (s *Service) verifyToken(ctx context.Context, a *external.Attempt, text str
 		}
 		want = provider.Issuer
 	}
-	if v.claims.text("iss") != want {
+	if iss != want {
 		a.Fail("bound_issuer", invalidToken("invalid issuer (iss) claim"), "the token has %s, and the mount wants %q", show(v.claims["iss"]), want)
 	} else {
 		a.Pass("bound_issuer")

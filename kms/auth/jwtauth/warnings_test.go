@@ -79,13 +79,10 @@ func TestConfigNamesTheWayOut(t *testing.T) {
 	i := m.issuer
 	_, err := m.tryConfig(object{"oidc_discovery_url": i.URL})
 	wantBadRequest(t, nil, err, "@ca-in-oidc-discovery-ca-pem")
-	for text, body := range map[string]object{
-		"@ca-in-jwks-ca-pem":            {"jwks_url": i.URL + mockissuer.JWKSPath, "bound_issuer": i.URL},
-		"@the-discovery-document-names": {"oidc_discovery_url": i.URL, "oidc_discovery_ca_pem": i.CA, "bound_issuer": i.URL + "/"},
-	} {
-		warnings, err := m.tryConfig(body)
-		wantWarning(t, body, warnings, err, text)
-	}
+	_, err = m.tryConfig(keysOf(i), object{"jwks_ca_pem": ""})
+	wantBadRequest(t, nil, err, "@ca-in-jwks-ca-pem")
+	warnings, err := m.tryConfig(i.Config(), object{"bound_issuer": i.URL + "/"})
+	wantWarning(t, nil, warnings, err, "@the-discovery-document-names")
 }
 
 func TestOutageIsNoVerdict(t *testing.T) {
@@ -104,7 +101,7 @@ func TestOutageIsNoVerdict(t *testing.T) {
 		t.Error("a wrong subject is said to be an outage")
 	}
 	i.Handle(mockissuer.JWKSPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
-	m.configure(object{"jwks_url": i.URL + mockissuer.JWKSPath, "jwks_ca_pem": i.CA, "bound_issuer": i.URL})
+	m.configure(i.Config())
 	if !advised() {
 		t.Error("an outage is said to be a bad token")
 	}

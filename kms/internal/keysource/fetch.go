@@ -26,14 +26,14 @@ const wellKnown = "/.well-known/openid-configuration"
 // remote is a server that publishes keys.
 type remote struct {
 	client    *outbound.Client
-	url       string
-	discovery bool   // url is an issuer's, and not a JWK Set's
+	server    Server
+	discovery bool   // the server's URL is an issuer's, and not a JWK Set's
 	issuer    string // another name that the discovery document may give, or ""
 }
 
 // fetch returns the keys, of which none may be usable, and the discovery document if there is one.
 func (r *remote) fetch(ctx context.Context) (keys []key, provider *Provider, err error) {
-	url := r.url
+	url := r.server.URL
 	if r.discovery {
 		if provider, err = r.discover(ctx); err != nil {
 			return nil, nil, fmt.Errorf("discovery: %w", err)
@@ -51,7 +51,7 @@ func (r *remote) fetch(ctx context.Context) (keys []key, provider *Provider, err
 }
 
 func (r *remote) discover(ctx context.Context) (*Provider, error) {
-	base := strings.TrimSuffix(strings.TrimSuffix(r.url, wellKnown), "/")
+	base := strings.TrimSuffix(strings.TrimSuffix(r.server.URL, wellKnown), "/")
 	body, err := r.get(ctx, base+wellKnown)
 	if err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package keysource
 import (
 	"bytes"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -33,10 +32,19 @@ func Algs() []jose.Alg {
 	return slices.DeleteFunc(jose.Algs(), func(a jose.Alg) bool { return a.Symmetric() || a.Kty() == jose.KtyAKP })
 }
 
+// Lists reports whether alg is among the accepted algorithms. EdDSA and Ed25519 are two names for one algorithm.
+func Lists[Name ~string](accepted []Name, alg Name) bool {
+	edwards := func(name Name) bool { return jose.Alg(name).Crv() == jose.CrvEd25519 }
+	return slices.Contains(accepted, alg) || edwards(alg) && slices.ContainsFunc(accepted, edwards)
+}
+
 // parseSet reads a JWK Set. Unlike jose.ParseJWKS, it lets no entry spoil the others, and allows a kid
 // twice, as RFC 7517, section 4.5, does for keys of different types.
 func parseSet(raw []byte) ([]key, error) {
 	entries, ok := jose.SplitJWKS(bytes.TrimPrefix(raw, []byte("\ufeff")))
+	if !ok && bytes.Contains(raw, []byte(`"jwks_uri"`)) {
+		return nil, errors.New("it is a discovery document, not a JWK Set; use the URL in its jwks_uri")
+	}
 	if !ok {
 		return nil, errors.New(`it is not a JWK Set, which is a JSON object with the list "keys"`)
 	}
@@ -61,71 +69,35 @@ func checkUsable(keys []key) error {
 	return fmt.Errorf("it has no key that verifies signatures: %w", keys[0].unusable)
 }
 
-// parseJWK mends the harmless faults of real issuers, and leaves the judgement to jose.ParseJWK.
+// parseJWK reads one entry of a set.
 func parseJWK(raw []byte) key {
-	var members map[string]any
-	if json.Unmarshal(raw, &members) != nil {
-		return key{unusable: errors.New("it is not a JSON object with distinct names")}
-	}
-	for name, value := range members {
-		if list, isList := value.([]any); value == nil || value == "" || isList && len(list) == 0 {
-			delete(members, name)
-		}
-	}
-	kid, _ := members["kid"].(string)
-	if members["d"] != nil || members["k"] != nil || members["priv"] != nil { // whatever else is wrong with it
-		return key{kid: kid, unusable: jose.ErrPrivateMember}
-	}
-	if chain, ok := members["x5c"].([]any); ok && members["n"] == nil && members["x"] == nil {
-		text, _ := chain[0].(string)
-		der, _ := base64.StdEncoding.DecodeString(text) // addKey refuses what is not whole
-		if err := addKey(members, &pem.Block{Type: "CERTIFICATE", Bytes: der}); err != nil {
-			return key{kid: kid, unusable: err}
-		}
-	}
-	delete(members, "x5c")
-	return fromMembers(kid, members)
-}
-
-func fromMembers(kid string, members map[string]any) key {
-	crv, _ := members["crv"].(string)
-	size := map[string]int{jose.CrvP256: 32, jose.CrvP384: 48, jose.CrvP521: 66, jose.CrvEd25519: 32}[crv]
-	for _, name := range []string{"n", "e", "x", "y"} {
-		// Numbers come with padding, in plain base64, with a sign byte, or without their leading zeros.
-		text, _ := members[name].(string)
-		number, err := base64.RawURLEncoding.DecodeString(strings.NewReplacer("=", "", "+", "-", "/", "_").Replace(text))
-		if err == nil && text != "" {
-			number = bytes.TrimLeft(number, "\x00")
-			members[name] = base64.RawURLEncoding.EncodeToString(append(make([]byte, max(0, size-len(number))), number...))
-		}
-	}
-	raw, err := json.Marshal(members)
-	if err != nil {
-		return key{kid: kid, unusable: err}
-	}
-	public, err := jose.ParseJWK(raw)
+	public, err := jose.ParseForeignJWK(raw)
 	if err == nil && !slices.ContainsFunc(Algs(), func(a jose.Alg) bool { return public.CheckVerify(a) == nil }) {
 		err = errors.New("its use, key_ops or alg is not that of a supported signature")
 	}
 	if err != nil {
-		return key{kid: kid, unusable: err}
+		var named struct {
+			KID string `json:"kid"`
+		}
+		_ = json.Unmarshal(raw, &named) // the kid of an unusable key only improves a message
+		return key{kid: named.KID, unusable: err}
 	}
-	spki, _ := x509.MarshalPKIXPublicKey(public.Key()) // cannot fail for the key types of Algs
-	return key{kid: kid, public: public, spki: spki}
+	spki, _ := public.SPKI() // cannot fail for the key types of Algs
+	return key{kid: public.KID, public: public, spki: spki}
 }
 
-// addKey sets the members of a JWK that hold the public key of a PEM block.
-func addKey(members map[string]any, block *pem.Block) error {
+// parseBlock reads the public key of a PEM block.
+func parseBlock(block *pem.Block) key {
 	spki := block.Bytes
 	switch {
 	case block.Type == "CERTIFICATE":
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return errors.New("its certificate cannot be read")
+			return key{unusable: errors.New("its certificate cannot be read")}
 		}
 		spki = cert.RawSubjectPublicKeyInfo
 	case strings.Contains(block.Type, "PRIVATE"):
-		return errors.New("it is a private key; give the public one, which openssl pkey -pubout prints")
+		return key{unusable: errors.New("it is a private key; give the public one, which openssl pkey -pubout prints")}
 	default:
 		if public, err := x509.ParsePKCS1PublicKey(block.Bytes); err == nil {
 			spki, _ = x509.MarshalPKIXPublicKey(public) // cannot fail for an RSA key
@@ -133,17 +105,14 @@ func addKey(members map[string]any, block *pem.Block) error {
 	}
 	for _, alg := range Algs() {
 		if raw, err := jose.PublicJWK(spki, alg, ""); err == nil {
-			var found map[string]any
-			err = json.Unmarshal(raw, &found)
-			for _, name := range []string{"kty", "crv", "n", "e", "x", "y"} {
-				if value, ok := found[name]; ok {
-					members[name] = value
-				}
+			k := parseJWK(raw)
+			if k.public != nil {
+				k.public.Alg = "" // PEM binds a key to no algorithm
 			}
-			return err
+			return k
 		}
 	}
-	return errors.New("it is not an RSA, ECDSA (P-256, P-384, P-521) or Ed25519 public key")
+	return key{unusable: errors.New("it is not an RSA, ECDSA (P-256, P-384, P-521) or Ed25519 public key")}
 }
 
 // parsePasted reads PEM blocks, a JWK or a JWK Set. The text is stored and shown, so anything private in
@@ -167,11 +136,7 @@ func parsePasted(text string) (keys []key, err error) {
 	}
 	raw = savedtext.PEM(raw)
 	for block, rest := pem.Decode(raw); block != nil; block, rest = pem.Decode(rest) {
-		members := map[string]any{}
-		if err := addKey(members, block); err != nil {
-			return nil, err
-		}
-		k := fromMembers("", members)
+		k := parseBlock(block)
 		if k.unusable != nil {
 			return nil, k.unusable
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -24,7 +25,14 @@ type Settings struct {
 }
 
 // Server is a URL, with the CA certificates of its server in PEM, or "" for the system's.
-type Server struct{ URL, CA string }
+type Server struct {
+	URL, CA string
+	Issuer  string // the only iss that its keys may sign, or "" for any; see [Source.For]
+}
+
+func (s Server) same(other Server) bool {
+	return s.URL == other.URL && strings.TrimSpace(s.CA) == strings.TrimSpace(other.CA)
+}
 
 // Errors of [Source.Verify]. Each is wrapped in a text for operators.
 var (
@@ -72,7 +80,7 @@ func New(policy outbound.Policy, settings Settings) (*Source, error) {
 		if err != nil {
 			return nil, fmt.Errorf("its CA: %w", err)
 		}
-		r := remote{client: client, url: server.URL, discovery: discovery, issuer: settings.Issuer}
+		r := remote{client: client, server: server, discovery: discovery, issuer: settings.Issuer}
 		s.feeds = append(s.feeds, newFeed(ctx, r, func() time.Time { return s.now() })) // tests replace s.now
 	}
 	return s, nil
@@ -94,12 +102,30 @@ func (s *Source) Refresh() {
 	}
 }
 
-// Check is like Refresh, but waits, and returns the error of a failed fetch.
-func (s *Source) Check(ctx context.Context) error {
+// For returns a view of the source without the servers of issuers other than iss. Only s needs to be closed.
+func (s *Source) For(iss string) *Source {
+	other := func(f *feed) bool { return f.server.Issuer != "" && f.server.Issuer != iss }
+	if !slices.ContainsFunc(s.feeds, other) {
+		return s
+	}
+	view := *s
+	view.feeds = slices.DeleteFunc(slices.Clone(s.feeds), other)
+	return &view
+}
+
+// Check is like Refresh, but waits, and returns the error of a failed fetch. It ignores the servers that have the URL
+// and CA of one in except.
+func (s *Source) Check(ctx context.Context, except ...Server) error {
 	s.Refresh()
-	for _, f := range s.feeds {
+	for i, f := range s.feeds {
+		if slices.ContainsFunc(except, f.server.same) {
+			continue
+		}
 		done, _ := f.Refresh()
-		if err := cmp.Or(f.await(ctx, done), f.Load().Err); err != nil {
+		switch err := cmp.Or(f.await(ctx, done), f.Load().Err); {
+		case err != nil && len(s.feeds) > 1:
+			return fmt.Errorf("item %d: %w", i+1, err)
+		case err != nil:
 			return err
 		}
 	}
@@ -142,7 +168,7 @@ func (s *Source) Provider(ctx context.Context) (*Provider, error) {
 	return h.Keys.provider, nil
 }
 
-// Verify checks a token's signature. It waits for a fetch only if it lacks the token's key.
+// Verify checks a token's signature. It waits for a fetch only if none of its keys verifies the token.
 // Errors: [ErrAlg], [ErrUnknownKey], [ErrSignature], [ErrUnavailable].
 func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
 	_, err := s.Signer(ctx, t)
@@ -151,7 +177,7 @@ func (s *Source) Verify(ctx context.Context, t *jose.Token) error {
 
 // Signer is like Verify, and also returns the public key that signed the token, as SPKI DER.
 func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
-	if !slices.Contains(s.algs, t.Header.Alg) {
+	if !Lists(s.algs, t.Header.Alg) {
 		return nil, fmt.Errorf("%w: the token has %s, and the accepted ones are %v", ErrAlg, t.Header.Alg, s.algs)
 	}
 	if len(s.feeds) == 0 {
@@ -160,27 +186,30 @@ func (s *Source) Signer(ctx context.Context, t *jose.Token) ([]byte, error) {
 	}
 	seen := s.snapshot()
 	signer, named, err := verify(t, s.keysOf(seen))
-	if err == nil || named {
-		return signer, err
+	if err == nil {
+		return signer, nil
 	}
+	// Even if the kid is known, the issuer may have replaced its key.
 	fetches := make([]<-chan struct{}, len(s.feeds))
 	for i, f := range s.feeds {
 		fetches[i], _ = f.Demand(seen[i])
 	}
-	var failed error
+	var unfinished, failed error
 	for i, f := range s.feeds {
-		failed = cmp.Or(failed, f.await(ctx, fetches[i]), f.Load().Err)
+		unfinished = cmp.Or(unfinished, f.await(ctx, fetches[i]))
+		failed = cmp.Or(failed, f.Load().Err)
 		if latest := s.snapshot(); !slices.Equal(latest, seen) {
-			if signer, named, err = verify(t, s.keysOf(latest)); err == nil || named {
-				return signer, err
+			if signer, named, err = verify(t, s.keysOf(latest)); err == nil {
+				return signer, nil
 			}
 			seen = latest
 		}
 	}
-	if failed != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUnavailable, failed)
+	// During an outage, the last good key with the token's kid still decides.
+	if unfinished != nil || failed != nil && !named {
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(unfinished, failed))
 	}
-	return signer, err
+	return nil, err
 }
 
 func (s *Source) snapshot() []*held {
@@ -202,7 +231,7 @@ func (s *Source) keysOf(all []*held) (keys []key) {
 }
 
 // verify tries the keys that may be the token's: where both have a kid, it must be the same. named
-// reports whether the token's kid is among them, so that a fetch would not help.
+// reports whether the token's kid is among them.
 func verify(t *jose.Token, keys []key) (signer []byte, named bool, err error) {
 	kid, tried := t.Header.KID, false
 	var unfit error

@@ -123,6 +123,8 @@ func TestWhatIssuersPublish(t *testing.T) {
 		"a certificate":            {armor("CERTIFICATE", cert), "k", nil},
 		"PKCS #1":                  {armor("RSA PUBLIC KEY", x509.MarshalPKCS1PublicKey(&r.PublicKey)), "k", nil},
 		"PEM on one line":          {"\ufeff" + strings.ReplaceAll(publicPEM(r), "\n", " "), "k", nil},
+		"a SPIFFE bundle":          {set(jwk(other, "use", "x509-svid"), jwk(public, "kid", "k", "use", "jwt-svid")), "k", nil},
+		"a SPIFFE CA":              {set(good, jwk(public, "use", "x509-svid", "x5c", chain)), "k", ErrUnknownKey},
 		"another kid":              {jwk(public, "kid", "j"), "k", ErrUnknownKey},
 		"another alg":              {jwk(public, "alg", "PS256"), "k", ErrUnknownKey},
 		"a key for encryption":     {set(good, jwk(public, "kid", "k", "use", "enc")), "k", ErrUnknownKey},
@@ -201,8 +203,8 @@ func TestSchedule(t *testing.T) {
 	setA, setB := set(jwk(a.Public(), "kid", "a")), set(jwk(b.Public(), "kid", "b"))
 	r := newRig(t, setA)
 	r.want("the first token", byA, nil, 1)
-	r.want("a bad signature under a known kid", sign(b, jose.ES256, "a"), ErrSignature, 1)
 	r.want("an unknown kid", byB, ErrUnknownKey, 2)
+	r.want("a bad signature shares the limit", sign(b, jose.ES256, "a"), ErrSignature, 2)
 	r.body.Store(setB)
 	r.pass(demandEvery - time.Second)
 	r.want("too soon again", byB, ErrUnknownKey, 2)
@@ -232,6 +234,30 @@ func TestSchedule(t *testing.T) {
 	r.body.Store(set())
 	r.pass(refreshEvery)
 	r.want("after all keys were withdrawn", byB, ErrUnavailable, 10)
+}
+
+func TestKeyReplacedUnderItsKID(t *testing.T) {
+	t.Parallel()
+	a, b, ed := newKey(), newKey(), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	byA, byB := sign(a, jose.ES256, "k"), sign(b, jose.ES256, "k")
+	r := newRig(t, set(jwk(a.Public(), "kid", "k")))
+	r.want("the first key", byA, nil, 1)
+	r.body.Store(set(jwk(b.Public(), "kid", "k")))
+	r.want("the second key", byB, nil, 2)
+	r.want("the replaced key", byA, ErrSignature, 2)
+	r.body.Store(set(jwk(ed.Public(), "kid", "k", "alg", "Ed25519")))
+	r.pass(demandEvery)
+	r.want("a key of another type", sign(ed, jose.EdDSA, "k"), nil, 3)
+	r.body.Store("")
+	r.pass(demandEvery)
+	r.want("a bad token during an outage", byA, ErrUnknownKey, 4)
+}
+
+func TestBothNamesOfEd25519AreListed(t *testing.T) {
+	t.Parallel()
+	if !Lists([]string{"EdDSA"}, "Ed25519") || !Lists([]string{"Ed25519"}, "EdDSA") || Lists([]string{"EdDSA"}, "ES256") || Lists([]string{"ES256"}, "EdDSA") {
+		t.Error("EdDSA and Ed25519 must stand for each other, and for nothing else")
+	}
 }
 
 func TestOnlyThoseWhoNeedAFetchWait(t *testing.T) {

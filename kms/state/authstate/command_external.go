@@ -18,7 +18,8 @@ type PutExternalConfig struct {
 }
 
 func (c *PutExternalConfig) MinLevel() uint64 {
-	return stored.LevelIf(c.EndUnproven, stored.Release06Level)
+	jwt := c.Config.JWT
+	return stored.LevelIf(c.EndUnproven || jwt != nil && jwt.PairIssuers() != nil, stored.Release06Level)
 }
 
 func (c *PutExternalConfig) Downgrade(uint64) stored.Command {
@@ -54,7 +55,8 @@ type PutExternalRole struct {
 }
 
 func (c *PutExternalRole) MinLevel() uint64 {
-	return max(stored.LevelIf(c.EndUnproven, stored.Release06Level), c.Role.minLevel())
+	audienceClaim := c.Role.JWT != nil && c.Role.JWT.AudienceClaim != ""
+	return max(stored.LevelIf(c.EndUnproven || audienceClaim, stored.Release06Level), c.Role.minLevel())
 }
 
 func (c *PutExternalRole) Downgrade(uint64) stored.Command { d := *c; d.EndUnproven = false; return &d }

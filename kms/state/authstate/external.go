@@ -31,6 +31,7 @@ type JWTRule struct {
 	UserClaim        string            `codec:"u"`
 	UserClaimPointer bool              `codec:"p,omitempty"`
 	Audiences        []string          `codec:"a,omitempty"`
+	AudienceClaim    string            `codec:"A,omitempty"` // name or JSON pointer of the claim that replaces aud
 	Subject          string            `codec:"s,omitempty"`
 	Claims           []byte            `codec:"c,omitempty"` // bound_claims, as a JSON object
 	Glob             bool              `codec:"g,omitempty"`
@@ -78,7 +79,7 @@ type ExternalConfig struct {
 	Cert       *CertConfig       `codec:"C,omitempty"`
 }
 
-// JWTConfig names an issuer and the source of its keys.
+// JWTConfig names one or more issuers and the sources of their keys.
 type JWTConfig struct {
 	Issuer       string        `codec:"i,omitempty"` // bound_issuer as it was written
 	DiscoveryURL string        `codec:"d,omitempty"`
@@ -97,8 +98,35 @@ type JWTConfig struct {
 	ResponseTypes      []string `codec:"t,omitempty"`
 }
 
+// PairIssuers returns the distinct issuers that are bound to a JWK Set of their own, sorted, or nil.
+func (c *JWTConfig) PairIssuers() (issuers []string) {
+	for _, set := range c.JWKS {
+		if set.Issuer != "" {
+			issuers = append(issuers, set.Issuer)
+		}
+	}
+	slices.Sort(issuers)
+	return slices.Compact(issuers)
+}
+
+// For returns the settings that apply to JWTs with this iss, as those of a mount with a single issuer. It returns nil
+// if the mount has PairIssuers and iss is not among them.
+func (c *JWTConfig) For(iss string) *JWTConfig {
+	if c.PairIssuers() == nil {
+		return c
+	}
+	one := *c
+	one.Issuer = iss
+	one.JWKS = slices.DeleteFunc(slices.Clone(c.JWKS), func(set JWKSSource) bool { return set.Issuer != iss })
+	if len(one.JWKS) == 0 {
+		return nil
+	}
+	return &one
+}
+
 // IssuerName returns the issuer whose JWTs the mount accepts, without a final slash. A discovery document
 // must name its own URL as the issuer unless one is bound, so the name is known without a fetch.
+// With PairIssuers, call it on the result of For.
 func (c *JWTConfig) IssuerName() string {
 	return cmp.Or(strings.TrimSuffix(c.Issuer, "/"), c.DiscoveryBase())
 }
@@ -127,6 +155,9 @@ func (c *JWTConfig) KeySources() (sources []string) {
 type JWKSSource struct {
 	URL string `codec:"u"`
 	CA  string `codec:"c,omitempty"` // PEM
+
+	// Issuer is the only iss that the set's keys may sign. If one set has it, all do, and JWTConfig.Issuer is empty.
+	Issuer string `codec:"i,omitempty"`
 }
 
 // KubernetesConfig names the API server that reviews tokens.

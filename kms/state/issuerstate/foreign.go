@@ -42,6 +42,8 @@ type ForeignRules struct {
 	MaxTTL    int64       `codec:"t"`           // seconds
 	Leeway    int64       `codec:"l,omitempty"` // seconds
 	Claims    []ClaimRule `codec:"c,omitempty"` // sorted by pointer
+
+	AudienceClaim string `codec:"A,omitempty"` // name or JSON pointer of the claim that replaces aud
 }
 
 // ClaimRule requires one of Values at a JSON pointer into a token's claims.
@@ -133,6 +135,13 @@ func (c *PutForeign) Apply(tx *Txn) error {
 	tx.Result = f
 	return nil
 }
+
+func (c *PutForeign) MinLevel() uint64 {
+	return stored.LevelIf(c.Rules.AudienceClaim != "", stored.Release06Level)
+}
+
+// Downgrade drops nothing, because the issuer would then accept other tokens.
+func (c *PutForeign) Downgrade(uint64) stored.Command { return c }
 
 func (c *PutForeign) ReplayResult(tx *Txn) any { return stored.Result(tx.Foreign(c.Name)) }
 

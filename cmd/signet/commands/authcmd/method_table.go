@@ -63,6 +63,7 @@ func newJWTMethodCommand(c *cli.Env, name, short, configExample, roleExample str
 		role: roleOverlay([]cli.Setting{
 			{Name: "role_type", Help: "`type` of the role: jwt or oidc (default for a new role: " + name + ")"},
 			{Name: "bound_audiences", Flag: "bound-audience", Arg: "audience", Commas: true},
+			{Name: "audience_claim", Arg: "claim"},
 			{Name: "bound_subject", Arg: "value"},
 			{Name: "bound_claims", Flag: "bound-claim", Commas: true, Whole: true, Read: readBoundClaims,
 				Help: "require a claim to have a value, written as `name=text` or name:=JSON; repeat a name to allow several values"},

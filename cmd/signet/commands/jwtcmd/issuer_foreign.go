@@ -135,6 +135,7 @@ func foreignOverlay(d wire.ForeignIssuerData) []cli.Setting {
 		},
 		{Name: "algs", Flag: "alg", Arg: "algorithm"},
 		{Name: "audience", Arg: "audience", Commas: true, KeepEmpty: true},
+		{Name: "audience_claim", Arg: "claim"},
 		{Name: "subject"},
 		{Name: "max_ttl", Label: "max ttl", Zero: "0s"},
 		{Name: "leeway", Zero: "0s"},

@@ -33,7 +33,7 @@ function Foreign({ name }) {
 
 const Values = ({ of }) => [of].flat().map((value) => html`<p><code><${Text} value=${value} /></code></p>`);
 
-const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, subject, max_ttl, leeway, claims, update_time, keys_error, closed }) => html`
+const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience_claim, subject, max_ttl, leeway, claims, update_time, keys_error, closed }) => html`
   <section class="box">
     <div class="pad stack">
       <h2 class="lead">${closed ? `Signet accepts no token of ${name}: a restore brought its settings back.`
@@ -53,7 +53,7 @@ const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, subject,
     <${Box} title="What a token must have">
       <dl class="facts pad">
         <dt>Issuer (iss)</dt><dd><${Values} of=${issuer} /></dd>
-        <dt>Audience (aud)</dt><dd><${Values} of=${audience} /></dd>
+        <dt>Audience (<${Text} value=${audience_claim || "aud"} />)</dt><dd><${Values} of=${audience} /></dd>
         <dt>Algorithm</dt><dd>${algs.join(", ")}</dd>
         <dt>Lifetime</dt><dd>At most ${duration(max_ttl)}${leeway >= 0 && `, with a leeway of ${duration(leeway)}`}</dd>
         <dt>Other claims</dt>

@@ -1,0 +1,81 @@
+package jwtauth
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/internal/outbound"
+)
+
+// userinfo returns the provider's claims about the subject of the ID token that v has verified, or none if the
+// provider has no such endpoint (OpenID Connect Core 1.0, section 5.3).
+func (s *Service) userinfo(ctx context.Context, r *redemption, v *verification) (claims, error) {
+	if r.userinfoURL == "" || r.accessToken.Reveal() == "" {
+		return nil, nil
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.userinfoURL, nil)
+	if err != nil {
+		return nil, errors.New("the provider's userinfo_endpoint is not a URL")
+	}
+	req.Header = http.Header{
+		"Authorization": {"Bearer " + r.accessToken.Reveal()}, "Accept": {"application/json, application/jwt"},
+	}
+	// The caller counts as authenticated because the provider has accepted the code.
+	resp, err := r.client.Do(req, outbound.Caller{Source: v.Call.Source(), Authenticated: true})
+	if err != nil {
+		return nil, err
+	}
+	var info claims
+	switch body := bytes.TrimSpace(bytes.TrimPrefix(resp.Body, []byte("\ufeff"))); {
+	case resp.Status != http.StatusOK:
+		err = fmt.Errorf("it answered with status %d", resp.Status)
+	case !bytes.HasPrefix(body, []byte("e")): // the header of a JWT, {…}, begins with this letter in base64
+		if info, err = parseClaims(body); err != nil {
+			err = fmt.Errorf("it %w", err)
+		}
+	case bytes.Count(body, []byte(".")) == 4:
+		err = errors.New("it is encrypted, which Signet doesn't support; turn off UserInfo encryption for this client")
+	default:
+		info, err = s.signedUserinfo(ctx, string(body), v)
+	}
+	if err == nil && info.text("sub") != v.claims.text("sub") {
+		return nil, errors.New("it is about another subject than the ID token")
+	}
+	return info, err
+}
+
+// signedUserinfo verifies a UserInfo response that is a JWT (section 5.3.2), and returns its claims about the person.
+func (s *Service) signedUserinfo(ctx context.Context, text string, v *verification) (claims, error) {
+	token, err := jose.Parse(text)
+	if err != nil {
+		return nil, fmt.Errorf("it is neither JSON nor a signed JWT: %w", err)
+	}
+	signer, err := s.Issuers.Get(v.Config.JWT).Keys.Signer(ctx, token) // these keys have verified the ID token
+	if err != nil {
+		return nil, err
+	}
+	info, err := parseClaims(token.Payload)
+	if err != nil {
+		return nil, fmt.Errorf("its payload %w", err)
+	}
+	exp, goodExp := info.date("exp")
+	switch client := (bound{texts: []string{v.Config.JWT.ClientID}}); {
+	case v.Call.View.KeyCompromised(signer):
+		return nil, errors.New("the key that signed it is compromised")
+	case info.text("iss") != v.claims.text("iss"):
+		return nil, fmt.Errorf("it has the iss %s, which is not that of the ID token", show(info["iss"]))
+	case !client.matches(info["aud"], false):
+		return nil, fmt.Errorf("it has the aud %s, which lacks oidc_client_id", show(info["aud"]))
+	case !goodExp || exp != 0 && float64(v.Call.Now())/1e9-leeway(v.role.ClockSkew, defaultSkew) > exp:
+		return nil, fmt.Errorf("it has the exp %s, which is not in the future", show(info["exp"]))
+	}
+	// These claims describe the response. Renewals need those of the ID token, to check for its revocation.
+	for _, name := range []string{"aud", "exp", "iat", "jti", "nbf"} {
+		delete(info, name)
+	}
+	return info, nil
+}
