@@ -87,11 +87,16 @@ func (i *IssuerView) noSigningKey(c *node.Call) error {
 		return v.State == keystate.Suspended && v.Number == i.key.SignerNumber()
 	}
 	remedy := "rotate its key for a new version"
+	otherwise := ", or rotate the key"
+	if i.pending != nil { // another rotation would be rejected
+		otherwise = "; the next version " + i.whenActive()
+	}
 	switch at := slices.IndexFunc(i.versions, suspended); {
 	case at >= 0 && c.View.AwaitsEnable(i.versions[at]):
-		remedy = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
+		remedy = "a restore took it out of use; enable it with 'signet operator snapshot enable'" + otherwise
 	case at >= 0:
-		remedy = "the signing version is suspended; reactivate it with 'signet issuer state', or rotate the key"
+		remedy = "the signing version is suspended; reactivate it with 'signet issuer state'" + otherwise +
+			"; if it has leaked, run 'signet issuer compromise'"
 	case i.pending != nil:
 		remedy = "the next one " + i.whenActive()
 	case i.Outbound:

@@ -39,7 +39,13 @@ type SetVersionState struct {
 	Issuer string                `codec:"i,omitempty"`
 	Number uint32                `codec:"v"`
 	State  keystate.VersionState `codec:"s"`
+	// Replace activates a transit key's pending version if the default version is compromised afterward.
+	Replace bool `codec:"r,omitempty"`
 }
+
+func (c *SetVersionState) MinLevel() uint64 { return stored.LevelIf(c.Replace, stored.Release06Level) }
+
+func (c *SetVersionState) Downgrade(uint64) stored.Command { d := *c; d.Replace = false; return &d }
 
 func (c *SetVersionState) Apply(tx *txn) error {
 	if c.Issuer != "" {
@@ -58,6 +64,9 @@ func (c *SetVersionState) Apply(tx *txn) error {
 	}
 	tx.keys.SetVersionState(v, c.State)
 	tx.Result = k
+	if c.Replace {
+		tx.keys.ReplaceCompromised(k)
+	}
 	return nil
 }
 

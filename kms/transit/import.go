@@ -231,7 +231,9 @@ func (s *Service) ImportKeyVersion(ctx context.Context, c *node.Call, ref KeyRef
 		case req.Version.Set:
 			return nil, errs.Errorf(errs.KeyRejected, "cannot import key, key pair does not match: this is not the private key of version %d", completes.Number)
 		}
-		return &keystate.RotateKey{Version: *v, KeySize: uint32(size)}, checkNotPending(c, k)
+		cmd := rotation(c, k, v)
+		cmd.KeySize = uint32(size)
+		return cmd, checkNotPending(c, k)
 	})
 	s.node.WakeScheduler() // the new version may be waiting for its activation time, which the scheduler must learn of
 	if err != nil {

@@ -85,7 +85,7 @@ func amendableVersion(c *node.Call, k *keystate.Key, n int64, purpose string) (*
 	}
 	v, err := findVersion(c, k, uint32(n))
 	if err == nil && !v.Amendable() {
-		return nil, versionStateError(c, v, purpose)
+		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
 	}
 	return v, err
 }

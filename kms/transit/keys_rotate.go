@@ -3,7 +3,6 @@ package transit
 import (
 	"context"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -16,7 +15,7 @@ import (
 )
 
 // RotateKey adds a key version. The new version becomes the default at once, or after the key's
-// lead time if one is set. RotateKey requires the update capability.
+// lead time if one is set and the default version is not compromised. RotateKey requires the update capability.
 //
 // Errors: errs.KeyNotFound, and errs.BadTransition while a version is pending.
 func (s *Service) RotateKey(ctx context.Context, c *node.Call, ref KeyRef) (KeyInfo, error) {
@@ -50,7 +49,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 		if err != nil {
 			return nil, err
 		}
-		cmd := &keystate.RotateKey{Version: *v}
+		cmd := rotation(c, k, v)
 		if due != nil {
 			cmd.Basis = stored.BasedOn(due)
 		}
@@ -67,10 +66,25 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 	return out, err
 }
 
+// rotation returns the command that adds v to k. A lead time gives verifiers time to learn the new version while the
+// old one keeps signing. If the old one is compromised, waiting would only prolong the outage.
+func rotation(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) *keystate.RotateKey {
+	return &keystate.RotateKey{Version: *v, NoLead: k.Lead > 0 && c.View.DefaultCompromised(k)}
+}
+
+// pendingVersion returns the version of k that waits for its lead time to end, or nil.
+func pendingVersion(c *node.Call, k *keystate.Key) *keystate.KeyVersion {
+	if latest := c.View.VersionOf(k, k.Latest); latest != nil && latest.State == keystate.Pending {
+		return latest
+	}
+	return nil
+}
+
 // checkNotPending returns errs.BadTransition if the key's latest version is still pending.
 func checkNotPending(c *node.Call, k *keystate.Key) error {
-	if latest := c.View.Version(k.Mount, k.Name, k.Latest); latest != nil && latest.State == keystate.Pending {
-		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: version %d becomes active after %s", k.Name, latest.Number, clock.Format(latest.ActiveAt))
+	if v := pendingVersion(c, k); v != nil {
+		return errs.Errorf(errs.BadTransition, "a rotation of the key %s is under way: %s; to cancel the rotation, run %s",
+			k.Name, pendingAdvice(c, k, v), stateCommandLine(c, k, v, keystate.Destroyed))
 	}
 	return nil
 }

@@ -52,7 +52,8 @@ func CheckStateRequest(r *wire.VersionStateRequest, a *gate.Admission) error {
 var errVersionByKID = errs.New(http.StatusBadRequest, wire.UnknownField, "use 'version' to select a version of a transit key")
 
 // SetKeyState changes the state of a transit key version. It requires the update capability, and
-// sudo to destroy the version.
+// sudo to destroy the version. A pending version may become active before its lead time ends, and does so by
+// itself if the default version becomes compromised.
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.BadRequest, errs.VersionTooNew,
 // errs.VersionTooOld, errs.BadTransition.
@@ -85,7 +86,7 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 		if err != nil {
 			return nil, err
 		}
-		cmd, err := StateCommand(&req, a, k, v)
+		cmd, err := transitStateCommand(c, &req, a, k, v)
 		return cmd, s.AwaitIfBadTransition(ctx, c, err)
 	})
 	if err != nil {
@@ -93,9 +94,26 @@ func (s *Service) SetKeyState(ctx context.Context, c *node.Call, ref KeyRef, req
 	}
 	s.EvictUnusable()
 	if k, ok := result.(*keystate.Key); ok && req.State.Value == string(keystate.Compromised) {
-		WarnOfCopies(c, c.View.Version(k.Mount, k.Name, uint32(req.Version.Value)))
+		v := c.View.VersionOf(k, uint32(req.Version.Value))
+		WarnOfCopies(c, v)
+		if next := c.View.VersionOf(k, k.SignerNumber()); v != nil && next != nil && next.Number > v.Number && next.Activated == v.Compromised {
+			c.Warnf("version %d was pending and is now in use; if it has leaked too, mark it as compromised and add a new version", next.Number)
+		}
 	}
 	return describeAfterWrite(c, ref, result)
+}
+
+// transitStateCommand is like StateCommand, but can also end a transit key's lead time.
+func transitStateCommand(c *node.Call, r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
+	if v.State != keystate.Pending || r.State.Value != string(keystate.Active) {
+		return StateCommand(r, a, k, v)
+	}
+	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
+	a.Note("from", string(v.State))
+	if !activatesEarly(c) {
+		return nil, errs.Errorf(errs.BadTransition, "%s", pendingAdvice(c, k, v))
+	}
+	return &keystate.ActivateVersion{Mount: k.Mount, Name: k.Name, Number: v.Number, Early: true}, nil
 }
 
 // AwaitIfBadTransition delays an errs.BadTransition until every node enforces all earlier changes
@@ -114,8 +132,12 @@ func (s *Service) AwaitIfBadTransition(ctx context.Context, c *node.Call, err er
 func StateCommand(r *wire.VersionStateRequest, a *gate.Admission, k *keystate.Key, v *keystate.KeyVersion) (state.Command, error) {
 	a.Record.KeyVersion, a.Record.KID = v.Number, v.TokenKID()
 	a.Note("from", string(v.State))
-	if err := k.CheckMove(v, keystate.VersionState(r.State.Value)); err != nil {
+	to := keystate.VersionState(r.State.Value)
+	if err := k.CheckMove(v, to); err != nil {
 		return nil, err
 	}
-	return &state.SetVersionState{Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: keystate.VersionState(r.State.Value)}, nil
+	return &state.SetVersionState{
+		Mount: k.Mount, Name: k.Name, Issuer: k.Issuer, Number: v.Number, State: to,
+		Replace: k.Issuer == "" && to == keystate.Compromised,
+	}, nil
 }

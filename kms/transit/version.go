@@ -3,7 +3,6 @@ package transit
 import (
 	"fmt"
 
-	"github.com/signet-kms/signet/kms/clock"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/keystate"
@@ -40,7 +39,7 @@ func ProducingVersion(c *node.Call, k *keystate.Key, requested int64, purpose st
 		return nil, err
 	}
 	if !v.State.Produces() {
-		return nil, versionStateError(c, v, purpose)
+		return nil, versionStateError(c, v, purpose, producingAdvice(c, k, v))
 	}
 	c.ProducesWith(v)
 	return v, nil
@@ -54,11 +53,16 @@ func acceptingVersion(c *node.Call, k *keystate.Key, number uint32, kind *errs.E
 	case number < k.MinAvailable:
 		return nil, errs.Errorf(errs.VersionTooOld, "%v: version %d is erased, and the oldest of the key %s is %d", errs.VersionTooOld, number, k.Name, k.MinAvailable)
 	case number < k.MinDecryption:
-		return nil, errs.Errorf(errs.VersionTooOld, "%v: it names version %d, and min_decryption_version of the key %s is %d; lower that to accept it", errs.VersionTooOld, number, k.Name, k.MinDecryption)
+		advice := "lower that to accept it"
+		if v := c.View.VersionOf(k, number); v != nil && !v.State.Accepts() {
+			advice = "lowering that is not enough, because the version is " + string(v.State)
+		}
+		return nil, errs.Errorf(errs.VersionTooOld, "%v: it names version %d, and min_decryption_version of the key %s is %d; %s",
+			errs.VersionTooOld, number, k.Name, k.MinDecryption, advice)
 	}
 	v, err := findVersion(c, k, number)
 	if err == nil && !v.State.Accepts() {
-		return nil, versionStateError(c, v, "verification or decryption")
+		return nil, versionStateError(c, v, "verification or decryption", acceptingAdvice(c, k, v))
 	}
 	if err == nil {
 		c.AcceptsWith(v)
@@ -71,29 +75,4 @@ func findVersion(c *node.Call, k *keystate.Key, number uint32) (*keystate.KeyVer
 		return v, nil
 	}
 	return nil, fmt.Errorf("key %s has no version %d", k.Name, number)
-}
-
-// versionStateError explains why v's state rules out an operation, and suggests a remedy.
-func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose string) error {
-	c.NoteCompromised(v)
-	if v.IsLost() {
-		return errs.Errorf(errs.VersionState, "version %d of the key %s was lost when the cluster was rebuilt and cannot be used for %s: restore a backup that has it, or rotate the key for a new one", v.Number, v.Name, purpose)
-	}
-	hint := ""
-	switch v.State {
-	case keystate.Pending:
-		hint = "it becomes active after " + clock.Format(v.ActiveAt)
-	case keystate.Suspended:
-		hint = "reactivate it with the key's state endpoint, or rotate the key"
-		if c.View.AwaitsEnable(v) {
-			hint = "a restore took it out of use; enable it with 'signet operator snapshot enable', or rotate the key"
-		}
-	case keystate.Retired:
-		hint = "it can only verify and decrypt; rotate the key for a new one"
-	case keystate.Compromised:
-		hint = "its signatures and ciphertexts are no longer accepted; rotate the key for a new one"
-	case keystate.Destroyed:
-		hint = "its key material has been erased; rotate the key for a new one"
-	}
-	return errs.Errorf(errs.VersionState, "version %d of the key %s is %s and cannot be used for %s: %s", v.Number, v.Name, v.State, purpose, hint)
 }

@@ -55,6 +55,7 @@ func (c *CreateKey) Downgrade(uint64) stored.Command { return c } // without its
 type RotateKey struct {
 	Version      KeyVersion `codec:"v"`
 	KeySize      uint32     `codec:"z,omitempty"` // size in bytes of an imported HMAC key
+	NoLead       bool       `codec:"i,omitempty"` // skip the lead time, because the default version is compromised
 	stored.Basis            // for an automatic rotation: hash of the key that was due
 }
 
@@ -79,7 +80,7 @@ func (c *RotateKey) Apply(tx *Txn) error {
 	if tx.KeyBanned(&v) {
 		return stateerr.ErrKeyCompromised
 	}
-	if k.Lead > 0 {
+	if k.Lead > 0 && !c.NoLead {
 		v.MarkPending(tx.Time, stored.Nanos(k.Lead))
 		k.Signer = k.SignerNumber()
 	} else {
@@ -96,11 +97,18 @@ func (c *RotateKey) ReplayResult(tx *Txn) any {
 }
 
 func (c *RotateKey) MinLevel() uint64 {
-	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, c.Version.MinLevel()), stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel))
+	return max(stored.LevelIf(c.Version.MinLevel() >= stored.VaultLevel, c.Version.MinLevel()),
+		stored.LevelIf(c.Sum != nil, stored.RotationBasisLevel), stored.LevelIf(c.NoLead, stored.Release06Level))
 }
 
 // Downgrade keeps the version's fields, as for CreateKey.
-func (c *RotateKey) Downgrade(uint64) stored.Command { d := *c; d.Basis = stored.Basis{}; return &d }
+func (c *RotateKey) Downgrade(level uint64) stored.Command {
+	d := *c
+	if d.NoLead = false; level < stored.RotationBasisLevel {
+		d.Basis = stored.Basis{}
+	}
+	return &d
+}
 
 // ConfigKey updates a key's settings. Nil fields are left unchanged. Result: *Key.
 type ConfigKey struct {

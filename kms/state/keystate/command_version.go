@@ -6,12 +6,17 @@ import (
 )
 
 // ActivateVersion makes a transit key start signing with its pending version. It fails if the version's activation time has
-// not yet come. Result: *Key.
+// not yet come, unless Early is set. Result: *Key.
 type ActivateVersion struct {
 	Mount  string `codec:"m"`
 	Name   string `codec:"n"`
 	Number uint32 `codec:"v"`
+	Early  bool   `codec:"e,omitempty"` // an operator has asked to skip the rest of the lead time
 }
+
+func (c *ActivateVersion) MinLevel() uint64 { return stored.LevelIf(c.Early, stored.Release06Level) }
+
+func (c *ActivateVersion) Downgrade(uint64) stored.Command { return c }
 
 func (c *ActivateVersion) Apply(tx *Txn) error {
 	old, err := tx.TransitKey(c.Mount, c.Name)
@@ -22,15 +27,35 @@ func (c *ActivateVersion) Apply(tx *Txn) error {
 	switch {
 	case v == nil || v.State != Pending || v.Number != old.Latest:
 		return stateerr.ErrNotPending
-	case tx.Time < v.ActiveAt:
+	case !c.Early && tx.Time < v.ActiveAt:
 		return stateerr.ErrTooEarly
+	case c.Early && tx.KeyBanned(v):
+		return stateerr.ErrKeyCompromised
 	}
+	tx.activate(old, v)
+	return nil
+}
+
+// ReplaceCompromised activates a transit key's pending version if the default version is compromised, and makes the
+// changed key the command's result. It does nothing if the pending version is another import of a compromised key.
+func (tx *Txn) ReplaceCompromised(k *Key) {
+	if next := tx.VersionOf(k, k.Latest); tx.DefaultCompromised(k) && next != nil && next.State == Pending && !tx.KeyBanned(next) {
+		tx.activate(k, next)
+	}
+}
+
+// DefaultCompromised reports whether k's default version is compromised, or was before it was destroyed.
+func (s *Table) DefaultCompromised(k *Key) bool {
+	v := s.VersionOf(k, k.SignerNumber())
+	return v != nil && v.Compromised != 0
+}
+
+func (tx *Txn) activate(old *Key, v *KeyVersion) {
 	next, k := *v, *old
-	next.State, next.Activated = Active, tx.Time
+	next.State, next.Activated, next.ActiveAt = Active, tx.Time, min(v.ActiveAt, tx.Time)
 	k.Signer = 0 // 0 makes the key sign with its latest version, which is the one just activated
 	tx.PutVersion(&next)
 	tx.putKeyResult(&k)
-	return nil
 }
 
 func (c *ActivateVersion) ReplayResult(tx *Txn) any { return stored.Result(tx.Key(c.Mount, c.Name)) }

@@ -16,6 +16,7 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
 		Use: "state NAME VERSION STATE", Short: "change the state of a key version", Args: cli.ExactArgs("NAME", "VERSION", "STATE"),
 		Long: `Changes the state of one version of a key:
 
+  active       fully usable; for a pending version, this ends the lead time
   suspended    unusable until you set it back to active (or retired)
   retired      verifies and decrypts, but doesn't sign or encrypt
   compromised  permanently unusable
@@ -23,7 +24,8 @@ func newKeyStateCommand(c *cli.Env) *cobra.Command {
                compromised, or pending, and you need the sudo capability
 
 If the latest version can't sign, Signet doesn't fall back to an older one.
-Rotate the key to get a new version.`,
+Rotate the key to get a new version. If you mark the version in use as
+compromised, the next version replaces it without waiting for the lead time.`,
 		Example: "  signet key state web 3 suspended --reason 'under inquiry'\n  signet key state web 3 active",
 	}
 	reason := cmd.Flags().String("reason", "", "`text` for the audit log, at most 256 bytes")
@@ -50,9 +52,9 @@ func withStateHints(err error, args []string, mount string) error {
 	hints := []string{"see the states of its versions with: signet key read " + k.Args()}
 	switch args[2] {
 	case "destroyed":
-		hints = append(hints, "retire it first with: signet key state "+k.Args(args[1], "retired"))
+		hints = append(hints, "if it is active or suspended, retire it first with: signet key state "+k.Args(args[1], "retired"))
 	case "active", "pending":
-		hints = append(hints, "make a version that signs with: signet key rotate "+k.Args())
+		hints = append(hints, "if no version can sign or encrypt, add one with: signet key rotate "+k.Args())
 	}
 	return cli.WithHints(err, hints...)
 }

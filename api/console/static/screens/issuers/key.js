@@ -85,7 +85,7 @@ function Details({ info: key, mount, at, reload }) {
       <${StateDialog} change=${change} at=${at + "/state"} version=${open.move} back=${["active", "retired"]}
         commandFor=${(state, reason) => command`signet key state ${name} ${open.move.version} ${state} ${reason} ${mountFlag(mount)}`}>
         Signet refuses to ${check} anything that this version made.
-        ${open.move.version === key.default_version && html` <b>The key cannot ${make} until you rotate it.</b>`}
+        ${open.move.version === key.default_version && html` <b>The key cannot ${make} until ${pending ? `version ${latest.version} becomes active` : "you rotate it"}.</b>`}
       <//>`}`;
 }
 

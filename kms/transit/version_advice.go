@@ -1,0 +1,87 @@
+package transit
+
+import (
+	"fmt"
+
+	"github.com/signet-kms/signet/kms/clock"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// versionStateError says that v's state rules out an operation. The advice must work in the key's present state.
+func versionStateError(c *node.Call, v *keystate.KeyVersion, purpose, advice string) error {
+	c.NoteCompromised(v)
+	state := "is " + string(v.State)
+	if v.IsLost() {
+		state = "was lost when the cluster was rebuilt"
+	}
+	return errs.Errorf(errs.VersionState, "version %d of the key %s %s and cannot be used for %s: %s",
+		v.Number, v.Name, state, purpose, advice)
+}
+
+// acceptingAdvice says how v can verify and decrypt again. A rotation never helps with that.
+func acceptingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
+	switch {
+	case v.IsLost():
+		return "restore a backup that has it"
+	case v.State == keystate.Pending:
+		return pendingAdvice(c, k, v)
+	case v.State == keystate.Suspended && c.View.AwaitsEnable(v):
+		return "a restore took it out of use; enable it with 'signet operator snapshot enable'"
+	case v.State == keystate.Suspended:
+		return "reactivate it with " + stateCommandLine(c, k, v, v.StateWhenEnabled())
+	case v.State == keystate.Compromised:
+		return "its signatures and ciphertexts are no longer accepted"
+	}
+	return "its key material has been erased"
+}
+
+// producingAdvice says how to sign or encrypt with k, given that its version v can't.
+func producingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
+	switch {
+	case v.State == keystate.Pending:
+		return pendingAdvice(c, k, v)
+	case v.Retired != 0 && (v.State == keystate.Retired || v.State == keystate.Suspended):
+		return "once retired, it can only verify and decrypt; " + replacementAdvice(c, k)
+	case v.IsLost(), v.State == keystate.Suspended:
+		return acceptingAdvice(c, k, v) + "; otherwise, " + replacementAdvice(c, k)
+	}
+	return acceptingAdvice(c, k, v) + "; " + replacementAdvice(c, k)
+}
+
+// replacementAdvice says how to get another version of k that signs and encrypts.
+func replacementAdvice(c *node.Call, k *keystate.Key) string {
+	switch current, pending := c.View.VersionOf(k, k.SignerNumber()), pendingVersion(c, k); {
+	case current != nil && current.State.Produces():
+		return fmt.Sprintf("omit key_version to use version %d", current.Number)
+	case pending != nil:
+		return pendingAdvice(c, k, pending)
+	case checkRotationAllowed(k) != nil:
+		return "import a new version with 'signet key import-version'"
+	}
+	return "rotate the key for a new version"
+}
+
+// pendingAdvice says when the pending version v becomes active, and how to avoid the wait.
+func pendingAdvice(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) string {
+	when := fmt.Sprintf("version %d becomes active after %s", v.Number, clock.Format(v.ActiveAt))
+	if !activatesEarly(c) {
+		return when + "; to avoid the wait until all nodes are upgraded, destroy that version, " +
+			"set rotation_lead_time to 0, and add another version"
+	}
+	return when + ", or immediately with " + stateCommandLine(c, k, v, keystate.Active)
+}
+
+// activatesEarly reports whether every node knows how to cut a lead time short.
+func activatesEarly(c *node.Call) bool { return c.View.Membership.Level >= stored.Release06Level }
+
+// stateCommandLine returns the CLI command that moves v to the given state, in quotes.
+func stateCommandLine(c *node.Call, k *keystate.Key, v *keystate.KeyVersion, to keystate.VersionState) string {
+	flag := ""
+	if mount := MountPath(c.View, k); mount != "transit" {
+		flag = " --mount " + mount
+	}
+	return fmt.Sprintf("'signet key state %s %d %s%s'", k.Name, v.Number, to, flag)
+}
