@@ -1,6 +1,7 @@
 package ship
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
@@ -55,14 +56,14 @@ var authScheme = regexp.MustCompile(`(?i)^(bearer|splunk|apikey)(\s+|$)`)
 // readSecret returns the sink's token or password. A password loses only its line ending.
 func (c *Settings) readSecret() (string, error) {
 	if c.TokenFile == "" {
-		password, err := readCredential(c.PasswordFile)
+		password, err := readCredential(c.PasswordFile, bytes.Clone)
 		if err != nil {
 			return "", settingErrorf("password_file", "%w", err)
 		}
 		return password, nil
 	}
 	const wrapping = " \t\"'`"
-	token, err := readCredential(c.TokenFile)
+	token, err := readCredential(c.TokenFile, savedtext.Pasted)
 	if err != nil {
 		return "", settingErrorf("token_file", "%w", err)
 	}
@@ -84,8 +85,8 @@ func (c *Settings) readSecret() (string, error) {
 	return token, nil
 }
 
-// readCredential returns the one line of a private file.
-func readCredential(path string) (string, error) {
+// readCredential returns the one line of a private file, after clean has been applied to its text.
+func readCredential(path string, clean func([]byte) []byte) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return "", withoutPath(err)
@@ -103,7 +104,7 @@ func readCredential(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	line := strings.Trim(string(raw), "\r\n")
+	line := strings.Trim(string(clean(raw)), "\r\n")
 	if line == "" || strings.ContainsAny(line, "\r\n") {
 		return "", fmt.Errorf("%s must have exactly one line", path)
 	}

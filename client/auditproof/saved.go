@@ -20,11 +20,13 @@ const signaturePrefix = "— "
 // No signature covers the dash.
 var garbledDash = regexp.MustCompile(`(?m)^[^\w\s#]{1,3} `)
 
-// plain undoes what editors and shells do to a text file: another encoding, CRLF, blank lines before
-// and after, and a garbled dash.
+var indentation = regexp.MustCompile(`(?m)^[\t\p{Zs}]+`)
+
+// plain undoes what editors, shells, and pasting do to a text file: another encoding, CRLF, blank lines before
+// and after, indentation, Markdown, and a garbled dash.
 func plain(saved []byte) (string, error) {
 	text, err := savedtext.Decode(saved)
-	lines := strings.ReplaceAll(string(text), "\r\n", "\n")
+	lines := indentation.ReplaceAllString(string(savedtext.Pasted(text)), "")
 	return strings.TrimSpace(garbledDash.ReplaceAllString(lines, signaturePrefix)) + "\n", err
 }
 

@@ -65,3 +65,38 @@ func TestGetenv(t *testing.T) {
 		}
 	}
 }
+
+func TestPastedKeepsLinesAndIndentation(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"```json\r\n  a \r\n```\r\n": "\n  a\n\n", "> > a\n>\n>>   b": "a\n\n  b", "```a b```": "a b",
+		">a": ">a", "a > b": "a > b", "a```b": "a```b", "": "",
+	} {
+		if got := string(Pasted([]byte(text))); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestEveryReaderAcceptsMarkdown(t *testing.T) {
+	t.Parallel()
+	quote := func(s string) string { return "> " + strings.ReplaceAll(s, "\n", "\n> ") }
+	fenced := func(s string) string { return "```text\n" + s + "\n```\n" }
+	for _, r := range []struct {
+		text string
+		read func(string) string
+	}{
+		{"sgt.abc", Secret},
+		{"root token: sgt.abc\nshare 1: def", func(s string) string { return strings.Join(Labelled(s, "token"), ",") }},
+		{"eyJhbGciOiJFUzI1\nNiJ9.eyJhIjoxfQ.\nc2ln", JWT},
+		{"sgr.abcd\nefghijkl\nmn", func(s string) string { return strings.Join(GrantTokens(s), ",") }},
+		{"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----", func(s string) string { return string(PEM([]byte(s))) }},
+	} {
+		indented := "\t" + strings.ReplaceAll(r.text, "\n", " \r\n\t")
+		for _, text := range []string{fenced(r.text), quote(r.text), quote(fenced(r.text)), fenced(indented), "```" + r.text + "```"} {
+			if got, want := r.read(text), r.read(r.text); got != want || want == "" {
+				t.Errorf("%q: got %q, want %q", text, got, want)
+			}
+		}
+	}
+}

@@ -14,7 +14,7 @@ const dashes = `(?:-----|[‐‑−]{5}|-{0,3}[–—]{1,2}-{0,3})`
 
 // PEM repairs PEM text so that it has the line format of RFC 7468. It undoes a byte order mark,
 // UTF-16, indentation (from YAML), escapes (from JSON or an environment variable), the loss of line
-// breaks, enclosing quotes, the quoting of a mail, typographic dashes and invisible characters. A
+// breaks, enclosing quotes, what [Pasted] removes, typographic dashes and invisible characters. A
 // label in front of a block gets a line of its own. Text that is not PEM is returned unchanged. No
 // intermediate copies are left in memory, because the text may be a private key.
 func PEM(text []byte) []byte {
@@ -23,6 +23,8 @@ func PEM(text []byte) []byte {
 		from, _ = decode16(rest, order)
 		defer clear(from)
 	}
+	from = Pasted(from)
+	defer clear(from)
 	from = bytes.TrimFunc(from, isBlank)
 	if n := len(from); n > 1 && from[0] == from[n-1] && (from[0] == '"' || from[0] == '\'') {
 		from = from[1 : n-1]

@@ -78,7 +78,7 @@ func TestSecret(t *testing.T) {
 		share: share, "  " + share + "\r\n": share, "share 1: " + share: share, "Share 1:\t" + share: share, "Unseal Key 1: " + b64: b64, b64: b64,
 		`"` + share + `"`: share, "'" + b64 + "'": b64, "token    " + share: share, "client_token\t" + share: share, "root token: sgt.abc": "sgt.abc",
 		"export SIGNET_TOKEN=sgt.abc": "sgt.abc", `SIGNET_TOKEN="sgt.abc"`: "sgt.abc", "set VAULT_TOKEN=hvs.abc": "hvs.abc",
-		"AAAA=": "AAAA=", "X7=kd81234567890": "X7=kd81234567890", "one\r\ntwo": "one\r\ntwo", "AAAA==": "AAAA==", "a:b": "a:b", "one two": "one two", "a=b": "a=b", "": "", "share 1:": "share 1:",
+		"AAAA=": "AAAA=", "X7=kd81234567890": "X7=kd81234567890", "one\r\ntwo": "one\ntwo", "AAAA==": "AAAA==", "a:b": "a:b", "one two": "one two", "a=b": "a=b", "": "", "share 1:": "share 1:",
 	} {
 		if got := Secret(line); got != want {
 			t.Errorf("%q: %q, want %q", line, got, want)

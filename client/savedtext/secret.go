@@ -18,8 +18,8 @@ var (
 )
 
 // Secret extracts a share or token from line by removing surrounding whitespace, a leading label,
-// "Bearer", enclosing quotes and what [Plain] removes. Multi-line text is only trimmed. Do not use it
-// for user-chosen secrets: it could strip characters that belong to the secret.
+// "Bearer", enclosing quotes and what [Plain] and [Pasted] remove. Multi-line text keeps its labels.
+// Do not use it for user-chosen secrets, because it could strip characters that belong to the secret.
 func Secret(line string) string {
 	_, secret := splitLabel(line)
 	return secret
@@ -32,7 +32,7 @@ var jwt = regexp.MustCompile(`^e[wy][\w-]+(?:\.[\w-]*){2,4}$`)
 // line-wrapped text. If it finds no JWT or several, it returns the result of [Secret]. It never
 // repairs a malformed token. An opaque access token counts as a JWT.
 func JWT(text string) string {
-	text = Plain(text)
+	text = plainPasted(text)
 	if found := opaqueToken.FindAllStringSubmatch(text, -1); found != nil {
 		return opaqueIn(text, found)
 	}
@@ -92,7 +92,7 @@ var grantToken = regexp.MustCompile(`(^|[^\w.-])(sg[rc]\.[\w-]+)`)
 // GrantTokens returns the distinct refresh tokens and authorization codes in text, such as a token
 // endpoint response, a command's output or one line-wrapped token. It does not check their length.
 func GrantTokens(text string) []string {
-	text = Plain(text)
+	text = plainPasted(text)
 	if joined := strings.Join(strings.Fields(text), ""); isLineWrapped(text) && grantToken.FindString(joined) == joined {
 		text = joined
 	}
@@ -150,7 +150,7 @@ func Labelled(text, suffix string) []string {
 
 // splitLabel splits a line into its label, which may be empty, and the secret.
 func splitLabel(line string) (name, secret string) {
-	secret = strings.TrimSpace(Plain(line))
+	secret = strings.TrimSpace(plainPasted(line))
 	if strings.ContainsAny(secret, "\r\n") {
 		return "", secret
 	}

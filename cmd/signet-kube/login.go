@@ -113,6 +113,7 @@ func readID(path, label string, private bool) (id client.Secret, err error) {
 	if err != nil {
 		return id, fmt.Errorf("%s: %w", path, err)
 	}
+	text = savedtext.Pasted(text)
 	ids := savedtext.Labelled(string(text), label)
 	if members := map[string]any{}; json.Unmarshal(text, &members) == nil {
 		member, _ := members[label].(string)

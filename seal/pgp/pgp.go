@@ -107,7 +107,7 @@ func decode(data []byte) ([]byte, error) {
 	if err != nil || !utf8.Valid(decoded) {
 		return data, nil // binary
 	}
-	text := strings.Trim(strings.TrimSpace(savedtext.Plain(string(decoded))), `"'`)
+	text := strings.Trim(strings.TrimSpace(savedtext.Plain(string(savedtext.Pasted(decoded)))), `"'`)
 	switch blocks := strings.Count(text, armorStart); {
 	case text == "":
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
@@ -138,7 +138,7 @@ func unarmor(text string) ([]byte, error) {
 	}
 	block, err := armor.Decode(strings.NewReader(strings.Join(lines, "\n")))
 	if err != nil && strings.Contains(text, "-----END PGP") {
-		return nil, errors.New("its ASCII armor has lost its line breaks or the empty line after the header, or is quoted: give the key as 'gpg --export --armor NAME' wrote it, or in base64")
+		return nil, errors.New("its ASCII armor has lost its line breaks or the empty line after the header: give the key as 'gpg --export --armor NAME' wrote it, or in base64")
 	} else if err != nil {
 		return nil, errNotKey
 	}

@@ -59,6 +59,7 @@ func forms(binary []byte, armored string) map[string]string {
 		"indented":        "\t " + strings.ReplaceAll(armored, "\n", " \n\t "),
 		"no-break spaces": strings.ReplaceAll(armored, " ", "\u00a0"),
 		"zero-width":      strings.ReplaceAll(armored, "\n", "\u200b\n"),
+		"quoted":          "> " + strings.ReplaceAll(armored, "\n", "\n> "),
 		"within a mail":   "Here is my key:\n\n" + armored + "\nRegards\n",
 		"at the limit":    armored + strings.Repeat(" ", MaxKey-len(armored)),
 	}
@@ -100,7 +101,6 @@ func TestBadInput(t *testing.T) {
 		{"first line only", armored[:37], "@not-an-openpgp-public-key"},
 		{"half of the armor", armored[:len(armored)/2], "export"},
 		{"one line", strings.ReplaceAll(armored, "\n", " "), "@lost-its-line-breaks"},
-		{"quoted in a reply", strings.ReplaceAll(armored, "\n", "\n> "), "@is-quoted"},
 		{"message", strings.ReplaceAll(armored, "PUBLIC KEY BLOCK", "MESSAGE"), "@an-encrypted-message"},
 		{"SSH key", "ssh-ed25519 AAAA hunter2", "@an-ssh-or-pem-key"},
 		{"PEM key", "-----BEGIN PUBLIC KEY-----\nhunter2", "@an-ssh-or-pem-key"},

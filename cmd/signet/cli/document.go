@@ -20,7 +20,7 @@ const maxDocument = 1 << 20
 // the file has read-only fields, it calls read, and warns of those that differ. hint says how to get
 // such a file. The fields in ignored are dropped.
 func ReadDocument[Request, Response any](c *Env, name, hint string, read func() (Response, error), ignored ...string) (req Request, err error) {
-	content, err := c.ReadText(name, maxDocument)
+	content, err := c.ReadPasted(name, maxDocument)
 	if err != nil {
 		return req, err
 	}

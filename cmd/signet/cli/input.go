@@ -27,6 +27,13 @@ func (c *Env) ReadText(name string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
+// ReadPasted is like ReadText, but also removes what [savedtext.Pasted] does.
+func (c *Env) ReadPasted(name string, limit int64) ([]byte, error) {
+	text, err := c.ReadText(name, limit)
+	defer clear(text)
+	return savedtext.Pasted(text), err
+}
+
 // InputName returns the name of an input file as used in messages.
 func InputName(name string) string {
 	if name == "-" {

@@ -173,6 +173,9 @@ var generatedSecretID = regexp.MustCompile(`sgs\.[\w-]{43,}`)
 // secretsIn returns the secrets in all of stdin. Some may be empty.
 func (c *Env) secretsIn(text, kind string) (secrets []string, err error) {
 	if kind == "secret id" { // a custom secret id may look like a comment or JSON
+		if generatedSecretID.MatchString(text) || strings.Contains(strings.TrimSpace(text), "\n") { // so it is no bare custom one
+			text = string(savedtext.Pasted([]byte(text)))
+		}
 		if found := generatedSecretID.FindAllString(text, 2); len(found) == 1 && secrettext.IsJSON(text) {
 			return found, nil
 		}

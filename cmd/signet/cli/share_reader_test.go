@@ -18,6 +18,8 @@ func TestShareReaderAcceptsSavedText(t *testing.T) {
 		"\ufeffshare 1: a\n\ufeffshare 2: b\n", "\ufeffa\ufeffb", "\xff\xfea\x00\n\x00\xff\xfeb\x00",
 		"# prod\na\n #x\nb", "#prod\nshare 1: a # Alice\nshare 2:\u00a0b", "“a”\n‘b’", "\"a\",\n\"b\"",
 		`{"keys":["a","b"],"keys_base64":["c","d"],"root_token":"x"}`, "{\r\n \"unseal_keys_b64\": [\n\"a\",\n\"b\"\n]}\n",
+		"```json\n{\n  \"keys\": [\"a\", \"b\"]\n}\n```\n", "> {\n>   \"keys\": [\"a\", \"b\"]\n> }\n", "  ~~~\n  a \n  b \n  ~~~",
+		"> ```\n> share 1: a\n> share 2: b\n>\n> root token: sgt.x\n> ```\n",
 		`{"unseal_keys_hex":[],"recovery_keys_hex":["a","b"]}`, `{"keys":null,"recovery_keys":["a","b"]}`,
 		`{"data":{"keys":["a"]}}{"unseal_keys_hex":["b"]}`, `["a","b"]`, "share 1: a\n\ufeff[\"b\"]",
 	} {
@@ -90,6 +92,9 @@ func TestOtherPipedSecrets(t *testing.T) {
 		{"token", `{"keys":["a"],"root_token":"x"}`, "x"},
 		{"token", "# prod\n“x”", "x"},
 		{"secret id", "#“x”\n", "#“x”"},
+		{"secret id", "> x\n", "> x"},
+		{"secret id", "```\nx\n```\n", "x"},
+		{"join token", "```\nx\n```\n", "x"},
 	} {
 		if got, err := piped(t, row.text).ReadSecret(t.Context(), row.kind); got.Reveal() != row.want {
 			t.Errorf("%+v: %q, %v", row, got.Reveal(), err)

@@ -101,7 +101,11 @@ func (r *reader) checkValues(o *object) bool {
 	}
 	for _, name := range o.kind.required {
 		if isZero(values[name]) && r.problems == before {
-			r.problem(o.at, "%s needs the setting %s", o, name)
+			choices := ""
+			if enum := o.kind.fields[name].Enum; enum != nil {
+				choices = ", which is one of " + strings.Join(enum, ", ")
+			}
+			r.problem(o.at, "%s needs the setting %s%s", o, name, choices)
 		}
 	}
 	return r.problems == before

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -109,7 +108,7 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 			if !bytes.Contains(text, []byte("\n")) {
 				text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 			}
-			r.parse(file, bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))
+			r.parse(file, hclfile.Pasted(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))))
 			if r.gaveUp() {
 				return r, nil
 			}
@@ -121,13 +120,10 @@ func readFiles(env *cli.Env, names []string) (*reader, error) {
 	return r, nil
 }
 
-// paddedHeredoc matches the beginning of a heredoc that HCL refuses for a reason that nobody can see.
-var paddedHeredoc = regexp.MustCompile(`^<<-?[\w-]+[ \t]+\n`)
-
 func (r *reader) parse(name string, text []byte) {
 	if n := norm.NFC.QuickSpan(text); !norm.NFC.IsNormal(text[n:]) { // HCL would convert it silently
-		r.problem(fmt.Sprintf("%s:%d", cli.InputName(name), 1+bytes.Count(text[:n], []byte("\n"))), "an accent is a character of its own, here or below; save the file in Unicode's form NFC")
-		return
+		r.env.Note(fmt.Sprintf("warning: %s:%d: accents that are separate characters, here or below, are combined with their letters (Unicode NFC)",
+			cli.Printable(cli.InputName(name)), 1+bytes.Count(text[:n], []byte("\n"))))
 	}
 	var functions *hcl.EvalContext // without it, JSON's strings are not templates
 	if !hclfile.IsJSON(text) {
@@ -141,9 +137,7 @@ func (r *reader) parse(name string, text []byte) {
 	for part, diags := range hclfile.Parts(text, name, &r.budget) {
 		if diags.HasErrors() {
 			first := diags[0] // the first syntax error causes the others
-			if first.Subject != nil && paddedHeredoc.Match(text[min(first.Subject.Start.Byte, len(text)):]) {
-				first.Detail = "Remove the white space at the end of this line."
-			} else if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") && first.Summary != hclfile.LimitSummary {
+			if functions != nil && strings.EqualFold(filepath.Ext(name), ".json") && first.Summary != hclfile.LimitSummary {
 				first.Summary, first.Detail = "not JSON", "The file must begin with {, without a comment or anything else before it."
 			}
 			r.failed(hcl.Diagnostics{first})

@@ -64,6 +64,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 	}
 	for _, text := range []string{
 		clean, "\ufeff" + clean, strings.ReplaceAll(clean, "\n", "\r\n"), strings.ReplaceAll(clean, "\n", "\r"), string(wide), strings.TrimSpace(clean),
+		"```hcl\n" + clean + "```\n", "> " + strings.ReplaceAll(clean, "\n", " \n> "),
 		strings.NewReplacer("true", `"True"`, `"30d"`, `"720h"`, "rotation =", "rotation").Replace(clean),
 		strings.Replace(clean, "rotation", "leeway = 30\nalg = \"ES256\"\njwks_uri = null\nrotation", 1),
 		strings.NewReplacer("true", "1 < 2 ? true : false", `"30d"`, `"%{ for n in [3, 0] }${n}%{ endfor }d"`).Replace(clean),
@@ -125,17 +126,38 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 		`application "a" { owner = 007 }`:                                 "@no-leading-zero",
 		`auth_config "ci" { oidc_client_secret_env = "s3cr~t" }`:          "@secret-itself-belongs-in-no-file",
 		`role "sgt.` + strings.Repeat("A", 43) + `" {}`:                   "@name-of-role-token",
-		"policy \"a\" {\n policy = <<EOT \nx\nEOT\n}":                     "@invalid-expression-remove-white-space",
-		`issuer "a" {}`:                                                     "@issuer-is-missing",
-		`policy "root" { policy = "x" }`:                                    "@built-in",
-		`policy "a" { policy = file("../x") }`:                              "@must-stay-below-its-directory",
-		"\napplication \"a\" { owner = \"e\u0301\" }":                       "@an-accent",
+		`role "ci/a" {}`:                       "@needs-role-type-one-of",
+		`issuer "a" {}`:                        "@issuer-is-missing",
+		`policy "root" { policy = "x" }`:       "@built-in",
+		`policy "a" { policy = file("../x") }`: "@must-stay-below-its-directory",
 		"{\"application\": {\"a\": {\n\"owner\": 1,\n\"owner\": 2}}}":       "@duplicate",
 		`application "a" { owner = "sgt.` + strings.Repeat("A", 43) + `" }`: "@holds-token-or-private-key",
 	} {
 		if _, err := load(t, text); err == nil || !wording.Says(t, err.Error(), want) || !cli.IsUsage(err) {
 			t.Errorf("%s\ngot %v, want %s", text, err, want)
 		}
+	}
+}
+
+func TestSpaceAfterTheStartOfAHeredoc(t *testing.T) {
+	t.Parallel()
+	const body = "# <<END \n" // white space inside the heredoc stays
+	want := printed(t, "policy \"a\" {\n policy = <<EOT\n"+body+"EOT\n}\n")
+	if got := printed(t, "policy \"a\" { \n policy = <<EOT \t\n"+body+"EOT \n} \n"); got != want || !strings.Contains(got, "<<END ") {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestDecomposedAccentsAreCombinedWithAWarning(t *testing.T) {
+	t.Parallel()
+	var stderr bytes.Buffer
+	r := &reader{env: &cli.Env{Stderr: &stderr}, kinds: kinds(), byID: map[id]*object{}}
+	r.parse("f.hcl", []byte("\napplication \"a\" { owner = \"e\u0301\" }"))
+	if err := r.err(); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(r.objects[0].setting("owner").value); got != "\"\u00e9\"" || !strings.Contains(stderr.String(), "warning: f.hcl:2:") {
+		t.Errorf("the owner is %+q, with the warning %q", got, &stderr)
 	}
 }
 

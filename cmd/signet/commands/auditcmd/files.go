@@ -61,7 +61,7 @@ func (f proofFile) read(c *cli.Env, name string) ([]byte, error) {
 	if err != nil {
 		return raw, nil // its parser says so
 	}
-	if len(bytes.TrimSpace(text)) == 0 {
+	if text = savedtext.Pasted(text); len(bytes.TrimSpace(text)) == 0 {
 		return nil, f.refuse(name, errors.New("it is empty"))
 	}
 	_, noTrust := auditproof.ParseTrust(trustFile().unwrap(text))

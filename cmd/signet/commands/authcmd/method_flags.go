@@ -45,6 +45,8 @@ func readPublicKeys(c *cli.Env, name string) (string, error) {
 	}
 	defer clear(raw)
 	text, err := savedtext.Decode(raw)
+	text = savedtext.Pasted(text)
+	defer clear(text)
 	switch {
 	case err != nil || jsontext.Value(text).Kind() != '{':
 		return cli.CheckPEM(raw, name, "PUBLIC KEY", "")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 )
 
 // maxPolicy is the largest policy file that the CLI reads, in bytes. It is higher than the server's
@@ -36,7 +37,7 @@ same syntax as in Vault.`,
 		if err != nil {
 			return err
 		}
-		if err := cl.Sys().WritePolicy(ctx, args[0], string(text)); err != nil {
+		if err := cl.Sys().WritePolicy(ctx, args[0], string(hclfile.Pasted(text))); err != nil {
 			return err
 		}
 		return c.Print(map[string]string{"written": args[0]}, cli.Line("written: "+cli.Printable(args[0])))

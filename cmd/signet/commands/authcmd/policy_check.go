@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 )
 
 // policyCheck holds the arguments of signet policy check.
@@ -81,7 +82,7 @@ func checkPolicy(ctx context.Context, c *cli.Env, q *policyCheck) error {
 		if err != nil {
 			return err
 		}
-		q.req.Policy = wire.StringOf(string(text))
+		q.req.Policy = wire.StringOf(string(hclfile.Pasted(text)))
 	}
 	cl, err := c.Connect()
 	if err != nil {

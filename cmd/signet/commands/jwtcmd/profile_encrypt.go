@@ -46,7 +46,7 @@ func applyEncryptFlags(c *cli.Env, cmd *cobra.Command, e *encryptFlags, p *wire.
 		return nil
 	}
 	p.Encrypt.TransitKey = wire.String{}
-	content, err := c.ReadText(e.to, maxRecipient)
+	content, err := c.ReadPasted(e.to, maxRecipient)
 	if err != nil {
 		return err
 	}

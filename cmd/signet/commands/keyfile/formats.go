@@ -42,7 +42,9 @@ func parsePrivateKey(content []byte) ([]byte, error) {
 	if err != nil {
 		return nil, cli.UsageError("the file holds no private key in a known form: "+err.Error(), "")
 	}
-	if text := bytes.TrimSpace(decoded); bytes.HasPrefix(text, []byte("{")) {
+	pasted := savedtext.Pasted(decoded)
+	defer clear(pasted)
+	if text := bytes.TrimSpace(pasted); bytes.HasPrefix(text, []byte("{")) {
 		if isServiceAccount(text) {
 			return nil, cli.UsageError("the file is that of a Google service account", "its key is for an outbound issuer: signet issuer create NAME --outbound --import FILE")
 		}
@@ -54,6 +56,12 @@ func parsePrivateKey(content []byte) ([]byte, error) {
 	text, done := pemText(decoded)
 	defer done()
 	return fromPEM(text)
+}
+
+// pastedText returns a copy of a text file's content after [savedtext.Pasted]. It is empty for a binary file.
+func pastedText(content []byte) []byte {
+	text, _ := savedtext.Decode(content)
+	return savedtext.Pasted(text)
 }
 
 // pemText returns content after [savedtext.PEM], and the function that zeroes all but content.
@@ -216,8 +224,9 @@ func SingleJWK(text []byte) ([]byte, error) {
 
 // parseKID returns the kid of the JWK in content, or "" if there is none.
 func parseKID(content []byte) string {
-	text, err := savedtext.Decode(content)
-	if text = bytes.TrimSpace(text); err != nil || !bytes.HasPrefix(text, []byte("{")) {
+	text := pastedText(content)
+	defer clear(text)
+	if text = bytes.TrimSpace(text); !bytes.HasPrefix(text, []byte("{")) {
 		return ""
 	}
 	if key := readAKP(text); key != nil {
@@ -235,14 +244,16 @@ func parseKID(content []byte) string {
 func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 	text := decodeTextSecret(content)
 	line := strings.TrimRight(string(text), "\r\n")
+	pasted := bytes.TrimSpace(savedtext.Pasted(text))
+	defer clear(pasted)
 	switch {
 	case text == nil: // the file is binary, so its bytes are the key
 		return content, false, nil
 	case bytes.Contains(text, []byte("-----BEGIN ")):
 		return nil, false, cli.UsageError("a symmetric key must be raw bytes, but this is PEM", "set --type or --alg to match the key")
-	case strings.HasPrefix(line, "{") && savedtext.DescribeJSONError(text) == "":
-		key, err := readJWK(text)
-		if err != nil && readAKP(text) == nil {
+	case bytes.HasPrefix(pasted, []byte("{")) && savedtext.DescribeJSONError(pasted) == "":
+		key, err := readJWK(pasted)
+		if err != nil && readAKP(pasted) == nil {
 			return nil, false, err
 		}
 		secret, ok := key.Key.([]byte)
@@ -250,6 +261,8 @@ func parseSecret(content []byte) (secret []byte, exact bool, err error) {
 			return nil, false, cli.UsageError("the JWK is not a symmetric key (kty oct)", "set --type or --alg to match the key")
 		}
 		return secret, true, nil
+	case strings.HasPrefix(strings.TrimSpace(line), "```"), strings.HasPrefix(line, "> "): // a secret may have any character, so don't guess
+		return nil, false, cli.UsageError("the secret seems to be in a Markdown fence or quotation", bareSecretHint)
 	case strings.ContainsAny(line, "\r\n"):
 		return nil, false, cli.UsageError("the secret has more than one line", bareSecretHint)
 	case savedtext.Secret(line) != savedtext.Plain(line), settingLine.MatchString(line):

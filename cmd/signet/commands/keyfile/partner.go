@@ -33,7 +33,8 @@ func parsePartnerKey(content []byte) ([]byte, Details, error) {
 		return key, d, nil
 	}
 	// CI secrets hold whole files in base64, and PEM without its first and last line is that too.
-	text, _ := savedtext.Decode(content)
+	text := pastedText(content)
+	defer clear(text)
 	inner := decodeBase64(bareValue(strings.Join(strings.Fields(string(text)), "")))
 	defer clear(inner)
 	if key, d, innerErr := parsePartnerFile(inner); innerErr == nil {
@@ -48,7 +49,8 @@ func bareValue(line string) string {
 }
 
 func parsePartnerFile(content []byte) (key []byte, d Details, err error) {
-	text, _ := savedtext.Decode(content) // nil for a binary file
+	text := pastedText(content)
+	defer clear(text)
 	switch {
 	case isServiceAccount(text):
 		return fromServiceAccount(text)

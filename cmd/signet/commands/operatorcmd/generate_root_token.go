@@ -54,7 +54,7 @@ func decodeRootToken(ctx context.Context, c *cli.Env) error {
 // decodePipedRootToken takes the two values in any order, bare or within the saved output of the
 // commands that printed them.
 func decodePipedRootToken(c *cli.Env) error {
-	raw, err := c.ReadText("-", 1<<20)
+	raw, err := c.ReadPasted("-", 1<<20)
 	if err != nil {
 		return err
 	}

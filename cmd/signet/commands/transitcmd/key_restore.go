@@ -41,6 +41,8 @@ restored earlier. The command never overwrites a key.`,
 			return cli.UsageError("read "+cli.InputName(args[0])+": "+err.Error(), "a key backup is text; for a backup of a cluster, see signet operator snapshot restore")
 		}
 		defer clear(text)
+		text = savedtext.Pasted(text)
+		defer clear(text)
 		key, err := t.RestoreKey(ctx, *name, wire.KeyRestoreRequest{Backup: wire.KeyBackupOf(text), Force: wire.BoolOf(*force)})
 		if err != nil {
 			return err

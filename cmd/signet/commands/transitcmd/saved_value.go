@@ -13,12 +13,12 @@ import (
 )
 
 // versionedValue matches a whole ciphertext, signature or HMAC in a table, JSON or YAML.
-var versionedValue = regexp.MustCompile(`(vault:v\d+:[\w+/=-]+)(?:[\s"']|$)`)
+var versionedValue = regexp.MustCompile(`(vault:v\d+:[\w+/=-]+)(?:[\s"'\x60]|$)`)
 
 // soleValue returns the ciphertext, signature or HMAC in a command's saved output. Text that begins
 // with such a value, or has none, is left for the server to judge.
 func soleValue(text, kind string) (string, error) {
-	if text = strings.TrimSpace(text); strings.HasPrefix(text, "vault:") {
+	if text = strings.TrimSpace(string(savedtext.Pasted([]byte(text)))); strings.HasPrefix(text, "vault:") {
 		return text, nil
 	}
 	if strings.Count(text, "vault:v") > 1 {

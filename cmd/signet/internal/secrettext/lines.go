@@ -28,7 +28,7 @@ type Line struct {
 }
 
 // Lines splits saved text, which may be several concatenated files, into lines without
-// comments. A JSON value yields one line for each secret of the given kind. After invalid or
+// comments or Markdown. A JSON value yields one line for each secret of the given kind. After invalid or
 // incomplete JSON, it returns the preceding lines and an error.
 func Lines(text, kind string) (lines []Line, err error) {
 	files := strings.Split(text, byteOrderMark)
@@ -36,6 +36,7 @@ func Lines(text, kind string) (lines []Line, err error) {
 		files[i] = savedtext.Plain(files[i])
 	}
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.Join(files, byteOrderMark))
+	text = string(savedtext.Pasted([]byte(text)))
 	for number := 1; text != ""; {
 		place, end := fmt.Sprintf("line %d", number), len(text)
 		if jsonStart.MatchString(text) {

@@ -21,6 +21,7 @@ import (
 	"github.com/signet-kms/signet/api"
 	"github.com/signet-kms/signet/api/console"
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 	"github.com/signet-kms/signet/cmd/signet/server/certificate"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/seal"
@@ -156,6 +157,7 @@ func (c *Config) read() error {
 	if !bytes.Contains(text, []byte("\n")) {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n")) // convert classic Mac OS line endings
 	}
+	text = hclfile.Pasted(text)
 	body, found := parseConfig(text, c.file)
 	if found.HasErrors() {
 		// Report only the first syntax error. Later ones are often caused by it.
