@@ -125,7 +125,9 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	}
 	warn := c.Warnf
 	if client.Public() && !client.DPoP && client.May(grant.RefreshToken) {
-		warn("the client has no secret and its tokens are bound to no key: a thief who refreshes in step with the user raises the alarm refresh_shared, but is not shut out; 'dpop_bound_access_tokens' binds them (--dpop)")
+		warn("the client has no secret and its tokens are bound to no key, so an attacker who steals a refresh token and " +
+			"refreshes at the same times as the user keeps access, and only raises the alarm refresh_shared; " +
+			"to bind the tokens, set 'dpop_bound_access_tokens' (--dpop)")
 	}
 	if client.May(grant.AuthorizationCode) && i.AuthorizationEndpoint == "" {
 		warn("the issuer %s has no authorization_endpoint, so libraries cannot find the login page in its metadata", i.Name)

@@ -28,7 +28,7 @@ func fixedToken(text string) token { return token{hidden: func() string { return
 // it. Errors include the file's path but never its contents.
 func (t token) read() (string, error) {
 	if t.hidden != nil {
-		return t.hidden(), nil
+		return t.hidden(), checkTokenKind(t.hidden(), "token")
 	}
 	f, err := os.OpenFile(t.file, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening a named pipe would hang
 	if err != nil {
@@ -61,7 +61,22 @@ func (t token) read() (string, error) {
 	if !validToken(text) {
 		return "", fmt.Errorf("%s holds no token: one line of printable characters", t.file)
 	}
-	return text, nil
+	return text, checkTokenKind(text, t.file)
+}
+
+// checkTokenKind rejects what people mistake for a token, because the KMS would only deny access. source names the
+// setting or file that has the text.
+func checkTokenKind(text, source string) error {
+	switch scheme, _, isReference := strings.Cut(text, "://"); {
+	case strings.HasPrefix(text, "sgw."):
+		return fmt.Errorf("%s contains a wrapping token; unwrap it with 'signet unwrap', and use the token inside", source)
+	case strings.HasPrefix(text, "sgs."):
+		return fmt.Errorf("%s contains a secret ID; log in with 'signet approle login', and use the resulting token", source)
+	case isReference && (scheme == "env" || scheme == "file" || scheme == "string"):
+		return fmt.Errorf(`%s contains a reference with %s://, which Signet doesn't resolve; `+
+			`write token = "${NAME}" for an environment variable, or token_file = "PATH" for a file`, source, scheme)
+	}
+	return nil
 }
 
 // CheckTokenFile checks that a transit seal could read a token from the file at path.

@@ -144,7 +144,7 @@ func (t *Transit) request(ctx context.Context, method, path string, in, out any)
 	return nil
 }
 
-// tokenError is a failure to read the token file. Its message contains no secret and is shown
+// tokenError is a failure to read a usable token. Its message contains no secret and is shown
 // without the KMS address.
 type tokenError struct{ err error }
 
@@ -191,7 +191,8 @@ func reason(status int, verb, path string) string {
 	case verb == "" && status >= 400 && status < 500:
 		return "it refuses the request"
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
-		return "the token has expired, or its policies do not allow update on " + path
+		return "the token has expired, or its policies do not allow update on " + path +
+			"; if it is a wrapping token from Vault, unwrap it first"
 	case status == http.StatusNotFound:
 		return "there is no such engine or key: " + path
 	case status == http.StatusBadRequest && verb == "decrypt":

@@ -247,6 +247,27 @@ func TestTokenFile(t *testing.T) {
 	}
 }
 
+func TestWhatIsMistakenForATokenIsNamed(t *testing.T) {
+	t.Parallel()
+	_, config := newEngine(t)
+	file := filepath.Join(t.TempDir(), "token")
+	for text, says := range map[string]string{
+		"sgw.hidden": "@contains-wrapping-token", "sgs.hidden": "@contains-secret-id",
+		"env://hidden": "@contains-reference", "file:///hidden": "@contains-reference",
+	} {
+		if err := os.WriteFile(file, []byte("```\n"+text+" \n```\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, from := range [][2]string{{text, ""}, {"", file}} {
+			config.Token, config.TokenFile = from[0], from[1]
+			_, err := transit(t, config).Wrap(t.Context(), []byte("x"), nil)
+			if err == nil || !wording.Says(t, err.Error(), says) || strings.Contains(err.Error(), "hidden") {
+				t.Errorf("%q: %v", from, err)
+			}
+		}
+	}
+}
+
 func TestTokensAreNotPrinted(t *testing.T) {
 	t.Parallel()
 	const secret = "hvs.very-secret-token"

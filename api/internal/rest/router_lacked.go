@@ -32,7 +32,7 @@ func lacks() []lack {
 		{"sys/tools", "Signet has no sys/tools; use transit/random and transit/hash"},
 		{"sys/audit-hash", "Signet has one audit log, and no hashes by audit device; use sys/audit-hash without a name"},
 		{"sys/config/auditing", "Signet has no sys/config/auditing: the fields of an audit record are fixed"},
-		{"sys/config/cors", "Signet has no CORS settings: an issuer's documents and its token and revoke endpoints allow every origin, and other paths none"},
+		{"sys/config/cors", "Signet has no CORS settings: an issuer's documents and its token, revoke, and userinfo endpoints allow every origin, and other paths none"},
 		{"sys/config/control-group sys/control-group", "Signet has no control groups; restrict the path with an ACL policy"},
 		{"sys/config", "Signet has no sys/config; a node's settings are in its configuration file"},
 		{"sys/loggers sys/monitor", "Signet has no sys/loggers or sys/monitor; a node logs to stderr, and SIGHUP reloads log_level from its configuration file"},
@@ -87,8 +87,10 @@ func lacks() []lack {
 		{"transit/rotate", "a key is rotated at keys/NAME/rotate"},
 		{"auth/token/login", "a token needs no login; send it in X-Vault-Token, and check it at auth/token/lookup-self"},
 		{"jwt/token jwt/jwks jwt/issuers/+/jwks.json jwt/issuers/+/.well-known /token /oauth /oauth2 /.well-known /jwks /jwks.json", issuerPaths},
-		{"/issuers/+/authorize /issuers/+/userinfo /authorize /userinfo",
-			"Signet has no authorization or userinfo endpoint; your own login page records the consent at /v1/jwt/grant/ISSUER/PROFILE"},
+		{"/issuers/+/authorize /authorize", "Signet has no authorization endpoint; your own login server provides it, and records the consent at " +
+			"/v1/jwt/grant/ISSUER/PROFILE; the issuer's discovery document names it in authorization_endpoint"},
+		{"/issuers/+/userinfo /userinfo", "an issuer's UserInfo endpoint is /issuers/ISSUER/userinfo, and has no paths below it; " +
+			"its response contains all of the user's claims, including any email address"},
 		{"/health /healthz /livez /readyz /ready health sys/status", "a node's health is at /v1/sys/health"},
 		{"/ui", "this node serves no console: its configuration has ui = false"},
 	}

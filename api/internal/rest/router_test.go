@@ -90,6 +90,25 @@ func TestEveryLackIsReported(t *testing.T) {
 	}
 }
 
+func TestPathsInAdviceExist(t *testing.T) {
+	t.Parallel()
+	s := newServer(t)
+	denial := regexp.MustCompile(`^Signet has no [^;:]*`)
+	named := regexp.MustCompile(`(?:^| )((?:/v1/|/issuers/|/\.well-known/|sys/|auth/|transit/|jwt/|identity/|keys/|datakey/)[\w./-]*\w)`)
+	values := strings.NewReplacer("MOUNT", "approle", "ISSUER", "some", "PROFILE", "some", "NAME", "some", "PATH", "some")
+	for _, l := range lacks() {
+		for _, found := range named.FindAllStringSubmatch(denial.ReplaceAllString(l.advice, ""), -1) {
+			path := values.Replace(found[1])
+			if !slices.ContainsFunc([]string{path, path + "/token", "/v1/" + path, "/v1/transit/" + path}, func(path string) bool {
+				p, _ := s.router.find(httptest.NewRequest("GET", "/"+strings.TrimPrefix(path, "/"), nil))
+				return p != nil
+			}) {
+				t.Errorf("%s has no route: %s", found[1], l.advice)
+			}
+		}
+	}
+}
+
 // BenchmarkMatchSign measures routing a sign request.
 func BenchmarkMatchSign(b *testing.B) { benchMatch(b, "/v1/transit/sign/web") }
 

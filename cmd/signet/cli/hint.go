@@ -195,6 +195,9 @@ func hintsForResponse(err *client.Error) []string {
 		if issuer, profile := parseIssuerPath(err.Path); err.Method == http.MethodDelete && (parseKeyPath(err.Path).verb == "keys" || issuer != "" && profile == "") {
 			needs += ", and sudo for less than seven days of grace"
 		}
+		if parseKeyPath(err.Path).rest == "state" || strings.HasPrefix(err.Path, "jwt/issuers/") && strings.HasSuffix(err.Path, "/state") {
+			needs += ", and sudo to destroy a version"
+		}
 		return []string{
 			needs,
 			"see the token's policies with: signet token lookup" + envTokenNote(),
@@ -220,9 +223,15 @@ func hintsForResponse(err *client.Error) []string {
 		if atMethod || strings.HasPrefix(err.Path, "sys/mounts/") || strings.HasPrefix(err.Path, "sys/auth/") {
 			return []string{"see the mounts with: signet mount list"}
 		}
-		return []string{"is the server older than this program? compare signet version with signet status"}
+		hints := []string{"is the server older than this program? compare signet version with signet status"}
+		if parseKeyPath(err.Path).verb != "" { // the default mount may have been moved or disabled
+			return append([]string{"see the mounts with: signet mount list"}, hints...)
+		}
+		return hints
 	case wire.VersionTooNew, wire.VersionTooOld:
-		return []string{"see the versions and their bounds with: signet key read " + parseKeyPath(err.Path).Args()}
+		if k := parseKeyPath(err.Path); k.Name != "" {
+			return []string{"see the versions and their bounds with: signet key read " + k.Args()}
+		}
 	case wire.KeyNotFound, wire.NotFound:
 		return optionalHint(listHint(err.Path))
 	case wire.KeyDeleted:
@@ -238,6 +247,9 @@ func hintsForResponse(err *client.Error) []string {
 	case wire.ApplicationBlocked:
 		return []string{"an administrator can run: signet application unblock NAME"}
 	case wire.BadTransition:
+		if k := parseKeyPath(err.Path); k.Name != "" {
+			return []string{"see the states of its versions with: signet key read " + k.Args()}
+		}
 		return optionalHint(listHint(err.Path))
 	case wire.BadRequest:
 		if k := parseKeyPath(err.Path); k.rest == "trim" {

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -104,10 +106,39 @@ var terminalText = map[place]map[string]string{
 // Literal is a label that comes from data, such as the name of a claim. Its row is never reworded.
 type Literal string
 
+// A Variant is a cell whose text at a terminal can't be listed in terminalText, because it contains data.
+type Variant struct{ Piped, Terminal string }
+
+func (v Variant) String() string { return v.Piped }
+
+// Count returns n with a noun phrase. At a terminal, it uses the singular if n is 1.
+func Count(n int, singular, plural string) Variant {
+	text := strconv.Itoa(n) + " " + plural
+	if n == 1 {
+		return Variant{text, "1 " + singular}
+	}
+	return Variant{text, text}
+}
+
+// Variantf is like fmt.Sprintf for arguments that may be variants.
+func Variantf(format string, args ...any) Variant {
+	shown := slices.Clone(args)
+	for i, arg := range args {
+		if v, ok := arg.(Variant); ok {
+			shown[i] = v.Terminal
+		}
+	}
+	return Variant{fmt.Sprintf(format, args...), fmt.Sprintf(format, shown...)}
+}
+
 // reworded returns a copy of row with the replacements of terminalText. first is true for a table's first row.
 func reworded(row Row, first bool) Row {
 	row = slices.Clone(row)
 	for i, cell := range row {
+		if v, ok := cell.(Variant); ok {
+			row[i] = v.Terminal
+			continue
+		}
 		at := inValue
 		switch _, literal := cell.(Literal); {
 		case literal:

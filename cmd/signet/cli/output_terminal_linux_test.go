@@ -29,6 +29,7 @@ func TestTablesAreRewordedOnlyAtATerminal(t *testing.T) {
 			"NAME  SIGNING VERSION  ALG\ncan   SIGNS            1\n",
 		},
 		{[]Row{{"keys come back", 2}}, "keys come back  2\n", "keys restored  2\n"},
+		{[]Row{{"lost", Variantf("%v, %v", Count(1, "key", "keys"), Count(2, "role", "roles"))}}, "lost  1 keys, 2 roles\n", "lost  1 key, 2 roles\n"},
 		{[]Row{{"node can", true}}, "node can  yes\n", "node can  yes\n"},
 		{[]Row{{Literal("can"), "as asked"}}, "can  as asked\n", "can  as asked\n"},
 	} {

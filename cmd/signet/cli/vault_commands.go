@@ -28,6 +28,8 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 		return is + "login --method METHOD"
 	case "transit":
 		return is + "key, with import and import-version"
+	case "key export", "key backup", "key public-key":
+		return "private keys never leave the server; print the public key with: signet key read NAME --public"
 	case "wrapping unwrap":
 		return is + "unwrap"
 	case "token capabilities":

@@ -40,7 +40,7 @@ func (f *fanout) lacksBefore(nanos int64, format string, args ...any) {
 // lacksFormerLogs is like lacksBefore, for nodes that are gone, if the question extends to those.
 func (f *fanout) lacksFormerLogs(nanos int64, text string) {
 	if !f.query.skipRemoved && f.filter.FromSeq == 0 && f.filter.ToSeq == 0 {
-		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", ask for a later time, or skip removed nodes"})
+		f.add(caveat{until: timeOf(nanos), former: true, text: text + ", ask for a later time, or skip removed nodes with skip_removed (--skip-removed)"})
 	}
 }
 

@@ -65,7 +65,7 @@ func (s *Service) Login(ctx context.Context, c *node.Call, req wire.CertLoginReq
 func (s *Service) Explain(_ context.Context, c *node.Call, req wire.ExplainLoginRequest) (*wire.LoginExplanation, error) {
 	return s.Method.Explain(c, func(a *external.Attempt) *external.Identity {
 		if !c.CertificateAsked {
-			c.Warn("a login that takes the way of this request is refused, because " + notAsked)
+			c.Warn("a real login over the same connection as this request would be denied, because " + notAsked)
 		}
 		presented, err := readCertificates(req.Certificate.Value)
 		if err != nil {

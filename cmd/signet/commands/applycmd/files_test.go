@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/internal/hclfile"
 	"github.com/signet-kms/signet/scripts/wording"
 )
 
@@ -141,9 +142,12 @@ func TestProblemsHaveFileAndLine(t *testing.T) {
 
 func TestSpaceAfterTheStartOfAHeredoc(t *testing.T) {
 	t.Parallel()
-	const body = "# <<END \n" // white space inside the heredoc stays
+	const body = "# <<END \n"
+	if valid := "a = <<EOT\n" + body + "EOT\n"; string(hclfile.Pasted([]byte(valid))) != valid {
+		t.Error("the content of a heredoc changed")
+	}
 	want := printed(t, "policy \"a\" {\n policy = <<EOT\n"+body+"EOT\n}\n")
-	if got := printed(t, "policy \"a\" { \n policy = <<EOT \t\n"+body+"EOT \n} \n"); got != want || !strings.Contains(got, "<<END ") {
+	if got := printed(t, "policy \"a\" { \n policy = <<EOT \t\n"+body+"EOT \n} \n"); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }

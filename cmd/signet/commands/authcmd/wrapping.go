@@ -231,7 +231,7 @@ func withWrappingHints(err error) error {
 	case isGone(err):
 		return cli.WithHints(err,
 			"it was mistyped, has expired or was used, or belongs to a server other than "+cli.AddressInUse(),
-			"if it should still be valid, somebody else may have its secret: have that revoked")
+			"if it should still be valid, someone else may have unwrapped it, so ask the sender to revoke the secret inside")
 	}
 	return err
 }

@@ -68,7 +68,7 @@ func restoredTable(label string, keys []wire.RestoredKey) func(io.Writer) error 
 	}
 	var rows []cli.Row
 	for _, k := range keys {
-		rows = append(rows, cli.Row{label, fmt.Sprintf("%s/%s, %d versions", k.Mount, k.Name, k.Versions)})
+		rows = append(rows, cli.Row{label, cli.Variantf("%s/%s, %v", k.Mount, k.Name, cli.Count(int(k.Versions), "version", "versions"))})
 	}
 	return cli.Columns(rows...)
 }

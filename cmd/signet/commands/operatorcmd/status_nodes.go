@@ -26,14 +26,20 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	nodes := statusesOf(ctx, c, cfg)
 	responded, sealed := 0, false
 	rows := []cli.Row{{"ADDRESS", "ROLE", "SEALED", "HEALTH", "LEADER", "VERSION"}}
+	var reasons []string // these are too long for the table at a terminal, so they follow it
 	for _, n := range nodes {
 		if n.err != nil {
-			rows = append(rows, cli.Row{n.Address, "-", "-", "no answer: " + n.Error, "-", "-"})
+			rows = append(rows, cli.Row{n.Address, "-", "-", cli.Variant{Piped: "no answer: " + n.Error, Terminal: "no answer"}, "-", "-"})
+			reasons = append(reasons, n.Address+": "+n.Error)
 			continue
 		}
 		s := n.Status
+		brief := *s
+		if brief.Health.Why = ""; s.Health.Reason != "" && s.Health.Why != "" {
+			reasons = append(reasons, n.Address+": "+s.Health.Why)
+		}
 		responded, sealed = responded+1, sealed || s.Seal.Sealed
-		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, s.health(), s.leader(), s.Seal.Version})
+		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, cli.Variant{Piped: s.health(), Terminal: brief.health()}, s.leader(), s.Seal.Version})
 	}
 	if responded == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
 		return cli.WithHints(nodes[0].err, "no other node answers either; SIGNET_ADDR is "+cli.AddressInUse())
@@ -42,6 +48,11 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	}
 	if err := c.Print(map[string]any{"nodes": nodes}, cli.Columns(rows...)); err != nil {
 		return err
+	}
+	if format, _ := c.Format(); format != "json" && c.ToTerminal() {
+		for _, reason := range reasons {
+			c.Note(cli.Printable(reason))
+		}
 	}
 	findings := ""
 	for _, n := range nodes {

@@ -135,34 +135,39 @@ const shownShares = 16
 
 // changeRows lists the changes made by a restore, omitting categories with none.
 func changeRows(c *snapshot.Changes) []cli.Row {
-	rows := []cli.Row{{"disabled", fmt.Sprintf("%d versions of %d keys, until each is enabled%s", c.Suspended, c.Keys, namesSuffix(c.Names, c.Keys))}}
-	for _, of := range []struct {
-		n     int
-		label string
-		text  string
-	}{
-		{c.Kept, "suspended", "versions that were suspended before"},
-		{c.Cancelled, "erased", "versions that were pending"},
-		{c.Marked, "spent", "versions that decrypt, when enabled, and encrypt no more: how often they did is not known; rotate their keys"},
-		{c.Tokens, "revoked", "auth tokens"},
-		{c.SecretIDs, "revoked", "secret ids"},
-		{c.Families, "revoked", "refresh token families; their users log in again, and their grants stay"},
-		{c.JoinTokens, "revoked", "join tokens"},
-		{c.Roles, "closed", "roles that took logins without a secret id; they ask for one now"},
-		{c.LoginRoles, "closed", "roles for JWTs, people, service accounts and certificates; check each, and write it again to open it"},
-		{c.ForeignIssuers, "closed", "foreign issuers; check each, and write it again to open it"},
-		{c.Destroyed, "kept dead", "destroyed keys" + namesSuffix(c.DestroyedKeys, c.Destroyed)},
-		{c.Ended, "kept dead", "versions" + namesSuffix(c.EndedKeys, len(c.EndedKeys))},
-		{c.Deleted, "kept deleted", "keys, to be destroyed from " + c.FirstDestroy.Format(time.RFC3339) + " on unless they or their engines are undeleted" + namesSuffix(c.DeletedKeys, c.Deleted)},
-		{c.Blocked, "kept blocked", "applications"},
-		{c.Issued, "kept revoked", "tokens of issuers, and cut-offs"},
-		{c.Lost, "lost", "keys made since the backup, which a later backup brings back unless new keys take their names" + namesSuffix(c.LostKeys, c.Lost)},
-		{c.LostVersions, "lost", "versions made since the backup, which a later backup brings back" + namesSuffix(c.LostVersionNames, c.LostVersions)},
-	} {
-		if of.n > 0 {
-			rows = append(rows, cli.Row{of.label, fmt.Sprintf("%d %s", of.n, of.text)})
+	rows := []cli.Row{{"disabled", cli.Variantf("%v of %v, until each is enabled%s",
+		cli.Count(c.Suspended, "version", "versions"), cli.Count(c.Keys, "key", "keys"), namesSuffix(c.Names, c.Keys))}}
+	add := func(n int, label, singular, plural, suffix string) {
+		if n > 0 {
+			rows = append(rows, cli.Row{label, cli.Variantf("%v%s", cli.Count(n, singular, plural), suffix)})
 		}
 	}
+	add(c.Kept, "suspended", "version that was suspended before", "versions that were suspended before", "")
+	add(c.Cancelled, "erased", "version that was pending", "versions that were pending", "")
+	add(c.Marked, "spent", "version that can no longer encrypt, because its encryption count is unknown; rotate its key",
+		"versions that decrypt, when enabled, and encrypt no more: how often they did is not known; rotate their keys", "")
+	add(c.Tokens, "revoked", "auth token", "auth tokens", "")
+	add(c.SecretIDs, "revoked", "secret id", "secret ids", "")
+	add(c.Families, "revoked", "refresh token family; its user logs in again, and the grant stays",
+		"refresh token families; their users log in again, and their grants stay", "")
+	add(c.JoinTokens, "revoked", "join token", "join tokens", "")
+	add(c.Roles, "closed", "role that allowed logins without a secret id; it requires one now",
+		"roles that took logins without a secret id; they ask for one now", "")
+	add(c.LoginRoles, "closed", "role for JWTs, people, service accounts, or certificates; check it, and write it again to open it",
+		"roles for JWTs, people, service accounts and certificates; check each, and write it again to open it", "")
+	add(c.ForeignIssuers, "closed", "foreign issuer; check it, and write it again to open it",
+		"foreign issuers; check each, and write it again to open it", "")
+	add(c.Destroyed, "kept dead", "destroyed key", "destroyed keys", namesSuffix(c.DestroyedKeys, c.Destroyed))
+	add(c.Ended, "kept dead", "version", "versions", namesSuffix(c.EndedKeys, len(c.EndedKeys)))
+	destroyAt := c.FirstDestroy.Format(time.RFC3339)
+	add(c.Deleted, "kept deleted", "key, to be destroyed at "+destroyAt+" unless it or its engine is undeleted",
+		"keys, to be destroyed from "+destroyAt+" on unless they or their engines are undeleted", namesSuffix(c.DeletedKeys, c.Deleted))
+	add(c.Blocked, "kept blocked", "application", "applications", "")
+	add(c.Issued, "kept revoked", "issued token or cut-off", "tokens of issuers, and cut-offs", "")
+	add(c.Lost, "lost", "key created since the backup, which a later backup restores unless a new key takes its name",
+		"keys made since the backup, which a later backup brings back unless new keys take their names", namesSuffix(c.LostKeys, c.Lost))
+	add(c.LostVersions, "lost", "version created since the backup, which a later backup restores",
+		"versions made since the backup, which a later backup brings back", namesSuffix(c.LostVersionNames, c.LostVersions))
 	return rows
 }
 

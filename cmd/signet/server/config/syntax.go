@@ -35,6 +35,8 @@ const notExpanded = `this is not expanded; write an environment variable in a qu
 var (
 	// placeholder matches what a shell, a template or Vault would replace.
 	placeholder = regexp.MustCompile(`\$[{(A-Z_]|\{\{|\benv\(|^(env|file|string)://`)
+	// fieldStart matches a line up to the value of its field.
+	fieldStart = regexp.MustCompile(`^\s*([a-z_]+)\s*=`)
 	// goodString matches a quoted string with no placeholder but ${NAME}.
 	goodString = regexp.MustCompile(`"(?:[^"$\{]|\$\{\w+\})*"`)
 )
@@ -63,8 +65,11 @@ func (c *Config) syntaxErrors(text []byte, all hcl.Diagnostics) (out []error) {
 			message += advice
 		case line <= len(lines) && placeholder.Match(goodString.ReplaceAll(lines[line-1], nil)) && (c.body == nil || strings.HasSuffix(d.Summary, "not allowed")):
 			message = notExpanded
+		case d.Summary == "Unsuitable value type":
+			message = c.fieldAt(lines, d.Subject.Start) + "wrong type of value; " + strings.TrimPrefix(detail, "Unsuitable value: ")
 		default:
-			message += cmp.Or(map[string]string{
+			field := c.fieldAt(lines, d.Subject.Start)
+			message = field + strings.TrimPrefix(message, field) + cmp.Or(map[string]string{
 				"Missing newline after argument": `each field needs a line of its own, and a value such as "64MiB" or "24h" needs quotes`,
 				"Variables not allowed":          `a string needs quotes, such as "n1"; true and false are lower case`,
 				"Invalid JSON keyword":           `a string needs quotes; true, false and null are lower case`, // HCL's text would quote it
@@ -81,6 +86,22 @@ func (c *Config) syntaxErrors(text []byte, all hcl.Diagnostics) (out []error) {
 		}
 	}
 	return out
+}
+
+// fieldAt returns the name of the field whose value is at a position, followed by ": ", or "" if there is none.
+func (c *Config) fieldAt(lines [][]byte, at hcl.Pos) string {
+	if c.body != nil {
+		for _, a := range attributesOf(c.body) {
+			if a.Expr.Range().ContainsOffset(at.Byte) {
+				return a.Name + ": "
+			}
+		}
+	} else if 0 < at.Line && at.Line <= len(lines) { // the file could not be parsed
+		if found := fieldStart.FindSubmatch(lines[at.Line-1]); found != nil && at.Column > len(found[0]) {
+			return string(found[1]) + ": "
+		}
+	}
+	return ""
 }
 
 // oddCharacters describes, by line, the first character outside of comments that looks like another
