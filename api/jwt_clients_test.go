@@ -133,6 +133,7 @@ func TestMetadataNamesOnlyWhatAnswers(t *testing.T) {
 		"token_endpoint_auth_methods_supported", all, "revocation_endpoint_auth_methods_supported", all,
 		"introspection_endpoint_auth_methods_supported", "[client_secret_basic client_secret_post Bearer]",
 		"authorization_endpoint", "https://login.example/authorize", "response_types_supported", "[code]",
+		"response_modes_supported", "[query]", "end_session_endpoint", "",
 		"code_challenge_methods_supported", "[S256]", "authorization_response_iss_parameter_supported", "true")
 
 	for _, bad := range []string{"login.example", "http://login.example/a", "https://login.example/a#b"} {
@@ -149,4 +150,26 @@ func TestMetadataNamesOnlyWhatAnswers(t *testing.T) {
 		"authorization_endpoint", "", "code_challenge_methods_supported", "", "response_types_supported", "[none]")
 	p.root("DELETE", clientsAt+"web", nil).ok()
 	want("token_endpoint", "", "grant_types_supported", "", "token_endpoint_auth_methods_supported", "")
+}
+
+func TestEndSessionEndpoint(t *testing.T) {
+	t.Parallel()
+	p := newProvider(t)
+	const field, logout = "end_session_endpoint", "https://login.example/logout?from=app"
+	published := func(issuer, want string) {
+		t.Helper()
+		p.root("GET", "jwt/issuers/"+issuer, nil).has("data."+field, want)
+		p.send("GET", "/issuers/"+issuer+"/.well-known/openid-configuration", "").ok().has(field, want)
+	}
+	p.must("jwt/issuers/new", fields{"issuer": "https://new.example", field: logout})
+	published("new", logout)
+	p.must("jwt/issuers/acme", fields{field: logout})
+	p.must("jwt/issuers/acme", fields{"leeway": 5})
+	for _, bad := range []string{"/logout", "http://login.example/logout", "javascript:alert(1)", logout + "#top"} {
+		p.root("POST", "jwt/issuers/acme", fields{field: bad}).refused(400, wire.BadRequest, field)
+	}
+	published("acme", logout)
+	p.must("jwt/issuers/acme", fields{field: ""})
+	published("acme", "")
+	p.root("POST", "jwt/issuers/partner", fields{"outbound": true, field: logout}).refused(400, wire.BadRequest, field)
 }

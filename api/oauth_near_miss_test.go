@@ -73,7 +73,7 @@ func TestOAuthNearMisses(t *testing.T) {
 		"invalid_scope @spaces-not-commas":       {"scope": "orders:read,orders:write"},
 		"invalid_scope @encoded-once-too-often":  {"scope": "orders:read+orders:write"},
 		"invalid_scope @no-id-tokens":            {"scope": "openid"},
-		"invalid_scope @without-it":              {"scope": "offline_access"},
+		"@without-it":                            {"scope": "offline_access"},
 		"invalid_scope @upper-and-lower-case":    {"scope": "Orders:Read"},
 		"invalid_target @a-trailing-slash":       {"resource": "api://orders/"},
 		"percent-encoding":                       {"resource": url.QueryEscape("api://orders")},

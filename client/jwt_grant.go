@@ -7,8 +7,8 @@ import (
 	"github.com/signet-kms/signet/client/wire"
 )
 
-// Grant records that a user has logged in and allowed a client a scope. With req.RedirectURI and
-// req.CodeChallenge it returns an authorization code, and otherwise the tokens themselves. They are
+// Grant records that a user has logged in and allowed a client a scope. With req.RedirectURI, it
+// returns an authorization code, and otherwise the tokens themselves. They are
 // shown only once: after [ErrOutcomeUnknown] or the code [wire.IdempotencySpent], call Grant again.
 func (j JWT) Grant(ctx context.Context, issuer, profile string, req wire.ConsentRequest) (wire.ConsentData, error) {
 	cl, err := j.token(req, "grant", issuer, profile)

@@ -42,6 +42,9 @@ type OAuthClient struct {
 	// Bind the client's tokens to its DPoP key (RFC 9449). A public client must set this explicitly, to `true` or
 	// `false`.
 	DPoPBound Bool `json:"dpop_bound_access_tokens,omitzero" widens:"off"`
+	// Let a confidential OpenID Connect client send a nonce in place of PKCE. The client must check the nonce in the ID
+	// token before it uses any token (RFC 9700, section 2.1.1).
+	NonceWithoutPKCE Bool `json:"allow_nonce_without_pkce,omitzero" widens:"on"`
 }
 
 // OAuthClientData is an OAuth client with its settings.
@@ -55,8 +58,8 @@ type OAuthClientData struct {
 	UpdateTime   time.Time `json:"update_time"`   // When the client was last written.
 }
 
-// ConsentRequest is a login server's report that a user has logged in and consented. With `redirect_uri` and
-// `code_challenge`, the response has an authorization code. Without them, it has the tokens themselves.
+// ConsentRequest is a login server's report that a user has logged in and consented. With `redirect_uri`, the
+// response has an authorization code. Without it, the response has the tokens themselves.
 //
 // It is the body of POST jwt/grant/:issuer/:profile. The response data is [ConsentData].
 type ConsentRequest struct {
@@ -77,7 +80,8 @@ type ConsentRequest struct {
 	//
 	// The SDK omits an empty string.
 	RedirectURI string `json:"redirect_uri,omitzero"`
-	// The client's PKCE challenge (RFC 7636), which every authorization code needs.
+	// The client's PKCE challenge (RFC 7636). Every authorization code needs one, unless the client has
+	// `allow_nonce_without_pkce` and sent a nonce.
 	CodeChallenge string `json:"code_challenge,omitzero"`
 	// How the PKCE challenge was derived. Send it only with `code_challenge`.
 	CodeChallengeMethod string `json:"code_challenge_method,omitzero" default:"S256" enum:"S256"`

@@ -31,6 +31,8 @@ type IssuerRequest struct {
 	DeletionAllowed Bool `json:"deletion_allowed,omitzero" widens:"on"`
 	// The URL of your login page, which the issuer's metadata lists for OAuth clients; an empty string removes it.
 	AuthorizationEndpoint String `json:"authorization_endpoint,omitzero"`
+	// The URL of your logout page, which the issuer's metadata lists for OpenID clients; an empty string removes it.
+	EndSessionEndpoint String `json:"end_session_endpoint,omitzero"`
 	// An existing key for a new issuer. If you omit it, Signet generates a key.
 	Import *IssuerImport `json:"import,omitzero"`
 	// Sign tokens for a third-party API that has the key on record. Signet doesn't publish an outbound issuer's keys
@@ -81,6 +83,8 @@ type IssuerData struct {
 	JWKSURI string `json:"jwks_uri,omitzero"`
 	// The URL of the login page in the issuer's metadata.
 	AuthorizationEndpoint string `json:"authorization_endpoint,omitzero"`
+	// The URL of the logout page in the issuer's metadata.
+	EndSessionEndpoint string `json:"end_session_endpoint,omitzero"`
 	// How long verifiers may cache the JWKS, in seconds.
 	JWKSMaxAge Duration `json:"jwks_max_age"`
 	// The clock skew tolerated in verification, in seconds.

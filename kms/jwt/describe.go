@@ -17,7 +17,7 @@ import (
 func describeIssuer(i *IssuerView) wire.IssuerData {
 	d := wire.IssuerData{
 		Name: i.Name, Issuer: i.URL, Alg: string(i.CurrentAlg()), KeyType: string(i.current().Type), AuthorizationEndpoint: i.AuthorizationEndpoint,
-		JWKSMaxAge: secondsOf(i.MaxAge), Leeway: secondsOf(i.Leeway), Outbound: i.Outbound,
+		JWKSMaxAge: secondsOf(i.MaxAge), Leeway: secondsOf(i.Leeway), Outbound: i.Outbound, EndSessionEndpoint: i.EndSessionEndpoint,
 		Rotation:        wire.IssuerRotation{Period: secondsOf(i.Period), LeadTime: secondsOf(i.Lead)},
 		DeletionAllowed: i.DeletionAllowed, CreationTime: timeOf(i.Created), LatestVersion: int(i.key.Latest),
 		Versions: make([]wire.IssuerVersion, len(i.versions)), Revision: i.Revision,

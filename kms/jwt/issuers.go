@@ -156,7 +156,7 @@ func (s *Service) newIssuer(ctx context.Context, c *node.Call, a *gate.Admission
 		Issuer: issuerstate.Issuer{
 			Name: name, UUID: random.UUID(), Mount: mount, URL: r.Issuer.Value, Alg: string(alg), JWKSURI: set.jwksURI, AuthorizationEndpoint: set.authorization,
 			MaxAge: set.maxAge, Leeway: set.leeway, Lead: set.lead, Period: set.period,
-			DeletionAllowed: r.DeletionAllowed.Value, Outbound: outbound,
+			DeletionAllowed: r.DeletionAllowed.Value, Outbound: outbound, EndSessionEndpoint: set.endSession,
 		},
 		Key:     keystate.Key{Mount: mount, Name: name, Type: typ, Issuer: name, KeySize: uint32(size), Imported: v.Imported, ImportRotation: true},
 		Version: *v,
@@ -176,7 +176,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	if err := checkFixedFields(r, viewOf(c.View, old)); err != nil {
 		return nil, err
 	}
-	was := issuerSettings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint}
+	was := issuerSettings{old.MaxAge, old.Leeway, old.Lead, old.Period, old.JWKSURI, old.AuthorizationEndpoint, old.EndSessionEndpoint}
 	set := was
 	if err := set.apply(r); err != nil {
 		return nil, err
@@ -190,7 +190,7 @@ func changeIssuer(r *wire.IssuerRequest, c *node.Call, old *issuerstate.Issuer, 
 	cmd := &issuerstate.ConfigIssuer{
 		Name: old.Name, MaxAge: ifChanged(was.maxAge, set.maxAge), Leeway: ifChanged(was.leeway, set.leeway),
 		Lead: ifChanged(was.lead, set.lead), Period: ifChanged(was.period, set.period), JWKSURI: ifChanged(was.jwksURI, set.jwksURI),
-		Authorization: ifChanged(was.authorization, set.authorization),
+		Authorization: ifChanged(was.authorization, set.authorization), EndSession: ifChanged(was.endSession, set.endSession),
 	}
 	if r.DeletionAllowed.Set {
 		cmd.DeletionAllowed = ifChanged(old.DeletionAllowed, r.DeletionAllowed.Value)

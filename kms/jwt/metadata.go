@@ -75,6 +75,9 @@ func (i *IssuerView) metadata(o offer, openID bool) []byte {
 	if at := i.jwksURI(); at != "" {
 		m["jwks_uri"] = at
 	}
+	if i.EndSessionEndpoint != "" {
+		m["end_session_endpoint"] = i.EndSessionEndpoint // OpenID Connect RP-Initiated Logout 1.0, section 2.1
+	}
 	if openID {
 		m["id_token_signing_alg_values_supported"] = i.publishedAlgs()
 		m["subject_types_supported"] = []string{"public"}
@@ -106,6 +109,7 @@ func (i *IssuerView) metadata(o offer, openID bool) []byte {
 		if i.AuthorizationEndpoint != "" {
 			m["authorization_endpoint"] = i.AuthorizationEndpoint
 			m["response_types_supported"] = []string{"code"}
+			m["response_modes_supported"] = []string{"query"}          // the default includes fragment
 			m["authorization_response_iss_parameter_supported"] = true // RFC 9207; the login server must send it
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -72,8 +73,8 @@ func keyTypeFor(alg jose.Alg, requested string) (typ keystate.KeyType, size int,
 
 // issuerSettings holds an issuer's mutable settings. Durations are in seconds.
 type issuerSettings struct {
-	maxAge, leeway, lead, period int64
-	jwksURI, authorization       string
+	maxAge, leeway, lead, period       int64
+	jwksURI, authorization, endSession string
 }
 
 // apply copies the fields that are set in r, then validates the result.
@@ -105,7 +106,16 @@ func (s *issuerSettings) apply(r *wire.IssuerRequest) error {
 	if r.AuthorizationEndpoint.Set {
 		s.authorization = r.AuthorizationEndpoint.Value
 	}
+	if r.EndSessionEndpoint.Set {
+		s.endSession = r.EndSessionEndpoint.Value
+	}
 	return s.check()
+}
+
+// urls returns the name and the value of each URL that is set.
+func (s *issuerSettings) urls() [][2]string {
+	all := [][2]string{{"jwks_uri", s.jwksURI}, {"authorization_endpoint", s.authorization}, {"end_session_endpoint", s.endSession}}
+	return slices.DeleteFunc(all, func(u [2]string) bool { return u[1] == "" })
 }
 
 func (s *issuerSettings) check() error {
@@ -126,10 +136,7 @@ func (s *issuerSettings) check() error {
 	case !between(s.period, 0, maxPeriod):
 		return errs.Invalid("rotation.period", "must be at most 10 years, not %s", clock.Seconds(s.period))
 	}
-	for _, u := range [][2]string{{"jwks_uri", s.jwksURI}, {"authorization_endpoint", s.authorization}} {
-		if u[1] == "" {
-			continue
-		}
+	for _, u := range s.urls() {
 		if err := checkWebURL(u[0], u[1], true); err != nil {
 			return err
 		}
@@ -139,17 +146,14 @@ func (s *issuerSettings) check() error {
 
 // checkOutbound refuses the settings that an outbound issuer cannot have.
 func (s *issuerSettings) checkOutbound() error {
-	switch {
+	switch urls := s.urls(); {
 	case s.period != 0:
 		return errs.InField("rotation.period", errs.Errorf(errs.BadRequest,
 			"an outbound issuer has no 'rotation.period': each version must be registered with the partner before an operator activates it"))
-	case s.jwksURI != "" || s.authorization != "":
-		field := "jwks_uri"
-		if s.jwksURI == "" {
-			field = "authorization_endpoint"
-		}
+	case len(urls) != 0:
+		field := urls[0][0]
 		return errs.InField(field, errs.Errorf(errs.BadRequest,
-			"an outbound issuer has no 'jwks_uri' and no 'authorization_endpoint': it publishes no documents"))
+			"an outbound issuer has no '%s': it publishes no documents", field))
 	}
 	return nil
 }
@@ -245,10 +249,7 @@ func (s *issuerSettings) note(a *gate.Admission) {
 	a.Note("leeway", fmt.Sprint(s.leeway))
 	a.Note("lead_time", fmt.Sprint(s.lead))
 	a.Note("period", fmt.Sprint(s.period))
-	if s.jwksURI != "" {
-		a.Note("jwks_uri", s.jwksURI)
-	}
-	if s.authorization != "" {
-		a.Note("authorization_endpoint", s.authorization)
+	for _, u := range s.urls() {
+		a.Note(u[0], u[1])
 	}
 }

@@ -50,6 +50,9 @@ func (s *Service) WriteClient(ctx context.Context, c *node.Call, issuer, name st
 		a.Note("auth_method", client.AuthMethod)
 		a.Note("approle", client.AppRole)
 		a.Note("dpop", strconv.FormatBool(client.DPoP))
+		if client.NonceWithoutPKCE {
+			a.Note("allow_nonce_without_pkce", "true")
+		}
 		put := &state.PutClient{IssuerRef: issuerRef(i.Issuer), Client: *client}
 		if !client.Public() {
 			put.Client.AppRole = c.View.Mounts().RoleOfLabel(client.AppRole)
@@ -109,7 +112,7 @@ func describeClient(c *grant.Client) wire.OAuthClientData {
 		Name: c.Name, Issuer: c.Issuer, CreationTime: time.Unix(0, c.Created).UTC(), UpdateTime: time.Unix(0, c.Updated).UTC(),
 		OAuthClient: wire.OAuthClient{
 			GrantTypes: c.GrantTypes, Profiles: c.Profiles, RedirectURIs: c.RedirectURIs, AuthMethod: c.AuthMethod, AppRole: c.AppRole,
-			DPoPBound: wire.BoolOf(c.DPoP),
+			DPoPBound: wire.BoolOf(c.DPoP), NonceWithoutPKCE: wire.Bool{Set: c.NonceWithoutPKCE, Value: c.NonceWithoutPKCE},
 		},
 	}
 }

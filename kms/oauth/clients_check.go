@@ -25,6 +25,7 @@ func withDefaults(issuer, name string, r *wire.OAuthClient) *grant.Client {
 	c := &grant.Client{
 		Issuer: issuer, Name: name, GrantTypes: r.GrantTypes, Profiles: r.Profiles,
 		AuthMethod: cmp.Or(r.AuthMethod, defaults.AuthMethod), AppRole: r.AppRole, DPoP: r.DPoPBound.Value,
+		NonceWithoutPKCE: r.NonceWithoutPKCE.Value,
 	}
 	if len(r.RedirectURIs) != 0 {
 		c.RedirectURIs = r.RedirectURIs
@@ -97,6 +98,8 @@ func checkAuthMethod(c *node.Call, client *grant.Client, dpop wire.Bool) error {
 			"a client without a secret must set 'dpop_bound_access_tokens': to true, to bind its tokens to its key, or to false, to accept that whoever steals its tokens can use them"))
 	case client.Public() && client.AppRole != "":
 		return errs.Invalid("approle", "is for a client with a secret, and 'token_endpoint_auth_method' is none")
+	case client.Public() && client.NonceWithoutPKCE:
+		return errs.Invalid("allow_nonce_without_pkce", "is only for a confidential client: a public client must use PKCE (RFC 9700, section 2.1.1)")
 	case client.Public() && client.May(grant.ClientCredentials):
 		return errs.InField("grant_types", errs.Errorf(errs.BadRequest,
 			"client_credentials needs a client with a secret (RFC 6749, section 4.4), and 'token_endpoint_auth_method' is none"))
@@ -138,6 +141,9 @@ func warnOfClient(c *node.Call, client *grant.Client) {
 	if view, err := jwt.FindIssuer(c.View, i.Name); err == nil {
 		if client.May(grant.ClientCredentials) && view.RefusesSubject(client.Profiles, client.Name) {
 			warn("client_credentials is refused until the client has a profile whose subject pattern matches %s: the token's sub is the client's name", client.Name)
+		}
+		if client.NonceWithoutPKCE && !(client.May(grant.AuthorizationCode) && slices.ContainsFunc(client.Profiles, view.MakesIDTokens)) {
+			warn("'allow_nonce_without_pkce' has no effect without the grant type authorization_code and a profile that issues ID tokens")
 		}
 		view.WarnOfOpenIDClient(c, client.Name)
 	}

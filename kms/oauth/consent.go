@@ -182,6 +182,7 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 	if err != nil {
 		return nil, err
 	}
+	warnOfIgnoredScope(w.c, r.Scope, scope, w.client.May(grant.RefreshToken))
 	identity, rights, err := splitClaims(r.Claims, rules)
 	if err != nil {
 		return nil, err
@@ -198,6 +199,10 @@ func (w *session) firstToken(profileName string, rules *profile.Rules, code bool
 	}
 	if err := errs.First(w.takeNonce(r.Nonce), w.takeKey(r.DPoPJKT, code)); err != nil {
 		return nil, err
+	}
+	if w.lacksPKCE() && w.token.Nonce == "" {
+		return nil, errs.Invalid("code_challenge", "is missing: a code without PKCE needs 'nonce', the scope openid, "+
+			"and a profile that issues ID tokens (RFC 9700, section 2.1.1)")
 	}
 	text, err := w.token.Seal(w.c.View.Cluster.TokenKey, w.issuer.UUID)
 	if size := len(text.Reveal()); err == nil && size > credential.MaxGrantToken {
@@ -243,7 +248,7 @@ func (w *session) takeKey(thumbprint string, code bool) error {
 }
 
 // grantScope normalizes a grant's scope, and checks that one of the profiles grants each part of it.
-// Errors: errs.BadRequest, *profile.ClaimError.
+// It removes offline_access unless a profile grants that. Errors: errs.BadRequest, *profile.ClaimError.
 func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 	scope, ok := profile.NormalScopes(text)
 	switch {
@@ -251,6 +256,9 @@ func grantScope(text string, profiles ...*profile.Rules) (string, error) {
 		return "", errs.Invalid("scope", "%s", profile.ScopeFault(text))
 	case len(scope) > grant.MaxScope:
 		return "", errs.Invalid("scope", "has %d bytes, and a grant holds at most %d", len(scope), grant.MaxScope)
+	}
+	if profile.FirstUngranted(profile.OfflineAccess, profiles...) != "" {
+		scope = profile.WithoutOfflineAccess(scope)
 	}
 	if refused := profile.FirstUngranted(scope, profiles...); refused != "" {
 		return "", profile.RefuseScope(refused, profiles...)

@@ -2,7 +2,6 @@ package oauth
 
 import (
 	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/base64"
 	"net/url"
 	"slices"
@@ -78,24 +77,17 @@ func checkCodeRequest(client *grant.Client, r *wire.ConsentRequest) error {
 	case !mayRedirect(client, r.RedirectURI):
 		return errs.Invalid("redirect_uri", "%s is not among the redirect_uris of the client %s%s; do not send the browser there",
 			jwt.QuoteTarget(r.RedirectURI), client.Name, profile.NearMiss(withoutLoopbackPort(r.RedirectURI), withoutLoopbackPorts(client.RedirectURIs)))
+	case r.CodeChallenge == "" && !client.MayOmitPKCE():
+		return errs.Invalid("code_challenge", "is missing: the client %s needs PKCE with S256 (RFC 7636); "+
+			"only a confidential client with 'allow_nonce_without_pkce' can omit it", client.Name)
+	case r.CodeChallenge == "" && r.CodeChallengeMethod != "":
+		return errs.Invalid("code_challenge", "is missing, although 'code_challenge_method' is given")
 	case r.CodeChallenge == "":
-		return errs.Invalid("code_challenge", "is missing: every code needs PKCE with S256 (RFC 7636)")
+		return nil // firstToken requires the nonce
 	case r.CodeChallengeMethod != "" && r.CodeChallengeMethod != "S256":
 		return errs.Invalid("code_challenge_method", "must be S256")
 	case err != nil || len(challenge) != sha256.Size || len(r.CodeChallenge) != 43:
 		return errs.Invalid("code_challenge", "must be the SHA-256 of the verifier as 43 characters of base64url, without padding (RFC 7636, section 4.2)")
 	}
 	return nil
-}
-
-// verifies reports whether a PKCE verifier fits a challenge (RFC 7636, sections 4.1 and 4.6).
-func verifies(verifier, challenge string) bool {
-	sum := sha256.Sum256([]byte(verifier))
-	return subtle.ConstantTimeCompare([]byte(base64.RawURLEncoding.EncodeToString(sum[:])), []byte(challenge)) == 1
-}
-
-// validVerifier reports whether a verifier has the length and the characters of RFC 7636, section 4.1.
-func validVerifier(text string) bool {
-	const unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
-	return len(text) >= 43 && len(text) <= 128 && strings.Trim(text, unreserved) == ""
 }

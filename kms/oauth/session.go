@@ -2,7 +2,6 @@ package oauth
 
 import (
 	"maps"
-	"strings"
 	"time"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -94,13 +93,15 @@ func (w *session) prepare(a *gate.Admission, scope string, rights []byte) (err e
 // have in common. Error: errs.InvalidScope.
 func (w *session) claims(grantScope string, rights []byte) (*profile.Request, error) {
 	w.granted = w.minter.Rules().Grantable(profile.CommonScopes(w.token.Scope, grantScope))
-	switch {
-	case w.granted == "" && w.token.Scope != "":
+	if w.granted == "" && w.token.Scope != "" {
 		return nil, errs.Errorf(errs.InvalidScope, "none of the token's scopes is granted any longer")
-	case profile.CommonScopes(w.scope, w.granted) != w.scope:
-		return nil, errs.Errorf(errs.InvalidScope, "the scope exceeds what is granted: %s%s", w.granted, profile.ScopeHint(w.scope, strings.Fields(w.granted)))
-	case w.scope != "":
-		w.granted = w.scope
+	}
+	var err error
+	if w.granted, err = w.narrowScope(w.granted); err != nil {
+		return nil, err
+	}
+	if err := w.checkNonceProtects(); err != nil {
+		return nil, err
 	}
 	q := &profile.Request{Subject: w.token.Subject, HasSubject: true, Audience: w.audience, Scope: w.granted, Claims: profile.JoinClaims(w.token.Identity, rights)}
 	if rules := w.minter.Rules(); !w.login {
@@ -150,6 +151,7 @@ func (w *session) issue(a *gate.Admission, r *grant.Result) error {
 	if w.thumbprint != "" {
 		w.out.TokenType = wire.TokenTypeDPoP
 	}
+	warnOfIgnoredScope(w.c, w.scope, w.granted, w.client.May(grant.RefreshToken))
 	if w.narrowed {
 		w.c.Warn("the access token lacks claims or audiences of the login that its profile does not allow")
 	}

@@ -18,13 +18,17 @@ import (
 // clientCredentials issues a token to a client for itself (RFC 6749, section 4.4). Like jwt/sign, it
 // writes nothing to the raft log.
 func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenRequest) (out wire.TokenResponse, err error) {
-	sign := &profile.Request{Subject: c.Caller.Application, HasSubject: true, Scope: req.Scope, Audience: req.Resources}
+	sign := &profile.Request{Subject: c.Caller.Application, HasSubject: true, Audience: req.Resources}
 	var client *grant.Client
 	var profileName string
 	var refused error
 	choose := func() {
 		if client, refused = callingClient(c, issuer, req.GrantType); refused == nil {
-			profileName, refused = chooseProfile(c, client, sign)
+			sign.Scope = req.Scope
+			profileName, refused = chooseProfile(c, client, sign, false)
+		}
+		if errors.Is(refused, errs.InvalidScope) { // some libraries send the scopes of a user's login with every request
+			profileName, refused = chooseProfile(c, client, sign, true)
 		}
 		if refused == nil {
 			refused = s.limitSigning(c, issuer, profileName, req)
@@ -82,16 +86,17 @@ func (s *Service) clientCredentials(c *node.Call, issuer string, req *TokenReque
 			return err
 		}
 		token, err := w.Mint(a, sign, at)
-		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: tokenType, ExpiresIn: token.Expires.Unix() - at, Scope: req.Scope}
+		out = wire.TokenResponse{AccessToken: wire.SecretOf(string(token.Token)), TokenType: tokenType, ExpiresIn: token.Expires.Unix() - at, Scope: sign.Scope}
+		warnOfIgnoredScope(c, req.Scope, sign.Scope, false)
 		return oauthRefusal(err, errs.UnauthorizedClient)
 	})
 	return out, err
 }
 
 // chooseProfile returns the first of the client's profiles that allows the request's audience, scope
-// and subject, if the client may sign with it. Errors: errs.InvalidTarget, errs.InvalidScope,
-// errs.UnauthorizedClient.
-func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (string, error) {
+// and subject, if the client may sign with it. With trim, it removes the OpenID Connect scopes that the profile lacks
+// from req. Errors: errs.InvalidTarget, errs.InvalidScope, errs.UnauthorizedClient.
+func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request, trim bool) (string, error) {
 	i, err := jwt.FindIssuer(c.View, client.Issuer)
 	if err != nil {
 		return "", err
@@ -106,12 +111,17 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (st
 		if err != nil {
 			return "", err
 		}
+		wanted := req.Scope
+		if trim {
+			wanted = rules.WithoutUserScopes(wanted)
+		}
 		if _, err := rules.Audience(req.Audience); err != nil {
 			refusal, audiences = errs.InvalidTarget, append(audiences, rules.Audiences()...)
-		} else if scope = profile.FirstUngranted(req.Scope, rules); scope != "" {
+		} else if scope = profile.FirstUngranted(wanted, rules); scope != "" {
 			scopes = append(scopes, rules.Scopes()...)
 		} else {
 			if rules.MatchesSubject(client.Name) {
+				req.Scope = wanted
 				return name, maySign(c, i.Name, name)
 			}
 			forUsers = cmp.Or(forUsers, name)
@@ -121,7 +131,7 @@ func chooseProfile(c *node.Call, client *grant.Client, req *profile.Request) (st
 	case forUsers != "":
 		return "", errs.Errorf(errs.UnauthorizedClient, "the token's sub is the client's name, %s, which the subject pattern of the profile %s refuses: widen the pattern, or give the client another profile", client.Name, forUsers)
 	case scope != "":
-		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s%s", jwt.QuoteTarget(scope), profile.ScopeHint(scope, scopes))
+		return "", errs.Errorf(errs.InvalidScope, "no profile of the client for this resource grants the scope %s%s", jwt.QuoteTarget(scope), profile.UngrantedHint(scope, scopes))
 	case refusal == errs.UnauthorizedClient:
 		return "", errs.Errorf(refusal, "all profiles of the client %s were deleted", client.Name)
 	case req.Audience == nil:

@@ -75,7 +75,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	if w.client, err = callingClient(w.c, w.issuer.Name, req.GrantType); err != nil {
 		return nil, err
 	}
-	if err := req.checkTurnParameters(); err != nil {
+	if err := req.checkTurnParameters(w.client); err != nil {
 		return nil, err
 	}
 	if w.token == nil {
@@ -132,7 +132,7 @@ func (w *session) turn(a *gate.Admission, req *TokenRequest) (cmd state.Command,
 	return cmd, nil
 }
 
-func (req *TokenRequest) checkTurnParameters() error {
+func (req *TokenRequest) checkTurnParameters(client *grant.Client) error {
 	switch {
 	case req.GrantType == grant.RefreshToken && req.RefreshToken == "":
 		return missingParameter("refresh_token")
@@ -141,7 +141,7 @@ func (req *TokenRequest) checkTurnParameters() error {
 		return missingParameter("code")
 	case req.RedirectURI == "":
 		return missingParameter("redirect_uri")
-	case req.CodeVerifier == "":
+	case req.CodeVerifier == "" && !client.MayOmitPKCE(): // even if it could when the code was issued
 		return missingParameter("code_verifier")
 	}
 	return nil
@@ -153,17 +153,13 @@ func (w *session) checkHolder(a *gate.Admission, req *TokenRequest) error {
 		a.Note("reason", reason)
 		return errs.Rephrase(errs.InvalidGrant, text)
 	}
-	switch {
+	switch fault := verifierFault(req.CodeVerifier, w.token.Challenge); {
 	case w.token.Client != w.client.Name:
 		return refuseGrant(a, "other_client")
 	case w.token.Generation != 0:
 		return nil
-	case !validVerifier(req.CodeVerifier):
-		return refuse("wrong_verifier", "code_verifier must be 43 to 128 letters, digits and -._~ (RFC 7636, section 4.1)")
-	case req.CodeVerifier == w.token.Challenge:
-		return refuse("wrong_verifier", "code_verifier does not fit the code_challenge: it is the challenge itself, so send the text that was hashed to make it")
-	case !verifies(req.CodeVerifier, w.token.Challenge):
-		return refuse("wrong_verifier", "code_verifier does not fit the code_challenge")
+	case fault != "":
+		return refuse("wrong_verifier", fault)
 	case req.RedirectURI != w.token.RedirectURI || !mayRedirect(w.client, req.RedirectURI):
 		return refuse("wrong_redirect", "redirect_uri is not the one that the code was sent to"+profile.NearMiss(req.RedirectURI, []string{w.token.RedirectURI}))
 	}

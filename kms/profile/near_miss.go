@@ -47,7 +47,7 @@ func NearMiss(value string, expected []string) string {
 	}
 	parts := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' })
 	if len(parts) > 1 && slices.Contains(expected, parts[0]) {
-		return "; it holds several values: send each on its own"
+		return "; it has several values in one string, but is compared as a single value"
 	}
 	return ""
 }
@@ -57,20 +57,32 @@ func Invisible(r rune) bool {
 	return r != ' ' && (unicode.IsSpace(r) || unicode.IsControl(r) || unicode.Is(unicode.Cf, r))
 }
 
-// ScopeHint returns a hint for a refused scope, or a list with one, or "". A comma and a plus are valid
-// within a scope (RFC 6749, section 3.3), so they cannot be taken for separators.
+// ScopeHint returns a hint about the spelling of the list's first scope that isn't granted, or "". A comma and a plus
+// are valid within a scope (RFC 6749, section 3.3), so they cannot be taken for separators.
 func ScopeHint(list string, granted []string) string {
-	switch {
-	case strings.Contains(list, ","):
-		return "; scopes are separated by spaces, not commas"
-	case strings.Contains(list, "+"), strings.Contains(list, "%20"):
-		return "; scopes are separated by spaces: a + or %20 between them was encoded once too often"
-	case list == "openid":
+	for scope := range strings.SplitSeq(list, " ") {
+		switch {
+		case scope == "" || slices.Contains(granted, scope):
+		case strings.Contains(scope, ","):
+			return "; scopes are separated by spaces, not commas"
+		case strings.Contains(scope, "+"), strings.Contains(scope, "%20"):
+			return "; scopes are separated by spaces: a + or %20 between them was encoded once too often"
+		default:
+			return NearMiss(scope, granted)
+		}
+	}
+	return ""
+}
+
+// UngrantedHint is ScopeHint for one scope that no profile grants. It also explains the scopes that ask for other tokens.
+func UngrantedHint(scope string, granted []string) string {
+	switch scope {
+	case OpenID:
 		return "; there are no ID tokens here: they need a user's login, under a profile with the scope openid"
-	case list == "offline_access":
+	case OfflineAccess:
 		return "; a client with the grant type refresh_token gets refresh tokens without it"
 	}
-	return NearMiss(list, granted)
+	return ScopeHint(scope, granted)
 }
 
 // ScopeFault names the rule of RFC 6749, section 3.3, or the limit, that a list of scopes breaks. It

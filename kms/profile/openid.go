@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -35,8 +36,27 @@ func isIdentity(name string) bool {
 
 // OpenIDScopes returns those of the profile's scopes that have a meaning in OpenID Connect.
 func (r *Rules) OpenIDScopes() []string {
-	known := slices.AppendSeq([]string{OpenID, "offline_access"}, maps.Values(claimScopes))
-	return slices.DeleteFunc(slices.Clone(r.scopes), func(scope string) bool { return !slices.Contains(known, scope) })
+	return slices.DeleteFunc(slices.Clone(r.scopes), func(scope string) bool { return !isOpenIDScope(scope) })
+}
+
+// OfflineAccess is the scope that asks for a refresh token (OpenID Connect Core 1.0, section 11). Many libraries always
+// send it, but only a client's grant types decide whether it gets one.
+const OfflineAccess = "offline_access"
+
+func isOpenIDScope(scope string) bool {
+	return scope == OpenID || scope == OfflineAccess || slices.Contains(slices.Collect(maps.Values(claimScopes)), scope)
+}
+
+// WithoutOfflineAccess removes OfflineAccess from a space-separated list.
+func WithoutOfflineAccess(list string) string {
+	return keepScopes(list, func(scope string) bool { return scope != OfflineAccess })
+}
+
+// WithoutUserScopes removes the OpenID Connect scopes that the profile doesn't grant from a space-separated list. If no
+// scope would remain, it removes only OfflineAccess, so that the caller rejects the others.
+func (r *Rules) WithoutUserScopes(list string) string {
+	kept := keepScopes(list, func(scope string) bool { return !isOpenIDScope(scope) || slices.Contains(r.scopes, scope) })
+	return cmp.Or(kept, WithoutOfflineAccess(list))
 }
 
 // RevealedClaims returns the sorted names of the claims that ID tokens can have with these scopes.

@@ -109,7 +109,7 @@ func (r *Rules) writeScopeList(w *payload, q *Request) error {
 		switch {
 		case !slices.Contains(r.scopes, one):
 			refusal := &ClaimError{Claim: "scope", Why: whyUngranted, Value: one, Hint: NearMiss(one, r.scopes)}
-			if q.Scope != "" {
+			if strings.ContainsAny(q.Scope, " ,") {
 				refusal.Hint = "; its scope_format is list, so send scopes as a JSON list (signet jwt sign --scope-item)"
 			}
 			return refusal

@@ -132,5 +132,5 @@ func RefuseScope(scope string, profiles ...*Rules) error {
 	for _, r := range profiles {
 		granted = append(granted, r.scopes...)
 	}
-	return &ClaimError{Claim: "scope", Why: whyUngranted, Value: scope, Hint: ScopeHint(scope, granted)}
+	return &ClaimError{Claim: "scope", Why: whyUngranted, Value: scope, Hint: UngrantedHint(scope, granted)}
 }

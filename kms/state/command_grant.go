@@ -49,9 +49,11 @@ func (c *PutClient) Apply(tx *txn) error {
 	return nil
 }
 
-func (c *PutClient) MinLevel() uint64 { return stored.LevelIf(c.Client.DPoP, stored.TokensLevel) }
+func (c *PutClient) MinLevel() uint64 {
+	return max(stored.LevelIf(c.Client.DPoP, stored.TokensLevel), stored.LevelIf(c.Client.NonceWithoutPKCE, stored.Release06Level))
+}
 
-// Downgrade keeps DPoP, so that the write is refused instead of leaving the client's tokens unbound.
+// Downgrade keeps every setting, so that the write is refused instead of, say, leaving the client's tokens unbound.
 func (c *PutClient) Downgrade(uint64) Command { return c }
 
 // DeleteClient removes a client and its grants, even from a deleted issuer. Result: *Issuer.

@@ -47,6 +47,8 @@ func goldenCommands() map[string]Command {
 	terms := grant.Terms{Ref: user, Scope: "a b", Rights: []byte(`{"role":"clerk"}`)}
 	withLogin := goldenIssuer()
 	withLogin.AuthorizationEndpoint = "https://acme.example/login"
+	withLogout := goldenIssuer()
+	withLogout.EndSessionEndpoint = "https://acme.example/logout"
 	return map[string]Command{
 		"put-mount": &PutMount{Enable: true, Basis: stored.Basis{Sum: hash("b")}, Mount: mounts.Mount{UUID: "u", Path: "auth/ci/", Type: "approle", Description: "d", Accessor: "a",
 			Grace: 1, Upsert: true, DefaultTTL: 2, MaxTTL: 3, TokenType: "batch", Reported: []byte("{}"), Enabled: 4, MovedFrom: "auth/cd/", MoveID: "m"}},
@@ -158,6 +160,9 @@ func goldenCommands() map[string]Command {
 		"put-profile-openid":   &issuerstate.PutProfile{Profile: issuerstate.Profile{Issuer: "acme", Name: "access", Definition: []byte("{}"), MaxTTL: 1, OpenID: true}},
 		"create-issuer-login":  &issuerstate.CreateIssuer{Issuer: withLogin, Key: key, Version: v},
 		"config-issuer-login":  &issuerstate.ConfigIssuer{Name: "acme", Authorization: ptr("https://acme.example/login")},
+		"create-issuer-logout": &issuerstate.CreateIssuer{Issuer: withLogout, Key: key, Version: v},
+		"config-issuer-logout": &issuerstate.ConfigIssuer{Name: "acme", EndSession: ptr("https://acme.example/logout")},
+		"put-client-nonce":     &PutClient{acme, grant.Client{Issuer: "acme", Name: "shop", AuthMethod: grant.SecretBasic, NonceWithoutPKCE: true}},
 		"revoke-issued-family": &issuerstate.RevokeIssued{Issuer: "acme", UUID: "u", Entries: []issuerstate.Revocation{
 			{ID: bytesOf(revocation.ID(hash("i")[:16]).WithKind(revocation.KindSubject)), CutOff: true, Grant: hash("g")[16:], Family: hash("f")[24:]}}},
 

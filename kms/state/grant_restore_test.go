@@ -78,6 +78,18 @@ func TestMergeRestoresTheAuthorizationEndpoint(t *testing.T) {
 	}
 }
 
+func TestMergeRestoresTheEndSessionEndpoint(t *testing.T) {
+	t.Parallel()
+	g := withGrants(t)
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", EndSession: ptr("https://acme.example/logout")})
+	backup := g.s
+	g.ok(&issuerstate.ConfigIssuer{Name: "acme", EndSession: ptr("")})
+	g.merge(backup)
+	if got := g.s.Issuer("acme").EndSessionEndpoint; got != "https://acme.example/logout" {
+		t.Error(got)
+	}
+}
+
 // After a recovery from a lost quorum, the backup may have commands that the cluster lacks.
 func TestMergeOfLostGrantWrites(t *testing.T) {
 	t.Parallel()

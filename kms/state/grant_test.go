@@ -221,6 +221,16 @@ func TestFieldsOfLevel5ReachNoMemberOfLevel4(t *testing.T) {
 	}
 }
 
+// A write with one of these settings waits for the level, because dropping the setting would be a silent failure.
+func TestOpenIDSettingsWaitForLevel11(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"create-issuer-logout", "config-issuer-logout", "put-client-nonce"} {
+		if got := LevelOf(At(goldenCommands()[name], stored.Release06Level-1)); got != stored.Release06Level {
+			t.Errorf("%s needs level %d", name, got)
+		}
+	}
+}
+
 func TestASnapshotOfFormat6Opens(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join("testdata", "snapshots", "format-6.bin")

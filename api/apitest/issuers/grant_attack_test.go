@@ -151,7 +151,8 @@ func guardRefreshScopeGrowth(t *testing.T, n *apitest.Node) {
 	wide = wantScope(asking(wide.refresh, read), read)
 	wide = wantScope(guardRefresh("shop", wide.refresh), both)
 	n.Must("jwt/grant/acme", object{"client_id": "shop", "sub": t.Name(), "scope": read})
-	asking(wide.refresh, both).refused(t, n, "invalid_scope")
+	asking(wide.refresh, "orders:write").refused(t, n, "invalid_scope")
+	wide = wantScope(asking(wide.refresh, both), read)
 	wantScope(guardRefresh("shop", wide.refresh), read)
 }
 

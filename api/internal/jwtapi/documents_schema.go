@@ -26,16 +26,18 @@ type (
 		Issuer        string `json:"issuer"`                          // The `iss` claim of the issuer's tokens.
 		JWKS          string `json:"jwks_uri,omitzero"`               // The URL of the JWKS.
 		Authorization string `json:"authorization_endpoint,omitzero"` // The URL of the issuer's own login page.
+		EndSession    string `json:"end_session_endpoint,omitzero"`   // The URL of the issuer's own logout page.
 		Token         string `json:"token_endpoint,omitzero"`         // The URL of the token endpoint.
 		Introspection string `json:"introspection_endpoint,omitzero"` // The URL of the introspection endpoint.
 		Revocation    string `json:"revocation_endpoint,omitzero"`    // The URL of the revocation endpoint.
 		UserInfo      string `json:"userinfo_endpoint,omitzero"`      // The URL of the UserInfo endpoint.
 
-		ResponseTypes []string `json:"response_types_supported"`         // `code` if there is a login page, or else `none`.
-		GrantTypes    []string `json:"grant_types_supported,omitzero"`   // The grant types of the issuer's clients.
-		SubjectTypes  []string `json:"subject_types_supported,omitzero"` // Always `public`.
-		Scopes        []string `json:"scopes_supported,omitzero"`        // The scopes that OpenID Connect clients can request.
-		Claims        []string `json:"claims_supported,omitzero"`        // The claims that those scopes reveal.
+		ResponseTypes []string `json:"response_types_supported"`          // `code` if there is a login page, or else `none`.
+		ResponseModes []string `json:"response_modes_supported,omitzero"` // `query` if there is a login page.
+		GrantTypes    []string `json:"grant_types_supported,omitzero"`    // The grant types of the issuer's clients.
+		SubjectTypes  []string `json:"subject_types_supported,omitzero"`  // Always `public`.
+		Scopes        []string `json:"scopes_supported,omitzero"`         // The scopes that OpenID Connect clients can request.
+		Claims        []string `json:"claims_supported,omitzero"`         // The claims that those scopes reveal.
 		// How clients can authenticate at the token endpoint.
 		TokenAuth []string `json:"token_endpoint_auth_methods_supported,omitzero"`
 		// How callers can authenticate at the introspection endpoint.

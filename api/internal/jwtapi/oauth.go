@@ -63,7 +63,7 @@ type (
 		Code wire.Secret `json:"code"`
 		// The URI that the code was sent to, required for `authorization_code`.
 		RedirectURI  string      `json:"redirect_uri"`
-		CodeVerifier wire.Secret `json:"code_verifier"` // The PKCE verifier (RFC 7636), required for `authorization_code`.
+		CodeVerifier wire.Secret `json:"code_verifier"` // The PKCE verifier (RFC 7636), if the code has a challenge.
 		RefreshToken wire.Secret `json:"refresh_token"` // The refresh token, required for `refresh_token`.
 		// The scopes of the access token, separated by spaces. The default is all granted scopes, or none for
 		// `client_credentials`. Signet rejects near misses such as `scopes` and `scope[]`.

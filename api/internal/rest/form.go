@@ -58,6 +58,11 @@ func (rq *Request) ReadForm() (map[string]string, error) {
 // ParseForm parses a form, rejecting duplicate names, malformed escapes and invalid UTF-8. A
 // parameter with an empty value counts as absent (RFC 6749, section 3.1).
 func ParseForm(body string) (map[string]string, error) {
+	return parseForm(body, func(string) bool { return false })
+}
+
+// parseForm is ParseForm, except that it skips the repetitions of a name for which mayRepeat is true.
+func parseForm(body string, mayRepeat func(name string) bool) (map[string]string, error) {
 	form, seen := map[string]string{}, map[string]bool{}
 	for pair := range strings.SplitSeq(body, "&") {
 		if pair == "" {
@@ -71,6 +76,8 @@ func ParseForm(body string) (map[string]string, error) {
 		switch {
 		case err != nil || name == "" || !utf8.ValidString(name) || !utf8.ValidString(value):
 			return nil, ErrFormSyntax
+		case seen[name] && mayRepeat(name):
+			continue
 		case seen[name]:
 			return nil, ErrFormDuplicate
 		case len(seen) == maxFormFields:
@@ -83,14 +90,14 @@ func ParseForm(body string) (map[string]string, error) {
 	return form, nil
 }
 
-// parseFormBody is like parseForm, but skips a byte order mark. It refuses JSON, which curl -d sends
-// under the content type of a form, and which would parse as one unknown parameter.
+// parseFormBody parses the form of an OAuth endpoint, in which unknown parameters may repeat. It skips a byte order
+// mark. It rejects JSON, which curl -d sends as a form, and which would parse as one unknown parameter.
 func parseFormBody(body []byte) (map[string]string, error) {
 	text := strings.TrimPrefix(string(body), byteOrderMark)
 	if strings.HasPrefix(strings.TrimLeft(text, " \t\r\n'"), "{") { // cmd.exe passes single quotes on
 		return nil, errFormIsJSON
 	}
-	return ParseForm(text)
+	return parseForm(text, func(name string) bool { return oauthParameter(name) == "" })
 }
 
 // isForm reports whether a body is form-encoded. Besides having the form content type, the body

@@ -69,7 +69,6 @@ type OAuthRequest struct {
 var (
 	errTwoAuthentications = errs.New(http.StatusBadRequest, wire.BadRequest, "the client is authenticated twice: send either the Authorization header or client_secret")
 	errTwoClients         = errs.New(http.StatusBadRequest, wire.BadRequest, "client_id differs from the name in the Authorization header")
-	errOAuthQuery         = errs.New(http.StatusBadRequest, wire.BadRequest, "parameters belong in the body, not in the URL, which proxies log (RFC 6749, section 2.3.1)")
 )
 
 // authenticateOAuth authenticates a caller by the credentials in HTTP Basic or in the form (RFC 6749,
@@ -81,8 +80,8 @@ func (rq *Request) authenticateOAuth() error {
 		rq.OAuth.bearer = true
 		return rq.authenticateClient()
 	}
-	if rq.HTTP.URL.RawQuery != "" {
-		return errOAuthQuery
+	if err := checkOAuthQuery(rq.HTTP.URL.RawQuery); err != nil {
+		return err
 	}
 	form, err := rq.ReadOAuthForm()
 	if err != nil {
@@ -200,7 +199,7 @@ func nameRepeated(err error, body string) error {
 		switch {
 		case seen[name] && name == "scope":
 			return errs.Rephrase(ErrFormDuplicate, "the parameter 'scope' is given more than once: send it once, with spaces between the scopes")
-		case seen[name] && safeToEcho(name):
+		case seen[name] && oauthParameter(name) != "" && safeToEcho(name):
 			return errs.Errorf(ErrFormDuplicate, "the parameter '%s' is given more than once", name)
 		case len(seen) > maxFormFields:
 			return err

@@ -29,6 +29,9 @@ type Client struct {
 	Created      int64    `codec:"c,omitempty"` // Unix nanoseconds
 	Updated      int64    `codec:"u,omitempty"` // Unix nanoseconds
 
+	// NonceWithoutPKCE lets an OpenID Connect nonce take the place of PKCE. It needs feature level 11.
+	NonceWithoutPKCE bool `codec:"o,omitempty"`
+
 	// EndedBefore is a Unix time in seconds. Refresh token families that began earlier have ended.
 	EndedBefore int64 `codec:"e,omitempty"`
 }
@@ -38,6 +41,9 @@ func (c *Client) May(grantType string) bool { return slices.Contains(c.GrantType
 
 // Public reports whether the client has no secret (RFC 6749, section 2.1).
 func (c *Client) Public() bool { return c.AuthMethod == NoSecret }
+
+// MayOmitPKCE reports whether a nonce is enough to protect the client's codes (RFC 9700, section 2.1.1).
+func (c *Client) MayOmitPKCE() bool { return c.NonceWithoutPKCE && !c.Public() }
 
 // Vouches reports whether a refresh token of the client is useless to a thief, because it needs the client's
 // secret or the DPoP key with the given thumbprint, which may be "".

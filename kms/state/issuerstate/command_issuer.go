@@ -60,7 +60,8 @@ func (c *CreateIssuer) Apply(tx *Txn) error {
 func (c *CreateIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Issuer.Name)) }
 
 func (c *CreateIssuer) MinLevel() uint64 {
-	return max(c.Key.MinLevel(), c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel))
+	return max(c.Key.MinLevel(), c.Version.MinLevel(), stored.LevelIf(c.Issuer.AuthorizationEndpoint != "", stored.GrantLevel), stored.LevelIf(c.Issuer.Outbound, stored.TokensLevel),
+		stored.LevelIf(c.Issuer.EndSessionEndpoint != "", stored.Release06Level))
 }
 
 func (c *CreateIssuer) Downgrade(level uint64) stored.Command {
@@ -80,6 +81,7 @@ type ConfigIssuer struct {
 	Period          *int64  `codec:"p,omitempty"`
 	DeletionAllowed *bool   `codec:"b,omitempty"`
 	Authorization   *string `codec:"a,omitempty"` // the authorization endpoint; needs GrantLevel
+	EndSession      *string `codec:"e,omitempty"` // the end session endpoint; needs Release06Level
 	stored.Basis
 }
 
@@ -103,6 +105,7 @@ func (c *ConfigIssuer) Apply(tx *Txn) error {
 	stored.SetIfPresent(&i.Period, c.Period)
 	stored.SetIfPresent(&i.JWKSURI, c.JWKSURI)
 	stored.SetIfPresent(&i.AuthorizationEndpoint, c.Authorization)
+	stored.SetIfPresent(&i.EndSessionEndpoint, c.EndSession)
 	stored.SetIfPresent(&i.DeletionAllowed, c.DeletionAllowed)
 	if i.MaxAge <= 0 || i.Lead < 2*i.MaxAge {
 		return stateerr.ErrBadLead
@@ -118,7 +121,8 @@ func (c *ConfigIssuer) Apply(tx *Txn) error {
 func (c *ConfigIssuer) ReplayResult(tx *Txn) any { return stored.Result(tx.Issuer(c.Name)) }
 
 func (c *ConfigIssuer) MinLevel() uint64 {
-	return max(c.Basis.MinLevel(), stored.LevelIf(c.Authorization != nil, stored.GrantLevel))
+	return max(c.Basis.MinLevel(), stored.LevelIf(c.Authorization != nil, stored.GrantLevel),
+		stored.LevelIf(c.EndSession != nil, stored.Release06Level))
 }
 
 func (c *ConfigIssuer) Downgrade(level uint64) stored.Command {

@@ -18,6 +18,7 @@ type Issuer struct {
 	JWKSURI string `codec:"j,omitempty"`
 
 	AuthorizationEndpoint string `codec:"z,omitempty"` // URL of the issuer's own login page, for the metadata
+	EndSessionEndpoint    string `codec:"s,omitempty"` // URL of its logout page; field added in feature level 11
 
 	// Outbound is set if the issuer signs for a partner who has its key on record. Its URL is any text, or
 	// empty, and need not be unique. It publishes and verifies nothing.

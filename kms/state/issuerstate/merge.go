@@ -95,6 +95,7 @@ func (m *merger) mergeIssuer(own, o *Issuer) {
 	}
 	i.MaxAge, i.Leeway, i.Lead, i.Period, i.JWKSURI = o.MaxAge, o.Leeway, o.Lead, o.Period, o.JWKSURI
 	i.AuthorizationEndpoint = cmp.Or(o.AuthorizationEndpoint, own.AuthorizationEndpoint) // the cluster's clients stay, and need one
+	i.EndSessionEndpoint = cmp.Or(o.EndSessionEndpoint, own.EndSessionEndpoint)
 	i.DeletionAllowed = own.DeletionAllowed && o.DeletionAllowed
 	if more := i.Leeway - i.Marks.Leeway; more > 0 {
 		m.postponeRemovals(&i, stored.Nanos(more))

@@ -27,6 +27,7 @@ export const issuer = {
   "rotation.lead_time": {"type":"duration","hint":"How long a new key version is published before it signs, by default twice `jwks_max_age`. That is also the minimum, and the maximum is 90 days."},
   "deletion_allowed": {"type":"check","hint":"Allow the issuer to be deleted."},
   "authorization_endpoint": {"type":"text","hint":"The URL of your login page, which the issuer's metadata lists for OAuth clients; an empty string removes it."},
+  "end_session_endpoint": {"type":"text","hint":"The URL of your logout page, which the issuer's metadata lists for OpenID clients; an empty string removes it."},
   "outbound": {"type":"check","fixed":true,"hint":"Sign tokens for a third-party API that has the key on record. Signet doesn't publish an outbound issuer's keys or verify its tokens."},
 };
 
@@ -60,6 +61,7 @@ export const client = {
   "token_endpoint_auth_method": {"type":"text","default":"client_secret_basic","options":["client_secret_basic","client_secret_post","none"],"hint":"How the client authenticates at the token endpoint. Use `none` for a public client, which can't keep a secret."},
   "approle": {"type":"text","hint":"The AppRole role whose secret IDs are the client's secrets, by default the role with the client's name. It must belong to the client's application."},
   "dpop_bound_access_tokens": {"type":"check","hint":"Bind the client's tokens to its DPoP key (RFC 9449). A public client must set this explicitly, to `true` or `false`."},
+  "allow_nonce_without_pkce": {"type":"check","hint":"Let a confidential OpenID Connect client send a nonce in place of PKCE. The client must check the nonce in the ID token before it uses any token (RFC 9700, section 2.1.1)."},
 };
 
 export const application = {

@@ -93,6 +93,7 @@ export const issuer = {
     leeway: { when: own },
     jwks_uri: { label: "JWKS URI", mono: true, when: own },
     authorization_endpoint: { mono: true, when: own },
+    end_session_endpoint: { mono: true, when: own },
   }),
 };
 
@@ -145,6 +146,7 @@ export const client = {
     approle: { label: "AppRole", mono: true, when: (s) => !isPublic(s) },
     dpop_bound_access_tokens: { label: "DPoP-bound tokens", initial: isPublic, zeroCounts: isPublic,
       hint: "Bind the tokens to the client's key. Otherwise, anyone who steals a token can use it." },
+    allow_nonce_without_pkce: { label: "Allow nonce without PKCE", when: (s) => !isPublic(s) },
   }),
 };
 

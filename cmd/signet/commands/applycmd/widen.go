@@ -25,7 +25,7 @@ func safeToCreate(block string) (names string, ok bool) {
 	case "auth":
 		return "type", true
 	case "issuer":
-		return "issuer outbound alg key_type jwks_uri authorization_endpoint", true
+		return "issuer outbound alg key_type jwks_uri authorization_endpoint end_session_endpoint", true
 	case "rate_limit": // it applies in addition to the others
 		return "path rate interval per", true
 	}

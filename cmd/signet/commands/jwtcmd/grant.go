@@ -43,7 +43,7 @@ func newGrantCreateCommand(c *cli.Env) *cobra.Command {
 server does. Prints an access token and a refresh token, plus an ID token if the
 scope includes openid. They can't be shown again. With --redirect-uri and
 --code-challenge, prints an authorization code instead, which is valid for 60
-seconds.
+seconds. If the client allows it, --nonce can take the place of --code-challenge.
 
 Requires update on jwt/grant/ISSUER/PROFILE. A caller with that capability can
 log in as any user.
@@ -79,7 +79,11 @@ Write a claim as NAME=TEXT for a string, or NAME:=JSON for any other value.`,
 			return err
 		}
 		if f.Changed("redirect-uri") || f.Changed("code-challenge") { // with both empty, the server would return tokens
-			if err = requireFlags(cmd, "redirect-uri", "code-challenge"); err != nil {
+			protection := "code-challenge"
+			if f.Changed("nonce") && !f.Changed("code-challenge") { // the server knows whether the client may do that
+				protection = "nonce"
+			}
+			if err = requireFlags(cmd, "redirect-uri", protection); err != nil {
 				return err
 			}
 		}

@@ -325,6 +325,7 @@ func issuerOverlay(i wire.IssuerData) []cli.Setting {
 		{Name: "key_type", Label: "key type"},
 		{Name: "jwks_uri", Arg: "URL", Label: "jwks uri", Zero: noJWKS},
 		{Name: "authorization_endpoint", Arg: "URL", Label: "authorization endpoint", Zero: "none"},
+		{Name: "end_session_endpoint", Arg: "URL"},
 		{Name: "jwks_max_age", Label: "jwks max age", Zero: "0s"},
 		{Name: "leeway", Zero: "0s"},
 		{Name: "rotation.period", Label: "rotates every", Zero: "never"},
@@ -336,7 +337,8 @@ func issuerOverlay(i wire.IssuerData) []cli.Setting {
 	}
 	if i.Outbound {
 		overlay = slices.DeleteFunc(overlay, func(s cli.Setting) bool { return s.Name == "documents" })
-		return hiding(overlay, "jwks_uri", "authorization_endpoint", "jwks_max_age", "rotation.period", "rotation.lead_time")
+		return hiding(overlay, "jwks_uri", "authorization_endpoint", "end_session_endpoint",
+			"jwks_max_age", "rotation.period", "rotation.lead_time")
 	}
 	return overlay
 }
