@@ -14,10 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/oauth2"
+
 	"github.com/signet-kms/signet/api/apitest"
 	"github.com/signet-kms/signet/api/apitest/browser"
 	"github.com/signet-kms/signet/api/apitest/daemon"
-	"golang.org/x/oauth2"
 )
 
 // loginExample is the running example from docs/examples/login.
@@ -85,6 +86,8 @@ func TestLoginExample(t *testing.T) {
 	x := startLoginExample(t)
 	t.Run("the login server refuses bad requests", x.testRefusals)
 	t.Run("the login server follows OpenID Connect", x.testOpenID)
+	t.Run("the login server meets the Basic OP requirements", x.testBasicOP)
+	t.Run("a client can log the user out", x.testEndSession)
 	t.Run("the API checks the JWT itself", x.testAPI)
 	t.Run("the pages work in a browser", x.testPages)
 }
@@ -310,7 +313,8 @@ func (x *loginExample) testRefusals(t *testing.T) {
 	// An unknown client or redirect URI gets an error page.
 	for _, path := range []string{
 		x.authorize("client_id"), x.authorize("client_id", "other"), x.authorize("client_id", "../clients/shop"),
-		x.authorize("redirect_uri"), x.authorize("redirect_uri", x.app+"x"), x.authorize("redirect_uri", x.login+"/"),
+		x.authorize("redirect_uri"), x.authorize("redirect_uri", x.app+"x"), x.authorize("redirect_uri", x.login+"/account"),
+		x.authorize("redirect_uri", "http://127.0.0.1:80@shop.example/"), x.authorize("redirect_uri", "http://localhost:80/"),
 		x.authorize("redirect_uri", x.app, x.login+"/"),
 	} {
 		v.send(400, path, "")

@@ -2,18 +2,12 @@ package relyingparties
 
 import (
 	"bytes"
-	"context"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
-
-	"github.com/signet-kms/signet/api/apitest"
 )
 
 // testJavaScript runs the scripts in testdata, which make their own assertions.
@@ -21,23 +15,18 @@ func (s *site) testJavaScript(t *testing.T) {
 	node, dir := tool(t, "node"), installPackages(t)
 	run := func(t *testing.T, script string, settings object) {
 		t.Helper()
-		all := object{"issuer": s.issuer, "password": password, "callback": callback}
-		maps.Copy(all, settings)
-		text, err := json.Marshal(all)
-		must(t, err)
-		ctx, cancel := context.WithTimeout(t.Context(), 2*timeout)
-		defer cancel()
-		cmd := exec.CommandContext(ctx, node, script)
-		cmd.Dir, cmd.Env = dir, []string{"NODE_EXTRA_CA_CERTS=" + s.caFile, "SETTINGS=" + string(text)}
-		apitest.EndWithTest(cmd, syscall.SIGKILL)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
+		s.runScript(t, dir, node, script, settings)
 	}
 
 	t.Run("openid-client", func(t *testing.T) {
 		run(t, "openid.mjs", object{"id": "node-app", "secret": register(s.node, "node-app", object{"redirect_uris": []string{callback}})})
 	})
+	for id, pkce := range map[string]bool{"msal-pkce": true, "msal-nonce": false} {
+		t.Run(id, func(t *testing.T) {
+			secret := register(s.node, id, object{"redirect_uris": []string{callback}, "allow_nonce_without_pkce": !pkce})
+			run(t, "msal.mjs", object{"id": id, "secret": secret, "pkce": pkce})
+		})
+	}
 	t.Run("Auth.js", func(t *testing.T) {
 		const app = "https://127.0.0.1" // never requested
 		secret := register(s.node, "next-app", object{"redirect_uris": []string{app + "/auth/callback/acme"}})

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"os/exec"
 	"reflect"
 	"strings"
 	"testing"
@@ -26,7 +27,18 @@ func TestRelyingParties(t *testing.T) {
 	t.Run("oauth2-proxy", s.testOAuth2Proxy)
 	t.Run("go-oidc", s.testGoOIDC)
 	t.Run("JavaScript", s.testJavaScript)
+	t.Run("Authlib", s.testAuthlib)
 	t.Run("change to RS256", s.testChangeOfAlgorithm) // last, because it changes the issuer
+}
+
+func (s *site) testAuthlib(t *testing.T) {
+	const python = "/usr/bin/python3" // the one that Debian's packages are for
+	if exec.Command(python, "-c", "import authlib, requests").Run() != nil {
+		t.Skip("python3-authlib or python3-requests is not installed")
+	}
+	readFile(t, "testdata/authlib_login.py") // the test cache tracks only the files that this process reads
+	secret := register(s.node, "python-app", object{"redirect_uris": []string{callback}})
+	s.runScript(t, "testdata", python, "authlib_login.py", object{"id": "python-app", "secret": secret})
 }
 
 // startOAuth2Proxy returns the URL of an oauth2-proxy whose application responds with the request's headers.

@@ -2,17 +2,22 @@ package relyingparties
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
+	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os/exec"
 	"path"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -171,4 +176,23 @@ func (b *balancer) take() (served map[string][]int) {
 	defer b.mu.Unlock()
 	served, b.served = b.served, map[string][]int{}
 	return served
+}
+
+// runScript runs a relying party's script in dir. The script reads its settings from the environment, and makes its
+// own assertions.
+func (s *site) runScript(t *testing.T, dir, interpreter, script string, settings object) {
+	t.Helper()
+	all := object{"issuer": s.issuer, "password": password, "callback": callback}
+	maps.Copy(all, settings)
+	text, err := json.Marshal(all)
+	must(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, interpreter, script)
+	cmd.Dir = dir
+	cmd.Env = []string{"NODE_EXTRA_CA_CERTS=" + s.caFile, "REQUESTS_CA_BUNDLE=" + s.caFile, "SETTINGS=" + string(text)}
+	apitest.EndWithTest(cmd, syscall.SIGKILL)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
 }

@@ -19,6 +19,7 @@ import (
 // scopes has the consent page's text for each scope. REPLACE it with your profile's scopes.
 var scopes = map[string]string{
 	"openid": "Know who you are", "profile": "See your name", "email": "See your email address",
+	"address": "See your postal address", "phone": "See your phone number",
 	"orders:read": "See your orders", "orders:write": "Place orders for you",
 }
 
@@ -61,6 +62,9 @@ func (s *server) authorize(w http.ResponseWriter, r *http.Request) {
 		reply("error", "invalid_scope")
 	case !ok || hintsAtOther(q.Get("id_token_hint"), user):
 		reply("error", "login_required")
+	case !protectsCode(q, app, asked):
+		log.Printf("the client %s must use PKCE with S256", app.Name) // many have it off by default
+		reply("error", "invalid_request")
 	case r.PostFormValue("decision") == "allow":
 		reply(s.grant(r.Context(), user, asked, q))
 	case r.Method == http.MethodPost:
@@ -89,11 +93,30 @@ func (s *server) checkClient(w http.ResponseWriter, r *http.Request, q url.Value
 		return app, nil
 	}
 	target, parseErr := url.Parse(q.Get("redirect_uri"))
-	if err != nil || parseErr != nil || !slices.Contains(app.RedirectURIs, q.Get("redirect_uri")) {
+	if err != nil || parseErr != nil || !registered(app.RedirectURIs, q.Get("redirect_uri")) {
 		render(w, http.StatusBadRequest, "error", "The application is unknown, or has not registered this return address.")
 		return app, nil
 	}
 	return app, target
+}
+
+// loopbackPort matches the start of a loopback URI, and captures what comes before and after its port.
+var loopbackPort = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]|localhost)):\d{1,5}([/?]|$)`)
+
+// registered reports whether uri is in the list. The port of a loopback address may differ, because a native app
+// listens on any free one (RFC 8252, section 7.3).
+func registered(list []string, uri string) bool {
+	portless := func(uri string) string { return loopbackPort.ReplaceAllString(uri, "$1$2") }
+	return slices.ContainsFunc(list, func(known string) bool { return portless(known) == portless(uri) })
+}
+
+// protectsCode reports whether the request uses PKCE, or a nonce if the client is allowed to (RFC 9700, section 2.1.1).
+func protectsCode(q url.Values, app wire.OAuthClientData, asked []string) bool {
+	challenge, method := q.Get("code_challenge"), q.Get("code_challenge_method")
+	if challenge == "" && method == "" {
+		return app.NonceWithoutPKCE.Value && q.Get("nonce") != "" && slices.Contains(asked, "openid")
+	}
+	return method == "S256" && challengeFormat.MatchString(challenge)
 }
 
 // requestFault returns the error code for a request that this server cannot serve, or "".
@@ -105,9 +128,6 @@ func requestFault(q url.Values) string {
 		return "request_uri_not_supported"
 	case q.Get("response_type") != "code":
 		return "unsupported_response_type"
-	case q.Get("code_challenge_method") != "S256" || !challengeFormat.MatchString(q.Get("code_challenge")):
-		log.Printf("the client %s must use PKCE with S256", q.Get("client_id")) // many have it off by default
-		return "invalid_request"
 	case cmp.Or(q.Get("response_mode"), "query") != "query", prompts(q, "none") && q.Get("prompt") != "none":
 		return "invalid_request"
 	}

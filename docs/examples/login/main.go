@@ -11,6 +11,7 @@ import (
 	"flag"
 	"log"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,10 +20,11 @@ import (
 )
 
 type server struct {
-	jwt       client.JWT
-	issuer    wire.IssuerData
-	profile   string
-	passwords map[string]string // user name → password
+	jwt        client.JWT
+	issuer     wire.IssuerData
+	profile    string
+	passwords  map[string]string // user name → password
+	logoutURIs []string          // the clients' pages that a logout may redirect to
 
 	mu       sync.Mutex
 	sessions map[string]session // cookie value → session. REPLACE with a store that all instances share.
@@ -33,13 +35,14 @@ func main() {
 	issuer := flag.String("issuer", "acme", "name of the issuer in Signet")
 	profile := flag.String("profile", "access", "profile of the access tokens")
 	users := flag.String("users", "users.txt", "file with one name:password per line")
+	logoutURIs := flag.String("post-logout-uris", "", "space-separated `URLs` that a logout may redirect to")
 	flag.Parse()
 
 	signet, err := client.New(client.FromEnvironment())
 	if err != nil {
 		log.Fatal(err)
 	}
-	s := &server{jwt: signet.JWT(), profile: *profile, sessions: map[string]session{}}
+	s := &server{jwt: signet.JWT(), profile: *profile, logoutURIs: strings.Fields(*logoutURIs), sessions: map[string]session{}}
 	if s.issuer, err = s.jwt.ReadIssuer(context.Background(), *issuer); err != nil {
 		log.Fatal(err)
 	}
@@ -52,6 +55,7 @@ func main() {
 	mux.HandleFunc("POST /authorize", s.authorize)
 	mux.HandleFunc("GET /account", s.account)
 	mux.HandleFunc("POST /account", s.account)
+	mux.HandleFunc("GET /end-session", s.endSession)
 	mux.HandleFunc("POST /logout", s.logout)
 	mux.HandleFunc("GET /style.css", serveStyle)
 	web := &http.Server{Addr: *listen, Handler: http.MaxBytesHandler(protect(mux), 16<<10), ReadTimeout: 30 * time.Second}
@@ -71,8 +75,9 @@ func protect(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
 		// A client may post its request (OpenID Connect Core 1.0, section 3.1.2.1). It continues as a GET.
-		if r.Method == http.MethodPost && r.URL.RequestURI() == "/authorize" && r.ParseForm() == nil {
-			http.Redirect(w, r, "/authorize?"+r.PostForm.Encode(), http.StatusSeeOther)
+		at := r.URL.RequestURI()
+		if r.Method == http.MethodPost && (at == "/authorize" || at == "/end-session") && r.ParseForm() == nil {
+			http.Redirect(w, r, at+"?"+r.PostForm.Encode(), http.StatusSeeOther)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -66,6 +66,15 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{"describe": de
 </form>
 {{end}}
 
+{{define "logout"}}{{template "top" "Log out of Acme?"}}
+<p>This also logs you out of the applications that you used in this browser.</p>
+<form method="post" action="/logout">
+  <input type="hidden" name="post_logout_redirect_uri" value="{{.URI}}">
+  <input type="hidden" name="state" value="{{.State}}">
+  <button class="primary">Log out</button> <a href="/account">Stay logged in</a>
+</form>
+{{end}}
+
 {{define "account"}}{{template "top" "Your account"}}
 <p>You are logged in as <b>{{.User}}</b>.</p>
 {{range .Grants}}<section>

@@ -14,8 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/signet-kms/signet/client/wire"
 )
 
 const sessionLifetime = time.Hour
@@ -30,14 +28,21 @@ type session struct {
 func (s session) subject() string { return "user:" + s.user }
 
 // claims describes the login and the user. Access tokens carry all of it, so it has only what the scopes
-// allow. REPLACE the name and the address with those in your user directory.
+// allow. REPLACE the user's details with those in your user directory.
 func (s session) claims(scopes []string) []byte {
-	claims := map[string]any{"auth_time": s.began.Unix(), "sid": s.sid}
+	// acr says how the user did authenticate, here at the lowest level. Never copy it from the client's acr_values.
+	claims := map[string]any{"auth_time": s.began.Unix(), "sid": s.sid, "acr": "1", "amr": []string{"pwd"}}
 	if slices.Contains(scopes, "profile") {
 		claims["name"], claims["preferred_username"] = s.user, s.user
 	}
 	if slices.Contains(scopes, "email") {
 		claims["email"], claims["email_verified"] = s.user+"@example.com", true
+	}
+	if slices.Contains(scopes, "address") {
+		claims["address"] = map[string]string{"country": "US"}
+	}
+	if slices.Contains(scopes, "phone") {
+		claims["phone_number"], claims["phone_number_verified"] = "+12025550100", false
 	}
 	text, _ := json.Marshal(claims) // cannot fail for these types
 	return text
@@ -91,22 +96,6 @@ func (s *server) authenticate(w http.ResponseWriter, r *http.Request) (user sess
 		http.Redirect(w, r, next.String(), http.StatusSeeOther)
 	}
 	return session{}, false
-}
-
-// logout ends the session, and the logins that applications got through it. Other devices stay logged in.
-func (s *server) logout(w http.ResponseWriter, r *http.Request) {
-	user, _ := s.currentSession(r) // an expired one has logins too
-	if user.sid != "" {
-		logins := wire.JWTRevocation{Subject: user.subject(), SID: user.sid}
-		if _, err := s.jwt.Revoke(r.Context(), s.issuer.Name, wire.JWTRevokeRequest{JWTRevocation: logins}); err != nil {
-			unavailable(w, err)
-			return
-		}
-	}
-	s.mu.Lock()
-	delete(s.sessions, s.cookieValue(r))
-	s.mu.Unlock()
-	http.Redirect(w, r, "/account", http.StatusSeeOther)
 }
 
 func (s *server) cookie(id string) *http.Cookie {
