@@ -45,6 +45,8 @@ type AppRoleRequest struct {
 	TokenType String `json:"token_type,omitzero" default:"default" enum:"default service batch default-service default-batch"`
 	// Must be false, because secret IDs are always replicated.
 	LocalSecretIDs Bool `json:"local_secret_ids,omitzero" api:"compat"`
+	// Stored and reported, but has no effect because Signet has no entity aliases.
+	AliasMetadata Map `json:"alias_metadata,omitzero" api:"compat"`
 }
 
 // AppRoleData is the response data for GET auth/approle/role/:role. Renamed settings appear under both names.
@@ -70,6 +72,8 @@ type AppRoleData struct {
 	TokenPeriod int64  `json:"token_period"`
 	Period      int64  `json:"period"`     // Older name of `token_period`.
 	TokenType   string `json:"token_type"` // Type of the tokens, or `default` if the role sets none.
+	// Has no effect, and is returned as it was written.
+	AliasMetadata map[string]string `json:"alias_metadata,omitempty"`
 }
 
 // RoleIDData is the response data for GET auth/approle/role/:role/role-id.

@@ -15,7 +15,7 @@ func TestKeyValues(t *testing.T) {
 	t.Parallel()
 	ab := KeyValues{"a": "b", "c": "1"}
 	for raw, want := range map[string]KeyValues{
-		`null`: nil, `""`: nil, `" "`: nil, `{}`: {}, `"{}"`: {},
+		`null`: nil, `""`: {}, `" "`: {}, `[]`: {}, `{}`: {}, `"{}"`: {},
 		`{"a":"b","c":1}`: ab, `"{\"a\":\"b\",\"c\":\"1\"}"`: ab, `"a=b,c=1"`: ab, `" a = b , c=1 "`: ab,
 		`"a=b,"`: {"a": "b"}, `"a=b=c"`: {"a": "b=c"}, `"a="`: {"a": ""}, `{"a":true}`: {"a": "true"},
 		strconv.Quote(base64.StdEncoding.EncodeToString([]byte(`{"a":"b","c":"1"}`))): ab,
@@ -26,7 +26,7 @@ func TestKeyValues(t *testing.T) {
 		}
 	}
 	for _, raw := range []string{
-		`1`, `true`, `[]`, `"a"`, `"=b"`, `"a=b,a=c"`, `{"a":null}`, `{"a":[]}`, `{"a":{}}`, `{"":"x"}`, `"{"`, `"{}x"`, `"{\"a\":\"b\",\"a\":\"c\"}"`,
+		`1`, `true`, `[1]`, `"a=b,c"`, `"a"`, `"=b"`, `"a=b,a=c"`, `{"a":null}`, `{"a":[]}`, `{"a":{}}`, `{"":"x"}`, `"{"`, `"{}x"`, `"{\"a\":\"b\",\"a\":\"c\"}"`,
 		`"{\"a\":{\"b\":1}}"`, `"{\"a\":` + strings.Repeat(`[`, 2000) + `"`,
 	} {
 		var got KeyValues

@@ -33,6 +33,8 @@ type TokenSettings struct {
 	BoundCIDRs StringList `json:"bound_cidrs,omitzero" api:"compat"` // Older name of `token_bound_cidrs`.
 	NumUses    Int        `json:"num_uses,omitzero" api:"compat"`    // Older name of `token_num_uses`.
 	Period     Duration   `json:"period,omitzero" api:"compat"`      // Older name of `token_period`.
+	// Stored and reported, but has no effect because Signet has no entity aliases.
+	AliasMetadata Map `json:"alias_metadata,omitzero" api:"compat"`
 }
 
 // TokenSettingsData is the part of a role's response data that describes its tokens. A setting that is set also
@@ -60,6 +62,8 @@ type TokenSettingsData struct {
 	BoundCIDRs  []string `json:"bound_cidrs,omitempty"` // Older name of `token_bound_cidrs`.
 	NumUses     int64    `json:"num_uses,omitzero"`     // Older name of `token_num_uses`.
 	Period      int64    `json:"period,omitzero"`       // Older name of `token_period`.
+	// Has no effect, and is returned as it was written.
+	AliasMetadata map[string]string `json:"alias_metadata,omitempty"`
 }
 
 // JWTLoginRequest is the body of POST auth/:mount/login for the methods jwt and kubernetes.

@@ -47,10 +47,18 @@ type CertRoleRequest struct {
 	RequiredExtensions StringList `json:"required_extensions,omitzero" widens:"remove"`
 	// Must be false, because Signet doesn't support OCSP. Upload a CRL instead.
 	OCSPEnabled Bool `json:"ocsp_enabled,omitzero" api:"compat"`
-	// Must be false, because Signet doesn't support OCSP.
+	// Stored and reported, but has no effect.
 	OCSPFailOpen Bool `json:"ocsp_fail_open,omitzero" api:"compat"`
-	// Must be false, because Signet doesn't support OCSP.
+	// Stored and reported, but has no effect.
 	OCSPQueryAllServers Bool `json:"ocsp_query_all_servers,omitzero" api:"compat"`
+	// Stored and reported, but has no effect.
+	OCSPCACertificates String `json:"ocsp_ca_certificates,omitzero" api:"compat"`
+	// Stored and reported, but has no effect.
+	OCSPServersOverride StringList `json:"ocsp_servers_override,omitzero" api:"compat"`
+	// Stored and reported, but has no effect.
+	OCSPMaxRetries Int `json:"ocsp_max_retries,omitzero" default:"4" api:"compat"`
+	// Stored and reported, but has no effect.
+	OCSPThisUpdateMaxAge Duration `json:"ocsp_this_update_max_age,omitzero" api:"compat"`
 }
 
 // CertRoleData is the response data for GET auth/:mount/certs/:role.
@@ -69,10 +77,14 @@ type CertRoleData struct {
 	AllowedOrganizations       []string `json:"allowed_organizations"`        // Patterns for an organization.
 	// OIDs of the extensions that are copied into metadata.
 	AllowedMetadataExtensions []string `json:"allowed_metadata_extensions"`
-	RequiredExtensions        []string `json:"required_extensions"`    // Extensions that the certificate must have.
-	OCSPEnabled               bool     `json:"ocsp_enabled"`           // Always false.
-	OCSPFailOpen              bool     `json:"ocsp_fail_open"`         // Always false.
-	OCSPQueryAllServers       bool     `json:"ocsp_query_all_servers"` // Always false.
+	RequiredExtensions        []string `json:"required_extensions"`      // Extensions that the certificate must have.
+	OCSPEnabled               bool     `json:"ocsp_enabled"`             // Always false.
+	OCSPFailOpen              bool     `json:"ocsp_fail_open"`           // Stored, but has no effect.
+	OCSPQueryAllServers       bool     `json:"ocsp_query_all_servers"`   // Stored, but has no effect.
+	OCSPCACertificates        string   `json:"ocsp_ca_certificates"`     // Stored, but has no effect.
+	OCSPServersOverride       []string `json:"ocsp_servers_override"`    // Stored, but has no effect.
+	OCSPMaxRetries            int64    `json:"ocsp_max_retries"`         // Stored, but has no effect.
+	OCSPThisUpdateMaxAge      int64    `json:"ocsp_this_update_max_age"` // Stored, but has no effect.
 }
 
 // CRLRequest is the body of POST auth/:mount/crls/:name.

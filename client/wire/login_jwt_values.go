@@ -15,17 +15,13 @@ var ErrWantBoundClaims = errors.New(`want an object, or its JSON as a string, su
 // BoundClaims maps the name of a claim, or a JSON pointer (RFC 6901), to the value that the claim must
 // have, or to a list of accepted values.
 //
-// It decodes from an object, or from a string that holds one, as command lines send it. Null decodes to
-// nil, and "" to an empty map. A number decodes to a jsontext.Value, which keeps all of its digits.
+// It decodes from the same forms as a [Map], but the values in an object keep their types. A number decodes to a
+// jsontext.Value, which keeps all of its digits.
 type BoundClaims map[string]any
 
 // UnmarshalJSON returns [ErrWantBoundClaims] for unsupported forms and duplicate names.
 func (b *BoundClaims) UnmarshalJSON(raw []byte) error {
-	if text, err := jsontext.AppendUnquote(nil, raw); err == nil {
-		if raw = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))); len(raw) == 0 {
-			raw = []byte("{}")
-		}
-	}
+	raw, ok := asObject(raw, plainPairs)
 	exact := json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *any) error {
 		if dec.PeekKind() != '0' {
 			return errors.ErrUnsupported
@@ -35,7 +31,7 @@ func (b *BoundClaims) UnmarshalJSON(raw []byte) error {
 		return err
 	})
 	var claims map[string]any
-	if json.Unmarshal(raw, &claims, json.WithUnmarshalers(exact)) != nil {
+	if !ok || json.Unmarshal(raw, &claims, json.WithUnmarshalers(exact)) != nil {
 		return ErrWantBoundClaims
 	}
 	*b = claims

@@ -45,6 +45,8 @@ type MountLists struct {
 	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty"` // Stored, but has no effect.
 	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty"`  // Stored, but has no effect.
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty"`     // Stored, but has no effect.
+	AllowedManagedKeys        []string `json:"allowed_managed_keys,omitempty"`         // Stored, but has no effect.
+	DelegatedAuthAccessors    []string `json:"delegated_auth_accessors,omitempty"`     // Stored, but has no effect.
 }
 
 // MountTune is the response data for GET sys/mounts/:path/tune and sys/auth/:path/tune. It reports the lifetimes that
@@ -80,7 +82,7 @@ type MountSettings struct {
 	// The type of an auth method's tokens. With `default-service` or `default-batch`, a role can choose another type.
 	TokenType String `json:"token_type,omitzero" default:"default-service" enum:"default-service default-batch service batch"`
 
-	// Stored and reported, but has no effect. An empty value removes its option.
+	// Stored and reported, but has no effect. An empty value removes its option, and an empty object removes all.
 	Options      Map  `json:"options,omitzero" api:"compat"`
 	ForceNoCache Bool `json:"force_no_cache,omitzero" api:"compat"` // Stored when the mount is enabled, but has no effect.
 	// Whether the console's login page offers an OIDC method (`unauth`) or not (`hidden`).
@@ -93,6 +95,10 @@ type MountSettings struct {
 	PassthroughRequestHeaders StringList `json:"passthrough_request_headers,omitzero" api:"compat"`
 	// Stored and reported, but has no effect.
 	AllowedResponseHeaders StringList `json:"allowed_response_headers,omitzero" api:"compat"`
+	// Stored and reported, but has no effect.
+	AllowedManagedKeys StringList `json:"allowed_managed_keys,omitzero" api:"compat"`
+	// Stored and reported, but has no effect.
+	DelegatedAuthAccessors StringList `json:"delegated_auth_accessors,omitzero" api:"compat"`
 }
 
 // MountTTL is a [Duration] that also decodes from Vault's "system", as 0.

@@ -43,6 +43,8 @@ type TokenRoleRequest struct {
 	TokenPolicies StringList `json:"token_policies,omitzero" api:"compat"`
 	// Must be empty, because Signet has no entities.
 	AllowedEntityAliases StringList `json:"allowed_entity_aliases,omitzero" api:"compat"`
+	// Stored and reported, but has no effect because Signet has no entity aliases.
+	AliasMetadata Map `json:"alias_metadata,omitzero" api:"compat"`
 }
 
 // TokenRoleData is the response data for GET auth/token/roles/:name. Renamed settings appear under both names.
@@ -71,4 +73,6 @@ type TokenRoleData struct {
 	TokenBoundCIDRs      []string `json:"token_bound_cidrs,omitempty"`
 	BoundCIDRs           []string `json:"bound_cidrs,omitempty"`   // Older name of `token_bound_cidrs`.
 	TokenNoDefaultPolicy bool     `json:"token_no_default_policy"` // Whether the tokens lack the `default` policy.
+	// Has no effect, and is returned as it was written.
+	AliasMetadata map[string]string `json:"alias_metadata,omitempty"`
 }

@@ -18,7 +18,7 @@ var (
 	ErrWantText     = errors.New("want text")
 	ErrWantList     = errors.New("want a list of strings or a comma-separated string")
 	ErrWantArray    = errors.New(`want a list of strings, such as ["a", "b"]`)
-	ErrWantMap      = errors.New("want an object with string values")
+	ErrWantMap      = errors.New("want an object with string values, or name=value pairs with each name only once")
 	ErrWantBase64   = errors.New("want base64 text")
 )
 

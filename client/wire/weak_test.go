@@ -54,6 +54,11 @@ func TestWeakTypesAccept(t *testing.T) {
 		{`{"l":""}`, all{L: StringList{}}},
 		{`{"l":["a","b,c",""]}`, all{L: StringList{"a", "b,c", ""}}},
 		{`{"l":"a, b,,c"}`, all{L: StringList{"a", "b", "c"}}},
+		{`{"l":[" a ",12345678901234567890,"b\nc\n"]}`, all{L: StringList{"a", "12345678901234567890", "b\nc\n"}}},
+		{`{"l":1}`, all{L: StringList{"1"}}},
+		{`{"m":"note=a,b"}`, all{M: Map{"note": "a,b"}}},
+		{`{"m":"subject=CN=a,O=b"}`, all{M: Map{"subject": "CN=a,O=b"}}},
+		{`{"m":["a=b,c=d"," e = f "]}`, all{M: Map{"a": "b,c=d", "e": "f"}}},
 		{`{"m":{}}`, all{M: Map{}}},
 		{`{"m":""}`, all{M: Map{}}},
 		{`{"m":{"a":"b","n":1,"t":true}}`, all{M: Map{"a": "b", "n": "1", "t": "true"}}},
@@ -83,9 +88,11 @@ func TestWeakTypesRefuse(t *testing.T) {
 		{`{"d":"d"}`, ErrWantDuration}, {`{"d":"1w"}`, ErrWantDuration}, {`{"d":"1.5d"}`, ErrWantDuration},
 		{`{"d":9223372037}`, ErrWantDuration}, {`{"d":"200000d"}`, ErrWantDuration}, {`{"d":true}`, ErrWantDuration},
 		{`{"s":[]}`, ErrWantText}, {`{"s":{}}`, ErrWantText},
-		{`{"l":1}`, ErrWantList}, {`{"l":[1]}`, ErrWantList}, {`{"l":[null]}`, ErrWantList}, {`{"l":{}}`, ErrWantList},
+		{`{"l":true}`, ErrWantList}, {`{"l":[true]}`, ErrWantList}, {`{"l":[null]}`, ErrWantList}, {`{"l":{"a":1}}`, ErrWantList},
 		{`{"l":[["a"]]}`, ErrWantList},
-		{`{"m":[]}`, ErrWantMap}, {`{"m":"a=b"}`, ErrWantMap}, {`{"m":{"a":null}}`, ErrWantMap}, {`{"m":{"a":{}}}`, ErrWantMap},
+		{`{"m":[""]}`, ErrWantMap}, {`{"m":"a"}`, ErrWantMap}, {`{"m":{"a":null}}`, ErrWantMap}, {`{"m":{"a":{}}}`, ErrWantMap},
+		{`{"m":"null"}`, ErrWantMap}, {`{"m":[null]}`, ErrWantMap}, {`{"m":["=a"]}`, ErrWantMap}, {`{"m":[["a=b"]]}`, ErrWantMap},
+		{`{"m":["a=b",{"a":"c"}]}`, ErrWantMap}, {`{"m":"{\"a\":1,\"a\":2}"}`, ErrWantMap}, {`{"m":"{a=b}"}`, ErrWantMap},
 	}
 	for _, c := range cases {
 		var got all
@@ -183,6 +190,7 @@ func FuzzStringList(f *testing.F) {
 func FuzzMap(f *testing.F) {
 	f.Add([]byte(`{"a":"b","c":1}`))
 	f.Add([]byte(`{"a":null}`))
+	f.Add([]byte(`["a=b",{"c":1},"{}"]`))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		var a, b Map
 		_ = a.UnmarshalJSON(raw)

@@ -29,7 +29,7 @@ func DescribeTokens(r *authstate.TokenSettings) wire.TokenSettingsData {
 		TokenPolicies: r.Policies, Policies: r.Policies, TokenNoDefaultPolicy: r.NoDefault,
 		TokenTTL: r.TTL, TTL: r.TTL, TokenMaxTTL: r.MaxTTL, MaxTTL: r.MaxTTL, TokenExplicitMaxTTL: r.ExplicitMax,
 		TokenPeriod: r.Period, Period: r.Period, TokenNumUses: r.Uses, NumUses: r.Uses,
-		TokenBoundCIDRs: r.TokenCIDRs, BoundCIDRs: r.TokenCIDRs,
+		TokenBoundCIDRs: r.TokenCIDRs, BoundCIDRs: r.TokenCIDRs, AliasMetadata: r.AliasMetadata,
 	}
 }
 
@@ -68,15 +68,15 @@ func applyTokenSettings(c *node.Call, r *authstate.TokenSettings, req *wire.Toke
 		}
 		r.Application = req.Application.Value
 	}
-	if req.TokenPolicies != nil {
-		policies, err := loginPolicies("token_policies", req.TokenPolicies)
+	if names := field.WithoutBlanks(req.TokenPolicies); names != nil {
+		policies, err := loginPolicies("token_policies", names)
 		if err != nil {
 			return err
 		}
 		c.WarnMinor(missingPolicies(c, policies)...)
 		// Preserve the case of policy names, as Vault does, because Terraform compares them with
 		// its configuration. A login converts them to lower case.
-		r.Policies, err = field.CanonicalList(req.TokenPolicies, func(name string) (string, error) { return strings.TrimSpace(name), nil })
+		r.Policies, err = field.CanonicalList(names, func(name string) (string, error) { return strings.TrimSpace(name), nil })
 		if err != nil {
 			return field.Errorf("token_policies", "token_policies: %v", err)
 		}
@@ -84,6 +84,7 @@ func applyTokenSettings(c *node.Call, r *authstate.TokenSettings, req *wire.Toke
 	field.SetBool(&r.NoDefault, req.TokenNoDefaultPolicy, true)
 	err := errs.First(
 		setTokenType(&r.TokenType, req.TokenType),
+		setAliasMetadata(c, &r.AliasMetadata, req.AliasMetadata),
 		field.SetBounds(&r.TokenCIDRs, "token_bound_cidrs", req.TokenBoundCIDRs),
 		field.SetSeconds(&r.TTL, "token_ttl", req.TokenTTL),
 		field.SetSeconds(&r.MaxTTL, "token_max_ttl", req.TokenMaxTTL),
@@ -126,6 +127,18 @@ func setTokenType(to *string, from wire.String) error {
 		return errs.InField("token_type", errs.Errorf(errs.Unsupported, "invalid 'token_type' value %s: use service, batch, default-service or default-batch", stateerr.Quote(gate.Scrub(from.Value))))
 	}
 	return nil
+}
+
+// setAliasMetadata sets a role's alias_metadata, if the request has it.
+func setAliasMetadata(c *node.Call, to *map[string]string, from wire.Map) error {
+	switch {
+	case len(from) != 0:
+		*to = from
+		c.WarnMinor("alias_metadata is stored but has no effect, because Signet has no entity aliases")
+	case from != nil:
+		*to = nil
+	}
+	return errs.InField("alias_metadata", field.CheckMetadata(from))
 }
 
 // warnOfTokenType warns that a role's token_type is not stored until every node has been upgraded.

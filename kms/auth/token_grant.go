@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/signet-kms/signet/kms/auth/internal/field"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -24,7 +25,7 @@ func grantable(c *node.Call, req *TokenRequest, role *authstate.TokenRole) ([]st
 		role = &authstate.TokenRole{}
 	}
 	listed := len(role.Allowed)+len(role.AllowedGlobs) != 0
-	requested := req.Policies
+	requested := field.WithoutBlanks(req.Policies)
 	if requested == nil {
 		if requested = c.Caller.Policies; listed {
 			requested = role.Allowed

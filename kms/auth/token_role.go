@@ -49,7 +49,7 @@ func (s *Service) WriteTokenRole(ctx context.Context, c *node.Call, name string,
 		if old != nil {
 			role = *old
 		}
-		if err := applyTokenRole(&req, &role); err != nil {
+		if err := errs.First(applyTokenRole(&req, &role), setAliasMetadata(c, &role.AliasMetadata, req.AliasMetadata)); err != nil {
 			return nil, err
 		}
 		if err := checkBatchTokenRole(ctx, s, c, &role); err != nil {
@@ -90,9 +90,9 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 		to    *[]string
 		canon func(string) (string, error)
 	}{
-		{"allowed_policies", r.AllowedPolicies, &role.Allowed, policy.CanonicalName},
+		{"allowed_policies", field.WithoutBlanks(r.AllowedPolicies), &role.Allowed, policy.CanonicalName},
 		{"disallowed_policies", r.DisallowedPolicies, &role.Disallowed, policy.CanonicalName},
-		{"allowed_policies_glob", r.AllowedPoliciesGlob, &role.AllowedGlobs, canonicalGlob},
+		{"allowed_policies_glob", field.WithoutBlanks(r.AllowedPoliciesGlob), &role.AllowedGlobs, canonicalGlob},
 		{"disallowed_policies_glob", r.DisallowedPoliciesGlob, &role.DisallowedGlobs, canonicalGlob},
 	} {
 		if list.from == nil {
@@ -190,6 +190,7 @@ func (s *Service) ReadTokenRole(c *node.Call, name string) (wire.TokenRoleData, 
 			Orphan: r.Orphan, Renewable: !r.NotRenewable, PathSuffix: r.PathSuffix, TokenType: cmp.Or(r.TokenType, authstate.DefaultService),
 			TokenTTL: r.TTL, TokenExplicitMaxTTL: r.ExplicitMax, ExplicitMaxTTL: r.ExplicitMax, TokenPeriod: r.Period, Period: r.Period,
 			TokenNumUses: r.Uses, TokenBoundCIDRs: r.BoundCIDRs, BoundCIDRs: r.BoundCIDRs, TokenNoDefaultPolicy: r.NoDefault,
+			AliasMetadata: r.AliasMetadata,
 		}
 		return nil
 	})

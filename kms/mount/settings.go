@@ -19,6 +19,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Limits on a mount's settings.
@@ -80,9 +81,9 @@ func applyLifetimes(c *node.Call, a *gate.Admission, m *mounts.Mount, req *wire.
 
 func applyTokenType(a *gate.Admission, m *mounts.Mount, typ wire.String) error {
 	switch {
-	case typ.Value == "":
+	case !typ.Set:
 		return nil
-	case typ.Value == authstate.DefaultService || typ.Value == "default":
+	case typ.Value == "" || typ.Value == authstate.DefaultService || typ.Value == "default":
 		m.TokenType = ""
 		return nil
 	case !isMethod(m):
@@ -116,11 +117,18 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	}
 	lists := cmp.Or(out.Config.Lists, &wire.MountLists{})
 	list("allowed_response_headers", req.AllowedResponseHeaders, &lists.AllowedResponseHeaders)
+	list("allowed_managed_keys", req.AllowedManagedKeys, &lists.AllowedManagedKeys)
+	list("delegated_auth_accessors", req.DelegatedAuthAccessors, &lists.DelegatedAuthAccessors)
 	list("audit_non_hmac_request_keys", req.AuditNonHMACRequestKeys, &lists.AuditNonHMACRequestKeys)
 	list("audit_non_hmac_response_keys", req.AuditNonHMACResponseKeys, &lists.AuditNonHMACResponseKeys)
 	list("passthrough_request_headers", req.PassthroughRequestHeaders, &lists.PassthroughRequestHeaders)
+	newer := len(lists.AllowedManagedKeys) + len(lists.DelegatedAuthAccessors)
+	if newer != 0 && c.View.Membership.Level < stored.Release06Level { // an older node would drop them at its next write
+		return errs.Errorf(errs.ClusterLevel,
+			"allowed_managed_keys and delegated_auth_accessors can't be stored until every node is upgraded")
+	}
 	out.Config.Lists = nil
-	if len(lists.AllowedResponseHeaders)+len(lists.AuditNonHMACRequestKeys)+len(lists.AuditNonHMACResponseKeys)+len(lists.PassthroughRequestHeaders) != 0 {
+	if newer+len(lists.AllowedResponseHeaders)+len(lists.AuditNonHMACRequestKeys)+len(lists.AuditNonHMACResponseKeys)+len(lists.PassthroughRequestHeaders) != 0 {
 		out.Config.Lists = lists
 	}
 	flag("external_entropy_access", fixed.ExternalEntropyAccess, &out.ExternalEntropyAccess)
@@ -131,11 +139,11 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 	}
 	flag("local", fixed.Local, &out.Local)
 	flag("seal_wrap", fixed.SealWrap, &out.SealWrap)
-	switch v := req.ListingVisibility.Value; v {
-	case "":
-	case "hidden", "unauth":
+	switch v := req.ListingVisibility.Value; {
+	case !req.ListingVisibility.Set:
+	case v == "" || v == "hidden" || v == "unauth":
 		out.Config.ListingVisibility = v
-		note("listing_visibility", v != "hidden" && m.Type != mounts.JWTMount && m.Type != mounts.OIDCMount) // see ConsoleLogins
+		note("listing_visibility", v == "unauth" && m.Type != mounts.JWTMount && m.Type != mounts.OIDCMount) // see ConsoleLogins
 	default:
 		return errs.Errorf(errs.BadRequest, "listing_visibility must be hidden or unauth")
 	}
@@ -146,6 +154,8 @@ func applyReported(c *node.Call, m *mounts.Mount, req *wire.MountSettings, fixed
 		maps.DeleteFunc(options, func(_, value string) bool { return value == "" })
 		out.Options = options
 		note("options", true)
+	} else if req.Options != nil {
+		out.Options = nil
 	}
 	if len(idle) != 0 {
 		c.Warn("these settings are stored but have no effect: " + strings.Join(idle, ", "))

@@ -186,6 +186,14 @@ func goldenCommands() map[string]Command {
 		"put-external-role-audience-claim": roleWithAudienceClaim(),
 		"put-foreign-audience-claim":       foreignWithAudienceClaim(),
 
+		"put-token-role-alias": &authstate.PutTokenRole{Role: authstate.TokenRole{Name: "ci", AliasMetadata: tok.Meta}},
+		"put-external-role-ocsp": &authstate.PutExternalRole{Role: authstate.ExternalRole{
+			Name: "ci/web", TokenSettings: authstate.TokenSettings{AliasMetadata: tok.Meta},
+			Cert: &authstate.CertRule{OCSP: &authstate.OCSPSettings{
+				CA: "c", Servers: []string{"s"}, FailOpen: true, QueryAll: true, MaxRetries: 1, MaxAge: 2,
+			}},
+		}},
+
 		"put-external-config":    externalConfig("https://ci.example"),
 		"put-external-role":      externalRole("main", 60),
 		"narrow-external-config": &authstate.PutExternalConfig{Config: externalConfig("b").Config, EndUnproven: true},

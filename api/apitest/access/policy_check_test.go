@@ -214,7 +214,7 @@ func TestPolicyCheckRefusals(t *testing.T) {
 		{object{"path": "a", "accessor": "", "policies": "default"}, "bad_request", "at most one of"},
 		{object{"path": "a", "paths": "a"}, "unknown_field", "unknown field"},
 		{`{"path":"a","path":"b"}`, "invalid_json", "names a field twice"},
-		{object{"path": 1}, "bad_request", `field "/path"`},
+		{object{"path": true}, "bad_request", `field "/path"`},
 	} {
 		r := apitest.WantError(t, n.Post(checkPath, n.Root(), c.body), 400, c.code)
 		apitest.WantText(t, r, c.text)

@@ -329,10 +329,10 @@ func compatBadRequests(t *testing.T, n *apitest.Node) {
 		"transit/keys/ec/config": {{"min_decryption_version": 99}, {"min_encryption_version": -1}, {"min_decryption_version": "x"}, {"exportable": true}, {"allow_plaintext_backup": "true"}},
 		"transit/keys/bad":       {{"type": "x"}, {"type": 1}, {"derived": true, "type": "ecdsa-p256"}, {"convergent_encryption": true}, {"allow_plaintext_backup": true}, {"auto_rotate_period": "1s"}, {"key_size": 64}},
 		"sys/policies/acl/bad":   {{}, {"policy": ""}, {"policy": "path"}, {"policy": 1}, {"policy": `path "a" { capabilities = ["fly"] }`}},
-		"sys/capabilities-self":  {{}, {"paths": 1}},
+		"sys/capabilities-self":  {{}, {"paths": true}},
 		"sys/capabilities":       {{}, {"token": n.Root()}, {"token": 1, "paths": "a"}},
 		"sys/policies/check":     {{}, {"path": ""}, {"path": "a", "paths": "b"}, {"path": "a", "capability": "fly"}, {"path": "a", "capabilities": []string{"deny"}}},
-		"auth/token/create":      {{"ttl": "-1s"}, {"ttl": "soon"}, {"policies": 1}, {"period": "-1h"}, {"num_uses": -1}, {"num_uses": 1 << 40}, {"num_uses": "x"}, {"explicit_max_ttl": -1}, {"explicit_max_ttl": "876001h"}, {"id": "chosen"}, {"type": "batch"}, {"policies": []string{"root\u017f"}}},
+		"auth/token/create":      {{"ttl": "-1s"}, {"ttl": "soon"}, {"policies": true}, {"period": "-1h"}, {"num_uses": -1}, {"num_uses": 1 << 40}, {"num_uses": "x"}, {"explicit_max_ttl": -1}, {"explicit_max_ttl": "876001h"}, {"id": "chosen"}, {"type": "batch"}, {"policies": []string{"root\u017f"}}},
 	} {
 		for _, body := range bodies {
 			if r := n.Post(path, n.Root(), body); r.Status != 400 {

@@ -149,9 +149,8 @@ func loginDifferences() map[string]string {
 		"jwt login bad signature: error":                 "one text for a bad signature",
 		"kubernetes role without audience: *":            "needs an audience",
 		"kubernetes login valid: auth.metadata.pod_name": "`pod_name`",
-		"cert config read: data.*_size":                  "Vault's settings for aliases, caches and OCSP",
-		"cert config read: data.enable_*":                "Vault's settings for aliases, caches and OCSP",
-		"cert role read: data.ocsp_*":                    "Vault's settings for aliases, caches and OCSP",
+		"cert config read: data.*_size":                  "Vault's settings for aliases and caches",
+		"cert config read: data.enable_*":                "Vault's settings for aliases and caches",
 		"cert role ocsp: *":                              "`ocsp_enabled` is refused",
 		"cert login spiffe: *":                           "without a common name",
 	}

@@ -38,10 +38,10 @@ var (
 	strictJSON  = json.JoinOptions(json.RejectUnknownMembers(true))
 )
 
-// decodeJSON decodes a JSON body, treating an empty body or "null" as "{}". Callers set own to true
+// DecodeJSON decodes a JSON body, treating an empty body or "null" as "{}". Callers set own to true
 // on Signet's own paths, which makes an unknown field an error. On Vault-compatible paths, unknown
 // fields are listed in the returned warning. Errors and warnings name fields, but never quote a value.
-func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
+func DecodeJSON(body []byte, into any, own bool) (warning string, err error) {
 	body = TrimJSON(body)
 	if len(body) == 0 || string(body) == "null" {
 		return "", nil
@@ -53,13 +53,13 @@ func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
 		return "", errTooDeep
 	}
 	if own {
-		err = unmarshal(body, into, strictJSON)
-	} else if err = unmarshal(body, into, knownJSON); errors.Is(err, json.ErrUnknownName) {
+		err = unmarshal(body, into, strictJSON, own)
+	} else if err = unmarshal(body, into, knownJSON, own); errors.Is(err, json.ErrUnknownName) {
 		// The body has unknown fields. Decode it again, ignoring them, and list them in a warning.
 		// Such requests are rare, so the extra work is acceptable.
 		in := reflect.ValueOf(into).Elem()
 		in.SetZero()
-		if err = unmarshal(body, into, LenientJSON); err == nil {
+		if err = unmarshal(body, into, LenientJSON, own); err == nil {
 			warning = unknownFields(body, in.Type()).Warning()
 		}
 	}
@@ -71,41 +71,16 @@ func decodeJSON(body []byte, into any, own bool) (warning string, err error) {
 	return warning, nil
 }
 
-// unmarshal is like json.Unmarshal, but reads plain booleans and lists as the types of package
-// wire do. Few bodies need that, so it is done in a second pass.
-func unmarshal(body []byte, into any, options json.Options) error {
+// unmarshal is like json.Unmarshal, but also accepts the forms of [weakJSON]. Few bodies need them, so they are read in
+// a second pass.
+func unmarshal(body []byte, into any, options json.Options, own bool) error {
 	err := json.Unmarshal(body, into, options)
 	if semantic, ok := errors.AsType[*json.SemanticError](err); !ok || semantic.Err != nil {
 		return err // anything but a value of the wrong kind
 	}
 	reflect.ValueOf(into).Elem().SetZero()
-	return json.Unmarshal(body, into, options, weakJSON)
+	return json.Unmarshal(body, into, options, weakJSON(own))
 }
-
-// weakJSON refuses "", which may come from an unset variable, and would lift a limit or a check.
-var weakJSON = json.WithUnmarshalers(json.JoinUnmarshalers(
-	json.UnmarshalFunc(func(raw []byte, to *bool) error {
-		var b wire.Bool
-		if b.UnmarshalJSON(raw) != nil || string(raw) == `""` {
-			return wire.ErrWantBool
-		}
-		*to = b.Value
-		return nil
-	}),
-	json.UnmarshalFromFunc(func(dec *jsontext.Decoder, to *[]string) error {
-		if dec.PeekKind() != '"' {
-			return errors.ErrUnsupported // selects the default
-		}
-		text, err := dec.ReadToken()
-		if err != nil {
-			return err
-		}
-		if *to = wire.ParseList(text.String()); len(*to) == 0 || wire.MayBeOneValue(text.String()) {
-			return wire.ErrWantArray
-		}
-		return nil
-	}),
-))
 
 // TrimJSON removes white space and a byte order mark, which a parser may ignore (RFC 8259, section 8.1).
 func TrimJSON(body []byte) []byte {
@@ -187,7 +162,7 @@ func wantedType(t reflect.Type) string {
 		return wantedType(t.Elem())
 	case t == reflect.TypeFor[time.Time]():
 		return ": want a time in RFC 3339 format"
-	case reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()), reflect.PointerTo(t).Implements(reflect.TypeFor[json.UnmarshalerFrom]()):
+	case decodesItself(t):
 		return ""
 	}
 	switch zero := reflect.Zero(t); {
@@ -213,7 +188,7 @@ func wantedType(t reflect.Type) string {
 
 var wireErrors = []error{
 	wire.ErrBatchTooLong, wire.ErrWantBatch, wire.ErrWantInt, wire.ErrWantNumber, wire.ErrWantBool, wire.ErrWantDuration, wire.ErrWantText, wire.ErrWantList, wire.ErrWantArray, wire.ErrWantMap, wire.ErrWantBase64, wire.ErrWantAudience, wire.ErrWantKeyValues,
-	wire.ErrWantBoundClaims,
+	wire.ErrWantBoundClaims, errJSONInString,
 }
 
 // TooDeep reports whether b nests deeper than maxJSONDepth. It counts brackets without decoding.

@@ -46,12 +46,13 @@ func (rq *Request) decode(in any, rewrite func([]byte) ([]byte, error)) error {
 	if text, err = rewrite(text); err != nil {
 		return err
 	}
-	warning, err := decodeJSON(text, in, !rq.Route.Vault)
+	warning, err := DecodeJSON(text, in, !rq.Route.Vault)
 	err = listKnownFields(err, text, in)
 	if warning != "" {
 		rq.Warnings().Warn(warning)
 	}
 	if err == nil {
+		rq.Warnings().WarnMinor(warningsOfNulls(text, in)...)
 		err = rq.limitItems(b, in)
 	}
 	return err

@@ -142,7 +142,7 @@ func (h Handler) After(check func(rq *Request) error) Handler {
 func WriteBack[Data, Req, Resp any](do func(rq *Request, in *Req) (Resp, error)) Handler {
 	split := func(text []byte) (body []byte, readOnly readback.ReadOnly, err error) {
 		if text = TrimJSON(text); len(text) == 0 || text[0] != '{' || TooDeep(text) {
-			return text, nil, nil // decodeJSON has the answer to these
+			return text, nil, nil // DecodeJSON has the answer to these
 		}
 		if body, readOnly, err = readback.Split[Req, Data](text); err != nil {
 			return nil, nil, badBody(err, text)

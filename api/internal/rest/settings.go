@@ -17,7 +17,8 @@ func changesSettings(in any) bool {
 	switch in.(type) {
 	case *wire.TokenRoleRequest, *wire.AppRoleRequest, *wire.ApplicationRequest, *wire.KeyConfigRequest,
 		*wire.KeysConfigRequest, *wire.IssuerRequest, *wire.IssuerRotation, *wire.RotationRequest,
-		*wire.AutopilotConfigRequest:
+		*wire.AutopilotConfigRequest, *wire.JWTRoleRequest, *wire.KubernetesRoleRequest, *wire.CertRoleRequest,
+		*wire.CertConfigRequest:
 		return true
 	}
 	return false
@@ -54,6 +55,8 @@ func resetEmptySettings(body []byte, in any) {
 			*setting = wire.StringList{}
 		case *wire.Duration:
 			*setting = wire.DurationOf(0)
+		case *wire.Leeway:
+			*setting = wire.Leeway(wire.DurationOf(0))
 		default:
 			continue // a string keeps its "", which the service interprets
 		}
@@ -63,6 +66,25 @@ func resetEmptySettings(body []byte, in any) {
 			rotation.LeadTime = wire.DurationOf(jwt.DefaultLead) // it depends on jwks_max_age, so it has no tag
 		}
 	}
+}
+
+// warningsOfNulls returns a warning if the body sets a list or map to null, which empties it in Vault but not here.
+func warningsOfNulls(body []byte, in any) []string {
+	var members map[string]jsontext.Value
+	if !changesSettings(in) || json.Unmarshal(TrimJSON(body), &members, LenientJSON) != nil {
+		return nil
+	}
+	var names []string
+	for _, f := range settings.Of(reflect.TypeOf(in).Elem()) {
+		kind := f.Type.Kind()
+		if members[f.Name].Kind() == 'n' && (kind == reflect.Slice || kind == reflect.Map) {
+			names = append(names, f.Name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{"null leaves a setting unchanged; to empty it, send [] instead: " + strings.Join(names, ", ")}
 }
 
 // hasLegacyValue reports whether a token setting is given under its legacy Vault name, such as

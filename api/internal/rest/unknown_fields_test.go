@@ -12,7 +12,7 @@ func TestUnknownFieldSearchIsBounded(t *testing.T) {
 	var in struct {
 		A int `json:"a"`
 	}
-	warning, err := decodeJSON([]byte(body), &in, false)
+	warning, err := DecodeJSON([]byte(body), &in, false)
 	if err != nil || in.A != 1 || !strings.HasSuffix(warning, "[b]") {
 		t.Fatal(warning, err, in)
 	}

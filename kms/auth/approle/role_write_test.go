@@ -22,7 +22,7 @@ func TestRolesAreChecked(t *testing.T) {
 	id := n.Role("role", wire.AppRoleRequest{})
 	n.Role("other", wire.AppRoleRequest{RoleID: wire.StringOf("chosen")})
 	for label, change := range map[string]wire.AppRoleRequest{
-		"root": {TokenPolicies: []string{"root"}}, "root in disguise": {TokenPolicies: []string{"ROOT "}}, "no name": {TokenPolicies: []string{""}},
+		"root": {TokenPolicies: []string{"root"}}, "root in disguise": {TokenPolicies: []string{"ROOT "}}, "no name": {TokenPolicies: []string{"/"}},
 		"no application": {Application: wire.StringOf("none")}, "a taken role id": {RoleID: wire.StringOf("chosen")}, "an empty role id": {RoleID: wire.StringOf("")}, "a role id with a space": {RoleID: wire.StringOf("a b")},
 		"a long role id": {RoleID: wire.StringOf(strings.Repeat("x", credential.MaxRoleID+1))}, "a secret role id": {RoleID: wire.StringOf(n.Root)},
 		"invalid address": {SecretIDBoundCIDRs: []string{"x"}}, "IPv4 in IPv6": {TokenBoundCIDRs: []string{"::ffff:10.0.0.1"}}, "no constraint": {BindSecretID: wire.BoolOf(false)},

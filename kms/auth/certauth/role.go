@@ -36,12 +36,14 @@ func (s *Service) ReadRole(c *node.Call, name string) (*wire.CertRoleData, error
 }
 
 func describe(role *authstate.ExternalRole) *wire.CertRoleData {
-	r := role.Cert
+	r, ocsp := role.Cert, ocspOf(role.Cert)
 	return &wire.CertRoleData{
 		TokenSettingsData: external.Describe(role), Certificate: r.Certificate, DisplayName: displayName(role),
 		AllowedNames: r.Names, AllowedCommonNames: r.CommonNames, AllowedDNSSANs: r.DNSNames, AllowedEmailSANs: r.Emails, AllowedURISANs: r.URIs,
 		AllowedOrganizationalUnits: r.OrganizationalUnits, AllowedOrganizations: r.Organizations,
 		AllowedMetadataExtensions: r.MetadataExtensions, RequiredExtensions: r.RequiredExtensions,
+		OCSPCACertificates: ocsp.CA, OCSPServersOverride: ocsp.Servers, OCSPFailOpen: ocsp.FailOpen,
+		OCSPQueryAllServers: ocsp.QueryAll, OCSPMaxRetries: ocsp.MaxRetries, OCSPThisUpdateMaxAge: ocsp.MaxAge,
 	}
 }
 
@@ -53,14 +55,11 @@ func displayName(role *authstate.ExternalRole) string {
 // errs.Unsupported for OCSP.
 func (s *Service) WriteRole(ctx context.Context, c *node.Call, name string, req wire.CertRoleRequest) error {
 	return s.Method.WriteRole(ctx, c, name, req.TokenSettings, bindings, func(_ *gate.Admission, m *mounts.Mount, role *authstate.ExternalRole) error {
-		if req.OCSPEnabled.Value || req.OCSPFailOpen.Value || req.OCSPQueryAllServers.Value {
-			return errs.Errorf(errs.Unsupported, "Signet asks no OCSP responder: leave ocsp_enabled, ocsp_fail_open and ocsp_query_all_servers false, and write the CA's CRL to %scrls/NAME", m.Path)
-		}
 		var r authstate.CertRule
 		if role.Cert != nil {
 			r = *role.Cert
 		}
-		if err := changeRule(&r, req); err != nil {
+		if err := errs.First(changeOCSP(c, m, &r, &req), changeRule(&r, req)); err != nil {
 			return err
 		}
 		trusted, err := readAnchors(r.Certificate)

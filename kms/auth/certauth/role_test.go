@@ -63,14 +63,20 @@ func TestRoleKeepsWhatAWriteLeavesOut(t *testing.T) {
 	}
 }
 
-// CVE-2024-2660. Terraform always sends the three fields.
+// CVE-2024-2660. Terraform always sends ocsp_enabled.
 func TestOCSPIsCheckedOrRefused(t *testing.T) {
 	f := newFixture(t)
-	for _, field := range []string{"ocsp_enabled", "ocsp_fail_open", "ocsp_query_all_servers"} {
-		if _, err := f.writeRole("web", object{"certificate": f.ca.PEM(), field: true}); !errors.Is(err, errs.Unsupported) || !strings.Contains(err.Error(), "auth/mtls/crls/NAME") {
-			t.Errorf("%s: %v", field, err)
+	if _, err := f.writeRole("web", object{"certificate": f.ca.PEM(), "ocsp_enabled": true}); !errors.Is(err, errs.Unsupported) || !strings.Contains(err.Error(), "auth/mtls/crls/NAME") {
+		t.Errorf("ocsp_enabled: %v", err)
+	}
+	f.role("web", f.ca.PEM(), "ocsp_enabled", "false")
+	for name, value := range (object{
+		"ocsp_max_retries": -1, "ocsp_servers_override": []string{""}, "ocsp_ca_certificates": "BEGIN PRIVATE KEY",
+		"ocsp_this_update_max_age": "900000h", "alias_metadata": object{"a": strings.Repeat("a ", 1<<14)},
+	}) {
+		if _, err := f.writeRole("web", object{name: value}); errs.Field(err) != name {
+			t.Errorf("%s: %v", name, err)
 		}
-		f.role("web", f.ca.PEM(), field, "false")
 	}
 	err := f.CertAuth.WriteCRL(t.Context(), f.RootCall("auth/mtls/crls/a"), "a", wire.CRLRequest{URL: wire.StringOf("https://ca.example/crl")})
 	if !errors.Is(err, errs.Unsupported) {

@@ -27,6 +27,8 @@ type TokenRole struct {
 	Uses            int64    `codec:"u,omitempty"` // number of uses per token; 0 means unlimited
 	BoundCIDRs      []string `codec:"s,omitempty"`
 	TokenType       string   `codec:"y,omitempty"` // "", or one of the constants such as BatchType
+
+	AliasMetadata map[string]string `codec:"M,omitempty"` // has no effect, but Terraform reads it back
 }
 
 // Quota is a rate limit. Several quotas with different intervals may apply to one path.

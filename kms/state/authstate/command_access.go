@@ -53,7 +53,8 @@ func (c *PutTokenRole) Apply(tx *Txn) error {
 // TokenType was introduced at the same feature level as Basis, so setting it needs BasisLevel.
 
 func (c *PutTokenRole) MinLevel() uint64 {
-	return max(c.Basis.MinLevel(), stored.LevelIf(c.Role.TokenType != "", stored.BasisLevel), stored.LevelIf(NamesBatch(c.Role.TokenType), stored.VaultLevel))
+	shared := TokenSettings{TokenType: c.Role.TokenType, AliasMetadata: c.Role.AliasMetadata}
+	return max(c.Basis.MinLevel(), shared.minLevel())
 }
 
 func (c *PutTokenRole) Downgrade(uint64) stored.Command {

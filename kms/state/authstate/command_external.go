@@ -56,7 +56,8 @@ type PutExternalRole struct {
 
 func (c *PutExternalRole) MinLevel() uint64 {
 	audienceClaim := c.Role.JWT != nil && c.Role.JWT.AudienceClaim != ""
-	return max(stored.LevelIf(c.EndUnproven || audienceClaim, stored.Release06Level), c.Role.minLevel())
+	hasOCSP := c.Role.Cert != nil && c.Role.Cert.OCSP != nil
+	return max(stored.LevelIf(c.EndUnproven || audienceClaim || hasOCSP, stored.Release06Level), c.Role.minLevel())
 }
 
 func (c *PutExternalRole) Downgrade(uint64) stored.Command { d := *c; d.EndUnproven = false; return &d }

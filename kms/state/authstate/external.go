@@ -67,6 +67,18 @@ type CertRule struct {
 	Organizations       []string `codec:"o,omitempty"`
 	MetadataExtensions  []string `codec:"x,omitempty"`
 	RequiredExtensions  []string `codec:"r,omitempty"`
+
+	OCSP *OCSPSettings `codec:"O,omitempty"` // nil if all have Vault's defaults
+}
+
+// OCSPSettings are Vault's settings for OCSP, which is always off. They have no effect, but Terraform reads them back.
+type OCSPSettings struct {
+	CA         string   `codec:"c,omitempty"`
+	Servers    []string `codec:"s,omitempty"`
+	FailOpen   bool     `codec:"f,omitempty"`
+	QueryAll   bool     `codec:"q,omitempty"`
+	MaxRetries int64    `codec:"r,omitempty"`
+	MaxAge     int64    `codec:"a,omitempty"` // seconds
 }
 
 // ExternalConfig holds the settings of an external method's mount. It has the part of that mount's type.

@@ -15,9 +15,12 @@ type TokenSettings struct {
 	Uses        int64    `codec:"u,omitempty"` // uses per token; 0 means unlimited
 	TokenCIDRs  []string `codec:"k,omitempty"` // addresses allowed to use the tokens; empty allows all
 	TokenType   string   `codec:"y,omitempty"` // "", or a constant such as BatchType; see YieldsBatch
+
+	AliasMetadata map[string]string `codec:"M,omitempty"` // has no effect, but Terraform reads it back
 }
 
 // minLevel returns the feature level that the settings need.
 func (s *TokenSettings) minLevel() uint64 {
-	return max(stored.LevelIf(s.TokenType != "", stored.BasisLevel), stored.LevelIf(NamesBatch(s.TokenType), stored.VaultLevel))
+	return max(stored.LevelIf(s.TokenType != "", stored.BasisLevel), stored.LevelIf(NamesBatch(s.TokenType), stored.VaultLevel),
+		stored.LevelIf(len(s.AliasMetadata) != 0, stored.Release06Level))
 }

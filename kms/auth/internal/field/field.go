@@ -151,6 +151,12 @@ func CanonicalList(list []string, canon func(string) (string, error)) ([]string,
 	return slices.Compact(out), nil
 }
 
+// WithoutBlanks drops the empty entries of a list that grants policies, as Vault does. A list that restricts access
+// must reject them instead, because they may come from an unset variable. Only nil yields nil.
+func WithoutBlanks(list []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return entry == "" })
+}
+
 // CanonicalBound normalizes an IP address or prefix. It leaves both "10.0.0.1" and "10.0.0.1/8" as
 // they are, without adding "/32" or clearing the host bits. Otherwise Terraform would report that
 // the stored value differs from its configuration.
