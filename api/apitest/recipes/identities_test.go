@@ -36,7 +36,21 @@ type identities struct {
 }
 
 func newIdentities(t *testing.T) *identities {
-	id := &identities{dir: t.TempDir(), cluster: kube.Start(t)}
+	id := identitiesWithoutCluster(t)
+	id.cluster = kube.Start(t)
+	id.cluster.Namespace(t, "shop", nil)
+	for _, account := range []string{"reviewer", "web", "other"} {
+		id.cluster.ServiceAccount(t, "shop", account)
+	}
+	id.cluster.Bind(t, "shop", "reviewer", "system:auth-delegator")
+	id.write(t, "cluster.pem", id.cluster.CA)
+	id.write(t, "reviewer.jwt", id.cluster.Token(t, "shop", "reviewer"))
+	id.write(t, "pod.jwt", id.cluster.PodToken(t, "shop", "web", "web-0", "signet"))
+	return id
+}
+
+func identitiesWithoutCluster(t *testing.T) *identities {
+	id := &identities{dir: t.TempDir()}
 	id.ca = id.certificate(t, "ca", &x509.Certificate{Subject: pkix.Name{CommonName: "Example CA"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	server := id.certificate(t, "server", &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
 	client := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
@@ -52,22 +66,16 @@ func newIdentities(t *testing.T) *identities {
 		w.Header().Set("Content-Type", "application/json")
 		var document any = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: &key.PublicKey, KeyID: "one", Algorithm: "RS256", Use: "sig"}}}
 		if r.URL.Path != "/keys" {
-			document = object{"issuer": id.issuer.URL, "jwks_uri": id.issuer.URL + "/keys"}
+			document = object{
+				"issuer": id.issuer.URL, "jwks_uri": id.issuer.URL + "/keys",
+				"authorization_endpoint": id.issuer.URL + "/authorize", "token_endpoint": id.issuer.URL + "/token",
+			}
 		}
 		_ = json.NewEncoder(w).Encode(document)
 	}))
 	id.issuer.TLS = &tls.Config{Certificates: []tls.Certificate{server}}
 	id.issuer.StartTLS()
 	t.Cleanup(id.issuer.Close)
-
-	id.cluster.Namespace(t, "shop", nil)
-	for _, account := range []string{"reviewer", "web", "other"} {
-		id.cluster.ServiceAccount(t, "shop", account)
-	}
-	id.cluster.Bind(t, "shop", "reviewer", "system:auth-delegator")
-	id.write(t, "cluster.pem", id.cluster.CA)
-	id.write(t, "reviewer.jwt", id.cluster.Token(t, "shop", "reviewer"))
-	id.write(t, "pod.jwt", id.cluster.PodToken(t, "shop", "web", "web-0", "signet"))
 	id.write(t, "job.jwt", id.job(t, nil)+"\n")
 	return id
 }

@@ -129,6 +129,12 @@ func TestTerraform(t *testing.T) {
 			start(t).script("terraform-"+name, plugins)
 		})
 	}
+	t.Run("every-field", func(t *testing.T) {
+		t.Parallel()
+		plugins, id := needTerraform(t), identitiesWithoutCluster(t)
+		id.start(t, serverKind()).script("terraform-every-field", plugins,
+			"IDENTITIES="+id.dir, "ISSUER="+id.issuer.URL, "VAULT_CACERT="+id.path("ca.pem"))
+	})
 }
 
 // needTerraform reports the test as Terraform's, or skips it. It returns the variable that a script needs.
