@@ -78,7 +78,7 @@ func (b *Batch[T]) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 // SignOptions are the options that signing and verification have in common.
 type SignOptions struct {
 	// The hash function. A hash in the path takes precedence. `sha1` is allowed only for verification, and `none` only
-	// with `prehashed` and `pkcs1v15`.
+	// with `prehashed`. With an RSA key, `none` also needs `pkcs1v15`.
 	HashAlgorithm string `json:"hash_algorithm,omitzero" default:"sha2-256" enum:"sha2-224 sha2-256 sha2-384 sha2-512 sha3-224 sha3-256 sha3-384 sha3-512 sha1 none"`
 	Algorithm     string `json:"algorithm,omitzero" api:"compat"` // An older name for `hash_algorithm`.
 	Prehashed     Bool   `json:"prehashed,omitzero"`              // Whether `input` is already a hash of the message.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -29,7 +30,7 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 	var reasons []string // these are too long for the table at a terminal, so they follow it
 	for _, n := range nodes {
 		if n.err != nil {
-			rows = append(rows, cli.Row{n.Address, "-", "-", cli.Variant{Piped: "no answer: " + n.Error, Terminal: "no answer"}, "-", "-"})
+			rows = append(rows, statusRow(c, cli.Row{n.Address, "-", "-"}, "no answer", "no answer: "+n.Error, "-", "-"))
 			reasons = append(reasons, n.Address+": "+n.Error)
 			continue
 		}
@@ -39,7 +40,8 @@ func showStatuses(ctx context.Context, c *cli.Env, cfg client.Config) error {
 			reasons = append(reasons, n.Address+": "+s.Health.Why)
 		}
 		responded, sealed = responded+1, sealed || s.Seal.Sealed
-		rows = append(rows, cli.Row{n.Address, s.role(), s.Seal.Sealed, cli.Variant{Piped: s.health(), Terminal: brief.health()}, s.leader(), s.Seal.Version})
+		first := cli.Row{n.Address, s.role(), s.Seal.Sealed}
+		rows = append(rows, statusRow(c, first, brief.health(), s.health(), s.leader(), s.Seal.Version))
 	}
 	if responded == 0 && errors.Is(nodes[0].err, syscall.ECONNREFUSED) {
 		return cli.WithHints(nodes[0].err, "no other node answers either; SIGNET_ADDR is "+cli.AddressInUse())
@@ -125,4 +127,13 @@ func warnOfOtherClusters(c *cli.Env, nodes []nodeStatus) {
 			c.Note("warning: " + cli.Printable(n.Address+" and "+first.Address) + " are of different clusters; SIGNET_ADDR must name the nodes of one")
 		}
 	}
+}
+
+// statusRow appends a node's health, leader, and version to its first cells. Scripts may read the full health from a
+// pipe, so it stays in its place there, but it shares one cell with the rest of the row and doesn't widen the others.
+func statusRow(c *cli.Env, first cli.Row, brief, full, leader, version string) cli.Row {
+	if c.ToTerminal() || brief == full {
+		return append(first, brief, leader, version)
+	}
+	return append(first, strings.Join([]string{full, cli.Cell(leader), cli.Cell(version)}, "  "))
 }
