@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// level11 stores what feature level 11 added: a profile that omits sub and aud, and a repaired audit finding.
+// level11 stores what feature level 11 added: the settings below, and a repaired audit finding.
 // It does nothing if the server's release is older.
 //
 // The scenario cannot end the renewals of an earlier release's tokens, because it runs only one release.
@@ -22,10 +22,29 @@ func (d *server) level11() error {
 	if err != nil || health.Level < 11 {
 		return err
 	}
-	const profile = "jwt/issuers/partner/profiles/push"
-	if _, err := d.must(http.MethodPost, profile, map[string]any{"omit": []string{"sub", "aud"}}); err != nil {
-		return err
+	type object = map[string]any
+	metadata := object{"team": "shop"}
+	for _, w := range []struct {
+		path string
+		body object
+	}{
+		{"jwt/issuers/partner/profiles/push", object{"omit": []string{"sub", "aud"}}},
+		{"jwt/issuers/acme", object{"end_session_endpoint": "https://login.example/logout"}},
+		{"jwt/issuers/openid/clients/shop", object{
+			"grant_types": []string{"authorization_code", "refresh_token"}, "profiles": []string{"access"},
+			"redirect_uris": []string{"https://shop.example/cb"}, "dpop_bound_access_tokens": true, "allow_nonce_without_pkce": true,
+		}},
+		{"auth/jobs/role/cognito", object{
+			"role_type": "jwt", "user_claim": "sub", "bound_subject": "shop", "bound_audiences": "signet",
+			"audience_claim": "client_id", "alias_metadata": metadata,
+		}},
+		{"auth/hosts/certs/web", object{"ocsp_servers_override": "https://ocsp.example", "ocsp_max_retries": 2}},
+		{"auth/token/roles/labeled", object{"alias_metadata": metadata}},
+	} {
+		if _, err := d.must(http.MethodPost, w.path, w.body); err != nil {
+			return err
+		}
+		d.readLater(w.path)
 	}
-	d.readLater(profile)
 	return d.repairAudit()
 }
