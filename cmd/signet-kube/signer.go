@@ -146,7 +146,8 @@ func (s *signer) health() keyHealth {
 // check returns what an operator has to mend about the key, whose version v signs.
 func (k *signingKey) check(v *keyVersion, c *config) error {
 	if newest := k.versions[0]; !v.signs && newest.pending {
-		return fmt.Errorf("version %d of the key %s cannot sign, and version %d is pending: destroy the pending one, set the key's lead time to 0, and rotate it", v.number, c.signingKey, newest.number)
+		return fmt.Errorf("version %d of the key %s cannot sign, and version %d is pending: activate it with 'signet key state'",
+			v.number, c.signingKey, newest.number)
 	}
 	if !v.signs {
 		return fmt.Errorf("version %d of the key %s cannot sign: rotate the key", v.number, c.signingKey)

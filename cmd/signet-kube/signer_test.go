@@ -186,11 +186,19 @@ func TestAKeyWithoutAUsableVersion(t *testing.T) {
 	_, err = r.signer.FetchKeys(r.ctx(), &externaljwt.FetchKeysRequest{})
 	wantError(t, err, "no version of the key transit/sa may verify")
 	r.post("transit/keys/sa/config", object{"rotation_lead_time": "1h"})
+	r.post("transit/keys/sa/rotate", nil) // the replacement of a compromised version skips the lead time
+	r.await("/readyz", "200")
+	r.wantSignature("ES256", 0, 1)
+}
+
+func TestAPendingVersionCanReplaceASuspendedOne(t *testing.T) {
+	r := newRig(t)
+	r.post("transit/keys/sa/config", object{"rotation_lead_time": "1h"})
 	r.post("transit/keys/sa/rotate", nil)
-	r.await("/readyz", "503", "version 2 is pending: destroy the pending one, set the key's lead time to 0, and rotate")
-	r.post("transit/keys/sa/state", object{"version": 2, "state": "destroyed"})
-	r.post("transit/keys/sa/config", object{"rotation_lead_time": 0})
-	r.post("transit/keys/sa/rotate", nil)
+	r.post("transit/keys/sa/state", object{"version": 1, "state": "suspended"})
+	r.start("--refresh=1s")
+	r.await("/readyz", "503", "version 2 is pending: activate it")
+	r.post("transit/keys/sa/state", object{"version": 2, "state": "active"})
 	r.await("/readyz", "200")
 	r.wantSignature("ES256", 0, 1)
 }

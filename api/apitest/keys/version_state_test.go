@@ -17,7 +17,7 @@ var versionStates = []string{"pending", "active", "suspended", "retired", "compr
 // legalTransitions lists the state transitions that the API allows. All others are refused.
 var legalTransitions = map[string]map[string][]string{
 	"transit": {
-		"pending": {"compromised", "destroyed"}, "active": {"suspended", "retired", "compromised"},
+		"pending": {"active", "compromised", "destroyed"}, "active": {"suspended", "retired", "compromised"},
 		"suspended": {"active", "retired", "compromised"}, "retired": {"suspended", "compromised", "destroyed"}, "compromised": {"destroyed"},
 	},
 	"issuer": {"active": {"suspended"}, "suspended": {"active"}, "retired": {"suspended", "destroyed"}, "compromised": {"destroyed"}},
