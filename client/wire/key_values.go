@@ -68,12 +68,19 @@ func stringsOf(object []byte, options ...json.Options) (map[string]string, bool)
 }
 
 // plainPairs splits text only where that can't cut a value, such as that of "subject=CN=web,O=acme" or "note=a,b".
+// A line break always ends a pair.
 func plainPairs(text string) StringList {
-	items := ParseList(text)
-	if slices.ContainsFunc(items, func(item string) bool { return strings.Count(item, "=") != 1 }) {
-		return StringList{text}
+	pairs := StringList{}
+	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
+		items := ParseList(line)
+		// A line with nothing but commas stays whole too, so that it is rejected and doesn't empty the map.
+		if len(items) == 0 && strings.TrimSpace(line) != "" ||
+			slices.ContainsFunc(items, func(item string) bool { return strings.Count(item, "=") != 1 }) {
+			items = StringList{line}
+		}
+		pairs = append(pairs, items...)
 	}
-	return items
+	return pairs
 }
 
 // asObject converts the string and list forms of a [Map] to a JSON object, and returns any other value unchanged.

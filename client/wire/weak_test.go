@@ -58,6 +58,7 @@ func TestWeakTypesAccept(t *testing.T) {
 		{`{"l":1}`, all{L: StringList{"1"}}},
 		{`{"m":"note=a,b"}`, all{M: Map{"note": "a,b"}}},
 		{`{"m":"subject=CN=a,O=b"}`, all{M: Map{"subject": "CN=a,O=b"}}},
+		{`{"m":"a=b,c=d\r\n \nsubject=CN=a,O=b"}`, all{M: Map{"a": "b", "c": "d", "subject": "CN=a,O=b"}}},
 		{`{"m":["a=b,c=d"," e = f "]}`, all{M: Map{"a": "b,c=d", "e": "f"}}},
 		{`{"m":{}}`, all{M: Map{}}},
 		{`{"m":""}`, all{M: Map{}}},
@@ -92,6 +93,7 @@ func TestWeakTypesRefuse(t *testing.T) {
 		{`{"l":[["a"]]}`, ErrWantList},
 		{`{"m":[""]}`, ErrWantMap}, {`{"m":"a"}`, ErrWantMap}, {`{"m":{"a":null}}`, ErrWantMap}, {`{"m":{"a":{}}}`, ErrWantMap},
 		{`{"m":"null"}`, ErrWantMap}, {`{"m":[null]}`, ErrWantMap}, {`{"m":["=a"]}`, ErrWantMap}, {`{"m":[["a=b"]]}`, ErrWantMap},
+		{`{"m":","}`, ErrWantMap}, {`{"m":"a=b\nc"}`, ErrWantMap},
 		{`{"m":["a=b",{"a":"c"}]}`, ErrWantMap}, {`{"m":"{\"a\":1,\"a\":2}"}`, ErrWantMap}, {`{"m":"{a=b}"}`, ErrWantMap},
 	}
 	for _, c := range cases {
