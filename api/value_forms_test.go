@@ -182,12 +182,20 @@ func TestSettingsReadBackAndCanBeEmptied(t *testing.T) {
 func TestEmptyPolicyNamesGrantNothing(t *testing.T) {
 	t.Parallel()
 	s := newServer(t)
-	for path, name := range map[string]string{"auth/approle/role/r": "token_policies", "auth/token/roles/r": "allowed_policies"} {
-		for value, want := range map[string]string{`["a",""]`: "[a]", `[""]`: "[]"} {
-			do(s, "POST", "/v1/"+path, rootToken, fmt.Sprintf(`{%q:%s}`, name, value))
-			if got := fmt.Sprint(ask(t, s, "GET", path, "", 200)[name]); got != want {
-				t.Errorf("%s=%s: %s", name, value, got)
-			}
+	for _, c := range []struct {
+		path, name, value, want string
+		rejected                bool
+	}{
+		{"auth/approle/role/r", "token_policies", `["a",""]`, "[a]", false},
+		{"auth/approle/role/r", "token_policies", `[""]`, "[]", false},
+		{"auth/token/roles/r", "allowed_policies", `["a",""]`, "[a]", false},
+		{"auth/token/roles/r", "allowed_policies", `[""]`, "[a]", true}, // an empty list would lift the restriction
+		{"auth/token/roles/r", "allowed_policies_glob", `["a*",""]`, "[a*]", false},
+		{"auth/token/roles/r", "allowed_policies_glob", `[" "]`, "[a*]", true},
+	} {
+		w := do(s, "POST", "/v1/"+c.path, rootToken, fmt.Sprintf(`{%q:%s}`, c.name, c.value))
+		if got := fmt.Sprint(ask(t, s, "GET", c.path, "", 200)[c.name]); got != c.want || (w.Code == 400) != c.rejected {
+			t.Errorf("%s=%s: status %d, and the role has %s", c.name, c.value, w.Code, got)
 		}
 	}
 	w := do(s, "POST", "/v1/auth/token/create", rootToken, `{"policies":[""]}`)

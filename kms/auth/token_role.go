@@ -83,6 +83,15 @@ func checkTokenRoleSupported(req *wire.TokenRoleRequest) error {
 	return nil
 }
 
+// allowList drops the empty entries of a list of allowed policies. If there are no others, it keeps them so that they
+// are rejected, because a role with an empty list lets the caller grant any of its own policies.
+func allowList(list []string) []string {
+	if names := field.WithoutBlanks(list); len(names) != 0 {
+		return names
+	}
+	return list
+}
+
 func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 	for _, list := range []struct {
 		field string
@@ -90,9 +99,9 @@ func applyTokenRole(r *wire.TokenRoleRequest, role *authstate.TokenRole) error {
 		to    *[]string
 		canon func(string) (string, error)
 	}{
-		{"allowed_policies", field.WithoutBlanks(r.AllowedPolicies), &role.Allowed, policy.CanonicalName},
+		{"allowed_policies", allowList(r.AllowedPolicies), &role.Allowed, policy.CanonicalName},
 		{"disallowed_policies", r.DisallowedPolicies, &role.Disallowed, policy.CanonicalName},
-		{"allowed_policies_glob", field.WithoutBlanks(r.AllowedPoliciesGlob), &role.AllowedGlobs, canonicalGlob},
+		{"allowed_policies_glob", allowList(r.AllowedPoliciesGlob), &role.AllowedGlobs, canonicalGlob},
 		{"disallowed_policies_glob", r.DisallowedPoliciesGlob, &role.DisallowedGlobs, canonicalGlob},
 	} {
 		if list.from == nil {
