@@ -111,7 +111,7 @@ func TestClientWarnings(t *testing.T) {
 			}
 		}
 	}
-	warns("shop", publicClient(), "is not shut out")
+	warns("shop", publicClient(), "refresh_shared")
 	p.policy("web", "# nothing")
 	warns("web", secretClient(), "grants update on jwt/sign/acme/access")
 	p.must("jwt/issuers/acme", fields{"authorization_endpoint": ""})

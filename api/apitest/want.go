@@ -38,8 +38,10 @@ func WantError(t *testing.T, r Reply, status int, code string) Reply {
 			t.Errorf("no accessor of what was made: %s", r)
 		}
 	}
-	if _, named := body["field"]; named {
-		members++
+	for _, optional := range []string{"field", "subcode"} {
+		if _, present := body[optional]; present {
+			members++
+		}
 	}
 	if _, oauth := body["error"]; oauth { // an OAuth error adds error and error_description to the usual three fields (RFC 6749, section 5.2)
 		members = 5
