@@ -16,28 +16,38 @@ import (
 // segment is the first segment of a node's log, which is closed and covered by a checkpoint.
 type segment struct {
 	*kmstest.Node
-	lines [][]byte // what the node wrote
+	lines      [][]byte // what the node wrote
+	compressed []byte   // the file that the node made of them
 }
+
+const segmentFile = "audit-00000000000000000001.log.gz"
 
 func newSegment(t *testing.T) segment {
 	n := kmstest.NewNode(t)
 	n.Succeeds(n.Core.Replica.AwaitFeatureLevel(t.Context(), auditstate.RepairLevel))
 	n.AddRecords(40)
-	s := segment{n, slices.Collect(bytes.Lines(n.AuditLog()))}
+	s := segment{Node: n, lines: slices.Collect(bytes.Lines(n.AuditLog()))}
 	n.RotateAuditLog()
 	n.Checkpoint()
 	n.Eventually("the segment is compressed", func() bool {
 		_, err := os.Stat(n.AuditPath("audit-00000000000000000001.log"))
 		return err != nil
 	})
+	var err error
+	s.compressed, err = os.ReadFile(n.AuditPath(segmentFile))
+	n.Succeeds(err)
 	return s
 }
 
 // write replaces the segment in one step. edit gets the true lines; that of seq 1 has index 0.
 func (s segment) write(edit func(lines [][]byte) [][]byte) {
-	path := s.AuditPath("audit-00000000000000000001.log.gz") // the reader goes by the content, not by the name
-	s.Succeeds(os.WriteFile(s.AuditPath("edited"), bytes.Join(edit(slices.Clone(s.lines)), nil), 0o600))
-	s.Succeeds(os.Rename(s.AuditPath("edited"), path))
+	content := bytes.Join(edit(slices.Clone(s.lines)), nil) // the reader goes by the content, not by the name
+	if bytes.Equal(content, bytes.Join(s.lines, nil)) {
+		// The archiver rewrites an intact segment that doesn't match its index, which could undo the next edit.
+		content = s.compressed
+	}
+	s.Succeeds(os.WriteFile(s.AuditPath("edited"), content, 0o600))
+	s.Succeeds(os.Rename(s.AuditPath("edited"), s.AuditPath(segmentFile)))
 }
 
 func intact(lines [][]byte) [][]byte { return lines }
