@@ -38,6 +38,9 @@ func zeroOf(t reflect.Type) jsontext.Value {
 	case reflect.TypeFor[wire.String]():
 		return jsontext.Value(`""`)
 	}
+	if t.Kind() == reflect.Slice && t != reflect.TypeFor[jsontext.Value]() {
+		return jsontext.Value("[]") // a list accepts {} too, but not on older servers
+	}
 	for _, zero := range []string{"{}", "[]", "0"} {
 		if json.Unmarshal([]byte(zero), reflect.New(t).Interface()) == nil {
 			return jsontext.Value(zero)
