@@ -204,10 +204,11 @@ func TestEmptyPolicyNamesGrantNothing(t *testing.T) {
 	}
 }
 
-func TestNoPathIsExemptFromRateLimits(t *testing.T) {
+// Released servers accept this Vault setting with a warning, so its status must stay 200.
+func TestAbsoluteExemptPathsAreIgnoredWithAWarning(t *testing.T) {
 	t.Parallel()
 	w := do(newServer(t), "POST", "/v1/sys/quotas/config", rootToken, `{"absolute_rate_limit_exempt_paths":"a"}`)
-	if w.Code != 400 || !strings.Contains(w.Body.String(), `"field":"absolute_rate_limit_exempt_paths"`) {
+	if w.Code != 200 || !strings.Contains(w.Body.String(), "[absolute_rate_limit_exempt_paths]") {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }

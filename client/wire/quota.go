@@ -50,8 +50,6 @@ type QuotaConfigRequest struct {
 	AuditLogging    Bool       `json:"enable_rate_limit_audit_logging,omitzero" api:"compat"`    // Must be false.
 	ResponseHeaders Bool       `json:"enable_rate_limit_response_headers,omitzero" api:"compat"` // Must be false.
 	ExemptPaths     StringList `json:"rate_limit_exempt_paths,omitzero" api:"compat"`            // Must be empty.
-	// Must be empty.
-	AbsoluteExemptPaths StringList `json:"absolute_rate_limit_exempt_paths,omitzero" api:"compat"`
 }
 
 // QuotaData is the response data for GET sys/quotas/rate-limit/:name.

@@ -189,9 +189,6 @@ func (s *Service) ReadConfig(c *node.Call) (wire.QuotaConfig, error) {
 	return wire.QuotaConfig{ExemptPaths: []string{}}, s.node.Read(c, node.Operation{Name: "sys/quotas/read", Need: policy.Read | policy.Sudo}, func(*gate.Admission) error { return nil })
 }
 
-var errExemptPaths = errs.Errorf(errs.Unsupported,
-	"no path can be exempt from all rate limits; restrict each rate limit to a path instead")
-
 // WriteConfig exists only for compatibility with Vault. The global quota settings are fixed, and an
 // attempt to change them returns errs.Unsupported. It requires the update and sudo capabilities.
 func (s *Service) WriteConfig(_ context.Context, c *node.Call, req wire.QuotaConfigRequest) error {
@@ -202,9 +199,7 @@ func (s *Service) WriteConfig(_ context.Context, c *node.Call, req wire.QuotaCon
 		case req.ResponseHeaders.Value:
 			return errs.InField("enable_rate_limit_response_headers", errs.Errorf(errs.Unsupported, "Retry-After is the only supported rate limit response header"))
 		case len(req.ExemptPaths) > 0:
-			return errs.InField("rate_limit_exempt_paths", errExemptPaths)
-		case len(req.AbsoluteExemptPaths) > 0:
-			return errs.InField("absolute_rate_limit_exempt_paths", errExemptPaths)
+			return errs.InField("rate_limit_exempt_paths", errs.Errorf(errs.Unsupported, "no path can be exempt from all rate limits; restrict each rate limit to a path instead"))
 		}
 		return nil
 	})
