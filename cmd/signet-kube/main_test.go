@@ -196,7 +196,7 @@ func TestSocketsAreTheOwnersAlone(t *testing.T) {
 	}
 	r.wantExit(1, "shorten --socket-dir", "--socket-dir="+strings.Repeat("d", 100))
 	must(t, os.Mkdir(r.path("run", secretsSocket), 0o700))
-	r.wantExit(1, "is no socket")
+	r.wantExit(1, "is not a socket")
 	must(t, os.Chmod(r.path("run"), 0o777))
 	r.wantExit(1, "other users can write it")
 	if os.Chown(r.path("run"), 65532, -1) == nil {

@@ -20,6 +20,13 @@ import (
 	kms "k8s.io/kms/apis/v2"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/internal/service"
+)
+
+// Names of the sockets in the socket directory.
+const (
+	signerSocket  = "signer.sock"
+	secretsSocket = "kms.sock"
 )
 
 const (
@@ -31,7 +38,7 @@ const (
 // serve answers kube-apiserver until ctx ends. It starts whether or not Signet is there.
 func serve(ctx context.Context, c *config, signet *client.Client, log hclog.Logger) (err error) {
 	for _, d := range [][2]string{{"--socket-dir", c.socketDir}, {"--state-dir", c.stateDir}} {
-		dir, err := ownDirectory(d[0], d[1])
+		dir, err := service.OwnDirectory("signet-kube", d[0], d[1])
 		if err != nil {
 			return err
 		}
@@ -47,7 +54,7 @@ func serve(ctx context.Context, c *config, signet *client.Client, log hclog.Logg
 
 	// open serves one socket, and keeps its key fresh.
 	open := func(socket string, service *grpc.ServiceDesc, handler any, watch func(context.Context, time.Duration)) error {
-		listener, err := listenOn(c.socketDir, socket)
+		listener, err := service.Listen(c.socketDir, socket)
 		if err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@
 package server
 
 import (
-	"net"
 	"os"
 	"os/signal"
 	"runtime/debug"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/signet-kms/signet/cmd/internal/service"
 	"github.com/signet-kms/signet/cmd/signet/server/config"
 	"github.com/signet-kms/signet/kms"
 	"github.com/signet-kms/signet/kms/rsaimpl"
@@ -48,19 +48,9 @@ func reloadOnHangup(hangups <-chan os.Signal, cfg *config.Config, logger hclog.L
 	return func() { close(done) }
 }
 
-// notifySystemd sends state to systemd, as in sd_notify(3). It does nothing unless NOTIFY_SOCKET is
-// set.
+// notifySystemd sends state to systemd, and logs a failure.
 func notifySystemd(logger hclog.Logger, state string) {
-	address := os.Getenv("NOTIFY_SOCKET") // a leading "@" means an abstract socket, which package net handles
-	if address == "" {
-		return
-	}
-	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: address, Net: "unixgram"})
-	if err == nil {
-		_, err = conn.Write([]byte(state))
-		_ = conn.Close()
-	}
-	if err != nil {
+	if err := service.Notify(state); err != nil {
 		logger.Warn("could not notify the service manager", "state", state, "error", err)
 	}
 }

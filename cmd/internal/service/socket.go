@@ -1,8 +1,9 @@
 //go:build linux || darwin
 
-package main
+package service
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,18 +15,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Names of the sockets in the socket directory.
-const (
-	signerSocket  = "signer.sock"
-	secretsSocket = "kms.sock"
-)
-
 // maxSocketPath is the longest path of a unix socket on all systems (sun_path in unix(7)).
 const maxSocketPath = 103
 
-// ownDirectory creates a directory if it is missing, and locks it until the result is closed. It refuses one
+// OwnDirectory creates a directory if it is missing, and locks it until the result is closed. It refuses one
 // that others can write, since they could put their own socket or public keys there.
-func ownDirectory(flag, path string) (_ *os.File, err error) {
+func OwnDirectory(program, flag, path string) (_ *os.File, err error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
@@ -45,7 +40,7 @@ func ownDirectory(flag, path string) (_ *os.File, err error) {
 	}
 	switch owner := int(info.Sys().(*syscall.Stat_t).Uid); {
 	case owner != os.Geteuid():
-		return nil, fmt.Errorf("it belongs to user %d, and signet-kube runs as %d: chown it", owner, os.Geteuid())
+		return nil, fmt.Errorf("it belongs to user %d, and %s runs as %d: chown it", owner, program, os.Geteuid())
 	case info.Mode().Perm()&0o022 != 0:
 		return nil, errors.New("other users can write it: chmod go-w it, or name a directory of its own")
 	}
@@ -53,14 +48,14 @@ func ownDirectory(flag, path string) (_ *os.File, err error) {
 		return nil, err
 	}
 	if err = unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		return nil, errors.New("another signet-kube uses it, or both directories are the same")
+		return nil, fmt.Errorf("another %s uses it, or two flags name the same directory", program)
 	}
 	return dir, err
 }
 
-// listenOn opens a socket that only its owner and root can connect to. The caller must own dir, so a socket
+// Listen opens a socket that only its owner and root can connect to. The caller must own dir, so a socket
 // that is there already is what a killed process left.
-func listenOn(dir, name string) (net.Listener, error) {
+func Listen(dir, name string) (net.Listener, error) {
 	path, err := filepath.Abs(filepath.Join(dir, name))
 	if err != nil {
 		return nil, err
@@ -71,13 +66,17 @@ func listenOn(dir, name string) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil {
 		// A container runtime makes a directory where a missing socket is to be mounted.
 		if info.Mode().Type() != fs.ModeSocket {
-			return nil, fmt.Errorf("%s is no socket: remove it, and let Pods mount only its directory", path)
+			return nil, fmt.Errorf("%s is not a socket: remove it, and let containers mount only its directory", path)
 		}
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
 	}
-	listener, err := net.Listen("unix", path)
+	// On Linux, the file inherits the socket's mode, so that nobody can connect before the Chmod below.
+	private := net.ListenConfig{Control: func(_, _ string, socket syscall.RawConn) error {
+		return socket.Control(func(fd uintptr) { _ = unix.Fchmod(int(fd), 0o600) })
+	}}
+	listener, err := private.Listen(context.Background(), "unix", path)
 	if err != nil {
 		return nil, err
 	}
