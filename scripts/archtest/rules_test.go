@@ -27,7 +27,7 @@ var forbidden = []struct{ reason, from, fromExcept, to, toExcept string }{
 	},
 	{
 		reason: "the daemon and its configuration know no flags, prompts, or terminal output",
-		from:   "cmd/signet/server cmd/signet/internal",
+		from:   "cmd/signet/server cmd/signet/agent cmd/signet/internal cmd/internal",
 		to:     "cmd/signet/cli cmd/signet/commands cmd/signet/buildinfo",
 	},
 	{
@@ -66,14 +66,15 @@ var restricted = []struct {
 			`|^client/mldsakey\.\w*Private`,
 		[]string{
 			"kms/internal/keyring/",
-			"kms/internal/clusterca/",                                                                          // handles the key of the cluster CA
-			"kms/internal/credential/grant_token.go",                                                           // seals refresh tokens with Tink's AES-SIV
-			"kms/internal/credential/opaque_token.go",                                                          // and opaque access tokens
-			"raftstore/identity.go",                                                                            // handles the node's TLS key
-			"scripts/releasedata/",                                                                             // signs a throwaway certificate and JWT
-			"cmd/signet/commands/tlscmd/issue.go",                                                              // makes the operator's own TLS keys
-			"cmd/signet/commands/transitcmd/stream.go",                                                         // encrypts a user's file under a data key
-			"cmd/signet/commands/transitcmd/subject.go",                                                        // signs a request's template with a throwaway key
+			"kms/internal/clusterca/",                                               // handles the key of the cluster CA
+			"kms/internal/credential/grant_token.go",                                // seals refresh tokens with Tink's AES-SIV
+			"kms/internal/credential/opaque_token.go",                               // and opaque access tokens
+			"raftstore/identity.go",                                                 // handles the node's TLS key
+			"scripts/releasedata/",                                                  // signs a throwaway certificate and JWT
+			"cmd/signet/commands/tlscmd/issue.go",                                   // makes the operator's own TLS keys
+			"cmd/signet/commands/transitcmd/stream.go",                              // encrypts a user's file under a data key
+			"cmd/signet/commands/transitcmd/subject.go",                             // signs a request's template with a throwaway key
+			"cmd/signet/agent/ssh.go", "cmd/signet/commands/transitcmd/key_read.go", // encode SSH public keys and signatures
 			"client/import.go",                                                                                 // wraps a user's key for import
 			"client/dpop/prover.go",                                                                            // generates a client's own DPoP key
 			"client/verify/key_set.go",                                                                         // verifies ML-DSA, with public keys only

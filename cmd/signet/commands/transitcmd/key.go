@@ -21,7 +21,8 @@ func NewKeyCommand(c *cli.Env) *cobra.Command {
 		newKeyCreateCommand(c), newKeyImportCommand(c), newKeyImportVersionCommand(c), newKeyListCommand(c), newKeyReadCommand(c),
 		newKeyRotateCommand(c), newKeyConfigCommand(c),
 		newKeyTrimCommand(c), newKeyDeleteCommand(c), newKeyUndeleteCommand(c), newKeyStateCommand(c), newKeyUpsertCommand(c),
-		newKeyRestoreCommand(c), newKeyCSRCommand(c), newKeySetCertificateCommand(c), newKeyCertificateCommand(c))
+		newKeyRestoreCommand(c), newKeyCSRCommand(c), newKeySelfSignCommand(c),
+		newKeySetCertificateCommand(c), newKeyCertificateCommand(c))
 }
 
 // allowedValues returns the values that a field of a new key can have.

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/crypto/ssh"
 
 	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/mldsakey"
@@ -26,17 +27,19 @@ func newKeyReadCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "read NAME", Short: "show a key and its versions", Args: cli.ExactArgs("NAME"),
 		Long: `Shows a key and its newest 100 versions. With --public, prints only the public
-key, in PEM format. The ENCRYPTIONS column, for keys that have an encryption
-limit, is an upper bound, because nodes reserve encryptions in blocks before
-they use them.`,
+key, in PEM format. With --ssh, prints it as a line for authorized_keys. The
+ENCRYPTIONS column, for keys that have an encryption limit, is an upper bound,
+because nodes reserve encryptions in blocks before they use them.`,
 	}
 	public := cmd.Flags().Bool("public", false, "print the public key only")
+	openSSH := cmd.Flags().Bool("ssh", false, "print the public key only, in OpenSSH format")
 	version := cmd.Flags().Int("key-version", 0, "show only version `N` (default with --public: the signing version)")
 	keyContext := cmd.Flags().String("context", "", "with --public: show the derived public key for this context `text`")
 	all := cmd.Flags().Bool("all-versions", false, "show all versions")
 	return onTransit(c, cmd, func(ctx context.Context, t client.Transit, args []string) error {
 		var key wire.KeyData
 		var err error
+		*public = *public || *openSSH
 		switch {
 		case *version < 0:
 			return cli.Usage(cmd, "--key-version must not be negative")
@@ -45,7 +48,7 @@ they use them.`,
 		case *keyContext != "" && !*public:
 			return cli.Usage(cmd, "--context requires --public")
 		case *public:
-			return printPublicKey(ctx, c, t, args[0], client.SignerOptions{Version: *version, Context: *keyContext})
+			return printPublicKey(ctx, c, t, args[0], client.SignerOptions{Version: *version, Context: *keyContext}, *openSSH)
 		case *version != 0:
 			key, err = t.ReadKeyVersion(ctx, args[0], *version)
 		case *all:
@@ -106,10 +109,10 @@ func merged[M ~map[string]V, V any](earlier, page M) M {
 type publicKey struct {
 	Version   int    `json:"version"`
 	KID       string `json:"kid"`
-	PublicKey string `json:"public_key"` // PEM-encoded SubjectPublicKeyInfo, whatever the key type
+	PublicKey string `json:"public_key"` // PEM-encoded SubjectPublicKeyInfo, whatever the key type, or the OpenSSH form
 }
 
-func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, opts client.SignerOptions) error {
+func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name string, opts client.SignerOptions, openSSH bool) error {
 	var out publicKey
 	signer, err := t.Signer(ctx, name, opts)
 	if err == nil {
@@ -117,6 +120,9 @@ func printPublicKey(ctx context.Context, c *cli.Env, t client.Transit, name stri
 		out.PublicKey, err = spkiPEM(signer.Public())
 	} else if errors.Is(err, client.ErrNotASigningKey) {
 		out, err = withoutSigner(ctx, t, name, opts.Version, err)
+	}
+	if err == nil && openSSH {
+		out.PublicKey, err = authorizedKey(out.PublicKey, name)
 	}
 	if err != nil {
 		return err
@@ -157,6 +163,17 @@ func withoutSigner(ctx context.Context, t client.Transit, name string, version i
 	}
 	out.PublicKey, err = spkiPEM(public)
 	return out, err
+}
+
+// authorizedKey converts a public key from PEM to a line of an authorized_keys file.
+func authorizedKey(text, name string) (string, error) {
+	if block, _ := pem.Decode([]byte(text)); block != nil {
+		public, _ := x509.ParsePKIXPublicKey(block.Bytes)
+		if key, err := ssh.NewPublicKey(public); err == nil {
+			return fmt.Sprintln(key.Type(), base64.StdEncoding.EncodeToString(key.Marshal()), name), nil
+		}
+	}
+	return "", fmt.Errorf("the key %s has no OpenSSH form: SSH needs an Ed25519, ECDSA, or RSA key", name)
 }
 
 // spkiPEM encodes a public key of any type, including Ed25519, in the format openssl reads.

@@ -18,13 +18,27 @@ import (
 // requestTemplate returns a certificate request in PEM with a subject, which may be empty, and alternative names. The
 // server takes nothing else from it, so a throwaway key signs it.
 func requestTemplate(subject string, names []string) (string, error) {
-	var req x509.CertificateRequest
-	rdns, err := parseSubject(subject)
+	req, err := parseNames(subject, names)
 	if err != nil {
 		return "", err
 	}
+	_, key, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return "", err
+	}
+	der, err := x509.CreateCertificateRequest(rand.Reader, req, key)
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
+}
+
+// parseNames returns an unsigned request with the values of --subject and --san.
+func parseNames(subject string, names []string) (*x509.CertificateRequest, error) {
+	var req x509.CertificateRequest
+	rdns, err := parseSubject(subject)
+	if err != nil {
+		return nil, err
+	}
 	if req.RawSubject, err = asn1.Marshal(rdns); err != nil {
-		return "", fmt.Errorf("--subject: %w", err)
+		return nil, fmt.Errorf("--subject: %w", err)
 	}
 	for _, name := range names {
 		switch uri, err := url.Parse(name); {
@@ -37,15 +51,10 @@ func requestTemplate(subject string, names []string) (string, error) {
 		case dnsName.MatchString(name):
 			req.DNSNames = append(req.DNSNames, name)
 		default:
-			return "", fmt.Errorf("--san %+q is no DNS name in ASCII, IP or mail address, or URI; leave out a label such as DNS: in front", name)
+			return nil, fmt.Errorf("--san %+q is no DNS name in ASCII, IP or mail address, or URI; leave out a label such as DNS: in front", name)
 		}
 	}
-	_, key, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return "", err
-	}
-	der, err := x509.CreateCertificateRequest(rand.Reader, &req, key)
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), err
+	return &req, nil
 }
 
 var (

@@ -1,0 +1,91 @@
+package transitcmd
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newKeySelfSignCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "self-sign NAME", Short: "give a key a self-signed certificate", Args: cli.ExactArgs("NAME"),
+		Long: `Creates a self-signed X.509 certificate, stores it with the key version, and
+prints it in PEM format. Java's tools can't see a key that has no certificate.
+The certificate is for code signing. If you give a DNS name or an IP address
+with --san, it is for TLS instead.
+
+You need the read capability on the key, and update on its sign and
+set-certificate paths.`,
+		Example: "  signet key self-sign release --subject 'CN=Acme releases,O=Acme'",
+	}
+	subject := cli.AddNonEmptyFlag(cmd, "subject", "subject `DN`, such as CN=web,O=Acme (default: CN=NAME)")
+	alternatives := cmd.Flags().StringArray("san", nil,
+		"subject alternative `name`: a DNS name, IP address, email address, or URI (repeatable)")
+	ttl := cmd.Flags().Duration("ttl", 0, "how long the certificate is valid, such as 90d (default: 3650d)")
+	force := cmd.Flags().Bool("force", false, "replace the version's certificate if it has one")
+	return onVersion(c, cmd, func(ctx context.Context, t client.Transit, args []string, version int) error {
+		name := args[0]
+		if *subject == "" {
+			*subject = "CN=" + name
+		}
+		if !cmd.Flags().Changed("ttl") {
+			*ttl = 3650 * 24 * time.Hour
+		} else if *ttl < 24*time.Hour { // OpenSSL and keytool count in days, but a bare number here is seconds
+			return cli.Usage(cmd, "--ttl must be at least one day; write a number of days with a d, as in 365d")
+		}
+		names, err := parseNames(*subject, *alternatives)
+		if err != nil {
+			return cli.Usage(cmd, err.Error())
+		}
+		signer, err := t.Signer(ctx, name, client.SignerOptions{Version: version})
+		if err != nil {
+			return err
+		}
+		version = signer.Version()
+		switch key, err := t.ReadKeyVersion(ctx, name, version); {
+		case err != nil:
+			return err
+		case key.Type == wire.KeyMLDSA:
+			return fmt.Errorf("the key %s is an ML-DSA key, but self-sign needs an RSA, ECDSA, or Ed25519 key", name)
+		case key.Keys[strconv.Itoa(version)].CertificateChain != "" && !*force:
+			return cli.WithHints(fmt.Errorf("version %d of the key %s already has a certificate", version, name),
+				"to replace it, add --force; Android won't update an app that was signed with another certificate")
+		}
+		template := certificateTemplate(names, *ttl)
+		der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
+		if err != nil {
+			return err
+		}
+		text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		request := wire.CertificateRequest{Version: wire.IntOf(version), CertificateChain: wire.StringOf(text)}
+		out, err := t.SetCertificate(ctx, name, request)
+		if err != nil {
+			return err
+		}
+		return c.Print(out, verbatim(text))
+	})
+}
+
+func certificateTemplate(names *x509.CertificateRequest, ttl time.Duration) *x509.Certificate {
+	usage := []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning}
+	if len(names.DNSNames)+len(names.IPAddresses) > 0 {
+		usage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+	}
+	return &x509.Certificate{
+		RawSubject: names.RawSubject,
+		DNSNames:   names.DNSNames, IPAddresses: names.IPAddresses, EmailAddresses: names.EmailAddresses, URIs: names.URIs,
+		NotBefore: time.Now().Add(-5 * time.Minute), // a verifier's clock may be behind
+		NotAfter:  time.Now().Add(ttl),
+		KeyUsage:  x509.KeyUsageDigitalSignature, ExtKeyUsage: usage, BasicConstraintsValid: true,
+	}
+}
