@@ -68,7 +68,7 @@ func TestEveryCommand(t *testing.T) {
 				t.Errorf("%s has no -o", cmd.CommandPath())
 			}
 			for _, name := range []string{"token", "share", "key", "secret", "client-secret", "refresh-token"} {
-				if (top.Name() == "bench" || top.Name() == "audit") && name == "key" {
+				if slices.Contains([]string{"agent", "audit", "bench"}, top.Name()) && name == "key" {
 					continue // their --key takes a key name, not a secret
 				}
 				if cmd.Flags().Lookup(name) != nil {

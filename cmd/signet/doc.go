@@ -4,6 +4,7 @@
 //
 //	cli          flags, input, output, errors, hints and exit codes
 //	transitcmd   key, sign, verify, encrypt, decrypt, rewrap, hmac
+//	agentcmd     agent, which uses the package agent
 //	jwtcmd       jwt, issuer, profile
 //	authcmd      login, token, policy, quota, application, approle
 //	operatorcmd  operator, status, audit rotate

@@ -8,6 +8,7 @@ import (
 
 	"github.com/signet-kms/signet/cmd/signet/buildinfo"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/agentcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/applycmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/authcmd"
@@ -74,7 +75,7 @@ log.`,
 	operator.AddCommand(servercmd.OperatorCommands(c)...)
 
 	add(groupUse, transitcmd.CryptoCommands(c)...)
-	add(groupUse, jwt, jwtcmd.NewGrantCommand(c))
+	add(groupUse, agentcmd.NewCommand(c), jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
 	add(groupOperate, applycmd.Commands(c)...)

@@ -43,11 +43,11 @@ func (c *Env) Connect() (*client.Client, error) {
 	return c.ConnectWith(client.FromEnvironment())
 }
 
-// ConnectWith is like Connect, but starts from cfg.
+// ConnectWith is like Connect, but starts from cfg, which may ask for more attempts.
 func (c *Env) ConnectWith(cfg client.Config) (*client.Client, error) {
-	cfg.Retry = client.Retry{Attempts: 3, MaxWait: time.Second}
+	cfg.Retry = client.Retry{Attempts: max(cfg.Retry.Attempts, 3), MaxWait: time.Second}
 	if several := len(cfg.Addresses); several > 1 {
-		cfg.Retry.Attempts = 6 * several // retry long enough to outlast a leader election
+		cfg.Retry.Attempts = max(cfg.Retry.Attempts, 6*several) // retry long enough to outlast a leader election
 	}
 	if cfg.Warn == nil {
 		cfg.Warn = func(text string) { c.Note("warning: " + text) }

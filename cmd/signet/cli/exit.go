@@ -83,12 +83,23 @@ var ErrDrift = errors.New("the cluster differs from the files")
 // ErrSealedShown sets exit code 3 after a command has printed that the server is sealed.
 var ErrSealedShown = errors.New("the server is sealed")
 
+// ExitStatus is an error that sets the exit code and prints nothing. It passes on another program's result.
+type ExitStatus int
+
+func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
+
+// Report prints an error with its hints, for a command that continues after the error.
+func (c *Env) Report(err error) { report(c.Stderr, err) }
+
 // report prints err on one line, followed by its hints, and returns the exit code. Each element
 // of an ErrorList is printed separately.
 func report(stderr io.Writer, err error) int {
+	var status ExitStatus
 	switch {
 	case err == nil:
 		return ExitOK
+	case errors.As(err, &status):
+		return int(status)
 	case errors.Is(err, ErrVerdict):
 		return ExitNegative
 	case errors.Is(err, ErrIncomplete):

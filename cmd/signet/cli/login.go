@@ -24,6 +24,11 @@ type ownLogins struct {
 type ownLogin struct {
 	cfg  client.Config // of the client that logged in
 	auth *wire.Auth
+	at   time.Time
+}
+
+func (l ownLogin) expired() bool {
+	return l.auth.LeaseDuration > 0 && time.Since(l.at) > time.Duration(l.auth.LeaseDuration)*time.Second
 }
 
 // NewClient is like client.New. If the client logs in by itself, the token is revoked when the command ends.
@@ -36,7 +41,8 @@ func (c *Env) NewClient(cfg client.Config) (*client.Client, error) {
 		if logins != nil && auth.TokenType != wire.BatchToken {
 			logins.mu.Lock()
 			defer logins.mu.Unlock()
-			logins.tokens = append(logins.tokens, ownLogin{plain, auth})
+			logins.tokens = slices.DeleteFunc(logins.tokens, ownLogin.expired) // the agent may run for years
+			logins.tokens = append(logins.tokens, ownLogin{plain, auth, time.Now()})
 		}
 	}
 	return client.New(cfg)

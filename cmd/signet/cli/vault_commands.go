@@ -64,8 +64,8 @@ func vaultCommandHint(cmd *cobra.Command, args []string) string {
 		return "Signet has no namespaces; give each team its own mount and policies: signet mount enable PATH"
 	case "plugin":
 		return "Signet has no plugins; transit is enabled with signet mount enable, and auth methods with signet auth enable"
-	case "agent", "proxy":
-		return "Signet has no agent or proxy; each command can log in by itself, with SIGNET_ROLE and SIGNET_JWT_FILE, and AppRole has: signet approle login"
+	case "proxy":
+		return "Signet has no proxy; each command can log in by itself, with SIGNET_ROLE and SIGNET_JWT_FILE, and AppRole has: signet approle login"
 	case "path-help":
 		return "Signet has no help for paths; docs/api.md describes every endpoint"
 	case "monitor", "debug", "events":

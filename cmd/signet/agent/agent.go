@@ -1,0 +1,108 @@
+package agent
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+)
+
+const (
+	maxConnections = 512                      // for each socket
+	maxRequest     = 1<<20 + pkcs11HeaderSize // bytes
+	// transferTimeout limits the time to receive a request or send a response. A connection may be idle for longer,
+	// because ssh keeps one open while a person answers its prompts.
+	transferTimeout = 30 * time.Second
+)
+
+// An Agent serves a fixed list of keys. It is safe for concurrent use.
+type Agent struct {
+	transit client.Transit
+	keys    []*key // the index is the PKCS #11 slot
+	report  func(what string, err error)
+}
+
+// New reads the keys, and fails if tools can't use one of them. Neither protocol can carry an error message, so the
+// agent later passes each error to report, along with a description of what failed.
+func New(ctx context.Context, transit client.Transit, refs []Ref, report func(what string, err error)) (*Agent, error) {
+	a := &Agent{transit: transit, report: report}
+	seen := map[string]bool{}
+	for _, ref := range refs {
+		k := &key{Ref: ref, label: ref.Name}
+		if seen[ref.Name] {
+			k.label = ref.String()
+		}
+		seen[ref.Name] = true
+		if err := k.read(ctx, transit); err != nil {
+			return nil, err
+		}
+		a.keys = append(a.keys, k)
+	}
+	return a, nil
+}
+
+// ServeSSH handles the ssh-agent protocol until the listener is closed. Open connections end with ctx.
+func (a *Agent) ServeSSH(ctx context.Context, l net.Listener) { a.serve(ctx, l, a.handleSSH) }
+
+// ServePKCS11 is like ServeSSH, for the requests of the PKCS #11 module.
+func (a *Agent) ServePKCS11(ctx context.Context, l net.Listener) { a.serve(ctx, l, a.handlePKCS11) }
+
+// A handler returns the response to a request. It responds to an empty request with its protocol's failure.
+type handler func(ctx context.Context, request []byte) []byte
+
+func (a *Agent) serve(ctx context.Context, l net.Listener, handle handler) {
+	open := make(chan struct{}, maxConnections)
+	for {
+		conn, err := l.Accept()
+		switch {
+		case errors.Is(err, net.ErrClosed):
+			return
+		case err != nil: // the process has probably run out of file descriptors
+			a.report("cannot accept a connection", err)
+			time.Sleep(time.Second)
+		case len(open) == cap(open):
+			a.report("rejected a connection", fmt.Errorf("%s already has %d connections", l.Addr(), maxConnections))
+			_ = conn.Close()
+		default:
+			open <- struct{}{}
+			go func() {
+				defer func() { <-open }()
+				defer conn.Close()
+				defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+				for in := bufio.NewReaderSize(conn, 256); a.exchange(ctx, conn, in, handle) == nil; {
+				}
+			}()
+		}
+	}
+}
+
+// exchange handles one request. In both protocols, each message follows its length as a big-endian uint32.
+func (a *Agent) exchange(ctx context.Context, conn net.Conn, in io.Reader, handle handler) (err error) {
+	var size uint32
+	_ = conn.SetDeadline(time.Time{})
+	if err := binary.Read(in, binary.BigEndian, &size); err != nil {
+		return err
+	}
+	_ = conn.SetReadDeadline(time.Now().Add(transferTimeout))
+	var request []byte
+	if size > maxRequest {
+		a.report("rejected a request", fmt.Errorf("it has %d bytes, but the limit is 1 MiB", size))
+		_, err = io.CopyN(io.Discard, in, int64(size))
+	} else {
+		request = make([]byte, size)
+		_, err = io.ReadFull(in, request)
+	}
+	if err != nil {
+		return err
+	}
+	response := handle(ctx, request)
+	_ = conn.SetWriteDeadline(time.Now().Add(transferTimeout))
+	_, err = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...))
+	return err
+}

@@ -1,0 +1,108 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+const (
+	maxVersions    = 100 // the newest versions of a key, with which tools can keep signing
+	refreshTimeout = 5 * time.Second
+)
+
+// A Ref names a key. If Version isn't 0, the agent serves only that version.
+type Ref struct {
+	Name    string
+	Version int
+}
+
+func (r Ref) String() string {
+	if r.Version == 0 {
+		return r.Name
+	}
+	return r.Name + ":" + strconv.Itoa(r.Version)
+}
+
+type key struct {
+	Ref
+	label string // the name, with the version if an earlier key has the same name
+	view  atomic.Pointer[view]
+}
+
+// A view is the immutable result of reading a key.
+type view struct {
+	versions []*version
+	offered  *version // the one that a tool sees when it lists keys
+}
+
+type version struct {
+	*client.Signer
+	objects []object // the private key comes first
+}
+
+// read replaces the key's view.
+func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
+	var data wire.KeyData
+	if k.Version == 0 {
+		data, err = transit.ReadKeyNewest(ctx, k.Name, maxVersions)
+	} else {
+		data, err = transit.ReadKeyVersion(ctx, k.Name, k.Version)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !data.SupportsSigning || data.Type == wire.KeyMLDSA:
+		return fmt.Errorf("the key %s has the type %s, but the agent needs an RSA, ECDSA, or Ed25519 key",
+			k.Name, data.FullType())
+	case data.Derived:
+		return fmt.Errorf("the key %s is derived, but tools can't send a context; use a key that isn't derived", k.Name)
+	case data.Issuer != "":
+		return fmt.Errorf("the key %s belongs to an issuer, so it signs only JWTs", k.Name)
+	}
+	var next view
+	var signing, certified *version
+	for _, signer := range transit.Signers(data) {
+		number := signer.Version()
+		entry := data.Keys[strconv.Itoa(number)]
+		objects, err := objectsOf(k.Name, signer.Public(), entry.CertificateChain)
+		if err != nil {
+			return fmt.Errorf("version %d of the key %s: %w", number, k.Name, err)
+		}
+		v := &version{signer, objects}
+		next.versions = append(next.versions, v)
+		if number == cmp.Or(k.Version, data.DefaultVersion, data.LatestVersion) {
+			signing = v
+		}
+		switch {
+		case entry.CertificateChain == "" || entry.State == wire.StatePending:
+		case entry.State == wire.StateActive && number >= data.MinEncryptionVersion:
+			certified = v
+		default: // suspending a version must stop signatures, and not bring back an older version
+			certified = nil
+		}
+	}
+	// A new version has no certificate at first. If it were offered, Java would lose the key, and nginx wouldn't start.
+	if next.offered = cmp.Or(certified, signing); next.offered == nil {
+		return fmt.Errorf("%s has no private key that can sign; see its versions with: signet key read %s", k, k.Name)
+	}
+	k.view.Store(&next)
+	return nil
+}
+
+// offer returns the version to list. It reads the key again, so that a new version or certificate takes effect
+// immediately. If that fails, it uses the last view, which is safe because the cluster checks each signature.
+func (a *Agent) offer(ctx context.Context, k *key) *version {
+	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	if err := k.read(ctx, a.transit); err != nil {
+		a.report("cannot read "+k.String(), err)
+	}
+	return k.view.Load().offered
+}

@@ -1,0 +1,118 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/cmd/internal/service"
+	"github.com/signet-kms/signet/cmd/signet/agent"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
+)
+
+const maxKeys = 256
+
+type options struct {
+	socketDir, socketGroup   string
+	roleIDFile, secretIDFile string
+}
+
+// NewCommand returns "signet agent".
+func NewCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "agent --key NAME [-- COMMAND]",
+		Short: "let ssh, git, OpenSSL, and other tools sign with keys in Signet",
+		Long: `Serves the named keys on two private Unix sockets: one for the ssh-agent
+protocol, and one for Signet's PKCS #11 module. It isn't a proxy or a template
+engine like Vault Agent.
+
+With a COMMAND, the agent runs it with SSH_AUTH_SOCK and SIGNET_AGENT_SOCK set,
+passes signals on to it, and exits with its exit code. Without one, the agent
+prints the two variables and runs until you stop it.
+
+For each key, you need the read capability on transit/keys/NAME, and update on
+transit/sign/NAME. If a tool can't sign, the agent prints the reason.`,
+		Example: `  signet agent --key release -- make release
+  signet agent --key web --socket-dir /run/signet-agent --socket-group www-data`,
+	}
+	var o options
+	flags := cmd.Flags()
+	flags.SetInterspersed(false) // the flags after COMMAND are its own
+	keys := flags.StringSlice("key", nil, "serve the key with this `NAME`, or only one version with NAME:VERSION (repeatable)")
+	mount := transitcmd.MountFlag(cmd)
+	flags.Var(cli.NonEmptyFlag{To: &o.socketDir}, "socket-dir", "`directory` for the sockets (required without a command)")
+	flags.Var(cli.NonEmptyFlag{To: &o.socketGroup}, "socket-group", "let the members of this `group` use the keys too")
+	flags.Var(cli.NonEmptyFlag{To: &o.roleIDFile}, "role-id-file", "log in with AppRole, using the role ID in this `file`")
+	flags.Var(cli.NonEmptyFlag{To: &o.secretIDFile}, "secret-id-file", "`file` with the AppRole secret ID, which is reloaded when it changes")
+	return c.Action(cmd, func(ctx context.Context, command []string) error {
+		refs, err := parseKeys(*keys)
+		switch {
+		case err != nil:
+			return cli.Usage(cmd, err.Error())
+		case *mount == "":
+			return cli.Usage(cmd, "--mount is empty")
+		case len(command) > 0 && cmd.ArgsLenAtDash() != 0:
+			return cli.Usage(cmd, "write --key before each key, and -- before the command")
+		case len(command) == 0 && (o.socketDir == "" || cmd.ArgsLenAtDash() == 0):
+			return cli.Usage(cmd, "give a command after --, or only --socket-dir to run as a service")
+		case len(command) > 0 && (flags.Changed("output") || flags.Changed("field")):
+			return cli.Usage(cmd, "--output and --field can't be used with a command, whose output is passed on unchanged")
+		case o.secretIDFile != "" && o.roleIDFile == "":
+			return cli.Usage(cmd, "--secret-id-file needs --role-id-file")
+		}
+		cl, err := connect(c, o)
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		a, err := agent.New(ctx, cl.Transit(*mount), refs, func(what string, err error) { c.Report(cli.WithPrefix(what, err)) })
+		if err != nil {
+			return err
+		}
+		return run(ctx, c, a, o, command)
+	})
+}
+
+func parseKeys(values []string) (refs []agent.Ref, err error) {
+	if len(values) == 0 || len(values) > maxKeys {
+		return nil, fmt.Errorf("name 1 to %d keys with --key", maxKeys)
+	}
+	for _, value := range values {
+		name, version, pinned := strings.Cut(value, ":")
+		ref := agent.Ref{Name: name}
+		if pinned {
+			if ref.Version, err = strconv.Atoi(strings.TrimPrefix(version, "v")); err != nil || ref.Version < 1 {
+				return nil, fmt.Errorf("--key %s: write NAME or NAME:VERSION, such as release:2", value)
+			}
+		}
+		if slices.Contains(refs, ref) {
+			return nil, fmt.Errorf("--key %s is given twice", ref)
+		}
+		refs = append(refs, ref)
+	}
+	return refs, nil
+}
+
+func connect(c *cli.Env, o options) (*client.Client, error) {
+	cfg := client.FromEnvironment()
+	cfg.Retry.Attempts = 16 // enough to outlast an election, also if the only address is a load balancer's
+	if o.roleIDFile == "" {
+		return c.ConnectWith(cfg)
+	}
+	var source client.TokenSource
+	cfg.Token = func(ctx context.Context) (client.Secret, error) { return source(ctx) }
+	cl, err := c.ConnectWith(cfg)
+	if err != nil {
+		return nil, err
+	}
+	method := cl.AppRoleAt(cmp.Or(client.LoginFromEnvironment().Mount, "approle"))
+	source, err = service.AppRoleSource(method, o.roleIDFile, o.secretIDFile, func(text string) { c.Note("warning: " + text) })
+	return cl, err
+}
