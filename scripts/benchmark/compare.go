@@ -24,6 +24,11 @@ type cost struct {
 	rounds []float64 // CPU in each round
 }
 
+// addRound records the time per request in one of several equally weighted rounds.
+func (c *cost) addRound(microseconds float64, rounds int) {
+	c.CPU, c.rounds = c.CPU+microseconds/float64(rounds), append(c.rounds, microseconds)
+}
+
 // Ratio returns c.CPU ÷ base.CPU, with the lowest and the highest ratio of a round.
 func (c cost) Ratio(base cost) string {
 	if c.rounds == nil || base.rounds == nil {
@@ -108,9 +113,9 @@ func cpuDuring(servers []*server, f func() error) ([]float64, error) {
 	return used, add(+1)
 }
 
-// memory returns a field of /proc/PID/status in MiB.
-func (s *server) memory(field string) (mib float64, err error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Pid()))
+// memoryOf returns a field of /proc/PID/status in MiB.
+func memoryOf(pid int, field string) (mib float64, err error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err
 	}

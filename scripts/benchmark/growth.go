@@ -66,7 +66,7 @@ func (b *bench) growth(ctx context.Context) error {
 	}
 	for i, s := range nodes {
 		b.Growth[i].Idle = idle[i] / 1000 / b.Rest.Seconds()
-		if b.Growth[i].Resident, err = s.memory("VmRSS"); err != nil {
+		if b.Growth[i].Resident, err = memoryOf(s.Pid(), "VmRSS"); err != nil {
 			return err
 		}
 	}
@@ -106,7 +106,7 @@ func (s *server) fill(ctx context.Context, count int, item func(i int64) write) 
 	if err := context.Cause(ctx); err != nil {
 		return 0, err
 	}
-	return s.memory("VmHWM")
+	return memoryOf(s.Pid(), "VmHWM")
 }
 
 // restart stops and starts a node. It returns the ms from its start until it answers, and from then

@@ -29,17 +29,20 @@ type bench struct {
 
 	Operations []operationRow
 	Verifiers  []verifierRow
+	Agent      *agentRow
 	Growth     []growthRow
 	Failover   []failoverRow
 
-	dir      string
-	binaries map[kind]string // only those that can be measured
-	servers  []*server       // all that were started
+	dir          string
+	pkcs11Client string
+	binaries     map[kind]string // only those that can be measured
+	servers      []*server       // all that were started
 }
 
 // scale is the size of a run.
 type scale struct {
 	Rounds, Kills, Keys, Tokens int
+	AgentSignatures             int
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
 	Rest                        time.Duration // the time to settle after a start, and then to measure idling
@@ -55,6 +58,7 @@ func main() {
 	flag.BoolVar(&b.Quick, "quick", false, "make a small run")
 	signetBinary := flag.String("signet", "", "the binary to measure")
 	libcryptoBinary := flag.String("libcrypto", "", "its libcrypto build, if any")
+	flag.StringVar(&b.pkcs11Client, "pkcs11-client", "", "the build of cmd/signet-pkcs11/test/bench.c, if any")
 	part := flag.String("part", "", "the only part to measure")
 	update := flag.String("update", "", "the page in which to replace the part's section, instead of printing")
 	bareAddress := flag.String("bare", "", "only serve the bare handler, at this address")
@@ -64,9 +68,10 @@ func main() {
 	}
 
 	b.scale = scale{Rounds: 8, Turn: 250 * time.Millisecond, Rest: 4 * time.Second, Kills: 5, Keys: 50_000, Tokens: 1_000_000}
+	b.AgentSignatures = 100_000
 	b.Rejoin = 7 * time.Second // Vault triples its election timeouts for up to 6 s after an unseal
 	if b.Quick {
-		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000}
+		b.scale = scale{Rounds: 2, Turn: 100 * time.Millisecond, Rest: time.Second, Kills: 1, Keys: 500, Tokens: 5000, AgentSignatures: 1000}
 	}
 	err := b.findBinaries(*signetBinary, *libcryptoBinary)
 	if err == nil {
@@ -123,7 +128,7 @@ func (b *bench) run(only string) error {
 	for _, part := range []struct {
 		name    string
 		measure func(context.Context) error
-	}{{"operations", b.operations}, {"verifiers", b.verifiers}, {"growth", b.growth}, {"failover", b.failover}} {
+	}{{"operations", b.operations}, {"verifiers", b.verifiers}, {"agent", b.agent}, {"growth", b.growth}, {"failover", b.failover}} {
 		if only != "" && only != part.name {
 			continue
 		}

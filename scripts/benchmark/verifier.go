@@ -87,7 +87,7 @@ func (b *bench) verifier(ctx context.Context, s *server, alg string) error {
 				return err
 			}
 			if round > 0 {
-				costs[i].CPU, costs[i].rounds = costs[i].CPU+cpu/float64(b.Rounds), append(costs[i].rounds, cpu)
+				costs[i].addRound(cpu, b.Rounds)
 			}
 		}
 	}

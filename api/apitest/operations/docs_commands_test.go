@@ -18,7 +18,7 @@ import (
 // one shell; "console" blocks are skipped. The commands use a development node, unless the page
 // starts its own server. A line ending in "# refused" must fail, and one ending in "# exits with N"
 // must have that exit code. HTML comments that begin with "test:" hold extra steps that a reader
-// would do by hand.
+// would do by hand, and those that begin with "needs:" list the programs that the page requires.
 func TestDocumentedCommandsRun(t *testing.T) {
 	apitest.SkipIfShort(t, apitest.NeedsProcesses)
 	t.Parallel()
@@ -36,6 +36,9 @@ func TestDocumentedCommandsRun(t *testing.T) {
 			ran++
 			t.Run(filepath.Base(page), func(t *testing.T) {
 				t.Parallel()
+				for _, needs := range neededPrograms.FindAllSubmatch(text, -1) {
+					apitest.Needs(t, strings.Fields(string(needs[1]))...)
+				}
 				runPage(t, script)
 			})
 		}
@@ -47,6 +50,7 @@ func TestDocumentedCommandsRun(t *testing.T) {
 
 var (
 	commandBlock    = regexp.MustCompile("(?s)<!-- test:\n(.*?)-->|```sh\n(.*?)```")
+	neededPrograms  = regexp.MustCompile(`<!-- needs: (.*) -->`)
 	developmentNode = regexp.MustCompile(`(?m)^(signet server --dev .*) &$`)
 	refusedLine     = regexp.MustCompile(`(?m)^(.*\S)\s+# refused.*$`)
 	exitCodeLine    = regexp.MustCompile(`(?m)^(.*\S)\s+# exits with (\d).*$`)
@@ -65,6 +69,26 @@ func commandsOf(text string) string {
 const pageHead = `set -euo pipefail
 trap 'for job in $(jobs -p); do kill "$job"; done; wait' EXIT
 refused() { if "$@"; then echo "this was not refused: $*"; exit 1; elif [ $? = 127 ]; then echo "this did not run: $*"; exit 1; fi; }
+
+# become_job POLICIES makes the rest of the page run as a CI job that has a JWT and no Signet token.
+become_job() {
+	signet issuer create ci --issuer "$SIGNET_ADDR/issuers/ci"
+	signet profile write ci job --audience signet --ttl 15m
+	signet jwt sign ci job --sub acme/shop --claim run=run-4711 > "$HOME/job.jwt"
+	signet auth enable jwt
+	signet auth jwt config write --oidc-discovery-url "$SIGNET_ADDR/issuers/ci"
+	signet auth jwt role write job --bound-audience signet --bound-subject acme/shop --user-claim sub \
+		--claim-mapping run=run --policy "$1" --token-type batch
+	admin_token=$SIGNET_TOKEN
+	export SIGNET_TOKEN= SIGNET_ROLE=job SIGNET_JWT_FILE=$HOME/job.jwt
+} > /dev/null
+as_admin() { SIGNET_TOKEN=$admin_token SIGNET_ROLE= SIGNET_JWT_FILE= "$@"; }
+
+# job_signed KEY COUNT checks that the audit log attributes at least that many signatures to the job.
+job_signed() {
+	as_admin signet audit search --key "$1" --operation transit/sign --outcome ok | tee "$HOME/signatures"
+	test "$(grep -c 'jwt-acme/shop.*run-4711' "$HOME/signatures")" -ge "$2"
+}
 `
 
 // runPage runs a script, and returns its output.
@@ -73,8 +97,11 @@ func runPage(t *testing.T, script string) string {
 	if err := os.Mkdir(filepath.Join(dir, "bin"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(apitest.Binary(t), filepath.Join(dir, "bin", "signet")); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"signet", "signet-gpg"} {
+		apitest.NoError(t, os.Symlink(apitest.Binary(t), filepath.Join(dir, "bin", name)))
+	}
+	if strings.Contains(script, apitest.InstalledModule) {
+		script = strings.ReplaceAll(script, apitest.InstalledModule, apitest.Module(t))
 	}
 	env := []string{"PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH"), "HOME=" + dir, "NO_PROXY=*"}
 	if strings.Contains(script, "gpg ") {
