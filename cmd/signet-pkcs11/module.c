@@ -51,7 +51,8 @@ static CK_RV append(struct buffer *b, const void *data, CK_ULONG size) {
 	CK_BYTE *grown = realloc(b->data, b->size + size);
 	if (!grown) return CKR_HOST_MEMORY;
 	memcpy(grown + b->size, data, size);
-	*b = (struct buffer){grown, b->size + size};
+	b->data = grown;
+	b->size += size;
 	return CKR_OK;
 }
 

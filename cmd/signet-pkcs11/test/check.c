@@ -49,7 +49,8 @@ static struct key find(CK_SLOT_ID slot, CK_OBJECT_CLASS kind) {
 static CK_RV sign(struct key k, CK_MECHANISM_TYPE type, CK_RSA_PKCS_PSS_PARAMS *pss, CK_ULONG input_size) {
 	CK_BYTE signature[256];
 	CK_ULONG size = sizeof signature;
-	CK_RV rv = C_SignInit(k.session, &(CK_MECHANISM){type, pss, pss ? sizeof *pss : 0}, k.handle);
+	CK_MECHANISM how = {type, pss, pss ? sizeof *pss : 0};
+	CK_RV rv = C_SignInit(k.session, &how, k.handle);
 	if (rv == CKR_OK) rv = C_Sign(k.session, input, input_size, signature, &size);
 	signatures += rv == CKR_OK;
 	return rv;
