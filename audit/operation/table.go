@@ -32,6 +32,9 @@ var table = []Op{
 	{Name: "transit/keys/trim", Kind: Change, Words: "destroy old versions of key {key}"},
 	{Name: "transit/keys/csr", Kind: Use, Words: "sign a certificate request with {key}"},
 	{Name: "transit/keys/set-certificate", Kind: Change, Words: "set the certificate of {key}"},
+	{Name: "transit/keys/read-openpgp", Kind: Read, Words: "read the OpenPGP certificates of {key}"},
+	{Name: "transit/keys/set-openpgp", Kind: Change, Words: "set an OpenPGP certificate of {key}"},
+	{Name: "transit/keys/revoke-openpgp", Kind: Change, Words: "revoke an OpenPGP certificate of {key}"},
 	{Name: "transit/reserve-encryptions", Kind: Use, Implied: true, Words: "reserve encryptions with {key}"},
 
 	// JWTs and OAuth.

@@ -115,6 +115,7 @@ const (
 	KindRegisterVersion     Kind = 95
 	KindPutForeign          Kind = 90
 	KindDeleteForeign       Kind = 91
+	KindPutOpenPGP          Kind = 96
 )
 
 // kindInfo describes one kind of command.
@@ -215,6 +216,7 @@ var kinds = [...]kindInfo{
 	KindRegisterVersion:     {empty[issuerstate.RegisterVersion], stored.TokensLevel, withBarrier},
 	KindPutForeign:          {empty[issuerstate.PutForeign], stored.TokensLevel, withBarrier},
 	KindDeleteForeign:       {empty[issuerstate.DeleteForeign], stored.TokensLevel, withBarrier},
+	KindPutOpenPGP:          {empty[keystate.PutOpenPGP], stored.Release06Level, withBarrier},
 }
 
 // kindByType is the inverse of kinds.

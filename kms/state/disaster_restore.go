@@ -78,6 +78,8 @@ type restorer struct {
 	params  *DisasterRestoreParams
 	earlier *clusterstate.DisasterRecovery // the backup's record of an earlier disaster recovery, or nil
 	report  *clusterstate.DisasterReport
+
+	needsLevel uint64 // the feature level of the newest field that the tombstones have set
 }
 
 // begin advances the index, epoch, generation and time past any value the lost cluster may have used.
@@ -160,15 +162,19 @@ func (b *restorer) reportDeleted() {
 	}
 }
 
-// raiseLevel raises the feature level if the state needs LostLevel. The new cluster has a single member, which would do so
+// raiseLevel raises the feature level if the state needs a higher one. The new cluster has a single member, which would do so
 // at its first unseal.
 func (b *restorer) raiseLevel() error {
 	m := &b.tx.next.Membership
-	if m.Level >= keystate.LostLevel || b.report.Lost+b.report.LostVersions == 0 {
+	level := b.needsLevel
+	if b.report.Lost+b.report.LostVersions != 0 {
+		level = max(level, keystate.LostLevel)
+	}
+	if m.Level >= level {
 		return nil
 	}
 	m.Version-- // the raise is part of the new membership record
-	return (&SetClusterLevel{Level: keystate.LostLevel, Version: m.Version + 1}).Apply(b.tx)
+	return (&SetClusterLevel{Level: level, Version: m.Version + 1}).Apply(b.tx)
 }
 
 func (b *restorer) label(mount, name string) string { return b.tx.next.mounts.Label(mount, name) }

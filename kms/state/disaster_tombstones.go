@@ -8,6 +8,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/state/tombstone"
 )
 
@@ -19,11 +20,27 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 	for _, k := range t.Keys {
 		b.applyKeyHistory(k, t)
 	}
+	b.revokeOpenPGP(t)
 	b.applyMounts(t)
 	b.tx.auth.BlockApplications(t, b.report)
 	before := b.tx.revocations.Table().Counts().All()
 	t.Issued.Each(func(e []byte) { b.tx.revocations.PutEntry(e) })
 	b.report.Issued = b.tx.revocations.Table().Counts().All() - before
+}
+
+// revokeOpenPGP revokes the OpenPGP certificates that were revoked after the backup.
+func (b *restorer) revokeOpenPGP(t *tombstone.Set) {
+	for _, id := range t.Identities {
+		if !id.OpenPGPRevoked {
+			continue
+		}
+		b.needsLevel = stored.Release06Level
+		if old := b.tx.next.Version(id.Mount, id.Name, id.Number); old != nil {
+			v := *old
+			v.OpenPGP = v.OpenPGP.AsRevoked()
+			b.tx.keys.PutVersion(&v)
+		}
+	}
 }
 
 // applyDestroyedKey records the tombstone d and destroys its key. A newer key that reuses the name is kept.
@@ -148,6 +165,9 @@ func (b *restorer) placeholders(l *tombstone.Key, first uint32, t *tombstone.Set
 		v := keystate.KeyVersion{Mount: l.Mount, Name: l.Name, Number: n, State: keystate.Destroyed, Created: now, Destroyed: now, Lost: keystate.Active}
 		if id := t.IdentityOf(l.Mount, l.Name, n); id != nil {
 			v.LostKID, v.Fingerprint, v.Imported = id.KID, id.Fingerprint, id.PublicOnly
+			if id.OpenPGPRevoked {
+				v.OpenPGP = v.OpenPGP.AsRevoked()
+			}
 		}
 		out = append(out, v)
 	}

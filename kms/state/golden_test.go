@@ -146,6 +146,7 @@ func goldenCommands() map[string]Command {
 		"add-consent":   &AddConsent{acme, grant.Consent{Terms: terms, Family: hash("f")[24:], Code: true, Refresh: true}},
 		"replace-grant": &ReplaceGrant{acme, terms},
 		"restore-key":   &keystate.RestoreKey{Backup: keyBackup("web", 2, 3), Force: true},
+		"put-openpgp":   putOpenPGP(true),
 		"amend-version": &keystate.AmendVersion{Mount: testMount, Name: "web", Number: 2, Public: []byte{1, 2}, Sealed: []byte{3, 4}, Certificates: [][]byte{{5}, {6}}},
 		"put-wrapped":   &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
 		"take-wrapped":  &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},

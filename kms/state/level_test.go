@@ -82,6 +82,9 @@ func TestEveryCommandHasALevel(t *testing.T) {
 		if k >= KindPutForeign {
 			want = stored.TokensLevel
 		}
+		if k >= KindPutOpenPGP {
+			want = stored.Release06Level
+		}
 		if got := LevelOf(c); got != want || got > Level {
 			t.Errorf("command kind %d needs level %d, want %d of at most %d", k, got, want, Level)
 		}

@@ -68,6 +68,7 @@ func (s *State) Tombstones() *tombstone.Set {
 			if k, _ := keys.Get(keystate.AppendKeyPath(nil, v.Mount, v.Name)); k.Issuer == "" { // an issuer's fingerprint is not keyed
 				id.Fingerprint = v.Fingerprint
 			}
+			id.OpenPGPRevoked = v.OpenPGP.IsRevoked()
 			t.Identities = append(t.Identities, id)
 		}
 		return false

@@ -69,6 +69,7 @@ func (s *Service) rotate(ctx context.Context, c *node.Call, ref KeyRef, due *key
 // rotation returns the command that adds v to k. A lead time gives verifiers time to learn the new version while the
 // old one keeps signing. If the old one is compromised, waiting would only prolong the outage.
 func rotation(c *node.Call, k *keystate.Key, v *keystate.KeyVersion) *keystate.RotateKey {
+	warnOfOpenPGP(c, k)
 	return &keystate.RotateKey{Version: *v, NoLead: k.Lead > 0 && c.View.DefaultCompromised(k)}
 }
 

@@ -52,7 +52,7 @@ func Parse(data []byte) (*Key, error) {
 	if len(data) > MaxKey {
 		return nil, fmt.Errorf("it is longer than %d KiB: export it with 'gpg --export --export-options export-minimal NAME'", MaxKey>>10)
 	}
-	binary, err := decode(data)
+	binary, err := decode(data, false)
 	if err != nil {
 		return nil, err
 	}
@@ -101,8 +101,10 @@ func checkVersion5(binary []byte) error {
 
 const armorStart = "-----BEGIN PGP"
 
-// decode removes armor and base64.
-func decode(data []byte) ([]byte, error) {
+// Decode removes armor and base64 from an exported key, which may be private. The result may alias data.
+func Decode(data []byte) ([]byte, error) { return decode(data, true) }
+
+func decode(data []byte, allowPrivate bool) ([]byte, error) {
 	decoded, err := savedtext.Decode(data)
 	if err != nil || !utf8.Valid(decoded) {
 		return data, nil // binary
@@ -113,7 +115,7 @@ func decode(data []byte) ([]byte, error) {
 		return nil, errors.New("it is empty: 'gpg --export NAME' writes nothing if it finds no such key")
 	case strings.HasPrefix(text, "keybase:"):
 		return nil, errors.New("keybase names are not looked up: give the public key itself")
-	case strings.Contains(text, "PRIVATE KEY"):
+	case strings.Contains(text, "PRIVATE KEY") && !allowPrivate:
 		return nil, errPrivate
 	case strings.Contains(text, "-----BEGIN PGP MESSAGE") && blocks == 1, IsMessage(text):
 		return nil, errors.New("it is an encrypted message, not an OpenPGP public key: export one with 'gpg --export NAME'")
@@ -128,7 +130,7 @@ func decode(data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, errNotKey
 	}
-	return decode(inner)
+	return decode(inner, allowPrivate)
 }
 
 func unarmor(text string) ([]byte, error) {

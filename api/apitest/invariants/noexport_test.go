@@ -98,6 +98,15 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			n.Must("transit/keys/"+key+"/config", object{"min_encryption_version": 1})
 			body["min_available_version"] = 1
 		}
+		if strings.Contains(route.Pattern, "/openpgp") && method != "GET" {
+			imports++
+			name := fmt.Sprintf("openpgp-%d", imports)
+			body, path = fixture.OpenPGPKey(t, n, name), route.Fill("{name}", name)
+			if store, revokes := strings.CutSuffix(path, "/revoke"); revokes {
+				n.Must(store, body)
+				body = object{"version": 1}
+			}
+		}
 		if strings.HasPrefix(route.Pattern, "{mount}/restore") {
 			imports++
 			name := fmt.Sprintf("restored-%d", imports)

@@ -85,6 +85,7 @@ func (v *KeyVersion) IsLost() bool { return v.Lost != "" }
 func (v *KeyVersion) Filled(o *KeyVersion) *KeyVersion {
 	f := *o
 	f.KID = cmp.Or(v.LostKID, o.KID) // a symmetric key gets a new kid each time it is read from a Vault key backup
+	f.OpenPGP = mergeOpenPGP(v.OpenPGP, o.OpenPGP)
 	f.Retired, f.RemoveAt = cmp.Or(o.Retired, v.Retired), max(o.RemoveAt, v.RemoveAt)
 	switch {
 	case !o.Amendable():

@@ -195,6 +195,7 @@ func (m *merger) mergeVersion(k *Key, own, o *KeyVersion) {
 	}
 	v.FillFrom(own) // either copy may predate the import of the private key, or the certificates
 	v.FillFrom(o)
+	v.OpenPGP = mergeOpenPGP(own.OpenPGP, o.OpenPGP)
 	if !own.IsPlaceholder() {
 		v.Type, v.Alg = own.Type, own.Alg // o may be one
 	}

@@ -161,6 +161,7 @@ func (tx *Txn) DropWrappingKey(mount string) { tx.wrapping.Delete([]byte(mount))
 
 func (*RestoreKey) IsCommand()         {}
 func (*AmendVersion) IsCommand()       {}
+func (*PutOpenPGP) IsCommand()         {}
 func (*CreateKey) IsCommand()          {}
 func (*RotateKey) IsCommand()          {}
 func (*ConfigKey) IsCommand()          {}

@@ -46,6 +46,8 @@ type KeyVersion struct {
 	Fingerprint []byte `codec:"f,omitempty"` // field added in feature level 3
 	// Certificates is the X.509 chain of the public key in DER, leaf first.
 	Certificates [][]byte `codec:"e,omitempty"` // field added in feature level 6
+	// OpenPGP is nil if the version has never had an OpenPGP certificate.
+	OpenPGP *OpenPGP `codec:"P,omitempty"` // field added in feature level 11
 
 	// Lost is set in the placeholder for a version that a disaster-recovery restore knew only from the
 	// tombstones, if a backup may still bring it back. It is the state that the version had: active,
@@ -117,6 +119,8 @@ func (v *KeyVersion) MarkPending(now, lead int64) {
 // MinLevel returns the lowest cluster feature level that supports every field set in v.
 func (v *KeyVersion) MinLevel() uint64 {
 	switch {
+	case v.OpenPGP != nil:
+		return stored.Release06Level
 	case v.Alg != "" || v.Iss != "" || v.PartnerKID != "":
 		return stored.TokensLevel
 	case v.Type.MLDSA() || len(v.Certificates) != 0 || v.Imported && v.PublicOnly():

@@ -53,6 +53,8 @@ type Identity struct {
 	KID         string `json:"kid"`
 	Fingerprint []byte `json:"fingerprint,omitempty"` // keyed hash of a private key from a Vault key backup
 	PublicOnly  bool   `json:"public_only,omitempty"` // the version was imported without its private key
+
+	OpenPGPRevoked bool `json:"openpgp_revoked,omitempty"` // field added in feature level 11
 }
 
 // Mount holds the deletion status of a transit engine.
