@@ -11,7 +11,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-// output is where encrypt, decrypt and rewrap write: the file of --out, or stdout.
+// output is where sign, encrypt, decrypt, and rewrap write: the file of --out, or stdout.
 type output struct {
 	c    *cli.Env
 	cmd  *cobra.Command

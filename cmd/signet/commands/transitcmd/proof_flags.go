@@ -3,6 +3,7 @@ package transitcmd
 import (
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +16,9 @@ type proof struct {
 	name  string
 	value *string
 	file  string
+
+	mayBePlain bool
+	plain      []byte // the signature, if it came without a version prefix
 }
 
 // proofFlags adds --NAME and --NAME-file to cmd, for the output of the command madeBy.
@@ -60,17 +64,32 @@ func (p *proof) readFile(c *cli.Env) error {
 	if p.file == "" {
 		return nil
 	}
-	text, err := c.ReadText(p.file, cli.MaxInput)
+	raw, err := c.ReadInput(p.file, cli.MaxInput)
 	if err != nil {
 		return err
 	}
-	if err := p.set(string(text)); err != nil || strings.HasPrefix(*p.value, "vault:v") {
+	text, _ := savedtext.Decode(raw) // empty for a binary file
+	if err := p.set(string(text)); err != nil || p.plain != nil || strings.HasPrefix(*p.value, "vault:v") {
 		return err
 	}
-	return cli.UsageError("there is no "+p.name+" in "+cli.Printable(cli.InputName(p.file)), "it begins with vault:v")
+	hint := "it begins with vault:v"
+	switch {
+	case !p.mayBePlain:
+	case !utf8.Valid(raw) && isSignature(raw):
+		p.plain = raw
+		return nil
+	case strings.Contains(*p.value, "BEGIN PGP"):
+		hint = "verify an OpenPGP signature with gpg or sqv, and the certificate from: signet pgp export"
+	default:
+		hint = "the file must contain one complete signature: with the prefix vault:v, in base64, or in binary (DER), but not in hex"
+	}
+	return cli.UsageError("there is no "+p.name+" in "+cli.Printable(cli.InputName(p.file)), hint)
 }
 
 func (p *proof) set(text string) (err error) {
 	*p.value, err = soleValue(savedtext.Secret(text), "signature or HMAC")
+	if p.mayBePlain {
+		p.plain = Base64Signature(*p.value)
+	}
 	return err
 }

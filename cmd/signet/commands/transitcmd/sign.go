@@ -17,13 +17,21 @@ func newSignCommand(c *cli.Env) *cobra.Command {
 		Use: "sign KEY FILE|-", Short: "sign a file or stdin",
 		Long: `Signs a file, or stdin with -, and prints the signature. With an ECDSA or RSA
 key, the file can have any size: if it is larger than 24 MiB, the command hashes
-it locally and sends only the hash.`,
-		Example: "  signet sign web release.tar",
+it locally and sends only the hash.
+
+By default, the signature has a prefix that names the key version. For OpenSSL,
+use --encoding der, which writes the signature's bytes. For cosign, use
+--encoding base64.`,
+		Example: "  signet sign web release.tar\n  signet sign web release.tar --encoding der --out release.sig",
 	}
 	var req wire.SignRequest
 	signFlags(cmd, &req.SignOptions)
 	contextFlag(cmd, &req.Context)
 	keyVersionFlag(cmd, &req.KeyVersion)
+	encoding, dest := encodingVault, outFlag(c, cmd)
+	cmd.Flags().Var(cli.ChoiceFlag{To: &encoding, Choices: []string{encodingVault, encodingBase64, encodingDER}}, "encoding",
+		"`form` of the signature: vault (with a version prefix), base64, or der (binary)")
+	cmd.PreRunE = func(*cobra.Command, []string) error { return checkEncoding(dest, encoding, req.MarshalingAlgorithm) }
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		input, explain, err := readToSign(ctx, t, key, in, &req.SignOptions)
 		if err != nil {
@@ -31,7 +39,10 @@ it locally and sends only the hash.`,
 		}
 		req.Input = wire.BytesOf(input)
 		out, err := t.Sign(ctx, key, req)
-		return result{value: out, table: cli.Line(cli.Printable(out.Signature))}, explain(err)
+		if err != nil {
+			return result{}, explain(err)
+		}
+		return dest.save(encodeSignature(out, encoding))
 	})
 }
 
@@ -44,13 +55,20 @@ it was computed with.
 
 --signature and --hmac take the value itself, which may come from an untrusted
 source. To read the value from a file, use --signature-file or --hmac-file.
---signature also accepts the name of a regular file.`,
+--signature also accepts the name of a regular file.
+
+The signature can also be a plain one from OpenSSL or cosign, in binary (DER) or
+base64. A plain signature doesn't name its key version, so the command checks it
+against the current version unless you pass --key-version.`,
 		Example: "  signet verify web --signature vault:v1:MEUC… release.tar\n  signet verify web --signature-file release.sig release.tar",
 	}
 	var req wire.VerifyRequest
 	signFlags(cmd, &req.SignOptions)
 	contextFlag(cmd, &req.Context)
 	signature, mac := proofFlags(cmd, &req.Signature, "signature", "sign"), proofFlags(cmd, &req.HMAC, "hmac", "hmac")
+	var version wire.Int
+	keyVersionFlag(cmd, &version)
+	signature.mayBePlain = true
 	proof := signature
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if mac.given() {
@@ -81,6 +99,10 @@ source. To read the value from a file, use --signature-file or --hmac-file.
 		if err := proof.readFile(c); err != nil {
 			return result{}, err
 		}
+		doubt, err := proof.addVersion(ctx, t, key, int(version.Value), req.MarshalingAlgorithm)
+		if err != nil {
+			return result{}, err
+		}
 		req.Input = wire.BytesOf(input)
 		valid, err := t.Verify(ctx, key, req)
 		err = explain(err)
@@ -91,6 +113,9 @@ source. To read the value from a file, use --signature-file or --hmac-file.
 			err = cli.WithHints(err, "if the signature was made with --marshaling jws, pass that flag here too")
 		}
 		if !valid {
+			if err == nil && doubt != "" {
+				c.Note(doubt)
+			}
 			return result{wire.VerifyData{}, cli.Line("invalid"), cli.ErrVerdict}, err
 		}
 		return result{value: wire.VerifyData{Valid: true}, table: cli.Line("valid")}, err
