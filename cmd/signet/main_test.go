@@ -27,7 +27,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"signet": main, "browser": browserMain})
+	testscript.Main(m, map[string]func(){"signet": main, "signet-gpg": main, "browser": browserMain})
 }
 
 // These scripts run the binary without a real server. They cover usage, help, and the messages

@@ -10,6 +10,8 @@ import (
 	"github.com/signet-kms/signet/client/savedtext"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/pgpcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
 )
 
 const maxTokenFile = 1 << 20
@@ -60,5 +62,22 @@ func (f *filterFlags) hashValue(ctx context.Context, r *run) error {
 	}
 	out, err := r.sys.AuditHashes(ctx, req)
 	r.filter.Hashes, r.hashesMiss = out.Hashes, out.Incomplete
+	if signature := signatureIn(value); err == nil && signature != nil && f.claim == "" {
+		req.Input = wire.BytesOf(signature)
+		out, err = r.sys.AuditHashes(ctx, req)
+		if r.filter.Hashes = append(r.filter.Hashes, out.Hashes...); len(r.filter.Hashes) > maxValues {
+			r.filter.Hashes, r.hashesMiss = r.filter.Hashes[:maxValues], true
+			r.Note("warning: too many mounts have had this key to search them all for the signature; add --operation")
+		}
+	}
 	return err
+}
+
+// signatureIn returns the signature in a file that has it in OpenPGP's or cosign's format, or nil.
+func signatureIn(file []byte) []byte {
+	if raw := pgpcmd.RawSignature(file); raw != nil {
+		return raw
+	}
+	text, _ := savedtext.Decode(file)
+	return transitcmd.Base64Signature(string(text))
 }

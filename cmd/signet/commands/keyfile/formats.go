@@ -122,7 +122,7 @@ func fromPEM(text []byte) (key []byte, err error) {
 	case public != "":
 		return nil, cli.UsageError("the file holds a "+public+" and no private key", "the private key is in another file, which often ends in .key")
 	case bytes.Contains(text, []byte("-----BEGIN PGP")):
-		return nil, cli.UsageError("the file is a PGP key, which cannot be imported", "")
+		return nil, cli.UsageError("the file is a PGP key", "import it with: signet pgp adopt KEY FILE")
 	case bytes.HasPrefix(text, []byte("PuTTY-User-Key-File")):
 		return nil, cli.UsageError("the file is a PuTTY key", "convert it to OpenSSH format first: puttygen FILE -O private-openssh-new -o NEW")
 	case bytes.Contains(text, []byte("-----BEGIN ")):
@@ -309,6 +309,8 @@ func unsupportedFormat(content []byte) (kind, hint string) {
 	switch {
 	case bytes.HasPrefix(content, []byte{0x30}) && bytes.Contains(content[:min(len(content), 64)], pkcs7Data):
 		return "a PKCS #12 store, which has a password", "open it in a pipe, and give - as the file: openssl pkcs12 -in FILE -nodes | signet …"
+	case len(content) > 3 && (content[0] == 0x94 && content[2] == 4 || content[0] == 0x95 && content[3] == 4): // as gpg exports it
+		return "a PGP key", "import it with: signet pgp adopt KEY FILE"
 	case bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}):
 		return "a Java key store", "keytool -importkeystore -srckeystore FILE -destkeystore new.p12 -deststoretype PKCS12, and then: openssl pkcs12 -in new.p12 -nodes"
 	}

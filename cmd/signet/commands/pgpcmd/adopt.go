@@ -1,0 +1,160 @@
+package pgpcmd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/ProtonMail/go-crypto/openpgp/packet"
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/seal/pgp"
+)
+
+// adoption holds the flags for importing a secret key.
+type adoption struct {
+	fingerprint, passphraseFile string
+	newVersion, allowRotation   bool
+}
+
+func newAdoptCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "adopt KEY FILE|-", Short: "move an existing OpenPGP key into Signet, keeping its fingerprint",
+		Args: cli.ExactArgs("KEY", "FILE or - (stdin)"),
+		Long: `Imports a signing key or subkey that gpg exported, and stores its certificate.
+The fingerprint stays the same, so your verifiers don't need to change anything.
+The private key is encrypted locally with the server's wrapping key.
+
+If FILE contains only a public key, the command stores it as the certificate of
+a key that is already in Signet. Use this after you renew or revoke a subkey in
+gpg.`,
+		Example: "  gpg --export-secret-keys releases@acme.example | signet pgp adopt release -\n" +
+			"  gpg --export-secret-subkeys releases@acme.example | signet pgp adopt release -",
+	}
+	var a adoption
+	cmd.Flags().Var(cli.NonEmptyFlag{To: &a.fingerprint}, "fingerprint",
+		"import the key or subkey with this `fingerprint` or long key ID, if the file has several that can sign")
+	cmd.Flags().Var(cli.NonEmptyFlag{To: &a.passphraseFile}, "passphrase-file",
+		"read the key's passphrase from the first line of this `file` (default: ask)")
+	cmd.Flags().BoolVar(&a.newVersion, "new-version", false, "import the key as the next version of an existing imported key")
+	cmd.Flags().BoolVar(&a.allowRotation, "allow-rotation", false, "allow the server to generate later versions of a new key")
+	return onKey(c, cmd, func(ctx context.Context, k key, args []string) error {
+		switch {
+		case a.newVersion && a.allowRotation:
+			return cli.Usage(cmd, "--new-version and --allow-rotation are mutually exclusive")
+		case a.passphraseFile == "-" && args[1] == "-":
+			return cli.Usage(cmd, "--passphrase-file and the key cannot both be stdin")
+		}
+		content, err := c.ReadInput(args[1], pgp.MaxKey)
+		if err != nil {
+			return err
+		}
+		defer clear(content)
+		cert, secrets, err := parseKeyFile(content)
+		switch {
+		case err != nil:
+			err = cli.UsageError("cannot use "+cli.Printable(cli.InputName(args[1]))+": "+err.Error(), "")
+		case len(secrets) != 0:
+			err = a.importSecret(ctx, c, k, cert, secrets)
+		case a != adoption{}:
+			err = cli.UsageError("the flags apply to a secret key, but the file has only a public key", exportSecretHint)
+		}
+		if err != nil {
+			return err
+		}
+		data, err := k.store(ctx, cert.Binary, nil)
+		if cli.CodeOf(err) == wire.KeyNotFound {
+			return cli.WithHints(err, "the file has only a public key; "+exportSecretHint)
+		} else if err != nil {
+			return err
+		}
+		if err := k.prepareRevocation(ctx, cert, data); err != nil {
+			c.Note("the certificate is stored, but Signet could not prepare its revocation; fix the error below, and try again")
+			return err
+		}
+		return printCertificates(c, data)
+	})
+}
+
+const exportSecretHint = "export the secret key with: gpg --export-secret-keys NAME"
+
+// importSecret imports one of the secret keys. It does nothing if that key is already the latest version, so that
+// the command can be repeated after a failure.
+func (a adoption) importSecret(ctx context.Context, c *cli.Env, k key, cert *pgp.Certificate, secrets []*packet.PrivateKey) error {
+	secret, err := chooseSecret(cert, secrets, a.fingerprint)
+	if err != nil {
+		return err
+	}
+	keyType, err := keyTypeOf(&secret.PublicKey)
+	if err != nil {
+		return err
+	}
+	switch existing, err := k.transit.ReadKey(ctx, k.Name); {
+	case cli.CodeOf(err) == wire.NotFound && !a.newVersion:
+	case err != nil:
+		return err
+	case existing.SupportsSigning && !existing.Derived && !existing.Keys[strconv.Itoa(existing.LatestVersion)].PublicOnly:
+		latest, err := k.transit.Signer(ctx, k.Name, client.SignerOptions{Version: existing.LatestVersion})
+		if err != nil {
+			return err
+		}
+		if own, ok := cert.Find(latest.Public()); ok && own.PublicKey.KeyId == secret.KeyId {
+			c.Note("the private key is already in Signet, so only the certificate is updated")
+			return nil
+		} else if ok && !(own.PublicKey.IsSubkey && secret.IsSubkey) {
+			return cli.UsageError("a primary key and its subkey can't be versions of the same key", "choose another name")
+		}
+		fallthrough
+	default:
+		if !a.newVersion {
+			return cli.WithHints(fmt.Errorf("a different key named %s already exists", k.Name),
+				"choose another name, or pass --new-version to add a version to that key")
+		}
+	}
+	der, err := unlock(ctx, c, secret, a.passphraseFile)
+	if err != nil {
+		return err
+	}
+	defer clear(der)
+	wrapped, err := k.transit.Wrap(ctx, der)
+	if err != nil {
+		return err
+	}
+	if a.newVersion {
+		_, err = k.transit.ImportKeyVersion(ctx, k.Name, wrapped)
+	} else {
+		_, err = k.transit.ImportKey(ctx, k.Name, wire.KeyImportRequest{
+			KeyImport: wrapped, Type: keyType, AllowRotation: wire.BoolOf(a.allowRotation),
+		})
+	}
+	if err == nil {
+		c.Note("imported only the signing key " + pgp.Fingerprint(&secret.PublicKey) + "; keep any other keys that you need")
+	}
+	return err
+}
+
+// prepareRevocation stores a revocation of cert, if its primary key is a version that can sign one.
+func (k key) prepareRevocation(ctx context.Context, cert *pgp.Certificate, data wire.OpenPGPData) error {
+	for _, stored := range data.Certificates {
+		if stored.Fingerprint != pgp.Fingerprint(cert.PrimaryKey) || stored.Revoked || stored.State != wire.StateActive {
+			continue
+		}
+		v, err := parseVersion(stored)
+		if err != nil || v.own.PublicKey.IsSubkey {
+			return err
+		}
+		s, err := k.signer(ctx, v)
+		if err != nil {
+			return err
+		}
+		revocation, err := s.revocation(ctx)
+		if err == nil {
+			_, err = k.store(ctx, cert.Binary, revocation)
+		}
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package pgpcmd
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ProtonMail/go-crypto/openpgp"
+	"github.com/ProtonMail/go-crypto/openpgp/packet"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/seal/pgp"
+)
+
+// A key is a transit key on the server.
+type key struct {
+	cli.KeyPath
+	transit client.Transit
+}
+
+func connect(c *cli.Env, mount, name string) (key, error) {
+	cl, err := c.Connect()
+	if err != nil {
+		return key{}, err
+	}
+	return key{cli.KeyPath{Mount: mount, Name: name}, cl.Transit(mount)}, nil
+}
+
+// A version is a key version with its parsed certificate.
+type version struct {
+	wire.OpenPGPCertificate
+	cert *pgp.Certificate
+	own  openpgp.Key // the certificate's primary key, or one of its subkeys
+}
+
+func parseVersion(stored wire.OpenPGPCertificate) (version, error) {
+	cert, err := pgp.ParseCertificate([]byte(stored.Certificate))
+	if err != nil {
+		return version{}, fmt.Errorf("read the certificate of version %d: %w", stored.Version, err)
+	}
+	der, _ := base64.StdEncoding.DecodeString(stored.PublicKey)
+	public, _ := x509.ParsePKIXPublicKey(der) // Find fails for an invalid key
+	own, ok := cert.Find(public)
+	if !ok {
+		return version{}, fmt.Errorf("the certificate of version %d belongs to another key", stored.Version)
+	}
+	return version{stored, cert, own}, nil
+}
+
+// expires returns when the version's OpenPGP key or its primary key expires, or the zero time if neither does.
+func (v version) expires() (first time.Time) {
+	limit := func(start time.Time, seconds *uint32) {
+		if seconds == nil || *seconds == 0 {
+			return
+		}
+		if end := start.Add(time.Duration(*seconds) * time.Second); first.IsZero() || end.Before(first) {
+			first = end.UTC()
+		}
+	}
+	self, _ := v.cert.PrimarySelfSignature()
+	for key, sig := range map[*packet.PublicKey]*packet.Signature{v.cert.PrimaryKey: self, v.own.PublicKey: v.own.SelfSignature} {
+		limit(key.CreationTime, sig.KeyLifetimeSecs)
+		limit(sig.CreationTime, sig.SigLifetimeSecs)
+	}
+	return first
+}
+
+// certificates returns the key's certificates, and fails if it has none.
+func (k key) certificates(ctx context.Context) (wire.OpenPGPData, error) {
+	data, err := k.transit.ReadOpenPGP(ctx, k.Name)
+	if err == nil && len(data.Certificates) == 0 {
+		err = cli.WithHints(fmt.Errorf("the key %s has no OpenPGP certificate", k.Name),
+			"create one with: signet pgp create "+k.Args("--user-id 'NAME <EMAIL>'"))
+	}
+	return data, err
+}
+
+// version returns the version with the given number, or for 0, the one that makes OpenPGP signatures.
+func (k key) version(ctx context.Context, number int64) (version, error) {
+	data, err := k.certificates(ctx)
+	if err != nil {
+		return version{}, err
+	}
+	err = fmt.Errorf("version %d of the key %s has no OpenPGP certificate", number, k.Name)
+	if number == 0 {
+		number = int64(data.SigningVersion)
+		err = errors.New("every version that has an OpenPGP certificate is revoked or no longer in use")
+	}
+	for _, stored := range data.Certificates {
+		if int64(stored.Version) == number {
+			return parseVersion(stored)
+		}
+	}
+	return version{}, cli.WithHints(err, "see the certificates with: signet pgp read "+k.Args(),
+		"give a new version its certificate with: signet pgp create "+k.Args())
+}
+
+// signer returns a signer for v, unless v is revoked.
+func (k key) signer(ctx context.Context, v version) (*signer, error) {
+	if v.Revoked {
+		return nil, fmt.Errorf("the OpenPGP key of version %d is revoked; use another version", v.Version)
+	}
+	remote, err := k.transit.Signer(ctx, k.Name, client.SignerOptions{Version: v.Version})
+	if err != nil {
+		return nil, err
+	}
+	return newSigner(remote, v.own.PublicKey), nil
+}
+
+// store saves a binary certificate on the server. The revocation may be nil.
+func (k key) store(ctx context.Context, certificate, revocation []byte) (wire.OpenPGPData, error) {
+	return k.transit.SetOpenPGP(ctx, k.Name, wire.OpenPGPRequest{
+		Certificate: wire.StringOf(base64.StdEncoding.EncodeToString(certificate)),
+		Revocation:  wire.StringOf(base64.StdEncoding.EncodeToString(revocation)),
+	})
+}

@@ -1,0 +1,95 @@
+package pgpcmd
+
+import (
+	"crypto/rand"
+	"errors"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/seal/pgp"
+)
+
+// output says where and how a command writes OpenPGP data.
+type output struct {
+	c      *cli.Env
+	path   string // empty or "-" for stdout
+	binary bool
+	json   bool
+}
+
+func outputFlags(c *cli.Env, cmd *cobra.Command) *output {
+	o := &output{c: c}
+	cmd.Flags().Var(cli.NonEmptyFlag{To: &o.path}, "out", "write to this `FILE`, which is replaced only if the command succeeds")
+	cmd.Flags().BoolVar(&o.binary, "binary", false, "write binary data instead of ASCII armor")
+	return o
+}
+
+func (o *output) toStdout() bool { return o.path == "" || o.path == "-" }
+
+// check rejects flags that conflict. It ignores SIGNET_FORMAT, because other programs read the output.
+func (o *output) check(cmd *cobra.Command) error {
+	format, _ := o.c.Format()
+	o.json = format == "json" && (cmd.Flags().Changed("output") || o.c.HasField())
+	switch {
+	case o.json && (o.binary || !o.toStdout()):
+		return cli.Usage(cmd, "JSON output can't be combined with --binary or --out")
+	case o.binary && o.toStdout() && o.c.ToTerminal():
+		return cli.Usage(cmd, "the output is binary; write it to a file, or use ASCII armor")
+	}
+	return nil
+}
+
+func (o *output) writePackets(w io.Writer, blockType string, packets []byte) error {
+	if !o.binary {
+		packets = []byte(pgp.Armor(blockType, packets))
+	}
+	_, err := w.Write(packets)
+	return err
+}
+
+// print runs write on the destination. In JSON output, the text is the value of the given field.
+func (o *output) print(field string, write func(io.Writer) error) error {
+	switch {
+	case o.json:
+		var text strings.Builder
+		if err := write(&text); err != nil {
+			return err
+		}
+		return o.c.Print(map[string]string{field: text.String()}, nil)
+	case o.toStdout():
+		return write(o.c.Stdout)
+	}
+	return replaceFile(savedtext.ExpandHome(o.path), write)
+}
+
+// replaceFile replaces a file atomically, so that a repository keeps its old signature if signing fails. Unlike
+// cli.SaveFile, it makes a file that is meant to be published.
+func replaceFile(path string, write func(io.Writer) error) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return cli.UsageError(cli.Printable(path)+" is not a regular file", "to write to a link, pipe, or device, redirect the output")
+	}
+	f, err := os.OpenFile(path+".partial-"+rand.Text(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	defer f.Close()
+	if err := write(f); err != nil {
+		return err
+	}
+	if err := errors.Join(f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
+
+func sameFile(a, b string) bool {
+	x, errA := os.Stat(savedtext.ExpandHome(a))
+	y, errB := os.Stat(savedtext.ExpandHome(b))
+	return errA == nil && errB == nil && os.SameFile(x, y)
+}

@@ -1,0 +1,42 @@
+package pgpcmd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newRevokeCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke KEY VERSION", Short: "permanently revoke an OpenPGP certificate", Args: cli.ExactArgs("KEY", "VERSION"),
+		Long: `Permanently revokes the OpenPGP certificate of a key version. Verifiers that get
+the revocation no longer trust any of the version's signatures, including old
+ones. For a routine rotation, retire the version instead.
+
+The version can still make other kinds of signatures. To stop those too, mark it
+as compromised with "signet key state".`,
+		Example: "  signet pgp revoke release 1\n  signet pgp export release --key-version 1 > revoked.asc",
+	}
+	confirm := cli.NewConfirmer(c, cmd)
+	return onKey(c, cmd, func(ctx context.Context, k key, args []string) error {
+		number, err := strconv.Atoi(args[1])
+		if err != nil || number < 1 {
+			return cli.Usage(cmd, "VERSION must be the number of a key version")
+		}
+		if err := confirm.Ask(ctx, k.Name, func() string {
+			return fmt.Sprintf("this permanently invalidates all OpenPGP signatures of version %d", number)
+		}); err != nil {
+			return err
+		}
+		data, err := k.transit.RevokeOpenPGP(ctx, k.Name, number)
+		if err != nil {
+			return err
+		}
+		c.Note("to tell your verifiers, publish the output of: signet pgp export " + k.Args("--key-version", args[1]))
+		return printCertificates(c, data)
+	})
+}
