@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// level11 stores what feature level 11 added: the settings below, and a repaired audit finding.
+// level11 stores what feature level 11 added: the settings below, an OpenPGP certificate, and a repaired audit finding.
 // It does nothing if the server's release is older.
 //
 // The scenario cannot end the renewals of an earlier release's tokens, because it runs only one release.
@@ -45,6 +45,9 @@ func (d *server) level11() error {
 			return err
 		}
 		d.readLater(w.path)
+	}
+	if err := d.revokedOpenPGP(); err != nil {
+		return err
 	}
 	return d.repairAudit()
 }
