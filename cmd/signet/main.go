@@ -17,12 +17,16 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/commands/mountcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/offline"
 	"github.com/signet-kms/signet/cmd/signet/commands/operatorcmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/pgpcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/servercmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/tlscmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
 )
 
 func main() {
+	if pgpcmd.IsGPG(os.Args[0]) {
+		os.Exit(pgpcmd.RunGPG(&cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}, os.Args[1:]))
+	}
 	os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
@@ -75,7 +79,7 @@ log.`,
 	operator.AddCommand(servercmd.OperatorCommands(c)...)
 
 	add(groupUse, transitcmd.CryptoCommands(c)...)
-	add(groupUse, agentcmd.NewCommand(c), jwt, jwtcmd.NewGrantCommand(c))
+	add(groupUse, agentcmd.NewCommand(c), pgpcmd.NewCommand(c), jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
 	add(groupOperate, applycmd.Commands(c)...)

@@ -82,6 +82,7 @@ var restricted = []struct {
 			"cmd/signet/commands/keyfile/formats.go",                                                           // parses a user's key file for import
 			"cmd/signet/commands/keyfile/mldsa.go",                                                             // does the same for ML-DSA
 			"cmd/signet/commands/keyfile/partner.go",                                                           // and for the forms that partners issue
+			"cmd/signet/commands/pgpcmd/secret_key.go",                                                         // and for OpenPGP keys
 			"scripts/benchmark/",                                                                               // generates throwaway keys for benchmarks
 			"cmd/signet/internal/certtest/",                                                                    // generates throwaway TLS keys for tests
 			"api/apitest/fixture/",                                                                             // generates throwaway keys for tests
