@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"bytes"
+	"errors"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -39,6 +40,7 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	propose(t, old, "one")
 	c.waitApplied("one")
 
+	oldTerm := old.raft.Load().CurrentTerm()
 	disk := &slowRead{index: old.LastIndex() + 1, release: make(chan struct{})}
 	release := sync.OnceFunc(func() { close(disk.release) })
 	defer release()
@@ -79,6 +81,11 @@ func TestADeposedLeaderSendsNoMixOfTwoLogs(t *testing.T) {
 	must(t, old.SetMemberList(c.memberList))
 	release()
 	time.Sleep(time.Second) // time for a request that must not be sent
+	// Whether raft's own request would arrive in that time depends on the machine, so also send one directly.
+	late := &raft.AppendEntriesRequest{Term: oldTerm}
+	if err := old.transport.AppendEntries("node3", "node3", late, new(raft.AppendEntriesResponse)); !errors.Is(err, errTermOver) {
+		t.Errorf("a request of the old term: %v", err)
+	}
 
 	must(t, second.TransferLeadership(testContext(t), third.identity.NodeID))
 	waitFor(t, "the next leader", third.Leading)
