@@ -174,6 +174,11 @@ func nextOpenPGP(v *keystate.KeyVersion, cert *pgp.Certificate, key openpgp.Key,
 			return next, err
 		}
 		undoes = undoes || !cert.KeepsRevocations(before)
+		revokes := !before.KeepsRevocations(cert) // a new revocation is urgent, so it may come in an outdated copy
+		if !undoes && !revokes && !cert.KeepsUpdates(before) {
+			return next, badOpenPGP("it would undo a renewal or a user ID's revocation in the certificate of version %d; "+
+				"import the output of 'signet pgp export' into gpg, and export the key again", v.Number)
+		}
 		if revocation == nil {
 			next.Revocation = old.Revocation
 		}

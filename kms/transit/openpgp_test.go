@@ -184,3 +184,19 @@ func TestOpenPGPSubkeysShareTheirCertificate(t *testing.T) {
 	n.Succeeds(n.setOpenPGP("k", pgp.WithRevocation(n.packets(e), n.revocation(*e)), nil))
 	n.wantOpenPGP(0, 1, 2)
 }
+
+func TestOpenPGPKeepsASubkeysRenewal(t *testing.T) {
+	n := newVaultRoad(t)
+	e := n.entity(1)
+	subkey := e.Subkeys[0]
+	n.importOpenPGP("k", subkey.PublicKey)
+	outdated := n.packets(e)
+	subkey.Sig.CreationTime = subkey.Sig.CreationTime.AddDate(0, 0, 1)
+	n.Succeeds(subkey.Sig.SignKey(subkey.PublicKey, e.PrivateKey, nil))
+	n.Succeeds(n.setOpenPGP("k", outdated, nil))
+	n.Succeeds(n.setOpenPGP("k", n.packets(e), nil))
+	n.wantError(n.setOpenPGP("k", outdated, nil), errs.BadRequest, "undo a renewal")
+
+	n.Succeeds(n.setOpenPGP("k", pgp.WithRevocation(outdated, n.revocation(*e)), nil))
+	n.wantOpenPGP(0, 1)
+}

@@ -190,6 +190,36 @@ func (c *Certificate) revocations() (all []string) {
 	return all
 }
 
+// KeepsUpdates reports whether c has old's latest signature, or a newer one, on each user ID and subkey. It may omit
+// one altogether, unless that is a revoked user ID.
+func (c *Certificate) KeepsUpdates(old *Certificate) bool {
+	for name, was := range old.Identities {
+		id := c.Identities[name]
+		if id == nil && len(was.Revocations) != 0 || id != nil && lastSigned(id) < lastSigned(was) {
+			return false
+		}
+	}
+	for _, was := range old.Subkeys {
+		for _, s := range c.Subkeys {
+			if s.PublicKey.KeyId == was.PublicKey.KeyId && s.Sig.CreationTime.Before(was.Sig.CreationTime) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// lastSigned returns the Unix time at which the primary key last certified or revoked id.
+func lastSigned(id *openpgp.Identity) (last int64) {
+	if id.SelfSignature != nil {
+		last = id.SelfSignature.CreationTime.Unix()
+	}
+	for _, r := range id.Revocations {
+		last = max(last, r.CreationTime.Unix())
+	}
+	return last
+}
+
 // ParseRevocation checks that data is a single signature that revokes c's primary key, and returns it in binary form.
 func (c *Certificate) ParseRevocation(data []byte) ([]byte, error) {
 	binary, _ := publicPackets(data)
