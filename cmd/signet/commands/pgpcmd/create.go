@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,9 @@ import (
 )
 
 const maxUserID = 1024 // in bytes; gpg rejects more than 2048
+
+// userIDWithEmail matches the forms in which verifiers find an email address: "NAME <EMAIL>", or the address alone.
+var userIDWithEmail = regexp.MustCompile(`^([^<>]*<[^<> ]+@[^<> ]+>|[^<> ]+)$`)
 
 func newCreateCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
@@ -56,6 +60,7 @@ OpenPGP signatures until you retire it.`,
 		if data, err = k.create(ctx, c, remote, name, *ttl); err != nil {
 			return err
 		}
+		warnOfShortTTL(c, k, *ttl, remote.Version())
 		if data.SigningVersion != remote.Version() {
 			c.Note(fmt.Sprintf("version %d keeps signing; when your verifiers have the new certificate, run: signet key state %s",
 				data.SigningVersion, k.Args(strconv.Itoa(data.SigningVersion), "retired")))
@@ -70,6 +75,8 @@ func chooseUserID(given string, data wire.OpenPGPData) (string, error) {
 	switch given = strings.TrimSpace(given); {
 	case len(given) > maxUserID || cli.Printable(given) != given:
 		return "", cli.UsageError(fmt.Sprintf("--user-id must be printable text of at most %d bytes", maxUserID), example)
+	case strings.Contains(given, "@") && !userIDWithEmail.MatchString(given):
+		return "", cli.UsageError("the email address in --user-id must come last, in angle brackets", example)
 	case given != "":
 		return given, nil
 	case len(data.Certificates) == 0:

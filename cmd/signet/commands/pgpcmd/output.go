@@ -75,7 +75,7 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	}
 	f, err := os.OpenFile(path+".partial-"+rand.Text(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return err
+		return &os.PathError{Op: "write", Path: cli.Printable(path), Err: errors.Unwrap(err)} // hides the temporary name
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()

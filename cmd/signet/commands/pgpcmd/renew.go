@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"time"
@@ -50,6 +51,7 @@ verifiers again.`,
 		if err != nil {
 			return err
 		}
+		warnOfShortTTL(c, k, *ttl, v.Version)
 		return printCertificates(c, data)
 	})
 }
@@ -65,6 +67,14 @@ func ttlFlag(cmd *cobra.Command, more string) *wire.Duration {
 	ttl := new(wire.Duration)
 	cmd.Flags().Var(cli.DurationFlag{To: ttl}, "ttl", "time from now until the certificate expires, such as 730d, or 0 for never "+more)
 	return ttl
+}
+
+// warnOfShortTTL catches a --ttl in gpg's units, where 730 means days and 6m means months.
+func warnOfShortTTL(c *cli.Env, k key, ttl wire.Duration, version int) {
+	if ttl.Value > 0 && ttl.Value < 24*time.Hour {
+		c.Note(fmt.Sprintf("warning: the certificate expires in only %v; to give the time in days, run: signet pgp renew %s",
+			ttl.Value, k.Args("--key-version", fmt.Sprint(version), "--ttl 730d")))
+	}
 }
 
 // lifetime returns the subpacket that makes the key expire after ttl, or nil if ttl is 0.

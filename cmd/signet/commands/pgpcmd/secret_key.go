@@ -25,6 +25,9 @@ import (
 // parseKeyFile splits an exported key into its public certificate and its secret keys, if it has any. Errors never
 // quote the content.
 func parseKeyFile(content []byte) (_ *pgp.Certificate, secrets []*packet.PrivateKey, _ error) {
+	if bytes.Contains(content, []byte("BEGIN PGP PUBLIC")) && bytes.Contains(content, []byte("BEGIN PGP PRIVATE")) {
+		return nil, nil, errors.New("it has both a public and a private key block: pass only the private one")
+	}
 	binary, err := pgp.Decode(content)
 	if err != nil {
 		return nil, nil, err

@@ -2,6 +2,7 @@ package pgpcmd
 
 import (
 	"context"
+	"crypto"
 	"fmt"
 	"io"
 	"time"
@@ -52,6 +53,9 @@ func (k key) dataSigner(ctx context.Context, c *cli.Env, number int64) (*signer,
 	s, err := k.signer(ctx, v)
 	if err != nil {
 		return nil, err
+	}
+	if self, _ := v.cert.PrimarySelfSignature(); self.Hash == crypto.SHA1 || v.own.SelfSignature.Hash == crypto.SHA1 {
+		c.Note("warning: the OpenPGP certificate is signed with SHA-1, which Sequoia rejects; " + k.renewHint(v))
 	}
 	switch at := v.expires(); {
 	case at.IsZero():
