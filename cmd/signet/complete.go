@@ -54,9 +54,9 @@ func addCompletion(c *cli.Env, cmd *cobra.Command) {
 			word = strings.ToUpper(f.Name)
 		case f.Name == "alg":
 			word = "ALG"
-		case f.Name == "default-role", f.Name == "role" && cmd.Flag("method") != nil:
+		case f.Name == "default-role", f.Name == "role" && (cmd.Flag("method") != nil || cmd.Flag("auth-mount") != nil):
 			word = "ROLE"
-		case f.Name == "mount" && cmd.Flag("method") != nil:
+		case f.Name == "auth-mount", f.Name == "mount" && cmd.Flag("method") != nil:
 			word = "MOUNT"
 		case f.Name == "role":
 			word = "role NAME"
@@ -199,7 +199,7 @@ func loginRolesOf(ctx context.Context, cl *client.Client, cmd *cobra.Command, _ 
 	if f := cmd.Flag("method"); f != nil {
 		method = cmp.Or(f.Value.String(), "jwt")
 	}
-	if f := cmd.Flag("mount"); f != nil {
+	if f := cmp.Or(cmd.Flag("auth-mount"), cmd.Flag("mount")); f != nil {
 		mount = f.Value.String()
 	}
 	if method == "cert" || strings.HasPrefix(cmd.CommandPath(), "signet auth cert ") {

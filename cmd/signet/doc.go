@@ -7,6 +7,7 @@
 //	agentcmd     agent, which uses the package agent
 //	jwtcmd       jwt, issuer, profile
 //	authcmd      login, token, policy, quota, application, approle
+//	approvalcmd  approval, and the --ask flag of sign and agent
 //	operatorcmd  operator, status, audit rotate
 //	auditcmd     audit search, tail, count, report
 //	applycmd     apply, export

@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/commands/agentcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/applycmd"
+	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/auditcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/authcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/benchcmd"
@@ -78,6 +79,7 @@ log.`,
 	add(groupUse, agentcmd.NewCommand(c), jwt, jwtcmd.NewGrantCommand(c))
 	add(groupKeys, transitcmd.NewKeyCommand(c), mountcmd.NewCommand(c), jwtcmd.NewIssuerCommand(c), jwtcmd.NewProfileCommand(c), jwtcmd.NewClientCommand(c))
 	add(groupAccess, authcmd.Commands(c)...)
+	add(groupAccess, approvalcmd.NewCommand(c))
 	add(groupOperate, applycmd.Commands(c)...)
 	add(groupOperate, servercmd.NewCommand(), operator, operatorcmd.NewStatusCommand(c), audit, tlscmd.NewCommand(c), benchcmd.NewCommand(c))
 	add(groupOther, buildinfo.NewCommand(c))

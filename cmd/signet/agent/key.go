@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -40,6 +41,7 @@ type key struct {
 type view struct {
 	versions []*version
 	offered  *version // the one that a tool sees when it lists keys
+	hasRule  bool     // whether the key signs only with approval
 }
 
 type version struct {
@@ -66,7 +68,7 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	case data.Issuer != "":
 		return fmt.Errorf("the key %s belongs to an issuer, so it signs only JWTs", k.Name)
 	}
-	var next view
+	next := view{hasRule: data.ApprovalRule != nil}
 	var signing, certified *version
 	for _, signer := range transit.Signers(data) {
 		number := signer.Version()
@@ -94,6 +96,19 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	}
 	k.view.Store(&next)
 	return nil
+}
+
+// PinForApproval makes each key that has an approval rule keep offering its current version, because an approval
+// covers only one version. It returns those versions. Call it before the agent starts serving.
+func (a *Agent) PinForApproval() (pinned []Ref) {
+	for _, k := range a.keys {
+		if v := k.view.Load(); v.hasRule {
+			if k.Version = v.offered.Version(); !slices.Contains(pinned, k.Ref) {
+				pinned = append(pinned, k.Ref)
+			}
+		}
+	}
+	return pinned
 }
 
 // offer returns the version to list. It reads the key again, so that a new version or certificate takes effect

@@ -176,6 +176,9 @@ func hintsForResponse(err *client.Error) []string {
 	if hints := ceremonyHints(err); hints != nil {
 		return hints
 	}
+	if hints := approvalHints(err); hints != nil {
+		return hints
+	}
 	if hints := raftHints(err); hints != nil {
 		return hints
 	}

@@ -99,6 +99,9 @@ func capability(err *client.Error) string {
 		return needs
 	}
 	k := parseKeyPath(err.Path)
+	if k.verb == "keys" && strings.HasPrefix(k.rest, "approval-rule") && err.Method != http.MethodGet {
+		return quotaCapability(err) + " and sudo"
+	}
 	switch err.Method {
 	case http.MethodGet:
 		if (k.verb == "keys" && k.Name == "") || err.Path == "sys/policies/acl" {

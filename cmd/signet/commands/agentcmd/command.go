@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,9 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/internal/service"
 	"github.com/signet-kms/signet/cmd/signet/agent"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 	"github.com/signet-kms/signet/cmd/signet/commands/transitcmd"
 )
 
@@ -22,6 +25,8 @@ const maxKeys = 256
 type options struct {
 	socketDir, socketGroup   string
 	roleIDFile, secretIDFile string
+	reason                   string
+	signatures               wire.Int
 }
 
 // NewCommand returns "signet agent".
@@ -38,8 +43,13 @@ passes signals on to it, and exits with its exit code. Without one, the agent
 prints the two variables and runs until you stop it.
 
 For each key, you need the read capability on transit/keys/NAME, and update on
-transit/sign/NAME. If a tool can't sign, the agent prints the reason.`,
+transit/sign/NAME. If a tool can't sign, the agent prints the reason.
+
+With --ask, the agent requests approval for each key that has an approval rule,
+and starts the command once all requests are approved. It keeps offering the
+approved key versions, and cancels the requests when the command ends.`,
 		Example: `  signet agent --key release -- make release
+  signet agent --key release --ask 'Release 1.2' --signatures 3 -- make release
   signet agent --key web --socket-dir /run/signet-agent --socket-group www-data`,
 	}
 	var o options
@@ -51,6 +61,8 @@ transit/sign/NAME. If a tool can't sign, the agent prints the reason.`,
 	flags.Var(cli.NonEmptyFlag{To: &o.socketGroup}, "socket-group", "let the members of this `group` use the keys too")
 	flags.Var(cli.NonEmptyFlag{To: &o.roleIDFile}, "role-id-file", "log in with AppRole, using the role ID in this `file`")
 	flags.Var(cli.NonEmptyFlag{To: &o.secretIDFile}, "secret-id-file", "`file` with the AppRole secret ID, which is reloaded when it changes")
+	flags.Var(cli.NonEmptyFlag{To: &o.reason}, "ask", "ask the keys' approvers with this `reason` before running the command")
+	flags.Var(cli.CountFlag{To: &o.signatures}, "signatures", "with --ask, ask for `N` signatures with each key (default 1)")
 	return c.Action(cmd, func(ctx context.Context, command []string) error {
 		refs, err := parseKeys(*keys)
 		switch {
@@ -66,6 +78,10 @@ transit/sign/NAME. If a tool can't sign, the agent prints the reason.`,
 			return cli.Usage(cmd, "--output and --field can't be used with a command, whose output is passed on unchanged")
 		case o.secretIDFile != "" && o.roleIDFile == "":
 			return cli.Usage(cmd, "--secret-id-file needs --role-id-file")
+		case o.reason != "" && len(command) == 0:
+			return cli.Usage(cmd, "--ask needs a command after --")
+		case o.signatures.Set && (o.reason == "" || o.signatures.Value == 0):
+			return cli.Usage(cmd, "--signatures needs --ask, and must be at least 1")
 		}
 		cl, err := connect(c, o)
 		if err != nil {
@@ -76,8 +92,36 @@ transit/sign/NAME. If a tool can't sign, the agent prints the reason.`,
 		if err != nil {
 			return err
 		}
-		return run(ctx, c, a, o, command)
+		asks := approvalsFor(c, a, o, command)
+		return run(ctx, c, a, o, command, func(start func() error) error {
+			if len(asks) == 0 {
+				return start()
+			}
+			return approvalcmd.Run(ctx, c, cl.Transit(*mount), asks, start)
+		})
 	})
+}
+
+// A gate calls start once the command may run.
+type gate func(start func() error) error
+
+// approvalsFor returns the requests of --ask, and pins their key versions in the agent.
+func approvalsFor(c *cli.Env, a *agent.Agent, o options, command []string) (asks []approvalcmd.Ask) {
+	if o.reason == "" {
+		return nil
+	}
+	if _, err := exec.LookPath(command[0]); err != nil {
+		return nil // let the command fail to start now, and not after people have approved
+	}
+	for _, ref := range a.PinForApproval() {
+		asks = append(asks, approvalcmd.Ask{Key: ref.Name, ApprovalRequest: wire.ApprovalRequest{
+			Reason: wire.StringOf(o.reason), KeyVersion: wire.IntOf(ref.Version), Signatures: cmp.Or(o.signatures, wire.IntOf(1)),
+		}})
+	}
+	if len(asks) == 0 {
+		c.Note("warning: none of the keys has an approval rule, so nobody was asked")
+	}
+	return asks
 }
 
 func parseKeys(values []string) (refs []agent.Ref, err error) {

@@ -10,6 +10,6 @@ import (
 	"github.com/signet-kms/signet/cmd/signet/cli"
 )
 
-func run(context.Context, *cli.Env, *agent.Agent, options, []string) error {
+func run(context.Context, *cli.Env, *agent.Agent, options, []string, gate) error {
 	return errors.New("the agent runs only on Linux and macOS")
 }

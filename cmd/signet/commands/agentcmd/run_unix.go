@@ -21,7 +21,7 @@ import (
 )
 
 // run serves both sockets until the command ends. Without a command, it serves them until ctx ends.
-func run(ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []string) error {
+func run(ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []string, whenAllowed gate) error {
 	path := savedtext.ExpandHome(o.socketDir)
 	_, err := os.Stat(path)
 	isNew := errors.Is(err, fs.ErrNotExist)
@@ -72,7 +72,7 @@ func run(ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []s
 		go socket.serve(serving, listener)
 	}
 	if len(command) > 0 {
-		return runCommand(ctx, c, command, variables)
+		return whenAllowed(func() error { return runCommand(ctx, c, command, variables) })
 	}
 	if err := c.Print(variables, cli.Lines(exports)); err != nil {
 		return err

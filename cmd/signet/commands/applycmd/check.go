@@ -188,6 +188,10 @@ func (o *object) references() (all []reference) {
 	switch o.block {
 	case "client":
 		add("", "application", "", o.name)
+	case ruleBlock:
+		add("", "key", o.parent+"/", o.name)
+		add("auth_mount", "auth", "", s.text("auth_mount"))
+		add("role", "role", s.text("auth_mount")+"/", s.text("role"))
 	case "auth_config":
 		add("", "auth", "", o.name)
 	}

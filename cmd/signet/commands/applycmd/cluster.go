@@ -78,8 +78,16 @@ func isMissing(err error) bool {
 	return slices.Contains([]wire.Code{wire.NotFound, wire.UnsupportedPath, wire.IssuerNotFound}, cli.CodeOf(err))
 }
 
+// kindOf returns the first kind for a type of block.
+func (c *cluster) kindOf(block string) *kind {
+	return c.kinds[slices.IndexFunc(c.kinds, func(k *kind) bool { return k.block == block })]
+}
+
 // read returns the cluster's object, or nil if there is none.
 func (c *cluster) read(k *kind, name id) (*object, error) {
+	if k.block == ruleBlock {
+		return c.readRule(name)
+	}
 	o := &object{id: name, kind: k}
 	var members settings
 	var err error
@@ -96,8 +104,13 @@ func (c *cluster) read(k *kind, name id) (*object, error) {
 	case err != nil:
 		return nil, err
 	}
+	return o, o.decode(members)
+}
+
+// decode sets the object's settings from a response.
+func (o *object) decode(members settings) (err error) {
 	values := settings{}
-	for name, f := range k.fields {
+	for name, f := range o.kind.fields {
 		v := members[name]
 		if group, inner, ok := strings.Cut(name, "."); ok {
 			var nested settings
@@ -108,7 +121,7 @@ func (c *cluster) read(k *kind, name id) (*object, error) {
 			continue
 		}
 		if values[name], err = normalValue(f, v); err != nil {
-			return nil, fmt.Errorf("the server's %s cannot be read: %w", name, err)
+			return fmt.Errorf("the server's %s cannot be read: %w", name, err)
 		}
 	}
 	for secret, sign := range map[string]string{"oidc_client_secret": "oidc_client_id", "token_reviewer_jwt": "token_reviewer_jwt_set"} {
@@ -118,7 +131,7 @@ func (c *cluster) read(k *kind, name id) (*object, error) {
 	}
 	o.closed = !isZero(members["closed"])
 	o.settings, err = o.normalize(values)
-	return o, err
+	return err
 }
 
 // list returns the ids of one kind's objects below a parent, which is "" for a kind without one.
@@ -160,6 +173,7 @@ func (c *cluster) listAll() (all []*object, err error) {
 	for _, k := range c.kinds {
 		var parents []string
 		switch {
+		case k.block == ruleBlock: // rules are found by reading their keys
 		case k.methods != nil:
 			parents = slices.DeleteFunc(slices.Sorted(maps.Keys(methods)), func(path string) bool { return !slices.Contains(k.methods, methods[path]) })
 		case k.parent == "":

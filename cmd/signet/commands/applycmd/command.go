@@ -57,7 +57,7 @@ With --dry-run, the command exits with 7 if the cluster differs from the files.`
 		"`FILE` to apply, a directory of .hcl and .json files, or - for stdin (repeatable)")
 	cli.Whole(cmd, "file")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show the differences without applying them")
-	cmd.Flags().BoolVar(&prune, "prune", false, "delete objects that aren't in the files, except keys, issuers, and mounts")
+	cmd.Flags().BoolVar(&prune, "prune", false, "delete objects that aren't in the files, except keys, approval rules, issuers, and mounts")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt")
 	return c.Action(cmd, func(ctx context.Context, _ []string) error {
 		if os.Getenv("GOMEMLIMIT") == "" {
@@ -109,8 +109,8 @@ func newExportCommand(c *cli.Env) *cobra.Command {
 		Use:   "export",
 		Short: "print the cluster's configuration as a file for signet apply",
 		Long: `Prints the cluster's mounts, keys, issuers, profiles, clients, applications,
-auth methods, roles, policies, and rate limits as HCL, or as JSON with -o json.
-Settings that have their default value are omitted.
+auth methods, roles, policies, rate limits, and approval rules as HCL, or as
+JSON with -o json. Settings that have their default value are omitted.
 
 The output is not a backup, because it contains no key material or secrets. If
 you apply it to another cluster, that cluster generates new keys.`,
@@ -165,6 +165,8 @@ func (c *cluster) export() ([]*object, error) {
 			outbound[o.name] = new(o.settings["outbound"] != nil)
 		} else if o.block == "profile" {
 			o.outbound = outbound[o.parent]
+		} else if o.rule != nil {
+			all = append(all, o.rule)
 		}
 	}
 	return slices.DeleteFunc(all, func(o *object) bool {

@@ -56,6 +56,8 @@ type reader struct {
 
 	kinds      []*kind
 	misspelled []*object // blocks with an unknown setting; see checkEarly
+
+	rules []*object // the cluster's approval rules for the keys that the files name
 }
 
 func position(r hcl.Range) string {

@@ -82,6 +82,9 @@ func readKey(c *cluster, o *object) (settings, error) {
 		s["type"] = encode(s.text("type") + "-" + set)
 	}
 	o.imported = string(s["imported_key"]) == "true"
+	if err == nil {
+		o.rule, err = c.ruleOf(o.id, s)
+	}
 	return s, err
 }
 

@@ -44,6 +44,7 @@ func makePlan(c *cluster, r *reader, prune bool) ([]*change, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.warnOfLockout(plan)
 	var resets, removals []*change
 	if prune {
 		if resets, removals, err = r.prune(c); err != nil {
@@ -81,6 +82,7 @@ func (r *reader) writes(c *cluster) (plan []*change, err error) {
 				}
 				ch.outbound = outbound[ch.parent]
 			}
+			r.rememberRule(ch.old)
 			if r.settle(ch.object, ch.old); r.problems == 0 && ch.compare() {
 				plan = append(plan, ch)
 			}
@@ -138,8 +140,7 @@ func (r *reader) checkPlan(c *cluster, plan, removals []*change) error {
 			if _, known := exists[ref.id]; known || r.byID[ref.id] != nil {
 				continue
 			}
-			k := c.kinds[slices.IndexFunc(c.kinds, func(k *kind) bool { return k.block == ref.block })]
-			found, err := c.read(k, ref.id)
+			found, err := c.read(c.kindOf(ref.block), ref.id)
 			if exists[ref.id] = true; found == nil && cli.CodeOf(err) != wire.PermissionDenied { // then the write will tell
 				if err != nil && !errors.Is(err, client.ErrBadName) {
 					return ch.explain(err)

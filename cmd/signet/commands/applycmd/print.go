@@ -173,6 +173,9 @@ func writePlan(w io.Writer, plan []*change) error {
 		if ch.old != nil && ch.old.closed {
 			out.WriteString("    a restore has closed it, and this opens it again\n")
 		}
+		if ch.needsApproval() {
+			out.WriteString("    " + cli.Printable(ch.approvalHint()) + "\n")
+		}
 		if ch.reset {
 			out.WriteString("    the files have no block for it, so --prune restores its defaults\n")
 		}
@@ -227,6 +230,8 @@ type plannedChange struct {
 	Name     string                    `json:"name"`
 	Widens   bool                      `json:"widens"`
 	Settings map[string]plannedSetting `json:"settings"`
+
+	NeedsApproval bool `json:"needs_approval,omitzero"`
 }
 
 type plannedSetting struct {
@@ -241,7 +246,7 @@ type planAsJSON []*change
 func (plan planAsJSON) MarshalJSON() ([]byte, error) {
 	out := []byte(`{"changes":[`)
 	for i, ch := range plan {
-		planned := plannedChange{ch.action(), ch.block, ch.label(), ch.widens(), map[string]plannedSetting{}}
+		planned := plannedChange{ch.action(), ch.block, ch.label(), ch.widens(), map[string]plannedSetting{}, ch.needsApproval()}
 		for _, name := range ch.names {
 			s := plannedSetting{To: ch.settings[name], Widens: slices.Contains(ch.widening, name)}
 			if ch.old != nil && (s.To == nil || !strings.HasSuffix(name, fromEnvironment)) { // the old variable is unknown

@@ -68,6 +68,10 @@ func (r *reader) prune(c *cluster) (resets, removals []*change, err error) {
 	if len(others) != 0 {
 		r.env.Note(fmt.Sprintf("mounts and auth configurations that are not in the files stay: %d, such as %s", len(others), others[0]))
 	}
+	otherKeys := slices.DeleteFunc(listed, func(o *object) bool { return o.block != "key" })
+	if err := r.checkKeptRules(c, otherKeys, removed); err != nil {
+		return nil, nil, err
+	}
 	if len(removals) == 0 {
 		return resets, nil, nil
 	}

@@ -26,6 +26,8 @@ func safeToCreate(block string) (names string, ok bool) {
 		return "type", true
 	case "issuer":
 		return "issuer outbound alg key_type jwks_uri authorization_endpoint end_session_endpoint", true
+	case ruleBlock: // any rule is stricter than none
+		return "auth_mount role approvers required ttl max_signatures", true
 	case "rate_limit": // it applies in addition to the others
 		return "path rate interval per", true
 	}

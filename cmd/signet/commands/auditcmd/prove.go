@@ -20,20 +20,24 @@ const maxCandidates = 10_000
 
 func newProveCommand(c *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "prove {--request-id ID | --jti JTI | --node NODE --seq SEQ}", Short: "print a receipt that proves one audit record",
+		Use:   "prove {--request-id ID | --jti JTI | --node NODE --seq SEQ | --key KEY --signature-file FILE}",
+		Short: "print a receipt that proves one audit record",
 		Long: `Prints a receipt: one audit record, with proof that the record is in its node's
 log (c2sp.org/tlog-proof). Anyone who has the trust file can check the receipt
 offline with "signet audit check-receipt". The receipt reveals that whole
 record, but no other.
 
 With --request-id, the command selects the record that has the request's
-outcome. With --jti, it selects the record of the token's issuance. It reports
-its choice on stderr.
+outcome. With --jti, it selects the record of the token's issuance. With
+--signature-file, it selects the newest record that made that signature. It
+reports its choice on stderr.
 
 Requires update and sudo on sys/audit-log/receipt. Finding the record also
-requires read and sudo on sys/audit/search.`,
+requires read and sudo on sys/audit/search, and --signature-file requires update
+and sudo on sys/audit-hash.`,
 		Example: `  signet audit prove --request-id 0c1f5a3e-8a0b-4c56-9d2e-7b1a40f6c3d9 > receipt.txt
   signet audit prove --jti - < token.jwt > receipt.txt
+  signet audit prove --key release --signature-file app.sig > receipt.txt
   signet audit prove --node n1 --seq 4711 > receipt.txt`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 { // not quoted: it may be a token
@@ -47,9 +51,19 @@ requires read and sudo on sys/audit/search.`,
 	flags.text(cmd, &flags.filter.JTI, "jti", "`ID` of the JWT to prove; with -, read a JWT from stdin and use its jti")
 	flags.texts(cmd, &flags.filter.Nodes, "node", "`ID` of the node that has the record")
 	flags.text(cmd, &flags.seqs, "seq", "sequence `number` of the record; requires --node")
+	flags.text(cmd, &flags.valueFile, "signature-file", "`file` with the signature to prove (- for stdin); requires --key")
+	flags.text(cmd, &flags.filter.Key, "key", "`name` of the key that made the signature")
+	flags.text(cmd, &flags.filter.Mount, "mount", "`path` of the transit engine that contains the key")
 	return c.Action(cmd, func(ctx context.Context, _ []string) (err error) {
-		if ways := []string{flags.filter.RequestID, flags.filter.JTI, flags.seqs}; len(slices.DeleteFunc(ways, func(s string) bool { return s == "" })) != 1 {
-			return cli.Usage(cmd, "name the record in one way: --request-id, --jti, or --node with --seq")
+		ways := []string{flags.filter.RequestID, flags.filter.JTI, flags.seqs, flags.valueFile}
+		if len(slices.DeleteFunc(ways, func(s string) bool { return s == "" })) != 1 {
+			return cli.Usage(cmd, "name the record in one way: --request-id, --jti, --signature-file, or --node with --seq")
+		}
+		if (flags.valueFile == "") != (flags.filter.Key == "") || flags.filter.Key == "" && flags.filter.Mount != "" {
+			return cli.Usage(cmd, "--signature-file needs --key, and --key and --mount need --signature-file")
+		}
+		if flags.valueFile != "" {
+			flags.filter.Operation = "transit/sign"
 		}
 		r := &run{Env: c}
 		if r.filter, err = flags.resolve(c, cmd); err != nil {
@@ -63,6 +77,9 @@ requires read and sudo on sys/audit/search.`,
 			return err
 		}
 		r.sys = cl.Sys()
+		if err := flags.hashValue(ctx, r); err != nil {
+			return withHint(err)
+		}
 		return r.prove(ctx)
 	})
 }
@@ -92,8 +109,11 @@ type choice struct {
 	more string // names the records that complete it
 }
 
-// choose finds the record for a request or a jti.
+// choose finds the record for a request, a jti, or a signature.
 func (r *run) choose(ctx context.Context) (took choice, err error) {
+	if r.filter.Key != "" {
+		return r.chooseSignature(ctx)
+	}
 	var found []wire.AuditRecord
 	errChosen := errors.New("chosen")
 	s, err := r.search(ctx, maxCandidates, true, func(page []wire.AuditRecord) error {
@@ -121,11 +141,7 @@ func (r *run) choose(ctx context.Context) (took choice, err error) {
 	if len(found) > 0 {
 		hint = fmt.Sprintf("other records name it; prove the first with: signet audit prove --node %s --seq %d", found[0].Node, found[0].Seq)
 	}
-	if incomplete := r.finish(s.AuditCoverage); incomplete != nil {
-		r.Note(err.Error() + ", as far as the logs could be searched")
-		return took, incomplete
-	}
-	return took, cli.WithHints(err, hint)
+	return took, r.noRecord(s, err, hint)
 }
 
 // outcome chooses the last record of a request that has an outcome, since a result may be withheld

@@ -19,6 +19,8 @@ type checkedReceipt struct {
 	Valid  bool   `json:"valid"`
 	Reason string `json:"reason,omitempty"`
 	*auditproof.Receipt
+	Approval    *approvedSignature `json:"approval,omitzero"`
+	FileMatches bool               `json:"file_matches,omitzero"`
 }
 
 func newCheckReceiptCommand(c *cli.Env) *cobra.Command {
@@ -27,18 +29,26 @@ func newCheckReceiptCommand(c *cli.Env) *cobra.Command {
 		Long: `Checks a receipt from "signet audit prove" without contacting a server. The
 record must be in a log whose key is in the trust file, and the witnesses that
 the trust file requires must have cosigned that log. Exits with 4 if the receipt
-is invalid.`,
+is invalid.
+
+For a key with an approval rule, the receipt also shows the digest that was
+signed, the requester, and the approvers. With --file, the receipt is valid only
+if it proves an approved signature of that file, as "signet sign" makes it.`,
 		Example: "  signet audit check-receipt receipt.txt --trust trust.txt",
 	}
 	trustName := cli.AddNonEmptyFlag(cmd, "trust",
 		"trust `file` with the logs' public keys, from signet audit trust (required)")
 	cli.Single(cmd, "trust")
-	return c.Action(cmd, func(_ context.Context, args []string) error {
+	file := cli.AddNonEmptyFlag(cmd, "file", "check that the receipt is for a signature of this `file` (- for stdin)")
+	cli.Single(cmd, "file")
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
 		switch {
 		case *trustName == "":
 			return cli.UsageError("--trust is missing: anybody can sign a receipt with a key of their own", "the cluster's keys come from: signet audit trust > FILE")
 		case *trustName == "-" && args[0] == "-":
 			return cli.Usage(cmd, "only one of the two files can come from stdin")
+		case *file == "-" && (*trustName == "-" || args[0] == "-"):
+			return cli.Usage(cmd, "--file can't read stdin, because another file already does")
 		}
 		trust, err := readParsed(c, trustFile(), *trustName, auditproof.ParseTrust)
 		if err != nil {
@@ -48,25 +58,33 @@ is invalid.`,
 		if err != nil {
 			return err
 		}
-		receipt, err := trust.OpenReceipt(text)
-		if err != nil {
-			why := verdict.Explain(err)
+		invalid := func(why string) error {
 			return c.PrintVerdict(checkedReceipt{Reason: why}, false, cli.Columns(cli.Row{"valid", false}, cli.Row{"reason", why}))
 		}
-		rows, err := describeReceipt(receipt)
+		receipt, err := trust.OpenReceipt(text)
 		if err != nil {
-			return err
+			return invalid(verdict.Explain(err))
 		}
-		return c.Print(checkedReceipt{Valid: true, Receipt: receipt}, cli.Columns(rows...))
+		record, err := fieldsOf(wire.AuditRecord{Line: receipt.Record})
+		if err != nil {
+			return fmt.Errorf("the receipt holds, but its record cannot be read: %w", err)
+		}
+		checked := checkedReceipt{Valid: true, Receipt: receipt, Approval: record.approvedSignature()}
+		rows := append(describeReceipt(receipt, record), checked.Approval.rows()...)
+		if *file != "" {
+			if why, err := checked.Approval.mismatch(ctx, c, *file); err != nil {
+				return err
+			} else if why != "" {
+				return invalid(why)
+			}
+			checked.FileMatches, rows = true, append(rows, cli.Row{"file", cli.InputName(*file) + " matches the digest"})
+		}
+		return c.Print(checked, cli.Columns(rows...))
 	})
 }
 
-// describeReceipt returns what a valid receipt says, in words.
-func describeReceipt(r *auditproof.Receipt) ([]cli.Row, error) {
-	f, err := fieldsOf(wire.AuditRecord{Line: r.Record})
-	if err != nil {
-		return nil, fmt.Errorf("the receipt holds, but its record cannot be read: %w", err)
-	}
+// describeReceipt returns what a valid receipt says about its record f, in words.
+func describeReceipt(r *auditproof.Receipt, f fields) []cli.Row {
 	rows := []cli.Row{{"valid", true}, {"record", fmt.Sprintf("seq %d of node %s", r.Seq, r.NodeID)}}
 	add := func(label, text string) {
 		if text != "" {
@@ -98,7 +116,7 @@ func describeReceipt(r *auditproof.Receipt) ([]cli.Row, error) {
 	for _, c := range r.Cosigned {
 		add("cosigned", fmt.Sprintf("by %s at %s", c.Witness, cli.Cell(c.Time)))
 	}
-	return rows, nil
+	return rows
 }
 
 // phrase takes pairs of a field's name and a format, and joins the fields that are there.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/signet-kms/signet/client"
 	"github.com/signet-kms/signet/client/mountpath"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
@@ -25,6 +26,9 @@ type report struct {
 	RootTokens    []wire.AuditRootToken    `json:"root_tokens"`
 	TokensMade    []callerTally            `json:"tokens_made"`
 	Refusals      []callerTally            `json:"refusals"`
+
+	ApprovalRules      []keyRule        `json:"approval_rules"`
+	ApprovedSignatures []*approvedTally `json:"approved_signatures"`
 }
 
 // callerTally counts one caller's requests of one kind.
@@ -42,7 +46,8 @@ func newReportCommand(c *cli.Env) *cobra.Command {
 		Long: `Prints a report for a period of time. It shows how often each key was used,
 which keys weren't used, and how many tokens and denied requests each caller
 had. It also lists the rotations that are overdue now, and the root tokens that
-exist now.
+exist now. For keys that need approval, it shows the rules and who approved
+whose signatures.
 
 Exits with 5 if records may be missing from the result. Requires read and sudo
 on sys/audit/count and sys/audit/inventory.`,
@@ -70,6 +75,9 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 	rep := &report{From: r.filter.From, To: cmp.Or(r.filter.To, inventory.Time), LateRotations: inventory.LateRotations, RootTokens: inventory.RootTokens}
 	uses := keyUses{}
 	if err := r.countUses(ctx, rep, uses); err != nil {
+		return nil, err
+	}
+	if err := r.addApprovals(ctx, rep, inventory.Keys); err != nil {
 		return nil, err
 	}
 	// count does nothing after an error.
@@ -100,16 +108,20 @@ func (r *run) buildReport(ctx context.Context) (*report, error) {
 	return rep, err
 }
 
-// countUses adds up the pages itself, because there may be more groups than a sum of counts keeps.
 func (r *run) countUses(ctx context.Context, rep *report, uses keyUses) error {
 	f := r.filter
 	f.Outcome, f.Kind = "ok", "use"
+	return r.countPages(ctx, rep, f, []string{"operation", "key", "fields.encrypted_key", "mount"}, uses.add)
+}
+
+// countPages passes each page of a count to add, because there may be more groups than a sum of counts keeps.
+func (r *run) countPages(ctx context.Context, rep *report, f client.AuditFilter, by []string, add func([]wire.AuditGroup)) error {
 	for {
-		page, err := r.sys.CountAuditPage(ctx, f, []string{"operation", "key", "fields.encrypted_key", "mount"}, 0, rep.Next)
+		page, err := r.sys.CountAuditPage(ctx, f, by, 0, rep.Next)
 		if err != nil {
 			return err
 		}
-		uses.add(page.Groups)
+		add(page.Groups)
 		if rep.extend(page); rep.Next == "" {
 			return nil
 		}

@@ -61,6 +61,9 @@ func (rep *report) sections() []section {
 		sectionOf("refusals", cli.Row{"who", "operation", "code", "requests", "last"}, rep.Refusals, func(t callerTally) cli.Row {
 			return cli.Row{t.Who, t.Operation, t.Code, t.Requests, t.Last}
 		}),
+		sectionOf("approval rules", cli.Row{"name", "required", "approvers", "role", "finding"}, rep.ApprovalRules, keyRule.row),
+		sectionOf("approved signatures", cli.Row{"name", "who", "approvers", "requests", "last"},
+			rep.ApprovedSignatures, (*approvedTally).row),
 	}
 }
 

@@ -4,10 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto"
-	_ "crypto/sha1" // for crypto.Hash.New, as the next three
-	_ "crypto/sha256"
-	_ "crypto/sha3"
-	_ "crypto/sha512"
 	"io"
 
 	"github.com/signet-kms/signet/client"
@@ -23,10 +19,7 @@ const wholeInputHint = "ed25519 and ml-dsa keys sign the whole input, so it cann
 // for it. explain adds the way out to the server's refusal of a hash.
 func readToSign(ctx context.Context, t client.Transit, key string, in *cli.Input, o *wire.SignOptions) (input []byte, explain func(error) error, err error) {
 	input, tooLarge := in.ReadAtMost(cli.MaxInput)
-	hash, known := map[string]crypto.Hash{
-		wire.HashSHA1: crypto.SHA1, wire.HashSHA2_224: crypto.SHA224, wire.HashSHA2_256: crypto.SHA256, wire.HashSHA2_384: crypto.SHA384, wire.HashSHA2_512: crypto.SHA512,
-		wire.HashSHA3_224: crypto.SHA3_224, wire.HashSHA3_256: crypto.SHA3_256, wire.HashSHA3_384: crypto.SHA3_384, wire.HashSHA3_512: crypto.SHA3_512,
-	}[cmp.Or(o.HashAlgorithm, wire.HashSHA2_256)]
+	hash, known := cli.HashNamed(cmp.Or(o.HashAlgorithm, wire.HashSHA2_256))
 	if !cli.IsTooLarge(tooLarge) || !known || o.Prehashed.Value {
 		return input, func(err error) error { return err }, tooLarge
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
 )
 
 func keyTable(key wire.KeyData) func(io.Writer) error {
@@ -47,6 +48,7 @@ func keyTable(key wire.KeyData) func(io.Writer) error {
 		if key.DefaultVersion != 0 && key.DefaultVersion != key.LatestVersion {
 			rows = slices.Insert(rows, 3, cli.Row{"signs and encrypts", "version " + strconv.Itoa(key.DefaultVersion)})
 		}
+		rows = append(rows, approvalcmd.RuleRows("approval ", key.ApprovalRule)...)
 		err := cli.Columns(rows...)(w)
 		if err != nil {
 			return err

@@ -30,6 +30,15 @@ func (o *output) save(r result, err error) (result, error) {
 	return result{}, o.stream(false, r.table)
 }
 
+// check fails if the file of --out couldn't be created now. It leaves no file behind.
+func (o *output) check() error {
+	errWritable := errors.New("writable")
+	if _, err := o.save(result{table: func(io.Writer) error { return errWritable }}, nil); !errors.Is(err, errWritable) {
+		return err
+	}
+	return nil
+}
+
 // canDiscard reports whether stream can take back what was written.
 func (o *output) canDiscard() bool {
 	if *o.path != "" {

@@ -21,7 +21,11 @@ it locally and sends only the hash.
 
 By default, the signature has a prefix that names the key version. For OpenSSL,
 use --encoding der, which writes the signature's bytes. For cosign, use
---encoding base64.`,
+--encoding base64.
+
+If the key has an approval rule, add --ask. The command then asks for approval
+of the file's digest, prints a link for the approvers, waits, and signs. This
+also needs the read capability on the key.`,
 		Example: "  signet sign web release.tar\n  signet sign web release.tar --encoding der --out release.sig",
 	}
 	var req wire.SignRequest
@@ -31,6 +35,7 @@ use --encoding der, which writes the signature's bytes. For cosign, use
 	encoding, dest := encodingVault, outFlag(c, cmd)
 	cmd.Flags().Var(cli.ChoiceFlag{To: &encoding, Choices: []string{encodingVault, encodingBase64, encodingDER}}, "encoding",
 		"`form` of the signature: vault (with a version prefix), base64, or der (binary)")
+	reason := cli.AddNonEmptyFlag(cmd, "ask", "ask the key's approvers with this `reason`, and wait for their approval")
 	cmd.PreRunE = func(*cobra.Command, []string) error { return checkEncoding(dest, encoding, req.MarshalingAlgorithm) }
 	return onInput(c, cmd, func(ctx context.Context, t client.Transit, key string, in *cli.Input) (result, error) {
 		input, explain, err := readToSign(ctx, t, key, in, &req.SignOptions)
@@ -38,7 +43,12 @@ use --encoding der, which writes the signature's bytes. For cosign, use
 			return result{}, err
 		}
 		req.Input = wire.BytesOf(input)
-		out, err := t.Sign(ctx, key, req)
+		var out wire.SignData
+		if *reason == "" {
+			out, err = t.Sign(ctx, key, req)
+		} else if err = dest.check(); err == nil { // don't waste an approval on a signature that can't be saved
+			out, err = askAndSign(ctx, c, t, key, *reason, req)
+		}
 		if err != nil {
 			return result{}, explain(err)
 		}

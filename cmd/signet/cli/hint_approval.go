@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// approvalHints returns the hints for an error that concerns an approval rule or request, or nil.
+func approvalHints(err *client.Error) []string {
+	k := parseKeyPath(err.Path)
+	isRule, isRequest := k.rest == "approval-rule", strings.HasPrefix(k.rest, "approvals/")
+	switch {
+	case err.Code == wire.ApprovalRequired && isRule && err.Method == http.MethodDelete:
+		return []string{"ask with: signet approval rule request " + k.Args("--remove --reason REASON")}
+	case err.Code == wire.ApprovalRequired && isRule:
+		return []string{"pass the same settings to: signet approval rule request " + k.Args("--reason REASON")}
+	case err.Code == wire.ApprovalRequired:
+		return []string{
+			"to ask for one file: signet sign " + k.Args("FILE --ask REASON"),
+			"to ask for any other command: signet agent --key " + k.Args("--ask REASON --signatures N") + " -- COMMAND",
+			"if you have already asked, check the state and version with: signet approval list " + k.Args(),
+		}
+	case err.Code == wire.ApprovalNotAllowed && k.rest == "approval-rule/recover":
+		return []string{"the holders of the shares can create one with: signet operator generate-root"}
+	case err.Code == wire.ApprovalNotAllowed:
+		return []string{
+			"see how you are logged in with: signet token lookup" + envTokenNote(),
+			"see the approvers, and the role that they must log in with: signet approval rule read " + k.Args(),
+		}
+	case isRequest && (err.Code == wire.BadTransition || err.Code == wire.NotFound):
+		return []string{"see the key's requests with: signet approval list " + k.Args()}
+	case isRule && err.Code == wire.NotFound:
+		return []string{"to add one, see: signet approval rule write --help"}
+	}
+	return nil
+}

@@ -1,0 +1,111 @@
+package approvalcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// onDecision sets up a command that approves, denies, or cancels a request, and then prints it.
+func onDecision(
+	c *cli.Env, cmd *cobra.Command, decide func(ctx context.Context, t target, comment string) (wire.Approval, error),
+) *cobra.Command {
+	cmd.Args = cli.ExactArgs("KEY", "ID")
+	comment := cmd.Flags().String("comment", "", "show this `text` with the request and in the audit log")
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		request, err := decide(ctx, t, *comment)
+		if err != nil {
+			return err
+		}
+		return c.Print(request, cli.Columns(requestRows(request)...))
+	})
+}
+
+func newApproveCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "approve KEY ID", Short: "approve a request",
+		Long: `Adds your approval to a request. You must be one of the key's approvers, and be
+logged in with the auth method and role that its rule names. At a terminal, the
+command first shows the request and asks you to confirm.
+
+With --file, the command approves only if the request lists exactly the digests
+of those files. Otherwise, it exits with 4.`,
+		Example: "  signet approval approve release 5f0c2e9a41d7b836 --file app.tar",
+	}
+	files := filesFlag(cmd, "approve only if the request is for this `file`, or for stdin with - (repeatable)")
+	confirmer := cli.NewConfirmer(c, cmd)
+	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
+		request, err := t.ReadApproval(ctx, t.key, t.id)
+		if err == nil && cmd.Flags().Changed("file") {
+			err = compareFiles(ctx, c, request.Digests, *files)
+		}
+		if err == nil && request.State == wire.ApprovalPending {
+			err = confirmer.Ask(ctx, "approve", func() string {
+				return "you are approving this request:" + asText(t.reviewRows(ctx, request))
+			})
+		}
+		if err != nil {
+			return request, err
+		}
+		return t.Approve(ctx, t.key, t.id, comment)
+	})
+}
+
+// compareFiles explains the difference and returns cli.ErrVerdict, unless the digests are exactly those of the files.
+func compareFiles(ctx context.Context, c *cli.Env, digests, files []string) error {
+	differs := func(format string, args ...any) error {
+		c.Note("not approved: " + cli.Printable(fmt.Sprintf(format, args...)))
+		return cli.ErrVerdict
+	}
+	if len(digests) == 0 {
+		return differs("the request lists no digests, so it isn't limited to any file")
+	}
+	algorithm, _, _ := strings.Cut(digests[0], ":")
+	if slices.ContainsFunc(digests, func(d string) bool { return !strings.HasPrefix(d, algorithm+":") }) {
+		return differs("the request uses several hash algorithms, so compare its digests yourself")
+	}
+	actual, err := digestsOf(ctx, c, files, algorithm)
+	if err != nil {
+		return err
+	}
+	for i, digest := range actual {
+		if !slices.Contains(digests, digest) {
+			return differs("%s has the digest %s, which isn't in the request", cli.InputName(files[i]), digest)
+		}
+	}
+	for _, digest := range digests {
+		if !slices.Contains(actual, digest) {
+			return differs("the request also lists %s, which matches none of your files", digest)
+		}
+	}
+	return nil
+}
+
+func newDenyCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "deny KEY ID", Short: "deny a request",
+		Long: `Closes a request, even if others have already approved it. You must be one of
+the key's approvers. Signatures that were already made stay valid.`,
+		Example: "  signet approval deny release 5f0c2e9a41d7b836 --comment 'wrong branch'",
+	}
+	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
+		return t.DenyApproval(ctx, t.key, t.id, comment)
+	})
+}
+
+func newCancelCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "cancel KEY ID", Short: "cancel a request",
+		Long: `Closes a request, so that nothing more can be signed under it. To cancel someone
+else's request, you need the sudo capability.`,
+	}
+	return onDecision(c, cmd, func(ctx context.Context, t target, comment string) (wire.Approval, error) {
+		return t.CancelApproval(ctx, t.key, t.id, comment)
+	})
+}

@@ -1,0 +1,85 @@
+package approvalcmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// onRequest sets up a command that submits the request that fill completes.
+func onRequest(
+	c *cli.Env, cmd *cobra.Command, req *wire.ApprovalRequest, fill func(context.Context, target) error,
+) *cobra.Command {
+	cmd.Args = cli.ExactArgs("KEY")
+	reason := cli.AddNonEmptyFlag(cmd, "reason", "`text` that tells the approvers why you are asking (required)")
+	wait := cmd.Flags().Bool("wait", false, "wait until the request is approved, and cancel it if you interrupt the wait")
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		if req.Reason = wire.StringOf(*reason); *reason == "" {
+			return cli.Usage(cmd, "--reason is missing")
+		}
+		if err := fill(ctx, t); err != nil {
+			return err
+		}
+		w := &waiter{c: c, transit: t.Transit}
+		err := w.submit(ctx, Ask{t.key, *req})
+		if err == nil && *wait {
+			err = w.wait(ctx)
+		}
+		if err != nil {
+			w.cancel(ctx, err)
+			return err
+		}
+		return c.Print(w.requests[0], cli.Columns(requestRows(w.requests[0])...))
+	})
+}
+
+func newRequestCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "request KEY --reason TEXT {--file FILE | --digest DIGEST | --signatures N}", Short: "ask for approval to sign",
+		Long: `Asks a key's approvers to let you sign certain files, or a number of inputs that
+you choose later. Once they have approved, any tool that logs in with the same
+name and claims can sign. Cancel the request when you are done.
+
+To ask, wait, sign, and cancel in one command, use "signet sign --ask" or
+"signet agent --ask" instead.`,
+		Example: `  signet approval request release --reason 'Release 1.2' --file app.tar --file app.zip
+  signet approval request images --reason 'Release 1.2' --signatures 2 --wait --field id`,
+	}
+	var req wire.ApprovalRequest
+	files := filesFlag(cmd, "ask for the SHA-256 digest of this `file`, or of stdin with - (repeatable)")
+	digests := cmd.Flags().StringSlice("digest", nil, "ask for this `digest`: SHA-256 in hex, or ALGORITHM:HEX (repeatable)")
+	cmd.Flags().Var(cli.CountFlag{To: &req.Signatures}, "signatures", "ask for `N` signatures of any inputs")
+	cmd.Flags().Var(cli.CountFlag{To: &req.KeyVersion}, "key-version", "ask for version `N` instead of the current version")
+	return onRequest(c, cmd, &req, func(ctx context.Context, _ target) error {
+		if listed := len(*files)+len(*digests) > 0; listed == (req.Signatures.Value > 0) {
+			return cli.Usage(cmd, "either list what to sign with --file and --digest, or set --signatures to at least 1")
+		}
+		hashed, err := digestsOf(ctx, c, *files, wire.HashSHA2_256)
+		req.Digests = slices.Concat(*digests, hashed)
+		return err
+	})
+}
+
+func filesFlag(cmd *cobra.Command, help string) *[]string {
+	files := cmd.Flags().StringArray("file", nil, help)
+	cli.Whole(cmd, "file")
+	return files
+}
+
+func digestsOf(ctx context.Context, c *cli.Env, files []string, algorithm string) (digests []string, _ error) {
+	for i, name := range files {
+		if slices.Contains(files[:i], name) { // a pipe would be empty the second time
+			return nil, cli.UsageError("--file "+name+" is given twice", "")
+		}
+		digest, err := c.FileDigest(ctx, name, algorithm)
+		if err != nil {
+			return nil, err
+		}
+		digests = append(digests, digest)
+	}
+	return digests, nil
+}

@@ -1,0 +1,150 @@
+package approvalcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newRuleCommand(c *cli.Env) *cobra.Command {
+	return cli.Group("rule", "manage whose approval a key needs",
+		newRuleReadCommand(c), newRuleWriteCommand(c), newRuleRequestCommand(c),
+		newRuleRemoveCommand(c), newRuleRecoverCommand(c))
+}
+
+func newRuleReadCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{Use: "read KEY", Short: "show a key's approval rule", Args: cli.ExactArgs("KEY")}
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		rule, err := t.ReadApprovalRule(ctx, t.key)
+		if err != nil {
+			return err
+		}
+		return c.Print(rule, cli.Columns(RuleRows("", &rule)...))
+	})
+}
+
+type ruleFlags = cli.SettingFlags[wire.ApprovalRuleRequest, wire.ApprovalRule]
+
+func addRuleFlags(c *cli.Env, cmd *cobra.Command) *ruleFlags {
+	return cli.AddSettings[wire.ApprovalRuleRequest, wire.ApprovalRule](c, cmd, []cli.Setting{
+		{Name: "auth_mount", Arg: "path"},
+		{Name: "role", Arg: "role"},
+		{Name: "approvers", Flag: "approver", Arg: "person", Help: "replace the approvers with these exact user claims"},
+	})
+}
+
+// changedRule returns the key's current rule, if it has one, with the given flags applied.
+func (t target) changedRule(ctx context.Context, flags *ruleFlags) (rule wire.ApprovalRuleRequest, _ error) {
+	current, err := t.ReadApprovalRule(ctx, t.key)
+	if err == nil {
+		err = cli.Convert(current, &rule)
+	}
+	if err == nil || cli.CodeOf(err) == wire.NotFound {
+		err = flags.Apply(ctx, &rule)
+	}
+	if err == nil && (rule.AuthMount.Value == "" || rule.Role.Value == "" || len(rule.Approvers) == 0 || !rule.Required.Set) {
+		err = cli.UsageError("a rule needs --auth-mount, --role, --approver, and --required",
+			"see: signet approval rule write --help")
+	}
+	return rule, err
+}
+
+type ruleWriter func(client.Transit, context.Context, string, wire.ApprovalRuleRequest) (wire.ApprovalRule, error)
+
+func onRuleWrite(c *cli.Env, cmd *cobra.Command, write ruleWriter) *cobra.Command {
+	cmd.Args = cli.ExactArgs("KEY")
+	flags, confirmer := addRuleFlags(c, cmd), cli.NewConfirmer(c, cmd)
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		req, err := t.changedRule(ctx, flags)
+		if err != nil {
+			return err
+		}
+		err = confirmer.Ask(ctx, t.key, func() string {
+			return fmt.Sprintf("signing, and undoing this change, will need the approval of %d of these people: %s",
+				req.Required.Value, cli.Cell([]string(req.Approvers)))
+		})
+		if err != nil {
+			return err
+		}
+		rule, err := write(t.Transit, ctx, t.key, req)
+		if err != nil {
+			return err
+		}
+		return c.Print(rule, cli.Columns(RuleRows("", &rule)...))
+	})
+}
+
+func newRuleWriteCommand(c *cli.Env) *cobra.Command {
+	return onRuleWrite(c, &cobra.Command{
+		Use: "write KEY", Short: "add or change a key's approval rule",
+		Long: `Makes a key sign only with people's approval. If the key already has a rule, the
+settings that you omit keep their values. Any change voids the open requests.
+
+You can add or tighten a rule alone. To weaken it, which includes adding an
+approver, first ask with "signet approval rule request".
+
+Requires read, update, and sudo on transit/keys/KEY/approval-rule.`,
+		Example: `  signet approval rule write release --auth-mount oidc --role approver --required 2 \
+    --approver ana@example.com,bob@example.com,cy@example.com`,
+	}, client.Transit.SetApprovalRule)
+}
+
+func newRuleRecoverCommand(c *cli.Env) *cobra.Command {
+	return onRuleWrite(c, &cobra.Command{
+		Use: "recover KEY", Short: "change a rule whose approvers can no longer approve",
+		Long: `Changes a key's approval rule without approval. The settings that you omit keep
+their values.
+
+You need a root token from "signet operator generate-root" that is less than an
+hour old, and newer than the last change to the rule.`,
+		Example: "  signet approval rule recover release --approver dan@example.com,eve@example.com",
+	}, client.Transit.RecoverApprovalRule)
+}
+
+func newRuleRequestCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "request KEY --reason TEXT", Short: "ask for approval to weaken or remove a rule",
+		Long: `Asks a key's current approvers to allow a change to its rule. The settings that
+you omit keep their values. You must be logged in with an auth method, because a
+root token can't ask.
+
+Approval alone changes nothing. Afterward, an administrator passes the same
+settings to "signet approval rule write", or runs "signet approval rule remove".`,
+		Example: "  signet approval rule request release --ttl 4h --reason 'Builds take longer now'",
+	}
+	var req wire.ApprovalRequest
+	flags := addRuleFlags(c, cmd)
+	cli.AddBoolFlag(cmd, &req.RemoveRule, "remove", "ask to remove the rule")
+	return onRequest(c, cmd, &req, func(ctx context.Context, t target) error {
+		if !req.RemoveRule.Value {
+			rule, err := t.changedRule(ctx, flags)
+			req.Rule = &rule
+			return err
+		}
+		if given := flags.Given(); len(given) > 0 {
+			return cli.Usage(cmd, "--remove and --"+given[0]+" are mutually exclusive")
+		}
+		return nil
+	})
+}
+
+func newRuleRemoveCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "remove KEY", Aliases: []string{"delete"}, Short: "remove a key's approval rule", Args: cli.ExactArgs("KEY"),
+		Long: `Lets a key sign without approval again. Its approvers must first approve a
+request from "signet approval rule request --remove".
+
+Requires delete and sudo on transit/keys/KEY/approval-rule.`,
+	}
+	return onTarget(c, cmd, func(ctx context.Context, t target) error {
+		if err := t.RemoveApprovalRule(ctx, t.key); err != nil {
+			return err
+		}
+		return c.Print(map[string]string{"removed": t.key}, cli.Line("the key "+t.key+" now signs without approval"))
+	})
+}

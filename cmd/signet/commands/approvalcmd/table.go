@@ -1,0 +1,119 @@
+package approvalcmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func listRows(requests []wire.Approval) []cli.Row {
+	rows := []cli.Row{{"MOUNT", "KEY", "ID", "STATE", "APPROVALS", "REQUESTER", "FOR", "REASON"}}
+	for _, r := range requests {
+		rows = append(rows, cli.Row{
+			cli.Literal(r.Mount), r.Key, r.ID, r.State, fmt.Sprintf("%d/%d", len(r.Approvals), r.Required),
+			r.Requester.Name, scope(r), quote(r.Reason),
+		})
+	}
+	return rows
+}
+
+// quote marks free text. It collapses spaces, with which the text could wrap and imitate a row of the table.
+func quote(text string) string {
+	return strconv.QuoteToGraphic(strings.Join(strings.Fields(text), " "))
+}
+
+func scope(r wire.Approval) string {
+	switch {
+	case r.RemoveRule:
+		return "removing the rule"
+	case r.Rule != nil:
+		return "changing the rule"
+	case r.Signatures > 0:
+		return fmt.Sprintf("any input (%d of %d signatures used), version %d", r.SignaturesUsed, r.Signatures, r.KeyVersion)
+	}
+	return fmt.Sprintf("%s, version %d", cli.Count(len(r.Digests), "digest", "digests").Terminal, r.KeyVersion)
+}
+
+func decision(d wire.ApprovalDecision) string {
+	text := d.Name + " at " + cli.Cell(d.Time)
+	if d.Comment != "" {
+		text += ": " + quote(d.Comment)
+	}
+	return text
+}
+
+func requestRows(r wire.Approval) (rows []cli.Row) {
+	add := func(label, text string) { rows = append(rows, cli.Row{cli.Literal(label), text}) }
+	add("id", r.ID)
+	add("mount", r.Mount)
+	add("key", r.Key)
+	add("state", r.State)
+	add("created", cli.Cell(r.CreationTime))
+	add("expires", cli.Cell(r.ExpireTime))
+	add("requester", r.Requester.Name)
+	add("logged in at", "auth/"+r.Requester.AuthMount)
+	for _, name := range slices.Sorted(maps.Keys(r.Requester.Claims)) {
+		add("claim "+name, r.Requester.Claims[name])
+	}
+	add("stated reason", quote(r.Reason))
+	add("asks for", scope(r))
+	for _, digest := range r.Digests {
+		add("digest", digest)
+	}
+	rows = append(rows, RuleRows("new ", r.Rule)...)
+	if r.ChangesLogin {
+		add("WARNING", "this changes how approvers log in; whoever controls the new login can approve anything")
+	}
+	if r.RemoveRule {
+		add("WARNING", "without the rule, the key signs without anyone's approval")
+	}
+	add("approvals", fmt.Sprintf("%d of %d", len(r.Approvals), r.Required))
+	for _, d := range r.Approvals {
+		add("approved by", decision(d))
+	}
+	if r.EndedBy != nil {
+		add(r.State+" by", decision(*r.EndedBy))
+	}
+	return rows
+}
+
+// reviewRows is like requestRows, but also shows the rule that the request would replace, if the caller may read it.
+func (t target) reviewRows(ctx context.Context, r wire.Approval) []cli.Row {
+	if r.Rule != nil && isOpen(r) {
+		if current, err := t.ReadApprovalRule(ctx, t.key); err == nil {
+			return append(requestRows(r), RuleRows("current ", &current)...)
+		}
+	}
+	return requestRows(r)
+}
+
+// RuleRows describes a rule, which may be nil. Each label starts with prefix.
+func RuleRows(prefix string, r *wire.ApprovalRule) (rows []cli.Row) {
+	if r == nil {
+		return nil
+	}
+	add := func(label string, value any) { rows = append(rows, cli.Row{cli.Literal(prefix + label), value}) }
+	add("auth mount", r.AuthMount)
+	add("role", r.Role)
+	add("approvers", r.Approvers)
+	add("required", r.Required)
+	add("ttl", cli.Seconds(r.TTL, ""))
+	add("max signatures", r.MaxSignatures)
+	if r.LoginChanged {
+		add("login changed", "yes: the auth method or role has changed, so new logins can't approve")
+	}
+	return rows
+}
+
+// asText returns a table for a confirmation prompt.
+func asText(rows []cli.Row) string {
+	var text strings.Builder
+	_ = cli.Columns(rows...)(&text) // a Builder can't fail
+	return "\n\n" + text.String()
+}

@@ -1,0 +1,45 @@
+package auditcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+// chooseSignature finds the newest record whose output has one of the filter's hashes. There can be several, because
+// some algorithms always return the same signature for an input.
+func (r *run) chooseSignature(ctx context.Context) (took choice, err error) {
+	madeIt := func(f fields) bool { return slices.Contains(r.filter.Hashes, f.text("output")) }
+	matches := 0
+	s, err := r.search(ctx, maxCandidates, false, func(page []wire.AuditRecord) error {
+		for _, rec := range page {
+			if f, _ := fieldsOf(rec); madeIt(f) && f.text("outcome") == "ok" || slices.ContainsFunc(f.items(), madeIt) {
+				if matches++; matches == 1 {
+					took = choice{AuditRecord: rec, what: ": transit/sign, which made the signature"}
+				}
+			}
+		}
+		return nil
+	})
+	if matches > 1 {
+		took.more = fmt.Sprintf("it is the newest of %d records with this signature", matches)
+	}
+	if err != nil || matches > 0 {
+		return took, err
+	}
+	return took, r.noRecord(s, errors.New("no record shows that this key made the signature"),
+		"check --key and --mount, and pass the signature instead of the file that was signed")
+}
+
+// noRecord returns the error for a search that found nothing to prove.
+func (r *run) noRecord(s searched, err error, hint string) error {
+	if incomplete := r.finish(s.AuditCoverage); incomplete != nil {
+		r.Note(err.Error() + ", as far as the logs could be searched")
+		return incomplete
+	}
+	return cli.WithHints(err, hint)
+}

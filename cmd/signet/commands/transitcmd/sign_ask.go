@@ -1,0 +1,62 @@
+package transitcmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/signet-kms/signet/client"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+	"github.com/signet-kms/signet/cmd/signet/commands/approvalcmd"
+)
+
+// askAndSign signs req once the key's approvers have approved its digest.
+func askAndSign(
+	ctx context.Context, c *cli.Env, t client.Transit, name, reason string, req wire.SignRequest,
+) (out wire.SignData, err error) {
+	key, err := t.ReadKey(ctx, name)
+	if err != nil {
+		return out, err
+	}
+	if key.ApprovalRule == nil {
+		c.Note("warning: the key " + name + " has no approval rule, so nobody was asked")
+		return t.Sign(ctx, name, req)
+	}
+	digest, err := signedDigest(key, req)
+	if err != nil {
+		return out, err
+	}
+	if !req.KeyVersion.Set { // the key may rotate during the wait
+		req.KeyVersion = wire.IntOf(cmp.Or(key.DefaultVersion, key.LatestVersion))
+	}
+	ask := approvalcmd.Ask{Key: name}
+	ask.Reason, ask.Digests, ask.KeyVersion = wire.StringOf(reason), []string{digest}, req.KeyVersion
+	err = approvalcmd.Run(ctx, c, t, []approvalcmd.Ask{ask}, func() error {
+		return approvalcmd.Retry(ctx, c, func() (err error) {
+			out, err = t.Sign(ctx, name, req)
+			return err
+		})
+	})
+	return out, err
+}
+
+// signedDigest returns the digest that the server will look for in an approval when it receives req.
+func signedDigest(key wire.KeyData, req wire.SignRequest) (string, error) {
+	input, _ := req.Input.Value() // this command encoded it
+	algorithm := cmp.Or(req.HashAlgorithm, wire.HashSHA2_256)
+	signsWholeInput := key.Type == wire.KeyEd25519 || key.Type == wire.KeyMLDSA
+	switch hash, known := cli.HashNamed(algorithm); {
+	case !known: // Digest rejects it
+	case signsWholeInput && !req.Prehashed.Value:
+		algorithm = wire.HashSHA2_256
+	case signsWholeInput && (key.Type == wire.KeyMLDSA || algorithm != wire.HashSHA2_512):
+		return "", cli.UsageError("this key can't sign a hash, or a file larger than "+cli.Size(cli.MaxInput), wholeInputHint)
+	case req.Prehashed.Value && len(input) != hash.Size():
+		return "", cli.UsageError(fmt.Sprintf("--prehashed needs the %d raw bytes of a %s hash", hash.Size(), algorithm), "")
+	case req.Prehashed.Value:
+		return fmt.Sprintf("%s:%x", algorithm, input), nil
+	}
+	return cli.Digest(bytes.NewReader(input), algorithm)
+}
