@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest/daemon"
+	"github.com/signet-kms/signet/api/apitest/mockissuer"
 	"github.com/signet-kms/signet/cmd/signet/cli"
 	"github.com/signet-kms/signet/cmd/signet/internal/ptytest"
 	"github.com/signet-kms/signet/scripts/wording"
@@ -83,6 +84,25 @@ func TestChangesAreConfirmedAtATerminal(t *testing.T) {
 			}
 		}
 	}
+
+	provider := mockissuer.StartPlain(t)
+	as := func(name string) string {
+		jwt := provider.Token(mockissuer.Claims{"sub": name, "ref": "b"})
+		return "export SIGNET_TOKEN= SIGNET_ROLE=ci SIGNET_JWT=" + jwt + "; " + typedIn
+	}
+	signet("policy write all -", "", `echo 'path "*" { capabilities = ["read", "update"] }' | "$@"`, 0)
+	signet("auth jwt config write --oidc-discovery-url "+provider.URL, "", typedIn, 0)
+	signet("auth jwt role write ci --bound-audience signet --policy all --yes", "", typedIn, 0)
+	signet("key create k --type ed25519", "", typedIn, 0)
+	const rule = "approval rule write k --auth-mount jwt --role ci --approver ann --required 1"
+	signet(rule, "no", typedIn, cli.ExitUsage)
+	signet(rule, "k", typedIn, 0)
+	id := signet("approval request k --reason hotfix --signatures 1 --field id", "", as("job")+" 2>/dev/null", 0)
+	if screen := signet("approval approve k "+id, "no", as("ann"), cli.ExitUsage); !strings.Contains(screen, "hotfix") {
+		t.Errorf("the approver doesn't see the request: %s", screen)
+	}
+	signet("approval approve k "+id, "approve", as("ann"), 0)
+
 	signet(login+" --claim org=1 --yes", "no", typedIn, 0)
 	signet(login+" --claim org=2 -o json", "no", typedIn, 0)
 	signet(login+" --claim org=3", "no", typedIn+" >/dev/null", 0)

@@ -55,7 +55,7 @@ func TestLoginScript(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"daemon": daemonCommand, "trim": trimCommand, "code": codeCommand, "says": saysCommand,
-			"certificates": certificatesCommand,
+			"certificates": certificatesCommand, "node": nodeCommand, "until": untilCommand,
 			// jwt FILE CLAIMS writes a JWT as GitHub's token service answers, and sets $JWT to it.
 			"jwt": func(ts *testscript.TestScript, _ bool, args []string) {
 				var claims mockissuer.Claims

@@ -66,7 +66,8 @@ func TestReceiptInWords(t *testing.T) {
 		`{"outcome":"refused","code":"permission_denied"}`:                                                 {"@outcome-refused-permission-denied", "@would-not-show"},
 	} {
 		var out strings.Builder
-		rows, err := describeReceipt(&auditproof.Receipt{Record: line, Hashed: auditproof.HashedReadBack})
+		record, err := fieldsOf(wire.AuditRecord{Line: line})
+		rows := describeReceipt(&auditproof.Receipt{Hashed: auditproof.HashedReadBack}, record)
 		_ = cli.Columns(rows...)(&out)
 		for _, want := range wants {
 			if !wording.Says(t, strings.Join(strings.Fields(out.String()), " "), want) {
