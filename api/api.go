@@ -55,6 +55,7 @@ func Areas(k *kms.Service) []rest.Area {
 		rest.NewArea("oauth", jwtapi.OAuthRoutes(), jwtapi.DocumentRoutes(), jwtapi.ClientRoutes(k), jwtapi.GrantRoutes()),
 		rest.NewArea("transit", transitapi.CryptoRoutes()),
 		rest.NewArea("keys", transitapi.KeyRoutes(k)),
+		rest.NewArea("approvals", transitapi.ApprovalRoutes(k)),
 		rest.NewArea("tokens", authapi.TokenRoutes(k), authapi.WrappingRoutes(k), authapi.ConsoleRoutes(k)),
 		rest.NewArea("policies", authapi.PolicyRoutes(k), authapi.CapabilityRoutes(), authapi.QuotaRoutes(k)),
 		rest.NewArea("approle", authapi.ApplicationRoutes(k), authapi.AppRoleRoutes(k), authapi.AppRoleSettingRoutes()),

@@ -36,6 +36,18 @@ var table = []Op{
 	{Name: "transit/keys/set-openpgp", Kind: Change, Words: "set an OpenPGP certificate of {key}"},
 	{Name: "transit/keys/revoke-openpgp", Kind: Change, Words: "revoke an OpenPGP certificate of {key}"},
 	{Name: "transit/reserve-encryptions", Kind: Use, Implied: true, Words: "reserve encryptions with {key}"},
+	{Name: "transit/approval-rule/read", Kind: Read, Words: "read the approval rule of {key}"},
+	{Name: "transit/approval-rule/write", Kind: Change, Words: "write the approval rule of {key}"},
+	{Name: "transit/approval-rule/delete", Kind: Change, Words: "remove the approval rule of {key}"},
+	{Name: "transit/approval-rule/recover", Kind: Change, Words: "recover the approval rule of {key}"},
+	{Name: "transit/approvals/request", Kind: Change, Words: "request approval for {key}"},
+	{Name: "transit/approvals/list", Kind: Read, Words: "list the approval requests for {key}"},
+	{Name: "transit/approvals/read", Kind: Read, Words: "read an approval request for {key}"},
+	{Name: "transit/approvals/approve", Kind: Change, Words: "approve a request for {key}"},
+	{Name: "transit/approvals/deny", Kind: Change, Words: "deny a request for {key}"},
+	{Name: "transit/approvals/cancel", Kind: Change, Words: "cancel a request for {key}"},
+	{Name: "transit/approvals/use", Kind: Use, Implied: true, Words: "count an approved signature with {key}"},
+	{Name: "sys/approvals", Kind: Read, Words: "list the open approval requests"},
 
 	// JWTs and OAuth.
 	{Name: "jwt/sign", Kind: Use, JWT: Issued, Hashes: "token", Words: "issue a JWT by {key}"},

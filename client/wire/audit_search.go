@@ -149,6 +149,8 @@ type AuditKey struct {
 	// Whether another key with this name, on any mount, was moved, deleted, or destroyed. That key's records may have
 	// the same path as this one's.
 	Reused bool `json:"reused,omitzero"`
+	// The key's approval rule, if it has one.
+	ApprovalRule *ApprovalRule `json:"approval_rule,omitzero"`
 }
 
 // AuditLateRotation is a key whose automatic rotation is overdue.

@@ -101,6 +101,12 @@ const (
 	// KeyBound (400): the key belongs to an issuer, so transit can only read and list it. Sign
 	// tokens under jwt/ instead.
 	KeyBound Code = "key_bound_to_issuer"
+	// ApprovalRequired (403): the key has an approval rule, and no approved request covers this signature or
+	// this change to the rule.
+	ApprovalRequired Code = "approval_required"
+	// ApprovalNotAllowed (403): the caller's policies allow the request, but its identity doesn't. For example,
+	// the caller isn't an approver, or is trying to approve its own request.
+	ApprovalNotAllowed Code = "approval_not_allowed"
 	// WrongClient (400): the caller of the RFC 7009 revocation endpoint is not the client that the
 	// token was issued to.
 	WrongClient Code = "wrong_client"
@@ -257,7 +263,7 @@ func Codes() []Code {
 		BodyTooLarge, NamespaceUnsupported, WrappingUnsupported,
 		KeyNotFound, UnknownKeyType, KeyTypeUnsupported, KeyDeleted, DeletionNotAllowed, ExportRefused,
 		VersionTooNew, VersionTooOld, EncryptionsSpent, BadCiphertext, BadSignatureFormat, BadHMACFormat, NoHMACKey, KeyBound, WrongClient, IssuerNotFound, ProfileNotFound, NoSigningKey, UnwrapFailed, KeyRejected, RotationNotAllowed, ClaimNotAllowed,
-		VersionState,
+		VersionState, ApprovalRequired, ApprovalNotAllowed,
 		BadPolicy, PolicyProtected,
 		InvalidGrant, InvalidScope, InvalidTarget, UnauthorizedClient, UnsupportedGrantType, InvalidDPoPProof, UseDPoPNonce,
 		ClusterLevel, IndexUnknown,

@@ -161,6 +161,9 @@ type KeyData struct {
 	Owner       string            `json:"owner,omitzero"`       // The person or team responsible for the key.
 	Tags        map[string]string `json:"tags,omitempty"`       // The key's tags, by name.
 
+	// The key's approval rule, if it has one.
+	ApprovalRule *ApprovalRule `json:"approval_rule,omitzero"`
+
 	// The states of a symmetric key's versions that aren't fully usable, by number. The state `spent` means that a
 	// version still decrypts but has reached its limit of encryptions. An asymmetric key reports its states in `keys`.
 	VersionStates map[string]string `json:"version_states,omitzero"`

@@ -30,7 +30,7 @@ type Login struct {
 	Role        Role              // credentials may narrow its TokenCIDRs
 	Meta        map[string]string // the token's metadata; profiles force it into JWTs, so the client must not choose it
 	Fields      map[string]string // further fields of the audit records; no secrets
-	DisplayName string            // the token's; "" for LoginDisplayName
+	DisplayName string            // the token's; "" for access.LoginDisplayName
 	Spends      bool              // the login uses the credentials up, so it is a write even for a batch token
 
 	// Command returns the command that checks the login again in the state machine, activates the
@@ -192,15 +192,10 @@ func loginToken(c *node.Call, m *mounts.Mount, l *Login, token credential.Token)
 	c.Warn(warnings...)
 	t := authstate.Token{
 		Hash: token.Hash(), Accessor: authstate.AccessorFor(token.Hash(), random.Text(8)), Policies: r.LoginPolicies(c.View.Application(r.Application)), Meta: map[string]string{},
-		DisplayName: cmp.Or(l.DisplayName, LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
+		DisplayName: cmp.Or(l.DisplayName, access.LoginDisplayName(m)), Path: m.LoginPath(), Created: now, TTL: int64(ttl / time.Second), Expire: now + int64(ttl), Renewable: true,
 		Period: r.Period, ExplicitMax: r.ExplicitMax, Uses: r.Uses, BoundCIDRs: r.TokenCIDRs, Application: r.Application,
 	}
 	maps.Copy(t.Meta, l.Meta)
 	_, t.Meta[authstate.LoginRole] = mounts.CutRoleName(r.Name)
 	return t
-}
-
-// LoginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
-func LoginDisplayName(m *mounts.Mount) string {
-	return strings.ReplaceAll(strings.TrimPrefix(m.Name(), "auth/"), "/", "-")
 }

@@ -64,6 +64,9 @@ var (
 	BadHMAC            = New(http.StatusBadRequest, wire.BadHMACFormat, "invalid hmac")
 	NoHMACKey          = New(http.StatusBadRequest, wire.NoHMACKey, "this key version was made before keys had an hmac key; rotate the key and use the new version")
 
+	ApprovalRequired   = New(http.StatusForbidden, wire.ApprovalRequired, "the key's approvers must approve this first")
+	ApprovalNotAllowed = New(http.StatusForbidden, wire.ApprovalNotAllowed, "the key's approval rule doesn't allow this caller to do that")
+
 	KeyBound        = New(http.StatusBadRequest, wire.KeyBound, "the key serves an issuer, and nothing else uses it")
 	IssuerNotFound  = New(http.StatusBadRequest, wire.IssuerNotFound, "issuer not found")
 	ProfileNotFound = New(http.StatusBadRequest, wire.ProfileNotFound, "profile not found")

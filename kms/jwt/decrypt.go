@@ -233,7 +233,7 @@ func (i *IssuerView) findDecryptionVersion(c *node.Call, kid string) (*decryptio
 	}
 	for _, from := range keys {
 		k := v.Key(i.Mount, from.key)
-		if k == nil || transit.CheckTokenKey(k) != nil {
+		if k == nil || transit.CheckTokenKey(v.State, k) != nil {
 			continue
 		}
 		number, found := i.numberOf(v, k, kid)

@@ -84,7 +84,7 @@ func (s *Service) newEncrypter(c *node.Call, a *gate.Admission, i *IssuerView, t
 	if k == nil {
 		return nil, errs.Errorf(errs.KeyNotFound, "the transit key %s, which encrypts this profile's tokens, does not exist", to.transitKey)
 	}
-	if err := transit.CheckTokenKey(k); err != nil {
+	if err := transit.CheckTokenKey(c.View.State, k); err != nil {
 		return nil, err
 	}
 	if err := keyring.CheckJWE(k.Type, to.alg, to.enc); err != nil {

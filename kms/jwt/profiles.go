@@ -264,7 +264,7 @@ func checkTransitKey(c *node.Call, mount string, e *profile.Encrypt) error {
 	if k == nil {
 		return badProfile(&profile.Error{Field: "encrypt.transit_key", Why: "there is no transit key " + gate.Scrub(e.TransitKey)})
 	}
-	if err := transit.CheckTokenKey(k); err != nil {
+	if err := transit.CheckTokenKey(c.View.State, k); err != nil {
 		return errs.InField("encrypt.transit_key", err)
 	}
 	if err := keyring.CheckJWE(k.Type, jose.KeyAlg(e.Alg), jose.Enc(e.Enc)); err != nil {

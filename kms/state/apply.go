@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/btree"
@@ -106,6 +107,9 @@ type applier[Txn any] interface {
 
 // apply runs c on its subject.
 func (tx *txn) apply(c Command) error {
+	if err := tx.next.guardApprovalRules(c); err != nil {
+		return err
+	}
 	switch c := c.(type) {
 	case applier[*txn]:
 		return c.Apply(tx)
@@ -117,6 +121,8 @@ func (tx *txn) apply(c Command) error {
 		return c.Apply(tx.auth)
 	case applier[*auditstate.Txn]:
 		return c.Apply(tx.trees)
+	case applier[*approval.Txn]:
+		return c.Apply(tx.approvals)
 	case applier[*clusterstate.Txn]:
 		return c.Apply(tx.Txn)
 	}
@@ -164,6 +170,7 @@ type txn struct {
 	wrapped     *wrapped.Txn
 	trees       *auditstate.Txn
 	dedup       *dedup.Txn
+	approvals   *approval.Txn
 }
 
 func newTxn(from *State) *txn {
@@ -175,6 +182,7 @@ func newTxn(from *State) *txn {
 	tx.issuers = s.IssuerTable.Edit(b, tx.keys, tx.grants)
 	tx.auth = s.AuthTable.Edit(b, tx.Txn, &s.mounts)
 	tx.trees = s.Trees.Edit(b, tx.Txn)
+	tx.approvals = s.Approvals.Edit(b, tx.keys)
 	return tx
 }
 

@@ -3,6 +3,7 @@ package state
 import (
 	"reflect"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -116,6 +117,11 @@ const (
 	KindPutForeign          Kind = 90
 	KindDeleteForeign       Kind = 91
 	KindPutOpenPGP          Kind = 96
+	KindSetApprovalRule     Kind = 97
+	KindCreateApproval      Kind = 98
+	KindVoteOnApproval      Kind = 99
+	KindCancelApproval      Kind = 100
+	KindUseApproval         Kind = 101
 )
 
 // kindInfo describes one kind of command.
@@ -217,6 +223,11 @@ var kinds = [...]kindInfo{
 	KindPutForeign:          {empty[issuerstate.PutForeign], stored.TokensLevel, withBarrier},
 	KindDeleteForeign:       {empty[issuerstate.DeleteForeign], stored.TokensLevel, withBarrier},
 	KindPutOpenPGP:          {empty[keystate.PutOpenPGP], stored.Release06Level, withBarrier},
+	KindSetApprovalRule:     {empty[approval.SetRule], stored.Release06Level, withBarrier},
+	KindCreateApproval:      {empty[approval.Create], stored.Release06Level, noBarrier},
+	KindVoteOnApproval:      {empty[approval.Vote], stored.Release06Level, withBarrier},
+	KindCancelApproval:      {empty[approval.Cancel], stored.Release06Level, withBarrier},
+	KindUseApproval:         {empty[approval.Use], stored.Release06Level, noBarrier},
 }
 
 // kindByType is the inverse of kinds.

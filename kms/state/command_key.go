@@ -28,6 +28,7 @@ func (c *DestroyKey) Apply(tx *txn) error {
 		return stateerr.ErrGraceNotOver
 	}
 	tx.issuers.DestroyKey(k)
+	tx.approvals.DropOrphans()
 	return nil
 }
 

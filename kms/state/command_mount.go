@@ -204,6 +204,7 @@ func deleteMount(tx *txn, old *mounts.Mount, grace int64) {
 			tx.keys.SetDeletion(k, m.Deleted, tx.Time+grace)
 		}
 	}
+	tx.approvals.DropOrphans()
 	for _, name := range s.AppRoleNames(&m) {
 		tx.auth.RemoveRole(m.RoleName(name))
 	}

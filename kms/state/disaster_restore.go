@@ -56,6 +56,7 @@ func DisasterRestore(backup *State, r *DisasterRestoreParams) (*State, *clusters
 	b.begin(backup, known)
 	b.tx.auth.DropCredentials(b.report)
 	b.tx.issuers.CloseForeign(b.report)
+	b.tx.approvals.DropRequests()
 	b.tx.next.Dedup, b.tx.next.Wrapped = dedup.New(), wrapped.NewTable() // these belong to the credentials
 	if r.Tombstones != nil {
 		b.applyTombstones(r.Tombstones)

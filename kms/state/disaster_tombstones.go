@@ -17,10 +17,12 @@ func (b *restorer) applyTombstones(t *tombstone.Set) {
 	for _, d := range t.Destroyed {
 		b.applyDestroyedKey(d)
 	}
+	b.tx.approvals.DropOrphans()
 	for _, k := range t.Keys {
 		b.applyKeyHistory(k, t)
 	}
 	b.revokeOpenPGP(t)
+	b.applyApprovalRules(t)
 	b.applyMounts(t)
 	b.tx.auth.BlockApplications(t, b.report)
 	before := b.tx.revocations.Table().Counts().All()
@@ -39,6 +41,18 @@ func (b *restorer) revokeOpenPGP(t *tombstone.Set) {
 			v := *old
 			v.OpenPGP = v.OpenPGP.AsRevoked()
 			b.tx.keys.PutVersion(&v)
+		}
+	}
+}
+
+// applyApprovalRules gives each key the rule that it had last. A rule that only the backup has stays in place.
+func (b *restorer) applyApprovalRules(t *tombstone.Set) {
+	for _, k := range t.Keys {
+		if k.Approval != nil {
+			rule := *k.Approval
+			rule.Mount, rule.Key = k.Mount, k.Name
+			b.tx.approvals.PutRule(rule)
+			b.needsLevel = stored.Release06Level
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -148,8 +149,10 @@ func goldenCommands() map[string]Command {
 		"restore-key":   &keystate.RestoreKey{Backup: keyBackup("web", 2, 3), Force: true},
 		"put-openpgp":   putOpenPGP(true),
 		"amend-version": &keystate.AmendVersion{Mount: testMount, Name: "web", Number: 2, Public: []byte{1, 2}, Sealed: []byte{3, 4}, Certificates: [][]byte{{5}, {6}}},
-		"put-wrapped":   &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
-		"take-wrapped":  &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},
+		"set-rule":      setRule(2), "ask-to-sign": askToSign("a", "job"), "approve": approve("a"), "use-approval": useApproval("d"),
+		"cancel-ask":   &approval.Cancel{Ref: requestRef("a"), By: "job", Comment: "done"},
+		"put-wrapped":  &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Path: "p", Created: 1, TTL: 2, Inner: "acc", Sealed: []byte{3}}, Replaces: hash("r")},
+		"take-wrapped": &TakeWrapped{hash("w")}, "revoke-wrapped": &RevokeWrapped{TakeWrapped{hash("w")}},
 		"put-wrapped-maker":    &PutWrapped{Entry: wrapped.Entry{Hash: hash("w"), Owner: "o", Maker: hash("m"), Path: "p", Created: 1, TTL: 2, Sealed: []byte{3}}},
 		"revoke-path":          &RevokePath{Prefix: "auth/approle/login", ID: "i"},
 		"revoke-wrapped-owner": &RevokeWrappedOwner{Owner: "o"},

@@ -98,6 +98,7 @@ func TestCommandsThatNeedRevocationBarrier(t *testing.T) {
 		KindConfigMount: true, KindResealKeys: true, KindAddConsent: true, KindTurnRefresh: true,
 		KindPutWrapped: true, KindTakeWrapped: true, KindLoginBatch: true, KindLoginExternal: true,
 		KindBeginTree: true, KindCheckpoint: true, KindAddFindings: true, KindAcknowledge: true,
+		KindCreateApproval: true, KindUseApproval: true,
 	}
 	for k := KindGenesis; k < 1000; k++ {
 		if _, known := newCommand(k); known && BarrierClass(k) == free[k] {

@@ -28,6 +28,7 @@ func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
 	tx.mounts.Merge(b.mounts, tx.Membership.Level, report)
 	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts}
 	tx.issuers.Merge(issuerstate.Backup{Table: &b.IssuerTable, Keys: keys, Grants: b.Grants, Revocations: b.revocations}, report)
+	tx.approvals.Merge(&b.Approvals, &b.KeyTable, report)
 	tx.auth.Merge(authstate.Backup{Table: &b.AuthTable, Mounts: b.mounts}, caller, report)
 	for _, accessor := range tx.wrapped.Clear() { // a wrapped response may hold a credential that the restore revokes
 		report.Tokens.Revoked.Add(accessor)

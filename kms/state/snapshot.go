@@ -21,7 +21,7 @@ import (
 // wrapping keys. Format 4 added membership, join tokens, the seal revision and restores. Format 5
 // is written from feature level 2; see formatAt. Format 6 added clients and grants, format 7
 // wrapped responses, format 8 the audit logs' trees, format 9 the external auth methods, and format 10
-// foreign issuers.
+// foreign issuers and, from feature level 11, approvals.
 const (
 	snapshotFormat = 10
 	oldestSnapshot = 1
@@ -68,6 +68,9 @@ type header struct {
 	ExternalConfigs int `codec:"E,omitempty"`
 	Foreign         int `codec:"J,omitempty"`
 
+	ApprovalRules    int `codec:"a,omitempty"`
+	ApprovalRequests int `codec:"b,omitempty"`
+
 	Quiet auditstate.Quiet `codec:"Q,omitempty"`
 
 	Membership   clusterstate.Membership `codec:"M,omitempty"`
@@ -112,6 +115,8 @@ func (tx *txn) sections(h *header, run Runner) []section {
 		{&h.ExternalRoles, tx.auth.ExternalRoleSection()},
 		{&h.ExternalConfigs, tx.auth.ExternalConfigSection()},
 		{&h.Foreign, tx.issuers.ForeignSection()},
+		{&h.ApprovalRules, tx.approvals.RuleSection()},
+		{&h.ApprovalRequests, tx.approvals.RequestSection()},
 	}
 }
 

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -28,6 +29,7 @@ type State struct {
 	Wrapped     wrapped.Table     // responses that wait for their wrapping token
 	Trees       auditstate.Table  // hash trees over the audit logs
 	Dedup       dedup.Store       // outcomes of recent proposals and idempotent requests
+	Approvals   approval.Table    // approval rules of signing keys, and their requests
 }
 
 // The tables that State embeds.
@@ -43,6 +45,7 @@ func New() *State {
 	return &State{
 		ClusterTable{Term: 1}, keystate.NewTable(), issuerstate.NewTable(), authstate.NewTable(),
 		mounts.NewTable(), revocation.NewTable(), grant.NewTable(), wrapped.NewTable(), auditstate.NewTable(), dedup.New(),
+		approval.NewTable(),
 	}
 }
 

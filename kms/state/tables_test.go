@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -49,6 +50,7 @@ func withEveryTree(t *testing.T) *State {
 		&auditstate.BeginTree{ID: "log", Node: "n1", First: 1},
 		enable("ci", "auth/ci/", mounts.JWTMount), externalConfig("a"), externalRole("main", 60),
 		putForeign("corp", "corp:", "https://idp.example"),
+		createKey("k", 1), setRule(1), askToSign("a", "job"),
 	} {
 		m.ok(c)
 	}
@@ -85,11 +87,11 @@ func TestEveryTreeHasARestoreRule(t *testing.T) {
 		{true, true}: `mounts.byUUID mounts.byPath Grants.clients IssuerTable.IssuerTree IssuerTable.ProfileTree IssuerTable.ForeignTree
 			KeyTable.KeyTree KeyTable.VersionTree KeyTable.TombstoneTree KeyTable.WrappingTree KeyTable.DeletedIndex
 			AuthTable.PolicyTree AuthTable.TokenRoleTree AuthTable.QuotaTree AuthTable.ApplicationTree AuthTable.AppRoleTree AuthTable.RoleIDIndex
-			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree`,
+			AuthTable.ExternalRoleTree AuthTable.ExternalConfigTree Approvals.rules`,
 		{false, true}: `Grants.grants Grants.removals Trees.trees`,
 		{false, false}: `AuthTable.TokenTree AuthTable.AccessorIndex AuthTable.TokenExpiryIndex AuthTable.TokenGroupIndex
 			AuthTable.SecretIDTree AuthTable.SecretExpiryIndex Wrapped.entries Wrapped.expiries Wrapped.owned Wrapped.charged
-			Dedup.Proposals Dedup.Once Dedup.OnceTimes Dedup.OnceOrder Dedup.OnceCount`,
+			Dedup.Proposals Dedup.Once Dedup.OnceTimes Dedup.OnceOrder Dedup.OnceCount Approvals.requests`,
 	} {
 		for _, name := range strings.Fields(names) {
 			rules[name] = r
@@ -146,7 +148,7 @@ func TestEveryCommandBelongsToASubject(t *testing.T) {
 			continue
 		}
 		if !ofSubject[*txn](c) && !ofSubject[*clusterstate.Txn](c) && !ofSubject[*keystate.Txn](c) && !ofSubject[*issuerstate.Txn](c) && !ofSubject[*authstate.Txn](c) &&
-			!ofSubject[*auditstate.Txn](c) {
+			!ofSubject[*auditstate.Txn](c) && !ofSubject[*approval.Txn](c) {
 			t.Errorf("%T: Apply, and ReplayResult if it has one, must take the Txn of one subject", c)
 		}
 		if !fits[validator](c, "Validate") || !fits[onceRecorder](c, "OnceResult") || !fits[downgrader](c, "Downgrade") {

@@ -63,6 +63,8 @@ type keyOperation struct {
 	claims    []string  // see SignOptions.AuditClaims
 	check     func(k *keystate.Key) error
 	process   func(u *keyring.Use, k *keystate.Key, it *Item) (Result, [2][]byte, error) // handles one item; the array holds the input and output to hash for the audit log
+
+	admission *gate.Admission // set by run, for a process that adds to the audit record
 }
 
 // run performs an operation on all its items, with one policy check and one write to the audit log.
@@ -77,7 +79,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 	t.op.Key = m.UUID + "/" + t.ref.Name
 	results := make([]Result, len(t.items))
 	err = s.node.Read(c, t.op, func(a *gate.Admission) error {
-		a.Record.Key = t.ref.Name
+		t.admission, a.Record.Key = a, t.ref.Name
 		if err := checkBatch(t.items, t.batch); err != nil {
 			return err
 		}
@@ -89,7 +91,7 @@ func (s *Service) run(c *node.Call, t *keyOperation) ([]Result, error) {
 			return err
 		}
 		a.Record.Alg = string(k.Type)
-		if err := t.check(k); err != nil {
+		if err := errs.First(t.check(k), checkRuleAllows(c.View.State, k, t.op.Action, t.batch)); err != nil {
 			return err
 		}
 		use, err := s.keys.Open(a.Pass(), t.op.Action, t.op.Key)

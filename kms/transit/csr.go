@@ -31,7 +31,7 @@ type requestInfo struct {
 // template in req, if any. It requires the update capability and is audited as a signature.
 //
 // Errors: errs.KeyNotFound, errs.KeyDeleted, errs.KeyBound, errs.KeyTypeUnsupported, errs.BadRequest,
-// errs.VersionTooNew, errs.VersionTooOld, errs.VersionState.
+// errs.VersionTooNew, errs.VersionTooOld, errs.VersionState, errs.ApprovalRequired.
 func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.CSRRequest) (out *wire.CSRData, err error) {
 	op := node.Operation{Name: "transit/keys/csr", Need: policy.Update}
 	m, err := FindMount(c, ref)
@@ -58,6 +58,9 @@ func (s *Service) SignCSR(_ context.Context, c *node.Call, ref KeyRef, req wire.
 			return err
 		}
 		a.Record.Input = s.node.Hash(hashCSR, op.Key, info)
+		if err := s.checkApproval(c, a, k, v, options, info); err != nil {
+			return err
+		}
 		sig, err := s.keys.Sign(a.Pass(), v, options, info)
 		if err != nil {
 			return err

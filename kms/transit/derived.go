@@ -7,6 +7,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/keyring"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/pass"
+	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/keystate"
 )
 
@@ -29,8 +30,8 @@ func checkDerivation(typ keystate.KeyType, derived, convergent bool) error {
 
 // CheckTokenKey is like CheckUsable, for a key that encrypts JWTs. It also returns
 // errs.KeyTypeUnsupported for a derived key, because a JWE has no context.
-func CheckTokenKey(k *keystate.Key) error {
-	if err := CheckUsable(k); err != nil || !k.Derived {
+func CheckTokenKey(st *state.State, k *keystate.Key) error {
+	if err := errs.First(CheckUsable(k), checkRuleAllows(st, k, pass.Decrypt, false)); err != nil || !k.Derived {
 		return err
 	}
 	return errs.Errorf(errs.KeyTypeUnsupported, "the key %s is derived, and tokens have no context: use a key that is not derived", k.Name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
 	"github.com/signet-kms/signet/kms/internal/gate"
 	"github.com/signet-kms/signet/kms/internal/node"
@@ -18,6 +19,8 @@ import (
 type KeyInfo struct {
 	*keystate.Key
 	Versions []*keystate.KeyVersion // the requested versions, in ascending order
+
+	approvalRule *wire.ApprovalRule
 
 	withVersionInfo bool // add "version_info"; the responses of writes do without it
 	summary         bool // leave out public keys and certificates, as wire.KeySummary does
@@ -200,7 +203,7 @@ func describeKey(st *state.State, k *keystate.Key, r VersionRange) KeyInfo {
 	case last-first >= MaxVersions:
 		first = last - NewestVersions + 1
 	}
-	out := KeyInfo{Key: asSigner(st, k)}
+	out := KeyInfo{Key: asSigner(st, k), approvalRule: ApprovalRuleOf(st, k)}
 	if first <= last {
 		out.Versions = make([]*keystate.KeyVersion, 0, last-first+1)
 	}

@@ -33,7 +33,7 @@ func (k KeyInfo) data() *wire.KeyData {
 		Name: k.Name, Type: k.VaultType(), ParameterSet: k.Type.ParameterSet(), KeySize: int(k.KeySize), Issuer: k.Issuer,
 		Keys: make(wire.KeyVersions, len(k.Versions)), LatestVersion: int(k.Latest), DefaultVersion: int(k.SignerNumber()),
 		MinAvailableVersion: int(k.MinAvailable), MinDecryptionVersion: int(k.MinDecryption), MinEncryptionVersion: int(k.MinEncryption),
-		AutoRotatePeriod: k.AutoRotate, RotationLeadTime: k.Lead,
+		AutoRotatePeriod: k.AutoRotate, RotationLeadTime: k.Lead, ApprovalRule: k.approvalRule,
 		Description: k.Labelled().Description, Owner: k.Labelled().Owner, Tags: k.Labelled().Tags,
 		DeletionAllowed: k.DeletionAllowed, Derived: k.Derived, ImportedKey: k.Imported,
 		SupportsEncryption: k.Type.Encrypts(), SupportsDecryption: k.Type.Encrypts(),

@@ -72,10 +72,11 @@ func blamePrehashed(t keystate.KeyType, o keyring.Options, err error) error {
 // fails the call. If batch is true, each item's error is reported in its Result.
 //
 // Errors: errs.KeyNotFound, errs.KeyTypeUnsupported, errs.BadRequest, errs.VersionTooNew,
-// errs.VersionTooOld.
+// errs.VersionTooOld, errs.ApprovalRequired.
 func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item, batch bool) ([]Result, error) {
 	var o keyring.Options
-	return s.run(c, &keyOperation{
+	var t keyOperation
+	t = keyOperation{
 		claims: opts.AuditClaims,
 		op:     node.Operation{Name: "transit/sign", Need: policy.Update, Action: pass.Sign}, ref: ref, items: items, batch: batch,
 		notFound:  "signing key not found",
@@ -100,6 +101,9 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			if err != nil {
 				return r, audited, err
 			}
+			if err := s.checkApproval(c, t.admission, k, v, o, input); err != nil {
+				return r, audited, checkDigest(c, o, input, err)
+			}
 			sig, public, err := signWith(u, k, v, o, it)
 			if err = checkDigest(c, o, input, err); err != nil {
 				return r, audited, err
@@ -107,5 +111,6 @@ func (s *Service) Sign(c *node.Call, ref KeyRef, opts SignOptions, items []Item,
 			audited[1] = sig
 			return Result{Text: formatResult(v.Number, sig, o.JWS), Public: public, Version: v.Number}, audited, nil
 		},
-	})
+	}
+	return s.run(c, &t)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/fixture"
 	"github.com/signet-kms/signet/api/apitest/testca"
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/settings"
@@ -92,6 +93,10 @@ func samples(t *testing.T) []sample {
 			request: wire.AutopilotConfigRequest{}, body: object{},
 			path: "sys/storage/raft/autopilot/configuration", read: "sys/storage/raft/autopilot/configuration",
 		},
+		{
+			request: wire.ApprovalRuleRequest{}, path: "transit/keys/ruled/approval-rule",
+			body: object{"auth_mount": "people", "role": "r", "approvers": "ann", "required": 1},
+		},
 		{request: wire.HashRequest{}, path: "transit/hash", body: object{"input": input}},
 		{request: wire.HMACRequest{}, path: "transit/hmac/rsa", body: object{"input": input}},
 		{
@@ -109,6 +114,8 @@ func TestTagsMatchTheServer(t *testing.T) {
 	t.Parallel()
 	s := &server{t: t, node: apitest.Dev(t)}
 	s.node.Must("transit/keys/rsa", object{"type": "rsa-2048"})
+	s.node.Must("transit/keys/ruled", object{"type": "ed25519"})
+	fixture.NewPeople(t, s.node, "people")
 	s.node.Must("jwt/issuers/outbound", object{"outbound": true})
 	s.node.Must("jwt/issuers/main", object{"issuer": "https://127.0.0.1"})
 	s.node.Must("jwt/issuers/main/profiles/p", object{"audience": []string{"a"}})

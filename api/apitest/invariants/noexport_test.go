@@ -112,6 +112,15 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			name := fmt.Sprintf("restored-%d", imports)
 			body, path = object{"backup": fixture.VaultKeyBackup(name)}, route.Fill("{name}", name)
 		}
+		if strings.Contains(route.Pattern, "{name}/approval") {
+			if answered[route.Pattern+" "+method] {
+				return // these routes bring their own key
+			}
+			imports++
+			w := fixture.PrepareApproval(t, n, route, method, fmt.Sprintf("ruled-%d", imports))
+			path, token = w.Path, w.Token
+			body, _ = w.Body.(object)
+		}
 		var headers []string
 		if path == "sys/wrapping/wrap" {
 			headers = []string{fixture.WrapTTLHeader, "60"}

@@ -308,8 +308,8 @@ func (w *everyWrite) under(leader *apitest.Node) {
 		if regexp.MustCompile(`^jwt/(foreign/|.*/versions/\{version\}$|rotation/.*/activate$)`).MatchString(route.Pattern) && fixture.FeatureLevels(t, n)["cluster"] < 10 {
 			continue // there can be no foreign or outbound issuer yet
 		}
-		if strings.Contains(route.Pattern, "/openpgp") && fixture.FeatureLevels(t, n)["cluster"] < 11 {
-			continue // no OpenPGP certificate can be stored yet
+		if regexp.MustCompile(`/(openpgp|approval)`).MatchString(route.Pattern) && fixture.FeatureLevels(t, n)["cluster"] < 11 {
+			continue // no OpenPGP certificate or approval rule can be stored yet
 		}
 		for _, method := range route.Methods {
 			if method == "PUT" { // the server treats PUT as POST, which is already tested

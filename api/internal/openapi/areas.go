@@ -63,6 +63,7 @@ var areaTexts = map[string][2]string{
 		"but a `deny` rule applies to all three. Signet ignores `Idempotency-Key` unless the caller sends a token."},
 	"transit": {"Cryptographic operations", "These endpoints sign, verify, encrypt, and decrypt with " +
 		"[your keys](keys.md). In their paths, `mount` is the path of a transit engine, which is `transit` by default."},
+	"approvals": {"Approvals", "These endpoints make a signing key require [people's approval](approval-reference.md)."},
 	"keys": {"Keys", "These endpoints create, rotate, import, and delete the [keys](keys.md) of a transit engine. " +
 		"In their paths, `mount` is the engine's path, which is `transit` by default."},
 	"tokens": {"Tokens and response wrapping", "These endpoints manage the [tokens](service-tokens.md) that callers " +

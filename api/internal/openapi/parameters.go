@@ -25,6 +25,7 @@ var pathVariables = map[string]string{
 	"{role}":                "The role's name.",
 	"{policy}":              "The policy's name.",
 	"{prefix}":              "The path at which the tokens were issued, such as `auth/approle/login`.",
+	"{approval}":            "The ID of the request for approval.",
 	"{tree}":                "The ID of the hash tree over an audit log.",
 	"{level}":               "The tile's level in the tree.",
 	"{index}":               "The tile's index.",

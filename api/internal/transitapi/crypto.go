@@ -38,6 +38,9 @@ func sign(rq *rest.Request, in *wire.SignRequest) (any, error) {
 	} else {
 		warnOutsideBatch(rq, sent{"input", filled(in.Input)}, sent{"context", filled(in.Context)})
 	}
+	if transit.NeedsApproval(rq.Call, rq.KeyRef()) {
+		rq.W.Header().Del(wire.HeaderCoalesce) // such a key signs no batches
+	}
 	options := signOptions(rq, &in.SignOptions)
 	options.AuditClaims = in.AuditClaims
 	results, err := rq.Server.KMS.Transit.Sign(rq.Call, rq.KeyRef(), options, items, batch)

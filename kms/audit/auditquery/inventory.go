@@ -13,6 +13,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/kms/transit"
 )
 
 // rotationGrace is how long a step may be overdue before it is late. The scheduler needs some time.
@@ -54,6 +55,7 @@ func inventory(st *state.State, now time.Time) wire.AuditInventory {
 		}
 		if k.Deleted == 0 && (issuer == nil || issuer.Deleted == 0) {
 			key := wire.AuditKey{Name: st.Mounts().Label(k.Mount, k.Name), Kind: kind, Created: timeOf(k.Created), Owner: k.Labelled().Owner}
+			key.ApprovalRule = transit.ApprovalRuleOf(st, k)
 			others := displaced[k.Name]
 			if m := st.Mounts().Find(k.Mount); movedSince(m, k.Created) {
 				key.Moved, others = timeOf(m.Enabled), others-1

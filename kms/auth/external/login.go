@@ -50,6 +50,7 @@ func (a *Attempt) noteRefusal(fields map[string]string) {
 const maxName = 256
 
 // displayName returns the name of id's tokens, which is in every audit record that they cause.
+// access.LoginIdentity reads id.Name back from it, so any loss must leave a mark that access.ExactName finds.
 func displayName(m *mounts.Mount, id *Identity) string {
 	printable := strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
@@ -57,7 +58,7 @@ func displayName(m *mounts.Mount, id *Identity) string {
 		}
 		return unicode.ReplacementChar
 	}, gate.Scrub(id.Name))
-	return auth.LoginDisplayName(m) + "-" + shorten(printable, maxName)
+	return access.LoginDisplayName(m) + "-" + shorten(printable, maxName)
 }
 
 // login describes a successful attempt to package auth.

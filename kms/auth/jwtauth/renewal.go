@@ -12,6 +12,7 @@ import (
 	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/auth/external"
 	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/jwt"
@@ -31,6 +32,7 @@ type proof struct {
 	Signer signer `json:"s"`
 	Rule   string `json:"r"` // digest of the role's bindings
 	Claims string `json:"c"` // a JSON object
+	access.TrustProof
 }
 
 // signer identifies the key that signed the JWT or ID token of a login.
@@ -64,6 +66,7 @@ func (v *verification) proof() []byte {
 		Issuer: config.IssuerName(), Keys: digestOf(config.KeySources()), Signer: signer{v.signer, string(v.token.Header.Alg)},
 		Rule: ruleDigest(v.role), Claims: string(payload),
 	}
+	p.Trust = authstate.LoginTrust(config, v.role)
 	if v.role.OIDC {
 		p.Client = config.ClientID
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/signet-kms/signet/audit"
 	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // Patterns of tokens, secret ids and shares. People paste these into the wrong field, such as a key
@@ -121,6 +122,9 @@ func mayBeSecret(s string) bool {
 		strings.Contains(s, "sgr.") || strings.Contains(s, "sgc.") || strings.Contains(s, "sgo.") || strings.Contains(s, "sgj1.") || strings.Contains(s, "eyJ")
 }
 
+// ApprovalDigests is the audit field that lists the digests of a request for approval.
+const ApprovalDigests = "approval.digests"
+
 // scrub redacts secrets in the caller-controlled fields of r.
 func scrub(r *audit.Record) {
 	path := r.Path
@@ -136,6 +140,9 @@ func scrub(r *audit.Record) {
 		}
 	}
 	for name, value := range r.Fields {
+		if name == wire.AuditApprovalDigest || name == ApprovalDigests {
+			continue // the server formats these, and a long digest would be mistaken for a share in hex
+		}
 		if hidden && value != "" && strings.Contains(path, value) {
 			r.Fields[name] = redacted
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/translate"
 	"github.com/signet-kms/signet/kms/policy"
 	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/dedup"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
@@ -90,6 +91,8 @@ type Call struct {
 	Accepted   []*keystate.KeyVersion // key versions that decrypted or verified the request's input
 	produced   []*keystate.KeyVersion // key versions that signed or encrypted part of the response
 	mount      *mounts.Mount          // see UsesMount
+	signer     *keystate.Key          // see SignsUnder
+	approval   *approval.Request      // see SignsUnder
 	needs      policy.Capability      // capabilities required on Path
 	conditions []condition            // extra checks registered with Require
 

@@ -24,7 +24,7 @@ func (c *Call) Require(holds condition) { c.conditions = append(c.conditions, ho
 // and mount must still be usable. On error the result must be withheld.
 //
 // Errors: errs.Sealed, errs.NoLease, errs.NoLeader, errs.KeyDeleted, errs.VersionState,
-// errs.VersionTooOld, errs.Busy, and those of stillAllowed.
+// errs.VersionTooOld, errs.Busy, errs.ApprovalRequired, and those of stillAllowed.
 func (n *Node) Confirm(c *Call) error {
 	v, err := n.servingView(c)
 	if err != nil {
@@ -34,7 +34,7 @@ func (n *Node) Confirm(c *Call) error {
 	if err := n.stillAllowed(v, c); err != nil {
 		return err
 	}
-	return errs.First(c.stillUsable(v), c.stillMounted(v))
+	return errs.First(c.stillUsable(v), c.stillMounted(v), c.stillApproved(v))
 }
 
 // stillAllowed rechecks the caller, its policies and the call's conditions against the given view.

@@ -31,7 +31,7 @@
 //   - Fail early, but after the policy check: [Node.Refuse].
 //   - Lock a record for read-modify-write: [Node.LockToWrite].
 //   - Declare preconditions to recheck before responding: [Call.ProducesWith], [Call.AcceptsWith],
-//     [Call.UsesMount], [Call.Require].
+//     [Call.UsesMount], [Call.SignsUnder], [Call.Require].
 //   - Report missing records correctly on a follower (see stale.go): [Call.NoteMissing],
 //     [Call.NoteItemError], [Node.NeedsLatest].
 //   - Revoke something that is already gone: [Node.AwaitBarrier], [Node.AfterBarrier].

@@ -34,7 +34,7 @@ type BeginOptions struct {
 // those records need not be listed.
 var missingErrors = []*errs.Error{
 	errs.InvalidToken, errs.InvalidCredentials, errs.TokenNotFound, errs.NotFound, errs.NoMount, errs.KeyNotFound, errs.KeyDeleted, errs.VersionTooNew,
-	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey, errs.InvalidGrant,
+	errs.IssuerNotFound, errs.ProfileNotFound, errs.NoSigningKey, errs.InvalidGrant, errs.ApprovalRequired,
 }
 
 func IsMissing(err error) bool {

@@ -7,7 +7,7 @@ type Report struct {
 	Keys, Versions, Issuers, Profiles, Clients, Grants, Policies, TokenRoles, Quotas Change
 	Applications, AppRoles, SecretIDs, Tokens, JoinTokens, Revocations, Settings     Change
 	LoginRoles                                                                       Change // roles of the external auth methods
-	ForeignIssuers                                                                   Change
+	ForeignIssuers, ApprovalRules                                                    Change
 }
 
 // Changes lists the record types that the restore affected.
@@ -20,6 +20,7 @@ func (r *Report) Changes() (out []Change) {
 	}
 	add("keys", r.Keys)
 	add("key_versions", r.Versions)
+	add("approval_rules", r.ApprovalRules)
 	add("issuers", r.Issuers)
 	add("foreign_issuers", r.ForeignIssuers)
 	add("profiles", r.Profiles)

@@ -122,3 +122,22 @@ const (
 	ErrOlderTombstones Refusal = "the tombstones are older than the backup"
 	ErrNotRestored     Refusal = "the restore suspended no version of this key, or they were all enabled or given up since"
 )
+
+// Refusals about approval rules and requests.
+const (
+	ErrApprovalRequired Refusal = "the approval has ended or is used up; ask for a new one"
+	ErrBadApprovalRule  Refusal = "the approval rule is incomplete, or doesn't fit the key"
+	ErrKeyHasRule       Refusal = "the key has an approval rule, so it can't be deleted or replaced, and imported versions can't be added or trimmed; remove the rule first"
+	ErrMountHasRule     Refusal = "a key of this mount has an approval rule, so the mount can't be moved or disabled; remove the rule first"
+	ErrKeyHasCopy       Refusal = "the same private key was also imported under another name, where it could sign without approval; destroy that copy first"
+	ErrCopyOfRuledKey   Refusal = "this private key belongs to a key that has an approval rule, so it can't be imported again"
+	ErrRequestsByCaller Refusal = "you have 32 open requests for this key, which is the limit; cancel one first"
+	ErrRequestsFull     Refusal = "the key has 256 open requests, which is the limit; deny or cancel one first"
+	ErrRequestClosed    Refusal = "the request is no longer open; read it to see why"
+	ErrApprovedTwice    Refusal = "you have already approved this request"
+	ErrFullyApproved    Refusal = "the request already has all the approvals that it needs"
+	ErrOwnRequest       Refusal = "you can't approve your own request"
+	ErrNotApprover      Refusal = "your login's user claim isn't among the key's approvers; names must match exactly, including case"
+	ErrApproverLogin    Refusal = "approvers must log in with the auth method and the role that the key's approval rule names"
+	ErrApproverTrust    Refusal = "the auth method or the role had different settings when you logged in than when the approval rule was written; log in again or, if the rule shows login_changed, have those settings restored"
+)

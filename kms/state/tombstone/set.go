@@ -3,6 +3,7 @@ package tombstone
 import (
 	"slices"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/revocation"
 )
@@ -42,6 +43,8 @@ type Key struct {
 	DestroyAt     int64           `json:"destroy_at,omitempty"` // when a deleted key is due to be destroyed, in Unix nanoseconds
 	Marks         *keystate.Marks `json:"marks,omitempty"`      // the issuer's bounds on token lifetime
 	Created       int64           `json:"created,omitempty"`    // creation time in Unix nanoseconds; 0 below feature level 7
+
+	Approval *approval.KeyRule `json:"approval,omitempty"` // from feature level 11
 }
 
 // Identity tells which key material a version number stands for, so that only that material can

@@ -1,0 +1,60 @@
+package transitapi
+
+import (
+	"github.com/signet-kms/signet/api/internal/rest"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// ApprovalRoutes returns the routes for approval rules and requests.
+func ApprovalRoutes(k *kms.Service) []*rest.Route {
+	const rule, requests = "{mount}/keys/{name}/approval-rule", "{mount}/keys/{name}/approvals"
+	return []*rest.Route{
+		{Methods: "GET", Path: rule, Operation: "transit/approval-rule/read",
+			Summary: "Read a key's [approval rule](approval-reference.md).",
+			Handler: rest.ReadNamed(k.Transit.ReadApprovalRule)},
+		{Methods: "POST PUT", Path: rule, Operation: "transit/approval-rule/write",
+			Summary: "Add or replace a key's approval rule. Needs sudo. A weaker rule also needs approval.",
+			Handler: rest.WriteBack[wire.ApprovalRule](setApprovalRule)},
+		{Methods: "DELETE", Path: rule, Operation: "transit/approval-rule/delete", Body: rest.ControlBody,
+			Summary: "Remove a key's approval rule. Needs sudo and approval.",
+			Handler: rest.Remove(k.Transit.RemoveApprovalRule)},
+		{Methods: "POST PUT", Path: rule + "/recover", Operation: "transit/approval-rule/recover",
+			Summary: "Replace a key's approval rule without approval. Needs sudo. A weaker rule also needs a root " +
+				"token that was just generated from the shares.",
+			Handler: rest.WriteNamed(k.Transit.RecoverApprovalRule)},
+		{Methods: "POST PUT", Path: requests, Operation: "transit/approvals/request",
+			Summary: "Ask for approval to sign with a key, or to change its approval rule.",
+			Handler: rest.WriteNamed(k.Transit.RequestApproval)},
+		{Methods: "GET", Path: requests, Operation: "transit/approvals/list",
+			Summary: "List a key's open and recent requests for approval.",
+			Handler: rest.ReadNamed(k.Transit.ListApprovals)},
+		{Methods: "GET", Path: requests + "/{approval}", Operation: "transit/approvals/read",
+			Summary: "Read a request for approval.", Handler: rest.Handle(readApproval)},
+		{Methods: "POST PUT", Path: requests + "/{approval}/approve", Operation: "transit/approvals/approve",
+			Summary: "Approve a pending request, as one of the key's approvers.", Handler: decide(transit.Approve)},
+		{Methods: "POST PUT", Path: requests + "/{approval}/deny", Operation: "transit/approvals/deny",
+			Summary: "Deny a pending or approved request, as one of the key's approvers.", Handler: decide(transit.Deny)},
+		{Methods: "POST PUT", Path: requests + "/{approval}/cancel", Operation: "transit/approvals/cancel",
+			Summary: "Cancel a request. Canceling someone else's request needs sudo.", Handler: decide(transit.Cancel)},
+		{Methods: "GET", Path: "sys/approvals", Operation: "sys/approvals",
+			Summary: "List the open requests of all keys whose requests you may list.",
+			Handler: rest.Read(k.Transit.OpenApprovals)},
+	}
+}
+
+func setApprovalRule(rq *rest.Request, in *wire.ApprovalRuleRequest) (*wire.ApprovalRule, error) {
+	return rq.Server.KMS.Transit.SetApprovalRule(rq.Context(), rq.Call, rq.KeyRef(), *in)
+}
+
+func readApproval(rq *rest.Request, _ *rest.Nothing) (*wire.Approval, error) {
+	return rq.Server.KMS.Transit.ReadApproval(rq.Call, rq.KeyRef(), rq.Vars["approval"])
+}
+
+func decide(decision transit.Decision) rest.Handler {
+	return rest.Handle(func(rq *rest.Request, in *wire.ApprovalDecisionRequest) (*wire.Approval, error) {
+		id := rq.Vars["approval"]
+		return rq.Server.KMS.Transit.Decide(rq.Context(), rq.Call, rq.KeyRef(), id, decision, in.Comment.Value)
+	})
+}

@@ -1,0 +1,72 @@
+package access
+
+import (
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/replica"
+	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+)
+
+// TrustProof is the part of a JWT or OIDC login's authstate.Token.Proof that identifies the settings of that login.
+type TrustProof struct {
+	Trust string `json:"t"` // authstate.LoginTrust
+}
+
+// LoginIdentity returns who made the login from which t descends. It never looks at a name or at metadata that the
+// creator of a token could choose. Error: errs.ApprovalNotAllowed.
+func LoginIdentity(v *replica.View, t *authstate.Token) (approval.Identity, error) {
+	for t != nil && len(t.Parent) != 0 {
+		t = v.Token(t.Parent)
+	}
+	if t == nil || t.LoginMount(v.Mounts()) == nil {
+		return approval.Identity{}, errs.Errorf(errs.ApprovalNotAllowed,
+			"this token doesn't come from a login, so Signet can't tell who you are; log in with an auth method")
+	}
+	m := t.LoginMount(v.Mounts())
+	role := t.Meta[authstate.LoginRole]
+	id := approval.Identity{AuthMount: m.UUID, Role: role, Name: role, Claims: t.Meta}
+	if !m.IsExternal() {
+		return id, nil
+	}
+	// Moving a mount revokes its logins, so the prefix is still the one that the login used.
+	name, ok := strings.CutPrefix(t.DisplayName, LoginDisplayName(m)+"-")
+	if !ok || !ExactName(name) {
+		return approval.Identity{}, errs.Errorf(errs.ApprovalNotAllowed,
+			"your login's name is too long, isn't printable, or looks like a secret; use a role with another user_claim")
+	}
+	id.Name = name
+	var proof TrustProof
+	if json.Unmarshal(t.Proof, &proof) == nil { // the proofs of other methods aren't JSON
+		id.Trust = proof.Trust
+	}
+	return id, nil
+}
+
+// ExactName reports whether a name lacks the marks that a login leaves when it shortens, redacts, or repairs a user
+// claim for the display name. Only then can no other claim have the same display name.
+func ExactName(name string) bool {
+	return !strings.ContainsAny(name, "…\uFFFD") && !strings.Contains(name, "[redacted]")
+}
+
+// LoginDisplayName returns the display name of a mount's tokens, which is its path as in Vault.
+func LoginDisplayName(m *mounts.Mount) string {
+	return strings.ReplaceAll(strings.TrimPrefix(m.Name(), "auth/"), "/", "-")
+}
+
+// ApproverIdentity is like LoginIdentity, but accepts only a login's own service token or its console session. People
+// hand child tokens to scripts, which must not be able to approve.
+func ApproverIdentity(v *replica.View, t *authstate.Token) (approval.Identity, error) {
+	if t != nil && t.IsSession() {
+		t = v.Token(t.Parent)
+	}
+	if t != nil && (len(t.Parent) != 0 || t.Batch() != nil) {
+		return approval.Identity{}, errs.Errorf(errs.ApprovalNotAllowed,
+			"a child token or a batch token can't approve or deny; use the service token from your own login")
+	}
+	return LoginIdentity(v, t)
+}

@@ -1,0 +1,184 @@
+package approval
+
+import (
+	"slices"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// SetRule adds, replaces, or removes the rule of a key. Its Basis is the old rule. Result: nil.
+type SetRule struct {
+	Ref           // the ID names the request that allows a weaker rule, and is otherwise empty
+	Rule    *Rule `codec:"r,omitempty"` // nil to remove the rule
+	Recover bool  `codec:"x,omitempty"` // the holders of the shares stand in for the approvers
+	stored.Basis
+}
+
+func (c *SetRule) Apply(tx *Txn) error {
+	k, err := tx.keys.TransitKey(c.Mount, c.Key)
+	if err != nil {
+		return err
+	}
+	old := tx.Rule(c.Mount, c.Key)
+	if err := stored.CheckBasis(c.Basis, old); err != nil {
+		return err
+	}
+	switch {
+	case c.Rule != nil && (!c.Rule.Valid() || !Fits(k)):
+		return stateerr.ErrBadApprovalRule
+	case old == nil && tx.hasCopy(k):
+		return stateerr.ErrKeyHasCopy
+	case old != nil && c.Rule.Weakens(&old.Rule) && !c.Recover:
+		request := tx.ForChange(old, c.Rule, tx.keys.Time)
+		if request == nil || request.ID != c.ID {
+			return stateerr.ErrApprovalRequired
+		}
+		tx.close(request, wire.ApprovalApplied, nil)
+	}
+	if c.Rule != nil {
+		next := KeyRule{Mount: c.Mount, Key: c.Key, Rule: *c.Rule, Changed: tx.keys.Time}
+		if old != nil { // a restore orders rules by this time, which stands still while a clock is behind
+			next.Changed = max(next.Changed, old.Changed+1)
+		}
+		tx.PutRule(next)
+	} else if old != nil {
+		tx.dropRule(old)
+	}
+	return nil
+}
+
+// Fits reports whether k can have a rule. A derived key can't, because a request doesn't name a context.
+func Fits(k *keystate.Key) bool { return k.Type.Signs() && !k.Derived && k.Issuer == "" }
+
+// hasCopy reports whether another key can sign with the private key of one of k's versions.
+func (tx *Txn) hasCopy(k *keystate.Key) (found bool) {
+	imported := map[string]bool{}
+	tx.keys.EachVersion(k, func(v *keystate.KeyVersion) {
+		if v.Imported {
+			imported[string(v.Public)] = true
+		}
+	})
+	if len(imported) != 0 {
+		tx.keys.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
+			found = imported[string(v.Public)] && v.ID() != k.ID() && len(v.Sealed) != 0
+			return found
+		})
+	}
+	return found
+}
+
+// Create stores a pending request. Its Basis is the rule against which the request was validated. Result: nil.
+type Create struct {
+	Ask
+	stored.Basis
+}
+
+func (c *Create) Apply(tx *Txn) error {
+	rule, now := tx.Rule(c.Mount, c.Key), tx.keys.Time
+	if rule == nil || stored.CheckBasis(c.Basis, rule) != nil || tx.Request(c.Ref) != nil {
+		return stateerr.ErrStale
+	}
+	all, own := tx.Requests(c.Mount, c.Key), 0
+	for _, r := range all {
+		if r.Open(now) && r.Requester.AuthMount == c.Requester.AuthMount && r.Requester.Name == c.Requester.Name {
+			own++
+		}
+	}
+	if own >= MaxOpenPerCaller {
+		return stateerr.ErrRequestsByCaller
+	}
+	if len(all) >= MaxRequests {
+		closed := slices.IndexFunc(all, func(r *Request) bool { return !r.Open(now) })
+		if closed < 0 {
+			return stateerr.ErrRequestsFull
+		}
+		tx.requests.Delete(all[closed].path())
+	}
+	tx.put(Request{Ask: c.Ask, Required: rule.Required, Created: now, Expires: now + stored.Nanos(PendingSeconds)})
+	return nil
+}
+
+// Vote approves or denies a request. Result: nil.
+type Vote struct {
+	Ref
+	Voter   Identity `codec:"w"`
+	Deny    bool     `codec:"d,omitempty"`
+	Comment string   `codec:"c,omitempty"`
+}
+
+// Check returns the refusal that Apply would return at the given time.
+func (c *Vote) Check(t *Table, now int64) error {
+	r := t.Request(c.Ref)
+	if r == nil || !r.Open(now) {
+		return stateerr.ErrRequestClosed
+	}
+	if err := c.Voter.checkApprover(&t.Rule(c.Mount, c.Key).Rule); err != nil || c.Deny {
+		return err
+	}
+	return r.checkApproval(c.Voter.Name)
+}
+
+func (c *Vote) Apply(tx *Txn) error {
+	now := tx.keys.Time
+	if err := c.Check(tx.Table, now); err != nil {
+		return err
+	}
+	r, decision := *tx.Request(c.Ref), Decision{c.Voter.Name, now, c.Comment}
+	if c.Deny {
+		tx.close(&r, wire.ApprovalDenied, &decision)
+		return nil
+	}
+	r.Approvals = append(slices.Clip(r.Approvals), decision) // older states share the slice
+	if r.Approved(now) {
+		r.Expires = now + stored.Nanos(tx.Rule(c.Mount, c.Key).TTL)
+	}
+	tx.put(r)
+	return nil
+}
+
+// Cancel closes a request, unless it is closed already. Result: nil.
+type Cancel struct {
+	Ref
+	By      string `codec:"w"`
+	Comment string `codec:"c,omitempty"`
+}
+
+func (c *Cancel) Apply(tx *Txn) error {
+	if r := tx.Request(c.Ref); r != nil {
+		tx.close(r, wire.ApprovalCanceled, &Decision{c.By, tx.keys.Time, c.Comment})
+	}
+	return nil
+}
+
+// Use counts a digest toward one of the requester's approved requests, before the digest is signed. It changes
+// nothing if a request covers the digest already. Result: nil.
+type Use struct {
+	Mount     string   `codec:"m"`
+	Key       string   `codec:"n"`
+	Version   uint32   `codec:"v"`
+	Requester Identity `codec:"w"`
+	Digest    string   `codec:"d"`
+}
+
+func (c *Use) Apply(tx *Txn) error {
+	old := tx.ForSignature(c, tx.keys.Time)
+	if old == nil {
+		return stateerr.ErrApprovalRequired
+	}
+	if r := *old; !r.Covers(c.Digest) {
+		r.Used = append(slices.Clip(r.Used), c.Digest)
+		tx.put(r)
+	}
+	return nil
+}
+
+// The commands of this subject.
+
+func (*SetRule) IsCommand() {}
+func (*Create) IsCommand()  {}
+func (*Vote) IsCommand()    {}
+func (*Cancel) IsCommand()  {}
+func (*Use) IsCommand()     {}

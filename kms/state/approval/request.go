@@ -1,0 +1,124 @@
+package approval
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+)
+
+// Limits on the requests of one key. Commands depend on them, so a change needs a feature level.
+const (
+	MaxRequests      = 256          // a new request displaces the oldest closed one
+	MaxOpenPerCaller = 32           // open requests with the same auth method and name
+	PendingSeconds   = 24 * 60 * 60 // how long a request waits for its approvals
+)
+
+// Identity says who logged in. It is the same for every login of one person or job.
+type Identity struct {
+	AuthMount string            `codec:"a"` // the UUID of the auth method
+	Role      string            `codec:"r"`
+	Name      string            `codec:"n"`
+	Claims    map[string]string `codec:"c,omitempty"` // the login's metadata, which includes its role
+	Trust     string            `codec:"p,omitempty"` // authstate.LoginTrust at the login, if the token records it
+}
+
+// Equal reports whether i and o are the same job. Two runs of one pipeline differ only in their claims.
+func (i *Identity) Equal(o *Identity) bool {
+	return i.AuthMount == o.AuthMount && i.Name == o.Name && i.Trust == o.Trust && maps.Equal(i.Claims, o.Claims)
+}
+
+// Ask is the part of a request that approvers decide on. It never changes. It is either for signatures, with a
+// Version and one of Digests and Signatures, or for a change to the rule.
+type Ask struct {
+	Ref
+	Requester Identity `codec:"w"`
+	Reason    string   `codec:"y"`
+	Once      string   `codec:"o,omitempty"` // lets a retry with the same idempotency key find the request
+
+	Version    uint32   `codec:"v,omitempty"`
+	Digests    []string `codec:"d,omitempty"`
+	Signatures int      `codec:"s,omitempty"` // how many digests the requester may choose later
+
+	ChangesRule bool  `codec:"g,omitempty"`
+	NewRule     *Rule `codec:"r,omitempty"` // nil to remove the rule
+}
+
+// Ref identifies a request.
+type Ref struct {
+	Mount string `codec:"m"` // the UUID of the key's mount
+	Key   string `codec:"n"`
+	ID    string `codec:"i"`
+}
+
+// Request is an Ask with its progress. Times are in Unix nanoseconds.
+type Request struct {
+	Ask
+	Required  int        `codec:"q"`
+	Created   int64      `codec:"c"`
+	Expires   int64      `codec:"e"`
+	Approvals []Decision `codec:"a,omitempty"`
+	Used      []string   `codec:"u,omitempty"` // the digests that count toward Signatures
+	Closed    string     `codec:"x,omitempty"` // the final state, unless the request is open or has expired
+	ClosedBy  *Decision  `codec:"b,omitempty"`
+}
+
+// Decision is an approval, a denial, or a cancellation.
+type Decision struct {
+	Name    string `codec:"n"`
+	Time    int64  `codec:"t"`
+	Comment string `codec:"c,omitempty"`
+}
+
+// State returns the state of r at the given time, such as wire.ApprovalPending.
+func (r *Request) State(now int64) string {
+	switch {
+	case r.Closed != "":
+		return r.Closed
+	case now >= r.Expires:
+		return wire.ApprovalExpired
+	case len(r.Approvals) < r.Required:
+		return wire.ApprovalPending
+	}
+	return wire.ApprovalApproved
+}
+
+// Open reports whether r is pending or approved.
+func (r *Request) Open(now int64) bool { return r.Closed == "" && now < r.Expires }
+
+// Approved reports whether r, which may be nil, can be used.
+func (r *Request) Approved(now int64) bool { return r != nil && r.State(now) == wire.ApprovalApproved }
+
+// Covers reports whether r, which may be nil, lists the digest or has already counted it.
+func (r *Request) Covers(digest string) bool {
+	return r != nil && (slices.Contains(r.Digests, digest) || slices.Contains(r.Used, digest))
+}
+
+// checkApproval returns a refusal unless the named approver can add an approval to the open request r.
+func (r *Request) checkApproval(name string) error {
+	switch {
+	// The requester's auth method doesn't matter, because one person may be able to log in at several.
+	case strings.EqualFold(name, r.Requester.Name):
+		return stateerr.ErrOwnRequest
+	case slices.ContainsFunc(r.Approvals, func(d Decision) bool { return d.Name == name }):
+		return stateerr.ErrApprovedTwice
+	case len(r.Approvals) >= r.Required:
+		return stateerr.ErrFullyApproved
+	}
+	return nil
+}
+
+// checkApprover returns a refusal unless i is one of the rule's approvers.
+func (i *Identity) checkApprover(rule *Rule) error {
+	switch {
+	case i.AuthMount != rule.AuthMount || i.Role != rule.Role:
+		return stateerr.ErrApproverLogin
+	case !slices.Contains(rule.Approvers, i.Name):
+		return stateerr.ErrNotApprover
+	case i.Trust != rule.Trust:
+		return stateerr.ErrApproverTrust
+	}
+	return nil
+}

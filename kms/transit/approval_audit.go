@@ -1,0 +1,58 @@
+package transit
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/approval"
+)
+
+// noteRequest names a request and its requester in an audit record.
+func noteRequest(a *gate.Admission, st *state.State, ask *approval.Ask) {
+	a.Note(wire.AuditApprovalID, ask.ID)
+	a.Note(wire.AuditApprovalReason, ask.Reason)
+	a.Note(wire.AuditApprovalRequester, ask.Requester.Name)
+	a.Note(wire.AuditApprovalRequesterAuth, authPath(st, ask.Requester.AuthMount))
+}
+
+// noteNewRequest records everything that a notification to the approvers needs.
+func noteNewRequest(a *gate.Admission, st *state.State, rule *approval.KeyRule, ask *approval.Ask) {
+	noteRequest(a, st, ask)
+	a.Record.KeyVersion = ask.Version
+	a.Note("approval.required", strconv.Itoa(rule.Required))
+	a.Note("approval.eligible", strings.Join(rule.Approvers, ", "))
+	switch {
+	case ask.NewRule != nil:
+		a.Note("approval.change", "replace")
+	case ask.ChangesRule:
+		a.Note("approval.change", "remove")
+	case ask.Signatures != 0:
+		a.Note("approval.signatures", strconv.Itoa(ask.Signatures))
+	default:
+		a.Note(gate.ApprovalDigests, strings.Join(ask.Digests, ", "))
+	}
+}
+
+// noteApproved records the approved request under which an operation proceeds.
+func noteApproved(a *gate.Admission, st *state.State, r *approval.Request) {
+	noteRequest(a, st, &r.Ask)
+	var names []string
+	for _, d := range r.Approvals {
+		names = append(names, d.Name)
+	}
+	a.Note("approval.required", strconv.Itoa(r.Required))
+	a.Note(wire.AuditApprovalApprovers, strings.Join(names, ", "))
+	a.Note(wire.AuditApprovalApproverAuth, authPath(st, st.Approvals.Rule(r.Mount, r.Key).AuthMount))
+}
+
+func noteRule(a *gate.Admission, r *wire.ApprovalRule) {
+	a.Note("rule.auth_mount", r.AuthMount)
+	a.Note("rule.role", r.Role)
+	a.Note("rule.approvers", strings.Join(r.Approvers, ", "))
+	a.Note("rule.required", strconv.Itoa(r.Required))
+	a.Note("rule.ttl", strconv.FormatInt(r.TTL, 10))
+	a.Note("rule.max_signatures", strconv.Itoa(r.MaxSignatures))
+}

@@ -1,0 +1,151 @@
+package transit
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// ReadApproval returns a request for approval, or errs.NotFound. It requires the read capability.
+func (s *Service) ReadApproval(c *node.Call, ref KeyRef, id string) (out *wire.Approval, err error) {
+	err = s.node.Read(c, node.Operation{Name: "transit/approvals/read", Need: policy.Read}, func(a *gate.Admission) error {
+		a.Record.Key = ref.Name
+		c.NoteMissing() // counting a signature doesn't wait for all nodes
+		out, err = describeRequestAt(c, ref, id)
+		return err
+	})
+	return out, err
+}
+
+// ListApprovals returns all stored requests of a key. It requires the read capability.
+func (s *Service) ListApprovals(c *node.Call, ref KeyRef) (out *wire.ApprovalList, err error) {
+	err = s.node.Read(c, node.Operation{Name: "transit/approvals/list", Need: policy.Read}, func(a *gate.Admission) error {
+		k, _, err := keyAndRule(c, a, ref)
+		if err == nil {
+			out = describeRequests(c, c.View.Approvals.Requests(k.Mount, k.Name))
+		}
+		return err
+	})
+	return out, err
+}
+
+// OpenApprovals returns the open requests of every key for which the caller could call ListApprovals. It requires the
+// read capability.
+func (s *Service) OpenApprovals(c *node.Call) (out *wire.ApprovalList, err error) {
+	err = s.node.Read(c, node.Operation{Name: "sys/approvals", Need: policy.Read}, func(*gate.Admission) error {
+		var all []*approval.Request
+		for _, rule := range c.View.Approvals.Rules() {
+			mayList := func(now *node.Call) error { return checkMayList(now, rule) }
+			if mayList(c) == nil {
+				c.Require(mayList)
+				all = append(all, c.View.Approvals.Requests(rule.Mount, rule.Key)...)
+			}
+		}
+		out = describeRequests(c, slices.DeleteFunc(all, func(r *approval.Request) bool { return !r.Open(c.Now()) }))
+		return nil
+	})
+	return out, err
+}
+
+func checkMayList(c *node.Call, rule *approval.KeyRule) error {
+	if m := c.View.Mounts().Live(rule.Mount); m != nil {
+		path := m.Path + "keys/" + rule.Key + "/approvals"
+		if _, unmet := c.Caller.UnmetWrapping(path, policy.Read, c.WrapTTL); !unmet && c.Caller.Allow(path, policy.Read) {
+			return nil
+		}
+	}
+	return errs.PermissionDenied
+}
+
+func findRequest(c *node.Call, ref KeyRef, id string) (*approval.Request, error) {
+	k, err := FindKey(c, ref, errs.KeyNotFound)
+	if err != nil {
+		return nil, err
+	}
+	r := c.View.Approvals.Request(approval.Ref{Mount: k.Mount, Key: k.Name, ID: id})
+	if r == nil {
+		err = errs.Errorf(errs.NotFound, "the key %s has no approval request with this ID", k.Name)
+	}
+	return r, errs.First(CheckUsable(k), err)
+}
+
+func describeRequestAt(c *node.Call, ref KeyRef, id string) (*wire.Approval, error) {
+	r, err := findRequest(c, ref, id)
+	if err != nil {
+		return nil, err
+	}
+	return describeRequest(c, r), nil
+}
+
+func describeRequests(c *node.Call, all []*approval.Request) *wire.ApprovalList {
+	c.NoteMissing() // creating a request doesn't wait for all nodes
+	slices.SortStableFunc(all, func(a, b *approval.Request) int { return cmp.Compare(b.Created, a.Created) })
+	out := &wire.ApprovalList{Truncated: len(all) > approval.MaxRequests}
+	for _, r := range all[:min(len(all), approval.MaxRequests)] {
+		out.Requests = append(out.Requests, *describeRequest(c, r))
+	}
+	return out
+}
+
+func describeRequest(c *node.Call, r *approval.Request) *wire.Approval {
+	st, who := c.View.State, &r.Requester
+	out := &wire.Approval{
+		ID: r.ID, Mount: st.Mounts().Find(r.Mount).Name(), Key: r.Key, State: r.State(c.Now()), Reason: r.Reason,
+		Requester:  wire.ApprovalRequester{AuthMount: authPath(st, who.AuthMount), Name: who.Name, Claims: map[string]string{}},
+		KeyVersion: int(r.Version), Digests: r.Digests, Signatures: r.Signatures, SignaturesUsed: len(r.Used),
+		RemoveRule: r.ChangesRule && r.NewRule == nil, Required: r.Required,
+		CreationTime: time.Unix(0, r.Created).UTC(), ExpireTime: time.Unix(0, r.Expires).UTC(),
+	}
+	for name, value := range who.Claims {
+		out.Requester.Claims[name] = gate.Scrub(value) // as in the audit log, because other people see it
+	}
+	if r.NewRule != nil {
+		out.Rule = describeRule(st, r.NewRule)
+		out.ChangesLogin = !st.Approvals.Rule(r.Mount, r.Key).SameLogin(r.NewRule)
+	}
+	for _, d := range r.Approvals {
+		out.Approvals = append(out.Approvals, describeDecision(d))
+	}
+	if r.ClosedBy != nil {
+		out.EndedBy = new(describeDecision(*r.ClosedBy))
+	}
+	return out
+}
+
+func describeDecision(d approval.Decision) wire.ApprovalDecision {
+	return wire.ApprovalDecision{Name: d.Name, Time: time.Unix(0, d.Time).UTC(), Comment: d.Comment}
+}
+
+// ApprovalRuleOf describes the approval rule of k, or returns nil if it has none.
+func ApprovalRuleOf(st *state.State, k *keystate.Key) *wire.ApprovalRule {
+	if rule := st.Approvals.Rule(k.Mount, k.Name); rule != nil {
+		return describeRule(st, &rule.Rule)
+	}
+	return nil
+}
+
+func describeRule(st *state.State, r *approval.Rule) *wire.ApprovalRule {
+	trust, err := currentTrust(st, st.Mounts().Live(r.AuthMount), r.Role)
+	return &wire.ApprovalRule{
+		AuthMount: authPath(st, r.AuthMount), Role: r.Role, Approvers: r.Approvers, Required: r.Required,
+		TTL: r.TTL, MaxSignatures: r.MaxSignatures, LoginChanged: err != nil || trust != r.Trust,
+	}
+}
+
+// authPath returns the path of an auth method without "auth/", or "" if the method no longer exists.
+func authPath(st *state.State, uuid string) string {
+	if m := st.Mounts().Live(uuid); m != nil {
+		return strings.TrimPrefix(m.Name(), "auth/")
+	}
+	return ""
+}

@@ -1,0 +1,147 @@
+package transit
+
+import (
+	"context"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/keyring"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Limits on a request for approval, with which it fits into one audit record.
+const (
+	maxDigests     = 64
+	maxClaimsBytes = 4 << 10
+)
+
+// RequestApproval asks a key's approvers to allow signatures, or a change to its rule. It requires the update
+// capability, and a token from a login. Errors: errs.ApprovalNotAllowed, errs.BadRequest, and those of ProducingVersion.
+func (s *Service) RequestApproval(
+	ctx context.Context, c *node.Call, ref KeyRef, req wire.ApprovalRequest,
+) (*wire.Approval, error) {
+	ask := approval.Ask{Ref: approval.Ref{ID: hex.EncodeToString(random.Bytes(8))}, Reason: req.Reason.Value}
+	if c.Once != nil {
+		ask.Once = hex.EncodeToString(stored.BasedOn(c.Once).Sum)
+	}
+	op := node.Operation{Name: "transit/approvals/request", Need: policy.Update}
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		k, rule, err := keyAndRule(c, a, ref)
+		if err != nil {
+			return nil, err
+		}
+		if rule == nil {
+			return nil, errs.Errorf(errs.BadRequest, "the key %s has no approval rule, so it signs without approval", k.Name)
+		}
+		ask.Mount, ask.Key = k.Mount, k.Name
+		if ask.Requester, err = requesterUnder(c, rule); err != nil {
+			return nil, err
+		}
+		if err = checkRequestFields(&req); err != nil {
+			return nil, err
+		}
+		switch ask.ChangesRule = req.Rule != nil || req.RemoveRule.Value; {
+		case req.Rule != nil:
+			if ask.NewRule, err = parseRule(c, a, k, req.Rule); err == nil && !ask.NewRule.Weakens(&rule.Rule) {
+				err = errs.Invalid("rule", "isn't weaker than the current rule, so you can write it without approval")
+			}
+		case !ask.ChangesRule:
+			err = askToSign(c, k, rule, &req, &ask)
+		}
+		if err != nil {
+			return nil, err
+		}
+		noteNewRequest(a, c.View.State, rule, &ask)
+		return &approval.Create{Ask: ask, Basis: stored.BasedOn(rule)}, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if m, err := FindMount(c, ref); err == nil && c.Replayed && ask.Once != "" {
+		for _, r := range c.View.Approvals.Requests(m.UUID, ref.Name) {
+			if r.Once == ask.Once {
+				ask.ID = r.ID
+			}
+		}
+	}
+	return describeRequestAt(c, ref, ask.ID)
+}
+
+// requesterUnder returns the caller's identity, if a request of the caller can be approved under the rule.
+func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, error) {
+	id, err := access.LoginIdentity(c.View, c.Token)
+	size := 0
+	for name, value := range id.Claims {
+		size += len(name) + len(value)
+	}
+	isRequester := func(name string) bool { return strings.EqualFold(name, id.Name) }
+	switch {
+	case size > maxClaimsBytes:
+		err = errs.Errorf(errs.ApprovalNotAllowed,
+			"your login has more than %d bytes of metadata; use a role that maps fewer claims", maxClaimsBytes)
+	case rule.Required == len(rule.Approvers) && slices.ContainsFunc(rule.Approvers, isRequester):
+		err = errs.Errorf(errs.ApprovalNotAllowed,
+			"the rule needs your own approval, and nobody can approve their own request; have someone else ask")
+	}
+	return id, err
+}
+
+func checkRequestFields(req *wire.ApprovalRequest) error {
+	kinds := []bool{len(req.Digests) != 0, req.Signatures.Value != 0, req.Rule != nil, req.RemoveRule.Value}
+	switch {
+	case len(slices.DeleteFunc(kinds, func(given bool) bool { return !given })) != 1:
+		return errs.Errorf(errs.BadRequest, "give exactly one of 'digests', 'signatures', 'rule', and 'remove_rule'")
+	case req.KeyVersion.Value != 0 && (req.Rule != nil || req.RemoveRule.Value):
+		return errs.Invalid("key_version", "applies only to signatures; leave it out")
+	case strings.TrimSpace(req.Reason.Value) == "":
+		return errs.Invalid("reason", "is missing; tell the approvers why you are asking")
+	}
+	return checkRemark("reason", req.Reason.Value)
+}
+
+// checkRemark validates text that other people will read.
+func checkRemark(field, text string) error {
+	switch {
+	case len(text) > MaxReason || !printable(text):
+		return errs.Invalid(field, "must be one line of printable text, with at most %d bytes", MaxReason)
+	case gate.LooksSecret(text):
+		return errs.Invalid(field, "looks like a token or a share, and would be shown to other people")
+	}
+	return nil
+}
+
+// askToSign copies the key version and the digests, or their number, from req to ask.
+func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask) error {
+	v, err := ProducingVersion(c, k, req.KeyVersion.Value, "signing")
+	switch most := min(rule.MaxSignatures, maxDigests); {
+	case err != nil:
+		return err
+	case len(req.Digests) > most:
+		return errs.Invalid("digests", "can have at most %d entries for this key; make several requests", most)
+	case req.Signatures.Value < 0 || req.Signatures.Value > int64(rule.MaxSignatures):
+		return errs.Invalid("signatures", "must be from 1 to %d, the rule's max_signatures", rule.MaxSignatures)
+	}
+	ask.Version, ask.Signatures = v.Number, int(req.Signatures.Value)
+	for i, text := range req.Digests {
+		digest, ok := keyring.ParseNamedDigest(k.Type, text)
+		if !ok {
+			return errs.Invalid("digests", "must be SHA-256 digests in hex, or ALGORITHM:HEX for another hash that "+
+				"a key of type %s signs; check entry %d", k.Type, i+1)
+		}
+		if !slices.Contains(ask.Digests, digest) {
+			ask.Digests = append(ask.Digests, digest)
+		}
+	}
+	return checkPrivate(v, "signing")
+}

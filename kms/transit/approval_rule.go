@@ -1,0 +1,228 @@
+package transit
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/access"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state"
+	"github.com/signet-kms/signet/kms/state/approval"
+	"github.com/signet-kms/signet/kms/state/authstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
+)
+
+// Limits and defaults of an approval rule. The limits on names keep the approvers in an audit record from being cut off.
+const (
+	maxApprovers      = 64
+	maxApproverName   = 128 // bytes
+	maxRequired       = 8
+	defaultRuleTTL    = time.Hour
+	maxRuleTTL        = 7 * 24 * time.Hour
+	defaultSignatures = 10
+	maxSignatures     = 1000
+
+	recoveryWindow = time.Hour // how long a new root token can replace a rule
+)
+
+// keyAndRule returns a usable key, and its approval rule or nil.
+func keyAndRule(c *node.Call, a *gate.Admission, ref KeyRef) (*keystate.Key, *approval.KeyRule, error) {
+	a.Record.Key = ref.Name
+	k, err := FindKey(c, ref, errs.KeyNotFound)
+	if err != nil {
+		return nil, nil, err
+	}
+	return k, c.View.Approvals.Rule(k.Mount, k.Name), CheckUsable(k)
+}
+
+// ReadApprovalRule returns a key's approval rule, or errs.NotFound. It requires the read capability.
+func (s *Service) ReadApprovalRule(c *node.Call, ref KeyRef) (out *wire.ApprovalRule, err error) {
+	op := node.Operation{Name: "transit/approval-rule/read", Need: policy.Read}
+	err = s.node.Read(c, op, func(a *gate.Admission) error {
+		k, rule, err := keyAndRule(c, a, ref)
+		if err != nil {
+			return err
+		}
+		if rule == nil {
+			return errs.Errorf(errs.NotFound, "the key %s has no approval rule", k.Name)
+		}
+		out = describeRule(c.View.State, &rule.Rule)
+		return nil
+	})
+	return out, err
+}
+
+// SetApprovalRule adds or replaces a key's approval rule. It requires update and sudo, because the caller can't undo
+// the change alone. A weaker rule also needs an approved request, or the error is errs.ApprovalRequired.
+func (s *Service) SetApprovalRule(
+	ctx context.Context, c *node.Call, ref KeyRef, req wire.ApprovalRuleRequest,
+) (*wire.ApprovalRule, error) {
+	op := node.Operation{Name: "transit/approval-rule/write", Need: policy.Update | policy.Sudo}
+	return s.changeRule(ctx, c, ref, op, &req, allowByApprovers)
+}
+
+// RecoverApprovalRule is like SetApprovalRule, but takes a new root token in place of an approved request.
+func (s *Service) RecoverApprovalRule(
+	ctx context.Context, c *node.Call, ref KeyRef, req wire.ApprovalRuleRequest,
+) (*wire.ApprovalRule, error) {
+	op := node.Operation{Name: "transit/approval-rule/recover", Need: policy.Update | policy.Sudo}
+	return s.changeRule(ctx, c, ref, op, &req, allowByShares)
+}
+
+// RemoveApprovalRule removes a key's approval rule. It requires delete and sudo, and an approved request.
+func (s *Service) RemoveApprovalRule(ctx context.Context, c *node.Call, ref KeyRef) error {
+	op := node.Operation{Name: "transit/approval-rule/delete", Need: policy.Delete | policy.Sudo}
+	_, err := s.changeRule(ctx, c, ref, op, nil, allowByApprovers)
+	return err
+}
+
+// changeRule writes the rule in req, or removes the rule if req is nil. It calls allow if that weakens the rule.
+func (s *Service) changeRule(
+	ctx context.Context, c *node.Call, ref KeyRef, op node.Operation, req *wire.ApprovalRuleRequest,
+	allow func(*node.Call, *gate.Admission, *approval.KeyRule, *approval.SetRule) error,
+) (*wire.ApprovalRule, error) {
+	_, err := s.node.Write(ctx, c, op, func(a *gate.Admission) (state.Command, error) {
+		k, old, err := keyAndRule(c, a, ref)
+		if err != nil {
+			return nil, err
+		}
+		cmd := &approval.SetRule{Ref: approval.Ref{Mount: k.Mount, Key: k.Name}, Basis: stored.BasedOn(old)}
+		if req != nil {
+			if cmd.Rule, err = parseRule(c, a, k, req); err != nil {
+				return nil, err
+			}
+		}
+		switch {
+		case old == nil && req == nil, old != nil && old.Equal(cmd.Rule):
+			return nil, nil
+		case old == nil:
+			warnOfNewRule(c, k)
+		case cmd.Rule.Weakens(&old.Rule):
+			err = allow(c, a, old, cmd)
+		}
+		return cmd, err
+	})
+	if err != nil || req == nil {
+		return nil, err
+	}
+	k, err := FindKey(c, ref, errs.KeyNotFound)
+	if err != nil {
+		return nil, err
+	}
+	return ApprovalRuleOf(c.View.State, k), nil
+}
+
+func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
+	request := c.View.Approvals.ForChange(old, cmd.Rule, c.Now())
+	if request == nil {
+		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
+			"approval; ask for exactly this change, and repeat it once it is approved", old.Key)
+	}
+	cmd.ID = request.ID
+	noteApproved(a, c.View.State, request)
+	return nil
+}
+
+// allowByShares accepts only a root token that the holders of the shares have just generated. The initial root token
+// is older than every rule, and a root token that another token created has a different path.
+func allowByShares(c *node.Call, _ *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
+	t := c.Token
+	if t.Path != authstate.RootPath || t.Created <= old.Changed || c.Now()-t.Created > int64(recoveryWindow) {
+		return errs.Errorf(errs.ApprovalNotAllowed, "recovering an approval rule needs a root token that was "+
+			"generated from the shares within the last hour, and after the rule was last changed; generate a new one")
+	}
+	cmd.Recover = true
+	return nil
+}
+
+func warnOfNewRule(c *node.Call, k *keystate.Key) {
+	if slices.ContainsFunc(c.View.VersionsOf(k.Mount, k.Name), func(v *keystate.KeyVersion) bool { return v.Imported }) {
+		c.Warn("this key was imported, and anyone who has a copy outside Signet can sign without approval")
+	}
+	if k.Type.RSA() {
+		c.Warn("an RSA key can't encrypt or decrypt while it has an approval rule")
+	}
+}
+
+// parseRule validates a rule for k, and adds it to the audit record.
+func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.ApprovalRuleRequest) (*approval.Rule, error) {
+	if !approval.Fits(k) {
+		return nil, errs.Errorf(errs.KeyTypeUnsupported, "only a signing key that isn't derived can have an approval rule")
+	}
+	if err := checkApprovers(req.Approvers); err != nil {
+		return nil, err
+	}
+	ttl, most := cmp.Or(req.TTL.Value, defaultRuleTTL), cmp.Or(req.MaxSignatures.Value, defaultSignatures)
+	switch n := req.Required.Value; {
+	case n < 1 || n > int64(min(maxRequired, len(req.Approvers))):
+		return nil, errs.Invalid("required", "must be from 1 to %d, and at most the number of approvers", maxRequired)
+	case ttl < time.Second || ttl > maxRuleTTL || ttl%time.Second != 0:
+		return nil, errs.Invalid("ttl", "must be whole seconds, from 1 second to 7 days")
+	case most < 1 || most > maxSignatures:
+		return nil, errs.Invalid("max_signatures", "must be from 1 to %d", maxSignatures)
+	}
+	m := c.View.Mounts().At("auth/" + strings.TrimPrefix(strings.Trim(req.AuthMount.Value, "/"), "auth/") + "/")
+	trust, err := currentTrust(c.View.State, m, req.Role.Value)
+	if err != nil {
+		return nil, err
+	}
+	rule := &approval.Rule{
+		AuthMount: m.UUID, Role: req.Role.Value, Trust: trust, Approvers: slices.Sorted(slices.Values(req.Approvers)),
+		Required: int(req.Required.Value), TTL: int64(ttl / time.Second), MaxSignatures: int(most),
+	}
+	noteRule(a, describeRule(c.View.State, rule))
+	return rule, nil
+}
+
+func checkApprovers(names []string) error {
+	if len(names) == 0 || len(names) > maxApprovers {
+		return errs.Invalid("approvers", "must list 1 to %d people", maxApprovers)
+	}
+	for i, name := range names {
+		switch {
+		case name == "" || len(name) > maxApproverName || name != strings.TrimSpace(name) || !printable(name) ||
+			strings.ContainsAny(name, ",*") || !access.ExactName(gate.Scrub(name)):
+			return errs.Invalid("approvers", "must be exact user claims of up to %d printable bytes, without commas, "+
+				"wildcards, surrounding spaces, or secrets; check entry %d", maxApproverName, i+1)
+		case slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }):
+			return errs.Invalid("approvers", "lists %s twice; list each person once", stateerr.Quote(name))
+		}
+	}
+	return nil
+}
+
+// printable reports whether text is one line without control characters, including those that reorder text.
+func printable(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsGraphic(r) })
+}
+
+// currentTrust returns the authstate.LoginTrust that a login to the role would get now. m may be nil.
+func currentTrust(st *state.State, m *mounts.Mount, roleName string) (string, error) {
+	if m == nil || st.ExternalConfig(m) == nil || st.ExternalConfig(m).JWT == nil {
+		return "", errs.Invalid("auth_mount", "must be the path of an oidc or jwt auth method that is configured")
+	}
+	config, role := st.ExternalConfig(m).JWT, st.ExternalRole(m.RoleName(roleName))
+	switch issuers := config.PairIssuers(); {
+	case role == nil:
+		return "", errs.Invalid("role", "must be the exact name of a role at %s", m.Name())
+	case role.YieldsBatch(m):
+		return "", errs.Invalid("role", "issues batch tokens, which can't approve; set its token_type to service")
+	case len(issuers) > 1:
+		return "", errs.Invalid("auth_mount", "trusts several issuers, whose users could have the same name; "+
+			"use an auth method with one issuer")
+	case len(issuers) == 1:
+		config = config.For(issuers[0])
+	}
+	return authstate.LoginTrust(config, role.JWT), nil
+}
