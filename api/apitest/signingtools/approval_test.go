@@ -1,6 +1,7 @@
 package signingtools_test
 
 import (
+	"crypto/rand"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -29,10 +30,13 @@ func (h *host) with(variables ...string) *host {
 
 // signOn returns a copy of h for a person who has logged in through the provider.
 func (h *host) signOn(n *apitest.Node, provider *oidcprovider.Provider, account string) *host {
-	begun := n.Must("auth/oidc/oidc/auth_url", map[string]any{"role": "approver", "redirect_uri": callbackURL})
+	nonce := rand.Text()
+	begun := n.Must("auth/oidc/oidc/auth_url",
+		map[string]any{"role": "approver", "redirect_uri": callbackURL, "client_nonce": nonce})
 	redirect, err := url.Parse(provider.LogIn(h.T, begun.Text("data", "auth_url"), account))
 	apitest.NoError(h.T, err)
-	login := apitest.WantStatus(h.T, n.Get("auth/oidc/oidc/callback?"+redirect.RawQuery, ""), http.StatusOK)
+	login := n.Get("auth/oidc/oidc/callback?client_nonce="+nonce+"&"+redirect.RawQuery, "")
+	apitest.WantStatus(h.T, login, http.StatusOK)
 	return h.with("SIGNET_TOKEN=" + login.Text("auth", "client_token"))
 }
 
@@ -83,7 +87,7 @@ func TestApprovedReleaseSurvivesLeaderKills(t *testing.T) {
 	apitest.Needs(t, "jar", "jarsigner", "cosign", "gpgv")
 	t.Parallel()
 	provider, ci := oidcprovider.Start(t, callbackURL), mockissuer.Start(t)
-	c := apitest.NewCluster(t, 3)
+	c := apitest.NewCluster(t, 3, apitest.Settings("outbound { allow_loopback = true }")) // for the provider
 	h := newHost(t, c.Nodes...)
 	h.write("ci.pem", ci.PublicKey())
 	h.write("provider.pem", provider.CA)
