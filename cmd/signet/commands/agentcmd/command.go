@@ -51,6 +51,12 @@ approved key versions, and cancels the requests when the command ends.`,
 		Example: `  signet agent --key release -- make release
   signet agent --key release --ask 'Release 1.2' --signatures 3 -- make release
   signet agent --key web --socket-dir /run/signet-agent --socket-group www-data`,
+		Args: func(cmd *cobra.Command, command []string) error {
+			if len(command) > 0 && cmd.ArgsLenAtDash() != 0 {
+				return cli.Usage(cmd, "write --key before each key, and -- before the command")
+			}
+			return nil
+		},
 	}
 	var o options
 	flags := cmd.Flags()
@@ -70,8 +76,6 @@ approved key versions, and cancels the requests when the command ends.`,
 			return cli.Usage(cmd, err.Error())
 		case *mount == "":
 			return cli.Usage(cmd, "--mount is empty")
-		case len(command) > 0 && cmd.ArgsLenAtDash() != 0:
-			return cli.Usage(cmd, "write --key before each key, and -- before the command")
 		case len(command) == 0 && (o.socketDir == "" || cmd.ArgsLenAtDash() == 0):
 			return cli.Usage(cmd, "give a command after --, or only --socket-dir to run as a service")
 		case len(command) > 0 && (flags.Changed("output") || flags.Changed("field")):
