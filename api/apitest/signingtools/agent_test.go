@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
@@ -131,7 +132,9 @@ func TestOfferedVersions(t *testing.T) {
 	h.run("signet key self-sign k; signet key rotate k")
 	v3 := h.publicKey("k")
 	h.wantOffered(v2, v1)
-	h.run("signet key self-sign k")
+	h.run("signet agent --key k -- true 2>&1 | grep 'version 2'; signet key state k 2 suspended")
+	h.wantOffered(v2, v1)
+	h.run("signet key state k 2 active; signet key self-sign k")
 	h.wantOffered(v3, v1)
 	if !h.signs(v2, 0) || !h.signs(v3, 0) {
 		t.Error("a version that a tool has loaded doesn't sign")
@@ -179,6 +182,12 @@ trap "echo terminating" TERM; trap "exit 42" USR1; echo started; while kill -0 $
 	}
 	if code := p.stop(syscall.SIGUSR1); code != 42 {
 		t.Errorf("exit code %d", code)
+	}
+
+	// The agent cleans up, and then dies of SIGINT as its command did. A background job can't, because it ignores SIGINT.
+	interrupted := h.command(`exec signet agent --key k --socket-dir run -- sh -c 'kill -INT $$'`)
+	if err := interrupted.Run(); interrupted.ProcessState.Exited() && !signal.Ignored(os.Interrupt) {
+		t.Errorf("after an interrupt: %v", err)
 	}
 	h.run("test ! -e run/ssh.sock")
 }

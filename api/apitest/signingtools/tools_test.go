@@ -48,7 +48,7 @@ func TestOpenSSLVerifiesEveryMechanism(t *testing.T) {
 done
 for n in 1 2; do signet key create ` + long + `$n --type ed25519; done
 seq 2000 > message`)
-	h.agent("--key ed25519,rsa-2048,ecdsa-p256,ecdsa-p384,ecdsa-p521 --key=" + long + "{1,2}")
+	h.agent("--key ed25519,rsa-2048,ecdsa-p256,ecdsa-p384,ecdsa-p521 --key=" + long + "{1,2} --key " + long + "1:1")
 	h.run(`check() {
 	openssl dgst "${@:2}" -engine pkcs11 -keyform engine -sign pkcs11:token=$1 -out signature message
 	openssl dgst "${@:2}" -verify $1.pem -signature signature message
@@ -60,7 +60,7 @@ done
 pkcs11-tool --module "$PKCS11_MODULE_PATH" --token-label ed25519 --sign -m EDDSA -i message -o signature
 openssl pkeyutl -verify -pubin -inkey ed25519.pem -rawin -in message -sigfile signature
 ssh-keygen -D "$PKCS11_MODULE_PATH" | grep -F "$(signet key read ecdsa-p384 --ssh)"
-test $(pkcs11-tool --module "$PKCS11_MODULE_PATH" -L | grep 'token label' | sort -u | wc -l) = 7`)
+test $(pkcs11-tool --module "$PKCS11_MODULE_PATH" -L | grep 'token label' | sort -u | wc -l) = 8`)
 	h.fails("Data invalid", "openssl dgst -sha1 -engine pkcs11 -keyform engine -sign pkcs11:token=rsa-2048 message")
 }
 
@@ -112,5 +112,9 @@ ssh -F ssh_config -i id deploy@localhost true`)
 	if n := h.successes("transit/sign"); n != 4+3+1 {
 		t.Errorf("the audit log has %d signatures, want those of 4 handshakes, 3 logins, and a certificate", n)
 	}
+	h.run(`signet key read ed25519 --ssh > user.pub
+signet agent --key ca -- ssh-keygen -U -s ca.pub -I test -n deploy user.pub
+signet agent --key ed25519 -- ssh-keygen -Y sign -n file -f user-cert.pub passwd
+ssh-keygen -Y check-novalidate -n file -s passwd.sig < passwd`)
 	h.fails("Permission denied", "signet agent --key ed25519 -- ssh -F ssh_config deploy@localhost true")
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/signet-kms/signet/client"
@@ -32,15 +33,17 @@ type Agent struct {
 // agent later passes each error to report, along with a description of what failed.
 func New(ctx context.Context, transit client.Transit, refs []Ref, report func(what string, err error)) (*Agent, error) {
 	a := &Agent{transit: transit, report: report}
-	seen := map[string]bool{}
 	for _, ref := range refs {
 		k := &key{Ref: ref, label: ref.Name}
-		if seen[ref.Name] {
+		if slices.ContainsFunc(refs, func(other Ref) bool { return other.Name == ref.Name && other != ref }) {
 			k.label = ref.String()
 		}
-		seen[ref.Name] = true
 		if err := k.read(ctx, transit); err != nil {
 			return nil, err
+		}
+		if v := k.view.Load(); v.signing != nil && v.signing != v.offered {
+			report("warning", fmt.Errorf("using version %d of %s, because version %d has no certificate",
+				v.offered.Version(), k, v.signing.Version()))
 		}
 		a.keys = append(a.keys, k)
 	}

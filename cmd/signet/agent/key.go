@@ -33,7 +33,7 @@ func (r Ref) String() string {
 
 type key struct {
 	Ref
-	label string // the name, with the version if an earlier key has the same name
+	label string // the name, with the version if the name is given more than once
 	view  atomic.Pointer[view]
 }
 
@@ -41,6 +41,7 @@ type key struct {
 type view struct {
 	versions []*version
 	offered  *version // the one that a tool sees when it lists keys
+	signing  *version // the one that signs by default, or nil
 	hasRule  bool     // whether the key signs only with approval
 }
 
@@ -84,9 +85,11 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 		}
 		switch {
 		case entry.CertificateChain == "" || entry.State == wire.StatePending:
+		case entry.State == wire.StateSuspended: // a suspension must stop signatures, and not select another version
+			certified = v
 		case entry.State == wire.StateActive && number >= data.MinEncryptionVersion:
 			certified = v
-		default: // suspending a version must stop signatures, and not bring back an older version
+		default:
 			certified = nil
 		}
 	}
@@ -94,6 +97,7 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	if next.offered = cmp.Or(certified, signing); next.offered == nil {
 		return fmt.Errorf("%s has no private key that can sign; see its versions with: signet key read %s", k, k.Name)
 	}
+	next.signing = signing
 	k.view.Store(&next)
 	return nil
 }

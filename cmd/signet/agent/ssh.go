@@ -28,6 +28,8 @@ func (a *Agent) handleSSH(ctx context.Context, request []byte) []byte {
 	switch {
 	case len(request) == 0, request[0] == sshExtension: // ssh tries an extension at every login
 	case request[0] == sshRequestIdentities:
+		ctx, cancel := context.WithTimeout(ctx, refreshTimeout) // for all keys together
+		defer cancel()
 		response := binary.BigEndian.AppendUint32([]byte{sshIdentitiesAnswer}, uint32(len(a.keys)))
 		for _, k := range a.keys {
 			blob := sshSigner(a.offer(ctx, k)).PublicKey().Marshal()
@@ -74,6 +76,10 @@ func (a *Agent) signSSH(body []byte) (string, *ssh.Signature, error) {
 }
 
 func (a *Agent) findSSH(blob []byte) (*key, ssh.AlgorithmSigner) {
+	parsed, _ := ssh.ParsePublicKey(blob)
+	if certificate, ok := parsed.(*ssh.Certificate); ok {
+		blob = certificate.Key.Marshal()
+	}
 	for _, k := range a.keys {
 		for _, v := range k.view.Load().versions {
 			if signer := sshSigner(v); bytes.Equal(signer.PublicKey().Marshal(), blob) {

@@ -21,6 +21,7 @@ import (
 type Env struct {
 	Stdin          *os.File
 	Stdout, Stderr io.Writer
+	AtExit         func() // if set, Execute calls it after all other cleanup
 	output         string // output format from -o; if empty, $SIGNET_FORMAT applies
 	field          string // from --field: print only this member of the JSON
 	hasDashes      bool   // whether the user wrote "--", which WithDashValues may also insert
@@ -150,7 +151,11 @@ func (c *Env) Execute(root *cobra.Command, args []string) int {
 	context.AfterFunc(ctx, stop)
 
 	c.logins = new(ownLogins)
-	defer c.revokeOwnLogins(ctx)
+	defer func() {
+		if c.revokeOwnLogins(ctx); c.AtExit != nil {
+			c.AtExit()
+		}
+	}()
 	err := c.execute(ctx, root, args)
 	code := report(c.Stderr, err)
 	if hint := typographyHint(args); hint != "" && (code == ExitUsage || errors.Is(err, fs.ErrNotExist)) && !strings.Contains(err.Error(), "typographic") {

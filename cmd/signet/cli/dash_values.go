@@ -18,9 +18,6 @@ func WithDashValues(root *cobra.Command, line []string) []string {
 	if err != nil || cmd.HasSubCommands() || cmd.DisableFlagParsing {
 		return line
 	}
-	if strings.Contains(cmd.Use, "-- COMMAND") { // the words belong to another program, and must keep their order
-		return line
-	}
 	cmd.InitDefaultHelpFlag()
 	path := strings.Fields(cmd.CommandPath())[1:]
 	var flags, args []string

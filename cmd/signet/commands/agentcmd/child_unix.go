@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -59,9 +60,21 @@ func runCommand(ctx context.Context, c *cli.Env, command []string, variables map
 		return err
 	}
 	if status := exit.Sys().(syscall.WaitStatus); status.Signaled() {
+		if status.Signal() == unix.SIGINT {
+			c.AtExit = interruptSelf
+		}
 		return cli.ExitStatus(128 + int(status.Signal()))
 	}
 	return cli.ExitStatus(exit.ExitCode())
+}
+
+// interruptSelf ends the process with SIGINT. After Ctrl-C, a shell stops its script only if the command ended that way.
+func interruptSelf() {
+	if signal.Reset(unix.SIGINT); signal.Ignored(unix.SIGINT) || os.Getpid() == 1 {
+		return // the signal would have no effect
+	}
+	_ = unix.Kill(os.Getpid(), unix.SIGINT)
+	time.Sleep(10 * time.Second) // another thread may receive the signal
 }
 
 func inForeground() bool {

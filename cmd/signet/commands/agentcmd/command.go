@@ -92,7 +92,12 @@ approved key versions, and cancels the requests when the command ends.`,
 			return err
 		}
 		defer cl.Close()
-		a, err := agent.New(ctx, cl.Transit(*mount), refs, func(what string, err error) { c.Report(cli.WithPrefix(what, err)) })
+		a, err := agent.New(ctx, cl.Transit(*mount), refs, func(what string, err error) {
+			if o.roleIDFile != "" && cli.CodeOf(err) == wire.PermissionDenied { // the usual hints are about another token
+				err = cli.WithHints(err, "the agent logs in with the AppRole of --role-id-file; check that role's policies")
+			}
+			c.Report(cli.WithPrefix(what, err))
+		})
 		if err != nil {
 			return err
 		}

@@ -59,7 +59,8 @@ set-certificate paths.`,
 			return fmt.Errorf("the key %s is an ML-DSA key, but self-sign needs an RSA, ECDSA, or Ed25519 key", name)
 		case key.Keys[strconv.Itoa(version)].CertificateChain != "" && !*force:
 			return cli.WithHints(fmt.Errorf("version %d of the key %s already has a certificate", version, name),
-				"to replace it, add --force; Android won't update an app that was signed with another certificate")
+				"to print it, run: signet key certificate "+name,
+				"to replace it, add --force; verifiers that trust only the old certificate will need the new one")
 		}
 		template := certificateTemplate(names, *ttl)
 		der, err := x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer)
