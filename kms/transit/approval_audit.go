@@ -27,6 +27,7 @@ func noteNewRequest(a *gate.Admission, st *state.State, rule *approval.KeyRule, 
 	switch {
 	case ask.NewRule != nil:
 		a.Note("approval.change", "replace")
+		a.Note("approval.changes_login", strconv.FormatBool(!rule.SameLogin(ask.NewRule)))
 	case ask.ChangesRule:
 		a.Note("approval.change", "remove")
 	case ask.Signatures != 0:

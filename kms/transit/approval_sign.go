@@ -47,6 +47,9 @@ func (s *Service) checkApproval(
 		c.SignsUnder(k, nil)
 		return nil
 	}
+	if len(a.Record.Claims) != 0 || a.Record.JTI != "" { // long claims could push the proof out of the record
+		return errs.Invalid("audit_claims", "can't be used with a key that has an approval rule; leave it out")
+	}
 	digest, err := o.NamedDigest(k.Type, input)
 	if err != nil {
 		return err

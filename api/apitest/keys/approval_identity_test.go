@@ -104,6 +104,7 @@ func TestApprovalResistsAnAdministratorOfTheAuthMethod(t *testing.T) {
 	if r := k.Node.Get(k.path, k.root); r.At("data", "approval_rule", "login_changed") != true {
 		t.Errorf("the key doesn't show the change: %s", r)
 	}
+	k.wantFields(k.ask(k.job, object{"rule": k.Rule(nil)}), map[string]string{"approval.changes_login": "true"})
 	if r := k.read(k.approved(object{"rule": k.Rule(nil)})); r.At("data", "changes_login") != true {
 		t.Errorf("the request doesn't show the change: %s", r)
 	}

@@ -31,6 +31,7 @@ func TestApprovalIsNeededOnEveryPath(t *testing.T) {
 	}
 	k.ok(k.decide(k.bob, "approve", id))
 	k.badRequest(n.Post("transit/sign/release", k.job, object{"batch_input": []object{input}}))
+	k.badRequest(k.signWith(k.job, "e30."+fixture.Base64URL(`{"sub":"a"}`), object{"audit_claims": []string{"sub"}}))
 	k.wantFields(n.Post(k.path+"/csr", k.job, nil), map[string]string{"approval.id": id})
 	input["signature"] = k.ok(k.sign(k.job, "a")).Text("data", "signature")
 	if r := n.Must("transit/verify/release", input); r.At("data", "valid") != true {
