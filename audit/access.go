@@ -66,7 +66,7 @@ func (d *directory) applyAccess(active *os.File, segments []segment, logger hclo
 			}
 		}
 	}
-	if failed = errors.Join(failed, d.applyTreeAccess()); failed != nil {
+	if failed = errors.Join(failed, d.applyAccessBelow(TreeDir), d.applyAccessBelow(TotalsDir)); failed != nil {
 		logger.Warn("not everything in the audit directory has the configured mode and group", "error", failed)
 	}
 	if closed := privateParent(d.path); closed != "" && d.mode&0o044 != 0 {

@@ -37,6 +37,7 @@ type archiver struct {
 	layouts layoutCache
 	pacer   pacer
 	pruned  pruneMark
+	rounds  atomic.Uint64 // see Log.ArchiveRounds
 
 	mu       sync.Mutex
 	active   uint64         // first seq of the active segment; earlier segments have been rotated
@@ -114,6 +115,7 @@ func (a *archiver) run(ctx context.Context) {
 		}
 		if ctx.Err() == nil && (due || rotated || settled || deferred && !busy) {
 			deferred = a.round(ctx, busy, due)
+			a.rounds.Add(1)
 		}
 		a.working.Unlock()
 	}

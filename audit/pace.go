@@ -26,6 +26,22 @@ const (
 	maxDebt    = 2 * time.Second // so that one stalled read does not stop all scans for long
 )
 
+// Priority says whether a scan may spend the share that scans have saved up.
+type Priority int
+
+const (
+	Interactive Priority = iota // a caller is waiting for the result
+	Deferrable                  // the scan waits until the savings are full again, so that it doesn't slow look-ups
+)
+
+// delay adjusts a wait from pacer.charge, which is 0 unless the node is busy, and negative while there are savings.
+func (p Priority) delay(wait time.Duration) time.Duration {
+	if p == Deferrable && wait != 0 {
+		return wait + scanSaving
+	}
+	return wait
+}
+
 // pacer rations the time of a log's scans. The zero value is ready to use.
 type pacer struct {
 	mu        sync.Mutex

@@ -16,6 +16,11 @@ type Scan struct {
 	Since, Until time.Time // Until is exclusive; zero for no bound
 	Terms        [][]Term  // a record or batch is wanted if it has a term from each list
 
+	// Stamp, if set, skips the records of every file that has another stamp.
+	Stamp Stamp
+
+	Priority Priority
+
 	// HeadStart is how long the scan runs before it first yields. Later scans wait for that work.
 	HeadStart time.Duration
 
@@ -69,12 +74,19 @@ func (l *Log) Scan(ctx context.Context, s Scan) error {
 			if time.Now().Before(yieldFrom) {
 				wait = 0
 			}
-			err := sleep(ctx, wait)
+			err := sleep(ctx, s.Priority.delay(wait))
 			resumed = time.Now()
 			return width, err
 		},
 	}
 	return w.run(ctx)
+}
+
+// Yield counts other work toward the scans' share of the CPU, and waits as a scan would after that work.
+// It returns the error of ctx.
+func (l *Log) Yield(ctx context.Context, work time.Duration, p Priority) error {
+	wait, _ := l.archive.pacer.charge(l.usage(), work)
+	return sleep(ctx, p.delay(wait))
 }
 
 // scanning is the state of a Scan.
@@ -94,6 +106,9 @@ type batchLines struct {
 
 func (c *scanning) wants(r *segmentReader, m *member) bool {
 	if !c.Since.IsZero() && m.Newest.Before(c.Since) || !c.Until.IsZero() && !m.Oldest.Before(c.Until) {
+		return false
+	}
+	if c.Stamp != "" && c.Stamp != stampOf(r.file) {
 		return false
 	}
 	c.damaged = r.index == nil && r.archive.isDamaged(r.span.From)

@@ -29,10 +29,10 @@ func (d *directory) setTreeAccess(f *os.File) error {
 	return d.setAccess(f)
 }
 
-// applyTreeAccess is the part of applyAccess for the trees. They have many files, so it goes by their
-// common directory, which it changes last.
-func (d *directory) applyTreeAccess() error {
-	info, err := d.Lstat(TreeDir)
+// applyAccessBelow is the part of applyAccess for the trees or the totals. They have many files, so it
+// goes by their common directory, which it changes last.
+func (d *directory) applyAccessBelow(top string) error {
+	info, err := d.Lstat(top)
 	if err != nil || info.Mode().Perm() == directoryMode(d.mode) && (d.gid < 0 || int(info.Sys().(*syscall.Stat_t).Gid) == d.gid) {
 		return nil
 	}
@@ -44,8 +44,8 @@ func (d *directory) applyTreeAccess() error {
 		defer f.Close()
 		return d.setTreeAccess(f)
 	}
-	err = fs.WalkDir(d.FS(), TreeDir, func(name string, _ fs.DirEntry, err error) error {
-		if err != nil || name == TreeDir {
+	err = fs.WalkDir(d.FS(), top, func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || name == top {
 			return err
 		}
 		return set(name)
@@ -53,7 +53,7 @@ func (d *directory) applyTreeAccess() error {
 	if err != nil {
 		return err
 	}
-	return set(TreeDir)
+	return set(top)
 }
 
 // Found returns the highest seq that had been used when the log was opened. Later records are this

@@ -29,6 +29,9 @@ type CountQuery struct {
 	Before uint64        `json:"before,omitzero"`   // only smaller seqs; 0 for no bound
 	Groups int           `json:"groups,omitzero"`   // the count stops once it has this many groups
 	Bytes  int           `json:"bytes,omitzero"`    // or once they would take about this much room, compressed; 0 for 8 MiB
+
+	// Totals, if set, are the log's totals. They make the count faster and do not change its result.
+	Totals *Totals `json:"-"`
 }
 
 // Tally is the size of a set of requests.
@@ -112,24 +115,9 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 		return nil, err
 	}
 	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups), min(cmp.Or(q.Bytes, maxGroupBytes), maxGroupBytes))
-	err = w.run(ctx, m, func(batch []audit.Entry) {
-		r := &batch[0].Record.Record
-		if open.close(r); !w.includes(r.Seq) || !m.counts(r) {
-			return
-		}
-		switch events := m.match(batch); {
-		case len(events) == 0:
-		case r.Type != audit.TypeIntent || m.Type != "":
-			g.add(r.WithSample(), events)
-		case !open.add(r):
-			c.Unpaired++
-		}
-		if g.full() {
-			w.passed(r.Seq, r.Time)
-			c.Stopped = StoppedGroups
-		}
-	})
-	if err != nil {
+	n := &counting{walk: w, matcher: m, grouper: g, open: open}
+	w.begin(m)
+	if err := w.end(ctx, m, n.addAll(ctx, &q)); err != nil {
 		return nil, err
 	}
 	if holes, err := open.closeAll(ctx, log); err != nil {
@@ -147,6 +135,38 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	}
 	g.finish()
 	return c, nil
+}
+
+// counting is the state of a Count.
+type counting struct {
+	walk    *walk
+	matcher *matcher
+	grouper *grouper
+	open    intents
+
+	next   uint64 // first seq that has not been counted
+	totals *Totals
+	detail detail // of the tables that can answer the query
+	sums   []sum  // of the current table; the first one is for the total
+}
+
+// visit counts a record or batch, and stops the walk if the page is full.
+func (n *counting) visit(batch []audit.Entry) {
+	r, m := &batch[0].Record.Record, n.matcher
+	if n.open.close(r); !n.walk.includes(r.Seq) || !m.counts(r) {
+		return
+	}
+	switch events := m.match(batch); {
+	case len(events) == 0:
+	case r.Type != audit.TypeIntent || m.Type != "":
+		n.grouper.add(r.WithSample(), events)
+	case !n.open.add(r):
+		n.grouper.counts.Unpaired++
+	}
+	if n.grouper.full() {
+		n.walk.passed(r.Seq, r.Time)
+		n.walk.Stopped = StoppedGroups
+	}
 }
 
 // counts reports whether r stands for requests of its own. Other records are counted only if the

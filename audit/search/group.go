@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,14 +33,20 @@ type counter struct {
 }
 
 func (c *counter) add(r *audit.Record, e *event) {
-	t := Tally{Items: e.items, First: r.Time, Last: r.Time}
-	if r.Type == audit.TypeSummary {
-		t.Requests = e.items
-	} else if c.seq != r.Seq && r.Type != audit.TypeChunk { // a chunk comes alone only after a hole
-		t.Requests = 1
-	}
+	c.Add(Tally{Requests: requestsOf(r, e, 1, c.seq != r.Seq), Items: e.items, First: r.Time, Last: r.Time})
 	c.seq = r.Seq
-	c.Add(t)
+}
+
+// requestsOf returns the requests that an event adds to a counter, for some number of records like r. A
+// batch counts only with the first of its events that reaches the counter.
+func requestsOf(r *audit.Record, e *event, records int64, first bool) int64 {
+	switch {
+	case r.Type == audit.TypeSummary:
+		return e.items
+	case first && r.Type != audit.TypeChunk: // a chunk comes alone only after a hole
+		return records
+	}
+	return 0
 }
 
 func newGrouper(c *Counts, by []string, every time.Duration, limit, room int) *grouper {
@@ -53,7 +60,7 @@ func newGrouper(c *Counts, by []string, every time.Duration, limit, room int) *g
 func (g *grouper) add(r *audit.Record, events []event) {
 	for i := range events {
 		e := &events[i]
-		if g.total.add(r, e); len(g.columns) > 0 || g.every > 0 {
+		if g.total.add(r, e); g.grouped() {
 			g.counterOf(r, e).add(r, e)
 		}
 	}
@@ -78,6 +85,30 @@ func (g *grouper) counterOf(r *audit.Record, e *event) *counter {
 	g.groups[string(g.key)], g.room = c, g.room-len(g.key)-tallyBytes
 	return c
 }
+
+// sum is a Tally that is waiting to be added to a counter.
+type sum struct {
+	to *counter
+	Tally
+}
+
+// addIfFits adds the sums that collect returns, unless their new groups fill the page. In that case it
+// removes those groups again and reports false.
+func (g *grouper) addIfFits(collect func() []sum) bool {
+	room := g.room
+	sums := collect()
+	if g.full() {
+		maps.DeleteFunc(g.groups, func(_ string, c *counter) bool { return c.Tally == Tally{} })
+		g.room = room
+		return false
+	}
+	for _, s := range sums {
+		s.to.Add(s.Tally)
+	}
+	return true
+}
+
+func (g *grouper) grouped() bool { return len(g.columns) > 0 || g.every > 0 }
 
 func (g *grouper) full() bool { return len(g.groups) >= g.limit || g.room <= 0 }
 

@@ -14,14 +14,14 @@ import (
 	"github.com/signet-kms/signet/audit"
 )
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func open(t *testing.T, o audit.Options) *audit.Log {
+func open(t testing.TB, o audit.Options) *audit.Log {
 	if o.Durability = audit.DurabilityOS; o.Dir == "" {
 		o.Dir = t.TempDir()
 	}

@@ -50,11 +50,20 @@ func (w *walk) passed(seq uint64, at time.Time) {
 
 // run calls visit with each record or batch that may match, until visit sets Stopped.
 func (w *walk) run(ctx context.Context, m *matcher, visit func([]audit.Entry)) error {
+	w.begin(m)
+	return w.end(ctx, m, w.scan(ctx, m, w.seqs, visit))
+}
+
+func (w *walk) begin(m *matcher) {
 	if oldest := w.Covers.Oldest; w.after == 0 && !oldest.IsZero() && !m.From.Before(oldest) {
 		w.seqs.From = w.Covers.FirstSeq // the question does not reach back to whatever was removed
 	}
-	err := w.log.Scan(ctx, audit.Scan{
-		Seqs: w.seqs, Backward: w.backward, Since: m.From, Until: m.To, Terms: m.terms(), Passed: w.passed,
+}
+
+// scan visits a part of the walk's range.
+func (w *walk) scan(ctx context.Context, m *matcher, seqs audit.Span, visit func([]audit.Entry)) error {
+	return w.log.Scan(ctx, audit.Scan{
+		Seqs: seqs, Backward: w.backward, Since: m.From, Until: m.To, Terms: m.terms(), Passed: w.passed,
 		Visit: func(batch []audit.Entry) bool {
 			if h := batch[0].Hole; h != nil {
 				w.addHole(*h)
@@ -64,6 +73,10 @@ func (w *walk) run(ctx context.Context, m *matcher, visit func([]audit.Entry)) e
 			return w.Stopped == ""
 		},
 	})
+}
+
+// end completes the Progress of a walk that ended with err.
+func (w *walk) end(ctx context.Context, m *matcher, err error) error {
 	w.Doubts = m.doubts
 	if errors.Is(err, context.DeadlineExceeded) {
 		w.Stopped, err = StoppedDeadline, nil
