@@ -3,6 +3,7 @@ package state
 import (
 	"reflect"
 
+	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/auditstate"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
@@ -115,6 +116,12 @@ const (
 	KindRegisterVersion     Kind = 95
 	KindPutForeign          Kind = 90
 	KindDeleteForeign       Kind = 91
+	KindPutOpenPGP          Kind = 96
+	KindSetApprovalRule     Kind = 97
+	KindCreateApproval      Kind = 98
+	KindVoteOnApproval      Kind = 99
+	KindCancelApproval      Kind = 100
+	KindUseApproval         Kind = 101
 )
 
 // kindInfo describes one kind of command.
@@ -215,6 +222,12 @@ var kinds = [...]kindInfo{
 	KindRegisterVersion:     {empty[issuerstate.RegisterVersion], stored.TokensLevel, withBarrier},
 	KindPutForeign:          {empty[issuerstate.PutForeign], stored.TokensLevel, withBarrier},
 	KindDeleteForeign:       {empty[issuerstate.DeleteForeign], stored.TokensLevel, withBarrier},
+	KindPutOpenPGP:          {empty[keystate.PutOpenPGP], stored.Release06Level, withBarrier},
+	KindSetApprovalRule:     {empty[approval.SetRule], stored.Release06Level, withBarrier},
+	KindCreateApproval:      {empty[approval.Create], stored.Release06Level, noBarrier},
+	KindVoteOnApproval:      {empty[approval.Vote], stored.Release06Level, withBarrier},
+	KindCancelApproval:      {empty[approval.Cancel], stored.Release06Level, withBarrier},
+	KindUseApproval:         {empty[approval.Use], stored.Release06Level, noBarrier},
 }
 
 // kindByType is the inverse of kinds.

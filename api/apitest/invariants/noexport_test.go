@@ -98,10 +98,28 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 			n.Must("transit/keys/"+key+"/config", object{"min_encryption_version": 1})
 			body["min_available_version"] = 1
 		}
+		if strings.Contains(route.Pattern, "/openpgp") && method != "GET" {
+			imports++
+			name := fmt.Sprintf("openpgp-%d", imports)
+			body, path = fixture.OpenPGPKey(t, n, name), route.Fill("{name}", name)
+			if store, revokes := strings.CutSuffix(path, "/revoke"); revokes {
+				n.Must(store, body)
+				body = object{"version": 1}
+			}
+		}
 		if strings.HasPrefix(route.Pattern, "{mount}/restore") {
 			imports++
 			name := fmt.Sprintf("restored-%d", imports)
 			body, path = object{"backup": fixture.VaultKeyBackup(name)}, route.Fill("{name}", name)
+		}
+		if strings.Contains(route.Pattern, "{name}/approval") {
+			if answered[route.Pattern+" "+method] {
+				return // these routes bring their own key
+			}
+			imports++
+			w := fixture.PrepareApproval(t, n, route, method, fmt.Sprintf("ruled-%d", imports))
+			path, token = w.Path, w.Token
+			body, _ = w.Body.(object)
 		}
 		var headers []string
 		if path == "sys/wrapping/wrap" {
