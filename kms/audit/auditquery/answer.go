@@ -42,6 +42,9 @@ type question struct {
 	From   string `json:"from"` // node ids
 	To     string `json:"to"`
 
+	InParts bool   `json:"in_parts,omitzero"` // the asking node can fetch a page in several messages
+	Rest    string `json:"rest,omitzero"`     // the Rest of the previous message
+
 	// The caller, for the audit record.
 	RequestID   string `json:"request_id"`
 	Remote      string `json:"remote"`
@@ -58,6 +61,7 @@ type answer struct {
 	Counts   wire.AuditCounts `json:"counts,omitzero"`
 	Progress search.Progress  `json:"progress"`
 	Rules    int              `json:"rules,omitzero"` // the node's matchRules
+	Rest     string           `json:"rest,omitzero"`  // the ticket for the page's remaining groups
 }
 
 // refusal returns the error of a node that does not answer. why is a wire.AuditNode constant.
@@ -65,6 +69,9 @@ func refusal(why string) error { return &raftstore.PeerError{Code: why, Text: wh
 
 // answer records the question and then reads this node's log.
 func (s *Service) answer(ctx context.Context, q *question) (*answer, error) {
+	if q.Rest != "" {
+		return s.held.take(q.Rest) // the first message recorded the question
+	}
 	a := &answer{Time: clock.Now().UTC(), LastSeq: s.node.Audit.Committed(), Rules: matchRules}
 	if q.After > a.LastSeq || q.Before > a.LastSeq+1 {
 		return nil, refusal(wire.AuditNodeReplaced)
@@ -152,8 +159,8 @@ func isEcho(line, follower string) bool {
 
 func (s *Service) count(ctx context.Context, q *question, a *answer) error {
 	query := q.Terms.countQuery()
-	query.After, query.Before, query.Groups = q.After, q.Before, s.maxGroups
-	if q.From != s.self {
+	query.After, query.Before, query.Groups, query.Totals = q.After, q.Before, s.maxGroups, s.totals
+	if q.From != s.self && !q.InParts {
 		query.Bytes = maxPeerGroupBytes
 	}
 	counts, err := search.Count(ctx, s.node.Audit, query)

@@ -1,11 +1,15 @@
 package auditquery
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/node"
 )
 
@@ -36,3 +40,31 @@ func (s *Service) Deliver(ctx context.Context, op, text string, sealed bool) str
 	}
 	return ""
 }
+
+// CountAsPeer asks this node for a count by key, as node "b" would. It returns the first page and the
+// number of messages. If old is set, the node acts like a release that cannot send a page in parts.
+func (s *Service) CountAsPeer(ctx context.Context, old bool) (_ wire.AuditCounts, messages int, _ error) {
+	q := question{Terms: terms{Mode: counting, By: []string{"key"}}, From: "b", To: s.self}
+	q.Terms.Filter.Kind = "use"
+	a, err := askInParts(ctx, q, func(ctx context.Context, q *question) (*answer, error) {
+		messages++
+		b, _ := json.Marshal(q)
+		if old {
+			b = bytes.Replace(b, []byte("in_parts"), []byte("unknown"), 1)
+		}
+		b, _ = s.node.Proposer.SealMessage(questionName, b)
+		b, err := s.handlePeer(ctx, "b", b)
+		if err != nil {
+			return nil, err
+		}
+		b, _ = s.node.Proposer.OpenMessage(answerName, b)
+		return unpack(b)
+	})
+	if err != nil {
+		return wire.AuditCounts{}, messages, err
+	}
+	return a.Counts, messages, nil
+}
+
+// NeverHurry keeps a busy machine from ending a page early.
+func (s *Service) NeverHurry() { s.scanTime = time.Hour }

@@ -69,6 +69,13 @@ func reasonOf(err error) string {
 func (s *Service) askPeer(ctx context.Context, q *question) (*answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
+	if q.Terms.Mode == counting {
+		return askInParts(ctx, *q, s.callPeer)
+	}
+	return s.callPeer(ctx, q)
+}
+
+func (s *Service) callPeer(ctx context.Context, q *question) (*answer, error) {
 	b, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
@@ -110,6 +117,9 @@ func (s *Service) answerPeer(ctx context.Context, from string, sealed []byte) ([
 	a, err := s.answer(ctx, q)
 	if err != nil {
 		return nil, err
+	}
+	if q.InParts {
+		s.held.split(a)
 	}
 	if b, err = a.pack(q.Terms.Mode); err != nil {
 		return nil, err

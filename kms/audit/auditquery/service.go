@@ -1,11 +1,13 @@
 package auditquery
 
 import (
+	"context"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"github.com/signet-kms/signet/audit/search"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/policy"
 )
@@ -32,6 +34,8 @@ type Service struct {
 	maxGroups int
 	scans     chan struct{} // semaphore of size maxScans
 	hashes    *rate.Limiter
+	totals    *search.Totals
+	held      heldGroups
 
 	mu       sync.Mutex
 	running  []place
@@ -41,9 +45,16 @@ type Service struct {
 // New returns the service and registers its peer handler.
 func New(n *node.Node) *Service {
 	s := &Service{
-		node: n, self: n.Store.Identity().NodeID, scanTime: scanTime, maxGroups: maxGroups,
+		node: n, self: n.Store.Identity().NodeID, scanTime: scanTime, maxGroups: maxGroups, totals: search.NewTotals(n.Audit),
 		scans: make(chan struct{}, maxScans), hashes: rate.NewLimiter(hashesPerSecond, hashBurst),
 	}
 	n.Replica.HandlePeer(opQuestion, s.handlePeer)
 	return s
+}
+
+// RunTotals keeps the totals of this node's log up to date until ctx ends.
+func (s *Service) RunTotals(ctx context.Context) {
+	s.totals.Run(ctx, func(err error) {
+		s.node.Log.Warn("could not update the totals of the audit log; counts are still correct, but may be slow", "error", err)
+	})
 }
