@@ -34,6 +34,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/sys"
 	"github.com/signet-kms/signet/kms/transit"
+	"github.com/signet-kms/signet/kms/whocan"
 	"github.com/signet-kms/signet/kms/wrapping"
 )
 
@@ -67,6 +68,7 @@ type Service struct {
 	Proof       *proof.Service
 	Provenance  *provenance.Service
 	AuditQuery  *auditquery.Service
+	WhoCan      *whocan.Service
 }
 
 // Open starts a sealed node on a store that may be empty. Errors are those of raftstore.Open
@@ -103,6 +105,7 @@ func Open(cfg Config) (*Service, error) {
 	s.Sys = sys.New(n, s.Sealing)
 	s.Wrapping = wrapping.New(n)
 	s.AuditQuery = auditquery.New(n)
+	s.WhoCan = whocan.New(n)
 	s.Proof = proof.New(n, s.Checkpoints, s.Cosign)
 	s.Tiles = tiles.New(n, s.Checkpoints, s.Cosign)
 	s.Provenance = provenance.New(n, s.JWT, s.Checkpoints)
@@ -114,6 +117,7 @@ func Open(cfg Config) (*Service, error) {
 	for _, run := range []func(context.Context){
 		s.Members.Run, s.Scheduler.Run, s.Sealing.RunBarrierRotation, s.Sealing.RunMissedRekeys, s.Snapshot.RunSchedule, s.Ceremony.Run, rootKey.Run,
 		s.Alarms.Run, s.Checkpoints.Run, s.Checkpoints.RunChecks, s.Cosign.Run, jwtAuth.Issuers.Run, oidcAuth.Issuers.Run, s.JWT.ForeignKeys.Run,
+		s.AuditQuery.RunTotals,
 	} {
 		n.Go(func() { run(n.Running) })
 	}

@@ -60,6 +60,9 @@ func TestNoEndpointAnswersAPrivateKey(t *testing.T) {
 		if path == "sys/verify-share" {
 			body = object{"key": n.Shares()[0]} // Signet-specific routes reject unknown fields
 		}
+		if path == "sys/policies/access" {
+			body = object{"issuer": "listed"}
+		}
 		if path == "sys/policies/check" {
 			body = object{"path": "transit/keys/x"} // this route also rejects unknown fields
 		}

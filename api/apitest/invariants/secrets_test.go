@@ -355,6 +355,7 @@ func (w *watcher) misplaceInFields(secret string, send func(where, method, path 
 		"sys/capabilities-self":                             {},
 		"sys/capabilities":                                  {"paths": "a"},
 		"sys/capabilities-accessor":                         {"paths": "a"},
+		"sys/policies/access":                               {"key": "ed25519"},
 		"sys/policies/check":                                {"path": "a"},
 		"auth/token/create":                                 {},
 		"auth/token/lookup":                                 {},

@@ -40,6 +40,7 @@ var examples = []string{
 	`POST /v1/sys/mounts/billing {"type": "transit"}`,
 	`POST /v1/sys/policies/acl/shop {"policy": "path \"jwt/sign/acme/access\" { capabilities = [\"update\"] }"}`,
 	`POST /v1/sys/policies/check {"path": "jwt/sign/acme/access", "capability": "update", "policies": ["shop"]}`,
+	`POST /v1/sys/policies/access {"key": "release"}`,
 	`POST /v1/sys/quotas/rate-limit/burst {"rate": 1000}`,
 	`GET /v1/sys/quotas/rate-limit/burst`,
 	`POST /v1/auth/token/create {"policies": ["shop"], "ttl": "12h"}`,

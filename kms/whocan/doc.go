@@ -1,0 +1,10 @@
+// Package whocan finds the policies, roles, applications, and tokens that can use a key, an issuer, or a profile.
+//
+// It never interprets a policy rule. It lists the requests that use the object, and asks policy.Caller.Allow
+// about each of them, as the gate does. It keeps no index, and doesn't fill the ACL cache of real requests.
+//
+// Invariant: an operation is listed for a set of policies exactly if the gate would allow one of its requests.
+// A test in package api checks this for every route that names a key or an issuer.
+//
+// Start reading at [Service.Lookup]. target.go lists the requests, and evaluate.go applies policies to them.
+package whocan

@@ -1,0 +1,66 @@
+package whocan
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/policy"
+)
+
+// Limits of one lookup.
+const (
+	maxEntries = 1000 // in each list
+	maxTime    = 10 * time.Second
+)
+
+// Service looks up who has access. It is safe for concurrent use.
+type Service struct {
+	node       *node.Node
+	maxEntries int
+}
+
+// New returns the service for n.
+func New(n *node.Node) *Service { return &Service{node: n, maxEntries: maxEntries} }
+
+// Lookup lists who can use the object that req names. It requires update and sudo, because the result shows
+// policies and roles that the caller may be unable to read.
+//
+// Errors: errs.BadRequest, errs.NotFound, errs.NoMount, errs.KeyBound, errs.KeyDeleted.
+func (s *Service) Lookup(ctx context.Context, c *node.Call, req wire.AccessRequest) (out wire.AccessData, err error) {
+	op := node.Operation{Name: "sys/policies/access", Need: policy.Update | policy.Sudo}
+	err = s.node.Read(c, op, func(a *gate.Admission) error {
+		t, err := findTarget(c, a, req)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, maxTime)
+		defer cancel()
+		l := &lookup{evaluator: newEvaluator(ctx, c.View.State, t), view: c.View, byApplication: map[string]rights{}}
+		out = wire.AccessData{
+			Operations:   t.operations,
+			Policies:     s.shorten(t, "policies", l.policies()),
+			Roles:        s.shorten(t, "roles", l.roles()),
+			Applications: s.shorten(t, "applications", l.applications()),
+			Clients:      s.shorten(t, "clients", l.clients()),
+			Tokens:       l.tokens(c.Now()),
+		}
+		if ctx.Err() != nil {
+			t.caveat("the lookup ran out of time, so all lists and counts may be too small")
+		}
+		out.Caveats, out.Incomplete = t.caveats, len(t.caveats) > 0
+		return nil
+	})
+	return out, err
+}
+
+func (s *Service) shorten(t *target, kind string, entries []wire.AccessEntry) []wire.AccessEntry {
+	if len(entries) <= s.maxEntries {
+		return entries
+	}
+	t.caveat(fmt.Sprintf("%d %s have access, but only the first %d are listed", len(entries), kind, s.maxEntries))
+	return entries[:s.maxEntries]
+}

@@ -1,0 +1,181 @@
+package whocan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/signet-kms/signet/client/mountpath"
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/kms/errs"
+	"github.com/signet-kms/signet/kms/internal/gate"
+	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/jwt"
+	"github.com/signet-kms/signet/kms/policy"
+	"github.com/signet-kms/signet/kms/state/issuerstate"
+	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/transit"
+)
+
+// target is the object of a lookup, with the requests that use it.
+type target struct {
+	operations []string
+	requests   []request
+	issuer     string   // "" for a key
+	profiles   []string // the issuer's profiles that the lookup is about
+	caveats    []string
+}
+
+// request is one way to perform an operation.
+type request struct {
+	operation operationSet
+	path      string
+	need      policy.Capability
+}
+
+// operationSet has a bit for each entry of target.operations.
+type operationSet uint16
+
+// add adds a request to path, or to path with each of the suffixes.
+func (t *target) add(operation string, need policy.Capability, path string, suffixes ...string) {
+	if !slices.Contains(t.operations, operation) {
+		t.operations = append(t.operations, operation)
+	}
+	if suffixes == nil {
+		suffixes = []string{""}
+	}
+	for _, suffix := range suffixes {
+		t.requests = append(t.requests, request{1 << slices.Index(t.operations, operation), path + suffix, need})
+	}
+}
+
+func (t *target) names(set operationSet) (names []string) {
+	for i, name := range t.operations {
+		if set&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (t *target) caveat(text string) {
+	if !slices.Contains(t.caveats, text) {
+		t.caveats = append(t.caveats, text)
+	}
+}
+
+// findTarget validates req, and names its object in the audit record.
+func findTarget(c *node.Call, a *gate.Admission, req wire.AccessRequest) (*target, error) {
+	switch {
+	case (req.Key == "") == (req.Issuer == ""):
+		return nil, errs.Invalid("key", "or 'issuer' must be set, but not both")
+	case req.Key != "" && req.Profile != "":
+		return nil, errs.Invalid("profile", "can only be used with 'issuer'")
+	case req.Issuer != "" && req.Mount != "":
+		return nil, errs.Invalid("mount", "can only be used with 'key'")
+	case req.Issuer != "":
+		return findIssuer(c, a, req.Issuer, req.Profile)
+	}
+	if at := strings.LastIndexByte(req.Key, '/'); at > 0 && req.Mount == "" {
+		req.Mount, req.Key = req.Key[:at], req.Key[at+1:]
+	}
+	ref := transit.KeyRef{Mount: strings.Trim(cmp.Or(req.Mount, mountpath.Transit), "/"), Name: req.Key}
+	k, err := transit.FindKey(c, ref, errs.Errorf(errs.NotFound, "no key is named %s on this mount", gate.Scrub(ref.Name)))
+	if err != nil {
+		return nil, err
+	}
+	a.Record.Key = k.Name
+	a.Note("mount", ref.Mount)
+	t := keyTarget(ref.Mount, k)
+	for _, issuer := range jwt.IssuersEncryptingWith(c.View, k) {
+		t.caveat("the issuer " + issuer + " encrypts tokens with this key, and its callers aren't listed; look up that issuer too")
+	}
+	return t, transit.CheckUsable(k)
+}
+
+func keyTarget(mount string, k *keystate.Key) *target {
+	t := new(target)
+	at := func(endpoint string) string { return mount + "/" + endpoint + "/" + k.Name }
+	hashes := []string{""}
+	for _, hash := range []string{
+		wire.HashSHA2_224, wire.HashSHA2_256, wire.HashSHA2_384, wire.HashSHA2_512,
+		wire.HashSHA3_224, wire.HashSHA3_256, wire.HashSHA3_384, wire.HashSHA3_512, wire.HashSHA1, wire.HashNone,
+	} {
+		hashes = append(hashes, "/"+hash)
+	}
+	if k.Type.Signs() {
+		t.add("sign", policy.Update, at("sign"), hashes...)
+	}
+	t.add("verify", policy.Update, at("verify"), hashes...)
+	if k.Type.Encrypts() {
+		for _, operation := range []string{"encrypt", "decrypt", "rewrap"} {
+			t.add(operation, policy.Update, at(operation))
+		}
+		t.add("datakey", policy.Update, at("datakey/plaintext"))
+		t.add("datakey", policy.Update, at("datakey/wrapped"))
+	}
+	t.add("hmac", policy.Update, at("hmac"), hashes...)
+	if k.Type.Signs() {
+		t.add("csr", policy.Update, at("keys"), "/csr")
+		for _, kind := range []string{wire.ExportPublicKey, wire.ExportCertificateChain} {
+			t.add("read", policy.Read, at("export/"+kind), "", "/latest", fmt.Sprint("/", k.Latest))
+		}
+	}
+	t.add("read", policy.Read, at("keys"), "", "/openpgp")
+	t.add("manage", policy.Update, at("keys"),
+		"/config", "/rotate", "/state", "/trim", "/import_version", "/set-certificate", "/undelete", "/openpgp", "/openpgp/revoke")
+	t.add("manage", policy.Delete, at("keys"))
+	t.add("manage", policy.Update, mount+"/restore", "", "/"+k.Name)
+	t.add("manage", policy.Update|policy.Sudo, at("keys"), "/approval-rule")
+	t.add("manage", policy.Delete|policy.Sudo, at("keys"), "/approval-rule")
+	return t
+}
+
+func findIssuer(c *node.Call, a *gate.Admission, name, profile string) (*target, error) {
+	i := c.View.Issuer(name)
+	if i == nil || i.Deleted != 0 {
+		return nil, errs.Errorf(errs.NotFound, "no issuer with a signing key is named %s", gate.Scrub(name))
+	}
+	a.Record.Issuer = name
+	var profiles []string
+	c.View.Profiles(name, func(p *issuerstate.Profile) {
+		if profile == "" || profile == p.Name {
+			profiles = append(profiles, p.Name)
+		}
+	})
+	if profile != "" && profiles == nil {
+		return nil, errs.Errorf(errs.NotFound, "the issuer %s has no profile %s", name, gate.Scrub(profile))
+	}
+	a.Record.Profile = profile
+	return issuerTarget(i, profiles), nil
+}
+
+func issuerTarget(i *issuerstate.Issuer, profiles []string) *target {
+	t := &target{issuer: i.Name, profiles: profiles}
+	at := func(endpoint string) string { return "jwt/" + endpoint + "/" + i.Name }
+	objects := []string{""} // the issuer and its profiles
+	for _, name := range profiles {
+		objects = append(objects, "/profiles/"+name)
+		if t.add("sign", policy.Update, at("sign"), "/"+name); !i.Outbound {
+			t.add("grant", policy.Update, at("grant"), "/"+name)
+		}
+	}
+	if !i.Outbound {
+		for _, endpoint := range []string{"verify", "authorize", "introspect"} {
+			t.add("verify", policy.Update, at(endpoint))
+		}
+		t.add("decrypt", policy.Update, at("decrypt"))
+		t.add("revoke", policy.Update, at("revoke"))
+		t.add("revoke", policy.Update, at("revocation"))
+	}
+	t.add("verify", policy.Update|policy.Sudo, at("status"))
+	t.add("read", policy.Read, at("issuers"), objects...)
+	t.add("manage", policy.Update, at("issuers"), objects...)
+	t.add("manage", policy.Delete, at("issuers"), objects...)
+	t.add("manage", policy.Update, at("issuers"), "/state", "/undelete")
+	t.add("manage", policy.Update, at("rotate"))
+	t.add("manage", policy.Update, at("rotation"), "/cancel", "/activate")
+	t.add("manage", policy.Update|policy.Sudo, at("compromise"))
+	return t
+}
