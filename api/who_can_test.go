@@ -32,7 +32,7 @@ func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 		operations[name] = name
 	}
 	fill := strings.NewReplacer("{mount}", object.Mount, "{name}", object.Key, "{issuer}", object.Issuer,
-		"{profile}", "access", "{kind}", "public-key", "{version}", "latest")
+		"{profile}", "access", "{version}", "latest")
 	prefix, variable := "{mount}/", "{name}"
 	if object.Issuer != "" {
 		prefix, variable = "jwt/", "{issuer}"
@@ -46,8 +46,10 @@ func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 		if !known {
 			operation = "manage"
 		}
-		for _, hash := range []string{"sha2-512", "sha3-256"} { // policies name only the first
-			all = append(all, accessRequest{operation, strings.Fields(r.Methods)[0], strings.Replace(fill.Replace(r.Path), "{hash}", hash, 1)})
+		// Policies never name the second hash, so it stands for all others.
+		for _, v := range [][2]string{{"sha2-512", "public-key"}, {"sha3-256", "certificate-chain"}} {
+			path := strings.NewReplacer("{hash}", v[0], "{kind}", v[1]).Replace(fill.Replace(r.Path))
+			all = append(all, accessRequest{operation, strings.Fields(r.Methods)[0], path})
 		}
 	}
 	return slices.Compact(all)

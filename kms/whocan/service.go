@@ -14,7 +14,7 @@ import (
 // Limits of one lookup.
 const (
 	maxEntries = 1000 // in each list
-	maxTime    = 10 * time.Second
+	maxTime    = 5 * time.Second
 )
 
 // Service looks up who has access. It is safe for concurrent use.

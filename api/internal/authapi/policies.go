@@ -39,7 +39,7 @@ func PolicyRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "POST PUT", Path: "sys/policies/check", Operation: "sys/policy/check", Timeout: rest.Quick,
 			Summary: "Explain which policy rule applies to a path, and why.",
 			Handler: rest.Handle(checkPolicy).Returning(rest.ResponseOf[wire.PolicyCheckData](), rest.ResponseOf[wire.PolicyTextData]())},
-		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access",
+		{Methods: "POST PUT", Path: "sys/policies/access", Operation: "sys/policies/access", Timeout: rest.Quick,
 			Summary: "List [who can use](access-reference.md#who-can-use-a-key) a key, an issuer, or a profile. Needs sudo.",
 			Handler: rest.Write(k.WhoCan.Lookup)},
 	}
