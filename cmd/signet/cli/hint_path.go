@@ -76,7 +76,7 @@ func capability(err *client.Error) string {
 		return "update and sudo"
 	}
 	switch err.Path {
-	case "sys/seal", "sys/audit-rotate", "sys/rotate", "sys/rotate/config", "sys/migrate-seal":
+	case "sys/seal", "sys/audit-rotate", "sys/rotate", "sys/rotate/config", "sys/migrate-seal", "sys/policies/access":
 		if err.Method != http.MethodGet {
 			return "update and sudo"
 		}

@@ -18,7 +18,8 @@ const maxPolicy = 1 << 20
 
 func newPolicyCommand(c *cli.Env) *cobra.Command {
 	return cli.Group("policy", "write, read, list, delete, and check policies",
-		newPolicyWriteCommand(c), newPolicyReadCommand(c), newPolicyListCommand(c), newPolicyDeleteCommand(c), newPolicyCheckCommand(c))
+		newPolicyWriteCommand(c), newPolicyReadCommand(c), newPolicyListCommand(c), newPolicyDeleteCommand(c), newPolicyCheckCommand(c),
+		newPolicyWhoCanCommand(c))
 }
 
 func newPolicyWriteCommand(c *cli.Env) *cobra.Command {

@@ -1,0 +1,109 @@
+package authcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/signet-kms/signet/client/wire"
+	"github.com/signet-kms/signet/cmd/signet/cli"
+)
+
+func newPolicyWhoCanCommand(c *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "who-can [KEY]", Short: "list who can use a key, an issuer, or a profile",
+		Long: `Lists the policies, roles, applications, and OAuth clients that can use a key,
+an issuer, or a profile, and counts the service tokens that can. Signet
+evaluates the policies as it does for a request, including their deny rules.
+
+Exits with 5 if the result is incomplete. Requires update and sudo on
+sys/policies/access.`,
+		Example: "  signet policy who-can release\n  signet policy who-can --issuer acme --profile access",
+	}
+	mount := cli.AddNonEmptyFlag(cmd, "mount", "`path` of the transit engine that contains the key (default \"transit\")")
+	issuer := cli.AddNonEmptyFlag(cmd, "issuer", "look up the issuer with this `name` instead of a key")
+	profile := cli.AddNonEmptyFlag(cmd, "profile", "look up only the issuer's profile with this `name`")
+	cli.Single(cmd, "mount", "issuer", "profile")
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *issuer == "" && *profile != "":
+			return cli.Usage(cmd, "--profile needs --issuer")
+		case *issuer == "":
+			return cli.ExactArgs("KEY")(cmd, args)
+		case len(args) > 0 || *mount != "":
+			return cli.Usage(cmd, "--issuer can't be combined with KEY or --mount")
+		}
+		return nil
+	}
+	return c.Action(cmd, func(ctx context.Context, args []string) error {
+		req := wire.AccessRequest{Mount: *mount, Issuer: *issuer, Profile: *profile}
+		if len(args) > 0 {
+			req.Key = args[0]
+		}
+		cl, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		found, err := cl.Sys().WhoCan(ctx, req)
+		if err != nil {
+			return withWhoCanHints(err, req)
+		}
+		if err := c.Print(found, accessTables(found)); err != nil || !found.Incomplete {
+			return err
+		}
+		for _, caveat := range found.Caveats {
+			c.Note("INCOMPLETE: " + cli.Printable(caveat))
+		}
+		return cli.ErrIncomplete
+	})
+}
+
+// withWhoCanHints replaces the usual hints, which take the object's name from the request's path.
+func withWhoCanHints(err error, req wire.AccessRequest) error {
+	switch code := cli.CodeOf(err); {
+	case code == wire.KeyBound:
+		return cli.WithHints(err, "look up the issuer with: signet policy who-can --issuer "+cli.Printable(path.Base(req.Key)))
+	case code == wire.NotFound && req.Issuer != "":
+		return cli.WithHints(err, "see the issuers with: signet issuer list", "see the profiles with: signet profile list ISSUER")
+	case code == wire.NotFound, code == wire.KeyDeleted:
+		return cli.WithHints(err, "see the keys with: signet key list")
+	}
+	return err
+}
+
+func accessTables(found wire.AccessData) func(io.Writer) error {
+	rows := []cli.Row{{"KIND", "NAME", "OPERATIONS", "POLICIES"}}
+	add := func(kind string, entries []wire.AccessEntry) {
+		for _, e := range entries {
+			operations := strings.Join(e.Operations, ", ")
+			if e.Blocked {
+				operations += " (blocked)"
+			}
+			rows = append(rows, cli.Row{kind, path.Join(e.Mount, e.Name), operations, strings.Join(e.Policies, ", ")})
+		}
+	}
+	add("policy", found.Policies)
+	add("role", found.Roles)
+	add("application", found.Applications)
+	add("client", found.Clients)
+	entries := cli.Columns(rows...)
+	if len(rows) == 1 {
+		entries = cli.Line("no policy, role, or application with access was found")
+	}
+	var counts []string
+	for _, name := range found.Operations {
+		counts = append(counts, fmt.Sprintf("%s %d", name, found.Tokens.ByOperation[name]))
+	}
+	return func(w io.Writer) error {
+		if err := entries(w); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(w, "\nservice tokens with access: %d, including %d with the root policy\nby operation: %s\n",
+			found.Tokens.Total, found.Tokens.Root, cli.Printable(strings.Join(counts, ", ")))
+		return err
+	}
+}
