@@ -370,6 +370,10 @@ func TestTransitRefusesTheKeysOfIssuers(t *testing.T) {
 		for _, method := range route.Methods {
 			for name := range before {
 				path := route.Fill("{name}", name, "{kind}", "signing-key")
+				if strings.Contains(path, "/approval") || strings.Contains(path, "/openpgp") { // these routes reject unknown fields
+					apitest.WantError(t, n.Do(method, path, n.Root(), nil), 400, "key_bound_to_issuer")
+					continue
+				}
 				r := n.Do(method, path, n.Root(), body)
 				if strings.HasSuffix(path, "/state") { // this route rejects unknown fields, so it needs its own body
 					r = n.Do(method, path, n.Root(), object{"version": 1, "state": "suspended"})

@@ -99,6 +99,8 @@ func TestADeletedKeyIsRefusedEverywhere(t *testing.T) {
 				path := route.Fill("{name}", typ, "{kind}", "signing-key")
 				switch {
 				case strings.HasSuffix(path, "/undelete"), method == "DELETE":
+				case strings.Contains(path, "/approval"), strings.Contains(path, "/openpgp"): // these routes reject unknown fields
+					apitest.WantError(t, n.Do(method, path, n.Root(), nil), 400, "key_deleted")
 				case strings.Contains(path, "/export/"), strings.Contains(path, "/backup/"):
 					apitest.WantError(t, n.Do(method, path, n.Root(), nil), 400, "export_refused")
 				case method == "GET":
