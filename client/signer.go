@@ -43,6 +43,9 @@ type Signer struct {
 	context string
 	public  crypto.PublicKey
 	timeout time.Duration
+
+	// needsApproval allows a retry after an unknown outcome, because an approval counts each digest only once.
+	needsApproval bool
 }
 
 // SignerOptions configures [Transit.Signer]. The zero value is usable.
@@ -96,7 +99,7 @@ func (t Transit) Signer(ctx context.Context, key string, opts SignerOptions) (*S
 	}
 	return &Signer{
 		transit: t, key: key, version: version, kid: entry.KID, public: public,
-		timeout: orDefault(opts.Timeout, t.c.timeout), context: opts.Context,
+		timeout: orDefault(opts.Timeout, t.c.timeout), context: opts.Context, needsApproval: data.ApprovalRule != nil,
 	}, nil
 }
 
@@ -151,7 +154,7 @@ func (s *Signer) SignContext(ctx context.Context, digest []byte, opts crypto.Sig
 	}
 	asItem := &batchable{common: req, item: item, limit: batchLimitOf(s.public)}
 	req.Input, req.Context = item.Input, item.Context
-	out, err := s.transit.sign(ctx, s.key, call{body: req, batchable: asItem})
+	out, err := s.transit.sign(ctx, s.key, call{body: req, batchable: asItem, repeatable: s.needsApproval})
 	if err != nil {
 		return nil, err
 	}
