@@ -16,7 +16,7 @@ type Scan struct {
 	Since, Until time.Time // Until is exclusive; zero for no bound
 	Terms        [][]Term  // a record or batch is wanted if it has a term from each list
 
-	// Stamp, if set, skips the records of every file that has another stamp.
+	// Stamp, if set, skips the records of every segment that has another stamp.
 	Stamp Stamp
 
 	Priority Priority
@@ -65,7 +65,7 @@ func (l *Log) Scan(ctx context.Context, s Scan) error {
 	c := &scanning{Scan: s, terms: newNeedles(s.Terms)}
 	resumed := time.Now()
 	yieldFrom := resumed.Add(s.HeadStart)
-	defer func() { l.archive.pacer.charge(l.usage(), time.Since(resumed)) }()
+	defer func() { l.Charge(time.Since(resumed)) }()
 	w := &walk{
 		log: l, view: v, left: Span{max(s.Seqs.From, 1), min(s.Seqs.To, v.end.seq)}, backward: s.Backward, lenient: true,
 		wants: c.wants, visit: c.visit,
@@ -81,6 +81,9 @@ func (l *Log) Scan(ctx context.Context, s Scan) error {
 	}
 	return w.run(ctx)
 }
+
+// Charge counts work toward the scans' share of the CPU without waiting. Later scans wait for that work.
+func (l *Log) Charge(work time.Duration) { l.archive.pacer.charge(l.usage(), work) }
 
 // Yield counts other work toward the scans' share of the CPU, and waits as a scan would after that work.
 // It returns the error of ctx.
@@ -108,7 +111,7 @@ func (c *scanning) wants(r *segmentReader, m *member) bool {
 	if !c.Since.IsZero() && m.Newest.Before(c.Since) || !c.Until.IsZero() && !m.Oldest.Before(c.Until) {
 		return false
 	}
-	if c.Stamp != "" && c.Stamp != stampOf(r.file) {
+	if c.Stamp != "" && c.Stamp != stampOf(r.file, r.index) {
 		return false
 	}
 	c.damaged = r.index == nil && r.archive.isDamaged(r.span.From)

@@ -7,21 +7,24 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Stamp identifies one version of a compressed segment's file. It includes the inode's change time, which
-// the file's owner cannot set, so a file that was edited and then put back has a new stamp.
+// Stamp identifies one version of a compressed segment and its index. It includes each inode's change time,
+// which the file's owner cannot set, so a file that was edited and then put back has a new stamp.
 type Stamp string
 
-// stampOf returns "" if the file cannot be examined.
-func stampOf(f *os.File) Stamp {
-	var st unix.Stat_t
-	if unix.Fstat(int(f.Fd()), &st) != nil {
-		return ""
+// stampOf returns "" if a file is nil or cannot be examined.
+func stampOf(zipped, index *os.File) (stamp Stamp) {
+	for _, f := range []*os.File{zipped, index} {
+		var st unix.Stat_t
+		if f == nil || unix.Fstat(int(f.Fd()), &st) != nil {
+			return ""
+		}
+		stamp += Stamp(fmt.Sprintf("%016x%016x%016x", st.Ino, st.Size, st.Ctim.Nano()))
 	}
-	return Stamp(fmt.Sprintf("%x-%x-%x", st.Ino, st.Size, st.Ctim.Nano()))
+	return stamp
 }
 
 // Stamp returns the stamp of the segment that begins at first. It returns "" if the segment is gone, is
-// not compressed, or failed its last check.
+// not compressed, has no index, or failed its last check.
 func (l *Log) Stamp(first uint64) Stamp {
 	dir := l.archive.dir
 	if dir.has(segmentName(first, plainSuffix)) || l.archive.isDamaged(first) {
@@ -32,7 +35,12 @@ func (l *Log) Stamp(first uint64) Stamp {
 		return ""
 	}
 	defer f.Close()
-	return stampOf(f)
+	index, err := dir.openToRead(segmentName(first, indexSuffix))
+	if err != nil {
+		return ""
+	}
+	defer index.Close()
+	return stampOf(f, index)
 }
 
 // Archived describes a segment that has a stamp.

@@ -11,6 +11,13 @@ import (
 // earlier releases ignore it.
 const TotalsDir = "totals"
 
+// Totals need this much free disk space to be built, and to be kept. They must be gone before a lack of
+// space causes unshipped segments to be pruned.
+const (
+	TotalsBuildSpace = 2 * shortSpace
+	TotalsKeepSpace  = 3 * shortSpace / 2
+)
+
 // TotalsFiles gives access to the files in TotalsDir.
 type TotalsFiles struct{ dir *directory }
 
@@ -41,10 +48,12 @@ func (t TotalsFiles) Open(name string) (*os.File, error) {
 // Remove deletes a file.
 func (t TotalsFiles) Remove(name string) error { return t.dir.Remove(path.Join(TotalsDir, name)) }
 
-// HasRoom reports whether there is disk space to spare. The last of it is reserved for records.
-func (t TotalsFiles) HasRoom() bool {
-	free, err := t.dir.free()
-	return err != nil || free >= shortSpace
+// Free returns the free disk space in bytes. If that is unknown, it assumes that there is enough.
+func (t TotalsFiles) Free() int64 {
+	if free, err := t.dir.free(); err == nil {
+		return free
+	}
+	return TotalsBuildSpace
 }
 
 // Write replaces a file. It is neither atomic nor durable, so readers must check the contents.

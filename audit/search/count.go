@@ -116,6 +116,8 @@ func Count(ctx context.Context, log *audit.Log, q CountQuery) (*Counts, error) {
 	}
 	g := newGrouper(c, q.By, q.Every, min(cmp.Or(q.Groups, DefaultGroups), MaxGroups), min(cmp.Or(q.Bytes, maxGroupBytes), maxGroupBytes))
 	n := &counting{walk: w, matcher: m, grouper: g, open: open}
+	// Waiting right after a block that did not fit could use up the time of every page.
+	defer func() { log.Charge(n.wasted) }()
 	w.begin(m)
 	if err := w.end(ctx, m, n.addAll(ctx, &q)); err != nil {
 		return nil, err
@@ -146,8 +148,9 @@ type counting struct {
 
 	next   uint64 // first seq that has not been counted
 	totals *Totals
-	detail detail // of the tables that can answer the query
-	sums   []sum  // of the current table; the first one is for the total
+	detail detail        // of the tables that can answer the query
+	sums   []sum         // of the current table; the first one is for the total
+	wasted time.Duration // work on blocks that could not be counted
 }
 
 // visit counts a record or batch, and stops the walk if the page is full.

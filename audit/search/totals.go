@@ -20,6 +20,7 @@ const maxBuilds = 32
 type Totals struct {
 	log      *audit.Log
 	files    audit.TotalsFiles
+	free     func() int64                // returns the free disk space
 	trees    atomic.Pointer[[]blockTree] // what counts may use, in the order of seqs
 	outdated atomic.Bool                 // an update is due although the segments are the same
 
@@ -37,12 +38,12 @@ type blockTree struct {
 
 // NewTotals returns the totals of log. They are empty until Run has loaded them.
 func NewTotals(log *audit.Log) *Totals {
-	t := &Totals{log: log, files: log.TotalsFiles(), read: map[audit.Archived]bool{}}
+	t := &Totals{log: log, files: log.TotalsFiles(), free: log.TotalsFiles().Free, read: map[audit.Archived]bool{}}
 	t.trees.Store(new([]blockTree))
 	return t
 }
 
-// Run keeps the totals up to date until ctx ends. It pauses while the log has no hash key. It passes
+// Run keeps the totals up to date until ctx ends. It builds none while the log has no hash key. It passes
 // errors to failed, and tries again within a minute.
 func (t *Totals) Run(ctx context.Context, failed func(error)) {
 	tick := time.NewTicker(time.Second)
@@ -67,10 +68,13 @@ func (t *Totals) Run(ctx context.Context, failed func(error)) {
 
 // update removes the blocks that are of no use anymore, and writes those that are missing.
 func (t *Totals) update(ctx context.Context) error {
-	if t.mac(nil) == "" {
-		return errSealed
-	}
 	for {
+		if t.free() < audit.TotalsKeepSpace {
+			return t.removeAll()
+		}
+		if t.mac(nil) == "" {
+			return errSealed
+		}
 		segments, err := t.log.Archived()
 		if err != nil {
 			return err
@@ -85,6 +89,20 @@ func (t *Totals) update(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// removeAll frees the disk space of all totals. It doesn't need the audit key.
+func (t *Totals) removeAll() error {
+	t.trees.Store(new([]blockTree))
+	clear(t.blocks)
+	clear(t.read)
+	names, err := t.files.Names()
+	for _, name := range names {
+		if strings.HasSuffix(name, blockSuffix) {
+			err = cmp.Or(err, t.files.Remove(name))
+		}
+	}
+	return err
 }
 
 // load makes t.blocks the files that are authentic and current, and removes the others.
@@ -147,7 +165,7 @@ func (t *Totals) buildMissing(ctx context.Context, segments []audit.Archived) (b
 		if len(missing) == 0 || t.read[s] {
 			continue
 		}
-		if built == maxBuilds || !t.files.HasRoom() {
+		if built == maxBuilds || t.free() < audit.TotalsBuildSpace {
 			break
 		}
 		for _, seqs := range missing {
@@ -182,7 +200,7 @@ func (t *Totals) publish(ctx context.Context) (failed error) {
 		trees = nil
 		for _, parts := range runs {
 			name := blockName(audit.Span{From: parts[0].Seqs.From, To: parts[len(parts)-1].Seqs.To})
-			if t.blocks[name] == nil && ctx.Err() == nil && t.files.HasRoom() {
+			if t.blocks[name] == nil && ctx.Err() == nil && t.free() >= audit.TotalsBuildSpace {
 				failed = cmp.Or(failed, t.merge(ctx, parts))
 			}
 			if b := t.blocks[name]; b != nil && len(parts) > 1 {

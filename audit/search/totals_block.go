@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,7 +19,7 @@ import (
 
 // totalsVersion is part of each file's HMAC, so the files of any other version are rebuilt. Raise it if the
 // format changes, or if a record gets another shape, subject, or events.
-const totalsVersion = "1"
+const totalsVersion = "2"
 
 const (
 	blockSuffix    = ".totals"
@@ -82,7 +83,8 @@ func (t *Totals) mac(header []byte) string {
 // writeBlock stores b with the given sections, and adds it to the known blocks.
 func (t *Totals) writeBlock(b *block, sections map[detail][]byte) error {
 	var body []byte
-	for d, data := range sections {
+	for _, d := range slices.Sorted(maps.Keys(sections)) {
+		data := sections[d]
 		hash := sha256.Sum256(data)
 		b.Sections[d], body = section{int64(len(body)), int64(len(data)), hash[:]}, append(body, data...)
 	}

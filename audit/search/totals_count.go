@@ -39,13 +39,14 @@ func (n *counting) addTrees(ctx context.Context, trees []blockTree) error {
 			if err := n.scanTo(ctx, b.Seqs.From-1); err != nil || n.walk.Stopped != "" {
 				return err
 			}
-			// Waiting after a block that did not fit could use up the time of every page.
 			if began := time.Now(); n.outside(b.block) || n.addBlock(b.block) {
 				n.next = b.Seqs.To + 1
 				n.walk.passed(b.Seqs.To, b.Newest)
 				if err := n.walk.log.Yield(ctx, time.Since(began), audit.Interactive); err != nil {
 					return err
 				}
+			} else {
+				n.wasted += time.Since(began)
 			}
 			if n.walk.Stopped != "" {
 				return nil

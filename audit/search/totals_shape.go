@@ -72,8 +72,8 @@ func appendShape(b []byte, r *audit.Record, requestID string, events []event, d 
 	if r.Fields["mount"] != "" {
 		movedTo = r.Fields["to"]
 	}
-	b = appendTexts(b, r.Type, r.Operation, r.Method, shapePath(r), r.Outcome, presence(requestID), presence(r.Proposal),
-		r.Mount(), movedTo, r.Fields["dry_run"], r.Fields["encrypted_key"])
+	b = appendTexts(b, r.Type, r.Operation, r.Method, shapePath(r), r.Outcome, r.Code,
+		presence(requestID), presence(r.Proposal), r.Mount(), movedTo, r.Fields["dry_run"], r.Fields["encrypted_key"])
 	if d&withCaller != 0 {
 		for _, name := range callerFields {
 			b = appendTexts(b, r.Fields[name])
@@ -89,7 +89,7 @@ func appendShape(b []byte, r *audit.Record, requestID string, events []event, d 
 func parseShape(in decoder, d detail) (r *audit.Record, events []event) {
 	r = &audit.Record{
 		Type: in.text(), Operation: in.text(), Method: in.text(), Path: in.text(), Outcome: in.text(),
-		RequestID: in.text(), Proposal: in.text(),
+		Code: in.text(), RequestID: in.text(), Proposal: in.text(),
 		Fields: map[string]string{"mount": in.text(), "to": in.text(), "dry_run": in.text(), "encrypted_key": in.text()},
 	}
 	if d&withCaller != 0 {

@@ -37,9 +37,6 @@ func newTotaledLog(t *testing.T, keepSize int64) *totaledLog {
 	l.clock.Store(time.Date(2026, 3, 1, 20, 0, 0, 0, time.UTC).UnixNano())
 	l.options = audit.Options{Dir: t.TempDir(), Node: "n1", KeepSize: keepSize, Now: l.now}
 	l.restart()
-	if !l.TotalsFiles().HasRoom() {
-		t.Skip("totals need 1 GiB of free disk space")
-	}
 	return l
 }
 
@@ -52,6 +49,7 @@ func (l *totaledLog) restart() {
 	l.Log = open(l.t, l.options)
 	l.SetHashKey([]byte("audit key"))
 	l.totals = NewTotals(l.Log)
+	l.totals.free = func() int64 { return audit.TotalsBuildSpace }
 }
 
 // settle lets the background work run. It takes no real time.
@@ -394,6 +392,77 @@ func TestTotalsAreRebuiltInTheBackground(t *testing.T) {
 	})
 }
 
+func TestTotalsExpireWithTheIndex(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := signedLog(t)
+		name := l.glob("*.idx")[0]
+		data, err := os.ReadFile(name)
+		must(t, errors.Join(err, os.WriteFile(name+".new", data, 0o600), os.Rename(name+".new", name)))
+		if l.totals.leaves()[0].current(l.Stamp) {
+			t.Error("totals that were built with another index are still in use")
+		}
+		l.update()
+		l.expectComplete()
+	})
+}
+
+func TestTotalsGiveDiskSpaceBack(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, key := signedLog(t), []byte("audit key")
+		for _, step := range []struct {
+			freeMiB int64
+			key     []byte
+			files   int
+		}{{1536, key, 4}, {1535, key, 0}, {2047, key, 0}, {2048, key, 4}, {1535, nil, 0}, {2048, key, 4}} {
+			l.totals.free = func() int64 { return step.freeMiB << 20 }
+			l.SetHashKey(step.key)
+			l.update()
+			if files := l.glob("totals/*"); len(files) != step.files {
+				t.Errorf("%+v: got %d files", step, len(files))
+			}
+			l.compare(CountQuery{})
+		}
+	})
+}
+
+func TestTotalsNameALoginToAnUnmountedMethod(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newTotaledLog(t, 0)
+		must(t, l.Append(&audit.Record{
+			Type: audit.TypeRequest, Method: "POST", Path: "auth/kubernetes/login", Outcome: "refused", Code: "unsupported_path",
+		}))
+		l.archive()
+		l.update()
+		l.expectComplete()
+		l.compare(CountQuery{By: []string{"operation", "mount"}})
+		l.compare(CountQuery{Filter: Filter{Operation: "auth/approle/login"}})
+		l.compare(CountQuery{Filter: Filter{Kind: KindLogin}})
+	})
+}
+
+func TestWorkOnABlockThatDoesNotFitIsMeasured(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, c := signedLog(t), new(Counts)
+		w, err := newWalk(l.Log, &c.Progress, 0, 0, false)
+		must(t, err)
+		g := newGrouper(c, []string{"key"}, 0, 1, maxGroupBytes)
+		column := g.columns[0]
+		g.columns[0] = func(r *audit.Record, e *event) string {
+			time.Sleep(time.Millisecond) // advances the bubble's clock
+			return column(r, e)
+		}
+		n := &counting{walk: w, matcher: newMatcher(Filter{}), grouper: g, open: intents{}}
+		must(t, n.addAll(t.Context(), &CountQuery{By: []string{"key"}, Totals: l.totals}))
+		if n.wasted == 0 || c.Cursor == 0 {
+			t.Errorf("%v of work is to be charged, and the cursor is %d", n.wasted, c.Cursor)
+		}
+	})
+}
+
 func TestTotalsStayBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -430,7 +499,7 @@ func TestTotalsVersion(t *testing.T) {
 		b.addBatch(batch)
 		hash.Write(b.tables[withKey|withCaller].encode())
 	}
-	if got := fmt.Sprintf("%s %.8x", totalsVersion, hash.Sum(nil)); got != "1 f8477239e27aa94e" {
+	if got := fmt.Sprintf("%s %.8x", totalsVersion, hash.Sum(nil)); got != "2 a1dff2039c469376" {
 		t.Errorf("got %q; unless only the test's records changed, raise totalsVersion before you update this test", got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 func TestACountNoticesDamagedTotals(t *testing.T) {
 	t.Parallel()
 	n := kmstest.NewNode(t)
-	if !n.Core.Audit.TotalsFiles().HasRoom() {
-		t.Skip("totals need 1 GiB of free disk space")
+	if n.Core.Audit.TotalsFiles().Free() < audit.TotalsBuildSpace {
+		t.Skip("totals need 2 GiB of free disk space")
 	}
 	n.AuditQuery.NeverHurry()
 	sign(n, n.Key("web", "ed25519"))
