@@ -23,9 +23,9 @@ type accessRequest struct{ operation, method, path string }
 // "manage", so the lookup must cover it unless it is listed here.
 func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 	unchecked := regexp.MustCompile(`^transit/(keys/(create|import)$|approvals/|approval-rule/(read|recover))|` +
-		`^jwt/(foreign/|clients/|versions/|grants|grant/replace|profiles/list|rotation/read)`)
+		`^jwt/(foreign/|clients/(list|read)|versions/read|grants|profiles/list|rotation/read)`)
 	operations := map[string]string{
-		"export": "read", "read-openpgp": "read",
+		"export": "read", "read-openpgp": "read", "replace": "grant",
 		"authorize": "verify", "introspect": "verify", "status": "verify", "revocation": "revoke",
 	}
 	for _, name := range strings.Fields("sign verify encrypt decrypt rewrap datakey hmac csr read grant revoke") {
@@ -38,7 +38,8 @@ func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 		prefix, variable = "jwt/", "{issuer}"
 	}
 	for _, r := range routeTable("/v1/" + prefix) {
-		neverWorks := strings.Contains(r.Path, "/backup/") || r.Operation == "transit/export" && object.Key == "box"
+		neverWorks := strings.Contains(r.Path, "/backup/") || r.Operation == "transit/export" && object.Key == "box" ||
+			r.Operation == "jwt/versions/write" && object.Issuer == "acme" // it is not an outbound issuer
 		if !strings.Contains(r.Path, variable) && r.Path != "{mount}/restore" || unchecked.MatchString(r.Operation) || neverWorks {
 			continue
 		}
@@ -46,9 +47,9 @@ func accessRequests(object wire.AccessRequest) (all []accessRequest) {
 		if !known {
 			operation = "manage"
 		}
-		// Policies never name the second hash, so it stands for all others.
+		// Policies never name the second hash, which also serves as a client's name, so it stands for all others.
 		for _, v := range [][2]string{{"sha2-512", "public-key"}, {"sha3-256", "certificate-chain"}} {
-			path := strings.NewReplacer("{hash}", v[0], "{kind}", v[1]).Replace(fill.Replace(r.Path))
+			path := strings.NewReplacer("{hash}", v[0], "{client}", v[0], "{kind}", v[1]).Replace(fill.Replace(r.Path))
 			all = append(all, accessRequest{operation, strings.Fields(r.Methods)[0], path})
 		}
 	}
@@ -136,6 +137,35 @@ func TestWhoCanCoversEveryRoute(t *testing.T) {
 	}
 }
 
+func TestWhoCanListsWritesBelowAnIssuer(t *testing.T) {
+	t.Parallel()
+	w, _ := newAccessWorld(t)
+	w.write("jwt/issuers/partner", `{"outbound":true}`)
+	token := createdToken(t, w.s, `{"policies":["p"]}`)
+	for _, c := range []struct {
+		rule, capability, path string
+		want                   bool
+	}{
+		{"acme/profiles/*", "create", "acme/profiles/new", true},
+		{"acme/profiles/new", "update", "acme/profiles/new", true},
+		{"+/profiles/ci-*", "create", "acme/profiles/ci-1", true},
+		{"acme/profiles/access", "create", "acme/profiles/access", false},
+		{"acme/clients/*", "update", "acme/clients/new", true},
+		{"acme/clients/*", "create", "acme/clients/new", false},
+		{"other/clients/*", "update", "acme/clients/new", false},
+		{"partner/versions/*", "update", "partner/versions/1", true},
+		{"partner/versions/1", "update", "partner/versions/1", true},
+	} {
+		writeRules(t, w.s, "jwt/issuers/"+c.rule, c.capability)
+		issuer, _, _ := strings.Cut(c.path, "/")
+		listed := slices.Contains(operationsOf(w.whoCan(wire.AccessRequest{Issuer: issuer}).Policies, "p"), "manage")
+		allowed := w.allows(accessRequest{method: "POST", path: "jwt/issuers/" + c.path}, token)
+		if listed != c.want || allowed != c.want {
+			t.Errorf("%+v: the lookup says %t, and the request says %t", c, listed, allowed)
+		}
+	}
+}
+
 // randomRules returns overlapping rules for the paths of the requests.
 func randomRules(d *rand.Rand, requests []accessRequest) (text string) {
 	capabilities := []string{`"deny"`, `"deny"`, `"update"`, `"update"`, `"read"`, `"create","sudo"`, `"read","update","delete","sudo"`}
@@ -180,8 +210,8 @@ func TestWhoCanAgreesWithRequests(t *testing.T) {
 			w.write("sys/policies/acl/"+name, fmt.Sprintf(`{"policy":%q}`, policies[name]))
 		}
 		found, allowed := w.whoCan(object), map[string][]string{}
-		for name, token := range tokens {
-			allowed[name] = w.try(requests, found.Operations, token)
+		for _, name := range slices.Sorted(maps.Keys(tokens)) {
+			allowed[name] = w.try(requests, found.Operations, tokens[name])
 		}
 		expect := func(entries []wire.AccessEntry, name string, tokens ...string) {
 			want := slices.DeleteFunc(slices.Clone(found.Operations), func(operation string) bool {

@@ -37,6 +37,9 @@ type evaluator struct {
 func newEvaluator(ctx context.Context, s *state.State, t *target) *evaluator {
 	e := &evaluator{target: t, ctx: ctx, state: s, bySet: map[string]rights{}}
 	for _, name := range s.PolicyNames() {
+		if ctx.Err() != nil {
+			break
+		}
 		acl := e.caller([]string{name}).ACL
 		if slices.ContainsFunc(t.requests, func(r request) bool { return acl.Capabilities(r.path)&r.need != 0 }) {
 			e.relevant = append(e.relevant, name)

@@ -33,12 +33,12 @@ func New(n *node.Node) *Service { return &Service{node: n, maxEntries: maxEntrie
 func (s *Service) Lookup(ctx context.Context, c *node.Call, req wire.AccessRequest) (out wire.AccessData, err error) {
 	op := node.Operation{Name: "sys/policies/access", Need: policy.Update | policy.Sudo}
 	err = s.node.Read(c, op, func(a *gate.Admission) error {
-		t, err := findTarget(c, a, req)
+		ctx, cancel := context.WithTimeout(ctx, maxTime)
+		defer cancel()
+		t, err := findTarget(ctx, c, a, req)
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(ctx, maxTime)
-		defer cancel()
 		l := &lookup{evaluator: newEvaluator(ctx, c.View.State, t), view: c.View, byApplication: map[string]rights{}}
 		out = wire.AccessData{
 			Operations:   t.operations,

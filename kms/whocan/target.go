@@ -2,6 +2,7 @@ package whocan
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,7 +67,7 @@ func (t *target) caveat(text string) {
 }
 
 // findTarget validates req, and names its object in the audit record.
-func findTarget(c *node.Call, a *gate.Admission, req wire.AccessRequest) (*target, error) {
+func findTarget(ctx context.Context, c *node.Call, a *gate.Admission, req wire.AccessRequest) (*target, error) {
 	switch {
 	case (req.Key == "") == (req.Issuer == ""):
 		return nil, errs.Invalid("key", "or 'issuer' must be set, but not both")
@@ -75,7 +76,7 @@ func findTarget(c *node.Call, a *gate.Admission, req wire.AccessRequest) (*targe
 	case req.Issuer != "" && req.Mount != "":
 		return nil, errs.Invalid("mount", "can only be used with 'key'")
 	case req.Issuer != "":
-		return findIssuer(c, a, req.Issuer, req.Profile)
+		return findIssuer(ctx, c, a, req.Issuer, req.Profile)
 	}
 	if at := strings.LastIndexByte(req.Key, '/'); at > 0 && req.Mount == "" {
 		req.Mount, req.Key = req.Key[:at], req.Key[at+1:]
@@ -132,7 +133,7 @@ func keyTarget(mount string, k *keystate.Key) *target {
 	return t
 }
 
-func findIssuer(c *node.Call, a *gate.Admission, name, profile string) (*target, error) {
+func findIssuer(ctx context.Context, c *node.Call, a *gate.Admission, name, profile string) (*target, error) {
 	i := c.View.Issuer(name)
 	if i == nil || i.Deleted != 0 {
 		return nil, errs.Errorf(errs.NotFound, "no issuer with a signing key is named %s", gate.Scrub(name))
@@ -148,7 +149,9 @@ func findIssuer(c *node.Call, a *gate.Admission, name, profile string) (*target,
 		return nil, errs.Errorf(errs.NotFound, "the issuer %s has no profile %s", name, gate.Scrub(profile))
 	}
 	a.Record.Profile = profile
-	return issuerTarget(i, profiles), nil
+	t := issuerTarget(i, profiles)
+	t.addChildren(ctx, c.View.State, i, profile == "")
+	return t, nil
 }
 
 func issuerTarget(i *issuerstate.Issuer, profiles []string) *target {
@@ -162,6 +165,7 @@ func issuerTarget(i *issuerstate.Issuer, profiles []string) *target {
 		}
 	}
 	if !i.Outbound {
+		t.add("grant", policy.Update, at("grant"))
 		for _, endpoint := range []string{"verify", "authorize", "introspect"} {
 			t.add("verify", policy.Update, at(endpoint))
 		}
