@@ -293,3 +293,13 @@ func FuzzRetryAfter(f *testing.F) {
 		}
 	})
 }
+
+// A retry could consume another use of a token whose uses are limited.
+func TestSignIsNotRetriedAfterAnUnknownOutcome(t *testing.T) {
+	t.Parallel()
+	s := serve(t, refuse(409, wire.OutcomeUnknown))
+	c, _ := connect(t, Config{}, s)
+	if _, err := c.Transit("transit").Sign(t.Context(), "k", wire.SignRequest{}); err == nil || len(s.requests()) != 1 {
+		t.Errorf("got %v after %d requests", err, len(s.requests()))
+	}
+}

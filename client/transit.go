@@ -93,7 +93,6 @@ func (t Transit) Sign(ctx context.Context, key string, req wire.SignRequest) (wi
 }
 
 func (t Transit) sign(ctx context.Context, key string, cl call) (wire.SignData, error) {
-	cl.repeatable = true // an approval counts each digest only once
 	out, err := post[wire.SignData](ctx, t, cl, []string{"sign", key})
 	if err == nil && out.Signature == "" {
 		err = t.missing("signature", "sign", key)
