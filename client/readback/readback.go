@@ -39,8 +39,9 @@ func Split[Request, Response any](document []byte) (body []byte, _ ReadOnly, _ e
 			delete(members, name)
 		}
 	}
-	// No read has a single read-only field. A body such as {"state": "blocked"} means to set it, and must not succeed.
-	if len(readOnly) == 0 || len(readOnly) == 1 && readOnly["name"] == nil {
+	// Only these two are ever the single read-only field of a read. A body such as {"state": "blocked"} means to set
+	// the field, and must not succeed.
+	if len(readOnly) == 0 || len(readOnly) == 1 && readOnly["name"] == nil && readOnly["login_fingerprint"] == nil {
 		return document, nil, nil
 	}
 	for name := range Fields(reflect.TypeFor[wire.Effective]()) { // the response to a write has these too

@@ -28,6 +28,8 @@ type ApprovalRule struct {
 	Required      int      `json:"required"`       // How many of them must approve a request.
 	TTL           int64    `json:"ttl"`            // The seconds for which a request stays valid after it is approved.
 	MaxSignatures int      `json:"max_signatures"` // The most digests that one request can cover.
+	// A hash of the settings that the auth method and the role had when the rule was written. Receipts show it too.
+	LoginFingerprint string `json:"login_fingerprint"`
 	// Whether the auth method or the role has changed since the rule was written, so that new logins can't approve.
 	LoginChanged bool `json:"login_changed,omitzero"`
 }
@@ -84,7 +86,10 @@ type Approval struct {
 	Rule           *ApprovalRule `json:"rule,omitzero"`            // The rule that is to replace the key's rule.
 	// Whether `rule` trusts another auth method, role, or identity provider configuration than the key's rule does.
 	ChangesLogin bool `json:"changes_login,omitzero"`
-	RemoveRule   bool `json:"remove_rule,omitzero"` // Whether the request is to remove the key's rule.
+	// With `changes_login`, the settings of the auth method and the role that `rule` trusts, except those that aren't
+	// set. It is absent from lists, and while the current settings differ from the trusted ones.
+	LoginSettings map[string]string `json:"login_settings,omitempty"`
+	RemoveRule    bool              `json:"remove_rule,omitzero"` // Whether the request is to remove the key's rule.
 
 	Required  int                `json:"required"`          // The number of approvals that the request needs.
 	Approvals []ApprovalDecision `json:"approvals"`         // The approvals so far, oldest first.
@@ -126,4 +131,5 @@ const (
 	AuditApprovalRequesterAuth = "approval.requester_mount"
 	AuditApprovalApprovers     = "approval.approvers" // separated by a comma and a space
 	AuditApprovalApproverAuth  = "approval.approver_mount"
+	AuditApprovalLogin         = "approval.login_fingerprint"
 )

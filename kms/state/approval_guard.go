@@ -10,9 +10,10 @@ import (
 	"github.com/signet-kms/signet/kms/state/stateerr"
 )
 
-// guardApprovalRules rejects the commands of other subjects that would get around an approval rule. There are two
-// ways to do that: putting another private key behind a name that verifiers trust, and importing the protected private
-// key under another name. No rule exists below feature level 11, so older logs replay as before.
+// guardApprovalRules rejects the commands of other subjects that would get around an approval rule. There are three
+// ways to do that: putting another private key behind a name that verifiers trust, importing the protected private key
+// under another name, and putting another identity provider at the path where approvers log in. No rule exists below
+// feature level 11, so older logs replay as before.
 func (s *State) guardApprovalRules(c Command) error {
 	switch c := c.(type) {
 	case *keystate.CreateKey:
@@ -38,8 +39,10 @@ func (s *State) guardApprovalRules(c Command) error {
 		return s.guardImport(&c.Version)
 	case *issuerstate.CompromiseVersion:
 		return s.guardImport(c.Next)
-	case *keystate.TrimKey: // guardImport needs the public keys of imported versions
-		erasesImport := func(v *keystate.KeyVersion) bool { return v.Imported && v.Number < c.MinAvailable }
+	case *keystate.TrimKey: // guardImport needs the public keys of imported versions, and the kids of lost ones
+		erasesImport := func(v *keystate.KeyVersion) bool {
+			return (v.Imported || v.IsPlaceholder()) && v.Number < c.MinAvailable
+		}
 		if err := s.guardName(c.Mount, c.Name); err != nil && slices.ContainsFunc(s.VersionsOf(c.Mount, c.Name), erasesImport) {
 			return err
 		}
@@ -47,7 +50,10 @@ func (s *State) guardApprovalRules(c Command) error {
 		return s.guardName(c.Mount, c.Name)
 	case *DeleteMount:
 		return s.guardMount(c.UUID)
-	case *MoveMount:
+	case *MoveMount: // this includes undeleting, so a disabled auth method stays unusable
+		if slices.ContainsFunc(s.Approvals.Rules(), func(r *approval.KeyRule) bool { return r.AuthMount == c.UUID }) {
+			return stateerr.ErrApproversMount
+		}
 		return s.guardMount(c.UUID)
 	}
 	return nil
@@ -74,13 +80,11 @@ func (s *State) guardImport(v *keystate.KeyVersion) error {
 	if v == nil || !v.Imported {
 		return nil
 	}
-	if err := s.guardName(v.Mount, v.Name); err != nil || len(v.Sealed) == 0 {
+	if err := s.guardName(v.Mount, v.Name); err != nil {
 		return err
 	}
-	for _, r := range s.Approvals.Rules() {
-		if slices.ContainsFunc(s.VersionsOf(r.Mount, r.Key), v.SameKey) {
-			return stateerr.ErrCopyOfRuledKey
-		}
+	if s.Approvals.ForbidsCopy(v, &s.KeyTable) {
+		return stateerr.ErrCopyOfRuledKey
 	}
 	return nil
 }

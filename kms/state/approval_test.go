@@ -1,13 +1,17 @@
 package state
 
 import (
+	"crypto/ed25519"
+	"crypto/x509"
 	"fmt"
 	"testing"
 
+	"github.com/signet-kms/signet/client/jose"
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
+	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -145,6 +149,73 @@ func TestApprovalRuleGuardsImports(t *testing.T) {
 		m.refused(c, stateerr.ErrKeyHasRule)
 	}
 	m.ok(&keystate.AmendVersion{Mount: testMount, Name: "k", Number: 1, Public: []byte("public"), Certificates: [][]byte{{1}}})
+}
+
+// sharedKey returns a command that always imports the same private key.
+func sharedKey(name string, number uint32) *keystate.CreateKey {
+	c := createKey(name, number)
+	c.Key.Imported, c.Key.ImportRotation, c.Version.Imported = true, true, true
+	c.Version.Public, _ = x509.MarshalPKIXPublicKey(make(ed25519.PublicKey, ed25519.PublicKeySize))
+	c.Version.KID, _ = jose.Thumbprint(c.Version.Public)
+	return c
+}
+
+func TestApprovalRuleGuardsLostVersions(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	noKey, first := m.s, createKey("k", 1)
+	first.Key = sharedKey("k", 1).Key
+	m.ok(first)
+	noVersion := m.s
+	m.ok(&keystate.RotateKey{Version: sharedKey("k", 2).Version})
+	noRule := rebuilt(t, noVersion, m.s)
+	noRule.ok(sharedKey("copy", 1))
+	noRule.refused(setRule(1), stateerr.ErrKeyHasCopy)
+
+	m.ok(setRule(1))
+	lostKey, lostVersion, replaced := rebuilt(t, noKey, m.s), rebuilt(t, noVersion, m.s), rebuilt(t, noKey, m.s)
+	replaced.ok(createKey("k", 3))
+	for _, lost := range []*machine{lostKey, lostVersion, replaced} {
+		again := sharedKey("copy", 1)
+		lost.refused(again, stateerr.ErrCopyOfRuledKey)
+		again.Version.KID = "chosen"
+		lost.refused(lost.issuerWith("https://copy.example", again.Version), stateerr.ErrCopyOfRuledKey)
+	}
+	lostVersion.refused(&keystate.TrimKey{Mount: testMount, Name: "k", MinAvailable: 3}, stateerr.ErrKeyHasRule)
+
+	lostKey.ok(enable("b", "b/", mounts.TransitMount))
+	lostKey.refused(&MoveMount{UUID: "b", To: "transit/", Basis: lostKey.basisOf("b")}, stateerr.ErrStale)
+}
+
+func TestApprovalRuleKeepsARestoreFromBringingBackACopy(t *testing.T) {
+	t.Parallel()
+	m := raised(t)
+	m.ok(sharedKey("k", 1))
+	noKey, first := m.s, createKey("copy", 1)
+	first.Key = sharedKey("copy", 1).Key
+	m.ok(first)
+	noVersion := m.s
+	m.ok(&keystate.RotateKey{Version: sharedKey("copy", 2).Version})
+	for i, lost := range []*machine{
+		rebuilt(t, noKey, m.s), rebuilt(t, noVersion, m.s), rebuilt(t, noKey, nil), rebuilt(t, noVersion, nil),
+	} {
+		for _, change := range []*approval.SetRule{setRule(1), {Ref: requestRef(""), Recover: true}} {
+			lost.ok(change)
+			lost.merge(m.s)
+			v := lost.s.Version(testMount, "copy", 2)
+			if back := v != nil && len(v.Sealed) != 0; back != (change.Rule == nil) {
+				t.Errorf("case %d: with the rule %v, the copy is %+v", i, change.Rule, v)
+			}
+		}
+	}
+}
+
+func TestApprovalRuleKeepsItsAuthMethodFromComingBackElsewhere(t *testing.T) {
+	t.Parallel()
+	m := withRequest(t)
+	m.ok(enable("u", "auth/people/", "oidc"))
+	m.ok(&DeleteMount{UUID: "u", Basis: m.basisOf("u")})
+	m.refused(&MoveMount{UUID: "u", To: "auth/aside/", Basis: m.basisOf("u")}, stateerr.ErrApproversMount)
 }
 
 func TestApprovalRuleSurvivesRestores(t *testing.T) {

@@ -31,7 +31,7 @@ func (s *State) MountUsed(m *mounts.Mount) bool {
 
 // MountGivesWay reports whether another mount may take m's place by moving to path.
 func (s *State) MountGivesWay(m *mounts.Mount, path string) bool {
-	return m.Path == path && !s.MountUsed(m) && !s.HoldsIssuers(m)
+	return m.Path == path && !s.MountUsed(m) && !s.HoldsIssuers(m) && s.guardMount(m.UUID) == nil
 }
 
 // ConfigMount changes the settings of a mount. Result: nil.

@@ -27,6 +27,9 @@ func merge(tx *txn, b *State, caller []byte) []clusterstate.Change {
 	report := new(clusterstate.Report)
 	tx.mounts.Merge(b.mounts, tx.Membership.Level, report)
 	keys := keystate.Backup{Table: &b.KeyTable, Cluster: &b.ClusterTable, Mounts: b.mounts}
+	keys.Forbidden = func(v *keystate.KeyVersion) bool {
+		return tx.approvals.ForbidsCopy(v, tx.keys.Table) || tx.approvals.ForbidsCopy(v, &b.KeyTable)
+	}
 	tx.issuers.Merge(issuerstate.Backup{Table: &b.IssuerTable, Keys: keys, Grants: b.Grants, Revocations: b.revocations}, report)
 	tx.approvals.Merge(&b.Approvals, &b.KeyTable, report)
 	tx.auth.Merge(authstate.Backup{Table: &b.AuthTable, Mounts: b.mounts}, caller, report)

@@ -46,12 +46,15 @@ func noteApproved(a *gate.Admission, st *state.State, r *approval.Request) {
 	}
 	a.Note("approval.required", strconv.Itoa(r.Required))
 	a.Note(wire.AuditApprovalApprovers, strings.Join(names, ", "))
-	a.Note(wire.AuditApprovalApproverAuth, authPath(st, st.Approvals.Rule(r.Mount, r.Key).AuthMount))
+	rule := st.Approvals.Rule(r.Mount, r.Key)
+	a.Note(wire.AuditApprovalApproverAuth, authPath(st, rule.AuthMount))
+	a.Note(wire.AuditApprovalLogin, rule.Trust)
 }
 
 func noteRule(a *gate.Admission, r *wire.ApprovalRule) {
 	a.Note("rule.auth_mount", r.AuthMount)
 	a.Note("rule.role", r.Role)
+	a.Note("rule.login_fingerprint", r.LoginFingerprint)
 	a.Note("rule.approvers", strings.Join(r.Approvers, ", "))
 	a.Note("rule.required", strconv.Itoa(r.Required))
 	a.Note("rule.ttl", strconv.FormatInt(r.TTL, 10))

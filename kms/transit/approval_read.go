@@ -84,7 +84,11 @@ func describeRequestAt(c *node.Call, ref KeyRef, id string) (*wire.Approval, err
 	if err != nil {
 		return nil, err
 	}
-	return describeRequest(c, r), nil
+	out := describeRequest(c, r)
+	if login := trustedLogin(c.View.State, r.NewRule); login != nil && out.ChangesLogin {
+		out.LoginSettings = login.describe()
+	}
+	return out, nil
 }
 
 func describeRequests(c *node.Call, all []*approval.Request) *wire.ApprovalList {
@@ -135,10 +139,9 @@ func ApprovalRuleOf(st *state.State, k *keystate.Key) *wire.ApprovalRule {
 }
 
 func describeRule(st *state.State, r *approval.Rule) *wire.ApprovalRule {
-	trust, err := currentTrust(st, st.Mounts().Live(r.AuthMount), r.Role)
 	return &wire.ApprovalRule{
 		AuthMount: authPath(st, r.AuthMount), Role: r.Role, Approvers: r.Approvers, Required: r.Required,
-		TTL: r.TTL, MaxSignatures: r.MaxSignatures, LoginChanged: err != nil || trust != r.Trust,
+		TTL: r.TTL, MaxSignatures: r.MaxSignatures, LoginFingerprint: r.Trust, LoginChanged: trustedLogin(st, r) == nil,
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 // Limits on a request for approval, with which it fits into one audit record.
 const (
 	maxDigests     = 64
+	maxClaims      = 32
 	maxClaimsBytes = 4 << 10
 )
 
@@ -84,12 +85,15 @@ func requesterUnder(c *node.Call, rule *approval.KeyRule) (approval.Identity, er
 	size := 0
 	for name, value := range id.Claims {
 		size += len(name) + len(value)
+		if !printable(name + value) {
+			size += 5 * len(name+value) // the audit log can need six bytes to escape one
+		}
 	}
 	isRequester := func(name string) bool { return strings.EqualFold(name, id.Name) }
 	switch {
-	case size > maxClaimsBytes:
-		err = errs.Errorf(errs.ApprovalNotAllowed,
-			"your login has more than %d bytes of metadata; use a role that maps fewer claims", maxClaimsBytes)
+	case size > maxClaimsBytes || len(id.Claims) > maxClaims:
+		err = errs.Errorf(errs.ApprovalNotAllowed, "your login's metadata exceeds %d entries or %d bytes, where an entry "+
+			"with control characters counts six times; use a role that maps fewer claims", maxClaims, maxClaimsBytes)
 	case rule.Required == len(rule.Approvers) && slices.ContainsFunc(rule.Approvers, isRequester):
 		err = errs.Errorf(errs.ApprovalNotAllowed,
 			"the rule needs your own approval, and nobody can approve their own request; have someone else ask")

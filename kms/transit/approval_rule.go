@@ -18,7 +18,6 @@ import (
 	"github.com/signet-kms/signet/kms/state/approval"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
-	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/stateerr"
 	"github.com/signet-kms/signet/kms/state/stored"
 )
@@ -173,13 +172,14 @@ func parseRule(c *node.Call, a *gate.Admission, k *keystate.Key, req *wire.Appro
 		return nil, errs.Invalid("max_signatures", "must be from 1 to %d", maxSignatures)
 	}
 	m := c.View.Mounts().At("auth/" + strings.TrimPrefix(strings.Trim(req.AuthMount.Value, "/"), "auth/") + "/")
-	trust, err := currentTrust(c.View.State, m, req.Role.Value)
+	login, err := currentLogin(c.View.State, m, req.Role.Value)
 	if err != nil {
 		return nil, err
 	}
 	rule := &approval.Rule{
-		AuthMount: m.UUID, Role: req.Role.Value, Trust: trust, Approvers: slices.Sorted(slices.Values(req.Approvers)),
-		Required: int(req.Required.Value), TTL: int64(ttl / time.Second), MaxSignatures: int(most),
+		AuthMount: m.UUID, Role: req.Role.Value, Trust: login.trust(),
+		Approvers: slices.Sorted(slices.Values(req.Approvers)),
+		Required:  int(req.Required.Value), TTL: int64(ttl / time.Second), MaxSignatures: int(most),
 	}
 	noteRule(a, describeRule(c.View.State, rule))
 	return rule, nil
@@ -205,24 +205,4 @@ func checkApprovers(names []string) error {
 // printable reports whether text is one line without control characters, including those that reorder text.
 func printable(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsGraphic(r) })
-}
-
-// currentTrust returns the authstate.LoginTrust that a login to the role would get now. m may be nil.
-func currentTrust(st *state.State, m *mounts.Mount, roleName string) (string, error) {
-	if m == nil || st.ExternalConfig(m) == nil || st.ExternalConfig(m).JWT == nil {
-		return "", errs.Invalid("auth_mount", "must be the path of an oidc or jwt auth method that is configured")
-	}
-	config, role := st.ExternalConfig(m).JWT, st.ExternalRole(m.RoleName(roleName))
-	switch issuers := config.PairIssuers(); {
-	case role == nil:
-		return "", errs.Invalid("role", "must be the exact name of a role at %s", m.Name())
-	case role.YieldsBatch(m):
-		return "", errs.Invalid("role", "issues batch tokens, which can't approve; set its token_type to service")
-	case len(issuers) > 1:
-		return "", errs.Invalid("auth_mount", "trusts several issuers, whose users could have the same name; "+
-			"use an auth method with one issuer")
-	case len(issuers) == 1:
-		config = config.For(issuers[0])
-	}
-	return authstate.LoginTrust(config, role.JWT), nil
 }

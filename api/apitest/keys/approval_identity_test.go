@@ -1,6 +1,7 @@
 package keys_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -72,6 +73,15 @@ func TestApprovalBelongsToOneJob(t *testing.T) {
 		k.needsApproval(k.sign(token, "a"))
 	}
 	k.notAllowed(k.ask(k.LoginWith("r", "job", strings.Repeat("x", 4085)), object{"signatures": 1}))
+	k.notAllowed(k.ask(k.LoginWith("r", "job", strings.Repeat("\x01", 700)), object{"signatures": 1}))
+	claims, mappings := mockissuer.Claims{"email": "job"}, object{}
+	for i := range 31 { // the login adds role and role_name
+		name := fmt.Sprint("c", i)
+		claims[name], mappings[name] = "x", name
+	}
+	k.WriteRole("many", object{"claim_mappings": mappings})
+	many := n.Must("auth/people/login", object{"role": "many", "jwt": k.Issuer.Token(claims)})
+	k.notAllowed(k.ask(many.Text("auth", "client_token"), object{"signatures": 1}))
 
 	machine := fixture.NewMachine(t, n, "builder", object{"token_policies": "people", "token_type": "batch"})
 	k.job = machine.Token(t, n)
@@ -113,11 +123,30 @@ func TestApprovalResistsAnAdministratorOfTheAuthMethod(t *testing.T) {
 	k.notAllowed(k.decide(k.bob, "approve", id))
 	k.ok(k.decide(other.Login("bob"), "approve", id))
 
-	k.Node.Must("sys/remount", object{"from": "auth/people", "to": "auth/staff/eu"})
+	k.badRequest(k.Node.Post("sys/remount", k.root, object{"from": "auth/people", "to": "auth/staff/eu"}))
+	apitest.WantStatus(t, k.Node.Do("DELETE", "sys/auth/people", k.root, nil), 204)
 	k.Node.Must("sys/auth/people", object{"type": "jwt"})
 	other.Configure()
 	other.WriteRole("r", nil)
 	k.notAllowed(k.decide(other.Login("ann"), "approve", id))
-	other.Mount = "staff/eu"
-	k.ok(k.decide(other.Login("ann"), "approve", id))
+}
+
+func TestApprovalShowsWhichLoginItTrusts(t *testing.T) {
+	t.Parallel()
+	k := ruledKeyOnNewNode(t)
+	original := k.Node.Get(k.path+"/approval-rule", k.root).Text("data", "login_fingerprint")
+	k.approved(object{"signatures": 1})
+	other := &fixture.People{Node: k.Node, Mount: k.Mount, Issuer: mockissuer.Start(t)}
+	other.Configure()
+	k.wantFields(k.sign(k.job, "a"), map[string]string{"approval.login_fingerprint": original})
+
+	id := k.pending(object{"rule": k.Rule(nil)})
+	r := k.read(id)
+	if r.Text("data", "rule", "login_fingerprint") == original || r.Text("data", "login_settings", "bound_issuer") != other.Issuer.URL {
+		t.Errorf("the request doesn't show the other provider: %s", r)
+	}
+	k.Configure()
+	if r := k.read(id); r.At("data", "login_settings") != nil || r.At("data", "rule", "login_changed") != true {
+		t.Errorf("the request shows settings that it doesn't trust: %s", r)
+	}
 }

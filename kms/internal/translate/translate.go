@@ -172,6 +172,7 @@ var translations = []struct {
 	{stateerr.ErrBadApprovalRule, errs.BadRequest},
 	{stateerr.ErrKeyHasRule, errs.BadRequest},
 	{stateerr.ErrMountHasRule, errs.BadRequest},
+	{stateerr.ErrApproversMount, errs.BadRequest},
 	{stateerr.ErrKeyHasCopy, errs.BadRequest},
 	{stateerr.ErrCopyOfRuledKey, errs.BadRequest},
 	{stateerr.ErrRequestsByCaller, errs.BadRequest},

@@ -53,23 +53,6 @@ func (c *SetRule) Apply(tx *Txn) error {
 // Fits reports whether k can have a rule. A derived key can't, because a request doesn't name a context.
 func Fits(k *keystate.Key) bool { return k.Type.Signs() && !k.Derived && k.Issuer == "" }
 
-// hasCopy reports whether another key can sign with the private key of one of k's versions.
-func (tx *Txn) hasCopy(k *keystate.Key) (found bool) {
-	imported := map[string]bool{}
-	tx.keys.EachVersion(k, func(v *keystate.KeyVersion) {
-		if v.Imported {
-			imported[string(v.Public)] = true
-		}
-	})
-	if len(imported) != 0 {
-		tx.keys.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
-			found = imported[string(v.Public)] && v.ID() != k.ID() && len(v.Sealed) != 0
-			return found
-		})
-	}
-	return found
-}
-
 // Create stores a pending request. Its Basis is the rule against which the request was validated. Result: nil.
 type Create struct {
 	Ask

@@ -14,6 +14,8 @@ type Backup struct {
 	*Table
 	Cluster *clusterstate.Table
 	Mounts  mounts.Table
+	// Forbidden reports whether a version's private key must not come back. Merge then withholds the whole key.
+	Forbidden func(*KeyVersion) bool
 }
 
 // Issuers is what Merge needs from the issuers, because an issuer and its key are restored together.

@@ -2,6 +2,7 @@ package keystate
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/internal/msgpack"
@@ -15,6 +16,8 @@ func (m *merger) mergeKeys() {
 		switch {
 		case t != nil && t.LastDestroyed() >= o.MinAvailable:
 			m.report.Keys.Withheld.Add(m.keyName(o.Mount, o.Name)) // the key was destroyed after the backup
+		case m.restoresForbidden(own, o):
+			m.report.Keys.Withheld.Add(m.keyName(o.Mount, o.Name))
 		case !there && t != nil && t.Last >= o.MinAvailable:
 			m.restoreLostKey(t.Lost, o)
 		case !there:
@@ -31,6 +34,15 @@ func (m *merger) mergeKeys() {
 			m.report.Keys.Restored.Add(m.keyName(v.Mount, v.Name))
 		}
 		return false
+	})
+}
+
+// restoresForbidden reports whether the backup's key o could give a forbidden private key to own, which may be nil.
+func (m *merger) restoresForbidden(own, o *Key) bool {
+	return slices.ContainsFunc(m.backup.VersionsOf(o.Mount, o.Name), func(v *KeyVersion) bool {
+		old := m.Version(o.Mount, o.Name, v.Number)
+		missing := own == nil || v.Number > own.Latest || old != nil && (old.IsLost() || old.PublicOnly())
+		return missing && m.backup.Forbidden(v)
 	})
 }
 

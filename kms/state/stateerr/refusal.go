@@ -127,8 +127,9 @@ const (
 const (
 	ErrApprovalRequired Refusal = "the approval has ended or is used up; ask for a new one"
 	ErrBadApprovalRule  Refusal = "the approval rule is incomplete, or doesn't fit the key"
-	ErrKeyHasRule       Refusal = "the key has an approval rule, so it can't be deleted or replaced, and imported versions can't be added or trimmed; remove the rule first"
+	ErrKeyHasRule       Refusal = "the key has an approval rule, so it can't be deleted or replaced, imported versions can't be added or trimmed, and lost versions can't be trimmed; remove the rule first"
 	ErrMountHasRule     Refusal = "a key of this mount has an approval rule, so the mount can't be moved or disabled; remove the rule first"
+	ErrApproversMount   Refusal = "an approval rule uses this auth method, so it can't be moved; switch the rule to another auth method first"
 	ErrKeyHasCopy       Refusal = "the same private key was also imported under another name, where it could sign without approval; destroy that copy first"
 	ErrCopyOfRuledKey   Refusal = "this private key belongs to a key that has an approval rule, so it can't be imported again"
 	ErrRequestsByCaller Refusal = "you have 32 open requests for this key, which is the limit; cancel one first"

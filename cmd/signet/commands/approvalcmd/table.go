@@ -67,6 +67,12 @@ func requestRows(r wire.Approval) (rows []cli.Row) {
 		add("digest", digest)
 	}
 	rows = append(rows, RuleRows("new ", r.Rule)...)
+	for _, name := range slices.Sorted(maps.Keys(r.LoginSettings)) {
+		add("new login "+name, r.LoginSettings[name])
+	}
+	if r.ChangesLogin && len(r.LoginSettings) == 0 {
+		add("WARNING", "don't approve: the login settings that this request trusts have been replaced, so you can't check them")
+	}
 	if r.ChangesLogin {
 		add("WARNING", "this changes how approvers log in; whoever controls the new login can approve anything")
 	}
@@ -105,6 +111,7 @@ func RuleRows(prefix string, r *wire.ApprovalRule) (rows []cli.Row) {
 	add("required", r.Required)
 	add("ttl", cli.Seconds(r.TTL, ""))
 	add("max signatures", r.MaxSignatures)
+	add("login fingerprint", r.LoginFingerprint)
 	if r.LoginChanged {
 		add("login changed", "yes: the auth method or role has changed, so new logins can't approve")
 	}

@@ -23,6 +23,7 @@ type approvedSignature struct {
 	Claims         map[string]string `json:"claims"`
 	Approvers      []string          `json:"approvers"`
 	ApproverMount  string            `json:"approver_mount"`
+	Login          string            `json:"login_fingerprint"`
 }
 
 // approvedSignature returns nil unless the record is of a successful signature under an approval. Other records, such
@@ -48,6 +49,7 @@ func (f fields) approvedSignature() *approvedSignature {
 		Claims:         claims,
 		Approvers:      strings.Split(more.text(wire.AuditApprovalApprovers), ", "),
 		ApproverMount:  more.text(wire.AuditApprovalApproverAuth),
+		Login:          more.text(wire.AuditApprovalLogin),
 	}
 }
 
@@ -63,6 +65,7 @@ func (s *approvedSignature) rows() (rows []cli.Row) {
 	}
 	add("approval", fmt.Sprintf("%s, for %q", s.ID, s.Reason))
 	add("approvers", strings.Join(s.Approvers, ", ")+" (auth/"+s.ApproverMount+")")
+	add("login fingerprint", s.Login)
 	return rows
 }
 

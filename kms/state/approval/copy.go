@@ -1,0 +1,44 @@
+package approval
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/signet-kms/signet/client/jose"
+	"github.com/signet-kms/signet/kms/state/keystate"
+)
+
+// ForbidsCopy reports whether v has the private key of another key that has a rule. It looks up that key in keys.
+func (t *Table) ForbidsCopy(v *keystate.KeyVersion, keys *keystate.Table) bool {
+	return slices.ContainsFunc(t.Rules(), func(r *KeyRule) bool { return isCopy(v, keys, r.Mount, r.Key) })
+}
+
+// hasCopy reports whether another key can sign with the private key of one of k's versions. A lost copy doesn't count,
+// because a restore withholds it.
+func (tx *Txn) hasCopy(k *keystate.Key) (found bool) {
+	tx.keys.VersionTree.Root().Walk(func(_ []byte, v *keystate.KeyVersion) bool {
+		found = isCopy(v, tx.keys.Table, k.Mount, k.Name)
+		return found
+	})
+	return found
+}
+
+// isCopy reports whether v has a private key of the named transit key, under another name.
+func isCopy(v *keystate.KeyVersion, keys *keystate.Table, mount, name string) bool {
+	if !v.Imported || len(v.Sealed) == 0 || v.Mount == mount && v.Name == name {
+		return false
+	}
+	// A lost version has only its kid, which for a transit key is the thumbprint. v.KID won't do, because whoever
+	// imports an issuer's key can choose it.
+	kid, err := jose.Thumbprint(v.Public)
+	same := func(o *keystate.KeyVersion) bool {
+		return v.SameKey(o) || err == nil && kid == cmp.Or(o.KID, o.LostKID)
+	}
+	versions := keys.VersionsOf(mount, name)
+	if t := keys.Tombstone(mount, name); t != nil && t.Lost != nil { // even if a new key has taken the name
+		for i := range t.Lost.Versions {
+			versions = append(versions, &t.Lost.Versions[i])
+		}
+	}
+	return slices.ContainsFunc(versions, same)
+}
