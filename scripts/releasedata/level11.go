@@ -6,8 +6,8 @@ import (
 	"net/http"
 )
 
-// level11 stores what feature level 11 added: the settings below, an OpenPGP certificate, and a repaired audit finding.
-// It does nothing if the server's release is older.
+// level11 stores what feature level 11 added: the settings below, an OpenPGP certificate, approvals, and a repaired
+// audit finding. It does nothing if the server's release is older.
 //
 // The scenario cannot end the renewals of an earlier release's tokens, because it runs only one release.
 // The golden files of kms/state have those commands.
@@ -47,6 +47,9 @@ func (d *server) level11() error {
 		d.readLater(w.path)
 	}
 	if err := d.revokedOpenPGP(); err != nil {
+		return err
+	}
+	if err := d.approvals(); err != nil {
 		return err
 	}
 	return d.repairAudit()

@@ -15,11 +15,8 @@ func (d *server) externalLogins() error {
 	if r, err := d.send(http.MethodPost, "sys/auth/jobs", object{"type": "jwt"}); err != nil || r.unsupported() {
 		return err
 	}
-	key, private, _ := ed25519.GenerateKey(nil)
-	spki, _ := x509.MarshalPKIXPublicKey(key)
-	encode := base64.RawURLEncoding.EncodeToString
-	jwt := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(`{"iss":"https://ci.example","aud":"signet","sub":"shop","ref":"main","iat":1700000000,"exp":4000000000}`))
-	login := object{"role": "release", "jwt": jwt + "." + encode(ed25519.Sign(private, []byte(jwt)))}
+	config, jwtFor := newProvider()
+	login := object{"role": "release", "jwt": jwtFor("shop")}
 	_, certificate, err := certifiedKey()
 	if err != nil {
 		return err
@@ -28,7 +25,7 @@ func (d *server) externalLogins() error {
 		path string
 		body object
 	}{
-		{"auth/jobs/config", object{"bound_issuer": "https://ci.example", "jwt_supported_algs": "EdDSA", "jwt_validation_pubkeys": []string{string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))}}},
+		{"auth/jobs/config", config},
 		{"auth/jobs/role/release", object{"role_type": "jwt", "user_claim": "sub", "bound_audiences": "signet", "bound_claims": object{"ref": "main"}, "claim_mappings": object{"ref": "ref"}}},
 		{"auth/jobs/login", login},
 		{"sys/auth/pods", object{"type": "kubernetes"}},
@@ -45,4 +42,20 @@ func (d *server) externalLogins() error {
 	d.readLater("auth/jobs/config", "auth/jobs/role/release", "auth/pods/config", "auth/pods/role/web", "auth/hosts/config", "auth/hosts/certs/web")
 	d.queueRequest("auth/jobs/explain", login)
 	return nil
+}
+
+// newProvider returns the configuration of a jwt auth method, and a function that signs JWTs for it.
+func newProvider() (config map[string]any, jwtFor func(subject string) string) {
+	key, private, _ := ed25519.GenerateKey(nil)
+	spki, _ := x509.MarshalPKIXPublicKey(key)
+	config = map[string]any{
+		"bound_issuer": "https://ci.example", "jwt_supported_algs": "EdDSA",
+		"jwt_validation_pubkeys": []string{string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))},
+	}
+	return config, func(subject string) string {
+		encode := base64.RawURLEncoding.EncodeToString
+		claims := `{"iss":"https://ci.example","aud":"signet","sub":"` + subject + `","ref":"main","iat":1700000000,"exp":4000000000}`
+		jwt := encode([]byte(`{"alg":"EdDSA"}`)) + "." + encode([]byte(claims))
+		return jwt + "." + encode(ed25519.Sign(private, []byte(jwt)))
+	}
 }

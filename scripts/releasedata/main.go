@@ -113,7 +113,7 @@ directory, they are public, and they protect nothing. Never use them.
 
 Each has `+"`data/`, `audit/` and `manifest.json`"+`: the shares, the tokens with the time at
 which each expires (the root token never does, the others live 32 days at most: the
-tests expect expired ones to be rejected), refresh tokens if the release has them
+tests expect expired ones to be rejected), refresh tokens and approval requests if the release has them
 (the tests set the clock back for those), a trust file and a receipt if the release has them, how each process ended, and
 requests with the responses that %[1]s gave. Free pages of raft.db are zeroed.
 `, version)

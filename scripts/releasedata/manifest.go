@@ -34,6 +34,16 @@ type manifest struct {
 	Refreshes []refresh `json:"refreshes,omitempty"` // only for releases that support grants
 
 	Proofs *proofs `json:"proofs,omitempty"` // only for releases that keep a hash tree over the audit log
+
+	Approvals *approvals `json:"approvals,omitempty"` // only for releases that support approval rules
+}
+
+// approvals describes the requests of the key "approved". They stay open for a day after manifest.Made.
+type approvals struct {
+	Job      string `json:"job"`      // the requester's token
+	Approver string `json:"approver"` // the approver's token
+	Approved string `json:"approved"` // the ID of a request for two signatures, one of which was used for "first"
+	Pending  string `json:"pending"`  // the ID of a request for the digest of "listed"
 }
 
 // proofs describes the current tree of the audit log, some time before the server's last exit.

@@ -146,3 +146,31 @@ func (m *releaseManifest) checkRefreshes(t *testing.T, archive string) {
 		}
 	}
 }
+
+// checkApprovals uses the release's requests for approval. They expire, so it sets the clock back.
+func (m *releaseManifest) checkApprovals(t *testing.T, archive string) {
+	t.Helper()
+	a := m.Approvals
+	if a == nil {
+		return
+	}
+	dir := filepath.Join(t.TempDir(), "release")
+	unpack(t, archive, dir)
+	n := m.adopt(t, dir, m.Made.Add(time.Hour))
+	n.Unseal()
+	const key = "transit/keys/approved"
+	if r := n.Get(key+"/approval-rule", n.Root()); r.Status != 200 || r.At("data", "login_changed") == true {
+		t.Errorf("the rule no longer matches its auth method: %s", r)
+	}
+	if r := n.Get(key+"/approvals/"+a.Approved, n.Root()); apitest.Number(t, r, "data", "signatures_used") != 1 {
+		t.Errorf("want one used signature: %s", r)
+	}
+	sign := func(input string) apitest.Reply {
+		return n.Post("transit/sign/approved", a.Job, object{"input": fixture.Base64(input)})
+	}
+	apitest.WantStatus(t, sign("second"), 200)
+	apitest.WantStatus(t, sign("first"), 200)
+	apitest.WantError(t, sign("listed"), 403, "approval_required")
+	apitest.WantStatus(t, n.Post(key+"/approvals/"+a.Pending+"/approve", a.Approver, nil), 200)
+	apitest.WantStatus(t, sign("listed"), 200)
+}

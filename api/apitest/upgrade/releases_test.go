@@ -85,6 +85,12 @@ type releaseManifest struct {
 		Findings int                `json:"findings"`
 		Repaired int                `json:"repaired"`
 	} `json:"proofs"`
+	Approvals *struct {
+		Job      string `json:"job"`
+		Approver string `json:"approver"`
+		Approved string `json:"approved"`
+		Pending  string `json:"pending"`
+	} `json:"approvals"`
 }
 
 // recordedExchange is a request and the response that an earlier release gave to it. The request
@@ -135,6 +141,7 @@ func TestDataOfEarlierReleases(t *testing.T) {
 			m.checkTree(t, n)
 			apitest.WantStatus(t, fixture.PostForm(n, "/issuers/acme/token", "", fixture.SampleRefresh("portal", token)), 200)
 			m.checkRefreshes(t, archive)
+			m.checkApprovals(t, archive)
 		})
 	}
 }

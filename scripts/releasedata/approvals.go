@@ -1,0 +1,54 @@
+package main
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/signet-kms/signet/client/wire"
+)
+
+// approvals stores an approval rule, an approved request that is partly used, and a pending request.
+func (d *server) approvals() (err error) {
+	type object = map[string]any
+	const key = "transit/keys/approved"
+	root, a := d.m.RootToken, &approvals{}
+	post := func(token, path string, body object) (r *reply) {
+		if err == nil {
+			d.api.Token = token
+			r, err = d.must(http.MethodPost, path, body)
+			d.api.Token = root
+		}
+		return cmp.Or(r, &reply{})
+	}
+	config, jwtFor := newProvider()
+	login := func(name string) string {
+		return post(root, "auth/people/login", object{"role": "staff", "jwt": jwtFor(name)}).body.Auth.ClientToken
+	}
+	ask := func(field string, value any) string {
+		var request wire.Approval
+		r := post(a.Job, key+"/approvals", object{"reason": "a release", field: value})
+		err = cmp.Or(err, json.Unmarshal(r.body.Data, &request))
+		return request.ID
+	}
+	post(root, "sys/policies/acl/staff", object{"policy": `path "transit/*" { capabilities = ["update"] }`})
+	post(root, "sys/auth/people", object{"type": "jwt"})
+	post(root, "auth/people/config", config)
+	post(root, "auth/people/role/staff", object{
+		"role_type": "jwt", "user_claim": "sub", "bound_audiences": "signet", "bound_claims": object{"ref": "main"},
+		"claim_mappings": object{"ref": "ref"}, "token_policies": "staff", "token_ttl": "24h",
+	})
+	post(root, key, object{"type": "ed25519"})
+	post(root, key+"/approval-rule", object{
+		"auth_mount": "people", "role": "staff", "approvers": "ann,bob", "required": 1, "ttl": "24h",
+	})
+	a.Job, a.Approver = login("job"), login("ann")
+	a.Approved, a.Pending = ask("signatures", 2), ask("digests", fmt.Sprintf("%x", sha256.Sum256([]byte("listed"))))
+	post(a.Approver, key+"/approvals/"+a.Approved+"/approve", object{"comment": "checked"})
+	post(a.Job, "transit/sign/approved", object{"input": b64("first")})
+	d.m.Approvals = a
+	d.readLater(key + "/approval-rule") // but not the requests, whose state depends on the time
+	return err
+}
