@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"path"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-// The policies of the two documents differ only in connect-src. Trusted Types without any policy
+// The policies of the documents differ only in connect-src. Trusted Types without any policy
 // make every assignment of markup throw, so that no value can become HTML.
 const (
 	basePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src %s; form-action 'none'; " +
@@ -39,8 +40,8 @@ func serve(w http.ResponseWriter, r *http.Request, files map[string]*file) {
 		http.Error(w, "the console takes only GET and HEAD; the API is below /v1/", http.StatusMethodNotAllowed)
 	case r.URL.Path == "/" || r.URL.Path == "/ui":
 		redirect(w, "ui/")
-	case r.URL.Path == "/ui/tokens/":
-		redirect(w, "../tokens")
+	case r.URL.Path == "/ui/tokens/" || r.URL.Path == "/ui/receipts/":
+		redirect(w, "../"+path.Base(r.URL.Path))
 	case f == nil && screenOf(r.URL) != "":
 		redirect(w, cmp.Or(strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-2), "./")+"#/"+screenOf(r.URL))
 	case f == nil:
@@ -60,7 +61,7 @@ func screenOf(u *url.URL) string {
 		}
 	}
 	switch name, _, _ := strings.Cut(strings.ToLower(strings.TrimPrefix(u.Path, "/ui/")), "/"); name {
-	case "tokens", "issuers", "audit", "cluster", "access":
+	case "overview", "keys", "grant", "approvals", "tokens", "issuers", "audit", "cluster", "access":
 		return name
 	case "vault", "login", "unseal", "index.html":
 		return "login" // gives way to another screen if the node is sealed or a session is open

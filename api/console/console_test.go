@@ -33,6 +33,10 @@ func TestResponses(t *testing.T) {
 		t.Errorf("policy of the other document: %s", got)
 	}
 
+	if got := request(h, "GET", "/ui/receipts", "").Header().Get("Content-Security-Policy"); got != policy {
+		t.Errorf("policy of the receipt check: %s", got)
+	}
+
 	script := "/ui/" + regexp.MustCompile(`src="([^"]+)"`).FindStringSubmatch(tokens.Body.String())[1]
 	plain := request(h, "GET", script, "br, gzip;q=0")
 	if got := plain.Header(); !strings.Contains(got.Get("Cache-Control"), "immutable") || got.Get("Content-Encoding") != "" || !strings.HasPrefix(got.Get("Content-Type"), "text/javascript") {
@@ -48,6 +52,7 @@ func TestResponses(t *testing.T) {
 
 	for target, want := range map[string]string{
 		"GET /ui": "302 ui/", "GET /": "302 ui/", "GET /ui/tokens/": "302 ../tokens", "POST /ui/": "405 ",
+		"GET /ui/receipts/": "302 ../receipts", "GET /ui/keys": "302 ./#/keys",
 		"GET /ui/audit": "302 ./#/audit", "GET /ui/Access/": "302 ../#/access", "GET /ui/vault/secrets/transit": "302 ../../#/login",
 		"GET /ui/vault/auth/team/sso/oidc/callback?code=c%2F&state=s": "302 ../../../../../#/callback/team/sso?code=c%2F&state=s",
 		"GET /ui/000000000000/app.js":                                 "404 ", "GET /ui/app.html": "404 ", "GET /ui/../go.mod": "404 ",

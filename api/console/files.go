@@ -26,6 +26,7 @@ type file struct {
 // documents lists the pages. Each is static/NAME.html, and runs static/NAME.js.
 var documents = []struct{ name, path, connect string }{
 	{"tokens", "/ui/tokens", "'none'"},
+	{"receipts", "/ui/receipts", "'none'"},
 	{"app", "/ui/", "'self'"},
 }
 

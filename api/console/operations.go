@@ -16,11 +16,12 @@ func operationsModule() string {
 	type row struct {
 		Words    string `json:"words"`
 		Verifies bool   `json:"verifies,omitzero"`
+		Issues   bool   `json:"issues,omitzero"`
 		MayMiss  bool   `json:"mayMiss,omitzero"`
 	}
 	var rows [][2]any
 	for _, op := range operation.All() {
-		rows = append(rows, [2]any{op.Name, row{op.Words, op.JWT == operation.Verified, op.MayMiss()}})
+		rows = append(rows, [2]any{op.Name, row{op.Words, op.JWT == operation.Verified, op.JWT == operation.Issued, op.MayMiss()}})
 	}
 	table, _ := json.Marshal(rows) // strings and Booleans cannot fail
 	codes, _ := json.Marshal(operation.MissingCodes())

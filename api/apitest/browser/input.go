@@ -48,6 +48,17 @@ func (p *Tab) Fill(label, text string) {
 	p.settle()
 }
 
+// ChooseFiles gives files to the file input with this label.
+func (p *Tab) ChooseFiles(label string, files ...string) {
+	p.t.Helper()
+	input := control("input[type=file]", label)
+	p.until("the file input "+label, input)
+	var found struct{ Result struct{ ObjectID string } }
+	p.Call("Runtime.evaluate", object{"expression": input}, &found)
+	p.Call("DOM.setFileInputFiles", object{"objectId": found.Result.ObjectID, "files": files}, nil)
+	p.settle()
+}
+
 // Value waits for a field with this label and returns its content.
 func (p *Tab) Value(label string) string {
 	p.t.Helper()

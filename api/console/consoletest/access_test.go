@@ -23,7 +23,7 @@ const accessDeniedPath = "transit/sign/release/sha2-512"
 
 func (p *page) askAccess(text string) {
 	p.t.Helper()
-	p.Fill("Path or request id", text)
+	p.Fill("Path or request ID", text)
 	p.Press("Enter")
 }
 
@@ -47,6 +47,7 @@ func TestAccessDraft(t *testing.T) {
 	}
 	n.Policy("ci", accessPolicy)
 	p := logIn(t, n, n.Root(), "#/access")
+	p.Click("Check access")
 	p.Fill("Who", "policies")
 	p.Fill("Policy names", "ci")
 	p.askAccess(n.URL() + "/v1/" + accessDeniedPath)
@@ -105,7 +106,7 @@ func TestAccessByRequestID(t *testing.T) {
 	token := n.Must("auth/token/create", object{"policies": "ci", "display_name": "ci"}).Text("auth", "client_token")
 	denied := n.Post(accessDeniedPath, token, object{"input": "aGk="})
 	p := logIn(t, n, n.Root(), "#/access?request_id="+denied.RequestID())
-	p.Await("Refused with permission_denied", "today's rules", "token-ci", "Denied: update on "+accessDeniedPath, "almost matches")
+	p.Await("Denied with permission_denied", "today's rules", "token-ci", "Denied: update on "+accessDeniedPath, "almost matches")
 	p.check("access-request")
 
 	// The policy grants read, but the path needs sudo too.
@@ -113,10 +114,10 @@ func TestAccessByRequestID(t *testing.T) {
 	p.askAccess(`{"errors":["permission denied"],"request_id":"` + n.Get("sys/audit/count", auditor).RequestID() + `"}`)
 	p.Await("Denied: read and sudo on sys/audit/count", "does not grant sudo")
 	p.askAccess(n.Get("transit/keys/release", "unknown").RequestID())
-	p.Await("Refused with invalid_token", "No policy rule denied it", "must log in again")
+	p.Await("Denied with invalid_token", "No policy rule denied it", "must log in again")
 	p.lacks("Denied:")
 	p.askAccess(n.Must("transit/keys/release", nil).RequestID())
-	p.Await("This request was not refused")
+	p.Await("This request was not denied")
 	p.askAccess("00000000-0000-4000-8000-000000000000")
 	p.Await("No node's log has this request")
 
@@ -131,9 +132,12 @@ func TestAccessByRequestID(t *testing.T) {
 	p.Fill("Who", "accessor")
 	p.Fill("Accessor", token)
 	p.askAccess("transit/keys")
+	const fields = `String([...document.querySelectorAll("input")].map((e) => e.value))`
+	seen := p.Eval(fields)
+	p.Click("Applications and tokens")
 	p.Fill("Filter, or open by accessor", token)
 	p.Press("Enter")
-	seen := p.Eval(`window.visited + location.href + [...document.querySelectorAll("input")].map((e) => e.value)`) + strings.Join(p.Requests(), " ")
+	seen += p.Eval(`window.visited + location.href + `+fields) + strings.Join(p.Requests(), " ")
 	if strings.Contains(seen, token) || strings.Contains(seen, n.Shares()[0][:20]) {
 		t.Errorf("a secret is in a URL or a field: %s", seen)
 	}
@@ -162,7 +166,9 @@ func TestAccessWithFewRights(t *testing.T) {
 	const link = "#/access?path=jwt/issuers&capability=list&token=self"
 	p := logIn(t, n, n.NewToken("default"), link)
 	p.Await("Denied: list on jwt/issuers/", "No rule matches", "Policies: default", "You may not read this policy's text",
-		`path "jwt/issuers/" { capabilities = ["list"] }`, "Permission denied. identity/applications")
+		`path "jwt/issuers/" { capabilities = ["list"] }`)
+	p.Click("Applications and tokens")
+	p.Await("Needs list on identity/applications/")
 	p.Fill("Filter, or open by name", "shop")
 	p.Press("Enter")
 	p.Await("Needs update on identity/applications/shop/block")
@@ -219,10 +225,11 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	p.Click("Unblock")
 	p.Await("It was unblocked.", "Active.")
 	wantCode(login, "")
-	p.Click("Check a path for it")
+	p.Click("Check its access")
 	p.askAccess("POST /v1/transit/sign/release")
 	p.Await("Allowed by policy: update on transit/sign/release", "the role team/eu/till")
 
+	p.Click("Applications and tokens")
 	p.Click("token-deploy")
 	p.Await("__proto__ = " + markup)
 	p.showsMarkupAsText()
@@ -243,7 +250,7 @@ func TestAccessApplicationsAndTokens(t *testing.T) {
 	p.Click("team/eu/till")
 	p.Await("Token lifetime 1 hour", "signet approle read till --mount team/eu")
 	p.check("access-roles")
-	p.Click("Limits")
+	p.Click("Rate limits")
 	p.Await("burst transit 10 requests in 1 second token")
 	p.Click("Policies")
 	p.Await("Nothing is allowed unless")

@@ -14,5 +14,5 @@ func TestAuditSaysThatAMountMoved(t *testing.T) {
 	n.Must("team/sign/web", object{"input": "aGk="})
 	n.Must("sys/remount", object{"from": "team", "to": "eu"})
 	p := logIn(t, n, n.Root(), "#/audit?key=eu/web&kind=use")
-	p.auditShows("in the records that could be read", "This answer is incomplete", "the mount at eu/ may have had other paths")
+	p.auditShows("in the records that could be read", "These results are incomplete", "the mount at eu/ may have had other paths")
 }

@@ -67,13 +67,13 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 
 	p := logIn(t, n1, n1.Root(), "#/cluster")
 	p.Click("Verify now")
-	p.auditShows("The records match the checkpoints.", "Node n3: the checkpoint holds for seqs 1 to", "No finding against any log.", "n2 checkpointed seqs 1 to")
+	p.auditShows("The records match the checkpoints.", "Node n3: the checkpoint holds for seqs 1 to", "No integrity findings.", "n2 checkpointed seqs 1 to")
 	p.check("logs-calm")
 
 	overwrite(t, n2, "token-mallory", "token-someone")
 	changed := fmt.Sprintf("Node n2, seq %d: changed.", seq)
 	p.Click("Verify now")
-	p.auditShows("The records contradict a checkpoint.", "n2 needs a person.", "The audit log of n2 has 1 open finding.", "Copy its audit directory first",
+	p.auditShows("The records contradict a checkpoint.", "n2 needs attention.", "The audit log of n2 has 1 open finding.", "Copy its audit directory first",
 		"1 open finding against the log of n2.", "Finding 1. "+changed, "n2 open finding", "n1 checkpointed")
 	if got := p.Eval(`document.querySelector(".needs .command code").textContent`); got != "signet audit verify" {
 		t.Errorf("the first need has the command %q", got)
@@ -83,7 +83,7 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 	p.Click(fmt.Sprintf("Records around seq %d", seq))
 	p.auditShows("1 open finding against the log of n2.", "token-someone signed with web", "Finding 1 names this seq.")
 	p.check("audit-finding")
-	p.Click("Save a receipt")
+	p.Click("Download receipt")
 	p.Await("Nothing was saved.", "was changed since it was hashed")
 	p.Press("Escape")
 	p.Until(`!document.querySelector("dialog[open]")`)
@@ -91,20 +91,22 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 
 	// The file is mended, while the screen still has the forged record.
 	overwrite(t, n2, "token-someone", "token-mallory")
-	p.Click("Save a receipt")
+	p.Click("Download receipt")
 	p.Await("Nothing was saved.", "The node proves another record at this seq")
 	p.Press("Escape")
 
 	reader := logIn(t, n1, n1.Allow("trees", "sys/audit-log/trees", "read"), "#/cluster")
-	reader.Await("n2 needs a person.", "Needs update on sys/audit-log/verify", "Needs update on sys/audit-log/acknowledge")
+	reader.Await("n2 needs attention.", "Needs update on sys/audit-log/verify", "Needs update on sys/audit-log/acknowledge")
 	monitor := logIn(t, n2, n2.Allow("metrics", "sys/metrics", "read"), "#/cluster")
-	monitor.reloadUntil("The cluster needs a person.", "Alarm audit_tampered is raised.", "Copy its audit directory first", "signet audit verify")
+	monitor.reloadUntil("The cluster needs attention.", "Alarm audit_tampered is raised.", "Copy its audit directory first", "signet audit verify")
 
 	p.Call("Page.bringToFront", nil, nil)
 	p.checkDialog("logs-acknowledge", "Acknowledge finding 1…")
 	p.Click("Acknowledge finding 1…")
 	p.Fill("Reason", markup)
 	p.Click("Acknowledge")
+	p.Await("Integrity: no open findings")
+	p.Click("Integrity")
 	p.auditShows("No open finding. 1 acknowledged finding stays on record.")
 	p.visit("#/audit?operation=sys/audit-log/*")
 	p.auditShows("acknowledged finding 1", "ran a verification of the logs", "listed the logs' hash trees",
@@ -115,12 +117,12 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 	p.auditShows("The records match the checkpoints now, but the cluster has 1 finding on record.", "Acknowledged by root", "n2 acknowledged", changed)
 	p.auditShows(fmt.Sprintf("Repaired: seq %d.", seq))
 	p.showsMarkupAsText()
-	p.lacks("n2 needs a person", "audit_tampered is raised")
+	p.lacks("n2 needs attention", "audit_tampered is raised")
 
 	c.TransferTo(n1)
 	n3.Stop()
 	p.Click("Verify now")
-	p.auditShows("Not everything could be verified.", "Node n3: not compared: the node is down", "Node n3: no answer.")
+	p.auditShows("Not everything could be verified.", "Node n3: not compared: the node is down", "Node n3: no response.")
 	n1.Must("sys/storage/raft/remove-peer", object{"server_id": "n3"})
 	p.reloadUntil("n3 node removed seqs 1 to", "This is the last checkpoint that the cluster holds.")
 }
@@ -133,12 +135,12 @@ func TestASavedReceiptPassesItsCommand(t *testing.T) {
 	id := n.Must("jwt/sign/acme/access", object{"sub": "Jürgen " + markup}).RequestID()
 	seq := seqOf(t, n, id)
 	p := logIn(t, n, n.Root(), "#/audit?request_id="+id)
-	p.auditShows("No finding against any log.", "1 row.")
+	p.auditShows("Integrity: no findings", "1 row.")
 	p.lacks("Last compared")
 	p.Press("j", "Enter")
 	dir, name := t.TempDir(), fmt.Sprintf("receipt-%s-%d.txt", n.Get("sys/health", "").Text("node_id"), seq)
 	p.Call("Page.setDownloadBehavior", object{"behavior": "allow", "downloadPath": dir}, nil)
-	p.Click("Save a receipt")
+	p.Click("Download receipt")
 	p.Await("Saved as " + name)
 	downloaded(t, filepath.Join(dir, name))
 	p.check("audit-receipt")
@@ -149,19 +151,35 @@ func TestASavedReceiptPassesItsCommand(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), id) {
 		t.Errorf("%s: %v\n%s", lines, err, out)
 	}
+	printed := readFile(t, filepath.Join(dir, "trust.txt"))
+	if saved := p.download("Download trust file", "trust.txt"); saved != printed {
+		t.Errorf("downloaded:\n%s\nprinted:\n%s", saved, printed)
+	}
 	p.Press("Escape")
-	p.Click("Each log")
+	p.Click("Integrity")
 	p.Await("Last compared")
 	if sent := serverRequests(p, "sys/audit-log/receipt"); sent != 1 {
 		t.Errorf("one receipt took %d requests", sent)
 	}
+
+	p.Click("Download receipt")
+	p.Click("Check in the browser")
+	p.Await("Not checked", "Nothing leaves this page")
+	n.Stop()
+	p.ChooseFiles("Choose trust file", filepath.Join(dir, "trust.txt"))
+	p.Await("The receipt is valid", id, "Jürgen <img")
+	p.check("receipt-valid")
+	p.Fill("Receipt", withExtra(t, p.Value("Receipt"), "Jürgen", "Jörgen"))
+	p.Await("The receipt is not valid", "The record or its proof was changed")
+	p.lacks(id)
+	p.check("receipt-changed")
 }
 
 func TestLogsAreNotAskedForInVain(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	p := logIn(t, n, n.Allow("auditor", "sys/audit/*", "read", "sudo"), "#/audit")
-	p.auditShows("Records, newest first")
+	p.auditShows("Time (UTC)", "Integrity: not checked")
 	p.Press("j", "Enter")
 	p.Await("Needs update on sys/audit-log/receipt")
 	p.lacks("Audit logs")
@@ -172,7 +190,7 @@ func TestLogsAreNotAskedForInVain(t *testing.T) {
 	old.rewrite("sys/health", `(health) => window.level = health.feature_level = 7`)
 	old.Until(`window.level`)
 	old.visit("#/audit")
-	old.auditShows("Records, newest first")
+	old.auditShows("Time (UTC)", "Integrity: not checked")
 	old.Press("j", "Enter")
 	old.Await("Receipts begin once every node runs this release.")
 	old.lacks("Audit logs")
@@ -216,7 +234,7 @@ func TestLogsShowWitnessesAndProgress(t *testing.T) {
 	p.visit("#/issuers")
 	p.Await("No issuer yet")
 	p.visit("#/cluster")
-	p.auditShows("idle, stuck and alone need a person.", "6 open findings against the logs of gone and idle.", "No hash tree yet on fresh",
+	p.auditShows("idle, stuck, and alone need attention.", "6 open findings against the logs of gone and idle.", "No hash tree yet on fresh",
 		"The audit log of gone has 5 open findings. Seqs 7 to 9: the audit directory was moved away or emptied. The node started without",
 		"The checkpoint of stuck is overdue.", "The witness w of alone is silent.", "Witness w cosigned up to seq 2",
 		"big adopting", "Adopting the earlier records: 300,000 of 2,000,000.", "idle checkpointed", "Up to seq 2 may be pruned.")
@@ -253,8 +271,8 @@ func TestAuditRowsInWords(t *testing.T) {
 		{ type: "request", operation: "transit/keys/read", method: "GET", path: "transit/keys/gone", key: "gone", accessor: "a", outcome: "refused", code: "not_found" },
 	].map((r, i) => ({ node: "n1", seq: i + 1, line: JSON.stringify({ node: "n1", seq: i + 1, time: "2026-01-01T00:00:00.000Z", ...r }) }))`)
 	p.Click("Search")
-	p.auditShows("listed the keys at transit/keys ok", "asked to list the secret ids of no/role not_found refused", "began a new hash tree after signet/c/n1/1")
-	p.auditShows("asked to read key gone not_found ok")
+	p.auditShows("listed the keys at transit/keys Success", "asked to list the secret ids of no/role not_found Denied", "began a new hash tree after signet/c/n1/1")
+	p.auditShows("asked to read key gone not_found Success")
 	p.Press("j", "Enter")
 	p.Await("Record 1 of node n1")
 	p.lacks("Why was it denied?")

@@ -35,12 +35,21 @@ func (p *page) auditSave(format, name string) (content string, args []string) {
 	p.t.Helper()
 	dir := p.t.TempDir()
 	p.Call("Page.setDownloadBehavior", object{"behavior": "allow", "downloadPath": dir}, nil)
-	p.Click("Save as " + format)
+	p.choose("Export", "Save as "+format)
 	p.Await(" as " + name + ".")
 	args = strings.Fields(p.Eval(`document.querySelector("dialog .command code").textContent`))[1:]
 	content = downloaded(p.t, filepath.Join(dir, name))
 	p.Press("Escape")
 	return content, args
+}
+
+// download presses a button, and returns the content of the file that it saves.
+func (p *page) download(button, name string) string {
+	p.t.Helper()
+	dir := p.t.TempDir()
+	p.Call("Page.setDownloadBehavior", object{"behavior": "allow", "downloadPath": dir}, nil)
+	p.Click(button)
+	return downloaded(p.t, filepath.Join(dir, name))
 }
 
 // downloaded waits for the browser to save a file, and returns its content.
@@ -73,16 +82,16 @@ func TestAuditOfThreeNodes(t *testing.T) {
 	}
 
 	p := logIn(t, n, root, "#/audit")
-	p.Click("Who used a key?")
+	p.choose(searches, "Who used a key?")
 	p.Fill("Key or issuer", "web")
 	p.Press("Enter")
-	p.auditShows("2 callers used web in the last 24 hours. 1 other tried without success.", "3 of 3 nodes answered",
-		"token-shop 6 ok", "token-ci 3 ok", "token-mailer 3 refused", "9 ok", "signed with web", "asked to sign with transit/sign/web permission_denied")
+	p.auditShows("2 callers used web in the last 24 hours. 1 other tried without success.", "3 of 3 nodes responded",
+		"token-shop 6 successful", "token-ci 3 successful", "token-mailer 3 denied", "9 successful", "signed with web", "asked to sign with transit/sign/web permission_denied")
 	p.lacks("incomplete")
 	p.Fill("Period, in UTC", "") // Other dates
 	p.Fill("Dates, in UTC", "2001-01-01")
 	p.Press("Enter")
-	p.auditShows("Nobody used web on 2001-01-01.", "From 2001-01-01 00:00:00 to 2001-01-02 00:00:00 UTC")
+	p.auditShows("Nobody used web on 2001-01-01.", "From 2001-01-01 00:00:00", "to 2001-01-02 00:00:00 UTC")
 	p.Fill("Period, in UTC", "24h")
 	p.auditShows("2 callers used web")
 
@@ -102,7 +111,7 @@ func TestAuditOfThreeNodes(t *testing.T) {
 	// The last three bars hold everything, wherever a bar ends.
 	p.TabTo("Requests by time")
 	p.Press("Shift+ArrowLeft", "Shift+ArrowLeft")
-	p.Await("UTC: 9 ok, ")
+	p.Await("UTC: 9 successful, ")
 	p.Press("Enter")
 	p.auditShows("2 callers used web in this period.")
 	p.Press("Home", "ArrowRight", "Enter")
@@ -114,15 +123,15 @@ func TestAuditOfThreeNodes(t *testing.T) {
 	stopped := c.Followers()[0]
 	stopped.Stop()
 	p.visit("#/audit?key=web&kind=use")
-	p.auditShows("At least 2 callers used web", "2 of 3 nodes answered", "This answer is incomplete. Node "+stopped.ID()+" did not answer", "token-shop 4 ok")
+	p.auditShows("At least 2 callers used web", "2 of 3 nodes responded", "These results are incomplete. Node "+stopped.ID()+" did not respond", "token-shop 4 successful")
 	p.Press("j", "Enter")
-	p.Await("Save a receipt")
+	p.Await("Download receipt")
 	p.check("audit")
 	p.auditSave("JSONL", "audit-incomplete.jsonl")
 	p.auditSearch("who:nobody")
 	p.auditShows("No request matches in the last 24 hours, in the records that could be read.")
 	p.auditSearch("-who:nobody -node:" + stopped.ID())
-	p.auditShows("2 of 2 nodes answered")
+	p.auditShows("2 of 2 nodes responded")
 }
 
 func TestAuditExplorer(t *testing.T) {
@@ -153,38 +162,40 @@ func TestAuditExplorer(t *testing.T) {
 	p := logIn(t, n, n.Root(), "#/audit")
 	p.auditShows("Older records are not read yet", "1 item refused")
 	p.Click("Read older records")
-	p.auditShows("created key web", "asked to check a JWT of acme", "wrong_audience rejected", "blocked application app0")
+	p.auditShows("created key web", "asked to check a JWT of acme", "wrong_audience Rejected", "blocked application app0")
 	p.lacks("Older records", "this log", "its own rights", "intent")
 	p.Click("Include successful reads")
 	p.auditShows("counted records of this log")
 
-	p.Click("What was refused, and why?")
-	p.auditShows("permission_denied 1 refused")
+	p.choose(searches, "What was denied, and why?")
+	p.auditShows("permission_denied 1 denied")
 	p.visit("#/audit?request_id=" + denied)
 	p.auditShows("1 request in the whole log", "1 row.")
 	p.Press("j", "Enter")
 	p.Until(`[...document.links].some((a) => a.text === "Why was it denied?" && a.hash === "#/access?request_id=` + denied + `")`)
+	p.Await("Reason Based on current policies No rule matches this path")
+	p.Until(`document.querySelector("a[href='#/grant?mount=transit&key=web&allow=sign']")`)
 	for range 20 {
 		n.Get("transit/keys/web", n.Root())
 	}
-	p.Click("Around it")
+	p.Click("Nearby records")
 	p.auditShows("41 rows.", "signed with web")
 	p.Until(`document.querySelectorAll("tbody tr")[20].matches(".open")`)
 	p.Reload()
-	p.auditShows("41 rows.", "Save a receipt")
+	p.auditShows("41 rows.", "Download receipt")
 
 	// Other tabs of the session may have used up the token's limit for a moment.
 	p.Eval(`window.plainFetch = fetch, window.fetch = (url, options) => !url.includes("sys/audit/count") ? plainFetch(url, options)
 		: (window.fetch = plainFetch, Promise.resolve(new Response('{"errors":["busy"]}', {status: 429}))), true`)
 	p.visit("#/audit?key=web&kind=use")
-	p.secondTab("#/audit?key=web&kind=use").auditShows("root 111 ok")
+	p.secondTab("#/audit?key=web&kind=use").auditShows("root 111 successful")
 	p.Call("Page.bringToFront", nil, nil) // a tab in the background may not paint
-	p.auditShows("root 111 ok")
+	p.auditShows("root 111 successful")
 	p.Click("Exclude who root")
 	p.auditShows("1 request in the last 24 hours", "not who:root", "1 row.")
-	p.lacks("111 ok")
+	p.lacks("111 successful")
 	p.Click("Remove not who:root")
-	p.auditShows("root 111 ok")
+	p.auditShows("root 111 successful")
 	p.Eval(`scrollTo(0, 0)`)
 	for _, step := range [][2]string{{"mousePressed", "0.9"}, {"mouseMoved", "0.95"}, {"mouseReleased", "0.999"}} {
 		const box = `document.querySelector("[role=slider]").getBoundingClientRect()`
@@ -203,7 +214,7 @@ func TestAuditExplorer(t *testing.T) {
 	p.Click("Exclude operation jwt/sign")
 	p.auditShows("No record matches")
 
-	p.Click("Find a value by its hash")
+	p.choose(searches, "Find a value by its hash")
 	p.Fill("Key or issuer", "web")
 	p.Fill("Value", n.Root())
 	p.Click("Show")
@@ -213,10 +224,10 @@ func TestAuditExplorer(t *testing.T) {
 	p.Click("Show")
 	p.auditShows("1 request in the whole log", "signed with web")
 
-	p.Click("Who changed something?")
+	p.choose(searches, "Who changed something?")
 	p.auditShows("blocked application app0")
 	p.lacks("signed with")
-	p.checkDialog("audit-save", "Save as CSV")
+	p.checkDialog("audit-save", "Export", "Save as CSV")
 	p.visit("#/audit?exclude=kind:node&exclude=kind:login")
 	p.auditShows("not kind:login")
 	saved, args := p.auditSave("CSV", "audit.csv")
@@ -241,7 +252,7 @@ func TestAuditExplorer(t *testing.T) {
 		}
 	}
 	p.auditSearch("time:2026-02-30")
-	p.Await("This is no period")
+	p.Await("This isn't a valid period")
 	p.auditSearch("time:1h outcome:denied")
 	p.Await("must be one of ok, refused")
 }
@@ -267,6 +278,6 @@ func TestAuditWithoutSudo(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	p := logIn(t, n, n.Allow("reader", "sys/audit/*", "read"), "#/audit?key=web")
-	p.Await("Your token may not search the audit log", "Needs sudo on sys/audit/search", "Why was it denied?")
-	p.lacks("No request", "No record", "answered")
+	p.Await("You don't have permission to search the audit log", "Needs sudo on sys/audit/search", "Why was it denied?")
+	p.lacks("No request", "No record", "responded")
 }

@@ -74,10 +74,13 @@ func (p *page) saveScreenshot(file string, width int) {
 	p.Resize(width, 1000)
 }
 
-// checkDialog opens a dialog with a button, checks it, and closes it with Escape. The focus must return.
-func (p *page) checkDialog(name, button string) {
+// checkDialog opens a dialog with a button or an item of its menu, checks it, and closes it with Escape.
+// The focus must return to the button.
+func (p *page) checkDialog(name, button string, item ...string) {
 	p.t.Helper()
-	p.Click(button)
+	for _, control := range append([]string{button}, item...) {
+		p.Click(control)
+	}
 	p.Until(`document.querySelector("dialog[open]")`)
 	p.check(name)
 	p.Press("Escape")

@@ -34,7 +34,7 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	c := apitest.NewCluster(t, 3, apitest.Shares(3, 2))
 	n1, n2, n3 := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	p := logIn(t, n3, n3.Root(), "#/cluster")
-	p.reloadUntil("Nothing needs a person. 3 of 3 nodes serve, and 1 voter may fail.", "No backups are scheduled")
+	p.reloadUntil("No urgent problems. 3 of 3 nodes ready. Tolerates 1 node failure.", "No backups are scheduled")
 	p.check("cluster-new")
 	offered := p.Eval(`document.querySelector(".needs pre").textContent`)
 
@@ -42,26 +42,35 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	other := watch(t, p.NewTab(), n2.URL(), "#/cluster")
 	other.Eval(`localStorage["signet-session"] = ` + browser.JS(p.Eval(`localStorage["signet-session"]`)))
 	other.Reload()
-	other.reloadUntil("Log out", "node n2 serves", "3 of 3 nodes serve")
+	other.reloadUntil("Log out", "Node n2: ready", "3 of 3 nodes ready")
 
-	p.checkDialog("cluster-seal", "Seal n3…")
-	p.Click("Seal n3…")
+	p.checkDialog("cluster-seal", more, "Seal n3…")
+	p.choose(more, "Seal n3…")
 	p.Click("Seal")
 	p.Await("Node n3 is sealed")
 	p.enterShare(n3.Shares()[0], "Enter the share")
 	p.Await("Share 1 is counted")
 
-	other.reloadUntil("n3 needs a person. 2 of 3 nodes serve, and 1 voter may fail.", "n3 is sealed.", "has 1 of 2 shares", "503 n3")
+	other.reloadUntil("n3 needs attention. 2 of 3 nodes ready. Tolerates 1 node failure.", "n3 is sealed.", "has 1 of 2 shares", "503 n3")
 	other.check("cluster")
 	other.Press("j")
 	if link := other.Eval(`document.activeElement.href`); !other.HasFocus("Unseal n3 at its console") || link != n3.URL()+"/ui/#/cluster" {
 		t.Errorf("the first row leads to %s", link)
 	}
 
+	n2.DoRetrying("POST", "transit/keys/release", n2.Root(), nil)
+	other.visit("#/overview")
+	other.Await("Cluster Degraded 2 of 3 nodes ready", "1 of 3 sealed", "Partly checked", "n3 is sealed.",
+		"The usage numbers are incomplete. Node n3 did not respond", "At least 0 successful")
+	other.check("overview-sealed")
+	other.visit("#/keys")
+	other.Await("≥ 0 Unknown")
+	other.visit("#/cluster")
+
 	n3.Stop()
-	other.reloadUntil("n3 needs a person", "n3 does not answer.", "cannot reach node n3 at 127.0.0.1:", "start it with an empty data directory", "No failure tolerance.")
+	other.reloadUntil("n3 needs attention", "n3 is unreachable.", "cannot reach node n3 at 127.0.0.1:", "start it with an empty data directory", "No failure tolerance.")
 	n1.Stop()
-	other.reloadUntil("The cluster needs a person", "n2 does not serve.", "no_leader", "--preview", "Not checked: nodes, backups", "503 n2")
+	other.reloadUntil("The cluster needs attention", "n2 is not ready.", "no_leader", "--preview", "Not checked: nodes, backups", "503 n2")
 
 	// What the note about backups offers makes it go away.
 	single := apitest.NewCluster(t, 1).Nodes[0]
@@ -69,7 +78,7 @@ func TestClusterScreenNamesTheNodeThatNeedsAPerson(t *testing.T) {
 	single.Restart()
 	single.Unseal()
 	p = logIn(t, single, single.Root(), "#/cluster")
-	p.reloadUntil("Nothing needs a person.", "every 6 hours, keeps 28")
+	p.reloadUntil("No urgent problems.", "every 6 hours, keeps 28")
 	p.lacks("No backups are scheduled")
 }
 
@@ -94,11 +103,12 @@ func TestClusterScreenShowsBackupsAlarmsAndCeremonies(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.reloadUntil("n1 needs a person", "Backups fail on n1", "not a directory", "No scheduled backup was found")
+	p.reloadUntil("n1 needs attention", "Backups fail on n1", "not a directory", "No scheduled backup was found")
 	p.showsMarkupAsText()
 
 	// A caller who may read little is told what was not checked, and causes no denied request.
 	p = logIn(t, n, n.Allow("monitoring", "sys/metrics", "read"), "#/cluster")
+	p.Click(more)
 	p.Await("Alarm disk_low is raised", "Not checked: nodes, backups, alarms, restored keys", "Needs read on sys/storage/raft/configuration", "Needs update on sys/seal", "Only this node is known")
 	for _, request := range p.Requests() {
 		if strings.Contains(request, "/sys/storage/") || strings.Contains(request, "/sys/audit") {
@@ -119,7 +129,7 @@ func checkClusterNeeds(t *testing.T, p *page) {
 	for state, want := range map[string]string{
 		`{}`: "",
 		`{c: {sealed: true, serving: false, api_address: "javascript:alert(1)"}}`: "0 c is sealed.",
-		`{c: {serving: false, api_address: "https://c:8200/"}}`:                   "0 c does not serve.https://c:8200/ui/#/cluster",
+		`{c: {serving: false, api_address: "https://c:8200/"}}`:                   "0 c is not ready.https://c:8200/ui/#/cluster",
 		`{c: {serving: false, clock_offset_ms: -7000, audit_free_bytes: 0}}`:      "0 The clock of c is 7.0 s behind. | 1 The audit disk of c has 0 B left.",
 		`{c: {clock_offset_ms: 3900, version: "0.4.0"}}`:                          "1 The clock of c is 3.9 s ahead. | 1 The nodes run releases 0.5.0 and 0.4.0.",
 		`{c: {last_index: 1}}`:                                                                 "1 c is 4,999 entries behind. | 1 No failure tolerance.",

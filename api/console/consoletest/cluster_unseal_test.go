@@ -69,7 +69,7 @@ func TestUnsealInTheConsole(t *testing.T) {
 	p.Await("This connection is not encrypted", "Share 5 is counted")
 	p.Fill("Share", shares[2])
 	p.Press("Enter")
-	p.Await("serves")
+	p.Await(": ready")
 	if n.Get("sys/seal-status", "").At("sealed") != false {
 		t.Error("the node is still sealed")
 	}
@@ -103,5 +103,5 @@ func TestConsoleWhileAutoUnsealWaits(t *testing.T) {
 	p := open(t, n, "")
 	p.reloadUntil("Auto-unseal is waiting", "0 of 1 recovery shares")
 	p.enterShare(n.Shares()[0], "Enter the share")
-	p.Await("serves")
+	p.Await(": ready")
 }

@@ -43,7 +43,7 @@ func TestTokensAtFirstSight(t *testing.T) {
 	p.Resize(1600, 1000)
 
 	// A private key leaves the screen, wherever it was put.
-	const kept = "Only its public half is kept"
+	const kept = "Only its public key is kept"
 	for _, private := range []string{jwtPrivatePEM(t, key), jwtJWK(key, "k1"), jwtJWKS(jwtJWK(key, "k1"), jwtJWK(jwtKey(t, jose.RS256), "k2"))} {
 		p.Fill("Public key", jwtPublicPEM(t, key))
 		p.lacks(kept)
@@ -97,16 +97,21 @@ func TestAuditAtFirstSight(t *testing.T) {
 	n.Must("sys/quotas/rate-limit/all", object{"rate": 1000})
 	p := logIn(t, n, n.Root(), "#/audit")
 	p.auditShows("deleted profile access of old", "wrote policy signer", "configured mount", "wrote approle role auth/team/role/shop",
-		"created a secret id for role ok", "wrote rate limit all", "logged in to the console", "initialized the cluster")
+		"created a secret id for role Success", "wrote rate limit all", "logged in to the console", "initialized the cluster")
 	p.lacks("called ")
 	p.beginsOnAPhone(".audit-records td.full")
 	p.Resize(360, 740)
-	p.Click("Questions, counts and saving")
-	p.Await("Who used a key?", "Requests per", "Save as CSV")
+	p.Click("Chart and options")
+	p.Await("Requests per")
+	p.Click(searches)
+	p.Await("Who used a key?")
+	p.Click("Export")
+	p.Await("Save as CSV")
+	p.Press("Escape")
 
 	p.Resize(1200, 1000)
 	p.Press("j", "Enter")
-	p.Await("Around it")
+	p.Await("Nearby records")
 	broken := p.Eval(`[...document.querySelectorAll("td.full > .text")].flatMap(({ firstChild: text }) => [...text?.data.matchAll(/\w+/g) ?? []].filter((word) => {
 		const range = new Range();
 		range.setStart(text, word.index), range.setEnd(text, word.index + word[0].length);

@@ -33,11 +33,11 @@ func TestSettingWithoutOverlay(t *testing.T) {
 	const profile = "jwt/issuers/acme/profiles/access"
 	n.Must("jwt/issuers/acme", object{"issuer": "https://login.example"})
 	n.Must(profile, object{"max_nbf": "1m", "claims": object{"allowed": []string{}}})
-	p := logIn(t, n, n.Root(), "#/issuers")
+	p := logIn(t, n, n.Root(), "#/issuers?issuer=acme")
 	p.importParts()
 	p.Eval(`Promise.all(["kinds", "declared"].map(part)).then(([{ profile, fieldsOf }, declared]) =>
 		!!(profile.fields = fieldsOf(declared.profile, { scopes: {} })))`)
-	p.Click("Change the profile access")
+	p.Click("Edit profile access")
 	p.Click("More settings")
 	p.Fill("Max token bytes", "1")
 	p.Click("Save")

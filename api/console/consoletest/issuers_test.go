@@ -19,12 +19,12 @@ import (
 )
 
 // runIssuersCommand runs the first command on the page, or in its dialog, that starts with prefix, in a shell.
-func runIssuersCommand(p *page, n *apitest.Node, prefix, more string) {
+func runIssuersCommand(p *page, n *apitest.Node, prefix, extra string) {
 	p.t.Helper()
 	find := `[...(document.querySelector("dialog[open]") ?? document).querySelectorAll(".command code")]
 		.map((e) => e.textContent).find((text) => text.startsWith(` + browser.JS(prefix) + `))`
 	p.Until(find)
-	line := p.Eval(find) + " " + more
+	line := p.Eval(find) + " " + extra
 	sh := exec.Command("sh", "-c", `signet() { "$0" "$@"; }; `+line, apitest.Binary(p.t))
 	sh.Env = []string{"SIGNET_ADDR=" + n.URL(), "SIGNET_TOKEN=" + n.Root(), "HOME=" + p.t.TempDir()}
 	if out, err := sh.CombinedOutput(); err != nil {
@@ -32,9 +32,16 @@ func runIssuersCommand(p *page, n *apitest.Node, prefix, more string) {
 	}
 }
 
+// showTimeline unfolds an issuer's full timeline, without moving the focus.
+func (p *page) showTimeline() {
+	p.t.Helper()
+	p.Until(`document.querySelector(".schedule").open = true`)
+}
+
 // wantIssuerTimeline checks that the table has each event of jwt/rotation, in a row with its time to the second.
 func wantIssuerTimeline(t *testing.T, p *page, n *apitest.Node, issuer string) {
 	t.Helper()
+	p.showTimeline()
 	words := map[string]string{"published": "(is|was) published", "active": "start(s|ed) signing", "retired": "(is|was) retired", "removed": "is removed"}
 	schedule, err := n.Client(n.Root()).JWT().Rotation(t.Context(), issuer)
 	must(t, err)
@@ -80,30 +87,34 @@ func TestIssuerRotation(t *testing.T) {
 		return data
 	}
 	p.Reload()
-	p.Await("acme rotates in 29 days", "version 2 will replace version 1", "lead time of 10 minutes", "Version 1 is retired")
+	p.Click("acme")
+	p.Click("Full timeline")
+	p.Await("Next rotation in 30 days", "v1 is signing", "Publish v2", "Switch to v2", "lead time of 10 minutes", "Version 1 is retired")
 	wantIssuerTimeline(t, p, n, "acme")
 	wantIssuerLanes(p, "pending, signs", "signs, verifies", "1, 1 and 2")
 
+	p.Press("g", "i")
+	p.Await("zippy")
 	p.Press("j", "j", "Enter")
-	p.Await("No rotation of web is planned: version 1 signs until somebody rotates")
+	p.Await("No rotation of web is planned: version 1 signs until you rotate")
 	wantIssuerTimeline(t, p, n, "web")
 	p.Press("r")
 	p.Await("Rotate the key of web", "signet issuer rotate web")
 	p.check("issuers-rotate")
 	p.TabTo("Rotate")
 	p.Press("Enter")
-	p.Await("web is rotating: version 2 takes over signing in ", "version 2 is pending")
-	p.Await("The switch is automatic, at " + web().Versions[1].ActiveAt.Format(time.DateTime) + " UTC")
+	p.Await("Version 2 takes over signing in 2 hours", "v2 Pending")
+	p.Await("Switch to v2 " + web().Versions[1].ActiveAt.Format("Jan 2, 15:04 UTC"))
 	wantIssuerTimeline(t, p, n, "web")
 	wantIssuerLanes(p, "pending, signs", "signs, verifies", "1, 1 and 2, 2")
 	p.check("issuers")
-	p.checkDialog("issuers-cancel", "Cancel the rotation…")
-	p.Press("Enter")
+	p.checkDialog("issuers-cancel", more, "Cancel the rotation…")
+	p.Press("Enter", "ArrowDown", "ArrowDown", "Enter")
 	p.TabTo("Erase version 2")
 	p.Press("Enter")
-	p.Await("The rotation was cancelled", "No rotation of web is planned", "2 destroyed")
-	if !p.HasFocus("Rotate…") {
-		t.Error("the focus did not stay on the rotation's button")
+	p.Await("The rotation was canceled", "No rotation of web is planned", "v2 Destroyed")
+	if !p.HasFocus(more) {
+		t.Error("the focus did not stay on the menu's button")
 	}
 
 	p.checkDialog("issuers-suspend", "Suspend version 1")
@@ -118,12 +129,13 @@ func TestIssuerRotation(t *testing.T) {
 	wantIssuersReason(t, n, "jwt/issuers/state", "it's "+markup)
 	p.Click("Re-enable version 1")
 	p.Click("Re-enable")
-	p.Await("Version 1 was re-enabled", "Warning: verifiers that fetched the JWKS", "1 active")
+	p.Await("Version 1 was re-enabled", "Warning: verifiers that fetched the JWKS", "v1 Active")
 
 	before := web().Revision
-	p.checkDialog("issuers-compromise", "A key is compromised…")
+	p.checkDialog("issuers-compromise", more, "Mark as compromised…")
 	p.Press("Enter")
-	p.Await("Nothing has changed yet", "refuses every token of version 1", "A new version signs at once", "Affected profiles: access")
+	p.press("Mark as compromised…")
+	p.Await("Nothing has changed yet", "rejects every token of version 1", "A new version signs immediately", "Affected profiles: access")
 	for _, form := range [][2]string{{" ", "web"}, {markup, "we"}} {
 		p.Fill("Reason", form[0])
 		p.Fill("Type web to confirm", form[1])
@@ -141,7 +153,7 @@ func TestIssuerRotation(t *testing.T) {
 	}
 	p.Fill("Reason", "a disk was lost")
 	p.Click("Mark version 1 compromised")
-	p.Await("1 compromised", "version 3 signs until somebody rotates")
+	p.Await("v1 Compromised", "version 3 signs until you rotate")
 	wantIssuersReason(t, n, "jwt/compromise", "a disk was lost")
 	if r := n.Must("jwt/verify/web", object{"token": token}); r.At("data", "reason") != "key_compromised" {
 		t.Errorf("a token of the compromised version: %s", r)
@@ -152,16 +164,17 @@ func TestIssuerRotation(t *testing.T) {
 		return n.Get("jwt/issuers/zippy", n.Root()).At("data", "active_version") == json.Number("2")
 	})
 	p.visit("#/issuers?issuer=zippy")
-	p.Await("1 retired", "2 active")
+	p.Await("v1 Retired", "v2 Active")
 	wantIssuerTimeline(t, p, n, "zippy")
 	p.Click("Suspend version 1")
 	runIssuersCommand(p, n, "signet issuer state zippy", "")
 	p.Reload()
+	p.showTimeline()
 	p.Await("It is not removed while it is suspended")
 	p.lacks("issues no tokens")
 	p.Click("Re-enable version 1")
 	p.Click("Re-enable")
-	p.Await("1 retired")
+	p.Await("v1 Retired")
 }
 
 // An issuer's profiles, clients and grants, and a caller who may only read one issuer.
@@ -179,9 +192,10 @@ func TestIssuerFacts(t *testing.T) {
 	n.Must("jwt/issuers/shared", object{"issuer": "https://shared.example", "alg": "HS256"})
 
 	p := logIn(t, n, n.Root(), "#/issuers")
-	p.Await("https://login.acme.example/jwks.json")
-	p.Until(`document.querySelector("a[href='#/tokens?issuer=constructor&profile=access']") && document.querySelector("a[href='#/audit?key=constructor']")`)
+	p.Click("constructor")
+	p.Await("https://login.acme.example/jwks.json", "Token endpoint https://login.acme.example/token", "access api://orders read 15 minutes 1")
 	p.Click("access")
+	p.Until(`document.querySelector("a[href='#/tokens?issuer=constructor&profile=access&issue=true']") && document.querySelector("a[href='#/audit?key=constructor']")`)
 	p.showsMarkupAsText()
 	p.Click("shop")
 	p.Await("https://shop.example/cb")
@@ -193,27 +207,31 @@ func TestIssuerFacts(t *testing.T) {
 	p.Click("Show grants")
 	p.Await("0 grants.")
 
+	p.Click("Issuers")
+	p.Await("No automatic rotation")
+	p.check("issuers-list")
 	p.Fill("Find an issuer", "har")
 	p.Press("Enter")
 	p.Await("No rotation of shared is planned", "the secret is never published")
 	wantIssuerLanes(p, "signs", "nothing: only Signet can verify")
 	runIssuersCommand(p, n, "signet issuer config shared", "")
 	p.Reload()
-	p.Await("shared rotates in 29 days", "Version 2 is created first")
+	p.Await("Next rotation in 30 days", "Create v2")
 	p.visit("#/issuers?issuer=missing")
 	p.Await("There is no issuer missing")
 
 	p = logIn(t, n, n.Allow("reader", "jwt/issuers/constructor", "read"), "#/issuers")
-	p.Await("jwt/issuers Why was it denied?")
+	p.Await("Needs list on jwt/issuers/. Why was it denied?")
 	p.Fill("Find an issuer", "constructor")
 	p.Press("Enter")
-	p.Await("constructor rotates every 30 days: version 2 will replace version 1", "jwt/rotation/constructor Why was it denied?",
+	p.Click(more)
+	p.Await("Key rotation Every 30 days", "Needs read on jwt/rotation/constructor. Why was it denied?",
 		"Needs update on jwt/rotate/constructor", "Needs update on jwt/compromise/constructor", "Needs update on jwt/issuers/constructor/state")
 	p.Press("Escape", "r")
 	p.lacks("Rotate the key of", "No issuer yet", "None yet")
-	p.Click("Transit keys")
-	p.Await("transit/keys Why was it denied?")
-	p.lacks("has no keys")
+	p.Click("Keys")
+	p.Await("Needs list on transit/keys/. Why was it denied?")
+	p.lacks("No keys")
 }
 
 // Keys on a nested mount: pages, search, usage, rotating, suspending, and deleted and restored keys.
@@ -235,28 +253,34 @@ func TestIssuersTransitKeys(t *testing.T) {
 	}
 
 	p := logIn(t, n, n.Root(), "#/issuers")
-	p.Click("Transit keys")
+	p.Click("Keys")
 	p.Await("k099")
 	p.lacks("k100")
 	p.Click("Next page")
-	p.Await("k100 aes256-gcm96", "First page")
+	p.Await("k100 AES-256-GCM", "First page")
 	p.Fill("Find a key", "k05")
 	p.Await("10 matches", "k059")
 
 	p.Fill("Mount", "team/eu")
 	p.showsMarkupAsText()
-	p.Await("constructor ed25519 v1 active v2 pending", "at most 4,096 of 4.29 billion", "gone Unusable. Can be undeleted until")
+	p.Await("constructor Rotating Ed25519", "Every 30 days 1", "All 2 Signing 1 Encryption 1 HMAC 0 Unused 1")
+	p.Click("Deleted")
+	p.Await("gone Unusable. Can be undeleted until")
+	p.Click("Unused 1")
+	p.Await("Manual 0 Never")
+	p.lacks("invoices")
 	p.Click("constructor")
-	p.Await("Key constructor", "The key is rotating: version 2 is pending")
-	p.Click("All keys")
+	p.Await("Keys constructor", "Version 2 takes over after its lead time", "v2 Pending", "v1 Active")
+	p.Eval(`document.querySelector(".crumb").click()`)
+	p.Click("Encryption 1")
 	p.Click("invoices")
-	p.Await("The key gets version 2 automatically")
-	p.Until(`document.querySelector("a[href='#/audit?key=invoices&mount=team%2Feu']")`)
-	p.checkDialog("keys-rotate", "Rotate…")
-	p.Press("Enter")
+	p.Await("Next rotation on", "at most 4,096 of 4.29 billion")
+	p.Until(`document.querySelector("a[href='#/audit?key=invoices&mount=team%2Feu&time=30d']")`)
+	p.checkDialog("keys-rotate", more, "Rotate now…")
+	p.Press("r")
 	runIssuersCommand(p, n, "signet key rotate", "")
 	p.Click("Rotate")
-	p.Await("The key gets version 4 automatically")
+	p.Await("v3 Active")
 	p.Click("Suspend version 3")
 	p.Await("The key cannot encrypt until you rotate it")
 	p.Click("Suspend")
@@ -266,7 +290,7 @@ func TestIssuersTransitKeys(t *testing.T) {
 	}
 	n.Must("team/eu/keys/invoices/config", object{"min_decryption_version": 2})
 	p.Reload()
-	p.Await("1 below the minimum")
+	p.Await("v1 Below the minimum")
 	p.check("keys")
 	p.Click("Re-enable version 3")
 	p.Fill("State", "retired")
@@ -283,6 +307,6 @@ func TestIssuersTransitKeys(t *testing.T) {
 	p.Await("A disaster-recovery restore suspended the key invoices")
 	runIssuersCommand(p, restored, "signet operator snapshot enable", "")
 	p.Reload()
-	p.Await("2 exhausted")
+	p.Await("v2 Exhausted")
 	p.lacks("disaster-recovery")
 }

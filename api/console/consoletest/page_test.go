@@ -19,6 +19,12 @@ type object = map[string]any
 // markup must stay text wherever the console shows it. If it ran, it would set window.ran.
 const markup = `<img src=x onerror="window.ran=1">`
 
+// The names of menus.
+const (
+	more     = "More actions"
+	searches = "Common searches"
+)
+
 var (
 	started       []*browser.Browser
 	forTests      = once(browser.Start)
@@ -110,6 +116,20 @@ func (p *page) visit(path string) {
 	p.t.Helper()
 	p.Go(p.origin + "/ui/" + path)
 	p.Until(`document.querySelector("nav")`)
+}
+
+// choose runs an item of a menu.
+func (p *page) choose(menu, item string) {
+	p.t.Helper()
+	p.Click(menu)
+	p.Click(item)
+}
+
+// press reaches a control with Tab, and presses Enter.
+func (p *page) press(name string) {
+	p.t.Helper()
+	p.TabTo(name)
+	p.Press("Enter")
 }
 
 // lacks fails the test if the page shows one of the texts now.

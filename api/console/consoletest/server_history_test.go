@@ -40,12 +40,12 @@ func TestServerShowsATokensHistory(t *testing.T) {
 
 	p.Click("Revoke…")
 	p.Click("Revoke")
-	p.Await("the issuer now refuses")
+	p.Await("the issuer now rejects")
 	p.lacks("It is active.")
 	p.Click("Look up its history")
 	p.Await("Issued here. It is revoked.", "Revoked for root")
 	p.Click(p.Eval(`document.querySelector(".events a").textContent`))
-	p.auditShows("root issued a JWT by acme/access: ok", "Save a receipt")
+	p.auditShows("root issued a JWT by acme/access: Success", "Download receipt")
 
 	other := serverToken(n, "acme/access", "user:2")
 	p.visit("#/tokens")
@@ -74,7 +74,7 @@ func TestServerSaysThatAKeyHasLeaked(t *testing.T) {
 	p.lacks("the server accepts")
 	p.check("server-leak")
 	p.Click("Open the issuer")
-	p.Await("A key is compromised…")
+	p.Await("Mark as compromised…")
 	p.visit("#/audit?operation=jwt/status")
 	p.auditShows("looked up the history of a JWT of acme never issued here")
 }

@@ -96,12 +96,12 @@ func TestServerIssuesVerifiesAndRevokes(t *testing.T) {
 	p.Await("so far for the subject user:" + markup)
 	p.Click("This token")
 	p.Click("Revoke")
-	p.Await("On every node, the issuer now refuses this token", "Refused: this token was revoked")
+	p.Await("On every node, the issuer now rejects this token", "Rejected: this token was revoked")
 
 	p.Fill("Expected audience", "api://billing")
 	p.Fill("Required scopes", "orders:write")
 	p.Press("Enter")
-	p.Await("Refused: the token's aud does not contain the required audience", "code is wrong_audience",
+	p.Await("Rejected: the token's aud does not contain the required audience", "code is wrong_audience",
 		"This token was revoked. The reason code is revoked", "lacks a required scope. The reason code is insufficient_scope")
 	p.check("server")
 	if out := serverCommand(p, n, token); !strings.Contains(out, "insufficient_scope") {
@@ -118,7 +118,7 @@ func TestServerIssuesVerifiesAndRevokes(t *testing.T) {
 		p.Click("Revoke…")
 		p.Click(choice)
 		p.Click("Revoke")
-		p.Await("now refuses every token that it has issued so far "+whose, "Refused: the tokens of its subject or client were revoked")
+		p.Await("now rejects every token that it has issued so far "+whose, "Rejected: the tokens of its subject or client were revoked")
 	}
 	p.Click("What did it do?")
 	p.Until(`location.hash === ` + browser.JS("#/audit?jti="+foreign.Text("data", "jti")))
@@ -156,7 +156,7 @@ func TestServerDecryptsAndHandsOver(t *testing.T) {
 
 	// The token is taken once, and an edited one is not sent.
 	p.visit("#/cluster")
-	p.Until(`!document.title.startsWith("Tokens")`)
+	p.Until(`!document.title.startsWith("JWT debugger")`)
 	p.visit("#/tokens")
 	if got := p.Value("Token"); got != "" {
 		t.Errorf("the token came back: %q", got)
@@ -165,7 +165,7 @@ func TestServerDecryptsAndHandsOver(t *testing.T) {
 	p.Fill("Token", token[:strings.LastIndexByte(token, '.')+1]+strings.Repeat("A", 86))
 	p.Await("Not checked by the server", "Found by the token's iss")
 	p.Click("Verify")
-	p.Await("Refused: the signature does not match")
+	p.Await("Rejected: the signature does not match")
 	if got := serverRequests(p, "jwt/verify"); got != asked+1 {
 		t.Errorf("%d verifications, want 1", got-asked)
 	}
@@ -197,7 +197,7 @@ func TestServerDecryptsAndHandsOver(t *testing.T) {
 		t.Errorf("the copied command printed: %s", out)
 	}
 	p.Click("Revoke")
-	p.Await("Refused: this token was revoked")
+	p.Await("Rejected: this token was revoked")
 	p.lacks("Decrypted claims")
 }
 
@@ -213,8 +213,8 @@ func TestServerWithoutRights(t *testing.T) {
 	serverPaste(p, serverToken(n, "acme/access", "user:1"))
 	p.Await("Active, but", "Taken from the end of the token's iss", "Needs update on jwt/revoke/acme", "Needs update on jwt/sign/acme/access")
 	serverPaste(p, serverToken(n, "other/access", "user:1"))
-	p.Await("Not checked: the server gave no verdict", "Needs update on jwt/verify/other", "Why was it denied?")
-	p.lacks("Active, but", "Refused")
+	p.Await("Not checked: the server gave no result", "Needs update on jwt/verify/other", "Why was it denied?")
+	p.lacks("Active, but", "Rejected")
 
 	// A verdict does not outlive its token. The clock leaps at each look, since a refresh may set it back.
 	serverPaste(p, serverToken(n, "acme/access", "user:2"))

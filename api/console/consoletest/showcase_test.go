@@ -76,7 +76,7 @@ func (s *showcase) populate() {
 	}
 }
 
-// work sends requests of the applications to the running nodes. With trouble, some are refused.
+// work sends requests of the applications to the running nodes. With trouble, some are denied.
 func (s *showcase) work(requests int, trouble bool) {
 	for range requests {
 		n := s.Nodes[s.random.IntN(2)]

@@ -153,8 +153,9 @@ func TestSingleSignOn(t *testing.T) {
 		p.Press("Enter")
 		p.atProvider(oidcprovider.Ana)
 		p.Click("Allow")
-		p.Await("partners-ana@example.com", "Ends in 5")
-		p.Until(`location.hash === "#/cluster"`)
+		p.Await("partners-ana@example.com")
+		p.Until(`/Session ends in (5\d|60) minutes/.test(document.body.innerText)`)
+		p.Until(`location.hash === "#/overview"`)
 		s.first.DoRetrying("POST", "auth/token/revoke-accessor", s.first.Root(), object{"accessor": p.Eval(`JSON.parse(localStorage["signet-session"]).accessor`)})
 		s.wantTokens(t, 0)
 	})
@@ -228,7 +229,7 @@ func TestSingleSignOn(t *testing.T) {
 		p.Click(signOnButton)
 		p.atProvider(oidcprovider.Bob)
 		p.Click("Allow")
-		p.Await(`claim "groups" does not match`, "give an operator the request id")
+		p.Await(`claim "groups" does not match`, "give an operator the request ID")
 		p.check("login-refused")
 		request := p.Eval(`document.querySelector("[role=alert] code:last-child").innerText`)
 
@@ -239,7 +240,7 @@ func TestSingleSignOn(t *testing.T) {
 		operator.Eval(`document.querySelector(".audit-records [data-row]").click()`)
 		operator.Await("fields.metadata.email ana@example.com")
 		operator.visit("#/access?request_id=" + request)
-		operator.Await("The login was refused", "Cause bound_claims.groups Detail")
+		operator.Await("The login was denied", "Cause bound_claims.groups Detail")
 	})
 
 	n := s.first
@@ -255,9 +256,9 @@ func TestSingleSignOn(t *testing.T) {
 		p := logIn(t, n, n.Root(), "#/access?part=roles")
 		p.Await("jobs/build JWT", "corp/sso/release OIDC", "pods/shop Kubernetes", "hosts/web certificate")
 		for role, shown := range map[string][]string{
-			"jobs/build":       {`Admits the claims ref = "main" or "<img`, "signet auth jwt role read build --mount jobs"},
-			"corp/sso/release": {`Admits the claims groups = "release"`, "email → email", "signet auth oidc role read release --mount corp/sso"},
-			"pods/shop":        {"Admits the service accounts till", "signet auth kubernetes role read shop --mount pods"},
+			"jobs/build":       {`Bound claims ref = "main" or "<img`, "signet auth jwt role read build --mount jobs"},
+			"corp/sso/release": {`Bound claims groups = "release"`, "email → email", "signet auth oidc role read release --mount corp/sso"},
+			"pods/shop":        {"Bound service accounts till", "signet auth kubernetes role read shop --mount pods"},
 			"hosts/web":        {"Allowed DNS names web.example", "BEGIN CERTIFICATE", "signet auth cert role read web --mount hosts"},
 		} {
 			p.Click(role)

@@ -39,7 +39,7 @@ func (p *page) editedToken() string {
 	return p.Eval(`document.querySelector(".signed").textContent`)
 }
 
-// A sealed node's page gives a verdict without a log-in or a request, and cannot make one.
+// A sealed node's page gives a verdict without a login or a request, and cannot make one.
 func TestTokensSendNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)

@@ -11,7 +11,7 @@ func TestHeaderWarnings(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
 	p := logIn(t, n, n.Root(), "#/access?part=policies")
-	p.Click("New policy…")
+	p.Click("Create policy")
 	p.fill("Name", "ci", "Rules", `path "transit/sing/release" { capabilities = ["update"] }`)
 	p.Click("Create")
 	p.Await("saved, with a warning", "transit/sing/release")

@@ -5,18 +5,22 @@ import { health, useAction, useLoad } from "./parts/api.js";
 import { Notice } from "./parts/controls.js";
 import { Frame, Heading, Reload } from "./parts/frame.js";
 import { html, start, useEffect, useLayoutEffect, useRef, useState } from "./parts/html.js";
-import { go, href, useRoute } from "./parts/route.js";
+import { go, useRoute } from "./parts/route.js";
 import { logOut, useRenewal } from "./parts/session.js";
 import { finishSignOn, takeAnswer } from "./parts/signon.js";
 import { takeOver, useStored } from "./parts/storage.js";
 import { Text } from "./parts/text.js";
-import { relative } from "./parts/time.js";
 import { PageWarnings } from "./parts/warnings.js";
+import { ApprovalsBadge, ClusterBadge } from "./screens/badges.js";
 import { Login } from "./screens/login.js";
 
 // Each module's default export is a component. It gets `params` (the fragment's), `node` (the result of
 // useLoad for sys/health), `session`, and `handedOver` ({ text } that the Tokens document left).
 const screens = {
+  overview: () => import("./screens/overview/index.js"),
+  keys: () => import("./screens/keys/index.js"),
+  grant: () => import("./screens/grant/index.js"),
+  approvals: () => import("./screens/approvals/index.js"),
   tokens: () => import("./screens/server/index.js"),
   issuers: () => import("./screens/issuers/index.js"),
   audit: () => import("./screens/audit/index.js"),
@@ -25,7 +29,7 @@ const screens = {
   unseal: () => import("./screens/cluster/unseal.js"),
 };
 
-const handedOver = { text: takeOver() }; // taken at once, so that it does not stay in storage during a log-in
+const handedOver = { text: takeOver() }; // taken at once, so that it does not stay in storage during a login
 const answer = takeAnswer();
 
 function Screen({ name, ...props }) {
@@ -40,18 +44,11 @@ function Screen({ name, ...props }) {
 }
 
 function Where({ node: { data, error } }) {
-  const state = error ? "does not answer" : !data ? "" : !data.initialized ? "is not initialized" : data.sealed ? "is sealed" : data.reason ? "does not serve" : "serves";
-  return html`
-    <b><${Text} value=${data?.cluster_name || location.host} /></b>
-    <span>${data?.node_id ? `node ${data.node_id}` : "this node"} <span class=${state === "serves" ? "good" : "bad"}>${state}</span></span>`;
+  const fault = error ? "unreachable" : !data?.initialized ? "not initialized" : data.sealed ? "sealed"
+    : data.reason && "not ready";
+  const name = data?.node_id ? `Node ${data.node_id}` : "This node";
+  return (data || error) && html`<p class="where ${fault ? "bad" : ""}">${name}: ${fault || "ready"}</p>`;
 }
-
-const Me = ({ session, onLogOut }) => session ? html`
-  <b class="wide-only"><${Text} value=${session.name} fold=${60} /></b>
-  <span class="wide-only">Ends ${relative(session.ends_at, 2)}, or after 30 minutes without input</span>
-  <button type="button" class="link" onClick=${onLogOut}>Log out</button>` : html`
-  <span class="wide-only">Not logged in. Tokens and unsealing need no log-in.</span>
-  <a href=${href("login")}>Log in</a>`;
 
 function App() {
   const { screen, params } = useRoute();
@@ -73,7 +70,7 @@ function App() {
   const answered = node.data || node.error;
   useEffect(() => {
     if (known || !answered) return;
-    if (session || sealed) go("cluster", {}, { replace: true });
+    if (session || sealed) go(sealed ? "cluster" : "overview", {}, { replace: true });
     else if (screen !== "login") location.replace("tokens");
   }, [screen, !answered, !session, sealed]);
   const name = sealed ? "unseal" : session && known ? screen : "";
@@ -82,13 +79,18 @@ function App() {
     if (previous.current !== undefined) document.querySelector("main").focus({ preventScroll: true }), scrollTo(0, 0);
     if (answered) previous.current = name;
   }, [name, !answered]);
+  const badges = session && node.data && !node.error && !node.data.reason && {
+    approvals: html`<${ApprovalsBadge} key=${session.accessor} />`,
+    cluster: html`<${ClusterBadge} key=${session.accessor} />`,
+  };
 
   return html`
-    <${Frame} section=${sealed ? "cluster" : screen} where=${html`<${Where} node=${node} />`} me=${html`<${Me} session=${session} onLogOut=${leave.run} />`}>
+    <${Frame} section=${sealed ? "cluster" : screen === "grant" ? "access" : screen} cluster=${node.data?.cluster_name}
+      where=${html`<${Where} node=${node} />`} badges=${badges} onLogOut=${leave.run}>
       <${PageWarnings} session=${session} />
       ${session && leave.error && html`<p class="lead">You are still logged in.</p><${Problem} error=${leave.error} />`}
-      ${!name && node.data?.why && html`<${Notice} tone="warn">This node does not serve: <${Text} value=${node.data.why} fold=${1000} /><//>`}
-      ${!name && wasSealed.current && node.data && !node.data.reason && html`<${Notice} tone="good">This node is unsealed, and serves.<//>`}
+      ${!name && node.data?.why && html`<${Notice} tone="warn">This node is not ready: <${Text} value=${node.data.why} fold=${1000} /><//>`}
+      ${!name && wasSealed.current && node.data && !node.data.reason && html`<${Notice} tone="good">This node is unsealed and ready.<//>`}
       ${!answered ? html`<p class="muted" aria-busy="true">Loading…</p>`
         : signOn.busy ? html`<p class="muted" aria-busy="true">Logging in…</p>`
         : name ? html`<${Screen} key=${name + session?.accessor} name=${name} params=${params} node=${node} session=${session} handedOver=${handedOver} />`

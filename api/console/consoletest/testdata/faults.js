@@ -17,7 +17,8 @@ window.findFaults = async (coloursOnly) => {
   // Without a positive tabindex, which axe refuses, Tab follows the document. Each stop must then be
   // below its predecessor or to the right of it.
   const stops = [...(scope.querySelector("main") ?? scope).querySelectorAll("a[href], button, input, select, textarea, summary, [tabindex]")]
-    .filter((e) => e.tabIndex >= 0 && !e.disabled && e.checkVisibility());
+    .filter((e) => e.tabIndex >= 0 && !e.disabled && e.checkVisibility())
+    .filter((e) => getComputedStyle(e.parentElement).position !== "sticky" && !e.closest(".menu > div")); // these float
   stops.slice(1).forEach((e, i) => {
     const a = stops[i].getClientRects()[0], b = e.getClientRects()[0];
     const above = b.bottom <= a.top + 1, below = b.top >= a.top + Math.min(a.height, 16) / 2;

@@ -120,7 +120,7 @@ function findOpaque(text) {
 }
 
 const opaque = {
-  sgt: "service token", sgb: "batch token", sgw: "wrapping token", sgs: "secret id", sgr: "refresh token", sgc: "authorization code", sgj1: "join token",
+  sgt: "service token", sgb: "batch token", sgw: "wrapping token", sgs: "secret ID", sgr: "refresh token", sgc: "authorization code", sgj1: "join token",
   sgo: "access token",
 };
 

@@ -90,7 +90,7 @@ async function withKeys(check, keys) {
     if (forbidden) return bad(`The signature matches ${name(found)}, but that key ${forbidden}.`);
     const notes = [
       kid && found.kid === kid && ", which has the token's kid",
-      found.d && ". This is a private key; its public half would do",
+      found.d && ". This is a private key; its public key would do",
       found.label && ". The certificate's dates and issuer are not checked",
     ];
     return accept(`The signature matches ${name(found)}${notes.filter(Boolean).join("")}.`,

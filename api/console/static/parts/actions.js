@@ -22,9 +22,26 @@ export function Problem({ error }) {
 }
 
 /** Renders children(data) for a result of useLoad, below its error if it has one. */
-export function Loaded({ from: { data, error }, children }) {
+export function Loaded({ from: { data, error, lacks }, children }) {
+  if (lacks) return html`<p class="pad muted">You don't have permission to see this. <${Needs} lacks=${lacks} /></p>`;
   if (data === undefined) return html`<div class="pad">${error ? html`<${Problem} error=${error} />` : html`<p class="muted" aria-busy="true">Loading…</p>`}</div>`;
   return html`${error && html`<div class="pad stack"><${Problem} error=${error} /><p class="small muted">The following may be out of date.</p></div>`}${children(data)}`;
+}
+
+const pathsAtOnce = 1000;
+let batch;
+
+// The parts of a screen ask separately but share a request, because each request is an audit record.
+function capabilitiesOf(paths) {
+  if (!batch || batch.paths.length + paths.length > pathsAtOnce) {
+    const next = batch = { paths: [] };
+    next.response = new Promise((resume) => setTimeout(resume)).then(() => {
+      if (batch === next) batch = undefined;
+      return post("sys/capabilities-self", { paths: [...new Set(next.paths)] });
+    });
+  }
+  batch.paths.push(...paths);
+  return batch.response;
 }
 
 /**
@@ -33,7 +50,7 @@ export function Loaded({ from: { data, error }, children }) {
  * the node decides anyway. A read that must not be denied waits for lacks.known.
  */
 export function useRights(paths) {
-  const { data, error } = useLoad(paths.length && ((signal) => post("sys/capabilities-self", { paths }, signal)), paths, { once: true });
+  const { data, error } = useLoad(paths.length && (() => capabilitiesOf(paths)), paths, { once: true });
   const lacks = (path, ...needed) => {
     const held = data?.[path];
     const capability = held && !held.includes("root") && needed.find((need) => !held.includes(need));
@@ -42,11 +59,33 @@ export function useRights(paths) {
   return Object.assign(lacks, { known: !!(data || error) });
 }
 
+/**
+ * Like useLoad, but only for a caller who has the capabilities on the path, because denied requests count toward an
+ * alarm. Otherwise, the result has `lacks`. By default, it loads once.
+ */
+export function usePermitted([path, ...needed], load, deps = [], options = { once: true }) {
+  const rights = useRights(load ? [path] : []), lacks = rights(path, ...needed);
+  const result = useLoad(rights.known && !lacks && load, [path, deps], options);
+  return { ...result, lacks, busy: !!load && !lacks && !result.error && result.data === undefined };
+}
+
+/** Returns what useRights would, for one capability, to code outside a component. */
+export async function lacking(path, capability) {
+  const held = (await capabilitiesOf([path]).catch(() => {}))?.[path];
+  return held && !held.includes("root") && !held.includes(capability) && { path, capability };
+}
+
+export const Needs = ({ lacks }) => html`
+  <span class="small muted">
+    Needs ${lacks.capability} on <code><${Text} value=${lacks.path} /></code>.${" "}
+    <${Why} params=${{ ...lacks, token: "self" }} />
+  </span>`;
+
 /** A button that stays visible, with the reason, if `lacks` (from useRights) is set. */
 export const Action = ({ lacks, ...rest }) => !lacks ? html`<${Button} ...${rest} />` : html`
   <span class="row">
     <${Button} ...${rest} disabled />
-    <span class="small muted">Needs ${lacks.capability} on <code><${Text} value=${lacks.path} /></code>. <${Why} params=${{ ...lacks, token: "self" }} /></span>
+    <${Needs} lacks=${lacks} />
   </span>`;
 
 /** Stands in for a command that cannot be written safely. */
@@ -85,12 +124,12 @@ export const Command = ({ text }) => html`
  */
 export function ActionDialog({ title, confirm, danger, ready = true, command, act, onDone, onClose, children }) {
   const action = useAction(async () => ready && onDone(await act()));
-  const close = () => action.busy || onClose(); // a write that is under way cannot be cancelled, and its error must be seen
+  const close = () => action.busy || onClose(); // a write that is under way cannot be canceled, and its error must be seen
   return html`
     <${Dialog} title=${title} onClose=${close}>
       <form class="stack" onSubmit=${action.run}>
         ${children}
-        <${Command} text=${command} />
+        ${command && html`<${Command} text=${command} />`}
         <${Problem} error=${action.error} />
         <div class="row">
           <${Button} type="submit" kind=${danger ? "primary danger" : "primary"} aria-disabled=${!ready || action.busy}>${confirm}<//>
@@ -99,3 +138,9 @@ export function ActionDialog({ title, confirm, danger, ready = true, command, ac
       </form>
     <//>`;
 }
+
+/** Explains a task that needs files or another machine. Each step is [explanation, command]. */
+export const Guide = ({ title, steps, onClose }) => html`
+  <${Dialog} title=${title} onClose=${onClose}>
+    ${steps.map(([words, text]) => html`<p>${words}</p><${Command} text=${text} />`)}
+  <//>`;

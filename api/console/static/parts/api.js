@@ -49,7 +49,7 @@ export async function request(method, path, { query = {}, body, signal, token, o
     });
     text = await response.text();
   } catch {
-    throw new ApiError(`the node did not answer${outcome}`, { code: "unreachable", method, path });
+    throw new ApiError(`the node did not respond${outcome}`, { code: "unreachable", method, path });
   }
   let json;
   try {

@@ -1,10 +1,12 @@
-// Controls that both documents use. None of them sends a request.
+// Controls that all documents use. None of them sends a request.
 import { html, useEffect, useId, useLayoutEffect, useRef, useState } from "./html.js";
 
-/** A titled panel. `tools` go to the right of the title. */
-export const Box = ({ title, tools, class: more = "", children }) => html`
-  <section class="box ${more}">
-    <header class="row"><h2>${title}</h2><span class="spacer" />${tools}</header>
+/** A titled part of a page. `about` follows the title, and `tools` go to the right. The class "box" frames it. */
+export const Section = ({ title, about, tools, class: more = "", children }) => html`
+  <section class="section ${more}">
+    <header class="row">
+      <h2>${title}</h2>${about && html`<span class="muted">${about}</span>`}<span class="spacer" />${tools}
+    </header>
     ${children}
   </section>`;
 
@@ -14,9 +16,11 @@ export const Tag = ({ tone = "", children }) => html`<span class="tag ${tone}">$
 /** A message that screen readers announce. */
 export const Notice = ({ tone = "", children }) => html`<div class="notice ${tone}" role=${tone === "bad" ? "alert" : "status"}>${children}</div>`;
 
-/** `kind` holds any of primary, danger and small. `shortcut` only shows a key; useCommands binds it. */
+/** `kind` holds any of primary, danger, quiet, small, and large, or is link. `shortcut` only shows a key; useCommands binds it. */
 export const Button = ({ kind = "", shortcut, children, ...rest }) => html`
-  <button type="button" class="button ${kind}" ...${rest}>${children}${shortcut && html`<kbd aria-hidden="true">${shortcut}</kbd>`}</button>`;
+  <button type="button" class=${kind === "link" ? kind : `button ${kind}`} ...${rest}>
+    ${children}${shortcut && html`<kbd aria-hidden="true">${shortcut}</kbd>`}
+  </button>`;
 
 /** One choice of a few. `options` maps values to labels. */
 export const Segments = ({ label, options, value, onChange }) => html`

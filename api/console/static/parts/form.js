@@ -115,7 +115,7 @@ function Fields({ action, onClose, ...props }) {
         </div>
       </div>
       <div class="stack as-file">
-        <div class="row"><h3 class="spacer">The same as a file</h3>${!fault && html`<${CopyButton} kind="small" text=${file}>Copy the file<//>`}</div>
+        <div class="row"><h3 class="spacer">Apply file</h3>${!fault && html`<${CopyButton} kind="small" text=${file}>Copy the file<//>`}</div>
         ${fault ? html`<p class="muted">No file yet: “${fields.find((field) => field.name === fault.field).label}” is incomplete.</p>`
           : html`<pre><${Text} value=${file} lines fold=${Infinity} /></pre>`}
         <p class="small muted">Keep it in version control, and run <code class="nowrap">signet apply -f FILE</code>.</p>
@@ -136,7 +136,7 @@ export function Form({ kind, parent, name, context = {}, initial, onDone, onClos
   const close = () => action.busy || (action.data?.warnings ? onDone(action.data.saved) : onClose());
   const fields = (stored) => html`<${Fields} ...${{ kind, parent, name, context, initial, stored, action }} onClose=${close} />`;
   return html`
-    <${Dialog} title=${name ? `Change the ${kind.noun} ${visible(name)}` : `New ${kind.noun}`} onClose=${close}>
+    <${Dialog} title=${name ? `Edit ${kind.noun} ${visible(name)}` : `Create ${kind.noun}`} onClose=${close}>
       ${action.data?.warnings ? html`<${Warnings} ...${action.data} onClose=${close} />` : name ? html`<${Loaded} from=${read}>${fields}<//>` : fields()}
     <//>`;
 }

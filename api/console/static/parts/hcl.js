@@ -11,10 +11,14 @@ const quoted = (text) => `"${text.replace(/["\\\p{C}\p{Zl}\p{Zp}]/gu, (c) => nam
 // A heredoc has no escapes, and always ends a line; apply ignores that difference in a text of several lines.
 const fitsHeredoc = (text) => text.includes("\n") && !/^\s*EOT\s*$|[$%]\{|(?![\n\t])[\p{C}\p{Zl}\p{Zp}]/mu.test(text);
 
+// <<- removes the indentation that all lines share, so the text must have none of its own.
+const heredoc = (text) => /^\s/.test(text) || /^[^\S\n]+$/m.test(text) ? `<<EOT\n${text.trimEnd()}\nEOT`
+  : `<<-EOT\n${text.trimEnd().replace(/^(?=.)/gm, "    ")}\n  EOT`;
+
 const nameOf = (name) => /^(?!(for|null|true|false)$)[a-z_]\w*$/i.test(name) ? name : quoted(name);
 
 function expression(value, indent) {
-  if (typeof value === "string") return !indent.slice(2) && fitsHeredoc(value) ? `<<EOT\n${value.trimEnd()}\nEOT` : quoted(value);
+  if (typeof value === "string") return !indent.slice(2) && fitsHeredoc(value) ? heredoc(value) : quoted(value);
   if (Array.isArray(value)) return `[${value.map((item) => typeof item === "string" ? quoted(item) : expression(item, indent)).join(", ")}]`;
   if (!isObject(value)) return String(value);
   const members = Object.entries(value).map(([name, item]) => [nameOf(name), item]), inner = indent + "  ";

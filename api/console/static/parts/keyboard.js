@@ -24,9 +24,8 @@ function moveFocus(selector, by) {
 
 export const isTyping = (element) => element.matches?.("textarea, select, input:not([type=checkbox], [type=radio])");
 
-/** Listens for keys. The frame renders it once. */
-export function Keyboard() {
-  const [dialog, setDialog] = useState("");
+/** Listens for keys, and shows the dialog "help" or "commands". The frame renders it once. */
+export function Keyboard({ dialog, setDialog }) {
   useCommands([
     { label: "Search", key: "/", run: () => document.querySelector("[data-search]")?.focus() },
     { label: "Next row", key: "j", run: () => moveFocus("[data-row]", 1) },

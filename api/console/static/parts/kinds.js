@@ -53,7 +53,7 @@ export const key = {
   fields: fieldsOf(declared.key, {
     type: { words: keyTypes, hide: ["ml-dsa"], hint: "", initial: "ecdsa-p256", default: undefined }, // a file always names the type
     description: {}, owner: {}, tags: {},
-    auto_rotate_period: { label: "Rotate every", placeholder: "never" },
+    auto_rotate_period: { label: "Rotation period", placeholder: "never" },
   }, {
     key_size: { label: "Size in bytes", when: ({ type }) => type === "hmac" },
     derived: { label: "Key derivation", when: (s) => isAEAD(s) || s.type === "ed25519" },
@@ -86,7 +86,7 @@ export const issuer = {
       hint: "Tokens carry it as `iss`, and verifiers fetch the keys below it. It can never change, so use the address that they will reach." },
     alg: { label: "Algorithm" },
     key_type: { label: "Key size", options: rsaTypes, default: rsaTypes[0], when: ({ alg = "" }) => /^[RP]S/.test(alg) },
-    "rotation.period": { label: "Rotate every", initial: "30d", placeholder: "never", when: own },
+    "rotation.period": { label: "Rotation period", initial: "30d", placeholder: "never", when: own },
   }, {
     jwks_max_age: { label: "JWKS max age", when: own },
     "rotation.lead_time": { label: "Lead time", placeholder: "twice the JWKS max age", when: own },
@@ -109,10 +109,10 @@ export const profile = {
     subject: { label: "Subjects", mono: true, none: "Any" },
     scopes: { mono: true, none: "None" },
     ttl: { label: "Lifetime" },
-    max_ttl: { label: "Longest lifetime" },
+    max_ttl: { label: "Max lifetime" },
   }, {
-    "claims.forced": { label: "Claims that Signet sets", mono: true, placeholder: '{"tenant": "acme"}' },
-    "claims.allowed": { label: "Claims that callers may set", mono: true, none: "Any", hint: "Leave it empty to allow any claim, or write `[]` to allow none." },
+    "claims.forced": { label: "Forced claims", mono: true, placeholder: '{"tenant": "acme"}' },
+    "claims.allowed": { label: "Allowed claims", mono: true, none: "Any", hint: "Leave it empty to allow any claim, or write `[]` to allow none." },
     "claims.required": { label: "Required claims", mono: true },
     "claims.forbidden": { label: "Forbidden claims", mono: true },
     "claims.per_login": { label: "Per-login claims", mono: true },
@@ -120,9 +120,9 @@ export const profile = {
     audit_claims: { mono: true },
     format: { words: { jwt: "JWT", opaque: "Opaque: only Signet can read the claims" } },
     typ: { label: "Type in the header", mono: true },
-    max_nbf: { label: "Longest start delay" },
-    max_token_bytes: { label: "Largest size in bytes" },
-    omit: { label: "Left out of tokens", when: forPartner },
+    max_nbf: { label: "Max start delay" },
+    max_token_bytes: { label: "Max size in bytes" },
+    omit: { label: "Omitted fields", when: forPartner },
     backdate: { label: "Backdated by", when: forPartner },
     scope_format: { words: { string: "Words with spaces between them", list: "A JSON list" }, when: forPartner },
     header: { label: "Extra header fields", mono: true, when: forPartner },
@@ -163,7 +163,7 @@ const rolePath = (parts) => path`auth/${parts.length > 1 ? parts.slice(0, -1) : 
 
 export const role = {
   block: "role", noun: "AppRole", example: "shop", label: (_, name) => name,
-  about: "A machine logs in with a role's id and a secret id, and gets a service token.",
+  about: "A machine logs in with a role's ID and a secret ID, and gets a service token.",
   nameField: { hint: "MOUNT/NAME, if the auth method is not at approle/." },
   at: (_, name) => rolePath(name.split("/")),
   settings: (data) => pick(data, role),
@@ -171,16 +171,16 @@ export const role = {
     application: { mono: true },
     token_policies: { label: "Policies", mono: true },
     token_ttl: { label: "Token lifetime", placeholder: "such as 20m" },
-    secret_id_ttl: { label: "Secret id lifetime", placeholder: "unlimited" },
+    secret_id_ttl: { label: "Secret ID lifetime", placeholder: "unlimited" },
   }, {
-    bind_secret_id: { label: "Needs a secret id" },
-    secret_id_num_uses: { label: "Logins with one secret id" },
-    secret_id_bound_cidrs: { label: "Logins only from", mono: true, placeholder: "such as 10.0.0.0/8" },
-    token_bound_cidrs: { label: "Tokens work only from", mono: true },
+    bind_secret_id: { label: "Require a secret ID" },
+    secret_id_num_uses: { label: "Secret ID uses" },
+    secret_id_bound_cidrs: { label: "Secret ID bound CIDRs", mono: true, placeholder: "such as 10.0.0.0/8" },
+    token_bound_cidrs: { label: "Token bound CIDRs", mono: true },
     token_max_ttl: { label: "Token max TTL" },
     token_explicit_max_ttl: { label: "Token explicit max TTL" },
     token_period: {},
-    token_num_uses: { label: "Uses of one token" },
+    token_num_uses: { label: "Token uses" },
     token_type: { words: { default: "The auth method's", service: "Service", batch: "Batch" }, hide: ["default-service", "default-batch"], hint: "" },
     token_no_default_policy: { label: "No default policy" },
     role_id: notInForm, // it has an endpoint of its own
@@ -193,7 +193,7 @@ export const policy = {
   at: (_, name) => path`sys/policies/acl/${name}`,
   settings: (data) => pick(data, policy),
   fields: fieldsOf(declared.policy, {
-    policy: { label: "Rules", rows: 8, mono: true, initial: 'path "transit/sign/KEY" {\n  capabilities = ["update"]\n}\n',
+    policy: { label: "Rules", rows: 8, mono: true, placeholder: 'path "transit/sign/KEY" {\n  capabilities = ["update"]\n}\n',
       hint: "Each rule allows capabilities on a path: create, read, update, delete, list or sudo. Signing and encrypting are update." },
   }),
 };

@@ -21,5 +21,10 @@ export function useRoute() {
     return () => removeEventListener("hashchange", render);
   }, []);
   const [, screen, query] = /^#?\/?([^?]*)\??(.*)/.exec(location.hash);
-  return { screen, params: new URLSearchParams(query) };
+  const params = new URLSearchParams(query);
+  const oldKeyLink = screen === "issuers" && (params.get("mount") || params.get("key")); // of releases up to 0.5
+  return { screen: oldKeyLink ? "keys" : screen, params };
 }
+
+/** The address of the API as this browser reaches it, without a final slash. */
+export const serverAddress = () => new URL("..", location).href.slice(0, -1);

@@ -34,7 +34,7 @@ const isAmbiguous = (item) => /,|^["'[]/.test(item);
 
 function readList(text) {
   if (text.trim()[0] === "[") return readJSON(text);
-  if (linesOf(text).some(isAmbiguous)) throw new Error('write one item a line, without commas or quotes; if they belong to an item, write a JSON list such as ["a,b", "c"]');
+  if (linesOf(text).some(isAmbiguous)) throw new Error('write one item per line, without commas or quotes; if they belong to an item, write a JSON list such as ["a,b", "c"]');
   return linesOf(text);
 }
 
@@ -58,8 +58,8 @@ export const types = {
   text: { zero: "", type: String, read: (text) => text, say: (value) => html`<${Text} value=${value} />` },
   duration: { zero: 0, type: short, read: (text) => text.trim(), say: (seconds) => duration(seconds) },
   number: { zero: 0, type: String, read: (text) => /^\d{1,15}$/.test(text.trim()) ? +text : text, say: String },
-  lines: { zero: [], rows: 2, how: "One a line.", type: typeList, read: readList, say: each },
-  pairs: { zero: {}, rows: 2, how: "One name = value a line.", type: typePairs, read: readPairs, say: (map) => each(pairLines(map)) },
+  lines: { zero: [], rows: 2, how: "One per line.", type: typeList, read: readList, say: each },
+  pairs: { zero: {}, rows: 2, how: "One name = value per line.", type: typePairs, read: readPairs, say: (map) => each(pairLines(map)) },
   json: { rows: 3, type: (value) => stringify(value, 2), read: readJSON, say: (value) => html`<code><${Text} value=${stringify(value, 2)} lines /></code>` },
   check: { zero: false, say: (on) => on ? "Yes" : "No" },
   checks: { zero: [], say: each },

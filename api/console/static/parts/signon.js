@@ -9,7 +9,7 @@ const advised = (error, advice, more) => Object.assign(error, { advice }, more);
 
 function refused(error) {
   error.message = error.message.replace(/^Vault login failed\. /, ""); // Vault's command looks for these words
-  throw advised(error, error.code === "invalid_credentials" && "Check the role, and try again. If it is still refused, give an operator the request id: its audit record has the cause.");
+  throw advised(error, error.code === "invalid_credentials" && "Check the role, and try again. If it is still refused, give an operator the request ID: its audit record has the cause.");
 }
 
 /** Sends this tab to the provider of the auth method at `mount`. */

@@ -38,7 +38,7 @@ export function useStored(name) {
 
 /**
  * Leaves text for the next document in this tab, so that it never enters a URL or the history, and reports
- * whether the browser allowed it. The names are "handover" (a pasted token) and "sign-on" (a login under way).
+ * whether the browser allowed it. The names are "handover" (a pasted token), "receipt", and "sign-on" (a login under way).
  */
 export function handOver(text, name = "handover") {
   try {

@@ -35,5 +35,9 @@ export const count = (n, one, many = one + "s") => `${number(n)} ${n === 1 ? one
 
 export const capital = (text) => text.replace(/^./, (c) => c.toUpperCase());
 
-/** Joins words as in "a, b and c". */
-export const listOf = (words) => words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+/** Joins words as in "a, b, and c". */
+export const listOf = (words) =>
+  words.length < 3 ? words.join(" and ") : `${words.slice(0, -1).join(", ")}, and ${words.at(-1)}`;
+
+/** Reports whether a name or path has no character that is special in a shell, in a string, or in a policy. */
+export const isPlainPath = (text) => /^\w[\w.@-]*(\/\w[\w.@-]*)*$/.test(text);

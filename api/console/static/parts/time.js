@@ -30,6 +30,17 @@ export function dateTime(time) {
   return isNaN(date) ? "no valid time" : date.toISOString().slice(0, -5).replace("T", " ");
 }
 
+const format = (time, parts) => new Date(time).toLocaleDateString("en-US", { timeZone: "UTC", ...parts });
+
+/** "Jan 31, 2026" */
+export const dateOf = (time) => format(time, { dateStyle: "medium" });
+
+/** "Jan 31" */
+export const dayOf = (time) => format(time, { month: "short", day: "numeric" });
+
+/** "Jan 31, 08:00 UTC" */
+export const minuteOf = (time) => `${dayOf(time)}, ${dateTime(time).slice(-8, -3)} UTC`;
+
 /** "08:00:05" */
 export const timeOfDay = (time) => dateTime(time).slice(-8);
 
@@ -51,7 +62,9 @@ export function duration(seconds, most = 2) {
 export function relative(time, most = 1) {
   const seconds = (new Date(time) - now()) / 1000;
   if (Math.abs(seconds) < 1) return "just now";
-  return seconds > 0 ? `in ${duration(seconds, most)}` : `${duration(seconds, most)} ago`;
+  const [size] = most > 1 ? [1] : units.find(([unit]) => Math.abs(seconds) >= unit);
+  const words = duration(Math.round(seconds / size) * size, most);
+  return seconds > 0 ? `in ${words}` : `${words} ago`;
 }
 
 /** A time to the second. Its tooltip has the browser's time zone. */

@@ -19,9 +19,9 @@ function credentialIn(text) {
 
 async function withToken(text) {
   const token = credentialIn(text);
-  if (/^eyJ.*\./.test(token)) throw new Error("this is a JWT, which the Tokens screen reads; to log in, use a token of Signet, which starts with “sgt.”");
+  if (/^eyJ.*\./.test(token)) throw new Error("this is a JWT, which the JWT debugger reads; to log in, use a Signet token, which starts with “sgt.”");
   if (/(^|[\s:="'])([0-9a-f]{96}|A[\w+/]{63})(?![\w+/-])/i.test(token)) throw new Error("this is an unseal share, and it was not sent; to log in, use a token, which starts with “sgt.”");
-  if (token.startsWith("sgs.")) throw new Error("this is a secret id: choose “Role id and secret id”");
+  if (token.startsWith("sgs.")) throw new Error("this is a secret ID: choose “Role ID and secret ID”");
   if (token.startsWith("sgw.")) throw new Error("this is a wrapping token: “signet unwrap” gives the token inside it");
   if (!/^[ -~]+$/.test(token)) throw new Error("the token is empty or has characters that no token has: copy it again");
   await logIn(token).catch((error) => {
@@ -84,17 +84,17 @@ export function Login({ ended, signOn }) {
       ${signOn.error && html`<div class="stack"><${Refusal} error=${signOn.error} /></div>`}
       ${providers?.map((m) => html`<${Provider} key=${m.mount} method=${m} onBegin=${signOn.reset} />`)}
       <form key="credentials" class="box pad stack" onSubmit=${submit.run}>
-        <p class="lead">${providers?.length ? "Or log in with a credential of Signet." : "Log in to see what your policies allow."}</p>
-        <${Segments} label="Log in with" options=${{ token: "Token", role: "Role id and secret id" }} value=${method} onChange=${(m) => (setMethod(m), submit.reset())} />
+        <p class="lead">${providers?.length ? "Or log in with a Signet credential." : "Log in to see what your policies allow."}</p>
+        <${Segments} label="Log in with" options=${{ token: "Token", role: "Role ID and secret ID" }} value=${method} onChange=${(m) => (setMethod(m), submit.reset())} />
         ${method === "token" ? html`
           <${Field} label="Your token" type="password" required ...${field("token")}
             hint="The page does not keep it. You get a session with the same policies, which ends after 30 minutes without input, or after 8 hours." />` : html`
-          <${Field} label="Role id" required ...${field("roleID")} />
-          <${Field} label="Secret id" type="password" ...${field("secretID")} />
+          <${Field} label="Role ID" required ...${field("roleID")} />
+          <${Field} label="Secret ID" type="password" ...${field("secretID")} />
           <${Field} label="Auth method's path" required ...${field("mount")} hint="The session ends no later than the role's token." />`}
         <${Problem} error=${submit.error} />
         <p><${Button} type="submit" kind="primary" aria-disabled=${submit.busy}>Log in<//></p>
       </form>
-      <p class="small muted">No token yet? An operator makes one with <code>signet token create</code>. <a href="tokens">Reading and checking a JWT</a> needs no log-in.</p>
+      <p class="small muted">No token yet? An operator makes one with <code>signet token create</code>. <a href="tokens">Reading and checking a JWT</a> needs no login.</p>
     </div>`;
 }

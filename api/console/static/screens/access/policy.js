@@ -67,7 +67,7 @@ function Save({ name, draft, onDone, onClose }) {
   return html`
     <${ActionDialog} title="Save the policy?" confirm="Save" ready=${agreed} command=${command`signet policy write ${name} ${name + ".hcl"}`}
       act=${act} onDone=${onDone} onClose=${onClose}>
-      <p>This applies at once to every token that has ${code(name)}${name === "default" && html`<b>, which is nearly every token</b>`}.</p>
+      <p>This applies immediately to every token that has ${code(name)}${name === "default" && html`<b>, which is nearly every token</b>`}.</p>
       <${Source} label="Changes" parts=${changes(base, draft.text)} />
       ${base !== draft.base && html`<${Checkbox} label="Overwrite their change" value=${agreed} onChange=${setAgreed} />`}
     <//>`;

@@ -1,7 +1,7 @@
 // What the parts of this screen share.
 import { Command, Loaded } from "../../parts/actions.js";
 import { get, path } from "../../parts/api.js";
-import { Box, Button, verbatim } from "../../parts/controls.js";
+import { Section, Button, verbatim } from "../../parts/controls.js";
 import { html, useEffect, useRef, useState } from "../../parts/html.js";
 import { go, href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
@@ -43,7 +43,7 @@ export function Opened({ title, back, children }) {
   useEffect(() => ref.current.focus(), []);
   return html`
     <div ref=${ref} tabindex="-1" onKeyDown=${(e) => e.key === "Escape" && !e.target.closest("dialog, textarea") && close()}>
-      <${Box} title=${html`<${Text} value=${title} />`} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${close}>Close<//>`}>${children}<//>
+      <${Section} class="box" title=${html`<${Text} value=${title} />`} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${close}>Close<//>`}>${children}<//>
     </div>`;
 }
 
@@ -69,18 +69,18 @@ export function Listing({ title, from, params, open, label, columns, lead, add, 
   const onSubmit = (e) => (e.preventDefault(), go("access", at(field.current.value.trim())));
   useEffect(() => void (document.activeElement !== field.current && (field.current.value = text)), [text]); // the fragment lags behind typing
   return html`
-    <${Box} title=${title} tools=${html`
+    <${Section} class="access-list" title=${title} tools=${html`
       <form onSubmit=${onSubmit}><input ref=${field} class="input" aria-label=${label} placeholder=${label} data-search onInput=${onInput} ...${verbatim} /></form>
       ${add}`}>
       ${refused && html`<p class="pad warn" role="alert">${secretRefused}</p>`}
       <${Loaded} from=${from}>${() => html`
-        <p class="pad">${lead}${text && ` ${number(rows.length)} shown for the filter.`}</p>
+        <p class="pad muted">${lead}${text && ` ${number(rows.length)} shown for the filter.`}</p>
         ${rows.length > 0 && html`
           <table class="cards">
             <thead><tr>${columns.map((name) => html`<th>${name}</th>`)}</tr></thead>
             <tbody>${rows.slice(0, most).map(({ id, name = id, note, cells = [] }) => html`
               <tr key=${id} class=${params[open] === id ? "open" : ""}>
-                <th scope="row"><a data-row href=${href("access", at(id))}><${Text} value=${name} /></a>${note}</th>
+                <th scope="row"><a class="name" data-row href=${href("access", at(id))}><${Text} value=${name} /></a>${note}</th>
                 ${cells.map((cell, i) => html`<td data-label=${columns[i + 1]}>${cell}</td>`)}
               </tr>`)}
             </tbody>
@@ -93,3 +93,9 @@ export function Listing({ title, from, params, open, label, columns, lead, add, 
       </div>
     <//>`;
 }
+
+export const Part = ({ params, detail, ...rest }) => html`
+  <div class="access-pair">
+    <${Listing} params=${params} open="name" label="Filter, or open by name" ...${rest} />
+    ${params.name && html`<${Opened} key=${params.name} title=${params.name} back=${{ ...params, name: "" }}>${detail(params.name)}<//>`}
+  </div>`;

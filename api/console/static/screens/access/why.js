@@ -1,7 +1,7 @@
 // "Why was it denied?": the question, the request that it may come from, and the node's answer.
 import { Command, Loaded, Problem, command } from "../../parts/actions.js";
 import { get, path, post, useLoad } from "../../parts/api.js";
-import { Box, Button, CopyButton, Field, Notice } from "../../parts/controls.js";
+import { Section, Button, CopyButton, Field, Notice } from "../../parts/controls.js";
 import { html, useLayoutEffect, useState } from "../../parts/html.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
@@ -14,7 +14,7 @@ const capabilityOf = (method) => ({ GET: "read", HEAD: "read", LIST: "list", DEL
 const names = new Map([["accessor", "Accessor"], ["application", "Application"], ["policies", "Policy names"]]);
 const callers = [["self", "My own token"], ["accessor", "A token, by its accessor"], ["application", "An application"], ["policies", "Policies"]];
 
-/** Finds a request id or a path in a URL, an error or a cURL command. Nothing else of the text is used. */
+/** Finds a request ID or a path in a URL, an error or a cURL command. Nothing else of the text is used. */
 function questionIn(text) {
   const id = /(?:^|request[\w"': =-]{1,8}?)([0-9a-f]{8}-[0-9a-f-]{27})\b/i.exec(text);
   if (id) return { request_id: id[1].toLowerCase() };
@@ -26,13 +26,13 @@ function questionIn(text) {
 
 function faultOf({ path, who, name }) {
   if (looksSecret(path) || looksSecret(name)) return `${secretRefused} “signet token lookup -” shows a token's accessor.`;
-  if (!/^[\w.:@+*/-]+$/.test(path) || path.includes("://")) return "No request id or path was found. A path looks like transit/sign/release.";
+  if (!/^[\w.:@+*/-]+$/.test(path) || path.includes("://")) return "No request ID or path was found. A path looks like transit/sign/release.";
   if (who === "accessor" && !/^[A-Za-z0-9]{24}$/.test(name)) return "An accessor has 24 letters and digits.";
 }
 
 const causes = new Map(Object.entries({
   invalid_token: "The token was missing, unknown, expired, revoked, used up, or bound to another address. The caller must log in again.",
-  invalid_credentials: "The login was refused. The caller may have been told less than the cause below.",
+  invalid_credentials: "The login was denied. The caller may have been told less than the cause below.",
   application_blocked: "An operator had blocked the caller's application.",
   rate_limited: html`The caller was over a ${link("rate limit", { part: "limits" })}, and had to wait.`,
   unsupported_path: "No endpoint has this path.",
@@ -58,7 +58,7 @@ function Request({ record, nodes, incomplete, next }) {
   }
   const { outcome = "unknown", application, accessor, request_id } = record;
   return html`
-    <p class="lead">${outcome === "refused" ? html`Refused with ${code(record.code)}.` : html`This request was not refused. Its outcome is ${code(outcome)}.`}</p>
+    <p class="lead">${outcome === "refused" ? html`Denied with ${code(record.code)}.` : html`This request was not denied. Its outcome is ${code(outcome)}.`}</p>
     <p>${record.code === "permission_denied" ? "The answer above uses today's rules, which may have changed since."
       : record.code && html`No policy rule denied it. ${causes.get(record.code) ?? "The response had the details, and docs/errors.md explains the code."}`}</p>
     <${Facts} rows=${[
@@ -69,7 +69,13 @@ function Request({ record, nodes, incomplete, next }) {
     ]} />`;
 }
 
-export function Why({ params, session, drafts }) {
+/** Returns the question that repeats a record's request, if a policy denied it. */
+export const deniedIn = (record, session) => record?.code === "permission_denied" && record.policies && {
+  who: record.accessor === session.accessor ? "self" : "policies", name: record.policies.join(), path: record.path,
+  capability: record.operation === "transit/keys/create" ? "create" : capabilityOf(record.method),
+};
+
+export function WhyDenied({ params, session, drafts }) {
   const { request_id, path = "", role } = params;
   const who = names.has(params.who) ? params.who : "self", name = who !== "self" && params.name || "";
   const asked = { who, name, path, capability: capabilities.includes(params.capability) ? params.capability : "update" };
@@ -77,10 +83,7 @@ export function Why({ params, session, drafts }) {
   const [round, setRound] = useState(0);
   const found = useLoad(request_id && ((signal) => findRecord(request_id, signal)), [request_id, round], { once: true });
   const record = found.data?.record;
-  const question = !request_id ? path && { ...asked, role } : record?.code === "permission_denied" && record.policies && {
-    who: record.accessor === session.accessor ? "self" : "policies", name: record.policies.join(), path: record.path,
-    capability: record.operation === "transit/keys/create" ? "create" : capabilityOf(record.method),
-  };
+  const question = !request_id ? path && { ...asked, role } : deniedIn(record, session);
   const filled = question || { ...asked, path: request_id ?? path };
   const [form, setForm] = useState(filled);
   useLayoutEffect(() => (setForm(filled), setFault()), [JSON.stringify(filled)]);
@@ -100,7 +103,7 @@ export function Why({ params, session, drafts }) {
   const field = (key) => ({ value: form[key], onChange: (value) => setForm((old) => ({ ...old, [key]: value })) });
   const head = html`
     <form class="access-form" onSubmit=${submit}>
-      <${Field} label="Path or request id" mono required data-search placeholder="transit/sign/release" ...${field("path")} />
+      <${Field} label="Path or request ID" mono required data-search placeholder="transit/sign/release" ...${field("path")} />
       <${Field} label="Capability" options=${capabilities} ...${field("capability")} />
       <div class="access-pair">
         <${Field} label="Who" options=${callers} ...${field("who")} />
@@ -111,17 +114,18 @@ export function Why({ params, session, drafts }) {
     ${fault && html`<${Notice} tone="bad">${fault}<//>`}`;
   const request = request_id && !fault && html`<${Loaded} from=${found}>${(data) => html`<${Request} ...${data} />`}<//>`;
   return html`
-    <${Box} title="Why was it denied?" tools=${html`<span class="small muted">Paste a request id, a path, a URL, an error or a cURL command</span>`}>
+    <${Section} title="Why was it denied?" tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error or a cURL command</span>`}>
       <${Answer} question=${!fault && question} request=${request} round=${round} session=${session} drafts=${drafts}>${head}<//>
     <//>`;
 }
 
 // Neither a refusal nor its record says that sudo was needed. Without this list, such a request would seem allowed.
 const sudoAlways = new RegExp("^(auth/token/(accessors|revoke-orphan)|jwt/(compromise|status)/.+|" +
-  "sys/(audit(?!-log/|-tiles/).*|audit-log/(verify|receipt|acknowledge)|(leases/)?revoke-(prefix|force)/.+|quotas/.+|rotate/root/result|wrapping/owners.*|storage/raft/((standing-)?join-token.*|restored.*|tombstones)))/?$");
+  "sys/(audit(?!-log/|-tiles/).*|audit-log/(verify|receipt|acknowledge)|(leases/)?revoke-(prefix|force)/.+|quotas/.+|policies/access|rotate/root/result|wrapping/owners.*|storage/raft/((standing-)?join-token.*|restored.*|tombstones)))/?$");
 const sudoToWrite = new RegExp("^sys/(seal|rotate.*|migrate-seal|step-down|remount|auth/.+|deleted-mounts/.+|" +
   "storage/raft/(snapshot.*|autopilot/configuration|remove-peer|promote|demote))$");
-export const needsSudo = (at, capability) => sudoAlways.test(at) || !["read", "list"].includes(capability) && sudoToWrite.test(at);
+export const needsSudo = (at, capability) => sudoAlways.test(at) || !["read", "list"].includes(capability) &&
+  (sudoToWrite.test(at) || /\/keys\/[^/]+\/approval-rule(\/recover)?$/.test(at));
 
 /** Returns the policies to check, and how sys/policies/check selects them. */
 async function callerOf({ who, name, role }, session, signal) {
@@ -139,7 +143,7 @@ async function callerOf({ who, name, role }, session, signal) {
   return given(policies.flat().filter(Boolean), { roles, role, blocked: application.state === "blocked" });
 }
 
-async function ask(question, session, signal) {
+export async function checkAccess(question, session, signal) {
   const { capability } = question, caller = await callerOf(question, session, signal);
   const at = capability === "list" ? question.path.replace(/\/?$/, "/") : question.path;
   const needed = [...new Set([capability, needsSudo(at, capability) ? "sudo" : capability])];
@@ -173,7 +177,7 @@ function marksOf({ allowed, rule, others, hints }) {
 const verdicts = { true: "Allowed by policy", false: "Denied" };
 
 function Answer({ question, request, round, session, drafts, children }) {
-  const { data, error, reload } = useLoad(question && ((signal) => ask(question, session, signal)), [question, round], { once: true });
+  const { data, error, reload } = useLoad(question && ((signal) => checkAccess(question, session, signal)), [question, round], { once: true });
   const [chosen, setChosen] = useState({});
   const { body, result, role, roles } = data ?? {}, marks = data ? marksOf(result) : [];
   const policies = data?.policies ?? [...new Set(marks.map((mark) => mark.policy))];
@@ -187,7 +191,7 @@ function Answer({ question, request, round, session, drafts, children }) {
       <div class="stack">
         ${children}
         <${Problem} error=${error} />
-        ${data?.blocked && html`<${Notice} tone="bad">The application is blocked: its requests are refused, whatever the rules say.<//>`}
+        ${data?.blocked && html`<${Notice} tone="bad">The application is blocked: its requests are denied, whatever the rules say.<//>`}
         ${data && html`
           <${Verdict} ...${result} title=${html`${verdicts[result.allowed] ?? "Unknown"}: ${body.capabilities.join(" and ")} on ${code(body.path)}`} />
           ${result.allowed && !policies.includes("root") && html`

@@ -1,11 +1,12 @@
 // The panel with the state of each node's audit log. It verifies the logs, and acknowledges findings.
 import { Action, ActionDialog, Command, Loaded, Problem, command } from "../../parts/actions.js";
 import { post, postUntilDone, useLoad } from "../../parts/api.js";
-import { Box, Button, Field, Notice, Tag } from "../../parts/controls.js";
+import { Field, Notice, Section, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { href } from "../../parts/route.js";
 import { Text, capital, count, listOf, number } from "../../parts/text.js";
 import { Time, timeOfDay } from "../../parts/time.js";
+import { TrustButton } from "./receipt.js";
 import { alarmOf, alarmTexts, beforeTrees, isAdopting, lastSeq, logPaths, openFindings, problemText, seqsText, silenceText, stateOf } from "./trees.js";
 
 const nodesOf = (logs) => [...new Set(logs.map((log) => log.node_id))];
@@ -16,7 +17,7 @@ function summary({ logs, without, at }) {
   const against = nodesOf(logs.filter((log) => openFindings(log).length));
   return [
     open ? `${count(open, "open finding")} against the ${against.length > 1 ? "logs" : "log"} of ${listOf(against)}.`
-      : acknowledged ? "No open finding." : logs.length ? "No finding against any log." : "",
+      : acknowledged ? "No open finding." : logs.length ? "No integrity findings." : "",
     acknowledged && `${count(acknowledged, "acknowledged finding stays", "acknowledged findings stay")} on record.`,
     ...logs.map((log) => [log.node_id, ...stateOf(log, at)]).map(([id, tone, words]) => ["warn", "accent"].includes(tone) && `Node ${id}: ${words}.`),
     without.length && `No hash tree yet on ${listOf(without)}; a node begins one when it is unsealed.`,
@@ -128,9 +129,9 @@ function Verification({ logs = [], without = [], done, at }) {
     <//>`;
 }
 
-/** `source` is from useLogs. With `folded`, the logs are listed only on request; open findings always are. */
+/** `source` is from useLogs. With `folded`, only the open findings are listed. */
 export function Logs({ source, node, lacks, folded }) {
-  const [unfolded, setUnfolded] = useState(!folded);
+  const unfolded = !folded;
   const [round, setRound] = useState(0);
   const [progress, setProgress] = useState();
   const verify = async (signal) => {
@@ -139,19 +140,18 @@ export function Logs({ source, node, lacks, folded }) {
     return result;
   };
   const verified = useLoad(round && verify, [round], { once: true }), busy = round > 0 && !verified.data && !verified.error;
-  const instead = node.error || node.data.reason ? "Unknown while this node does not serve."
+  const instead = node.error || node.data.reason ? "Unknown while this node is not ready."
     : beforeTrees(node.data) ? "The logs get hash trees once every node runs this release. Until then nothing shows that a record is unchanged."
     : source.lacks && html`Needs read on <code>${source.lacks.path}</code>. <a href=${href("access", { ...source.lacks, token: "self" })}>Why was it denied?</a>`;
-  if (instead) return !folded && html`<${Box} title="Audit logs"><p class="pad muted">${instead}</p><//>`;
-  if (!lacks.known && folded) return null;
+  if (instead) return !folded && html`<${Section} title="Audit logs"><p class="pad muted">${instead}</p><//>`;
 
   const verifyLacks = lacks(logPaths.verify, "update", "sudo");
   const tools = html`
-    ${folded && html`<${Button} kind="small" aria-expanded=${unfolded} onClick=${() => setUnfolded(!unfolded)}>Each log<//>`}
+    ${source.data && html`<${TrustButton} logs=${source.data} />`}
     ${(unfolded || !verifyLacks) && html`
       <${Action} kind="small" lacks=${verifyLacks} aria-disabled=${busy} onClick=${() => busy || (setProgress(), setRound(round + 1))}>Verify now<//>`}`;
   return html`
-    <${Box} title="Audit logs" class="audit-logs" tools=${tools}>
+    <${Section} title="Audit logs" class="audit-logs" tools=${tools}>
       <${Loaded} from=${source}>${({ logs, at }) => html`
         <p class="pad ${logs.some((log) => openFindings(log).length) ? "lead bad" : ""}"><${Text} value=${summary(source.data)} fold=${1000} /></p>
         ${unfolded && logs.length > 0 && html`

@@ -1,16 +1,13 @@
-// The question, and the controls that ask it. A question is an object with the fragment's parameters: the API's
+// Reads and writes a search. A question is an object with the fragment's parameters: the API's
 // filters, `text` and `exclude` as lists, and `time`, `reads`, `by`, `record` and `around`.
-import { Action, Problem, command, noCommand } from "../../parts/actions.js";
-import { request, useAction } from "../../parts/api.js";
-import { Button, Checkbox, Field, verbatim } from "../../parts/controls.js";
-import { html, useEffect, useRef, useState } from "../../parts/html.js";
-import { Text, count, visible } from "../../parts/text.js";
+import { command, noCommand } from "../../parts/actions.js";
+import { count } from "../../parts/text.js";
 import { dateTime } from "../../parts/time.js";
 
 const day = 86_400_000;
 const units = { m: [60_000, "minute"], h: [3_600_000, "hour"], d: [day, "day"], w: [7 * day, "week"] };
 
-const presets = [
+export const presets = [
   ["1h", "Last hour"], ["24h", "Last 24 hours"], ["today", "Today"], ["yesterday", "Yesterday"], ["7d", "Last 7 days"], ["30d", "Last 30 days"], ["all", "All time"],
 ];
 export const periodForms = "Write yesterday, 90m, 7d, 2026-01-31 or 2026-01-31 08:00 to 2026-01-31 09:30.";
@@ -44,8 +41,8 @@ export const periodText = (from, to) => `${dateTime(from)} to ${dateTime(to)}`;
 const filters = "key mount key_version kid who application accessor address jti request_id kind operation type outcome code hash node".split(" ");
 const lists = ["text", "exclude"];
 
-const credential = /(sg[tswrcbo]|sgj1|hv[sb])\.[\w-]{16}/;
-const share = /[\da-f]{96}|A[A-Za-z\d+/]{63}/;
+export const credential = /(sg[tswrcbo]|sgj1|hv[sb])\.[\w-]{16}/;
+export const share = /[\da-f]{96}|A[A-Za-z\d+/]{63}/;
 export const isSecret = (text) => [credential, share, /eyJ[\w-]{8,}\./].some((form) => form.test(text));
 export const secretRefusal = "This looks like a token or an unseal share, and it was not sent. Search for a token by its accessor, which signet token lookup prints.";
 
@@ -65,7 +62,7 @@ const showsReads = (q) => q.reads ? q.reads === "show" : !!(q.request_id || q.ac
 /** Returns the filters as [name, value] pairs. */
 export const chipsOf = (q) => [...filters, ...lists].flatMap((name) => [q[name] ?? []].flat().map((value) => [name, value]));
 
-const without = (q, name, value) => ({ ...q, [name]: lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name] });
+export const without = (q, name, value) => ({ ...q, [name]: lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name] });
 
 /** Adds a filter or an exclusion, in place of its opposite. */
 export function withFilter(q, name, value, excluded) {
@@ -91,8 +88,8 @@ export const commandFor = (verb, query) => misread(query) ? noCommand : command`
 })}`;
 
 /** Returns the jti of the JWT in a text, or nothing if there is no JWT. The JWT stays in the page. */
-function jtiIn(text) {
-  if (/sgo\.[\w-]{16}/.test(text)) throw new Error("An opaque token hides its jti, and it was not sent. Paste it into Tokens, with the server, and press “What did it do?”.");
+export function jtiIn(text) {
+  if (/sgo\.[\w-]{16}/.test(text)) throw new Error("An opaque token hides its jti, and it was not sent. Paste it into the JWT debugger, with the server, and press “What did it do?”.");
   const payload = /eyJ[\w-]{8,}\.([\w-]*)/.exec(text.replace(/\s/g, ""))?.[1];
   if (payload === undefined) return;
   try {
@@ -103,7 +100,7 @@ function jtiIn(text) {
 }
 
 /** Adds typed words to a question: name:value, -name:value, a day, a JWT, or any other text. */
-function withTyped(q, typed) {
+export function withTyped(q, typed) {
   const jti = jtiIn(typed);
   if (jti) return { ...q, jti };
   if (isSecret(typed)) throw new Error(secretRefusal);
@@ -114,104 +111,4 @@ function withTyped(q, typed) {
     else q = withFilter(q, "text", unquoted(word));
   }
   return q;
-}
-
-const optionsWith = (time) => presets.some(([value]) => value === time) ? presets : [...presets, [time, visible(time)]];
-
-/** The buttons that keep or leave out a value. */
-export const Pick = ({ name, value, onPick }) => html`
-  <span class="audit-pick">
-    <button type="button" aria-label="Only ${name} ${visible(value)}" title="Only this" onClick=${() => onPick(name, value)}>+</button>
-    <button type="button" aria-label="Exclude ${name} ${visible(value)}" title="Exclude this" onClick=${() => onPick(name, value, true)}>−</button>
-  </span>`;
-
-function Chip({ name, value, onRemove }) {
-  const label = { exclude: "not", text: "contains" }[name] ?? name;
-  return html`
-    <span class="chip ${name === "exclude" ? "not" : ""}">
-      <b>${label}</b><span><${Text} value=${value} fold=${60} /></span>
-      <button type="button" aria-label="Remove ${label} ${visible(value)}" onClick=${onRemove}>×</button>
-    </span>`;
-}
-
-/** `ask` shows a question, and throws if it holds a secret. */
-export function Search({ q, ask, lacks, unfolded, onUnfold }) {
-  const [typed, setTyped] = useState("");
-  const [form, setForm] = useState("");
-  const input = useRef(), time = timeOf(q);
-  const submit = useAction(() => (setTyped(""), ask(withTyped(q, typed)))); // a refused secret must not stay in the field
-  const questions = {
-    "Who used a key?": () => setForm("key"),
-    "What did a token do?": () => setForm("token"),
-    "What was refused, and why?": () => (setForm(""), ask({ outcome: "refused", by: "code", time: q.time })),
-    "Who changed something?": () => (setForm(""), ask({ kind: "change", time: q.time })),
-    "Find a value by its hash": () => setForm("hash"),
-  };
-  const close = () => (setForm(""), input.current.focus());
-  return html`
-    <div class="stack">
-      <form class="audit-search" role="search" onSubmit=${submit.run}>
-        <div class="chips">
-          ${chipsOf(q).map(([name, value]) => html`<${Chip} name=${name} value=${value} onRemove=${() => (ask(without(q, name, value)), input.current.focus())} />`)}
-          <input ref=${input} data-search aria-label="Add a filter" placeholder="Add key: who: -outcome: any text or a JWT"
-            value=${typed} onInput=${(e) => setTyped(e.target.value)} ...${verbatim} />
-        </div>
-        <select class="input" aria-label="Period, in UTC" value=${form === "time" ? "" : time}
-          onChange=${({ target: { value } }) => value ? (setForm(""), ask({ ...q, time: value })) : setForm("time")}>
-          ${[...optionsWith(time), ["", "Other dates…"]].map(([value, label]) => html`<option value=${value}>${label}</option>`)}
-        </select>
-        <${Button} type="submit" kind="primary" shortcut="/">Search<//>
-      </form>
-      <${Problem} error=${submit.error} />
-      <button type="button" class="link check narrow-only" aria-expanded=${unfolded} onClick=${() => onUnfold(!unfolded)}>Questions, counts and saving</button>
-      <div class="row ${unfolded ? "" : "wide-only"}">
-        ${Object.entries(questions).map(([label, run]) => html`<button type="button" class="link check" onClick=${run}>${label}</button>`)}
-        <span class="spacer" />
-        <${Checkbox} label="Include successful reads" value=${showsReads(q)} onChange=${(on) => ask({ ...q, reads: on ? "show" : "hide" })} />
-      </div>
-      ${form && html`<${Question} key=${form} form=${form} q=${q} lacks=${lacks} onClose=${close} ask=${(next) => (submit.reset(), ask(next), close())} />`}
-    </div>`;
-}
-
-async function hashesOf(key, claim, value) {
-  const input = btoa(Array.from(new TextEncoder().encode(value), (byte) => String.fromCharCode(byte)).join(""));
-  const { data, warnings } = await request("POST", "sys/audit-hash", { body: { key, claim, input }, ownWarnings: true });
-  if (data.incomplete) throw new Error(warnings.at(-1)); // the hashes would miss records
-  return data.hashes.join(",");
-}
-
-function Question({ form, q, ask, lacks, onClose }) {
-  const [key, setKey] = useState(q.key ?? "");
-  const [value, setValue] = useState("");
-  const [claim, setClaim] = useState("");
-  const [time, setTime] = useState(form === "time" ? "" : timeOf(q));
-  const element = useRef();
-  useEffect(() => element.current.querySelector("input").focus(), []);
-  const action = useAction(async () => {
-    if (form === "time") return ask({ ...q, time });
-    if (form === "key") return ask({ key: key.trim(), kind: "use", time });
-    setValue("");
-    if (form === "token") return ask(jtiIn(value) ? { jti: jtiIn(value) } : { accessor: value.trim() });
-    if (credential.test([key, claim, value]) || share.test([key, claim]) || share.exec(value)?.[0] === value.trim()) throw new Error(secretRefusal);
-    ask({ key: key.trim(), hash: await hashesOf(key.trim(), claim.trim(), value) });
-  });
-  return html`
-    <form ref=${element} class="box pad stack" onSubmit=${action.run} onKeyDown=${(e) => e.key === "Escape" && onClose()}>
-      <div class="audit-fields">
-        ${["key", "hash"].includes(form) && html`<${Field} label="Key or issuer" required mono value=${key} onChange=${setKey} />`}
-        ${form === "key" && html`<${Field} label="When, in UTC" value=${time} onChange=${setTime} options=${optionsWith(timeOf(q))} />`}
-        ${form === "time" && html`<${Field} label="Dates, in UTC" required hint=${periodForms} value=${time} onChange=${setTime} />`}
-        ${form === "token" && html`
-          <${Field} label="JWT, or a token's accessor" required mono value=${value} onChange=${setValue} hint="Only the jti of a JWT is sent." />`}
-        ${form === "hash" && html`
-          <${Field} label="Value" required mono rows="2" value=${value} onChange=${setValue}
-            hint="The exact message, signature, ciphertext, JWT or claim. It is sent to this node. For a file, use signet audit search --value-file." />
-          <${Field} label="Claim name, if it is one" mono placeholder="sub" value=${claim} onChange=${setClaim} />`}
-      </div>
-      <${Problem} error=${action.error} />
-      <div class="row">
-        <${Action} type="submit" kind="primary" lacks=${form === "hash" && lacks("sys/audit-hash", "update", "sudo")}>Show<//>
-        <${Button} onClick=${onClose}>Cancel<//>
-      </div>
-    </form>`;
 }

@@ -1,6 +1,6 @@
 // What GET sys/audit-log/trees says about each node's log, in words. Audit and Cluster share it.
 import { get, useLoad } from "../../parts/api.js";
-import { number } from "../../parts/text.js";
+import { count, number } from "../../parts/text.js";
 import { now } from "../../parts/time.js";
 
 export const logPaths = Object.fromEntries(["trees", "verify", "receipt", "acknowledge"].map((name) => [name, `sys/audit-log/${name}`]));
@@ -62,11 +62,21 @@ export const isAdopting = (log) => log.state === "active" && log.adopted > lastS
 export function stateOf(log, at) {
   if (openFindings(log).length) return ["bad", "open finding"];
   if (log.state !== "active") return ["", log.state === "removed" ? "node removed" : log.state];
-  if (log.why) return ["warn", "no answer"];
+  if (log.why) return ["warn", "no response"];
   if (isCheckpointOld(log, at)) return ["warn", "checkpoint overdue"];
   if (silentWitnesses(log, at).length) return ["warn", "witness silent"];
   if (isAdopting(log)) return ["accent", "adopting"];
   return log.findings?.length ? ["", "acknowledged"] : ["good", "checkpointed"];
+}
+
+/** Returns [tone, words] for all logs together. `data` is that of useLogs, if there is any. */
+export function integrityOf(data) {
+  if (!data?.logs.length) return ["", "Not checked"];
+  const open = data.logs.flatMap(openFindings).length;
+  if (open) return ["bad", count(open, "open finding")];
+  const behind = data.logs.some((log) => ["warn", "accent"].includes(stateOf(log, data.at)[0]));
+  if (behind || data.without.length) return ["warn", "Partly checked"];
+  return data.logs.some((log) => log.findings?.length) ? ["", "No open findings"] : ["good", "No findings"];
 }
 
 /** Alarm → what it means, and what to do. */

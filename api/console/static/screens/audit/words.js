@@ -47,7 +47,7 @@ function templateOf(r) {
 
 const irregular = new Map(Object.entries({
   read: "read", set: "set", reset: "reset", write: "wrote", run: "ran", begin: "began", find: "found", send: "sent", spend: "spent",
-  log: "logged", stop: "stopped", skip: "skipped", drop: "dropped", admit: "admitted", cancel: "cancelled", wrap: "wrapped", unwrap: "unwrapped", rewrap: "rewrapped",
+  log: "logged", stop: "stopped", skip: "skipped", drop: "dropped", admit: "admitted", cancel: "canceled", wrap: "wrapped", unwrap: "unwrapped", rewrap: "rewrapped",
 }));
 
 /** Returns a phrase such as "sign with web", or with `past` "signed with web". It is absent for an unknown operation without a path. */

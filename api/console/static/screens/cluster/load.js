@@ -2,6 +2,7 @@
 import { command, useRights } from "../../parts/actions.js";
 import { ApiError, get, request, useLoad } from "../../parts/api.js";
 import { useRef } from "../../parts/html.js";
+import { serverAddress } from "../../parts/route.js";
 import { stored } from "../../parts/storage.js";
 import { now } from "../../parts/time.js";
 import { beforeTrees, logPaths, useLogs } from "../audit/trees.js";
@@ -34,13 +35,13 @@ const sources = {
 const paths = [...Object.values(sources).map((source) => source.path), "sys/seal", ...Object.values(logPaths)];
 
 /** Returns a command for the node that serves this page. */
-export const atThisNode = (words) => `${command`SIGNET_ADDR=${new URL("..", location).href.slice(0, -1)}`} signet ${words}`;
+export const atThisNode = (words) => `${command`SIGNET_ADDR=${serverAddress()}`} signet ${words}`;
 
 export const useSealStatus = () => useLoad((signal) => request("GET", "sys/seal-status", { signal, token: "" }), []);
 
 /**
  * Returns lacks, as useRights does, and for each source the result of useLoad with its own `lacks`. Every
- * log-in lands here, so the reads wait for the capabilities: denied ones would count toward an alarm.
+ * login leads to these reads, so they wait for the capabilities: denied ones would count toward an alarm.
  */
 export function useCluster(node, serves) {
   const lacks = useRights(serves ? paths : []);

@@ -1,4 +1,4 @@
-// Decides what needs a person. A need is { urgency, title, text } with an optional node id, command, configuration and link.
+// Decides what needs attention. A need is { urgency, title, text } with an optional node id, command, configuration and link.
 import { command } from "../../parts/actions.js";
 import { named, phrase } from "../../parts/phrase.js";
 import { href } from "../../parts/route.js";
@@ -6,11 +6,13 @@ import { capital, count, listOf } from "../../parts/text.js";
 import { relative } from "../../parts/time.js";
 import { alarmOf, alarmTexts, findingAlarms, isCheckpointOld, openFindings, problemText, silentWitnesses } from "../audit/trees.js";
 import { atThisNode } from "./load.js";
+import { lagOf, longLag, tolerance } from "./state.js";
 
 export const [NOW, SOON, NOTE] = [0, 1, 2];
 export const clockLimit = 5000, clockWarning = 2000; // milliseconds
 export const lowDisk = 2 ** 31; // the default of the alarm disk_low
-const longLag = 1000; // autopilot's default
+
+export const backupSchedule = 'snapshots {\n  directory = "/var/backups/signet"\n  every     = "6h"\n  keep      = 28\n}';
 
 const need = (urgency, title, text, more) => ({ urgency, title, text, ...more });
 
@@ -22,40 +24,31 @@ export function bytes(n) {
 /** Returns the URL of a node's console, unless its address is neither HTTP nor HTTPS. */
 export const consoleOf = ({ api_address: address }) => /^https?:\/\/[^\s?#@]+$/i.test(address) ? address.replace(/\/*$/, "/ui/#/cluster") : undefined;
 
-export const lagOf = (server, servers) => Math.max(...servers.map((s) => s.last_index)) - server.last_index;
-
-/** Returns how many more voters may fail. Sealed voters count toward the majority, but one unsealed voter must lead. */
-export function tolerance(servers) {
-  const voters = servers.filter((s) => s.voter);
-  const up = voters.filter((s) => s.reachable && s.healthy && lagOf(s, servers) <= longLag);
-  return Math.max(0, Math.min(up.length - Math.floor(voters.length / 2) - 1, up.filter((s) => s.serving).length - 1));
-}
-
 function* ofServer(s, servers, seal) {
   const id = s.node_id, offset = Math.abs(s.clock_offset_ms), lag = lagOf(s, servers);
   const link = (text) => consoleOf(s) && { text, href: consoleOf(s) };
   const address = command`SIGNET_ADDR=${s.api_address || "NODE_URL"}`;
   const problem = s.error ? `Error: ${s.error}. ` : "";
   if (!s.reachable) {
-    return yield need(NOW, phrase`${named(id)} does not answer.`,
+    return yield need(NOW, phrase`${named(id)} is unreachable.`,
       problem + "Check its process and its cluster port. If its data is lost and it has a standing join token, start it with an empty data directory, " +
       "and it rejoins by itself. Only without such a token, run “signet operator raft remove” and add another node.",
       { command: `${address} signet status` });
   }
   if (s.sealed) {
     const since = s.sealed_since ? `It was started or sealed ${relative(s.sealed_since)}, and has ${s.unseal_progress} of ${seal?.t ?? "the"} shares. ` : "";
-    yield need(NOW, phrase`${named(id)} is sealed.`, since + "It keeps the log, but serves nobody.",
+    yield need(NOW, phrase`${named(id)} is sealed.`, since + "It keeps the log, but rejects requests.",
       { link: link(`Unseal ${id} at its console`), command: `${address} signet operator unseal` });
   } else if (!s.serving && s.healthy && !(offset > clockLimit)) {
-    yield need(NOW, phrase`${named(id)} does not serve.`, s.error ? `${capital(s.error)}.` : "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
+    yield need(NOW, phrase`${named(id)} is not ready.`, s.error ? `${capital(s.error)}.` : "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
   }
   if (!s.healthy) yield need(NOW, phrase`${named(id)} cannot write to its disk.`, "Free or repair its audit and data disks.");
   if (offset > clockWarning) {
     yield need(offset > clockLimit ? NOW : SOON, phrase`The clock of ${named(id)} is ${(offset / 1000).toFixed(1)} s ${s.clock_offset_ms > 0 ? "ahead" : "behind"}.`,
-      "Beyond 5 s a node does not serve. Check its time synchronization.");
+      "Beyond 5 s a node rejects requests. Check its time synchronization.");
   }
   if (s.audit_free_bytes < lowDisk) {
-    yield need(SOON, phrase`The audit disk of ${named(id)} has ${bytes(s.audit_free_bytes)} left.`, "When it is full, the node refuses requests. Add space, or lower keep_size.");
+    yield need(SOON, phrase`The audit disk of ${named(id)} has ${bytes(s.audit_free_bytes)} left.`, "When it is full, the node rejects requests. Add space, or lower keep_size.");
   }
   if (lag > longLag) yield need(SOON, phrase`${named(id)} is ${count(lag, "entry", "entries")} behind.`, "If it does not catch up, check its disk and network.");
 }
@@ -72,14 +65,14 @@ function* ofServers(servers, seal) {
 }
 
 function* ofBackups({ status, leader, failures, current_at, too_large }) {
-  const save = { command: "signet operator snapshot save signet.snapshot" }, meanwhile = "This command saves one meanwhile, but does not mend the schedule.";
+  const save = { command: "signet operator snapshot save signet.snapshot" }, meanwhile = "This command saves one meanwhile, but does not fix the schedule.";
   if (status === "failing") {
     const { error } = failures.find((f) => f.node_id === leader);
     yield need(NOW, phrase`Backups fail on ${named(leader)}.`, `${error}. Fix that; it tries again within a minute. ${meanwhile}`, { node: leader, ...save });
   }
   if (status === "not_scheduled") { // as in every new cluster, and where another program saves the backups
     yield need(NOTE, "No backups are scheduled.", "To have the leader write them, add this to each voter's configuration file, and restart the nodes one at a time.",
-      { configuration: 'snapshots {\n  directory = "/var/backups/signet"\n  every     = "6h"\n  keep      = 28\n}' });
+      { configuration: backupSchedule });
   }
   if (status === "missing") yield need(SOON, "No scheduled backup exists.", phrase`Check the backup directory of ${named(leader)}. ${meanwhile}`, save);
   if (status === "overdue") yield need(NOW, "Backups are overdue.", phrase`The last was current ${relative(current_at)}. Check the server log of ${named(leader)}. ${meanwhile}`, save);
@@ -132,9 +125,9 @@ function* ofAlarms(records, raisedHere, here, told) {
 
 function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
   const noMajority = reason === "no_leader" && !["wrong_clock", "removed"].includes(subcode); // the fault is then probably on other nodes
-  if (reason) yield need(NOW, phrase`${named(id)} does not serve.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
+  if (reason) yield need(NOW, phrase`${named(id)} is not ready.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
   if (noMajority) {
-    yield need(NOW, "Check the other voters and the network.", "A leader needs a majority. Only if that is lost permanently, stop this node and preview a recovery.",
+    yield need(NOW, "Check the other voters and the network.", "A leader needs a quorum. Only if that is lost permanently, stop this node and preview a recovery.",
       { command: "signet operator recover --config /etc/signet/signet.hcl --preview" });
   }
   if (seal?.seal_warning) yield need(SOON, phrase`The seal token of ${named(id)} needs attention.`, `${seal.seal_warning}. Auto-unseal fails without it.`, { node: id });

@@ -1,15 +1,14 @@
-// The facts below the needs: nodes, backups, and what a load balancer hears.
+// The facts below the needs: nodes, backups, and health checks.
 import { Loaded } from "../../parts/actions.js";
-import { Box, Tag } from "../../parts/controls.js";
+import { Section, Tag } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
-import { href } from "../../parts/route.js";
-import { count, listOf, number, Text } from "../../parts/text.js";
-import { dateTime, duration, relative, Time } from "../../parts/time.js";
-import { bytes, clockLimit, clockWarning, consoleOf, lagOf, lowDisk } from "./needs.js";
+import { Text, count, listOf, number } from "../../parts/text.js";
+import { Time, dateTime, duration, relative } from "../../parts/time.js";
+import { bytes, clockLimit, clockWarning, consoleOf, lowDisk } from "./needs.js";
+import { lagOf } from "./state.js";
 
-const Source = ({ source, serves, children }) => !serves ? html`<p class="pad muted">Unknown while this node does not serve.</p>`
-  : !source.lacks ? html`<${Loaded} from=${source}>${children}<//>`
-  : html`<p class="pad muted">Needs read on <code>${source.lacks.path}</code>. <a href=${href("access", { ...source.lacks, token: "self" })}>Why was it denied?</a></p>`;
+const Source = ({ source, serves, children }) => !serves ? html`<p class="pad muted">Unknown while this node is not ready.</p>`
+  : html`<${Loaded} from=${source}>${children}<//>`;
 
 const Name = ({ server }) => html`<${consoleOf(server) ? "a" : "span"} href=${consoleOf(server)} data-row><${Text} value=${server.node_id} /><//>`;
 
@@ -19,7 +18,7 @@ const Clock = ({ ms }) => html`
     ${ms < -5 ? "−" : "+"}${(Math.abs(ms) / 1000).toFixed(2)} s
   </span>`;
 
-const columns = ["Node", "State", "Lease left", "Lag, entries", "Clock, off the median", "Audit disk", "Release"];
+const columns = ["Node", "State", "Lease left", "Lag (entries)", "Clock skew", "Audit disk", "Release"];
 
 function Row({ s, servers, here }) {
   const cell = (label, value, show) => html`<td data-label=${label}>${s.reachable && value !== undefined ? show(value) : html`<span class="muted">unknown</span>`}</td>`;
@@ -27,7 +26,7 @@ function Row({ s, servers, here }) {
   return html`
     <tr>
       <th scope="row"><${Name} server=${s} /> <small class="muted">${role}${s.node_id === here && ", you are here"}</small></th>
-      <td><${Tag} tone=${s.serving ? "good" : "bad"}>${s.serving ? "serves" : !s.reachable ? "no answer" : s.sealed ? "sealed" : "does not serve"}<//></td>
+      <td><${Tag} tone=${s.serving ? "good" : "bad"}>${s.serving ? "Healthy" : !s.reachable ? "Unreachable" : s.sealed ? "Sealed" : "Not ready"}<//></td>
       ${servers.length === 1 ? cell("Lease", "not needed", String) : cell("Lease", s.lease_left_ms, (ms) => ms ? `${(ms / 1000).toFixed(1)} s` : "none")}
       ${cell("Lag", lagOf(s, servers), number)}
       ${cell("Clock", s.clock_offset_ms, (ms) => html`<${Clock} ms=${ms} />`)}
@@ -37,7 +36,7 @@ function Row({ s, servers, here }) {
 }
 
 export const Nodes = ({ source, serves, lastSeen, here }) => html`
-  <${Box} title="Nodes" class="nodes" tools=${html`<code class="muted">signet operator raft list --detail</code>`}>
+  <${Section} title="Nodes" class="nodes" tools=${html`<code class="muted">signet operator raft list --detail</code>`}>
     <${Source} source=${source} serves=${serves}>${({ config: { servers } }) => html`
       <table class="cards">
         <thead><tr>${columns.map((name) => html`<th>${name}</th>`)}</tr></thead>
@@ -51,6 +50,7 @@ function History({ snapshots, failures }) {
   const events = [...snapshots, ...failures].sort((a, b) => new Date(a.time) - new Date(b.time)).slice(-40);
   const most = Math.max(...snapshots.map((s) => s.bytes));
   return events.length > 1 && html`
+    <p class="small muted">Size of recent backups${snapshots.length > 0 && `, up to ${bytes(most)}`}</p>
     <div class="history" aria-hidden="true">
       ${events.map((e) => html`<i class=${e.error && "bad"} title=${dateTime(e.time)} style=${{ height: (e.error ? 100 : 100 * e.bytes / most) + "%" }} />`)}
     </div>`;
@@ -62,7 +62,7 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
   const plan = nodes.find((n) => n.node_id === leader);
   return html`
     <div class="pad stack">
-      <p><b>${latest ? `The last scheduled backup was written ${relative(latest.time, 2)}.` : "No scheduled backup was found."}</b></p>
+      <p><b>${latest ? `The last scheduled backup was written ${relative(latest.time)}.` : "No scheduled backup was found."}</b></p>
       <${History} snapshots=${snapshots} failures=${failures} />
       <dl class="facts">
         ${latest && html`
@@ -73,7 +73,7 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
         ${failures[0] && html`
           <dt class="bad">${count(failures.length, "failure")}</dt>
           <dd>the last ${relative(failures[0].time)} on ${failures[0].node_id}: <${Text} value=${failures[0].error} /></dd>`}
-        ${unscheduled[0] && html`<dt>No schedule</dt><dd>${listOf(unscheduled)}: none is written while one of them leads</dd>`}
+        ${unscheduled[0] && html`<dt>Not scheduled</dt><dd>${listOf(unscheduled)}. Only the leader writes backups, so every voter needs a schedule.</dd>`}
         ${silent[0] && html`<dt class="warn">Not included</dt><dd>${listOf(silent)}: no answer, or an older release</dd>`}
         ${nodes.filter((n) => n.directory_error).map((n) => html`
           <dt class="warn">Not included</dt><dd>${n.node_id}: <${Text} value=${n.directory_error} /></dd>`)}
@@ -82,13 +82,13 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
 }
 
 export const Backups = ({ tools, ...rest }) => html`
-  <${Box} title="Backups" tools=${tools}><${Source} ...${rest}>${(data) => html`<${Schedule} ...${data} />`}<//><//>`;
+  <${Section} title="Backups" tools=${tools}><${Source} ...${rest}>${(data) => html`<${Schedule} ...${data} />`}<//><//>`;
 
-const meanings = { 200: "serves and leads", 429: "serves; 200 with ?standbyok=true", 503: "sealed or not serving", none: "did not answer here" };
+const meanings = { 200: "Leader", 429: "Standby; 200 with ?standbyok=true", 503: "Sealed or not ready", none: "Unreachable" };
 const statusOf = (s) => !s.reachable ? "none" : !s.serving ? "503" : s.leader ? "200" : "429";
 
 export const Balancer = ({ servers, partial }) => html`
-  <${Box} title="What a load balancer hears">
+  <${Section} title="Health checks">
     <table>
       <thead class="unseen"><tr><th>Status</th><th>Nodes</th><th>Meaning</th></tr></thead>
       <tbody>
@@ -99,6 +99,6 @@ export const Balancer = ({ servers, partial }) => html`
       </tbody>
     </table>
     <p class="pad small muted">
-      ${partial && "Only this node is known. "}Let it check <code>/v1/sys/health?standbyok=true</code> and send to the nodes that answer 200.
+      ${partial && "Only this node is known. "}Have your load balancer check <code>/v1/sys/health?standbyok=true</code> and use the nodes that return 200.
     </p>
   <//>`;

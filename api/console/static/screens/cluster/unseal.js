@@ -1,4 +1,4 @@
-// The screen of a sealed or uninitialized node. It needs no log-in.
+// The screen of a sealed or uninitialized node. It needs no login.
 import { ActionDialog, Command, Loaded, Problem } from "../../parts/actions.js";
 import { request, useAction } from "../../parts/api.js";
 import { Button, Field, Notice } from "../../parts/controls.js";

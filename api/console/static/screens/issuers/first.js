@@ -1,7 +1,7 @@
 // The way from an empty cluster to a token that verifies.
 import { ActionDialog, Command, command } from "../../parts/actions.js";
 import { get, path, post, useLoad } from "../../parts/api.js";
-import { Box, Button, Field } from "../../parts/controls.js";
+import { Section, Button, Field } from "../../parts/controls.js";
 import { Form } from "../../parts/form.js";
 import { html, useState } from "../../parts/html.js";
 import * as kinds from "../../parts/kinds.js";
@@ -9,10 +9,10 @@ import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 
 const steps = [
-  ["Issuer", "It signs JWTs with a key of its own, and publishes the public half.", "Create an issuer…"],
+  ["Issuer", "It signs JWTs with a key of its own, and publishes the public key.", "Create an issuer…"],
   ["Profile", "It says what the tokens may contain, and how long they last.", "Add a profile…"],
   ["Token", "Signet issues one by the profile.", "Issue the token…"],
-  ["Verdict", "Signet verifies it, and shows every check."],
+  ["Result", "Signet verifies it, and shows every check."],
 ];
 
 /** `made` has the names of the issuer and the profile so far, or is undefined before the first step; onMade changes it. */
@@ -21,7 +21,7 @@ export function FirstToken({ made, onMade, handedOver }) {
   const { issuer, profile } = made ?? {}, step = profile ? 2 : issuer ? 1 : 0;
   const onClose = () => setOpen(false), next = (member) => (name) => (onClose(), onMade({ ...made, [member]: name }));
   return html`
-    <${Box} title=${issuer ? "Your first token" : "No issuer yet"}>
+    <${Section} class="box" title=${issuer ? "Your first token" : "No issuer yet"}>
       <div class="pad stack">
         <p class="lead" role="status">${["Four steps lead to your first token.", "The issuer is ready. Now say what its tokens may contain.", "The profile is ready. Now issue a token."][step]}</p>
         <ol class="steps">${steps.map(([title, text], i) => html`
@@ -48,7 +48,7 @@ function Issue({ issuer, profile, handedOver, onClose }) {
   return html`
     <${ActionDialog} title="Issue the token" confirm="Issue and verify" ready=${!!(data || error)} onDone=${onDone} onClose=${onClose}
       act=${() => post(path`jwt/sign/${issuer}/${profile}`, { sub, aud })} command=${command`signet jwt sign ${issuer} ${profile} --sub ${sub} --aud ${aud}`}>
-      <p>This is a real token. It opens in Tokens, where the server verifies it.</p>
+      <p>This is a real token. It opens in the JWT debugger, where the server verifies it.</p>
       <${Field} label="Subject" mono value=${sub} onChange=${setSub}
         hint=${html`Whom it is about.${rules?.subject && html` It must match <code><${Text} value=${rules.subject} /></code>`}`} />
       <${Field} label="Audience" mono value=${aud} onChange=${setTyped} hint="The service that it is for." />

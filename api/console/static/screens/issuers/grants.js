@@ -1,11 +1,11 @@
 // A user's grants and logins. The subject stays out of the URL: even the audit log has only its hash.
-import { Action, ActionDialog, Command, command, Problem } from "../../parts/actions.js";
+import { Action, ActionDialog, Command, Problem, command } from "../../parts/actions.js";
 import { path, post, useAction } from "../../parts/api.js";
-import { Box, Button, Field } from "../../parts/controls.js";
+import { Button, Field, Section } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
-import { count, Text } from "../../parts/text.js";
-import { relative, Time } from "../../parts/time.js";
-import { useChange } from "./versions.js";
+import { Text, count } from "../../parts/text.js";
+import { Time, relative } from "../../parts/time.js";
+import { useChange } from "../../parts/versions.js";
 
 const firstLogins = 5;
 
@@ -20,7 +20,7 @@ export function Grants({ issuer, subject, lacks, onEnded }) {
   const change = useChange(() => (found.run(), onEnded?.()));
   const grants = found.data?.grants, ending = change.open, lacksEnd = lacks(`jwt/revoke/${issuer}`, "update");
   return html`
-    <${Box} title=${subject ? "Its user's grants and logins" : "A user's grants and logins"}>
+    <${Section} title="User grants and logins">
       <form class="pad stack" onSubmit=${(e) => (change.forget(), found.run(e))}>
         ${!subject && html`<${Field} label="Subject" mono required value=${sub} onChange=${(text) => (setTyped(text), found.reset(), change.forget())} />`}
         <p><${Action} type="submit" lacks=${lacks(`jwt/grants/${issuer}`, "update")}>Show grants<//></p>
@@ -65,7 +65,7 @@ function Grant({ issuer, sub, grant, onEnd }) {
 
 const Login = ({ login, children }) => html`
   <dl class="facts">
-    <dt>Login id</dt><dd class="row"><code class="spacer"><${Text} value=${login.family} /></code>${children}</dd>
+    <dt>Login ID</dt><dd class="row"><code class="spacer"><${Text} value=${login.family} /></code>${children}</dd>
     <dt>Session (sid)</dt><dd>${login.sid ? html`<code><${Text} value=${login.sid} /></code>` : html`<span class="muted">none</span>`}</dd>
     <dt>Began</dt><dd><${Time} value=${login.created} /></dd>
     <dt>Last used</dt><dd><${Time} value=${login.used} /></dd>

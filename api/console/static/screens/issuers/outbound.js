@@ -1,7 +1,7 @@
 // What only an outbound issuer has: a partner keeps its key on record, so a person chooses the version that signs.
 import { ActionDialog, command, Loaded } from "../../parts/actions.js";
 import { get, path, useLoad } from "../../parts/api.js";
-import { Box, CopyButton, Field, Notice, Tag } from "../../parts/controls.js";
+import { Section, CopyButton, Field, Notice, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { Text } from "../../parts/text.js";
 import { now, relative, Time } from "../../parts/time.js";
@@ -36,8 +36,8 @@ export function Activate({ issuer, version, at, change }) {
   return html`
     <${ActionDialog} title="Sign with version ${n} of ${name}" confirm="Activate version ${n}" command=${command`signet issuer activate ${name} --version ${n}`}
       ...${change.dialog(at, { version: n }, `Version ${n} signs now.${active ? ` To go back, activate version ${active}.` : ""}`)}>
-      <p>Version ${n} signs at once, with ${version.alg} and the key id <code><${Text} value=${version.kid} /></code>.
-        ${" "}<b>The partner refuses its tokens unless it ${version.activation_time ? "still " : ""}has that key on record.</b></p>
+      <p>Version ${n} signs immediately, with ${version.alg} and the key ID <code><${Text} value=${version.kid} /></code>.
+        ${" "}<b>The partner rejects its tokens unless it ${version.activation_time ? "still " : ""}has that key on record.</b></p>
       ${active > 0 && html`<p>Version ${active} stays, so you can go back to it.</p>`}
       ${certificateTone(version) && html`<${Notice} tone="warn">Its certificate <${Expiry} version=${version} />.<//>`}
     <//>`;
@@ -54,7 +54,7 @@ export function ForPartner({ issuer }) {
   const version = choice.usual === usual && choices.some((v) => v.version === choice.version) ? choice.version : usual;
   const read = useLoad((signal) => get(path`jwt/issuers/${issuer.name}/versions/${version}`, {}, signal), [version, issuer.revision], { once: true });
   return html`
-    <${Box} title="For the partner">
+    <${Section} title="For the partner">
       ${choices.length > 1 && html`
         <div class="pad measure">
           <${Field} label="Of version" options=${choices.map((v) => [v.version, `${v.version}, ${v.version === issuer.active_version ? "which signs" : v.state === "pending" ? "which waits" : v.state}`])} value=${version}
@@ -62,7 +62,7 @@ export function ForPartner({ issuer }) {
         </div>`}
       <${Loaded} from=${read}>${(key) => html`
         <dl class="facts pad for-partner">
-          <dt>Key id (kid)</dt><dd><${Copied} what="kid" text=${key.kid} /></dd>
+          <dt>Key ID (kid)</dt><dd><${Copied} what="kid" text=${key.kid} /></dd>
           <dt>Issuer (iss)</dt><dd>${key.issuer || issuer.issuer ? html`<${Copied} what="iss" text=${key.issuer || issuer.issuer} />` : "None: its tokens have no iss"}</dd>
           <dt>Public key</dt>
           <dd>${key.public_key ? html`

@@ -1,10 +1,8 @@
-// An issuer's rotation as a sentence, a table and a picture. Every time comes from the node.
-import { Command, command } from "../../parts/actions.js";
-import { Box } from "../../parts/controls.js";
+// An issuer's rotation and its next steps. Every time comes from the node.
+import { Command, Loaded, command } from "../../parts/actions.js";
+import { Notice, Section } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
-import { listOf } from "../../parts/text.js";
-import { dateTime, duration, relative, Time, timeOfDay, useNow } from "../../parts/time.js";
-import { State } from "./versions.js";
+import { dayOf, duration, minuteOf, relative, useNow } from "../../parts/time.js";
 
 export const isSymmetric = (issuer) => issuer.alg.startsWith("HS");
 export const pendingOf = (issuer) => issuer.versions.find((v) => v.state === "pending");
@@ -16,8 +14,8 @@ export const signerOf = ({ versions, active_version }) => versions.find((v) => v
 /** A version that does not exist yet has the issuer's algorithm, and so has each version of an older node. */
 export const algOf = (issuer, version) => issuer.versions.find((v) => v.version === version)?.alg ?? issuer.alg;
 
-// Returns the algorithm that a version replaces, if that is another one. Cancelled versions never signed.
-function formerAlg(issuer, version) {
+// Returns the algorithm that a version replaces, if that is another one. Canceled versions never signed.
+export function formerAlg(issuer, version) {
   const before = issuer.versions.findLast((v) => v.version < version && v.activation_time);
   return !issuer.outbound && before?.alg !== algOf(issuer, version) && before?.alg;
 }
@@ -29,14 +27,14 @@ export const leadTime = (issuer) => duration(Math.max(issuer.rotation.lead_time 
 export const isPublished = (issuer, version) => !issuer.outbound && !algOf(issuer, version).startsWith("HS");
 
 // A step of the schedule can be late, but is not over until the node says so.
-function Due({ time }) {
-  return new Date(time) > useNow() ? relative(time, 2) : "as soon as the cluster can";
+export function Due({ time }) {
+  return new Date(time) > useNow() ? relative(time) : "as soon as the cluster can";
 }
 
-function Afterwards({ issuer, until }) {
+function Afterwards({ issuer }) {
   const old = signerOf(issuer)?.version;
   return !issuer.active_version ? `Version ${old} stays suspended.`
-    : html`Version ${old} then only verifies, and is removed after its last token has expired${until && html`, at <${Time} value=${until} />`}.
+    : html`Version ${old} then only verifies, and is removed after its last token has expired.
       ${" "}Issued tokens stay valid.`;
 }
 
@@ -44,132 +42,48 @@ export const IfRotated = ({ issuer, alg = issuer.alg }) => html`
   Version ${issuer.latest_version + 1} is ${alg.startsWith("HS") ? "created" : "published"} first, and takes over signing after the lead time of ${leadTime(issuer)}.
   ${" "}<${Afterwards} issuer=${issuer} />`;
 
-/** Answers "what will happen at the next rotation?". Without the schedule, which needs a right of its own, it has fewer times. */
-export function NextRotation({ issuer, schedule }) {
-  const { name, rotation: { period } } = issuer;
-  const pending = pendingOf(issuer), next = schedule?.next_rotation;
+/** Returns the next steps as [title, when]. Without the schedule, which needs its own permission, it has fewer. */
+function stepsOf(issuer, timeline = []) {
+  const signer = signerOf(issuer), verbs = { published: "Publish", active: "Switch to", removed: "Remove" };
+  const coming = timeline.filter((e) => e.expected && verbs[e.event]).slice(0, 2);
+  const verb = (e) => e.event === "published" && !isPublished(issuer, e.version) ? "Create" : verbs[e.event];
+  return !issuer.active_version || !coming.length ? [] : [
+    [`v${signer.version} is signing`, `Since ${dayOf(signer.activation_time)}`],
+    ...coming.map((e) => [`${verb(e)} v${e.version}`, minuteOf(e.time)]),
+  ];
+}
+
+function NextRotation({ issuer, schedule }) {
+  const { name, rotation: { period }, active_version: active } = issuer;
+  const pending = pendingOf(issuer), former = pending && formerAlg(issuer, pending.version);
+  const valid = active > 0 && html` <span class="muted">Existing tokens stay valid.</span>`;
   if (pending) {
-    const removal = schedule?.timeline.find((e) => e.event === "removed" && e.version === issuer.active_version);
     return html`
-      <h2 class="lead">${name} is rotating: version ${pending.version} takes over signing <${Due} time=${pending.active_at} />.</h2>
-      <p>The switch is automatic, at <${Time} value=${pending.active_at} />. <${Afterwards} issuer=${issuer} until=${removal?.time} /></p>
-      ${formerAlg(issuer, pending.version) && html`
-        <p><b>The algorithm changes from ${formerAlg(issuer, pending.version)} to ${pending.alg}.</b> A verifier with a list of algorithms needs both on it by then.</p>`}`;
+      <p>Version ${pending.version} takes over signing <b><${Due} time=${pending.active_at} /></b>.${valid}</p>
+      ${former && html`
+        <${Notice} tone="warn">
+          <b>The algorithm changes from ${former} to ${pending.alg}.</b> Verifiers must allow both by then.
+        <//>`}`;
   }
-  const start = next ? html`${name} rotates <${Due} time=${next} />` : period && !schedule && `${name} rotates every ${duration(period)}`;
-  return start ? html`
-    <h2 class="lead">${start}: version ${issuer.latest_version + 1} will replace version ${signerOf(issuer)?.version}.</h2>
-    <p>The rotation starts automatically${next && html`, at <${Time} value=${next} />`}. <${IfRotated} issuer=${issuer} /></p>` : html`
-    <h2 class="lead">No rotation of ${name} is planned${issuer.active_version > 0 && `: version ${issuer.active_version} signs until somebody rotates`}.</h2>
-    <p>If you rotate: <${IfRotated} issuer=${issuer} />${!period && " To rotate automatically, set a period:"}</p>
+  if (schedule?.next_rotation) return html`<p>Next rotation <b><${Due} time=${schedule.next_rotation} /></b>.${valid}</p>`;
+  return (schedule || !period) && html`
+    <p>
+      No rotation of ${name} is planned${active > 0 && `: version ${active} signs until you rotate`}.
+      ${!period && " To rotate automatically, set a period:"}
+    </p>
     ${!period && html`<${Command} text=${command`signet issuer config ${name} --rotation-period 30d`} />`}`;
 }
 
-// The node lists no retirement for a version whose successor does not exist yet.
-const eventsOf = (issuer, timeline) => timeline.flatMap((e) =>
-  e.event === "active" && !e.kid ? [{ ...e, event: "retired", version: signerOf(issuer)?.version }, e] : e);
-
-// What an event is called once it has happened and before, and what it means.
-function wordsFor({ event, version }, issuer) {
-  const suspended = issuer.versions.find((v) => v.version === version)?.state === "suspended";
-  const keySet = isPublished(issuer, version), published = keySet ? "published" : "created", former = formerAlg(issuer, version);
-  const change = former ? `, with ${algOf(issuer, version)} instead of ${former}` : "";
-  return {
-    published: [`was ${published}`, `is ${published}`, keySet && "Verifiers can fetch it before it signs."],
-    active: [`started signing${change}`, `starts signing${change}`, keySet && `Every cached key set has version ${version} by then.`],
-    retired: ["was retired", "is retired", !suspended && `Tokens of version ${version} stay valid.`],
-    suspended: ["was suspended"],
-    compromised: ["was marked compromised"],
-    removed: suspended ? ["", "is due for removal", "It is not removed while it is suspended."]
-      : ["", "is removed", "Its last token has expired, and its key is erased."],
-  }[event] ?? [event, event];
-}
-
-/** The timeline as a table, with a row for each instant. */
-export function Events({ issuer, timeline }) {
-  useNow();
-  const all = [...Map.groupBy(eventsOf(issuer, timeline), (e) => e.time + !e.expected).values()];
-  const coming = all.filter(([e]) => e.expected);
-  const rows = [...all.filter(([e]) => !e.expected).slice(-4), ...coming.slice(0, 30)];
+export function Rotation({ issuer, schedule }) {
+  const { period } = issuer.rotation, steps = stepsOf(issuer, schedule.data?.timeline);
   return html`
-    <${Box} title=${issuer.outbound ? "What happened" : "What happens, exactly"}
-      tools=${rows.length < all.length && html`<span class="small">All events: <code>signet issuer rotation ${issuer.name}</code></span>`}>
-      <table class="cards rotation-events">
-        <thead><tr><th>When</th><th>What</th></tr></thead>
-        <tbody>
-          ${rows.map((events) => {
-            const { time, expected } = events[0];
-            return html`
-              <tr class=${events === coming[0] ? "open" : ""}>
-                <td><${Time} value=${time} /><p class="muted">${expected ? html`<${Due} time=${time} />` : relative(time)}</p></td>
-                <td>
-                  ${events.map((e) => html`<b>Version ${e.version} ${wordsFor(e, issuer)[expected ? 1 : 0]}. </b>`)}
-                  ${expected && html`<p class="muted">${events.map((e) => wordsFor(e, issuer)[2] || "").join(" ")}</p>`}
-                </td>
-              </tr>`;
-          })}
-        </tbody>
-      </table>
+    <${Section} title="Key rotation"
+      about="${period ? `Every ${duration(period)}` : "Manual"}, with a lead time of ${leadTime(issuer)}">
+      <div class="stack"><${NextRotation} issuer=${issuer} schedule=${schedule.data} /></div>
+      <${Loaded} from=${schedule}>${() => steps.length > 0 && html`
+        <ol class="timeline">${steps.map(([title, when], i) => html`
+          <li class=${i ? "" : "now"}><b>${title}</b><span class="muted small">${when}</span></li>`)}
+        </ol>`}
+      <//>
     <//>`;
-}
-
-const phaseAfter = { published: "pending", active: "signs", retired: "verifies", suspended: "suspended", compromised: "compromised" };
-const mostLanes = 5;
-
-function phaseAt(events, version, time) {
-  let phase;
-  for (const e of events) {
-    // Retirement and removal do not end a suspension.
-    if (e.version === version && e.at <= time && (phase !== "suspended" || e.event === "compromised")) phase = phaseAfter[e.event];
-  }
-  return phase;
-}
-
-// Draws one bar for each run of equal texts.
-const bars = (texts, classOf) => texts.map((text, i) => {
-  if (!text || text === texts[i - 1]) return null;
-  const end = texts.findIndex((other, j) => j > i && other !== text);
-  return html`<div class=${classOf(text)} style="grid-column: ${i + 1} / ${end < 0 ? -1 : end + 1}"><span>${text}</span></div>`;
-});
-
-/** The timeline as a picture. Events are evenly spaced: to scale, ten minutes of lead time would vanish in a period of 30 days. */
-export function Lanes({ issuer, timeline }) {
-  const now = useNow();
-  const events = eventsOf(issuer, timeline).map((e) => ({ ...e, at: +new Date(e.time) }));
-  const all = [...new Set(events.map((e) => e.version))].sort((a, b) => b - a), shown = all.slice(0, mostLanes);
-  const secret = !all.some((version) => isPublished(issuer, version));
-  const mixed = new Set(shown.map((version) => algOf(issuer, version))).size > 1;
-  const timesOf = (expected) => events.filter((e) => shown.includes(e.version) && !e.expected === !expected).map((e) => e.at);
-  const past = [...new Set(timesOf(false))].slice(-2), coming = timesOf(true);
-  const ticks = [...new Set([...past, ...coming])].sort((a, b) => a - b); // each starts a column
-  const reached = Math.max(Math.min(now, ...coming), ticks[0]); // a late step has not happened
-  const column = ticks.findLastIndex((tick) => tick <= reached);
-  const part = column + 1 < ticks.length ? (reached - ticks[column]) / (ticks[column + 1] - ticks[column]) : 0.5;
-  const position = (column + 0.08 + 0.84 * part) / ticks.length;
-  const keySets = ticks.map((tick) => {
-    const versions = all.filter((v) => isPublished(issuer, v) && ["pending", "signs", "verifies"].includes(phaseAt(events, v, tick))).reverse();
-    return secret ? "nothing: only Signet can verify" : versions.length > 4 ? `${versions.length} versions` : listOf(versions) || "no key";
-  });
-  return html`
-    <div class="lanes" role="img" aria-label="The rotation as a picture. The table below says the same." style="--columns: ${ticks.length}; --now: ${100 * position}%">
-      <div class="lane">
-        <p class="muted">UTC, not to scale</p>
-        <div class="axis">
-          <b class="bad">now ${timeOfDay(now)}</b>
-          ${ticks.map((tick) => html`<p>${timeOfDay(tick)}<br />${dateTime(tick).slice(0, 10)}</p>`)}
-        </div>
-      </div>
-      ${shown.map((version) => html`
-        <div class="lane">
-          <p><b>Version ${version}</b> <${State} state=${issuer.versions.find((v) => v.version === version)?.state ?? "planned"} />
-            ${mixed && html`<span class="muted alg">${algOf(issuer, version)}</span>`}</p>
-          <div class="track">${bars(ticks.map((tick) => phaseAt(events, version, tick)), (phase) => `phase-${phase}`)}</div>
-        </div>`)}
-      <div class="lane">
-        <p><b>Verifiers see</b>${!secret && html` <span class="muted nowrap">up to ${duration(issuer.jwks_max_age)} late</span>`}</p>
-        <div class="track">${bars(keySets, () => "key-set")}</div>
-      </div>
-      ${events.some((e) => !e.kid) && html`<p class="muted">The old version gets its removal time when the rotation starts.</p>`}
-      ${all.length > mostLanes && html`<p class="muted">Only the newest ${mostLanes} of ${all.length} versions have a lane.</p>`}
-    </div>`;
 }

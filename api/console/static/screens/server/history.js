@@ -1,7 +1,7 @@
 // A token's state and history by jwt/status, and whether it was issued here.
 import { Action, Command, Problem, command } from "../../parts/actions.js";
 import { path, postUntilDone, useLoad } from "../../parts/api.js";
-import { Box, Notice } from "../../parts/controls.js";
+import { Section, Notice } from "../../parts/controls.js";
 import { html, useLayoutEffect, useState } from "../../parts/html.js";
 import { href } from "../../parts/route.js";
 import { Text, capital, count, number } from "../../parts/text.js";
@@ -72,7 +72,7 @@ function Status({ issuer, origin, state, reason, kid, key_version, doubts = [], 
 }
 
 export const History = ({ issuer, history: { data, error, progress, busy, ask }, lacks }) => html`
-  <${Box} title="Did we issue it?">
+  <${Section} title="Token history">
     <div class="pad stack">
       <div><${Action} lacks=${lacks} aria-disabled=${busy} onClick=${ask}>Look up its history<//></div>
       ${busy && html`

@@ -4,7 +4,7 @@ import { parse, stringify } from "../../jose/json.js";
 import { kindOf } from "../../jose/token.js";
 import { Action, Command, Problem, command, useRights } from "../../parts/actions.js";
 import { list, path, request, useLoad } from "../../parts/api.js";
-import { Box, CopyButton, Field, Segments, Tag } from "../../parts/controls.js";
+import { Section, CopyButton, Field, Segments, Tag } from "../../parts/controls.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
 import { handOver } from "../../parts/storage.js";
@@ -91,7 +91,7 @@ function Panels({ token, header, claims, encrypted, opaque, params, whole, onVer
   const verdict = !token ? undefined
     : own?.outbound ? { ...forPartner ?? undecided("Not checked: an outbound issuer makes no opaque tokens.", "Name the token's issuer."), anyClaims: true }
     : history.data?.origin === "never_issued" ? leakVerdict
-    : error ? undecided("Not checked: the server gave no verdict.", sentence(error.message))
+    : error ? undecided("Not checked: the server gave no result.", sentence(error.message))
     : outdated ? undecided("This token has expired since the server accepted it.", `Press “${label}” to ask again.`)
     : answer ? { ...verdictOf(answer, issuer, { kind, foreign }), opened: opaque && answer.data.active && opened(answer.text) }
     : current || !ready ? undecided("Asking the server…")
@@ -106,7 +106,7 @@ function Panels({ token, header, claims, encrypted, opaque, params, whole, onVer
 
   return html`
     <div class="column" onInput=${() => setTyping(true)} onFocusOut=${() => setTyping(false)}>
-      <${Box} title="Ask the server">
+      <${Section} title="Ask the server">
         <form class="pad stack" aria-busy=${current && !answer && !error} onSubmit=${(e) => (e.preventDefault(), askNow())}>
           <${NameField} label="Issuer" value=${issuer} onChange=${setIssuer} names=${[...names, ...foreignNames]} hint=${hint} />
           ${token && html`<${Field} label="Expected audience" mono value=${audience} onChange=${setAudience} />`}
@@ -126,6 +126,7 @@ function Panels({ token, header, claims, encrypted, opaque, params, whole, onVer
         ${!foreign && user && html`<${Grants} key=${issuer + user + revocations} issuer=${issuer} subject=${user} lacks=${lacks} onEnded=${revoked} />`}`}
       ${!foreign && html`
         <${Issue} issuer=${issuer} profile=${profile} profiles=${profiles} onProfile=${setProfile} lacks=${lacks(`jwt/sign/${issuer}/${profile}`, "update")}
+          wanted=${params.has("issue") && (params.has("profile") || profiles.length === 1)}
           onIssued=${(issued) => (setIssuer(issuer, issued), onIssued(issued))} />`}
     </div>`;
 }
@@ -134,7 +135,7 @@ const pathsOf = ({ issuer, profile }) =>
   issuer ? [...["verify", "decrypt", "status", "revoke", "grants"].map((verb) => `jwt/${verb}/${issuer}`), ...profile ? [`jwt/sign/${issuer}/${profile}`] : []] : [];
 
 const Identity = ({ subject, client_id }) => html`
-  <${Box} title="Its names here">
+  <${Section} title="Identity in Signet">
     <dl class="facts pad">
       <dt>Subject</dt><dd><code><${Text} value=${subject} /></code></dd>
       ${client_id && html`<dt>Client</dt><dd><code><${Text} value=${client_id} /></code></dd>`}
@@ -145,7 +146,7 @@ const Identity = ({ subject, client_id }) => html`
 function Decrypted({ text }) {
   const claims = stringify(parse(text).data.claims, 2);
   return html`
-    <${Box} title="Decrypted claims" tools=${html`<${CopyButton} kind="small" text=${claims} />`}>
+    <${Section} title="Decrypted claims" tools=${html`<${CopyButton} kind="small" text=${claims} />`}>
       <pre class="pad"><${Text} value=${claims} lines fold=${4000} /></pre>
     <//>`;
 }

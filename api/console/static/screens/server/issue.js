@@ -1,20 +1,24 @@
 import { Action, ActionDialog, command } from "../../parts/actions.js";
 import { get, path, post, useLoad } from "../../parts/api.js";
-import { Box, Field } from "../../parts/controls.js";
-import { html, useState } from "../../parts/html.js";
+import { Field, Section } from "../../parts/controls.js";
+import { html, useEffect, useRef, useState } from "../../parts/html.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 import { duration } from "../../parts/time.js";
 import { NameField, flags } from "./names.js";
 
-export function Issue({ issuer, profile, profiles, onProfile, lacks, onIssued }) {
+export function Issue({ issuer, profile, profiles, onProfile, lacks, wanted, onIssued }) {
   const [open, setOpen] = useState(false);
   const [form, setForm] = useState({ sub: "", aud: "", scope: "", ttl: "", claims: "" });
   const possible = issuer && profile && !lacks;
+  const offered = useRef(false); // a link opens the dialog once, if there is no profile to choose
+  useEffect(() => {
+    if (wanted && possible && !offered.current) setOpen(offered.current = true);
+  }, [wanted, !possible]);
   const begin = (e) => (e.preventDefault(), possible && setOpen(true));
   const done = ({ token }) => (setOpen(false), onIssued(token), go("tokens", { issuer, profile }, { replace: true }));
   return html`
-    <${Box} title="Issue a token">
+    <${Section} title="Issue a token">
       <form class="pad stack" onSubmit=${begin}>
         <${NameField} label="Profile" value=${profile} onChange=${onProfile} names=${profiles} />
         <div><${Action} type="submit" aria-disabled=${!possible} lacks=${lacks}>Issue…<//></div>
@@ -52,7 +56,7 @@ function IssueDialog({ issuer, profile, form, setForm, ...rest }) {
       <p>This is a real token of <b><${Text} value=${issuer} /></b> by the profile <b><${Text} value=${profile} /></b>. It replaces the token on this screen.</p>
       <${Field} label="Subject" ...${field("sub")} hint=${rule("Must match", rules?.subject)} />
       <${Field} label="Audience" ...${field("aud")} hint=${rule("Allowed:", rules?.audience) || "Separate several by spaces."} />
-      <${Field} label=${listed ? "Scopes, one a line" : "Scopes"} rows=${listed ? 3 : undefined} ...${field("scope")} hint=${rule("Allowed:", rules?.scopes)} />
+      <${Field} label=${listed ? "Scopes, one per line" : "Scopes"} rows=${listed ? 3 : undefined} ...${field("scope")} hint=${rule("Allowed:", rules?.scopes)} />
       <${Field} label="Lifetime" ...${field("ttl")}
         hint=${`Such as 10m.${rules?.ttl ? ` The default is ${duration(rules.ttl)}, the limit ${duration(rules.max_ttl)}.` : ""}`} />
       <${Field} label="Other claims, as a JSON object" rows="3" ...${field("claims")}

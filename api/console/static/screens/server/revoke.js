@@ -1,7 +1,7 @@
 // Revokes a token, its login, or all tokens of its subject or client, and links to its audit records.
 import { Action, ActionDialog, command } from "../../parts/actions.js";
 import { path, request } from "../../parts/api.js";
-import { Box, Notice, Segments } from "../../parts/controls.js";
+import { Section, Notice, Segments } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { href } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
@@ -39,7 +39,7 @@ export function Revoke({ verified, lacks, onRevoked, ...about }) {
   const target = dialog?.targets[dialog.choice];
   const done = (response) => (setResult({ ...response, target }), setDialog(), onRevoked());
   return html`
-    <${Box} title="Trace or revoke it">
+    <${Section} title="Trace or revoke">
       <div class="pad stack">
         <div class="row">
           ${textOf(claims?.jti) && html`<a class="button" href=${href("audit", { jti: claims.jti })}>What did it do?</a>`}
@@ -49,7 +49,7 @@ export function Revoke({ verified, lacks, onRevoked, ...about }) {
         ${result && html`
           <${Notice} tone=${result.warnings?.length ? "warn" : "good"}>
             ${result.target.login ? !result.data.expired && "The login has ended." : result.data.expired ? "This token has expired, so no revocation was stored."
-              : html`On every node, ${who} now refuses ${result.target.what}.`}
+              : html`On every node, ${who} now rejects ${result.target.what}.`}
             ${result.warnings?.map((warning) => html`<p><${Text} value=${sentence(warning)} /></p>`)}
           <//>`}
       </div>
@@ -60,7 +60,7 @@ export function Revoke({ verified, lacks, onRevoked, ...about }) {
         <${Segments} label="What to revoke" options=${Object.fromEntries(choices.map((c) => [c, c]))} value=${dialog.choice}
           onChange=${(choice) => setDialog({ ...dialog, choice })} />
         <p>${target.login ? html`The login with the sid <b><${Text} value=${target.body.sid} /></b> at <b><${Text} value=${target.body.client_id} /></b> ${loginEnds}`
-          : html`${foreign ? "For the foreign issuer" : "The issuer"} <b><${Text} value=${issuer} /></b>${foreign && ", Signet"} will refuse ${target.what}.`} This cannot be undone.</p>
+          : html`${foreign ? "For the foreign issuer" : "The issuer"} <b><${Text} value=${issuer} /></b>${foreign && ", Signet"} will reject ${target.what}.`} This cannot be undone.</p>
         ${!verified && !target.body.token && html`
           <${Notice} tone="warn">The server has not verified this token's signature, so anybody may have written that name into it.<//>`}
         <p class="small muted">${foreign ? "The issuer goes on issuing tokens. " : ""}Verifiers that use only the published keys do not learn of it, and accept a token until it expires.</p>

@@ -26,7 +26,7 @@ export function verdictOf({ data, at }, issuer, { kind, foreign }) {
     return { tone, title, text, note, checks: rest };
   }
   const bound = data.token_type === "DPoP", note = bound || data.reason === "bad_proof" ? kindNotes.bound : undefined;
-  if (!data.active) return { tone: "bad", title: `Refused: ${first.message}.`, text, note, checks };
+  if (!data.active) return { tone: "bad", title: `Rejected: ${first.message}.`, text, note, checks };
   const audience = hasPassed(data, "audience"), more = audience ? text : phrase`${text} Enter the audience that you expect, and ask again.`;
   if (bound) return { tone: "warn", title: "Active, but only with a proof of its key.", text: more, note, checks };
   return { tone: audience ? "good" : "warn", title: audience ? "Active: the server accepts this token." : "Active, but its audience was not checked.", text: more, checks };

@@ -2,7 +2,7 @@
 import { algorithms } from "../../jose/algorithms.js";
 import { format } from "../../jose/json.js";
 import { claimFault, headerFault, seconds } from "../../jose/token.js";
-import { Box, Button, CopyButton, Segments, Tag } from "../../parts/controls.js";
+import { Section, Button, CopyButton, Segments, Tag } from "../../parts/controls.js";
 import { html, useEffect, useState } from "../../parts/html.js";
 import { Text, count } from "../../parts/text.js";
 import { dateTime, relative } from "../../parts/time.js";
@@ -22,9 +22,9 @@ const claimMeanings = {
   scp: "What it allows",
   client_id: "The client that asked for it",
   azp: "The client that it was issued to",
-  nonce: "Ties it to one log-in request",
-  sid: "The log-in session",
-  acr: "How strong the log-in was",
+  nonce: "Ties it to one login request",
+  sid: "The login session",
+  acr: "How strong the login was",
   amr: "How the user logged in",
   at_hash: "Hash of the access token",
   c_hash: "Hash of the authorization code",
@@ -41,7 +41,7 @@ const claimMeanings = {
 const untrusted = "Ignored, because a token must not supply its own key";
 const headerMeanings = {
   alg: "Algorithm",
-  kid: "Key id: which of the issuer's keys",
+  kid: "Key ID: which of the issuer's keys",
   typ: "Type of token",
   cty: "Type of content",
   enc: "How the content is encrypted",
@@ -124,7 +124,7 @@ function Part({ title, part, example, summary, children, ...rest }) {
       <${CopyButton} kind="small" text=${part.text} title="Copies the exact text">Copy<//>
     </span>`;
   return html`
-    <${Box} title=${title} class=${folded ? "part folded" : "part"} tools=${tools}>
+    <${Section} title=${title} class=${folded ? "part folded" : "part"} tools=${tools}>
       ${words && html`<${Members} part=${part} limit=${limit} ...${rest} />${children}`}
       ${part.error && html`<p class="pad small muted">${part.text ? "This is not valid JSON. It decodes to:" : "This part is empty."}</p>`}
       ${(!words || part.error) && html`

@@ -1,7 +1,7 @@
 // Edits and signs a copy of a token, or a new token. What was pasted never changes here.
 import { isSymmetric, supported } from "../../jose/algorithms.js";
 import { quote, read, withMember } from "../../jose/json.js";
-import { Box, Button, CopyButton, Field, Segments, Tag, copy } from "../../parts/controls.js";
+import { Section, Button, CopyButton, Field, Segments, Tag, copy } from "../../parts/controls.js";
 import { html, useLayoutEffect, useMemo, useRef, useState } from "../../parts/html.js";
 import { useCommands } from "../../parts/keyboard.js";
 import { Text, count } from "../../parts/text.js";
@@ -15,7 +15,7 @@ function JSONEditor({ title, text, changed, onChange, tools }) {
   const marked = changed.filter((change) => change.end);
   const pieces = marked.map(({ start, end }, i) => html`${text.slice(marked[i - 1]?.end ?? 0, start)}<mark>${text.slice(start, end)}</mark>`);
   return html`
-    <${Box} title=${title} tools=${tools}>
+    <${Section} title=${title} tools=${tools}>
       <div class="pad stack">
         <${Overlay} label=${`${title} as JSON`} value=${text} onChange=${onChange} maxlength="200000">${pieces}${text.slice(marked.at(-1)?.end ?? 0)}<//>
         ${changed.length > 0 && html`
@@ -36,7 +36,7 @@ function Signer({ alg, onAlg, own, onOwn, verifier }) {
   const field = (name) => ({ value: own[name], onChange: (value) => onOwn({ ...own, [name]: value }) });
   const shown = verifier?.secret ?? verifier?.pem;
   return html`
-    <${Box} title="Sign it with">
+    <${Section} title="Signing key">
       <div class="pad stack">
         <${Field} label="Algorithm" options=${known ? supported : [["", "Choose one"], ...supported]} value=${known ? alg : ""} onChange=${onAlg} />
         <${Segments} label="Whose key" options=${{ page: "Throw-away key", user: "My own key" }} ...${field("whose")} />
@@ -90,14 +90,14 @@ export function Editor({ start, draft, onDraft, original, onBack, onInspect }) {
     <//>
     <div class="workbench">
       <div class="column">
-        <${Box} title=${original ? "What you pasted" : "A new token"} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${onBack}>Back<//>`}>
+        <${Section} title=${original ? "What you pasted" : "A new token"} tools=${html`<${Button} kind="small" shortcut="Esc" onClick=${onBack}>Back<//>`}>
           <div class="pad stack">
             ${original ? html`
               <p class="mono muted"><${Text} value=${original.token} fold=${80} /></p>
               <p class="small ${original.tone}"><b><${Sentence} text=${original.title} /></b></p>` : html`<p>It is signed again whenever you change it.</p>`}
           </div>
         <//>
-        <${Box} title=${original ? "Your copy" : "Your token"}
+        <${Section} title=${original ? "Your copy" : "Your token"}
           tools=${original && html`<${Tag} tone="accent">${count(changed.header.length + changed.claims.length, "change")}<//>`}>
           <p class="pad mono signed" aria-busy=${!result}>${token ? html`<${Coloured} text=${token} />` : result ? "None yet." : "Signing…"}</p>
         <//>
@@ -109,7 +109,7 @@ export function Editor({ start, draft, onDraft, original, onBack, onInspect }) {
       <div class="column">
         <${Signer} alg=${alg} onAlg=${(value) => part("header").onChange(withMember(draft.header, "alg", value))}
           own=${own} onOwn=${setOwn} verifier=${settled.current?.verifier} />
-        <${Box} title="Break it on purpose">
+        <${Section} title="Break it on purpose">
           <div class="pad stack">
             <p>See what your verifier says to a token that it must refuse.</p>
             <div class="row">

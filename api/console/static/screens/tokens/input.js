@@ -1,6 +1,6 @@
 // The token's panel: a text field that colours the token inside whatever was pasted.
 import { maxText, maxTokens } from "../../jose/find.js";
-import { Box, Button, CopyButton, Field, verbatim } from "../../parts/controls.js";
+import { Section, Button, CopyButton, Field, verbatim } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
 import { listOf } from "../../parts/text.js";
 
@@ -33,7 +33,7 @@ export function TokenPanel({ text, onText, found, chosen, onChoose, token, onSam
     <${Button} kind="small" onClick=${() => onText("")}>Clear<//>`;
   const options = found.map((one, i) => [i, `${i + 1}: ${one.name ?? "token"}, ending in ${one.token.slice(-6)}`]);
   return html`
-    <${Box} title="Token" class="token" tools=${tools}>
+    <${Section} title="Token" class="token" tools=${tools}>
       <div class="pad stack">
         ${found.length > 1 && html`
           <${Field} label=${`${found.length === maxTokens ? "The first" : "Found"} ${found.length} tokens`} options=${options}

@@ -44,7 +44,7 @@ function time({ values, fault }, now) {
   if (inMilliseconds) return check("warn", unit, "this token practically never expires");
   if (exp !== undefined) return check("good");
   if (fault || "exp" in values) return check("unknown", "exp cannot be read");
-  return check("warn", "It has no exp. Signet refuses such tokens, but other verifiers may accept them.", "this token never expires");
+  return check("warn", "It has no exp. Signet rejects such tokens, but other verifiers may accept them.", "this token never expires");
 }
 
 /** Returns the members of a header that bring a key, or say where to fetch one. */

@@ -1,5 +1,5 @@
 // The right column of the page without a server: the key, and what the token is expected to say.
-import { Box, Button, CopyButton, Field, Notice, Segments, Tag } from "../../parts/controls.js";
+import { Section, Button, CopyButton, Field, Notice, Segments, Tag } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
 import { Text } from "../../parts/text.js";
 
@@ -27,7 +27,7 @@ function IssuerKeys({ iss }) {
 export function KeyPanel({ given, kind, onKind, onChange, warning, signature, claims }) {
   const field = (name) => ({ mono: true, value: given[name], onChange: (value) => onChange({ [name]: value }) });
   return html`
-    <${Box} title="Check it with" tools=${given.sample && html`<${Tag} tone="accent">a throw-away key<//>`}>
+    <${Section} title="Verification key" tools=${given.sample && html`<${Tag} tone="accent">a throw-away key<//>`}>
       <div class="pad stack">
         <${Segments} label="Kind of key" options=${kinds} value=${kind} onChange=${onKind} />
         ${kind === "issuer" && html`<${IssuerKeys} iss=${given.issuer || claims?.iss} />`}
@@ -44,7 +44,7 @@ export function KeyPanel({ given, kind, onKind, onChange, warning, signature, cl
 export function ServerPanel({ token, onServer }) {
   const name = issuerName(token?.claims?.values.iss);
   return html`
-    <${Box} title="Ask the server" tools=${html`<${Tag}>needs a log-in<//>`}>
+    <${Section} title="Ask the server" tools=${html`<${Tag}>needs a login<//>`}>
       <div class="pad stack">
         <p>The server has its issuers' keys and knows what was revoked. It can also issue, decrypt and revoke tokens.</p>
         <p><${Button} onClick=${onServer}>Continue with the server<//></p>

@@ -22,7 +22,7 @@ export function Verdict({ tone, title, text, note, caution, checks = [] }) {
   const isFault = (check) => check.state === "bad" || check.state === "warn";
   const lines = checks.map((check) => `${check.name}: ${states[check.state]}${check.text ? ` (${check.text})` : ""}`);
   const report = [title, caution, note, text, ...lines].filter(Boolean).map(String).map(visible).join("\n");
-  useCommands([checks.length && { label: "Copy the verdict", key: "y", run: () => copy(report) }]);
+  useCommands([checks.length && { label: "Copy the result", key: "y", run: () => copy(report) }]);
   return html`
     <${Banner} tone=${tone} title=${title} tools=${checks.length > 0 && html`<${CopyButton} text=${report} shortcut="y">Copy as text<//>`}>
       ${checks.filter((check) => isFault(check) && check.text && check.text !== text).map((check) => html`

@@ -5,7 +5,7 @@ import { isObject } from "../../jose/json.js";
 import { looksLikeKey, publicHalf } from "../../jose/keys.js";
 import { decode, untimely } from "../../jose/token.js";
 import { verify, withoutKey } from "../../jose/verify.js";
-import { Box, Button, Notice } from "../../parts/controls.js";
+import { Section, Button, Notice } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../../parts/html.js";
 import { isTyping, useCommands } from "../../parts/keyboard.js";
@@ -24,13 +24,13 @@ import { warmUp } from "./warmup.js";
 const blank = { secret: "", key: "", issuer: "", audience: "" };
 let warm; // once for each document
 
-// Calls replace(text, warning) with the public half, if the text holds a private key.
+// Calls replace(text, warning) with the public key, if the text holds a private key.
 function usePublicHalf(text, replace) {
   useLayoutEffect(() => {
     let current = true;
     if (text) {
       publicHalf(text).then((half) => current && half && replace(half.text, half.text
-        ? "That was a private key. Only its public half is kept here, and nothing was sent. It may still be on your clipboard."
+        ? "That was a private key. Only its public key is kept here, and nothing was sent. It may still be on your clipboard."
         : `That was a private key, so it was removed. ${half.fault}`));
     }
     return () => void (current = false);
@@ -76,7 +76,7 @@ const Side = ({ render, token, chosen }) => render({
 });
 
 const Closed = () => html`
-  <${Box} title="Claims">
+  <${Section} title="Claims">
     <p class="pad">An opaque token is a signed JWT that Signet has encrypted. The server shows its claims while it is active.</p>
   <//>`;
 
@@ -144,9 +144,8 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
   const decoded = useMemo(() => readable && html`<${Decoded} token=${readable} failed=${failed} anyClaims=${shown.anyClaims} example=${empty} now=${now} />`,
     [readable, String(failed), shown.anyClaims, Math.floor(now)]);
   return html`
-    <${Heading} title="Tokens">
+    <${Heading} title="JWT debugger">
       ${typeof headingTools === "function" ? headingTools(compact, given.audience) : headingTools}
-      <span class="spacer" /><span class="small muted wide-only">Paste anywhere <kbd>Ctrl V</kbd> · All commands <kbd>Ctrl K</kbd></span>
     <//>
     <${Clock} />
     ${editing ? html`
@@ -164,7 +163,7 @@ export function Workbench({ text, onText, headingTools, verdict, side, onServer 
           ${side ? html`<${Side} render=${side} token=${token} chosen=${chosen} />` : html`
             ${!chosen?.opaque && html`<${KeyPanel} ...${keys} signature=${signature} claims=${claims} />`}
             <${ServerPanel} token=${token} onServer=${() => onServer(compact, given.audience)} />`}
-          <${Box} title=${claims ? "Change it and sign a copy" : "Make a token"}>
+          <${Section} title=${claims ? "Edit and sign a copy" : "Make a token"}>
             <div class="pad stack">
               <p class="wide-only">Edit header and claims, and sign with any algorithm, by a throw-away key or your own.${claims && " What you pasted stays as it is."}</p>
               <p><${Button} shortcut="e" onClick=${edit}>${editLabel}<//></p>

@@ -1,12 +1,12 @@
 // Signing, verifying, encrypting and decrypting with a transit key.
 import { base64, fromBase64, fromUTF8, utf8 } from "../../jose/bytes.js";
-import { Action, Command, command, Problem } from "../../parts/actions.js";
+import { Action, Command, Problem, command } from "../../parts/actions.js";
 import { path, request, useAction } from "../../parts/api.js";
-import { Box, Checkbox, Field, Notice, Segments } from "../../parts/controls.js";
+import { Checkbox, Dialog, Field, Notice, Segments } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
+import { mountFlag } from "../../parts/listing.js";
 import { Copyable } from "../../parts/settings.js";
 import { Text, capital } from "../../parts/text.js";
-import { mountFlag } from "./listing.js";
 
 const labels = { message: "Message", signature: "Signature", hmac: "HMAC", ciphertext: "Ciphertext" };
 
@@ -25,7 +25,7 @@ export function operationsOf(key) {
 
 export const operationPath = (mount, verb, name) => path`${mount.split("/")}/${verb}/${name}`;
 
-export function Use({ info: key, mount, lacks }) {
+export function TestKey({ info: key, mount, lacks, onClose }) {
   const operations = operationsOf(key);
   const [verb, setVerb] = useState(Object.keys(operations)[0]);
   const [form, setForm] = useState({ message: "", signature: "", hmac: "", ciphertext: "", context: "", encoded: false });
@@ -44,9 +44,9 @@ export function Use({ info: key, mount, lacks }) {
   const flags = [...verb === "verify" ? [`--${takes[1]}-file`, takes[1] + ".txt"] : [], ...key.derived ? ["--context", form.context] : [], ...mountFlag(mount)];
   const scheme = /sign|verify/.test(verb) && { ecd: "SHA-256, in ASN.1.", rsa: "SHA-256, with PSS." }[key.type.slice(0, 3)];
   return html`
-    <${Box} title="Use it" tools=${html`
-      <${Segments} label="Operation" options=${Object.fromEntries(Object.entries(operations).map(([id, one]) => [id, one.label]))} value=${verb} onChange=${setVerb} />`}>
-      <form class="pad stack" onSubmit=${action.run}>
+    <${Dialog} title="Test ${key.name}" onClose=${onClose}>
+      <${Segments} label="Operation" options=${Object.fromEntries(Object.entries(operations).map(([id, one]) => [id, one.label]))} value=${verb} onChange=${setVerb} />
+      <form class="stack" onSubmit=${action.run}>
         ${takes.map((name) => name === "message" ? html`
           <${Field} key=${name} label="Message" rows="3" mono ...${field(name)} hint=${!form.encoded && "Sent as UTF-8, exactly as typed. A file usually ends with a line break."} />
           <${Checkbox} label="The message is in base64" ...${field("encoded")} />`

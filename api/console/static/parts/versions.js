@@ -1,12 +1,13 @@
 // The versions of an issuer's key or a transit key, and the changes that both have in common.
-import { Action, ActionDialog } from "../../parts/actions.js";
-import { request } from "../../parts/api.js";
-import { Box, Button, Field, Notice, Tag } from "../../parts/controls.js";
-import { html, useState } from "../../parts/html.js";
-import { WarningLines } from "../../parts/warnings.js";
+import { Action, ActionDialog } from "./actions.js";
+import { request } from "./api.js";
+import { Button, Field, Notice, Section, Tag } from "./controls.js";
+import { html, useState } from "./html.js";
+import { capital } from "./text.js";
+import { WarningLines } from "./warnings.js";
 
 const tones = { pending: "accent", active: "good", suspended: "warn", compromised: "bad" };
-export const State = ({ version, state, limit }) => html`<${Tag} tone=${limit ? "warn" : tones[state]}>${version && `v${version} `}${limit || state}<//>`;
+export const State = ({ state, limit }) => html`<${Tag} tone=${limit ? "warn" : tones[state]}>${capital(limit || state)}<//>`;
 
 /**
  * Holds the open dialog and the result of the last change. dialog(at, body, done) gives an ActionDialog
@@ -33,17 +34,17 @@ export const reasonFlag = (reason) => reason ? ["--reason", reason] : [];
 const moves = { active: "Suspend", retired: "Suspend", suspended: "Re-enable" };
 
 /** `columns` maps titles to functions that render a version's cell. */
-export const Versions = ({ versions, total, columns, lacks, onMove }) => html`
-  <${Box} title="Versions" tools=${versions.length < total && `The newest ${versions.length}`}>
+export const Versions = ({ about, versions, total, columns, lacks, onMove }) => html`
+  <${Section} title="Versions" about=${about} tools=${versions.length < total && `The newest ${versions.length}`}>
     <table class="cards">
-      <thead><tr><th>Version</th>${Object.keys(columns).map((title) => html`<th>${title}</th>`)}<td /></tr></thead>
+      <thead><tr><th>Version</th><th>Status</th>${Object.keys(columns).map((title) => html`<th>${title}</th>`)}<td /></tr></thead>
       <tbody>
         ${versions.toReversed().map((v) => html`
           <tr key=${v.version}>
-            <th scope="row"><${State} ...${v} /></th>
+            <th scope="row">v${v.version}</th><td><${State} ...${v} /></td>
             ${Object.entries(columns).map(([title, cell]) => html`<td data-label=${title}>${cell(v)}</td>`)}
             <td class="number">${moves[v.state] && !lacks && html`
-              <${Button} kind="small nowrap" aria-label="${moves[v.state]} version ${v.version}" onClick=${() => onMove(v)}>${moves[v.state]}…<//>`}</td>
+              <${Button} kind="small quiet" aria-label="${moves[v.state]} version ${v.version}" onClick=${() => onMove(v)}>${moves[v.state]}…<//>`}</td>
           </tr>`)}
       </tbody>
     </table>

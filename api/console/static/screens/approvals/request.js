@@ -1,0 +1,97 @@
+// One approval request.
+import { Loaded, usePermitted } from "../../parts/actions.js";
+import { get, path } from "../../parts/api.js";
+import { Notice, Section, Tag } from "../../parts/controls.js";
+import { Heading, useTop } from "../../parts/frame.js";
+import { html } from "../../parts/html.js";
+import * as kinds from "../../parts/kinds.js";
+import { Nothing } from "../../parts/layout.js";
+import { href } from "../../parts/route.js";
+import { Text, capital, count } from "../../parts/text.js";
+import { relative } from "../../parts/time.js";
+import { Facts, link } from "../access/shared.js";
+import { typeName } from "../keys/describe.js";
+import { Decision } from "./decision.js";
+import { Digests } from "./digests.js";
+import { RequestState, Requests, Rule, isOpen, requestsPath, wishOf } from "./words.js";
+
+const crumb = ["Approvals", href("approvals")];
+
+function Requester({ name, auth_mount, claims }) {
+  const entries = Object.entries(claims ?? {}), oneRun = entries.some(([claim]) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
+  const facts = [["Name", name], ["Login method", `auth/${auth_mount}`], ...entries];
+  return html`
+    <${Section} title="Requested by" about=${html`<${Tag} tone="good">Verified at login<//>`}>
+      <dl class="origin">
+        ${facts.map(([label, value]) => html`<div><dt><${Text} value=${label} /></dt><dd><${Text} value=${value} /></dd></div>`)}
+      </dl>
+      <p class="foot">
+        ${oneRun ? "Signet knows the job, but not the person who started it."
+          : html`<span class="warn">This login names no run, so an approval covers every login with these details.</span>`}
+      </p>
+    <//>`;
+}
+
+const RuleChange = ({ approval, current }) => html`
+  ${approval.remove_rule && html`
+    <${Notice} tone="warn"><b>This removes the approval rule.</b> The key will then sign without anyone's approval.<//>`}
+  ${approval.changes_login && html`
+    <${Notice} tone="bad">
+      <b>This changes how approvers log in.</b> Whoever controls the new auth method, role, or identity provider
+      ${" "}can approve in anyone's name. Check its configuration before you approve.
+    <//>`}
+  <div class="halves">
+    ${approval.rule && html`<${Section} title="Proposed rule"><${Rule} rule=${approval.rule} /><//>`}
+    ${current && html`<${Section} title="Current rule"><${Rule} rule=${current} /><//>`}
+  </div>`;
+
+const AnyInput = ({ signatures, signatures_used = 0 }) => html`
+  <${Section} title="What will be signed" about="${signatures_used} of ${count(signatures, "signature")} used">
+    <${Notice} tone="warn">
+      <b>You are approving a job, not specific files.</b> Its signing tool computes the digests later, so you
+      ${" "}can't compare them. Check the run before you approve.
+    <//>
+  <//>`;
+
+function Page({ approval, at, session, reload }) {
+  const { mount, key: name, state } = approval, keyAt = kinds.key.at(mount, name), listAt = requestsPath(approval);
+  const key = usePermitted([keyAt, "read"], (signal) => get(keyAt, { limit: 1 }, signal), [state === "applied"]).data;
+  const others = usePermitted([listAt, "read"], (signal) => get(listAt, {}, signal)).data?.requests
+    .filter((one) => one.id !== approval.id).slice(0, 5);
+  const expiry = isOpen(approval) ? ` Expires ${relative(approval.expire_time)}.` : "";
+  return html`
+    <${Heading} title=${capital(wishOf(approval))} crumb=${crumb} tag=${html`<${RequestState} state=${state} />`}
+      about="Requested ${relative(approval.creation_time)}.${expiry}" />
+    <div class="columns">
+      <div class="column">
+        <${Requester} ...${approval.requester} />
+        <${Section} title="Reason" about="Written by the requester, not verified">
+          <p class="quote"><${Text} value=${approval.reason} /></p>
+        <//>
+        ${approval.digests ? html`<${Digests} digests=${approval.digests} />`
+          : approval.signatures ? html`<${AnyInput} ...${approval} />`
+          : html`<${RuleChange} approval=${approval} current=${key?.approval_rule} />`}
+        ${others?.length > 0 && html`
+          <${Section} class="wide-only" title="Other requests for this key"><${Requests} requests=${others} /><//>`}
+      </div>
+      <div class="column">
+        <${Decision} approval=${approval} rule=${key?.approval_rule} at=${at} session=${session} reload=${reload} />
+        <${Section} title="Key" tools=${html`<a href=${href("approvals", { mount, key: name })}>All requests</a>`}>
+          <${Facts} rows=${[
+            ["Name", link(kinds.key.label(mount, name), { mount, key: name }, "keys")], ["Version", approval.key_version],
+            ["Type", key && typeName(key)], ["Owner", key?.owner],
+          ]} />
+        <//>
+      </div>
+    </div>`;
+}
+
+export function RequestPage({ mount, name, id, session }) {
+  const at = requestsPath({ mount, key: name }) + path`/${id}`;
+  const read = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], {}), gone = read.error?.status === 404;
+  useTop();
+  return html`
+    ${(gone || !read.data) && html`<${Heading} title="Request" crumb=${crumb} />`}
+    ${gone ? html`<${Nothing} title="Request not found">Check the link. Old requests are kept only in the audit log.<//>` : html`
+      <${Loaded} from=${read}>${(approval) => html`<${Page} ...${{ approval, at, session }} reload=${read.reload} />`}<//>`}`;
+}

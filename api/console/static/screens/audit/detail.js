@@ -1,0 +1,81 @@
+// The open record.
+import { Loaded, usePermitted } from "../../parts/actions.js";
+import { Button, CopyButton, Section, Segments } from "../../parts/controls.js";
+import { html, useEffect, useRef, useState } from "../../parts/html.js";
+import { Phrase } from "../../parts/phrase.js";
+import { href } from "../../parts/route.js";
+import { Text, number } from "../../parts/text.js";
+import { links, sentence } from "../access/shared.js";
+import { checkAccess, deniedIn } from "../access/why.js";
+import { Caller, Outcome, fieldsOf, idOf, isEmptyList, sentenceOf } from "./records.js";
+import { Pick } from "./search.js";
+import { alarmTexts } from "./trees.js";
+import { foundNothing } from "./words.js";
+
+// Field → the filter that selects its value. Other texts are found as text.
+const filterOf = new Map(Object.entries({
+  display_name: "who", remote: "address", issuer: "key",
+  ...Object.fromEntries("node type request_id operation accessor application key kid key_version jti outcome code".split(" ").map((name) => [name, name])),
+}));
+
+/** Returns a record's values as [label, value, filter]. */
+function valuesOf(value, label = "") {
+  if (typeof value === "object") {
+    return Object.entries(value).flatMap(([name, inner]) => valuesOf(inner, label === "policies" ? label : label ? `${label}.${name}` : name));
+  }
+  const filter = /^hmac-sha256:/.test(value) ? "hash" : filterOf.get(label.replace(/^hashes\.\d+\./, "")) ?? (typeof value === "string" && "text");
+  return value === undefined ? [] : [[label, String(value), value !== "" && String(value).length < 200 && filter]];
+}
+
+/** Returns the parameters with which Grant access preselects the key or profile of a path. */
+function targetOf(at) {
+  const [, issuer, profile] = /^jwt\/sign\/([^/]+)\/([^/]+)$/.exec(at) ?? [];
+  const [, mount, allow, key] = /^(?!jwt\/|sys\/|auth\/)(.+?)\/(sign|verify|encrypt|decrypt|hmac)\/([^/]+)/.exec(at) ?? [];
+  return issuer ? { issuer, profile } : key && { mount, key, allow };
+}
+
+function Denial({ r, session }) {
+  const check = usePermitted(["sys/policies/check", "update"], (signal) => checkAccess(deniedIn(r, session), session, signal));
+  return html`
+    <div class="audit-reason pad stack">
+      <div class="row"><h3>Reason</h3><span class="small muted">Based on current policies</span></div>
+      <${Loaded} from=${check}>${({ result }) => html`
+        <p>${result.allowed && "The policies allow this path now. "}${sentence(result.reason ?? "")}</p>
+        <p class="muted">Policies: ${links(r.policies, "policies")}</p>`}
+      <//>
+      ${targetOf(r.path) && html`<p><a class="button small" href=${href("grant", targetOf(r.path))}>Grant access</a></p>`}
+    </div>`;
+}
+
+/** Takes the focus when it opens. Esc, j and k return it to the record's row. */
+export function Detail({ record, session, aroundLink, onPick, onClose, children }) {
+  const [view, setView] = useState("fields");
+  const element = useRef();
+  useEffect(() => element.current.focus(), [idOf(record)]);
+  const toRow = () => (document.querySelector("[data-row][aria-current]") ?? document.querySelector("main")).focus();
+  const close = () => (toRow(), onClose());
+  const r = fieldsOf(record), { did, outcome, why } = sentenceOf(r), { seq, time, ...rest } = r;
+  return html`
+    <div ref=${element} class="audit-detail" tabindex="-1" onKeyDown=${(e) => e.key === "Escape" ? close() : ["j", "k"].includes(e.key) && toRow()}>
+      <${Section} class="box" title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`} tools=${html`<${Button} kind="small quiet" onClick=${close}>Close<//>`}>
+        ${deniedIn(r, session) && html`<${Denial} key=${idOf(record)} r=${r} session=${session} />`}
+        <div class="pad stack">
+          <p><${Caller} r=${r} /> <${Phrase} value=${did} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
+          ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`<p>${alarmTexts.get(r.fields.alarm)}</p>`}
+          <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
+          ${children}
+          <div class="row">
+            <a class="button small" href=${aroundLink}>Nearby records</a>
+            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
+            <span class="spacer" /><${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
+          </div>
+          ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
+            <dl class="facts">
+              ${valuesOf(rest).map(([label, value, filter]) => html`
+                <dt>${label.split(/(?<=\.)/).map((piece) => html`<${Text} value=${piece} /><wbr />`)}</dt>
+                <dd><code><${Text} value=${value} /></code>${filter && html`<${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
+            </dl>`}
+        </div>
+      <//>
+    </div>`;
+}

@@ -1,0 +1,53 @@
+// The kinds of caller that Grant access knows, and the role that each one gets.
+import { named, phrase } from "../../parts/phrase.js";
+
+export const platforms = {
+  github: {
+    label: "GitHub Actions", url: "https://token.actions.githubusercontent.com", project: "repository",
+    findID: "Run: gh api repos/OWNER/NAME --jq .id",
+    user_claim: "repository", claim_mappings: { repository: "repository", ref: "ref", run_id: "run" },
+    claims: ({ project, refType, ref }) => ({ repository_id: project, ref: `refs/${refType === "tag" ? "tags" : "heads"}/${ref}` }),
+  },
+  gitlab: {
+    label: "GitLab CI", url: "https://gitlab.com", project: "project",
+    findID: "It is under Settings > General in the project.",
+    user_claim: "project_path", claim_mappings: { project_path: "project", ref: "ref", pipeline_id: "pipeline" },
+    claims: ({ project, refType, ref }) => ({ project_id: project, ref_type: refType, ref, ref_protected: "true" }),
+  },
+};
+
+const shown = (value) => named(value || "…");
+
+/** Each has the `type` of its auth method, and functions of the form: its role, a phrase, and what is wrong, if anything. */
+export const callers = {
+  ci: {
+    label: "CI job", about: "GitHub or GitLab", type: "jwt",
+    role(form) {
+      const { user_claim, claim_mappings, claims } = platforms[form.platform];
+      return {
+        role_type: "jwt", user_claim, bound_audiences: [form.audience],
+        ...form.ref.includes("*") && { bound_claims_type: "glob" },
+        bound_claims: claims(form), claim_mappings, token_type: "batch",
+      };
+    },
+    who: ({ platform, project, refType, ref }) =>
+      phrase`Jobs in ${platforms[platform].project} ${shown(project)} that run for the ${refType} ${shown(ref)}`,
+    fault({ platform, project, ref }) {
+      if (!/^\d+$/.test(project)) return `enter the ${platforms[platform].project}'s numeric ID, because a name can pass to another owner`;
+      if (!ref || /^refs\/|[\s,"'?[]/.test(ref)) return "enter one branch or tag without refs/, such as main or v*";
+    },
+  },
+  pod: {
+    label: "Pod", about: "In Kubernetes", type: "kubernetes",
+    role: ({ namespace, account, audience }) =>
+      ({ bound_service_account_namespaces: [namespace], bound_service_account_names: [account], audience }),
+    who: ({ namespace, account }) => phrase`Pods that run as ${shown(account)} in the namespace ${shown(namespace)}`,
+    fault: ({ namespace, account }) => ![namespace, account].every((name) => /^[a-z\d.*-]+$/.test(name)) &&
+      "enter one namespace and one service account, in lowercase",
+  },
+  service: {
+    label: "Service", about: "With an AppRole", type: "approle",
+    role: ({ application }) => application ? { application } : {},
+    who: ({ application }) => application ? phrase`Instances of ${named(application)}` : "Services with this role's credentials",
+  },
+};

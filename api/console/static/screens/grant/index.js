@@ -1,0 +1,92 @@
+// Grant access: creates a policy and a role for a CI job, a Pod, or a service.
+import { Loaded, Problem, usePermitted } from "../../parts/actions.js";
+import { get, useAction, useLoad } from "../../parts/api.js";
+import { Code } from "../../parts/code.js";
+import { Button, Field, Notice } from "../../parts/controls.js";
+import { Heading } from "../../parts/frame.js";
+import { html, useState } from "../../parts/html.js";
+import { Phrase, joined, named, phrase } from "../../parts/phrase.js";
+import { href } from "../../parts/route.js";
+import { Text, isPlainPath, listOf } from "../../parts/text.js";
+import { WarningLines } from "../../parts/warnings.js";
+import { callers } from "./callers.js";
+import { Granted } from "./done.js";
+import { grantedOf, pickOf, targetID, targetName } from "./permissions.js";
+import { Picker } from "./picker.js";
+import { applyFileOf, carryOut, faultOf, planOf } from "./plan.js";
+import { linkedTarget, loadTargets } from "./targets.js";
+import { CallerFields, tidied, withDefaults } from "./who.js";
+
+const lifetimes = [["10m", "10 minutes"], ["30m", "30 minutes"], ["1h", "1 hour"], ["8h", "8 hours"]];
+
+function summaryOf(form, picks) {
+  const deeds = picks.filter((pick) => pick.allowed.length).map((pick, i) =>
+    phrase`${i ? ", and to " : ""}${listOf(grantedOf(pick).map(({ words }) => words))} ${named(targetName(pick))}`);
+  return deeds.length ? phrase`${callers[form.caller].who(form)} will be able to ${joined(deeds)}.` : "Choose a key or a profile.";
+}
+
+function Flow({ targets, partial, initial, methods }) {
+  const [typed, setTyped] = useState({});
+  const [picks, setPicks] = useState(initial);
+  const [written] = useState(new Map());
+  const values = withDefaults(typed, methods), form = tidied(values), plan = planOf(form, picks);
+  const submit = useAction(async () => {
+    const fault = faultOf(form, picks);
+    if (fault) throw new Error(fault);
+    await carryOut(plan, written);
+    return { form, plan, role: plan.at(-1), target: picks[0] };
+  });
+  // A change returns the dependent fields to their defaults.
+  const field = (name, ...dependents) => ({
+    required: true, value: values[name],
+    onChange: (value) => setTyped((old) => ({ ...old, ...Object.fromEntries(dependents.map((one) => [one])), [name]: value })),
+  });
+  const saved = [...written.values()], warnings = saved.flatMap((write) => write.warnings);
+  const file = `${isPlainPath(form.name) ? form.name : "access"}.hcl`;
+  return html`
+    <div class="columns grant">
+      ${submit.data ? html`<${Granted} ...${submit.data} warnings=${warnings} />` : html`
+        <form class="flow" onSubmit=${submit.run}>
+          <section><h2>Who needs access?</h2><${CallerFields} form=${form} field=${field} methods=${methods} /></section>
+          <section><h2>What can it use?</h2><${Picker} ...${{ targets, partial, picks }} onChange=${setPicks} /></section>
+          <section>
+            <h2>Name and review</h2>
+            <div class="fields">
+              <${Field} label="Name of the policy and role" ...${field("name")} />
+              <${Field} label="Token lifetime" options=${lifetimes} ...${field("ttl")} />
+            </div>
+            <p class="notice"><${Phrase} value=${summaryOf(form, picks)} /></p>
+          </section>
+          <footer>
+            <${Problem} error=${submit.error} />
+            ${submit.error && saved.length > 0 && html`
+              <${Notice} tone="warn">
+                Already saved: <${Text} value=${listOf(saved.map(({ type, label }) => `${type} ${label}`))} />.
+                ${" "}Fix the problem and submit again to finish.<${WarningLines} texts=${warnings} />
+              <//>`}
+            <div class="row">
+              <${Button} type="submit" kind="primary large" aria-disabled=${!!submit.busy}>Create policy and role<//>
+              <a class="button large quiet" href=${href("access")}>Cancel</a>
+            </div>
+          </footer>
+        </form>`}
+      <${Code} head="Apply file" text=${applyFileOf(submit.data?.plan ?? plan)} file=${file}>
+        This file makes the same changes. Keep it in Git, and run<br /><code>signet apply -f ${file}</code>
+      <//>
+    </div>`;
+}
+
+async function loadChoices(params, signal) {
+  const [{ targets, partial }, linked] = await Promise.all([loadTargets(signal), linkedTarget(Object.fromEntries(params), signal)]);
+  if (!linked) return { targets, partial, initial: [] };
+  const others = targets.filter((target) => targetID(target) !== targetID(linked));
+  return { targets: [linked, ...others], partial, initial: [pickOf(linked, params.get("allow"))] };
+}
+
+export default function Grant({ params }) {
+  const methods = usePermitted(["sys/auth", "read"], (signal) => get("sys/auth", {}, signal), [String(params)]);
+  const choices = useLoad((signal) => loadChoices(params, signal), [String(params)], { once: true });
+  return html`
+    <${Heading} title="Grant access" crumb=${["Access", href("access")]} />
+    <${Loaded} from=${methods.busy ? {} : choices}>${(data) => html`<${Flow} ...${data} methods=${methods.data} />`}<//>`;
+}

@@ -1,0 +1,46 @@
+// What the API says about a key, in the terms of the screens.
+import { Tag } from "../../parts/controls.js";
+import { html } from "../../parts/html.js";
+import * as kinds from "../../parts/kinds.js";
+import { duration } from "../../parts/time.js";
+import { State } from "../../parts/versions.js";
+
+export const mayRotate = (key) => !key.imported_key || key.imported_key_allow_rotation;
+
+/** Returns a key's versions, oldest first. `limit` names what restricts a version beyond its state. */
+export const versionsOf = (key) => Object.entries(key.version_info ?? {}).map(([n, info]) => ({
+  ...info, version: +n, created: key.keys[n].creation_time ?? key.keys[n] * 1000,
+  limit: ["active", "retired"].includes(info.state) && (n < key.min_decryption_version ? "below the minimum"
+    : info.encryptions >= info.encryption_limit ? "exhausted" : key.keys[n].public_only && "public key only"),
+}));
+
+export const currentOf = (key) => versionsOf(key).find((v) => v.version === key.default_version);
+
+/** Says why the current version can't sign or encrypt, if it can't. */
+export function stopOf(key) {
+  const current = currentOf(key);
+  return current && (current.limit || current.state !== "active" && current.state);
+}
+
+/** Returns the operation that makes something with the key, and the one that checks or opens it. */
+export const verbsOf = (key) =>
+  key.supports_signing ? ["sign", "verify"] : key.supports_encryption ? ["encrypt", "decrypt"] : ["hmac", "verify"];
+
+export const typeName = (key) => kinds.keyTypeOf(key).toUpperCase()
+  .replace("ECDSA-P", "ECDSA P-").replace("RSA-", "RSA ").replace("ED25519", "Ed25519")
+  .replace(/^AES(?=\d)/, "AES-").replace("GCM96", "GCM").replace("CHACHA20-POLY", "ChaCha20-Poly");
+
+export const rotationOf = (key) => key.issuer ? "By its issuer" : !mayRotate(key) ? "By import"
+  : key.auto_rotate_period ? `Every ${duration(key.auto_rotate_period)}` : "Manual";
+
+export const tagsOf = (key) => Object.entries(key?.tags ?? {}).map(([name, value]) => value ? `${name}=${value}` : name);
+
+/** Shows what is unusual about a key. */
+export function KeyStatus({ info: key }) {
+  const current = currentOf(key), stop = stopOf(key);
+  return html`
+    ${stop && html` <${State} ...${current} />`}
+    ${versionsOf(key).at(-1)?.state === "pending" && html` <${Tag} tone="accent">Rotating<//>`}
+    ${!stop && current?.encryptions >= current?.encryption_limit / 2 && html` <${Tag} tone="warn">Rotation due<//>`}
+    ${key.approval_rule && html` <${Tag} tone="accent">Approval required<//>`}`;
+}

@@ -1,0 +1,61 @@
+// The side column of a key's page.
+import { Loaded } from "../../parts/actions.js";
+import { Button, CopyButton, Section, download } from "../../parts/controls.js";
+import { lastMonth, lastUsed, rankedBy } from "../../parts/counts.js";
+import { html, useState } from "../../parts/html.js";
+import { Choice } from "../../parts/layout.js";
+import { href } from "../../parts/route.js";
+import { Text, number } from "../../parts/text.js";
+import { Incomplete, UsageChart, withOutcome } from "../../parts/usage.js";
+import { Facts } from "../access/shared.js";
+import { rotationOf, tagsOf, typeName, versionsOf } from "./describe.js";
+
+// The API has an Ed25519 key as its 32 bytes. These 12 bytes before them make it what other programs read (RFC 8410).
+const asPEM = ({ name, public_key }) => name !== "ed25519" ? public_key
+  : `-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA${public_key}\n-----END PUBLIC KEY-----\n`;
+
+export function PublicKey({ info: key, versions }) {
+  const [chosen, choose] = useState();
+  const { version } = versions.find((v) => v.version === +(chosen ?? key.default_version)) ?? versions.at(-1);
+  const entry = key.keys[version], text = entry.public_key && asPEM(entry), pem = key.type !== "ml-dsa";
+  const options = versions.toReversed().map((v) => [v.version, `Version ${v.version}, ${v.state}`]);
+  const save = () => download(`${key.name}-v${version}.${pem ? "pem" : "txt"}`, [text]);
+  return html`
+    <${Section} title="Public key" about=${versions.length === 1 && `Version ${version}`} tools=${versions.length > 1 &&
+      html`<${Choice} label="Version" kind="small" options=${options} value=${version} onChange=${choose} />`}>
+      ${!text ? html`<p class="muted">${key.derived ? "Each context has its own public key." : "This version has none."}</p>` : html`
+        <pre class="pem">${text}</pre>
+        <div class="row">
+          <${CopyButton} kind="small" text=${text}>Copy ${pem ? "PEM" : "base64"}<//>
+          <${Button} kind="small" onClick=${save}>Download<//>
+          ${entry.kid && html`<${CopyButton} kind="small" text=${entry.kid}>Copy key ID<//>`}
+          ${entry.certificate_chain && html`<${CopyButton} kind="small" text=${entry.certificate_chain}>Copy certificate<//>`}
+        </div>`}
+    <//>`;
+}
+
+function TopCallers({ groups }) {
+  const callers = rankedBy(withOutcome(groups, "ok"), ([who]) => who).slice(0, 5);
+  return callers.length > 0 && html`
+    <h3 class="sub">Top callers</h3>
+    <dl class="callers">
+      ${callers.map(([who, n]) => html`<dt><${Text} value=${who || "No caller"} fold=${80} /></dt><dd>${number(n)}</dd>`)}
+    </dl>`;
+}
+
+export const KeyUsage = ({ counts, mount, name }) => html`
+  <${Section} title="Usage" about=${lastMonth.words}
+    tools=${html`<a href=${href("audit", { key: name, mount, time: lastMonth.time })}>View in audit log</a>`}>
+    <${Incomplete} of=${[counts]} />
+    <${Loaded} from=${counts}>${(data) => html`<${UsageChart} counts=${data} low /><${TopCallers} groups=${data.groups} />`}<//>
+  <//>`;
+
+export const KeyDetails = ({ info: key, mount, counts, onEdit }) => html`
+  <${Section} title="Details" tools=${onEdit && html`<${Button} kind="link" onClick=${onEdit}>Edit<//>`}>
+    <${Facts} rows=${[
+      ["Type", [typeName(key), key.derived && "derived", key.convergent_encryption && "convergent"].filter(Boolean).join(", ")],
+      ["Mount", mount],
+      ["Last used", lastUsed(counts, withOutcome(counts?.groups ?? [], "ok"), versionsOf(key).find((v) => v.version === 1)?.created)],
+      ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
+    ]} />
+  <//>`;
