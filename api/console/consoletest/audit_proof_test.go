@@ -169,7 +169,7 @@ func TestASavedReceiptPassesItsCommand(t *testing.T) {
 	p.ChooseFiles("Choose trust file", filepath.Join(dir, "trust.txt"))
 	p.Await("The receipt is valid", id, "Jürgen <img")
 	p.check("receipt-valid")
-	p.Fill("Receipt", withExtra(t, p.Value("Receipt"), "Jürgen", "Jörgen"))
+	p.Fill("Receipt", withExtra(t, p.Value("Receipt"), "acme", "acne"))
 	p.Await("The receipt is not valid", "The record or its proof was changed")
 	p.lacks(id)
 	p.check("receipt-changed")

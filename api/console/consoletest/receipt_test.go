@@ -28,6 +28,9 @@ func withExtra(t *testing.T, receipt, old, with string) string {
 	t.Helper()
 	extra, err := torchwood.ProofExtraData([]byte(receipt))
 	must(t, err)
+	if !strings.Contains(string(extra), old) {
+		t.Fatalf("the receipt lacks %q: %s", old, extra)
+	}
 	encode := base64.StdEncoding.EncodeToString
 	return strings.Replace(receipt, encode(extra), encode([]byte(strings.Replace(string(extra), old, with, 1))), 1)
 }

@@ -65,7 +65,9 @@ export function Chart({ answer, period, from, to, step, onNarrow, children }) {
         </div>
         <p class="axis">
           <span>${period.from ? `From ${dateTime(from)}` : "From the oldest record"}</span>
-          <span>${selection ? selected : "Drag to zoom, or use Shift, the arrow keys, and Enter"}</span>
+          <span class=${selection ? "" : "wide-only"}>
+            ${selection ? selected : "Drag to zoom, or use Shift, the arrow keys, and Enter"}
+          </span>
           <span>to ${dateTime(to)} UTC</span>
         </p>
       </div>

@@ -50,7 +50,7 @@ export function Search({ q, ask, lacks }) {
         </div>
         <${Choice} label="Period, in UTC" options=${[...optionsWith(time), ["", "Other dates…"]]} value=${form === "time" ? "" : time}
           onChange=${(value) => value ? (setForm(""), ask({ ...q, time: value })) : setForm("time")} />
-        <${Button} type="submit">Search<//>
+        <${Button} type="submit" kind="wide-only">Search<//>
         <${Menu} label="Common searches" items=${Object.entries(questions).map(([label, run]) => ({ label, run }))} />
       </form>
       <${Problem} error=${submit.error} />

@@ -32,7 +32,8 @@ const Need = ({ urgency, title, text, link, command, configuration }) => html`
 function summary(needs, servers, complete) {
   const pressing = needs.filter((n) => n.urgency < NOTE);
   const nodes = [...new Set(pressing.flatMap((n) => n.node ?? []))];
-  const names = joined(nodes.flatMap((id, i) => [i === 0 ? "" : i < nodes.length - 1 ? ", " : " and ", named(id)]));
+  const and = nodes.length > 2 ? ", and " : " and ";
+  const names = joined(nodes.flatMap((id, i) => [i === 0 ? "" : i < nodes.length - 1 ? ", " : and, named(id)]));
   const who = nodes.length ? phrase`${names} ${nodes.length > 1 ? "need" : "needs"} attention.`
     : pressing.length ? "The cluster needs attention." : complete ? "No urgent problems." : "Nothing was found, but not everything was checked.";
   if (!servers) return who;

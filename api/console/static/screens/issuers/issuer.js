@@ -88,12 +88,13 @@ function Details({ issuer, stale, reload }) {
       <div class="columns even"><${Rotation} issuer=${issuer} schedule=${schedule} /><${Clients} issuer=${issuer} /></div>`}
     <${Versions} versions=${versions.slice(-50)} total=${versions.length} columns=${columns}
       lacks=${lacks(at.state, "update")} onMove=${(move) => setOpen({ move })} />
-    ${schedule.data && html`
-      <details class="schedule">
-        <summary tabindex="0">Full timeline</summary>
-        ${!outbound && html`<${Lanes} issuer=${issuer} timeline=${schedule.data.timeline} />`}
-        <${Events} issuer=${issuer} timeline=${schedule.data.timeline} />
-      </details>`}
+    <details class="schedule">
+      <summary tabindex="0">Full timeline</summary>
+      <${Loaded} from=${schedule}>${({ timeline }) => html`
+        ${!outbound && html`<${Lanes} issuer=${issuer} timeline=${timeline} />`}
+        <${Events} issuer=${issuer} timeline=${timeline} />`}
+      <//>
+    </details>
     <div class=${outbound ? "column" : "columns even"}>
       <${WhoHasAccess} of=${{ issuer: name }} check="jwt/verify/${name}" />
       ${!outbound && html`<${Grants} issuer=${name} lacks=${lacks} />`}

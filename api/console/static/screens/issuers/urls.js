@@ -1,5 +1,4 @@
 // The addresses that verifiers and OAuth clients need.
-import { request, useLoad } from "../../parts/api.js";
 import { CopyButton, Section } from "../../parts/controls.js";
 import { html } from "../../parts/html.js";
 import { serverAddress } from "../../parts/route.js";
@@ -8,14 +7,12 @@ import { isSymmetric } from "./rotation.js";
 
 export function URLs({ issuer }) {
   const base = issuer.issuer.replace(/\/$/, ""), secret = isSymmetric(issuer) && !issuer.jwks_uri;
-  const discovery = !secret && /^https?:/.test(base) && issuer.documents?.openid_configuration;
-  const { data } = useLoad(discovery && ((signal) => request("GET", ".." + discovery, { signal, token: "" })),
-    [issuer.revision], { once: true });
+  const discovery = !secret && issuer.documents?.openid_configuration;
   const urls = Object.entries({
     "Issuer (iss)": issuer.issuer,
     JWKS: !secret && (issuer.jwks_uri ?? serverAddress() + issuer.documents.jwks),
     "OpenID discovery": discovery && base + "/.well-known/openid-configuration",
-    "Token endpoint": data?.token_endpoint,
+    "Token endpoint": base + "/token",
   });
   return html`
     <${Section} title="URLs">

@@ -35,7 +35,7 @@ function Mount({ mount }) {
   const paths = Object.entries(data ?? {}).flatMap(([at, { type }]) => type === "transit" ? at.slice(0, -1) : []);
   const options = [...new Set([...paths, mount])].sort().map((at) => [at, `Mount: ${at}`]);
   return data || busy ? html`
-    <span class="small muted"><${Text} value=${data?.[mount + "/"]?.description} fold=${60} /></span>
+    <span class="small muted wide-only"><${Text} value=${data?.[mount + "/"]?.description} fold=${60} /></span>
     <${Choice} label="Mount" options=${options} value=${mount} onChange=${open} />` : html`
     <label class="check nowrap">
       Mount<input key=${mount} class="input" defaultValue=${mount} onChange=${(e) => open(e.target.value)} ...${verbatim} />

@@ -45,8 +45,10 @@ function python({ address, mount, name, verb, file, prehashed }) {
 const cosign = ({ address, mount, name, file, key }) => key.type === "ecdsa-p256" && [[
   `export VAULT_ADDR="${address}" VAULT_TOKEN="$SIGNET_TOKEN"`,
   ...mount === "transit" ? [] : [`export TRANSIT_SECRET_ENGINE_PATH=${mount}`],
+  "cosign signing-config create --out signing.json",
+  "cosign trusted-root create --out trust.json",
   `cosign sign-blob --key hashivault://${name} \\`,
-  "  --use-signing-config=false --tlog-upload=false \\",
+  "  --signing-config signing.json --trusted-root trust.json \\",
   `  --bundle app.sigstore.json ${file}`,
 ], "Nothing goes to a public transparency log."];
 
@@ -59,10 +61,12 @@ const git = ({ address, name, flags, key }) => /^(ecdsa-p|ed25519|rsa)/.test(key
 
 const pkcs11 = ({ address, name, flags, file, key, prehashed }) => prehashed && [[
   `export SIGNET_ADDR="${address}"`,
+  `openssl dgst -sha256 -binary ${file} > app.digest`,
   `signet agent --key ${name}${flags} -- \\`,
   `  pkcs11-tool --module ${pkcs11Module} --sign \\`,
-  `    --mechanism ${key.type.startsWith("rsa") ? "SHA256-RSA-PKCS" : "ECDSA-SHA256 --signature-format openssl"} \\`,
-  `    --input-file ${file} --output-file app.sig`,
+  key.type.startsWith("rsa") ? "    --mechanism RSA-PKCS-PSS --hash-algorithm SHA256 --mgf MGF1-SHA256 \\"
+    : "    --mechanism ECDSA --signature-format openssl \\",
+  "    --input-file app.digest --output-file app.sig",
 ], `In other tools, use the URI pkcs11:token=${name}.`];
 
 function snippetsOf(key, mount) {

@@ -27,7 +27,8 @@ export default function Overview({ node, session }) {
   const empty = inventory.data?.empty, checklist = html`<${Checklist} checkup=${checkup} inventory=${inventory} />`;
   return html`
     <${Heading} title="Overview">
-      ${!empty && !inventory.busy && html`<a class="button" href=${href("grant")}>Grant access</a><${CreateKey} />`}
+      ${!empty && !inventory.busy && html`
+        <a class="button wide-only" href=${href("grant")}>Grant access</a><${CreateKey} look="primary wide-only" />`}
     <//>
     <${Health} checkup=${checkup} node=${node} />
     ${inventory.busy ? html`<p class="muted" aria-busy="true">Loading…</p>` : html`
