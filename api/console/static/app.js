@@ -60,7 +60,8 @@ function App() {
   const hadSession = useRef(false);
   hadSession.current ||= !!session;
   useRenewal();
-  useEffect(() => void (session && session.accessor !== left.current && leave.reset(), signOn.error && signOn.reset()), [session?.accessor]);
+  useEffect(() => void (session && session.accessor !== left.current && leave.reset(), signOn.error && signOn.reset()),
+    [session?.accessor]);
   useLayoutEffect(() => void (answer && signOn.run()), []);
 
   const known = Object.hasOwn(screens, screen) && screen !== "unseal";
@@ -89,12 +90,17 @@ function App() {
       where=${html`<${Where} node=${node} />`} badges=${badges} onLogOut=${leave.run}>
       <${PageWarnings} session=${session} />
       ${session && leave.error && html`<p class="lead">You are still logged in.</p><${Problem} error=${leave.error} />`}
-      ${!name && node.data?.why && html`<${Notice} tone="warn">This node is not ready: <${Text} value=${node.data.why} fold=${1000} /><//>`}
-      ${!name && wasSealed.current && node.data && !node.data.reason && html`<${Notice} tone="good">This node is unsealed and ready.<//>`}
+      ${!name && node.data?.why && html`
+        <${Notice} tone="warn">This node is not ready: <${Text} value=${node.data.why} fold=${1000} /><//>`}
+      ${!name && wasSealed.current && node.data && !node.data.reason && html`
+        <${Notice} tone="good">This node is unsealed and ready.<//>`}
       ${!answered ? html`<p class="muted" aria-busy="true">Loading…</p>`
         : signOn.busy ? html`<p class="muted" aria-busy="true">Logging in…</p>`
-        : name ? html`<${Screen} key=${name + session?.accessor} name=${name} params=${params} node=${node} session=${session} handedOver=${handedOver} />`
-        : !session && (known || screen === "login") && html`<${Login} ended=${leave.data ?? (hadSession.current && !signOn.error && "expired")} signOn=${signOn} />`}
+        : name ? html`
+          <${Screen} key=${name + session?.accessor} name=${name} params=${params} node=${node} session=${session}
+            handedOver=${handedOver} />`
+        : !session && (known || screen === "login") && html`
+          <${Login} ended=${leave.data ?? (hadSession.current && !signOn.error && "expired")} signOn=${signOn} />`}
     <//>`;
 }
 

@@ -16,7 +16,9 @@ export function Problem({ error }) {
   return html`
     <${Notice} tone=${denied ? "warn" : "bad"}>
       <${Text} value=${capital(message).replace(/\.?$/, ".")} fold=${1000} />${" "}
-      ${denied ? html`<code><${Text} value=${path} /></code>${" "}<${Why} params=${{ path, capability: capabilities[method] ?? "update", token: "self" }} />`
+      ${denied ? html`
+        <code><${Text} value=${path} /></code>
+        ${" "}<${Why} params=${{ path, capability: capabilities[method] ?? "update", token: "self" }} />`
         : requestID && html`<span class="small muted">Code <code>${code}</code>, request <code>${requestID}</code></span>`}
     <//>`;
 }
@@ -24,8 +26,14 @@ export function Problem({ error }) {
 /** Renders children(data) for a result of useLoad, below its error if it has one. */
 export function Loaded({ from: { data, error, lacks }, children }) {
   if (lacks) return html`<p class="pad muted">You don't have permission to see this. <${Needs} lacks=${lacks} /></p>`;
-  if (data === undefined) return html`<div class="pad">${error ? html`<${Problem} error=${error} />` : html`<p class="muted" aria-busy="true">Loading…</p>`}</div>`;
-  return html`${error && html`<div class="pad stack"><${Problem} error=${error} /><p class="small muted">The following may be out of date.</p></div>`}${children(data)}`;
+  if (data === undefined) {
+    return html`<div class="pad">${error ? html`<${Problem} error=${error} />` : html`
+      <p class="muted" aria-busy="true">Loading…</p>`}</div>`;
+  }
+  return html`${error && html`
+    <div class="pad stack">
+      <${Problem} error=${error} /><p class="small muted">The following may be out of date.</p>
+    </div>`}${children(data)}`;
 }
 
 const pathsAtOnce = 1000;
@@ -105,7 +113,8 @@ const passesForFlag = (value, before) => /^-(?![\w-]{42}$)/.test(value) && !/ --
  */
 export function command(parts, ...values) {
   const words = values.map((value) => [value].flat().map(String));
-  if (words.flat().some((word) => unquotable.test(word)) || values.some((value, i) => !Array.isArray(value) && passesForFlag(value, parts[i]))) return noCommand;
+  if (words.flat().some((word) => unquotable.test(word)) ||
+    values.some((value, i) => !Array.isArray(value) && passesForFlag(value, parts[i]))) return noCommand;
   return String.raw(parts, ...words.map((list) => list.map(quote).join(" "))).trim();
 }
 
@@ -114,7 +123,10 @@ const flag = /(?<= )(--[a-z-]{1,30})/; // broken after its hyphens, a flag would
 /** Shows a command, which must hold no secret. */
 export const Command = ({ text }) => html`
   <div class="row command">
-    <code class="spacer">${text?.split(flag).map((part, i) => i % 2 ? html`<span class="nowrap">${part}</span>` : html`<${Text} value=${part} lines fold=${2000} />`)}</code>
+    <code class="spacer">
+      ${text?.split(flag).map((part, i) =>
+        i % 2 ? html`<span class="nowrap">${part}</span>` : html`<${Text} value=${part} lines fold=${2000} />`)}
+    </code>
     ${text !== noCommand && html`<${CopyButton} kind="small" text=${text}>Copy as command<//>`}
   </div>`;
 
@@ -132,7 +144,9 @@ export function ActionDialog({ title, confirm, danger, ready = true, command, ac
         ${command && html`<${Command} text=${command} />`}
         <${Problem} error=${action.error} />
         <div class="row">
-          <${Button} type="submit" kind=${danger ? "primary danger" : "primary"} aria-disabled=${!ready || action.busy}>${confirm}<//>
+          <${Button} type="submit" kind=${danger ? "primary danger" : "primary"} aria-disabled=${!ready || action.busy}>
+            ${confirm}
+          <//>
           <${Button} onClick=${close} aria-disabled=${action.busy}>Cancel<//>
         </div>
       </form>

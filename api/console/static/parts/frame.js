@@ -96,10 +96,13 @@ function Guard({ children }) {
   const [error] = useErrorBoundary((thrown) => reportError(thrown));
   return error ? html`
     <${Heading} title="This screen failed" />
-    <${Notice} tone="bad">This is a bug in the console; please report it: <${Text} value=${error} />. <${Reload} /><//>` : children;
+    <${Notice} tone="bad">
+      This is a bug in the console; please report it: <${Text} value=${error} />. <${Reload} />
+    <//>` : children;
 }
 
-export const Reload = () => html`<button type="button" class="link" onClick=${() => location.reload()}>Reload the page</button>`;
+export const Reload = () => html`
+  <button type="button" class="link" onClick=${() => location.reload()}>Reload the page</button>`;
 
 /** The first row of a screen, with its actions. `crumb` is [label, link]. It also names the browser's tab. */
 export function Heading({ title, crumb, tag, about, children }) {

@@ -18,7 +18,8 @@ export function useListing(at, { find = "", after }, limit) {
   const partial = after || data?.next;
   const all = useLoad(find && partial && ((signal) => list(at, {}, signal)), [at], { once: true });
   const infos = new Map(Object.entries(data?.key_info ?? {}));
-  const matches = (name) => `${name} ${infos.get(name)?.description ?? ""}`.toLowerCase().includes(find.trim().toLowerCase());
+  const matches = (name) =>
+    `${name} ${infos.get(name)?.description ?? ""}`.toLowerCase().includes(find.trim().toLowerCase());
   const found = (find && partial ? all.data : data)?.keys.filter(matches);
   return {
     data: found?.slice(0, limit).map((name) => ({ name, info: infos.get(name) })),
@@ -58,7 +59,8 @@ export function Deleted({ at, kind, mount }) {
   const deleted = usePermitted([at + "/", "list"], (signal) => list(at, { deleted: true }, signal)), most = 50;
   const undelete = (name) => command`signet ${kind} undelete ${name} ${mountFlag(mount)}`;
   return html`
-    <${Loaded} from=${deleted}>${({ keys, key_info }) => !keys.length ? html`<${Nothing} title="No deleted ${kind}s" />` : html`
+    <${Loaded} from=${deleted}>${({ keys, key_info }) => !keys.length ? html`
+      <${Nothing} title="No deleted ${kind}s" />` : html`
       <${Table} columns=${["Name", "Status", ""]}>
         ${keys.slice(0, most).map((name) => html`
           <tr>
@@ -74,11 +76,15 @@ export function Deleted({ at, kind, mount }) {
 /** Says whether a restore suspended an issuer's key, a key, or keys of a mount. Asking needs sudo, so render it only beside a suspension. */
 export function Restored({ issuer, mount, name }) {
   const { data } = useLoad((signal) => get("sys/storage/raft/restored", {}, signal), [], { once: true });
-  const keys = data?.keys.filter((key) => issuer ? key.issuer === issuer : key.mount === mount && (!name || key.name === name));
+  const keys = data?.keys.filter((key) =>
+    issuer ? key.issuer === issuer : key.mount === mount && (!name || key.name === name));
   const one = keys?.length === 1 && keys[0];
   return keys?.length > 0 && html`
     <${Notice} tone="warn"><div class="stack">
-      <p>A disaster-recovery restore suspended ${one ? html`the key <b><${Text} value=${one.name} /></b>` : count(keys.length, "key")}.</p>
+      <p>
+        A disaster-recovery restore suspended ${one ? html`the key <b><${Text} value=${one.name} /></b>`
+          : count(keys.length, "key")}.
+      </p>
       <p>Before you re-enable a key, check that it was not compromised or destroyed after the backup.</p>
       <${Command} text=${command`signet operator snapshot enable ${one ? [one.name, ...mountFlag(one.mount)] : []}`} />
     </div><//>`;

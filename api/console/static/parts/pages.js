@@ -59,14 +59,16 @@ const reasons = new Map(Object.entries({
 }));
 
 function gapText(node, { from, to, cause, earliest, latest, exact }) {
-  const times = earliest && latest ? `, ${exact ? "" : "probably "}written from ${dateTime(earliest)} to ${dateTime(latest)} UTC` : "";
+  const times = earliest && latest
+    ? `, ${exact ? "" : "probably "}written from ${dateTime(earliest)} to ${dateTime(latest)} UTC` : "";
   return `Node ${node}: records ${number(from)} to ${number(to)} are ${cause}${times}. Look for them in a sink or a backup.`;
 }
 
 /** Returns one sentence for each thing that the pages lack. */
 export const lacksOf = (pages) => [...new Set(pages.flatMap((page) => [
   ...page.nodes.flatMap((n) => [
-    !n.answered && `Node ${n.node} did not respond: ${reasons.get(n.why) ?? "its search failed. See this node's server log"}.`,
+    !n.answered &&
+      `Node ${n.node} did not respond: ${reasons.get(n.why) ?? "its search failed. See this node's server log"}.`,
     ...(n.gaps ?? []).map((gap) => gapText(n.node, gap)),
   ]),
   ...(page.caveats ?? []).map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`),
@@ -75,4 +77,5 @@ export const lacksOf = (pages) => [...new Set(pages.flatMap((page) => [
 ]))].filter(Boolean);
 
 export const Sentences = ({ list }) => html`
-  <ul>${list.slice(0, 10).map((text) => html`<li><${Text} value=${text} /></li>`)}${list.length > 10 && html`<li>And ${list.length - 10} more.</li>`}</ul>`;
+  <ul>${list.slice(0, 10).map((text) => html`<li><${Text} value=${text} /></li>`)}${list.length > 10 && html`
+    <li>And ${list.length - 10} more.</li>`}</ul>`;

@@ -7,7 +7,8 @@ import { capital } from "./text.js";
 import { WarningLines } from "./warnings.js";
 
 const tones = { pending: "accent", active: "good", suspended: "warn", compromised: "bad" };
-export const State = ({ state, limit }) => html`<${Tag} tone=${limit ? "warn" : tones[state]}>${capital(limit || state)}<//>`;
+export const State = ({ state, limit }) => html`
+  <${Tag} tone=${limit ? "warn" : tones[state]}>${capital(limit || state)}<//>`;
 
 /**
  * Holds the open dialog and the result of the last change. dialog(at, body, done) gives an ActionDialog
@@ -28,7 +29,8 @@ export function useChange(reload) {
   return { open, setOpen, dialog, notice, forget: () => setResult() };
 }
 
-export const Reason = (props) => html`<${Field} label="Reason" hint="Goes into the audit log. At most 256 bytes." ...${props} />`;
+export const Reason = (props) => html`
+  <${Field} label="Reason" hint="Goes into the audit log. At most 256 bytes." ...${props} />`;
 export const reasonFlag = (reason) => reason ? ["--reason", reason] : [];
 
 const moves = { active: "Suspend", retired: "Suspend", suspended: "Re-enable" };
@@ -37,14 +39,17 @@ const moves = { active: "Suspend", retired: "Suspend", suspended: "Re-enable" };
 export const Versions = ({ about, versions, total, columns, lacks, onMove }) => html`
   <${Section} title="Versions" about=${about} tools=${versions.length < total && `The newest ${versions.length}`}>
     <table class="cards">
-      <thead><tr><th>Version</th><th>Status</th>${Object.keys(columns).map((title) => html`<th>${title}</th>`)}<td /></tr></thead>
+      <thead>
+        <tr><th>Version</th><th>Status</th>${Object.keys(columns).map((title) => html`<th>${title}</th>`)}<td /></tr>
+      </thead>
       <tbody>
         ${versions.toReversed().map((v) => html`
           <tr key=${v.version}>
             <th scope="row">v${v.version}</th><td><${State} ...${v} /></td>
             ${Object.entries(columns).map(([title, cell]) => html`<td data-label=${title}>${cell(v)}</td>`)}
             <td class="number">${moves[v.state] && !lacks && html`
-              <${Button} kind="small quiet" aria-label="${moves[v.state]} version ${v.version}" onClick=${() => onMove(v)}>${moves[v.state]}…<//>`}</td>
+              <${Button} kind="small quiet" aria-label="${moves[v.state]} version ${v.version}"
+                onClick=${() => onMove(v)}>${moves[v.state]}…<//>`}</td>
           </tr>`)}
       </tbody>
     </table>
@@ -57,11 +62,17 @@ export function StateDialog({ change, at, version: { version, state: from }, bac
   const [state, setState] = useState(suspend ? "suspended" : back[0]);
   const [reason, setReason] = useState("");
   return html`
-    <${ActionDialog} title="${moves[from]} version ${version}" confirm=${moves[from]} danger=${suspend} command=${commandFor(state, reasonFlag(reason))}
-      ...${change.dialog(at, { version, state, reason }, `Version ${version} was ${suspend ? "suspended" : "re-enabled"}.`)}>
-      <p>${suspend ? html`${children} You can re-enable it later.` : `The version becomes ${state}, and everything that was made with it is accepted again.`}</p>
+    <${ActionDialog} title="${moves[from]} version ${version}" confirm=${moves[from]} danger=${suspend}
+      command=${commandFor(state, reasonFlag(reason))}
+      ...${change.dialog(at, { version, state, reason },
+        `Version ${version} was ${suspend ? "suspended" : "re-enabled"}.`)}>
+      <p>
+        ${suspend ? html`${children} You can re-enable it later.`
+          : `The version becomes ${state}, and everything that was made with it is accepted again.`}
+      </p>
       ${!suspend && back.length > 1 && html`
-        <${Field} label="State" options=${back} value=${state} onChange=${setState} hint="A version that was retired can only come back as retired." />`}
+        <${Field} label="State" options=${back} value=${state} onChange=${setState}
+          hint="A version that was retired can only come back as retired." />`}
       <${Reason} value=${reason} onChange=${setReason} />
     <//>`;
 }

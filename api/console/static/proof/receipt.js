@@ -18,9 +18,13 @@ async function rootOf(leaf, index, size, proof) {
 
 async function openCheckpoint(note, trust) {
   const log = trust.logs.find((one) => note.startsWith(one.name + "\n"));
-  if (!log) throw new Error("the trust file has no key for this log. It may be older than the node, or from another cluster");
+  if (!log) {
+    throw new Error("the trust file has no key for this log. It may be older than the node, or from another cluster");
+  }
   const { text, signers, unknown } = await openNote(note, [log, ...trust.witnesses], "the checkpoint");
-  if (!signers.some((one) => one.type === logKey)) throw new Error("the checkpoint isn't signed by the key in the trust file");
+  if (!signers.some((one) => one.type === logKey)) {
+    throw new Error("the checkpoint isn't signed by the key in the trust file");
+  }
   if (unknown.some(({ name, id }) => trust.witnesses.some((one) => one.name === name || one.id === id))) {
     throw new Error("a cosignature wasn't made with the key that the trust file has for that witness");
   }

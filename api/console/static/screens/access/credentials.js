@@ -20,14 +20,20 @@ export function Credentials({ at, mount, name, role, lacks, children }) {
   return html`
     <div class="row">
       ${children}
-      ${role.bind_secret_id && html`<${Action} lacks=${lacks(at + "/secret-id", "update")} onClick=${() => setState("asking")}>Create secret ID<//>`}
+      ${role.bind_secret_id && html`
+        <${Action} lacks=${lacks(at + "/secret-id", "update")} onClick=${() => setState("asking")}>Create secret ID<//>`}
     </div>
     ${hidden ? html`<p class="small muted">To see the role ID, you need read on ${code(hidden.path)}.</p>` : roleID}
     <${Problem} error=${id.error} />
     ${state === "asking" && html`
-      <${ActionDialog} title="Create a secret ID?" confirm="Create" command=${command`signet approle secret-id create ${name} --mount ${mount}`}
-        act=${() => request("POST", at + "/secret-id", { body: {}, ownWarnings: true })} onDone=${setState} onClose=${close}>
-        <p>Whoever has it and the role ID can log in as ${code(name)}, ${uses ? count(uses, "time") : "any number of times"}, ${ttl ? `for ${duration(ttl)}` : "until it is destroyed"}.</p>
+      <${ActionDialog} title="Create a secret ID?" confirm="Create"
+        command=${command`signet approle secret-id create ${name} --mount ${mount}`}
+        act=${() => request("POST", at + "/secret-id", { body: {}, ownWarnings: true })} onDone=${setState}
+        onClose=${close}>
+        <p>
+          Whoever has it and the role ID can log in as ${code(name)}, ${uses ? count(uses, "time")
+            : "any number of times"}, ${ttl ? `for ${duration(ttl)}` : "until it is destroyed"}.
+        </p>
       <//>`}
     ${secret_id && html`
       <${Dialog} title="The new secret ID" onClose=${close}>

@@ -36,7 +36,9 @@ export default function Access({ params, session }) {
   const part = partOf(params);
   const tabs = [...parts].map(([id, [label]]) => ({ label, link: href("access", { part: id }), current: id === part }));
   return html`
-    <${Heading} title="Access"><a class="button ${part === "check" ? "" : "primary"}" href=${href("grant")}>Grant access</a><//>
+    <${Heading} title="Access">
+      <a class="button ${part === "check" ? "" : "primary"}" href=${href("grant")}>Grant access</a>
+    <//>
     <${Tabs} label="Access" tabs=${tabs} />
     <${parts.get(part)[1]} params=${Object.fromEntries(params)} session=${session} drafts=${drafts} />`;
 }

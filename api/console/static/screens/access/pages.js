@@ -15,10 +15,12 @@ export const pairs = (map) => Object.entries(map ?? {}).map(([name, value]) => [
 export function usePage(at, after, changes) {
   return usePermitted([at + "/", "list"], async (signal) => {
     const { keys, key_info = {}, next } = await list(at, { detail: true, limit, after }, signal);
-    return { entries: keys.map((key) => [key, Object.hasOwn(key_info, key) ? key_info[key] : undefined]), next, partial: !!(next || after) };
+    return { entries: keys.map((key) => [key, Object.hasOwn(key_info, key) ? key_info[key] : undefined]), next,
+      partial: !!(next || after) };
   }, [after, changes], {});
 }
 
 export const PageLinks = ({ page, params, cursor }) => page?.partial && html`
   <p class="row">The counts and the filter cover this page only.
-    ${params[cursor] && link("First page", { ...params, [cursor]: "" })}${page.next && link("Next page", { ...params, [cursor]: page.next })}</p>`;
+    ${params[cursor] && link("First page", { ...params, [cursor]: "" })}${page.next &&
+      link("Next page", { ...params, [cursor]: page.next })}</p>`;

@@ -17,6 +17,8 @@ export function Policies({ params, drafts }) {
       <p>${link("Check a path with it", { who: "policies", name })}</p>
     </div>`;
   return html`
-    <${Part} title="Policies" from=${from} params=${params} columns=${["Policy"]} detail=${detail} lead="Nothing is allowed unless a rule allows it."
-      add=${html`<${Edit} look="small" kind=${kinds.policy} onDone=${(name) => (from.reload(), go("access", { part: "policies", name }))}>Create policy<//>`} />`;
+    <${Part} title="Policies" from=${from} params=${params} columns=${["Policy"]} detail=${detail}
+      lead="Nothing is allowed unless a rule allows it."
+      add=${html`<${Edit} look="small" kind=${kinds.policy}
+        onDone=${(name) => (from.reload(), go("access", { part: "policies", name }))}>Create policy<//>`} />`;
 }

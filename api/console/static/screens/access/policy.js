@@ -34,11 +34,15 @@ function pieces(text, marks) {
 
 function Source({ label, parts }) {
   const ref = useRef();
-  useEffect(() => void (ref.current.scrollTop = (ref.current.querySelector(".bad, .good") ?? ref.current.querySelector(".warn"))?.offsetTop - 40), [parts.length]);
+  useEffect(() =>
+    void (ref.current.scrollTop = (ref.current.querySelector(".bad, .good") ??
+      ref.current.querySelector(".warn"))?.offsetTop - 40), [parts.length]);
   return html`
-    <div ref=${ref} class="access-source mono" tabindex="0" role="group" aria-label=${label}>${parts.map(({ text, mark }) => text && html`
+    <div ref=${ref} class="access-source mono" tabindex="0" role="group"
+      aria-label=${label}>${parts.map(({ text, mark }) => text && html`
       <div class=${mark ? `marked ${mark.tone}` : ""}>
-        ${mark && html`<${Tag} tone=${mark.tone}>${mark.label}<//>`}<${Text} value=${text.replaceAll("\r\n", "\n")} lines fold=${Infinity} />
+        ${mark && html`<${Tag} tone=${mark.tone}>${mark.label}<//>`}<${Text} value=${text.replaceAll("\r\n", "\n")}
+          lines fold=${Infinity} />
       </div>`)}
     </div>`;
 }
@@ -48,7 +52,8 @@ function changes(before, after) {
   const a = before.split(/\r?\n/), b = after.split(/\r?\n/);
   while (a.length && a[0] === b[0]) a.shift(), b.shift();
   while (a.length && a.at(-1) === b.at(-1)) a.pop(), b.pop();
-  return [{ text: a.join("\n"), mark: { tone: "bad", label: "removed" } }, { text: b.join("\n"), mark: { tone: "good", label: "added" } }];
+  return [{ text: a.join("\n"), mark: { tone: "bad", label: "removed" } },
+    { text: b.join("\n"), mark: { tone: "good", label: "added" } }];
 }
 
 /** Returns "" if the policy does not exist. */
@@ -60,14 +65,18 @@ function Save({ name, draft, onDone, onClose }) {
   const [agreed, setAgreed] = useState(true);
   const act = async () => {
     const current = await read(name);
-    if (current === base) return request("POST", path`sys/policies/acl/${name}`, { body: { policy: draft.text }, ownWarnings: true });
+    if (current === base) {
+      return request("POST", path`sys/policies/acl/${name}`, { body: { policy: draft.text }, ownWarnings: true });
+    }
     setBase(current), setAgreed(false);
     throw new Error("nothing was saved, because somebody changed this policy meanwhile. The lines above now compare your draft with their version");
   };
   return html`
-    <${ActionDialog} title="Save the policy?" confirm="Save" ready=${agreed} command=${command`signet policy write ${name} ${name + ".hcl"}`}
+    <${ActionDialog} title="Save the policy?" confirm="Save" ready=${agreed}
+      command=${command`signet policy write ${name} ${name + ".hcl"}`}
       act=${act} onDone=${onDone} onClose=${onClose}>
-      <p>This applies immediately to every token that has ${code(name)}${name === "default" && html`<b>, which is nearly every token</b>`}.</p>
+      <p>This applies immediately to every token that has ${code(name)}${name === "default" && html`
+        <b>, which is nearly every token</b>`}.</p>
       <${Source} label="Changes" parts=${changes(base, draft.text)} />
       ${base !== draft.base && html`<${Checkbox} label="Overwrite their change" value=${agreed} onChange=${setAgreed} />`}
     <//>`;
@@ -80,39 +89,53 @@ export function Policy({ name, marks = [], check, rule, drafts, onSaved }) {
   const [{ saving, saved }, setState] = useState({});
   const draft = drafts.get(name), box = useRef();
   const setDraft = (next, state) => (drafts.set(name, next), setState({ ...state }));
-  const refocus = () => setTimeout(() => (box.current?.querySelector("textarea") ?? box.current)?.focus()); // the pressed button is gone
+  const refocus = () =>
+    setTimeout(() => (box.current?.querySelector("textarea") ?? box.current)?.focus()); // the pressed button is gone
   const body = { policy: draft?.tried, ...check && { ...check, draft_of: name } };
-  const trial = useLoad(body.policy && ((signal) => request("POST", "sys/policies/check", { body, signal, ownWarnings: true })), [body], { once: true });
+  const trial = useLoad(body.policy &&
+    ((signal) => request("POST", "sys/policies/check", { body, signal, ownWarnings: true })), [body], { once: true });
   const begin = (added) => {
     const text = added ? `${stored.data.trimEnd()}\n${added}`.trimStart() : stored.data;
     setDraft({ base: stored.data, text, tried: added && text }), refocus();
   };
   const onDone = (response) => (setDraft(undefined, { saved: response }), stored.reload(), onSaved(), refocus());
 
-  if (stored.error?.code === "permission_denied") return html`<p>You may not read this policy's text. That needs read on ${code(`sys/policies/acl/${name}`)}.</p>`;
-  if (stored.data === undefined) return stored.error ? html`<${Problem} error=${stored.error} />` : html`<p class="muted" aria-busy="true">Loading…</p>`;
+  if (stored.error?.code === "permission_denied") {
+    return html`<p>You may not read this policy's text. That needs read on ${code(`sys/policies/acl/${name}`)}.</p>`;
+  }
+  if (stored.data === undefined) {
+    return stored.error ? html`<${Problem} error=${stored.error} />` : html`<p class="muted" aria-busy="true">Loading…</p>`;
+  }
   const { data: result, warnings } = trial.data ?? {};
   return html`
     <div class="stack" ref=${box} tabindex="-1">
       ${saved && html`<${Notice} tone=${saved.warnings ? "warn" : "good"}>Saved. ${saved.warnings?.map(sentence)}<//>`}
       ${draft ? html`
-        <${Field} label="Draft of ${name}" rows="12" mono value=${draft.text} onChange=${(text) => setDraft({ ...draft, text })}
+        <${Field} label="Draft of ${name}" rows="12" mono value=${draft.text}
+          onChange=${(text) => setDraft({ ...draft, text })}
           hint="Not saved. It is lost when you leave Access." />
         ${draft.text !== draft.tried ? html`<p class="muted">This text has not been tried.</p>` : html`
           <${Problem} error=${trial.error} />
-          ${result && html`<${Verdict} allowed=${result.allowed ?? result.valid} reason=${result.reason} hints=${[...result.hints ?? [], ...warnings ?? []]}
-            title=${check ? `The draft ${result.allowed ? "allows" : "denies"} it` : `Valid, with ${count(result.rules, "rule")}`} />`}`}
+          ${result && html`<${Verdict} allowed=${result.allowed ?? result.valid} reason=${result.reason}
+            hints=${[...result.hints ?? [], ...warnings ?? []]}
+            title=${check ? `The draft ${result.allowed ? "allows" : "denies"} it`
+              : `Valid, with ${count(result.rules, "rule")}`} />`}`}
         <div class="row">
-          <${Button} kind="primary" onClick=${() => (setDraft({ ...draft, tried: draft.text }), trial.reload())}>Try the draft<//>
+          <${Button} kind="primary" onClick=${() => (setDraft({ ...draft, tried: draft.text }), trial.reload())}>
+            Try the draft
+          <//>
           <${Action} lacks=${lacks} onClick=${() => setState({ saving: true })}>Save…<//>
           <${Button} onClick=${() => (setDraft(), stored.reload(), refocus())}>Discard<//>
         </div>
         ${saving && html`<${Save} name=${name} draft=${draft} onDone=${onDone} onClose=${() => setState({})} />`}` : html`
-        ${stored.data ? html`<${Source} label="Text of the policy" parts=${pieces(stored.data, marks.filter((mark) => mark.policy === name))} />`
+        ${stored.data ? html`
+          <${Source} label="Text of the policy"
+            parts=${pieces(stored.data, marks.filter((mark) => mark.policy === name))} />`
           : html`<p>The policy ${code(name)} does not exist, and grants nothing.</p>`}
         ${name !== "root" && html`
           <div class="row">
-            ${rule && !/^\s*{/.test(stored.data) && html`<${Button} kind="primary" onClick=${() => begin(rule)}>Try the rule in a draft<//>`}
+            ${rule && !/^\s*{/.test(stored.data) && html`
+              <${Button} kind="primary" onClick=${() => begin(rule)}>Try the rule in a draft<//>`}
             <${Button} onClick=${() => begin()}>Edit as a draft<//>
           </div>`}`}
     </div>`;

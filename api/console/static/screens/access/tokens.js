@@ -15,31 +15,42 @@ const isRoot = (token) => !!token?.policies?.includes("root");
 /** Root tokens of all pages. Only a lookup tells which of them are console sessions. */
 async function rootTokens(signal) {
   const { root_tokens } = await askAudit("inventory", {}, signal);
-  return Promise.all((root_tokens ?? []).map(async ({ accessor, display_name, expires }, i) =>
-    [accessor, i < 10 && await lookUp(accessor, signal).catch(() => {}) || { display_name, policies: ["root"], expire_time: expires }]));
+  return Promise.all((root_tokens ?? []).map(async ({ accessor, display_name, expires }, i) => {
+    const token = i < 10 && await lookUp(accessor, signal).catch(() => {});
+    return [accessor, token || { display_name, policies: ["root"], expire_time: expires }];
+  }));
 }
 
 export function ServiceTokens({ params, session, changes }) {
   const { data, error, lacks } = usePage("auth/token/accessors", params.tokens_after, changes);
   const needed = data ? data.partial || data.entries.every(([, token]) => !token) : lacks || error?.status === 403;
   const roots = usePermitted(["sys/audit/inventory", "read", "sudo"], needed && rootTokens, [changes]);
-  const entries = new Map([...roots.data ?? [], ...data?.entries.filter(([id, token]) => token || !roots.data?.some(([root]) => root === id)) ?? []]);
+  const entries = new Map([...roots.data ?? [],
+    ...data?.entries.filter(([id, token]) => token || !roots.data?.some(([root]) => root === id)) ?? []]);
   const rows = [...entries].map(([id, t]) => ({
     id, name: t?.display_name, root: isRoot(t), rank: isRoot(t) ? +isSession(t) : id === session.accessor ? 2 : 3,
     words: t && [t.display_name, t.application, t.policies, isSession(t) && "console session"].filter(Boolean),
-    note: html` ${isRoot(t) && html`<${Tag} tone="warn">root token<//> `}${isSession(t) && html`<${Tag}>console session<//> `}
+    note: html` ${isRoot(t) && html`<${Tag} tone="warn">root token<//> `}${isSession(t) && html`
+      <${Tag}>console session<//> `}
       ${id === session.accessor && html`<${Tag} tone="accent">you<//>`}${t && note(id)}`,
-    cells: t ? [links(t.policies, "policies"), t.expire_time ? relative(t.expire_time) : "never"] : ["not readable, or expired", ""],
+    cells: t ? [links(t.policies, "policies"), t.expire_time ? relative(t.expire_time) : "never"]
+      : ["not readable, or expired", ""],
   })).sort((a, b) => a.rank - b.rank);
   const root = rows.filter((row) => row.root).length;
-  const lead = count(rows.length, "service token") + (roots.error || roots.lacks ? ". Root tokens may be missing: finding them all needs read and sudo on sys/audit/inventory."
+  const lead = count(rows.length, "service token") +
+    (roots.error || roots.lacks
+      ? ". Root tokens may be missing: finding them all needs read and sudo on sys/audit/inventory."
     : needed && !roots.data ? "." : `, ${root || "none"} with the root policy.`);
   return html`
-    <${Listing} title="Service tokens" from=${{ data: (data || roots.data) && { rows }, error, lacks: !roots.data && lacks }} params=${params} open="accessor" label="Filter, or open by accessor"
+    <${Listing} title="Service tokens"
+      from=${{ data: (data || roots.data) && { rows }, error, lacks: !roots.data && lacks }} params=${params}
+      open="accessor" label="Filter, or open by accessor"
       lead=${lead} columns=${["Token", "Policies", "Expires"]} create="signet token create --policy POLICY --ttl 12h">
       ${lacks && roots.data && html`<p>Only root tokens are listed. <${Needs} lacks=${lacks} /></p>`}
       <${PageLinks} page=${data} params=${params} cursor="tokens_after" />
-      <p class="small muted">Callers send these to Signet's API. The JWTs that Signet issues open in the ${link("JWT debugger", {}, "tokens")}.</p>
+      <p class="small muted">
+        Callers send these to Signet's API. The JWTs that Signet issues open in the ${link("JWT debugger", {}, "tokens")}.
+      </p>
     <//>`;
 }
 
@@ -52,28 +63,41 @@ export function ServiceToken({ params, session, onChange }) {
   return html`
     <${Opened} title="Service token ${accessor}" back=${{ ...params, accessor: "" }}>
       ${gone ? html`
-        <p class="pad lead" role="status">${state === "revoked" ? "Revoked, with its children." : "No valid service token has this accessor."}</p>` : html`
+        <p class="pad lead" role="status">
+          ${state === "revoked" ? "Revoked, with its children." : "No valid service token has this accessor."}
+        </p>` : html`
         <${Loaded} from=${loaded}>${(t) => html`
           <div class="pad stack">
-            <p class="lead">This ${isSession(t) ? "console session" : "token"} ${t.expire_time ? `expires ${relative(t.expire_time)}` : "never expires"}.</p>
+            <p class="lead">
+              This ${isSession(t) ? "console session" : "token"} ${t.expire_time ? `expires ${relative(t.expire_time)}`
+                : "never expires"}.
+            </p>
             <${Facts} rows=${[
               ["Name", t.display_name], ["Policies", links(t.policies, "policies")],
               ["Application", t.application && link(t.application, { application: t.application })],
-              ["Created", time(t.issue_time)], ["Created by", code(t.path)], ["Expires", time(t.expire_time)], ["Uses left", t.num_uses > 0 && String(t.num_uses)],
+              ["Created", time(t.issue_time)], ["Created by", code(t.path)], ["Expires", time(t.expire_time)],
+              ["Uses left", t.num_uses > 0 && String(t.num_uses)],
               ["Bound to", t.bound_cidrs?.join(", ")], ...pairs(t.meta),
             ]} />
           </div>`}
         <//>`}
       <div class="pad row">
         ${!gone && html`<${Action} kind="danger" lacks=${lacks} onClick=${() => setState("asking")}>Revoke…<//>`}
-        ${link("View in audit log", { accessor }, "audit")}${!gone && link("Check its access", { who: "accessor", name: accessor })}
+        ${link("View in audit log", { accessor }, "audit")}
+        ${!gone && link("Check its access", { who: "accessor", name: accessor })}
       </div>
       ${state === "asking" && html`
-        <${ActionDialog} title="Revoke the token?" confirm="Revoke" danger command=${command`signet token revoke --accessor ${accessor}`}
-          act=${() => post("auth/token/revoke-accessor", { accessor })} onDone=${() => (setState("revoked"), onChange())} onClose=${() => setState()}>
-          <p>${code(token?.display_name ?? accessor)}, its children and its console sessions stop working on every node. This cannot be undone.</p>
+        <${ActionDialog} title="Revoke the token?" confirm="Revoke" danger
+          command=${command`signet token revoke --accessor ${accessor}`}
+          act=${() => post("auth/token/revoke-accessor", { accessor })}
+          onDone=${() => (setState("revoked"), onChange())} onClose=${() => setState()}>
+          <p>
+            ${code(token?.display_name ?? accessor)}, its children, and its console sessions stop working on every node.
+            ${" "}This cannot be undone.
+          </p>
           ${accessor === session.accessor && html`<${Notice} tone="warn">This is your session: you will be logged out.<//>`}
-          ${isRoot(token) && !isSession(token) && html`<${Notice} tone="warn">If this is the last root token, making a new one takes the unseal shares.<//>`}
+          ${isRoot(token) && !isSession(token) && html`
+            <${Notice} tone="warn">If this is the last root token, making a new one takes the unseal shares.<//>`}
         <//>`}
     <//>`;
 }

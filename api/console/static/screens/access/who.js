@@ -12,7 +12,8 @@ import { links } from "./shared.js";
 const at = "sys/policies/access", firstRows = 10;
 
 const methods = {
-  approle: "AppRole", jwt: "JWT", oidc: "Single sign-on", kubernetes: "Kubernetes", cert: "Certificate", token: "Token role",
+  approle: "AppRole", jwt: "JWT", oidc: "Single sign-on", kubernetes: "Kubernetes", cert: "Certificate",
+  token: "Token role",
 };
 const operationNames = { hmac: "HMAC", csr: "CSR", datakey: "Data key" };
 
@@ -45,13 +46,16 @@ function Holders({ access }) {
   const [all, setAll] = useState(false);
   const rows = rowsOf(access), { tokens, incomplete, caveats = [] } = access;
   return html`
-    ${incomplete && html`<${Notice} tone="warn"><b>This list is incomplete.</b><${Sentences} list=${caveats.map(capital)} /><//>`}
+    ${incomplete && html`
+      <${Notice} tone="warn"><b>This list is incomplete.</b><${Sentences} list=${caveats.map(capital)} /><//>`}
     ${rows.length ? html`
       <${Table} class="members-list" columns=${["Role or client", "Login method", "Permissions", "Policy"]}>
         ${rows.slice(0, all ? undefined : firstRows).map((row) => html`<${Row} ...${row} />`)}
       <//>` : !incomplete && html`<p class="pad">No role or policy grants access yet.</p>`}
     ${rows.length > firstRows && html`
-      <p class="foot"><${Button} kind="link" onClick=${() => setAll(!all)}>${all ? "Show fewer" : `Show all ${rows.length}`}<//></p>`}
+      <p class="foot">
+        <${Button} kind="link" onClick=${() => setAll(!all)}>${all ? "Show fewer" : `Show all ${rows.length}`}<//>
+      </p>`}
     <p class="foot">
       Live tokens with access: ${number(tokens.total)}, including ${count(tokens.root, "root token")}.
       ${" "}Batch tokens aren't counted.

@@ -12,13 +12,15 @@ import { Facts, askAudit, code, link, links, looksSecret, readRole, secretRefuse
 const capabilities = ["update", "read", "list", "create", "delete", "sudo"];
 const capabilityOf = (method) => ({ GET: "read", HEAD: "read", LIST: "list", DELETE: "delete" })[method] ?? "update";
 const names = new Map([["accessor", "Accessor"], ["application", "Application"], ["policies", "Policy names"]]);
-const callers = [["self", "My own token"], ["accessor", "A token, by its accessor"], ["application", "An application"], ["policies", "Policies"]];
+const callers = [["self", "My own token"], ["accessor", "A token, by its accessor"], ["application", "An application"],
+  ["policies", "Policies"]];
 
 /** Finds a request ID or a path in a URL, an error or a cURL command. Nothing else of the text is used. */
 function questionIn(text) {
   const id = /(?:^|request[\w"': =-]{1,8}?)([0-9a-f]{8}-[0-9a-f-]{27})\b/i.exec(text);
   if (id) return { request_id: id[1].toLowerCase() };
-  const path = (/(?:^|\/)v1\/([^\s"'?#]*)/.exec(text)?.[1] ?? text.replace(/^[A-Z]+ |["'`]|[?#].*/g, "")).replace(/^\/+|[:,]$/g, "");
+  const path = (/(?:^|\/)v1\/([^\s"'?#]*)/.exec(text)?.[1] ??
+    text.replace(/^[A-Z]+ |["'`]|[?#].*/g, "")).replace(/^\/+|[:,]$/g, "");
   const method = /[?&]list=true/.test(text) ? "LIST" : /(?:^|\s|-X)["']?(GET|LIST|POST|PUT|DELETE)\b/.exec(text)?.[1]
     ?? (/\bcurl /.test(text) && (/ (-d|--data|--json)/.test(text) ? "POST" : "GET"));
   return { path, ...(method && { capability: capabilityOf(method) }) };
@@ -26,7 +28,9 @@ function questionIn(text) {
 
 function faultOf({ path, who, name }) {
   if (looksSecret(path) || looksSecret(name)) return `${secretRefused} “signet token lookup -” shows a token's accessor.`;
-  if (!/^[\w.:@+*/-]+$/.test(path) || path.includes("://")) return "No request ID or path was found. A path looks like transit/sign/release.";
+  if (!/^[\w.:@+*/-]+$/.test(path) || path.includes("://")) {
+    return "No request ID or path was found. A path looks like transit/sign/release.";
+  }
   if (who === "accessor" && !/^[A-Za-z0-9]{24}$/.test(name)) return "An accessor has 24 letters and digits.";
 }
 
@@ -41,7 +45,8 @@ const causes = new Map(Object.entries({
 async function findRecord(request_id, signal) {
   for (let after, pages = 1; ; pages++) {
     const page = await askAudit("search", { request_id, after }, signal);
-    const record = page.records.map(({ line }) => JSON.parse(line)).find(({ type }) => ["request", "outcome", "intent"].includes(type));
+    const record = page.records.map(({ line }) => JSON.parse(line))
+      .find(({ type }) => ["request", "outcome", "intent"].includes(type));
     after = page.next;
     if (record || !after || pages === 20) return { ...page, record };
   }
@@ -52,19 +57,29 @@ function Request({ record, nodes, incomplete, next }) {
     const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not answer.`).join("");
     return html`
       <${Notice} tone="warn">
-        ${incomplete || next ? "This request was not found, but only a part of the logs was read." : "No node's log has this request."}
+        ${incomplete || next ? "This request was not found, but only a part of the logs was read."
+          : "No node's log has this request."}
         <${Text} value=${silent} /> Floods of refusals are only counted. Ask by path instead.
       <//>`;
   }
   const { outcome = "unknown", application, accessor, request_id } = record;
   return html`
-    <p class="lead">${outcome === "refused" ? html`Denied with ${code(record.code)}.` : html`This request was not denied. Its outcome is ${code(outcome)}.`}</p>
+    <p class="lead">
+      ${outcome === "refused" ? html`Denied with ${code(record.code)}.`
+        : html`This request was not denied. Its outcome is ${code(outcome)}.`}
+    </p>
     <p>${record.code === "permission_denied" ? "The answer above uses today's rules, which may have changed since."
-      : record.code && html`No policy rule denied it. ${causes.get(record.code) ?? "The response had the details, and docs/errors.md explains the code."}`}</p>
+      : record.code &&
+        html`No policy rule denied it. ${causes.get(record.code) ??
+          "The response had the details, and docs/errors.md explains the code."}`}</p>
     <${Facts} rows=${[
-      ["Request", code(`${record.method} ${record.path}`)], ["Time", html`<${Time} value=${record.time} />`], ["From", record.remote],
-      ["Token", accessor && link(record.display_name ?? accessor, { accessor })], ["Application", application && link(application, { application })],
-      ["Role", record.fields?.role], ["Cause", record.fields?.cause ?? record.fields?.reason], ["Detail", record.fields?.detail],
+      ["Request", code(`${record.method} ${record.path}`)], ["Time", html`
+        <${Time} value=${record.time} />`], ["From", record.remote],
+      ["Token", accessor && link(record.display_name ?? accessor, { accessor })], [
+        "Application", application && link(application, { application }),
+      ],
+      ["Role", record.fields?.role], ["Cause", record.fields?.cause ?? record.fields?.reason],
+      ["Detail", record.fields?.detail],
       ["Audit", link("The whole record", { request_id }, "audit")],
     ]} />`;
 }
@@ -97,13 +112,15 @@ export function WhyDenied({ params, session, drafts }) {
     setForm({ ...next, name: kept(next.name), path: kept(next.path) });
     if (problem) return;
     const target = next.request_id ? { request_id: next.request_id } : next;
-    if (Object.entries(target).every(([key, value]) => ({ ...asked, role, request_id })[key] === value)) setRound(round + 1);
+    if (Object.entries(target)
+      .every(([key, value]) => ({ ...asked, role, request_id })[key] === value)) setRound(round + 1);
     else go("access", target);
   };
   const field = (key) => ({ value: form[key], onChange: (value) => setForm((old) => ({ ...old, [key]: value })) });
   const head = html`
     <form class="access-form" onSubmit=${submit}>
-      <${Field} label="Path or request ID" mono required data-search placeholder="transit/sign/release" ...${field("path")} />
+      <${Field} label="Path or request ID" mono required data-search placeholder="transit/sign/release"
+        ...${field("path")} />
       <${Field} label="Capability" options=${capabilities} ...${field("capability")} />
       <div class="access-pair">
         <${Field} label="Who" options=${callers} ...${field("who")} />
@@ -114,8 +131,11 @@ export function WhyDenied({ params, session, drafts }) {
     ${fault && html`<${Notice} tone="bad">${fault}<//>`}`;
   const request = request_id && !fault && html`<${Loaded} from=${found}>${(data) => html`<${Request} ...${data} />`}<//>`;
   return html`
-    <${Section} title="Why was it denied?" tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error or a cURL command</span>`}>
-      <${Answer} question=${!fault && question} request=${request} round=${round} session=${session} drafts=${drafts}>${head}<//>
+    <${Section} title="Why was it denied?"
+      tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error or a cURL command</span>`}>
+      <${Answer} question=${!fault && question} request=${request} round=${round} session=${session} drafts=${drafts}>
+        ${head}
+      <//>
     <//>`;
 }
 
@@ -131,7 +151,8 @@ export const needsSudo = (at, capability) => sudoAlways.test(at) || !["read", "l
 async function callerOf({ who, name, role }, session, signal) {
   if (who === "self") return { policies: session.policies, select: {} };
   if (who === "accessor") {
-    const token = await post("auth/token/lookup-accessor", { accessor: name }, signal).catch(() => {}); // the check may be allowed without it
+    const token = await post("auth/token/lookup-accessor", { accessor: name }, signal)
+      .catch(() => {}); // the check may be allowed without it
     return { policies: token?.policies, select: { accessor: name } };
   }
   const given = (list, more) => ({ policies: [...new Set(list)], select: { policies: [...new Set(list)] }, ...more });
@@ -150,8 +171,13 @@ export async function checkAccess(question, session, signal) {
   const body = { path: at, capabilities: needed, ...caller.select };
   const result = await post("sys/policies/check", body, signal).catch(async (error) => {
     if (error.code !== "permission_denied") throw error;
-    const held = question.who === "self" && (await post("sys/capabilities-self", { paths: [at] }, signal).catch(() => {}))?.capabilities;
-    if (!held) return { reason: "you may not ask: that needs update on sys/policies/check, and for other tokens also sudo there or read on each of their policies" };
+    const held = question.who === "self" &&
+      (await post("sys/capabilities-self", { paths: [at] }, signal).catch(() => {}))?.capabilities;
+    if (!held) {
+      return {
+        reason: "you may not ask: that needs update on sys/policies/check, and for other tokens also sudo there or read on each of their policies",
+      };
+    }
     const reason = `you have ${held.includes("deny") ? "no capability" : held.join(", ")} here. Seeing the deciding rule needs update on sys/policies/check`;
     return { allowed: needed.every((need) => held.includes(need)), capabilities: held, reason };
   });
@@ -170,48 +196,65 @@ function marksOf({ allowed, rule, others, hints }) {
   return [
     rule ? mark(rule.policy, rule.path, allowed ? "good" : "bad", "decides") : [],
     others?.map((other) => mark(other.policy, other.path, "", "overridden")) ?? [],
-    [...String(hints).matchAll(/(?:^|,)the rule "(.+?)" of the policy ([\w.-]+)/g)].map(([, pattern, policy]) => mark(policy, pattern, "warn", "almost matches")),
+    [...String(hints).matchAll(/(?:^|,)the rule "(.+?)" of the policy ([\w.-]+)/g)].map(([, pattern, policy]) =>
+      mark(policy, pattern, "warn", "almost matches")),
   ].flat(2);
 }
 
 const verdicts = { true: "Allowed by policy", false: "Denied" };
 
 function Answer({ question, request, round, session, drafts, children }) {
-  const { data, error, reload } = useLoad(question && ((signal) => checkAccess(question, session, signal)), [question, round], { once: true });
+  const { data, error, reload } = useLoad(question && ((signal) => checkAccess(question, session, signal)),
+    [question, round], { once: true });
   const [chosen, setChosen] = useState({});
   const { body, result, role, roles } = data ?? {}, marks = data ? marksOf(result) : [];
   const policies = data?.policies ?? [...new Set(marks.map((mark) => mark.policy))];
-  const name = [chosen.path === body?.path && chosen.name, marks[0]?.policy, policies.find((one) => one !== "default"), policies[0]]
+  const name = [
+    chosen.path === body?.path && chosen.name, marks[0]?.policy, policies.find((one) => one !== "default"), policies[0],
+  ]
     .find((one) => policies.includes(one));
   const rule = result?.allowed === false && ruleFor(body, result);
   const flag = (option, values) => [values ?? []].flat().flatMap((value) => [option, value]);
-  const flags = data && [...flag("--capability", body.capabilities), ...flag("--accessor", body.accessor), ...flag("--policy", body.policies)];
+  const flags = data && [
+    ...flag("--capability", body.capabilities), ...flag("--accessor", body.accessor), ...flag("--policy", body.policies),
+  ];
   return html`
     <div class="access-why">
       <div class="stack">
         ${children}
         <${Problem} error=${error} />
-        ${data?.blocked && html`<${Notice} tone="bad">The application is blocked: its requests are denied, whatever the rules say.<//>`}
+        ${data?.blocked && html`
+          <${Notice} tone="bad">The application is blocked: its requests are denied, whatever the rules say.<//>`}
         ${data && html`
-          <${Verdict} ...${result} title=${html`${verdicts[result.allowed] ?? "Unknown"}: ${body.capabilities.join(" and ")} on ${code(body.path)}`} />
+          <${Verdict} ...${result}
+            title=${html`${verdicts[result.allowed] ??
+              "Unknown"}: ${body.capabilities.join(" and ")} on ${code(body.path)}`} />
           ${result.allowed && !policies.includes("root") && html`
             <p>A request can need more: create for a new object, sudo for a destructive option, or response wrapping.</p>`}
           ${policies.length > 0 && html`
             <p class="small muted">Policies: ${links(policies, "policies")}.
               ${role && html` A login through the role <${Text} value=${role} /> gets these.`}
-              ${roles?.map((other) => other !== role && [" ", link(`Check ${other} instead.`, { ...question, role: other })])}</p>`}
+              ${roles?.map((other) =>
+                other !== role && [" ", link(`Check ${other} instead.`, { ...question, role: other })])}</p>`}
           <${Command} text=${command`signet policy check ${flags} -- ${body.path}`} />`}
         ${request}
       </div>
       <div class="stack">
         ${!question ? html`<p class="muted">Check a path to see the policy here, with the deciding rule marked.</p>`
           : !data && !error && html`<p class="muted" aria-busy="true">Checking…</p>`}
-        ${policies.length > 1 && html`<${Field} label="Policy" options=${policies} value=${name} onChange=${(one) => setChosen({ name: one, path: body.path })} />`}
-        ${name && html`<${Policy} key=${name} name=${name} marks=${marks} check=${body} rule=${rule} drafts=${drafts} onSaved=${reload} />`}
+        ${policies.length > 1 && html`
+          <${Field} label="Policy" options=${policies} value=${name}
+            onChange=${(one) => setChosen({ name: one, path: body.path })} />`}
+        ${name && html`
+          <${Policy} key=${name} name=${name} marks=${marks} check=${body} rule=${rule} drafts=${drafts}
+            onSaved=${reload} />`}
         ${rule && html`
           <h3>The rule to add, or to ask an operator for</h3>
-          <div class="row command"><pre class="spacer">${rule}</pre><${CopyButton} kind="small" text=${rule}>Copy the rule<//></div>
-          ${result.rule?.path === body.path && result.rule.capabilities.includes("deny") && html`<p>The deny on the same path wins over it, and must be removed.</p>`}`}
+          <div class="row command">
+            <pre class="spacer">${rule}</pre><${CopyButton} kind="small" text=${rule}>Copy the rule<//>
+          </div>
+          ${result.rule?.path === body.path && result.rule.capabilities.includes("deny") && html`
+            <p>The deny on the same path wins over it, and must be removed.</p>`}`}
       </div>
     </div>`;
 }

@@ -17,7 +17,9 @@ const verbs = {
 
 function effectOf({ digests, signatures, changes_login }, rule) {
   const period = rule ? `, for ${duration(rule.ttl)}` : "";
-  if (digests) return `Once approved, the requester can sign the ${count(digests.length, "listed digest")} and nothing else${period}.`;
+  if (digests) {
+    return `Once approved, the requester can sign the ${count(digests.length, "listed digest")} and nothing else${period}.`;
+  }
   if (signatures) return `Once approved, the requester can sign any ${count(signatures, "input")}${period}.`;
   return `Once approved, this change to the rule can be made.${changes_login ? " It changes how approvers log in." : ""}`;
 }
@@ -39,8 +41,12 @@ function Confirm({ verb, approval, rule, at, change }) {
     <${ActionDialog} title="${capital(verb)} this request?" confirm=${label} danger=${verb !== "approve"}
       ...${change.dialog(`${at}/${verb}`, { comment: comment.trim() }, done)}>
       <p><b><${Text} value=${approval.requester.name} /></b> asks to <${Text} value=${wishOf(approval)} />.</p>
-      <p>${verb === "approve" ? effectOf(approval, rule) : "This closes the request. Signatures that were already made stay valid."}</p>
-      <${Field} label="Comment" hint="Optional. The requester and the audit log see it." value=${comment} onChange=${setComment} />
+      <p>
+        ${verb === "approve" ? effectOf(approval, rule)
+          : "This closes the request. Signatures that were already made stay valid."}
+      </p>
+      <${Field} label="Comment" hint="Optional. The requester and the audit log see it." value=${comment}
+        onChange=${setComment} />
     <//>`;
 }
 
@@ -50,27 +56,35 @@ export function Decision({ approval, rule, at, session, reload }) {
   const lacks = useRights(Object.keys(verbs).map((verb) => `${at}/${verb}`));
   const change = useChange(() => (reload(), announceDecision()));
   const isYou = (name, mount = rule?.auth_mount) => session.name === `${mount?.replaceAll("/", "-")}-${name}`;
-  const waiting = pending && rule?.approvers.filter((name) => name !== requester.name && !approvals.some((one) => one.name === name));
+  const waiting = pending &&
+    rule?.approvers.filter((name) => name !== requester.name && !approvals.some((one) => one.name === name));
   const votes = [
     ...approvals.map((one) => ({ ...one, tone: "good", label: "Approved" })),
     ...ended_by ? [{ ...ended_by, tone: "warn", label: capital(state) }] : [],
-    ...(waiting || []).map((name) => isYou(name) ? { name, tone: "accent", label: "Your turn" } : { name, label: "Waiting" }),
+    ...(waiting || []).map((name) =>
+      isYou(name) ? { name, tone: "accent", label: "Your turn" } : { name, label: "Waiting" }),
   ];
   const button = (verb, kind, possible = true) => {
     const usable = possible && !lacks(`${at}/${verb}`, "update");
-    return html`<${Button} kind=${kind} aria-disabled=${!usable} onClick=${() => usable && change.setOpen(verb)}>${verbs[verb][0]}<//>`;
+    return html`<${Button} kind=${kind} aria-disabled=${!usable}
+      onClick=${() => usable && change.setOpen(verb)}>${verbs[verb][0]}<//>`;
   };
   const missing = lacks(at + "/approve", "update");
   const mayCancel = isYou(requester.name, requester.auth_mount) || lacks.known && !lacks(at + "/cancel", "update", "sudo");
   return html`
     <section class="box decision">
       <div>
-        <h2>${pending ? `${count(required - approvals.length, approvals.length ? "more approval" : "approval")} needed` : capital(state)}</h2>
+        <h2>
+          ${pending ? `${count(required - approvals.length, approvals.length ? "more approval" : "approval")} needed`
+            : capital(state)}
+        </h2>
         <p class="small muted">
-          ${state === "voided" ? "The key's rule changed while this request was open." : `This request requires ${count(required, "approval")}.`}
+          ${state === "voided" ? "The key's rule changed while this request was open."
+            : `This request requires ${count(required, "approval")}.`}
         </p>
       </div>
-      ${votes.length > 0 && html`<ul class="votes">${votes.map((vote) => html`<${Vote} ...${vote} you=${isYou(vote.name)} />`)}</ul>`}
+      ${votes.length > 0 && html`
+        <ul class="votes">${votes.map((vote) => html`<${Vote} ...${vote} you=${isYou(vote.name)} />`)}</ul>`}
       ${change.notice}
       ${isOpen(approval) && html`
         <div class="decide">

@@ -13,12 +13,14 @@ const sizeLimit = 1 << 30; // WebCrypto needs the whole file in memory
 async function digestsOf(file, algorithms) {
   if (file.size > sizeLimit) throw new Error(`${file.name} is larger than 1 GiB. Compare it with a tool such as sha256sum`);
   const content = await file.arrayBuffer();
-  return Promise.all(algorithms.map(async (id) => `${id}:${hex(new Uint8Array(await crypto.subtle.digest(hashes.get(id), content)))}`));
+  return Promise.all(algorithms.map(async (id) =>
+    `${id}:${hex(new Uint8Array(await crypto.subtle.digest(hashes.get(id), content)))}`));
 }
 
 export function Digests({ digests }) {
   const [files, setFiles] = useState([]);
-  const algorithms = [...new Set(digests.map((digest) => digest.split(":")[0]))], comparable = algorithms.every((id) => hashes.has(id));
+  const algorithms = [...new Set(digests.map((digest) => digest.split(":")[0]))];
+  const comparable = algorithms.every((id) => hashes.has(id));
   const compare = useAction(async (chosen) => {
     for (const file of chosen) {
       const own = await digestsOf(file, algorithms);
@@ -42,13 +44,15 @@ export function Digests({ digests }) {
           })}
           <li class="drop">
             <span class="spacer muted">
-              ${comparable ? "Compare with your own copies. The files stay in your browser." : "Your browser can't compute these digests."}
+              ${comparable ? "Compare with your own copies. The files stay in your browser."
+                : "Your browser can't compute these digests."}
             </span>
             ${comparable && html`<${FileButton} label="Choose files" multiple onChange=${compare.run} />`}
           </li>
         </ul>
         <${Problem} error=${compare.error} />
-        ${strays.length > 0 && html`<${Notice} tone="bad">No digest in this request matches <${Text} value=${listOf(strays)} />.<//>`}
+        ${strays.length > 0 && html`
+          <${Notice} tone="bad">No digest in this request matches <${Text} value=${listOf(strays)} />.<//>`}
       </div>
     <//>`;
 }

@@ -18,12 +18,14 @@ import { RequestState, Requests, Rule, isOpen, requestsPath, wishOf } from "./wo
 const crumb = ["Approvals", href("approvals")];
 
 function Requester({ name, auth_mount, claims }) {
-  const entries = Object.entries(claims ?? {}), oneRun = entries.some(([claim]) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
+  const entries = Object.entries(claims ?? {});
+  const oneRun = entries.some(([claim]) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
   const facts = [["Name", name], ["Login method", `auth/${auth_mount}`], ...entries];
   return html`
     <${Section} title="Requested by" about=${html`<${Tag} tone="good">Verified at login<//>`}>
       <dl class="origin">
-        ${facts.map(([label, value]) => html`<div><dt><${Text} value=${label} /></dt><dd><${Text} value=${value} /></dd></div>`)}
+        ${facts.map(([label, value]) => html`
+          <div><dt><${Text} value=${label} /></dt><dd><${Text} value=${value} /></dd></div>`)}
       </dl>
       <p class="foot">
         ${oneRun ? "Signet knows the job, but not the person who started it."
@@ -92,6 +94,9 @@ export function RequestPage({ mount, name, id, session }) {
   useTop();
   return html`
     ${(gone || !read.data) && html`<${Heading} title="Request" crumb=${crumb} />`}
-    ${gone ? html`<${Nothing} title="Request not found">Check the link. Old requests are kept only in the audit log.<//>` : html`
-      <${Loaded} from=${read}>${(approval) => html`<${Page} ...${{ approval, at, session }} reload=${read.reload} />`}<//>`}`;
+    ${gone ? html`
+      <${Nothing} title="Request not found">Check the link. Old requests are kept only in the audit log.<//>` : html`
+      <${Loaded} from=${read}>
+        ${(approval) => html`<${Page} ...${{ approval, at, session }} reload=${read.reload} />`}
+      <//>`}`;
 }

@@ -30,7 +30,9 @@ export const Rule = ({ rule }) => html`
     ["Max signatures", number(rule.max_signatures)],
   ]} />
   ${rule.login_changed && html`
-    <${Notice} tone="warn">The auth method or role has changed since this rule was written, so new logins can't approve.<//>`}`;
+    <${Notice} tone="warn">
+      The auth method or role has changed since this rule was written, so new logins can't approve.
+    <//>`}`;
 
 export const Requests = ({ requests }) => html`
   <${Table} class="members-list" columns=${["Request", "Requester", "Status", ["Requested", "number"]]}>
@@ -41,7 +43,9 @@ export const Requests = ({ requests }) => html`
           <small><${Text} value=${one.reason} /></small>
         </th>
         <td><${Text} value=${one.requester.name} /></td>
-        <td class="nowrap"><${RequestState} ...${one} />${one.state === "pending" && ` ${one.approvals.length} of ${one.required}`}</td>
+        <td class="nowrap">
+          <${RequestState} ...${one} />${one.state === "pending" && ` ${one.approvals.length} of ${one.required}`}
+        </td>
         <td class="number muted">${relative(one.creation_time)}</td>
       </tr>`)}
   <//>`;

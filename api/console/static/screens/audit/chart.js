@@ -16,7 +16,8 @@ export const stepFor = (from, to) => steps.find((step) => to - from <= step * 12
 export function Chart({ answer, period, from, to, step, onNarrow, children }) {
   const width = step * 1000, first = from - (from - yearOne) % width;
   const length = Math.max(1, Math.ceil((to - first) / width));
-  const tallies = talliesOf(answer.pages, (g) => Math.min(length - 1, (Date.parse(g.start) - first) / width)); // another node's clock may be ahead
+  const tallies = talliesOf(answer.pages, (g) =>
+    Math.min(length - 1, (Date.parse(g.start) - first) / width)); // another node's clock may be ahead
   const bars = Array.from({ length }, (_, i) => tallies.get(i) ?? emptyTally());
   const total = totalOf(bars), scale = 100 / Math.max(1, ...bars.map((bar) => bar.all));
 
@@ -24,8 +25,10 @@ export function Chart({ answer, period, from, to, step, onNarrow, children }) {
   const dragging = useRef(false);
   useEffect(() => select(), [from, to]);
   const clamp = (i) => Math.max(0, Math.min(length - 1, i));
-  const [anchor, cursor] = (selection ?? [length, length]).map(clamp), low = Math.min(anchor, cursor), high = Math.max(anchor, cursor) + 1;
-  const textOf = (a, b) => periodText(Math.max(first + a * width, period.from ?? 0), Math.min(first + b * width, period.to ?? Infinity));
+  const [anchor, cursor] = (selection ?? [length, length]).map(clamp), low = Math.min(anchor, cursor);
+  const high = Math.max(anchor, cursor) + 1;
+  const textOf = (a, b) =>
+    periodText(Math.max(first + a * width, period.from ?? 0), Math.min(first + b * width, period.to ?? Infinity));
   const selected = `${textOf(low, high)} UTC: ${describe(totalOf(bars.slice(low, high)))}`;
   const onKeyDown = (e) => {
     const target = { ArrowLeft: cursor - 1, ArrowRight: cursor + 1, Home: 0, End: length }[e.key];
@@ -37,9 +40,12 @@ export function Chart({ answer, period, from, to, step, onNarrow, children }) {
     return clamp(Math.floor((e.clientX - box.left) / box.width * length));
   };
   const pointer = {
-    onPointerDown: (e) => e.button || (dragging.current = true, e.currentTarget.setPointerCapture(e.pointerId), select([barAt(e), barAt(e)])),
+    onPointerDown: (e) =>
+      e.button || (dragging.current = true, e.currentTarget.setPointerCapture(e.pointerId), select([barAt(e), barAt(e)])),
     onPointerMove: (e) => select([dragging.current ? anchor : barAt(e), barAt(e)]),
-    onPointerUp: (e) => dragging.current && (dragging.current = false, onNarrow(textOf(Math.min(anchor, barAt(e)), Math.max(anchor, barAt(e)) + 1))),
+    onPointerUp: (e) =>
+      dragging.current &&
+        (dragging.current = false, onNarrow(textOf(Math.min(anchor, barAt(e)), Math.max(anchor, barAt(e)) + 1))),
     onPointerLeave: () => (dragging.current = false, select()),
   };
   const rects = (bar, x) => {
@@ -52,13 +58,16 @@ export function Chart({ answer, period, from, to, step, onNarrow, children }) {
   return html`
     <div class="audit-chart">
       <div class="row small">
-        ${outcomesIn(total).map((o) => html`<span><i class="swatch ${o}" /><b>${number(total[o])}</b> ${outcomes[o]}</span>`)}
+        ${outcomesIn(total)
+          .map((o) => html`<span><i class="swatch ${o}" /><b>${number(total[o])}</b> ${outcomes[o]}</span>`)}
         <span class="muted">Requests per ${duration(step).replace(/^1 /, "")}</span>
         <span class="spacer" />${children}
       </div>
       <div>
-        <div class="bars" tabindex="0" role="slider" aria-label="Requests by time" aria-valuemin="0" aria-valuemax=${length - 1} aria-valuenow=${cursor}
-          aria-valuetext=${selected} onKeyDown=${onKeyDown} onFocus=${() => select((old) => old ?? [cursor, cursor])} onBlur=${() => select()} ...${pointer}>
+        <div class="bars" tabindex="0" role="slider" aria-label="Requests by time" aria-valuemin="0"
+          aria-valuemax=${length - 1} aria-valuenow=${cursor}
+          aria-valuetext=${selected} onKeyDown=${onKeyDown} onFocus=${() => select((old) => old ?? [cursor, cursor])}
+          onBlur=${() => select()} ...${pointer}>
           <svg viewBox="0 0 ${length} 100" preserveAspectRatio="none" aria-hidden="true">
             ${bars.map(rects)}${selection && html`<rect class="selected" x=${low} width=${high - low} y="1" height="98" />`}
           </svg>

@@ -21,9 +21,11 @@ const filterOf = new Map(Object.entries({
 /** Returns a record's values as [label, value, filter]. */
 function valuesOf(value, label = "") {
   if (typeof value === "object") {
-    return Object.entries(value).flatMap(([name, inner]) => valuesOf(inner, label === "policies" ? label : label ? `${label}.${name}` : name));
+    return Object.entries(value)
+      .flatMap(([name, inner]) => valuesOf(inner, label === "policies" ? label : label ? `${label}.${name}` : name));
   }
-  const filter = /^hmac-sha256:/.test(value) ? "hash" : filterOf.get(label.replace(/^hashes\.\d+\./, "")) ?? (typeof value === "string" && "text");
+  const filter = /^hmac-sha256:/.test(value) ? "hash"
+    : filterOf.get(label.replace(/^hashes\.\d+\./, "")) ?? (typeof value === "string" && "text");
   return value === undefined ? [] : [[label, String(value), value !== "" && String(value).length < 200 && filter]];
 }
 
@@ -35,7 +37,8 @@ function targetOf(at) {
 }
 
 function Denial({ r, session }) {
-  const check = usePermitted(["sys/policies/check", "update"], (signal) => checkAccess(deniedIn(r, session), session, signal));
+  const check = usePermitted(["sys/policies/check", "update"], (signal) =>
+    checkAccess(deniedIn(r, session), session, signal));
   return html`
     <div class="audit-reason pad stack">
       <div class="row"><h3>Reason</h3><span class="small muted">Based on current policies</span></div>
@@ -56,24 +59,30 @@ export function Detail({ record, session, aroundLink, onPick, onClose, children 
   const close = () => (toRow(), onClose());
   const r = fieldsOf(record), { did, outcome, why } = sentenceOf(r), { seq, time, ...rest } = r;
   return html`
-    <div ref=${element} class="audit-detail" tabindex="-1" onKeyDown=${(e) => e.key === "Escape" ? close() : ["j", "k"].includes(e.key) && toRow()}>
-      <${Section} class="box" title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`} tools=${html`<${Button} kind="small quiet" onClick=${close}>Close<//>`}>
+    <div ref=${element} class="audit-detail" tabindex="-1"
+      onKeyDown=${(e) => e.key === "Escape" ? close() : ["j", "k"].includes(e.key) && toRow()}>
+      <${Section} class="box" title=${html`Record ${number(seq)} of node <${Text} value=${r.node} />`}
+        tools=${html`<${Button} kind="small quiet" onClick=${close}>Close<//>`}>
         ${deniedIn(r, session) && html`<${Denial} key=${idOf(record)} r=${r} session=${session} />`}
         <div class="pad stack">
           <p><${Caller} r=${r} /> <${Phrase} value=${did} />: <${Outcome} value=${outcome} /> <${Text} value=${why} /></p>
-          ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`<p>${alarmTexts.get(r.fields.alarm)}</p>`}
+          ${r.operation === "alarm/raised" && alarmTexts.has(r.fields?.alarm) && html`
+            <p>${alarmTexts.get(r.fields.alarm)}</p>`}
           <p class="mono">${time.replace("T", " ").replace("Z", " UTC")}</p>
           ${children}
           <div class="row">
             <a class="button small" href=${aroundLink}>Nearby records</a>
-            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`<a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
-            <span class="spacer" /><${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
+            ${r.outcome === "refused" && !isEmptyList(r) && !foundNothing(r) && r.request_id && html`
+              <a href=${href("access", { request_id: r.request_id })}>Why was it denied?</a>`}
+            <span class="spacer" />
+            <${Segments} label="View" options=${{ fields: "Fields", json: "JSON" }} value=${view} onChange=${setView} />
           </div>
           ${view === "json" ? html`<pre><${Text} value=${record.line} /></pre><${CopyButton} text=${record.line} />` : html`
             <dl class="facts">
               ${valuesOf(rest).map(([label, value, filter]) => html`
                 <dt>${label.split(/(?<=\.)/).map((piece) => html`<${Text} value=${piece} /><wbr />`)}</dt>
-                <dd><code><${Text} value=${value} /></code>${filter && html`<${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
+                <dd><code><${Text} value=${value} /></code>${filter && html`
+                  <${Pick} name=${filter} value=${value} onPick=${onPick} />`}</dd>`)}
             </dl>`}
         </div>
       <//>

@@ -47,8 +47,11 @@ export function Save({ format, query, onClose }) {
   return html`
     <${Dialog} title="Save as ${format}" onClose=${onClose}>
       <p>The file gets all records of this search, newest first, up to ${number(maxRecords)}.</p>
-      ${error ? html`<p>Nothing was saved.</p><${Problem} error=${error} />` : !data ? html`<p aria-busy="true">Read ${count(saved, "record")} so far…</p>` : html`
-        <${Notice} tone=${data.lacks.length ? "warn" : "good"}><b>Saved ${count(saved, "record")} as ${data.name}.</b><${Sentences} list=${data.lacks} /><//>`}
+      ${error ? html`<p>Nothing was saved.</p><${Problem} error=${error} />` : !data ? html`
+        <p aria-busy="true">Read ${count(saved, "record")} so far…</p>` : html`
+        <${Notice} tone=${data.lacks.length ? "warn" : "good"}>
+          <b>Saved ${count(saved, "record")} as ${data.name}.</b><${Sentences} list=${data.lacks} />
+        <//>`}
       <${Command} text=${commandFor("search", { ...query, output: format === "CSV" ? "csv" : "json" })} />
     <//>`;
 }

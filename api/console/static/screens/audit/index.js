@@ -30,7 +30,8 @@ function near(id, reach) {
 function Coverage({ pages }) {
   const nodes = pages.flatMap((page) => page.nodes), countOf = (list) => new Set(list.map((n) => n.node)).size;
   const asked = countOf(nodes), missing = countOf(nodes.filter((n) => !n.answered));
-  return asked > 0 && html` <span class=${missing ? "warn" : ""}>${asked - missing} of ${count(asked, "node")} responded.</span>`;
+  return asked > 0 &&
+    html` <span class=${missing ? "warn" : ""}>${asked - missing} of ${count(asked, "node")} responded.</span>`;
 }
 
 export default function Audit({ params, node, session }) {
@@ -50,12 +51,15 @@ export default function Audit({ params, node, session }) {
   const period = periodOf(time, moment), query = period && lacks.known && !denied && queryFor(q, period);
   const found = usePages("search", query && { ...query, limit: 100 }, moment);
   const ranked = usePages("count", query && { ...query, by: `${by},outcome` }, moment);
-  const earliest = ranked.busy ? Infinity : Math.min(...ranked.pages.map((page) => Date.parse(page.total.first) || Infinity));
+  const earliest = ranked.busy ? Infinity
+    : Math.min(...ranked.pages.map((page) => Date.parse(page.total.first) || Infinity));
   const to = period?.to ?? moment, from = period?.from ?? Math.min(earliest, to - 60_000), step = stepFor(from, to);
-  const timed = usePages("count", query && (period.from || earliest < Infinity) && { ...query, by: "outcome", every: `${step}s` }, moment);
+  const timed = usePages("count",
+    query && (period.from || earliest < Infinity) && { ...query, by: "outcome", every: `${step}s` }, moment);
   const around = usePages("search", near(q.around, 20), round), listed = near(q.around, 0) ? around : found;
   const inList = [...recordsOf(found), ...recordsOf(around)].find((record) => idOf(record) === q.record);
-  const single = usePages("search", !inList && !listed.busy && near(q.record, 0), round), record = inList ?? recordsOf(single)[0];
+  const single = usePages("search", !inList && !listed.busy && near(q.record, 0), round);
+  const record = inList ?? recordsOf(single)[0];
 
   const link = (change) => href("audit", { ...q, ...change });
   const ask = (next) => {
@@ -66,18 +70,23 @@ export default function Audit({ params, node, session }) {
   };
   const onPick = (...filter) => (ask(withFilter({ ...q, time }, ...filter)), document.querySelector("main").focus());
 
-  const pages = [...found.pages, ...ranked.pages, ...timed.pages], tallies = talliesOf(ranked.pages, (group) => group.values[0]);
+  const pages = [...found.pages, ...ranked.pages, ...timed.pages];
+  const tallies = talliesOf(ranked.pages, (group) => group.values[0]);
   const missing = lacksOf([...pages, ...around.pages, ...single.pages]);
   const notes = [...new Set(pages.flatMap((page) => [
     ...page.warnings.map((text) => `Note: ${text}.`),
-    ...page.nodes.filter((n) => n.first_seq > 1 && !period.from).map((n) => `Node ${n.node} keeps no records before ${dateTime(n.oldest)} UTC.`),
+    ...page.nodes.filter((n) => n.first_seq > 1 && !period.from)
+      .map((n) => `Node ${n.node} keeps no records before ${dateTime(n.oldest)} UTC.`),
   ]))];
-  const refusal = !found.pages.length && [400, 403].includes(found.error?.status) && found.error; // the counts would only repeat it
+  const refusal = !found.pages.length && [400, 403].includes(found.error?.status) &&
+    found.error; // the counts would only repeat it
   const empty = `No record matches${found.pages.some((page) => page.incomplete) ? " in the logs that could be read" : ""}. Names must match exactly. `
     + `Try a longer period${query?.skip_reads ? ", include successful reads," : ""} or remove a filter.`;
   const shared = { answer: listed, open: q.record, linkTo: (id) => link({ record: id }) };
   const grouped = q.by ? q.by === by : q.kind === "use" && !!q.key;
-  const groupOptions = [["none", "No grouping"], ...Object.entries(groupings).map(([id, name]) => [id, `By ${name.toLowerCase()}`])];
+  const groupOptions = [
+    ["none", "No grouping"], ...Object.entries(groupings).map(([id, name]) => [id, `By ${name.toLowerCase()}`]),
+  ];
   const formats = ["CSV", "JSONL"].map((name) => ({ label: `Save as ${name}`, run: () => setFormat(name) }));
   const [tone, state] = integrityOf(logs.error ? undefined : logs.data);
   const about = html`
@@ -97,13 +106,16 @@ export default function Audit({ params, node, session }) {
       : !period ? html`<${Notice} tone="bad">This isn't a valid period. ${periodForms}<//>`
       : !query ? html`<p class="muted" aria-busy="true">Loading…</p>`
       : refusal ? html`<${Problem} error=${refusal} />` : html`
-      ${missing.length > 0 && html`<${Notice} tone="warn"><b>These results are incomplete.</b><${Sentences} list=${missing} /><//>`}
+      ${missing.length > 0 && html`
+        <${Notice} tone="warn"><b>These results are incomplete.</b><${Sentences} list=${missing} /><//>`}
       ${notes.length > 0 && html`<${Notice}><${Sentences} list=${notes} /><//>`}
-      <button type="button" class="link check narrow-only" aria-expanded=${unfolded} onClick=${() => setUnfolded(!unfolded)}>
+      <button type="button" class="link check narrow-only" aria-expanded=${unfolded}
+        onClick=${() => setUnfolded(!unfolded)}>
         Chart and options
       </button>
       <section key="counts" class="stack ${unfolded ? "" : "wide-only"}" aria-label="Counts">
-        <${Chart} answer=${timed} period=${period} from=${from} to=${to} step=${step} onNarrow=${(text) => ask({ ...q, time: text })}>
+        <${Chart} answer=${timed} period=${period} from=${from} to=${to} step=${step}
+          onNarrow=${(text) => ask({ ...q, time: text })}>
           <${Checkbox} label="Include successful reads" value=${!query.skip_reads}
             onChange=${(on) => ask({ ...q, reads: on ? "show" : "hide" })} />
           <${Choice} label="Group by" kind="small" options=${groupOptions} value=${grouped ? by : "none"}
@@ -122,7 +134,8 @@ export default function Audit({ params, node, session }) {
           <${Records} ...${shared} fold empty=${empty}
             tools=${html`<${CopyButton} kind="small" text=${commandFor("search", query)}>Copy as command<//>`} />`}
         ${record ? html`
-          <${Detail} record=${record} session=${session} aroundLink=${link({ around: q.record })} onPick=${onPick} onClose=${() => go("audit", { ...q, record: "" })}>
+          <${Detail} record=${record} session=${session} aroundLink=${link({ around: q.record })} onPick=${onPick}
+            onClose=${() => go("audit", { ...q, record: "" })}>
             <${Proof} key=${q.record} record=${record} logs=${logs} health=${node.data} lacks=${lacks} />
           <//>` : html`<${Problem} error=${single.error} />`}
       </div>`}

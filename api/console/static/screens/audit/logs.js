@@ -19,7 +19,8 @@ function summary({ logs, without, at }) {
     open ? `${count(open, "open finding")} against the ${against.length > 1 ? "logs" : "log"} of ${listOf(against)}.`
       : acknowledged ? "No open finding." : logs.length ? "No integrity findings." : "",
     acknowledged && `${count(acknowledged, "acknowledged finding stays", "acknowledged findings stay")} on record.`,
-    ...logs.map((log) => [log.node_id, ...stateOf(log, at)]).map(([id, tone, words]) => ["warn", "accent"].includes(tone) && `Node ${id}: ${words}.`),
+    ...logs.map((log) => [log.node_id, ...stateOf(log, at)])
+      .map(([id, tone, words]) => ["warn", "accent"].includes(tone) && `Node ${id}: ${words}.`),
     without.length && `No hash tree yet on ${listOf(without)}; a node begins one when it is unsealed.`,
   ].filter(Boolean).join(" ");
 }
@@ -27,8 +28,11 @@ function summary({ logs, without, at }) {
 const Witness = ({ log, w }) => html`
   <li>
     Witness <b><${Text} value=${w.name} /></b>${" "}
-    ${w.size ? html`cosigned up to seq ${number(log.first_seq + w.size - 1)} at <${Time} value=${w.time} />.` : "has cosigned nothing yet."}${" "}
-    ${w.unregistered ? html`<span class="warn">It does not know this log.</span> Its operator needs the origin <code><${Text} value=${log.origin} /></code>
+    ${w.size ? html`cosigned up to seq ${number(log.first_seq + w.size - 1)} at <${Time} value=${w.time} />.`
+      : "has cosigned nothing yet."}${" "}
+    ${w.unregistered
+      ? html`<span class="warn">It does not know this log.</span> Its operator needs the origin <code><${Text}
+        value=${log.origin} /></code>
       ${" "}and the key <code><${Text} value=${log.key} /></code>`
       : w.error && html`<span class="warn">The last attempt failed: <${Text} value=${w.error} /></span>`}
   </li>`;
@@ -39,9 +43,13 @@ function Log({ log, at }) {
     <tr>
       <th scope="row"><${Text} value=${log.node_id} /></th>
       <td><${Tag} tone=${tone}>${words}<//></td>
-      <td class="full" data-label="Checkpoint">${log.size ? html`${seqsText({ from: log.first_seq, to: last })}, at <${Time} value=${log.time} />` : "no record yet"}</td>
+      <td class="full" data-label="Checkpoint">
+        ${log.size ? html`${seqsText({ from: log.first_seq, to: last })}, at <${Time} value=${log.time} />`
+          : "no record yet"}
+      </td>
       <td class="full" data-label="Last compared">
-        ${log.checked ? html`<${Time} value=${log.checked} />` : html`<span class="muted">${log.why ? "unknown" : "not since the node started"}</span>`}
+        ${log.checked ? html`<${Time} value=${log.checked} />` : html`
+          <span class="muted">${log.why ? "unknown" : "not since the node started"}</span>`}
       </td>
       <td class="full">
         <ul>
@@ -49,10 +57,15 @@ function Log({ log, at }) {
             Began <${Time} value=${log.began} />.
             ${log.state === "ended" && " It could not be continued, so the node began another."}
             ${log.pruned >= log.first_seq && ` Up to seq ${number(log.pruned)} may be pruned.`}
-            ${log.adopted > 0 && ` Records up to seq ${number(log.adopted)} are older, and nothing shows what happened to them before.`}
+            ${log.adopted > 0 &&
+              ` Records up to seq ${number(log.adopted)} are older, and nothing shows what happened to them before.`}
           </li>
-          ${isAdopting(log) && html`<li>Adopting the earlier records: ${number(log.size)} of ${number(log.adopted - log.first_seq + 1)}.</li>`}
-          ${log.why && html`<li class=${log.state === "active" ? "warn" : ""}>${capital(silenceText(log))}. This is the last checkpoint that the cluster holds.</li>`}
+          ${isAdopting(log) && html`
+            <li>Adopting the earlier records: ${number(log.size)} of ${number(log.adopted - log.first_seq + 1)}.</li>`}
+          ${log.why && html`
+            <li class=${log.state === "active" ? "warn" : ""}>
+              ${capital(silenceText(log))}. This is the last checkpoint that the cluster holds.
+            </li>`}
           ${log.witnesses?.map((w) => html`<${Witness} log=${log} w=${w} />`)}
         </ul>
       </td>
@@ -66,37 +79,56 @@ function Acknowledge({ finding: f, ...rest }) {
       command=${command`signet audit acknowledge ${f.number} --reason ${reason.trim() || "TEXT"}`}
       act=${() => post(logPaths.acknowledge, { findings: [f.number], reason })}>
       <p><b><${Text} value="Node ${f.log.node_id}, ${problemText(f)}." /></b> ${alarmTexts.get(alarmOf(f))}</p>
-      <p>This ends the finding's alarm, and repairs nothing. The finding stays on record permanently, with your name and reason.</p>
+      <p>
+        This ends the finding's alarm, and repairs nothing. The finding stays on record permanently, with your name and reason.
+      </p>
       <${Field} label="Reason" required value=${reason} onChange=${setReason} />
     <//>`;
 }
 
-const repairText = (f) => f.kind === "forked" ? "The witnesses cosigned again" : `Repaired: ${f.repaired.seqs.map(seqsText).join(", ")}`;
+const repairText = (f) =>
+  f.kind === "forked" ? "The witnesses cosigned again" : `Repaired: ${f.repaired.seqs.map(seqsText).join(", ")}`;
 
 function Findings({ logs, lacks, onChange }) {
   const [most, setMost] = useState(5);
   const [chosen, choose] = useState();
-  const all = logs.flatMap((log) => (log.findings ?? []).map((f) => ({ ...f, log }))).sort((a, b) => !!a.acknowledged - !!b.acknowledged || b.number - a.number);
+  const all = logs.flatMap((log) => (log.findings ?? []).map((f) => ({ ...f, log })))
+    .sort((a, b) => !!a.acknowledged - !!b.acknowledged || b.number - a.number);
   return all.length > 0 && html`
     <ul class="audit-findings" aria-label="Findings">
       ${all.slice(0, most).map((f) => html`
         <li key=${f.number} class="pad stack">
           <p>
-            <b class=${f.acknowledged ? "" : "bad"}>Finding ${f.number}. <${Text} value="Node ${f.log.node_id}, ${problemText(f)}." /></b>${" "}
+            <b class=${f.acknowledged ? "" : "bad"}>
+              Finding ${f.number}. <${Text} value="Node ${f.log.node_id}, ${problemText(f)}." />
+            </b>${" "}
             <span class="muted">Found <${Time} value=${f.time} />. <${Text} value=${f.detail} /></span>
           </p>
           ${f.acknowledged && html`
-            <p>Acknowledged by <b><${Text} value=${f.acknowledged.by} /></b> at <${Time} value=${f.acknowledged.time} />: <${Text} value=${f.acknowledged.reason} /></p>`}
-          ${f.repaired && html`<p>${repairText(f)}. <span class="muted">Checked <${Time} value=${f.repaired.time} />.</span></p>`}
+            <p>
+              Acknowledged by <b><${Text} value=${f.acknowledged.by} /></b> at <${Time}
+                value=${f.acknowledged.time} />: <${Text} value=${f.acknowledged.reason} />
+            </p>`}
+          ${f.repaired && html`
+            <p>${repairText(f)}. <span class="muted">Checked <${Time} value=${f.repaired.time} />.</span></p>`}
           <div class="row">
-            ${f.log.state !== "removed" && html`<a class="check" href=${href("audit", { around: `${f.log.node_id}:${f.from}`, record: `${f.log.node_id}:${f.from}` })}>
+            ${f.log.state !== "removed" &&
+              html`<a class="check"
+                href=${href("audit", { around: `${f.log.node_id}:${f.from}`, record: `${f.log.node_id}:${f.from}` })}>
               Records around seq ${number(f.from)}</a>`}
-            ${!f.acknowledged && html`<${Action} kind="small" lacks=${lacks} onClick=${() => choose(f)}>Acknowledge finding ${f.number}…<//>`}
+            ${!f.acknowledged && html`
+              <${Action} kind="small" lacks=${lacks} onClick=${() => choose(f)}>Acknowledge finding ${f.number}…<//>`}
           </div>
         </li>`)}
-      ${all.length > most && html`<li class="pad"><button type="button" class="link" onClick=${() => setMost(most + 100)}>Show more of these ${count(all.length, "finding")}</button></li>`}
+      ${all.length > most && html`
+        <li class="pad">
+          <button type="button" class="link" onClick=${() => setMost(most + 100)}>
+            Show more of these ${count(all.length, "finding")}
+          </button>
+        </li>`}
     </ul>
-    ${chosen && html`<${Acknowledge} finding=${chosen} onClose=${() => choose()} onDone=${() => (choose(), onChange())} />`}`;
+    ${chosen && html`
+      <${Acknowledge} finding=${chosen} onClose=${() => choose()} onDone=${() => (choose(), onChange())} />`}`;
 }
 
 /** Returns [tone, words] for one log of a verification. */
@@ -105,7 +137,12 @@ function verdictOf(log, ended) {
   if (log.why) return [log.state === "removed" ? "" : "warn", `not compared: ${silenceText(log)}`];
   if (log.error) return ["warn", `not compared: ${log.error}`];
   if (!log.done) return ["warn", log.progress ? `at seq ${number(log.progress)} of ${number(lastSeq(log))}` : "waiting"];
-  if (log.problems?.length) return ["bad", log.problems.slice(0, 5).map(problemText).join("; ") + (log.problems.length > 5 ? `; and ${log.problems.length - 5} more` : "")];
+  if (log.problems?.length) {
+    return [
+      "bad", log.problems.slice(0, 5).map(problemText).join("; ") +
+        (log.problems.length > 5 ? `; and ${log.problems.length - 5} more` : ""),
+    ];
+  }
   const unproved = [...log.unhashed ?? [], ...log.uncovered ?? []].map(seqsText);
   const compared = log.compared ? `the checkpoint holds for ${seqsText(log.compared)}` : "no record to compare";
   return unproved.length ? ["warn", `${compared}; nothing proves ${listOf(unproved)}`] : ["good", compared];
@@ -120,7 +157,9 @@ function Verification({ logs = [], without = [], done, at }) {
   const [tone, title] = !done ? ["", "Verifying… It stops if you leave this screen."]
     : has("bad") ? ["bad", "The records contradict a checkpoint."]
     : has("warn") || !has("good") ? ["warn", "Not everything could be verified."]
-    : findings ? ["warn", `The records match the checkpoints now, but the cluster has ${count(findings, "finding")} on record.`]
+    : findings ? [
+      "warn", `The records match the checkpoints now, but the cluster has ${count(findings, "finding")} on record.`,
+    ]
     : ["good", "The records match the checkpoints."];
   return html`
     <${Notice} tone=${tone}>
@@ -141,30 +180,38 @@ export function Logs({ source, node, lacks, folded }) {
   };
   const verified = useLoad(round && verify, [round], { once: true }), busy = round > 0 && !verified.data && !verified.error;
   const instead = node.error || node.data.reason ? "Unknown while this node is not ready."
-    : beforeTrees(node.data) ? "The logs get hash trees once every node runs this release. Until then nothing shows that a record is unchanged."
-    : source.lacks && html`Needs read on <code>${source.lacks.path}</code>. <a href=${href("access", { ...source.lacks, token: "self" })}>Why was it denied?</a>`;
+    : beforeTrees(node.data)
+      ? "The logs get hash trees once every node runs this release. Until then nothing shows that a record is unchanged."
+    : source.lacks &&
+      html`Needs read on <code>${source.lacks.path}</code>. <a
+        href=${href("access", { ...source.lacks, token: "self" })}>Why was it denied?</a>`;
   if (instead) return !folded && html`<${Section} title="Audit logs"><p class="pad muted">${instead}</p><//>`;
 
   const verifyLacks = lacks(logPaths.verify, "update", "sudo");
   const tools = html`
     ${source.data && html`<${TrustButton} logs=${source.data} />`}
     ${(unfolded || !verifyLacks) && html`
-      <${Action} kind="small" lacks=${verifyLacks} aria-disabled=${busy} onClick=${() => busy || (setProgress(), setRound(round + 1))}>Verify now<//>`}`;
+      <${Action} kind="small" lacks=${verifyLacks} aria-disabled=${busy}
+        onClick=${() => busy || (setProgress(), setRound(round + 1))}>Verify now<//>`}`;
   return html`
     <${Section} title="Audit logs" class="audit-logs" tools=${tools}>
       <${Loaded} from=${source}>${({ logs, at }) => html`
-        <p class="pad ${logs.some((log) => openFindings(log).length) ? "lead bad" : ""}"><${Text} value=${summary(source.data)} fold=${1000} /></p>
+        <p class="pad ${logs.some((log) => openFindings(log).length) ? "lead bad" : ""}">
+          <${Text} value=${summary(source.data)} fold=${1000} />
+        </p>
         ${unfolded && logs.length > 0 && html`
           <table class="cards">
             <thead><tr><th>Node</th><th>State</th><th>Checkpoint</th><th>Last compared</th><th>Hash tree</th></tr></thead>
-            <tbody>${logs.toSorted((a, b) => (b.state === "active") - (a.state === "active") || a.node_id.localeCompare(b.node_id)).map((log) => html`
+            <tbody>${logs.toSorted((a, b) =>
+              (b.state === "active") - (a.state === "active") || a.node_id.localeCompare(b.node_id)).map((log) => html`
               <${Log} key=${log.id} log=${log} at=${at} />`)}</tbody>
           </table>`}
         <${Findings} logs=${unfolded ? logs : logs.map((log) => ({ ...log, findings: openFindings(log) }))}
           lacks=${lacks(logPaths.acknowledge, "update", "sudo")} onChange=${source.reload} />`}<//>
       ${round > 0 && html`
         <div class="pad stack">
-          ${verified.error ? html`<${Problem} error=${verified.error} />` : html`<${Verification} ...${verified.data ?? progress} />`}
+          ${verified.error ? html`<${Problem} error=${verified.error} />` : html`
+            <${Verification} ...${verified.data ?? progress} />`}
           <${Command} text="signet audit verify" />
         </div>`}
     <//>`;

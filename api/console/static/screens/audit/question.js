@@ -8,7 +8,8 @@ const day = 86_400_000;
 const units = { m: [60_000, "minute"], h: [3_600_000, "hour"], d: [day, "day"], w: [7 * day, "week"] };
 
 export const presets = [
-  ["1h", "Last hour"], ["24h", "Last 24 hours"], ["today", "Today"], ["yesterday", "Yesterday"], ["7d", "Last 7 days"], ["30d", "Last 30 days"], ["all", "All time"],
+  ["1h", "Last hour"], ["24h", "Last 24 hours"], ["today", "Today"], ["yesterday", "Yesterday"], ["7d", "Last 7 days"],
+  ["30d", "Last 30 days"], ["all", "All time"],
 ];
 export const periodForms = "Write yesterday, 90m, 7d, 2026-01-31 or 2026-01-31 08:00 to 2026-01-31 09:30.";
 
@@ -32,7 +33,9 @@ export function periodOf(text, now) {
     return { from: now - now % 1000 - n * size, words: `in the last ${n > 1 ? count(n, name) : name}` };
   }
   const ends = text.split(/ to |\.\./), from = spanOf(ends[0], now)?.[0], to = spanOf(ends.at(-1), now)?.[1];
-  if (ends.length <= 2 && from < to) return { from, to, words: ends.length > 1 ? "in this period" : /\d/.test(text) ? `on ${text}` : text };
+  if (ends.length <= 2 && from < to) {
+    return { from, to, words: ends.length > 1 ? "in this period" : /\d/.test(text) ? `on ${text}` : text };
+  }
 }
 
 /** The inverse of periodOf. */
@@ -60,9 +63,11 @@ export const timeOf = (q) => q.time ?? (q.jti || q.request_id || q.accessor || q
 const showsReads = (q) => q.reads ? q.reads === "show" : !!(q.request_id || q.accessor || q.operation || q.kind);
 
 /** Returns the filters as [name, value] pairs. */
-export const chipsOf = (q) => [...filters, ...lists].flatMap((name) => [q[name] ?? []].flat().map((value) => [name, value]));
+export const chipsOf = (q) =>
+  [...filters, ...lists].flatMap((name) => [q[name] ?? []].flat().map((value) => [name, value]));
 
-export const without = (q, name, value) => ({ ...q, [name]: lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name] });
+export const without = (q, name, value) =>
+  ({ ...q, [name]: lists.includes(name) ? q[name].filter((v) => v !== value) : q[name] !== value && q[name] });
 
 /** Adds a filter or an exclusion, in place of its opposite. */
 export function withFilter(q, name, value, excluded) {
@@ -73,7 +78,8 @@ export function withFilter(q, name, value, excluded) {
 /** Returns the API's parameters. */
 export function queryFor(q, { from, to }) {
   const iso = (time) => time && new Date(time).toISOString();
-  return { ...Object.fromEntries([...filters, ...lists].map((name) => [name, q[name]])), from: iso(from), to: iso(to), skip_reads: !showsReads(q) };
+  return { ...Object.fromEntries([...filters, ...lists].map((name) => [name, q[name]])), from: iso(from), to: iso(to),
+    skip_reads: !showsReads(q) };
 }
 
 const flags = { address: "remote", from: "since", to: "until" };
@@ -82,14 +88,17 @@ const flags = { address: "remote", from: "since", to: "until" };
 const misread = (query) => query.jti === "-" || Object.values(query).flat().some((value) => /^\s|\s$|^'.+'$/.test(value));
 
 /** Returns the command that asks the same as a query. */
-export const commandFor = (verb, query) => misread(query) ? noCommand : command`signet audit ${verb} ${Object.entries(query).flatMap(([name, values]) => {
+export const commandFor = (verb, query) => misread(query) ? noCommand
+  : command`signet audit ${verb} ${Object.entries(query).flatMap(([name, values]) => {
   const flag = "--" + (flags[name] ?? name.replace("_", "-"));
   return [values].flat().flatMap((value) => value === true ? [flag] : value ? [flag, value] : []);
 })}`;
 
 /** Returns the jti of the JWT in a text, or nothing if there is no JWT. The JWT stays in the page. */
 export function jtiIn(text) {
-  if (/sgo\.[\w-]{16}/.test(text)) throw new Error("An opaque token hides its jti, and it was not sent. Paste it into the JWT debugger, with the server, and press “What did it do?”.");
+  if (/sgo\.[\w-]{16}/.test(text)) {
+    throw new Error("An opaque token hides its jti, and it was not sent. Paste it into the JWT debugger, with the server, and press “What did it do?”.");
+  }
   const payload = /eyJ[\w-]{8,}\.([\w-]*)/.exec(text.replace(/\s/g, ""))?.[1];
   if (payload === undefined) return;
   try {

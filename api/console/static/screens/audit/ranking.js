@@ -6,7 +6,9 @@ import { chipsOf } from "./question.js";
 import { Pick } from "./search.js";
 import { Progress, describe, outcomesIn } from "./tallies.js";
 
-export const groupings = { who: "Caller", accessor: "Token", address: "Address", key: "Key", operation: "Operation", code: "Code" };
+export const groupings = {
+  who: "Caller", accessor: "Token", address: "Address", key: "Key", operation: "Operation", code: "Code",
+};
 
 export function Ranking({ answer, tallies, by, onPick }) {
   const [most, setMost] = useState(6);
@@ -16,13 +18,21 @@ export function Ranking({ answer, tallies, by, onPick }) {
       <ul>
         ${rows.slice(0, most).map(([value, t]) => html`
           <li>
-            <span>${value ? html`<${Text} value=${value} fold=${60} />` : html`<span class="muted">no ${groupings[by].toLowerCase()}</span>`}</span>
-            <span class="bar">${outcomesIn(t).map((o) => html`<i class="swatch ${o}" style=${{ width: `${t[o] / rows[0][1].all * 100}%` }} />`)}</span>
+            <span>${value ? html`<${Text} value=${value} fold=${60} />` : html`
+              <span class="muted">no ${groupings[by].toLowerCase()}</span>`}</span>
+            <span class="bar">${outcomesIn(t)
+              .map((o) => html`<i class="swatch ${o}" style=${{ width: `${t[o] / rows[0][1].all * 100}%` }} />`)}</span>
             <span>${describe(t)}</span>${value && html`<${Pick} name=${by} value=${value} onPick=${onPick} />`}
           </li>`)}
       </ul>
-      ${rows.length > most && html`<button type="button" class="link" onClick=${() => setMost(most + 100)}>Show more of these ${count(rows.length, "value")}</button>`}
-      ${by === "who" && rows.length > 0 && html`<p class="small muted">A caller is an application, or else a token's display name, which several tokens can share. A check that rejected a JWT counts as successful.</p>`}
+      ${rows.length > most && html`
+        <button type="button" class="link" onClick=${() => setMost(most + 100)}>
+          Show more of these ${count(rows.length, "value")}
+        </button>`}
+      ${by === "who" && rows.length > 0 && html`
+        <p class="small muted">
+          A caller is an application, or else a token's display name, which several tokens can share. A check that rejected a JWT counts as successful.
+        </p>`}
       <${Progress} answer=${answer} />
     </div>`;
 }
@@ -39,7 +49,8 @@ export function Answer({ q, by, period, answer, tallies }) {
   if (q.kind === "use" && q.key && by === "who" && chipsOf(q).length === 2 && (users || !tallies.get("")?.ok)) {
     return html`
       <span>
-        ${users ? atLeast + count(users, "caller") : "Nobody"} used <${Phrase} value=${named(q.key)} /> ${period.words}${users ? "" : where}.
+        ${users ? atLeast + count(users, "caller") : "Nobody"} used <${Phrase}
+          value=${named(q.key)} /> ${period.words}${users ? "" : where}.
         ${others > 0 && ` ${count(others, users ? "other" : "caller")} tried without success.`}
       </span>`;
   }

@@ -15,10 +15,13 @@ export function fieldsOf({ line, request }) {
 
 // After an external login the display name says who it was, and many such callers share an application.
 const isExternal = (r) => Object.keys(r.fields ?? {}).some((name) => name.startsWith("metadata."));
-export const callerOf = (r) => r.application && r.display_name && isExternal(r) ? `${r.display_name} (${r.application})` : r.application ?? r.display_name ?? r.accessor;
+export const callerOf = (r) =>
+  r.application && r.display_name && isExternal(r) ? `${r.display_name} (${r.application})`
+    : r.application ?? r.display_name ?? r.accessor;
 
 /** An empty list, which releases up to 0.5.0 recorded as refused. See Record.IsRefusedEmptyList in the server. */
-export const isEmptyList = (r) => r.code === "not_found" && r.operation && (r.method === "LIST" || r.operation.endsWith("/list")) && !r.fields?.role;
+export const isEmptyList = (r) =>
+  r.code === "not_found" && r.operation && (r.method === "LIST" || r.operation.endsWith("/list")) && !r.fields?.role;
 
 /** Returns { did, outcome, why }, such as "signed with web" and "ok". Only what happened is in the past tense. */
 export function sentenceOf(r) {
@@ -28,9 +31,12 @@ export function sentenceOf(r) {
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
     const why = codes.length ? `${count(codes.length, "item")} refused: ${[...new Set(codes)].join(", ")}` : "";
-    return { did: phrase`${count(r.hashes?.length ?? 0, "item")} of a batch for ${keyOf(r)}`, outcome: why ? "refused" : "items", why };
+    return { did: phrase`${count(r.hashes?.length ?? 0, "item")} of a batch for ${keyOf(r)}`,
+      outcome: why ? "refused" : "items", why };
   }
-  if (r.type === "summary") return { did: phrase`${count(r.count ?? 0, "request")}, only counted, as ${named(r.operation)}`, outcome: r.outcome };
+  if (r.type === "summary") {
+    return { did: phrase`${count(r.count ?? 0, "request")}, only counted, as ${named(r.operation)}`, outcome: r.outcome };
+  }
   const deed = deedOf(r), done = ["ok", "withheld"].includes(r.outcome);
   if (!deed) return { did: phrase`recorded ${named(r.operation)}`, outcome: r.outcome ?? r.type, why: r.code };
 
@@ -38,10 +44,13 @@ export function sentenceOf(r) {
   const rejected = r.outcome === "ok" && operationOf(r).verifies &&
     (more.reason === "bad_proof" ? "bad_proof: the token and the DPoP proof do not go together" : more.reason);
   const leaked = r.operation === "jwt/status" && more.origin === "never_issued" && "never issued here";
-  const did = more.dry_run ? phrase`made a dry run to ${deed}` : done && !rejected ? deedOf(r, true) : phrase`asked to ${deed}`;
+  const did = more.dry_run ? phrase`made a dry run to ${deed}`
+    : done && !rejected ? deedOf(r, true) : phrase`asked to ${deed}`;
   return {
     did: r.items ? phrase`${did}, ${count(r.items, "item")}` : did,
-    outcome: rejected ? "rejected" : r.outcome ?? r.type, why: rejected || leaked || [r.code, ...r.code === "invalid_credentials" ? [more.cause, more.detail] : []].filter(Boolean).join(": "),
+    outcome: rejected ? "rejected" : r.outcome ?? r.type,
+    why: rejected || leaked ||
+      [r.code, ...r.code === "invalid_credentials" ? [more.cause, more.detail] : []].filter(Boolean).join(": "),
   };
 }
 
@@ -66,7 +75,8 @@ export function Records({ tools, answer, open, linkTo, fold, empty, children }) 
     const ended = new Set(all.filter(({ r }) => fold && r.type === "outcome").map(writeOf));
     return all.filter((row) => row.r.type !== "intent" || !ended.has(writeOf(row)));
   }, [answer.pages]);
-  const follow = (e) => !e.target.closest("a, button") && getSelection().isCollapsed && e.currentTarget.querySelector("a").click();
+  const follow = (e) =>
+    !e.target.closest("a, button") && getSelection().isCollapsed && e.currentTarget.querySelector("a").click();
   return html`
     <section class="section audit-records" aria-label="Records, newest first">
       ${children}
@@ -78,7 +88,11 @@ export function Records({ tools, answer, open, linkTo, fold, empty, children }) 
               const { did, outcome, why } = sentenceOf(r), id = idOf(record);
               return html`
                 <tr key=${id} class=${id === open ? "open" : ""} onClick=${follow}>
-                  <td><a class="nowrap" data-row href=${linkTo(id)} aria-current=${id === open || undefined}><span>${dateTime(r.time).slice(0, -9)}</span> ${timeOfDay(r.time)}${r.time.slice(19, 23)}</a></td>
+                  <td>
+                    <a class="nowrap" data-row href=${linkTo(id)} aria-current=${id === open || undefined}>
+                      <span>${dateTime(r.time).slice(0, -9)}</span> ${timeOfDay(r.time)}${r.time.slice(19, 23)}
+                    </a>
+                  </td>
                   <td data-label="node"><${Text} value=${r.node} /></td>
                   <td><${Caller} r=${r} /></td>
                   <td class="full"><${Phrase} value=${did} /><p class="warn"><${Text} value=${why} /></p></td>
@@ -92,9 +106,11 @@ export function Records({ tools, answer, open, linkTo, fold, empty, children }) 
         ${answer.unread ? html`
           <p class="row">
             <span class="muted">${count(rows.length, "row")} so far. Older records are not read yet.</span>
-            ${rows.length < maxRows ? html`<${Button} kind="small" aria-disabled=${answer.busy} onClick=${answer.more}>Read older records<//>`
+            ${rows.length < maxRows ? html`
+              <${Button} kind="small" aria-disabled=${answer.busy} onClick=${answer.more}>Read older records<//>`
               : "Narrow the search, or save it."}
-          </p>` : !answer.busy && !answer.error && html`<p class="muted">${rows.length ? `${count(rows.length, "row")}.` : empty}</p>`}
+          </p>` : !answer.busy && !answer.error && html`
+            <p class="muted">${rows.length ? `${count(rows.length, "row")}.` : empty}</p>`}
         ${answer.busy && html`<p class="muted" aria-busy="true">Searching…</p>`}
         ${tools && html`<p>${tools}</p>`}
       </div>

@@ -13,8 +13,10 @@ const optionsWith = (time) => presets.some(([value]) => value === time) ? preset
 /** The buttons that keep or leave out a value. */
 export const Pick = ({ name, value, onPick }) => html`
   <span class="audit-pick">
-    <button type="button" aria-label="Only ${name} ${visible(value)}" title="Only this" onClick=${() => onPick(name, value)}>+</button>
-    <button type="button" aria-label="Exclude ${name} ${visible(value)}" title="Exclude this" onClick=${() => onPick(name, value, true)}>−</button>
+    <button type="button" aria-label="Only ${name} ${visible(value)}" title="Only this"
+      onClick=${() => onPick(name, value)}>+</button>
+    <button type="button" aria-label="Exclude ${name} ${visible(value)}" title="Exclude this"
+      onClick=${() => onPick(name, value, true)}>−</button>
   </span>`;
 
 function Chip({ name, value, onRemove }) {
@@ -44,17 +46,23 @@ export function Search({ q, ask, lacks }) {
     <div class="stack">
       <form class="audit-search row" role="search" onSubmit=${submit.run}>
         <div class="chips">
-          ${chipsOf(q).map(([name, value]) => html`<${Chip} name=${name} value=${value} onRemove=${() => (ask(without(q, name, value)), input.current.focus())} />`)}
-          <input ref=${input} data-search aria-label="Add a filter" placeholder="Search text, paste a JWT, or filter with key: and who:"
+          ${chipsOf(q).map(([name, value]) => html`
+            <${Chip} name=${name} value=${value}
+              onRemove=${() => (ask(without(q, name, value)), input.current.focus())} />`)}
+          <input ref=${input} data-search aria-label="Add a filter"
+            placeholder="Search text, paste a JWT, or filter with key: and who:"
             value=${typed} onInput=${(e) => setTyped(e.target.value)} ...${verbatim} />
         </div>
-        <${Choice} label="Period, in UTC" options=${[...optionsWith(time), ["", "Other dates…"]]} value=${form === "time" ? "" : time}
+        <${Choice} label="Period, in UTC" options=${[...optionsWith(time), ["", "Other dates…"]]}
+          value=${form === "time" ? "" : time}
           onChange=${(value) => value ? (setForm(""), ask({ ...q, time: value })) : setForm("time")} />
         <${Button} type="submit" kind="wide-only">Search<//>
         <${Menu} label="Common searches" items=${Object.entries(questions).map(([label, run]) => ({ label, run }))} />
       </form>
       <${Problem} error=${submit.error} />
-      ${form && html`<${Question} key=${form} form=${form} q=${q} lacks=${lacks} onClose=${close} ask=${(next) => (submit.reset(), ask(next), close())} />`}
+      ${form && html`
+        <${Question} key=${form} form=${form} q=${q} lacks=${lacks} onClose=${close}
+          ask=${(next) => (submit.reset(), ask(next), close())} />`}
     </div>`;
 }
 
@@ -77,17 +85,23 @@ function Question({ form, q, ask, lacks, onClose }) {
     if (form === "key") return ask({ key: key.trim(), kind: "use", time });
     setValue("");
     if (form === "token") return ask(jtiIn(value) ? { jti: jtiIn(value) } : { accessor: value.trim() });
-    if (credential.test([key, claim, value]) || share.test([key, claim]) || share.exec(value)?.[0] === value.trim()) throw new Error(secretRefusal);
+    if (credential.test([key, claim, value]) || share.test([key, claim]) || share.exec(value)?.[0] === value.trim()) {
+      throw new Error(secretRefusal);
+    }
     ask({ key: key.trim(), hash: await hashesOf(key.trim(), claim.trim(), value) });
   });
   return html`
     <form ref=${element} class="box pad stack" onSubmit=${action.run} onKeyDown=${(e) => e.key === "Escape" && onClose()}>
       <div class="audit-fields">
-        ${["key", "hash"].includes(form) && html`<${Field} label="Key or issuer" required mono value=${key} onChange=${setKey} />`}
-        ${form === "key" && html`<${Field} label="When, in UTC" value=${time} onChange=${setTime} options=${optionsWith(timeOf(q))} />`}
-        ${form === "time" && html`<${Field} label="Dates, in UTC" required hint=${periodForms} value=${time} onChange=${setTime} />`}
+        ${["key", "hash"].includes(form) && html`
+          <${Field} label="Key or issuer" required mono value=${key} onChange=${setKey} />`}
+        ${form === "key" && html`
+          <${Field} label="When, in UTC" value=${time} onChange=${setTime} options=${optionsWith(timeOf(q))} />`}
+        ${form === "time" && html`
+          <${Field} label="Dates, in UTC" required hint=${periodForms} value=${time} onChange=${setTime} />`}
         ${form === "token" && html`
-          <${Field} label="JWT, or a token's accessor" required mono value=${value} onChange=${setValue} hint="Only the jti of a JWT is sent." />`}
+          <${Field} label="JWT, or a token's accessor" required mono value=${value} onChange=${setValue}
+            hint="Only the jti of a JWT is sent." />`}
         ${form === "hash" && html`
           <${Field} label="Value" required mono rows="2" value=${value} onChange=${setValue}
             hint="The exact message, signature, ciphertext, JWT or claim. It is sent to this node. For a file, use signet audit search --value-file." />
@@ -95,7 +109,9 @@ function Question({ form, q, ask, lacks, onClose }) {
       </div>
       <${Problem} error=${action.error} />
       <div class="row">
-        <${Action} type="submit" kind="primary" lacks=${form === "hash" && lacks("sys/audit-hash", "update", "sudo")}>Show<//>
+        <${Action} type="submit" kind="primary" lacks=${form === "hash" && lacks("sys/audit-hash", "update", "sudo")}>
+          Show
+        <//>
         <${Button} onClick=${onClose}>Cancel<//>
       </div>
     </form>`;

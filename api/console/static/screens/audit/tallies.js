@@ -6,7 +6,8 @@ import { number } from "../../parts/text.js";
 import { outcomes } from "../../parts/usage.js";
 
 export const emptyTally = () => ({ ok: 0, refused: 0, failed: 0, all: 0 });
-export const totalOf = (tallies) => tallies.reduce((sum, t) => Object.fromEntries(Object.entries(sum).map(([name, n]) => [name, n + t[name]])), emptyTally());
+export const totalOf = (tallies) =>
+  tallies.reduce((sum, t) => Object.fromEntries(Object.entries(sum).map(([name, n]) => [name, n + t[name]])), emptyTally());
 export const outcomesIn = (t) => Object.keys(outcomes).filter((o) => t[o]);
 export const describe = (t) => outcomesIn(t).map((o) => `${number(t[o])} ${outcomes[o]}`).join(", ") || "no requests";
 
@@ -26,4 +27,6 @@ export function talliesOf(pages, keyOf) {
 export const Progress = ({ answer }) => html`
   <${Problem} error=${answer.error} />
   ${answer.busy ? html`<p class="small muted" aria-busy="true">Counting…</p>` : answer.unread && html`
-    <p class="row small warn">The newer part of the period is not counted yet. <${Button} kind="small" onClick=${answer.more}>Continue counting<//></p>`}`;
+    <p class="row small warn">
+      The newer part of the period is not counted yet. <${Button} kind="small" onClick=${answer.more}>Continue counting<//>
+    </p>`}`;

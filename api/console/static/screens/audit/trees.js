@@ -3,7 +3,8 @@ import { get, useLoad } from "../../parts/api.js";
 import { count, number } from "../../parts/text.js";
 import { now } from "../../parts/time.js";
 
-export const logPaths = Object.fromEntries(["trees", "verify", "receipt", "acknowledge"].map((name) => [name, `sys/audit-log/${name}`]));
+export const logPaths = Object.fromEntries(["trees", "verify", "receipt", "acknowledge"].map((name) =>
+  [name, `sys/audit-log/${name}`]));
 
 /** Reports whether the cluster keeps no trees yet. A node that does not name its level may have them. */
 export const beforeTrees = (health) => health?.feature_level < 8;
@@ -89,4 +90,5 @@ export const alarmTexts = new Map(Object.entries({
 }));
 
 export const findingAlarms = ["audit_tampered", "audit_log_replaced", "audit_records_missing"];
-export const alarmOf = ({ kind }) => kind === "replaced" ? "audit_log_replaced" : kind === "missing" ? "audit_records_missing" : "audit_tampered";
+export const alarmOf = ({ kind }) =>
+  kind === "replaced" ? "audit_log_replaced" : kind === "missing" ? "audit_records_missing" : "audit_tampered";

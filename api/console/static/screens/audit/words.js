@@ -3,10 +3,12 @@ import { joined, named } from "../../parts/phrase.js";
 import { missingCodes, operations } from "./operations.js";
 
 /** Returns the row of a record's operation, or {}. auth/* stands for every type of auth method except token. */
-export const operationOf = (r) => operations.get(r.operation) ?? operations.get(r.operation?.replace(/^auth\/(?!token\/)[^/]+/, "auth/*")) ?? {};
+export const operationOf = (r) =>
+  operations.get(r.operation) ?? operations.get(r.operation?.replace(/^auth\/(?!token\/)[^/]+/, "auth/*")) ?? {};
 
 /** Reports whether a record is a permitted read of a missing object, as operation.FoundNothing does in the server. */
-export const foundNothing = (r) => r.outcome === "refused" && !!operationOf(r).mayMiss && !!r.accessor && missingCodes.includes(r.code);
+export const foundNothing = (r) =>
+  r.outcome === "refused" && !!operationOf(r).mayMiss && !!r.accessor && missingCodes.includes(r.code);
 
 const nameOf = (value) => value && named(value);
 const collection = /^(?:jwt\/issuers\/[^/]+|identity|auth\/[^/]+|sys\/(?:policies|quotas|wrapping|storage\/raft)|sys(?=\/policy\/))\/[^/]+\/(.+)/;
@@ -30,29 +32,38 @@ const names = {
     if (!rest || area === "auth" && !r.path.startsWith(`auth/${type}/`)) return nameOf(r.path);
     return named(area === "sys" ? rest : rest.split("/")[0]);
   },
-  version: (r) => r.key_version && r.key ? joined([`version ${r.key_version} of `, keyOf(r)]) : joined(["a version of ", keyOf(r)]),
+  version: (r) =>
+    r.key_version && r.key ? joined([`version ${r.key_version} of `, keyOf(r)]) : joined(["a version of ", keyOf(r)]),
   record: ({ fields: f }) => f?.of_seq && joined([`for record ${f.of_seq} of node `, named(f.of_node)]),
-  findings: ({ fields: f }) => f?.findings ? `${f.findings.includes(" ") ? "findings" : "finding"} ${f.findings.replaceAll(" ", ", ")}` : "findings",
+  findings: ({ fields: f }) =>
+    f?.findings ? `${f.findings.includes(" ") ? "findings" : "finding"} ${f.findings.replaceAll(" ", ", ")}` : "findings",
 };
 
 function templateOf(r) {
   if (r.fields?.unwrapped) return "fetch the JWT for a token of {key}";
   if (r.operation === "jwt/revoke" && r.claims?.family) return "end a login at {key}";
   if (r.operation === "sys/unseal" && r.display_name === "unattended") return "unseal the node";
-  if (r.path === "sys/quotas/config" && r.operation) return `${r.method === "GET" ? "read" : "change"} the settings of rate limits`;
+  if (r.path === "sys/quotas/config" && r.operation) {
+    return `${r.method === "GET" ? "read" : "change"} the settings of rate limits`;
+  }
   const known = operationOf(r).words;
-  if (!known) return r.path && `${r.method === "GET" ? "read" : "call"} {path}`; // such as a request that was refused before it had an operation
+  if (!known) {
+    return r.path && `${r.method === "GET" ? "read" : "call"} {path}`;
+  }// such as a request that was refused before it had an operation
   return r.method === "GET" ? known.replace(/^set /, "read ") : known;
 }
 
 const irregular = new Map(Object.entries({
-  read: "read", set: "set", reset: "reset", write: "wrote", run: "ran", begin: "began", find: "found", send: "sent", spend: "spent",
-  log: "logged", stop: "stopped", skip: "skipped", drop: "dropped", admit: "admitted", cancel: "canceled", wrap: "wrapped", unwrap: "unwrapped", rewrap: "rewrapped",
+  read: "read", set: "set", reset: "reset", write: "wrote", run: "ran", begin: "began", find: "found", send: "sent",
+  spend: "spent",
+  log: "logged", stop: "stopped", skip: "skipped", drop: "dropped", admit: "admitted", cancel: "canceled",
+  wrap: "wrapped", unwrap: "unwrapped", rewrap: "rewrapped",
 }));
 
 /** Returns a phrase such as "sign with web", or with `past` "signed with web". It is absent for an unknown operation without a path. */
 export function deedOf(r, past) {
-  const template = templateOf(r)?.replace(/^[\w-]+/, (verb) => past ? irregular.get(verb) ?? verb.replace(/e?$/, "ed") : verb);
+  const template = templateOf(r)
+    ?.replace(/^[\w-]+/, (verb) => past ? irregular.get(verb) ?? verb.replace(/e?$/, "ed") : verb);
   return template && joined(template.split(/ \{(\w+)\}/).map((part, i) => {
     const value = i % 2 && (names[part] ? names[part](r) : nameOf(r.fields?.[part]));
     return i % 2 ? value && joined([" ", value]) : part;

@@ -17,7 +17,8 @@ export function useCheckup(node) {
   const unchecked = Object.keys(data).filter((name) => !data[name] || data[name].status === "unknown");
   if (data.alarms?.incomplete) unchecked.push("some alarm records");
   if (seal.error) unchecked.push("seal settings");
-  const unmeasured = servers?.filter((s) => s.reachable && s.clock_offset_ms === undefined).map((s) => s.node_id); // such as those of an older release
+  const unmeasured = servers?.filter((s) => s.reachable && s.clock_offset_ms === undefined)
+    .map((s) => s.node_id); // such as those of an older release
   if (unmeasured?.length) unchecked.push(`clock and audit disk of ${listOf(unmeasured)}`);
   return { serves, lacks, logs, sources, seal, data, servers, needs, busy, unchecked };
 }

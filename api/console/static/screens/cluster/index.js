@@ -23,9 +23,13 @@ const Need = ({ urgency, title, text, link, command, configuration }) => html`
     <${Tag} tone=${urgencies[urgency][0]}>${urgencies[urgency][1]}<//>
     <div class="stack">
       <p><b><${Phrase} value=${title} /></b> <span class="muted"><${Phrase} value=${text} fold=${500} /></span></p>
-      ${link && html`<p><a class="button small ${urgency ? "" : "primary"}" href=${link.href} data-row>${link.text}</a></p>`}
+      ${link && html`
+        <p><a class="button small ${urgency ? "" : "primary"}" href=${link.href} data-row>${link.text}</a></p>`}
       ${command && html`<${Command} text=${command} />`}
-      ${configuration && html`<div class="row command"><pre class="spacer">${configuration}</pre><${CopyButton} kind="small" text=${configuration} /></div>`}
+      ${configuration && html`
+        <div class="row command">
+          <pre class="spacer">${configuration}</pre><${CopyButton} kind="small" text=${configuration} />
+        </div>`}
     </div>
   </li>`;
 
@@ -35,7 +39,8 @@ function summary(needs, servers, complete) {
   const and = nodes.length > 2 ? ", and " : " and ";
   const names = joined(nodes.flatMap((id, i) => [i === 0 ? "" : i < nodes.length - 1 ? ", " : and, named(id)]));
   const who = nodes.length ? phrase`${names} ${nodes.length > 1 ? "need" : "needs"} attention.`
-    : pressing.length ? "The cluster needs attention." : complete ? "No urgent problems." : "Nothing was found, but not everything was checked.";
+    : pressing.length ? "The cluster needs attention."
+    : complete ? "No urgent problems." : "Nothing was found, but not everything was checked.";
   if (!servers) return who;
   const serving = servers.filter((s) => s.serving).length, spare = tolerance(servers);
   const margin = spare ? `Tolerates ${count(spare, "node failure")}` : "No failure tolerance";
@@ -55,31 +60,38 @@ export default function Cluster({ node }) {
   const guide = (name, kind) => html`<${Button} kind=${kind} onClick=${() => setDialog(name)}>${name}<//>`;
 
   return html`
-    <${Heading} title="Cluster" about=${health.feature_level && `Release ${health.version}, feature level ${health.feature_level}`}>
+    <${Heading} title="Cluster"
+      about=${health.feature_level && `Release ${health.version}, feature level ${health.feature_level}`}>
       ${guide("Add a node")}
       <${Menu} items=${[sealing]} />
     <//>
     <section class="box needs" aria-label="Needs attention" aria-busy=${busy}>
       <p class="lead pad" role="status">
-        ${node.error ? "This node is unreachable. Check its process, or open another node." : busy ? "Checking…" : html`<${Phrase} value=${summary(needs, servers, !unchecked.length)} />`}
+        ${node.error ? "This node is unreachable. Check its process, or open another node." : busy ? "Checking…" : html`
+          <${Phrase} value=${summary(needs, servers, !unchecked.length)} />`}
       </p>
       <ul>${needs.map((n) => html`<${Need} key=${String(n.title)} ...${n} />`)}</ul>
       ${!busy && html`
         <p class="pad small muted">
           ${unchecked.length > 0 && html`<b>Not checked: ${listOf(unchecked)}.</b> `}
-          Ceremonies, seal settings and alarms older than a day show only for <${Phrase} value=${health.node_id ? named(id) : id} />.
+          Ceremonies, seal settings and alarms older than a day show only for <${Phrase}
+            value=${health.node_id ? named(id) : id} />.
         </p>`}
     </section>
     <${Nodes} source=${sources.nodes} lastSeen=${lastSeen.current} here=${id} serves=${serves} />
     <${Logs} source=${logs} node=${node} lacks=${lacks} />
     <div class="halves">
       <${Backups} source=${sources.backups} serves=${serves} tools=${guide("Save or restore", "link")} />
-      <${Balancer} partial=${!servers} servers=${servers ?? [{ node_id: id, reachable: !node.error, serving: serves, leader: !health.standby }]} />
+      <${Balancer} partial=${!servers}
+        servers=${servers ?? [{ node_id: id, reachable: !node.error, serving: serves, leader: !health.standby }]} />
     </div>
     ${dialog === "seal" ? html`
       <${ActionDialog} title="Seal ${id}" confirm="Seal" danger command=${atThisNode("operator seal")}
         act=${() => post("sys/seal")} onDone=${node.reload} onClose=${close}>
-        <p>It drops its keys and rejects requests until ${seal.data?.t ?? "enough"} shares are entered. Behind a load balancer, this request may reach another node.</p>
+        <p>
+          It drops its keys and rejects requests until ${seal.data?.t ??
+            "enough"} shares are entered. Behind a load balancer, this request may reach another node.
+        </p>
       <//>` : dialog && html`
       <${Guide} title=${dialog} steps=${guides[dialog]} onClose=${close} />`}`;
 }

@@ -17,7 +17,8 @@ async function readAlarms(path, signal, { data: old, at }) {
 
 // Only the metrics show an alarm that was raised earlier and has not cleared. They are not JSON.
 async function readRaised(path, signal) {
-  const response = await fetch("../v1/" + path, { signal, redirect: "error", headers: { "X-Signet-Session": stored("session")?.session } }).catch(() => {});
+  const response = await fetch("../v1/" + path,
+    { signal, redirect: "error", headers: { "X-Signet-Session": stored("session")?.session } }).catch(() => {});
   if (!response?.ok) throw new ApiError("no metrics", { status: response?.status });
   return (await response.text()).match(/(?<=^signet_alarm_active\{alarm=")\w+(?="\} [1-9])/gm) ?? [];
 }
@@ -51,7 +52,9 @@ export function useCluster(node, serves) {
     const last = useRef({ at: 0 });
     const load = async (signal) => {
       const at = now();
-      if (!slow || at - last.current.at > 60_000) last.current = { at, data: await (read ? read(path, signal, last.current) : get(path, {}, signal)) };
+      if (!slow || at - last.current.at > 60_000) {
+        last.current = { at, data: await (read ? read(path, signal, last.current) : get(path, {}, signal)) };
+      }
       return last.current.data;
     };
     return [name, { ...useLoad(lacks.known && !missing && load, []), lacks: missing }];

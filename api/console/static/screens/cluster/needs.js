@@ -22,7 +22,8 @@ export function bytes(n) {
 }
 
 /** Returns the URL of a node's console, unless its address is neither HTTP nor HTTPS. */
-export const consoleOf = ({ api_address: address }) => /^https?:\/\/[^\s?#@]+$/i.test(address) ? address.replace(/\/*$/, "/ui/#/cluster") : undefined;
+export const consoleOf = ({ api_address: address }) =>
+  /^https?:\/\/[^\s?#@]+$/i.test(address) ? address.replace(/\/*$/, "/ui/#/cluster") : undefined;
 
 function* ofServer(s, servers, seal) {
   const id = s.node_id, offset = Math.abs(s.clock_offset_ms), lag = lagOf(s, servers);
@@ -36,21 +37,30 @@ function* ofServer(s, servers, seal) {
       { command: `${address} signet status` });
   }
   if (s.sealed) {
-    const since = s.sealed_since ? `It was started or sealed ${relative(s.sealed_since)}, and has ${s.unseal_progress} of ${seal?.t ?? "the"} shares. ` : "";
+    const since = s.sealed_since
+      ? `It was started or sealed ${relative(s.sealed_since)}, and has ${s.unseal_progress} of ${seal?.t ?? "the"} shares. ` : "";
     yield need(NOW, phrase`${named(id)} is sealed.`, since + "It keeps the log, but rejects requests.",
       { link: link(`Unseal ${id} at its console`), command: `${address} signet operator unseal` });
   } else if (!s.serving && s.healthy && !(offset > clockLimit)) {
-    yield need(NOW, phrase`${named(id)} is not ready.`, s.error ? `${capital(s.error)}.` : "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
+    yield need(NOW, phrase`${named(id)} is not ready.`, s.error ? `${capital(s.error)}.`
+      : "It has no lease. If that lasts, its console says why.", { link: link(`Open ${id}`) });
   }
-  if (!s.healthy) yield need(NOW, phrase`${named(id)} cannot write to its disk.`, "Free or repair its audit and data disks.");
+  if (!s.healthy) {
+    yield need(NOW, phrase`${named(id)} cannot write to its disk.`, "Free or repair its audit and data disks.");
+  }
   if (offset > clockWarning) {
-    yield need(offset > clockLimit ? NOW : SOON, phrase`The clock of ${named(id)} is ${(offset / 1000).toFixed(1)} s ${s.clock_offset_ms > 0 ? "ahead" : "behind"}.`,
+    yield need(offset > clockLimit ? NOW : SOON,
+      phrase`The clock of ${named(id)} is ${(offset / 1000).toFixed(1)} s ${s.clock_offset_ms > 0 ? "ahead" : "behind"}.`,
       "Beyond 5 s a node rejects requests. Check its time synchronization.");
   }
   if (s.audit_free_bytes < lowDisk) {
-    yield need(SOON, phrase`The audit disk of ${named(id)} has ${bytes(s.audit_free_bytes)} left.`, "When it is full, the node rejects requests. Add space, or lower keep_size.");
+    yield need(SOON, phrase`The audit disk of ${named(id)} has ${bytes(s.audit_free_bytes)} left.`,
+      "When it is full, the node rejects requests. Add space, or lower keep_size.");
   }
-  if (lag > longLag) yield need(SOON, phrase`${named(id)} is ${count(lag, "entry", "entries")} behind.`, "If it does not catch up, check its disk and network.");
+  if (lag > longLag) {
+    yield need(SOON, phrase`${named(id)} is ${count(lag, "entry", "entries")} behind.`,
+      "If it does not catch up, check its disk and network.");
+  }
 }
 
 function* ofServers(servers, seal) {
@@ -61,38 +71,60 @@ function* ofServers(servers, seal) {
       `If a voter fails, the cluster stops. ${few ? "Run three voters." : "Restart none until the others are back."}`);
   }
   const versions = [...new Set(servers.flatMap((s) => s.version || []))];
-  if (versions.length > 1) yield need(SOON, `The nodes run releases ${listOf(versions)}.`, "Finish the upgrade, one node at a time and the leader last.");
+  if (versions.length > 1) {
+    yield need(SOON, `The nodes run releases ${listOf(versions)}.`,
+      "Finish the upgrade, one node at a time and the leader last.");
+  }
 }
 
 function* ofBackups({ status, leader, failures, current_at, too_large }) {
-  const save = { command: "signet operator snapshot save signet.snapshot" }, meanwhile = "This command saves one meanwhile, but does not fix the schedule.";
+  const save = { command: "signet operator snapshot save signet.snapshot" };
+  const meanwhile = "This command saves one meanwhile, but does not fix the schedule.";
   if (status === "failing") {
     const { error } = failures.find((f) => f.node_id === leader);
-    yield need(NOW, phrase`Backups fail on ${named(leader)}.`, `${error}. Fix that; it tries again within a minute. ${meanwhile}`, { node: leader, ...save });
+    yield need(NOW, phrase`Backups fail on ${named(leader)}.`,
+      `${error}. Fix that; it tries again within a minute. ${meanwhile}`, { node: leader, ...save });
   }
   if (status === "not_scheduled") { // as in every new cluster, and where another program saves the backups
-    yield need(NOTE, "No backups are scheduled.", "To have the leader write them, add this to each voter's configuration file, and restart the nodes one at a time.",
+    yield need(NOTE, "No backups are scheduled.",
+      "To have the leader write them, add this to each voter's configuration file, and restart the nodes one at a time.",
       { configuration: backupSchedule });
   }
-  if (status === "missing") yield need(SOON, "No scheduled backup exists.", phrase`Check the backup directory of ${named(leader)}. ${meanwhile}`, save);
-  if (status === "overdue") yield need(NOW, "Backups are overdue.", phrase`The last was current ${relative(current_at)}. Check the server log of ${named(leader)}. ${meanwhile}`, save);
-  if (too_large) yield need(NOTE, "The last backup is too large for a running cluster.", "It can be restored only into an empty data directory.");
+  if (status === "missing") {
+    yield need(SOON, "No scheduled backup exists.",
+      phrase`Check the backup directory of ${named(leader)}. ${meanwhile}`, save);
+  }
+  if (status === "overdue") {
+    yield need(NOW, "Backups are overdue.",
+      phrase`The last was current ${relative(current_at)}. Check the server log of ${named(leader)}. ${meanwhile}`, save);
+  }
+  if (too_large) {
+    yield need(NOTE, "The last backup is too large for a running cluster.",
+      "It can be restored only into an empty data directory.");
+  }
 }
 
 // Each of these needs names the alarm that it stands for.
 function* ofLogs({ logs = [], at }) {
-  const needOf = (urgency, alarm, title, text, more) => need(urgency, title, `${text} ${alarmTexts.get(alarm)}`, { alarm, ...more });
+  const needOf = (urgency, alarm, title, text, more) =>
+    need(urgency, title, `${text} ${alarmTexts.get(alarm)}`, { alarm, ...more });
   for (const id of new Set(logs.map((log) => log.node_id))) {
     const own = logs.filter((log) => log.node_id === id), open = own.flatMap(openFindings);
     if (open.length) {
       const gravest = open.toSorted((a, b) => findingAlarms.indexOf(alarmOf(a)) - findingAlarms.indexOf(alarmOf(b)))[0];
-      yield needOf(NOW, alarmOf(gravest), phrase`The audit log of ${named(id)} has ${count(open.length, "open finding")}.`, `${capital(problemText(gravest))}.`,
+      yield needOf(NOW, alarmOf(gravest),
+        phrase`The audit log of ${named(id)} has ${count(open.length, "open finding")}.`,
+        `${capital(problemText(gravest))}.`,
         { node: own.some((log) => log.state === "active") ? id : undefined, command: "signet audit verify" });
     }
     for (const log of own.filter((log) => log.state === "active")) {
-      if (isCheckpointOld(log, at)) yield needOf(SOON, "audit_checkpoint_old", phrase`The checkpoint of ${named(id)} is overdue.`, `The last was made ${relative(log.time)}.`, { node: id });
+      if (isCheckpointOld(log, at)) {
+        yield needOf(SOON, "audit_checkpoint_old", phrase`The checkpoint of ${named(id)} is overdue.`,
+          `The last was made ${relative(log.time)}.`, { node: id });
+      }
       for (const w of silentWitnesses(log, at)) {
-        yield needOf(SOON, "audit_witness_silent", phrase`The witness ${named(w.name)} of ${named(id)} is silent.`, `A checkpoint was first offered ${relative(w.waiting)}.`, { node: id });
+        yield needOf(SOON, "audit_witness_silent", phrase`The witness ${named(w.name)} of ${named(id)} is silent.`,
+          `A checkpoint was first offered ${relative(w.waiting)}.`, { node: id });
       }
     }
   }
@@ -110,7 +142,9 @@ function* ofAlarms(records, raisedHere, here, told) {
   for (const { node, time, line } of records) {
     const { operation, detail, fields: { alarm, subject } } = JSON.parse(line);
     const key = JSON.stringify([node, alarm, subject]);
-    if (!seen.has(key)) add(operation === "alarm/raised", alarm, `${node}${subject ? ` (${subject})` : ""} ${relative(time)}`, detail);
+    if (!seen.has(key)) {
+      add(operation === "alarm/raised", alarm, `${node}${subject ? ` (${subject})` : ""} ${relative(time)}`, detail);
+    }
     seen.add(key);
   }
   for (const alarm of raisedHere) if (!alarms.has(`Alarm ${alarm} is raised.`)) add(true, alarm, here);
@@ -119,20 +153,31 @@ function* ofAlarms(records, raisedHere, here, told) {
     const finding = raised && findingAlarms.includes(alarm);
     const advice = raised && alarmTexts.get(alarm) || `docs/monitoring/alarms.md#${alarm} says what to do.`;
     yield need(finding ? NOW : raised ? SOON : NOTE, title, `On ${listOf(places)}${detail ? ": " + detail : ""}. ${advice}`,
-      { link: { text: "Show the records", href: href("audit", { operation: "alarm/raised", time: "30d" }) }, command: finding && "signet audit verify" });
+      { link: { text: "Show the records", href: href("audit", { operation: "alarm/raised", time: "30d" }) },
+        command: finding && "signet audit verify" });
   }
 }
 
 function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
-  const noMajority = reason === "no_leader" && !["wrong_clock", "removed"].includes(subcode); // the fault is then probably on other nodes
-  if (reason) yield need(NOW, phrase`${named(id)} is not ready.`, `It reports ${reason}: ${why}.`, { node: noMajority ? undefined : id, command: atThisNode("status") });
+  const noMajority = reason === "no_leader" &&
+    !["wrong_clock", "removed"].includes(subcode); // the fault is then probably on other nodes
+  if (reason) {
+    yield need(NOW, phrase`${named(id)} is not ready.`, `It reports ${reason}: ${why}.`, {
+      node: noMajority ? undefined : id, command: atThisNode("status"),
+    });
+  }
   if (noMajority) {
-    yield need(NOW, "Check the other voters and the network.", "A leader needs a quorum. Only if that is lost permanently, stop this node and preview a recovery.",
+    yield need(NOW, "Check the other voters and the network.",
+      "A leader needs a quorum. Only if that is lost permanently, stop this node and preview a recovery.",
       { command: "signet operator recover --config /etc/signet/signet.hcl --preview" });
   }
-  if (seal?.seal_warning) yield need(SOON, phrase`The seal token of ${named(id)} needs attention.`, `${seal.seal_warning}. Auto-unseal fails without it.`, { node: id });
+  if (seal?.seal_warning) {
+    yield need(SOON, phrase`The seal token of ${named(id)} needs attention.`,
+      `${seal.seal_warning}. Auto-unseal fails without it.`, { node: id });
+  }
   if (seal?.migration) {
-    yield need(SOON, "A seal migration is pending.", phrase`The seals in the configuration of ${named(id)} are not those that protect the root key.`,
+    yield need(SOON, "A seal migration is pending.",
+      phrase`The seals in the configuration of ${named(id)} are not those that protect the root key.`,
       { command: atThisNode("operator migrate-seal") });
   }
 }
@@ -140,14 +185,16 @@ function* ofThisNode({ node_id: id, reason, subcode, why }, seal) {
 /** `data` has the answer of each source that gave one. The most urgent need comes first. */
 export function needsOf(health, seal, data) {
   // The list of findings is whole, and knows of an acknowledgement before the alarm's records do.
-  const ofTrees = [...ofLogs(data["audit logs"] ?? {})], told = [...ofTrees.map((n) => n.alarm), ...data["audit logs"] ? findingAlarms : []];
+  const ofTrees = [...ofLogs(data["audit logs"] ?? {})];
+  const told = [...ofTrees.map((n) => n.alarm), ...data["audit logs"] ? findingAlarms : []];
   const needs = [
     ...ofThisNode(health, seal), ...ofServers(data.nodes?.config.servers ?? [], seal), ...ofBackups(data.backups ?? {}),
     ...ofTrees, ...ofAlarms(data.alarms?.records ?? [], data["alarm metrics"] ?? [], health.node_id, told),
   ];
   const keys = data["restored keys"]?.keys;
   if (keys?.length) {
-    needs.push(need(NOW, `A restore suspended ${count(keys.length, "key")}.`, "This command lists them. Enable those that were not compromised since the backup.",
+    needs.push(need(NOW, `A restore suspended ${count(keys.length, "key")}.`,
+      "This command lists them. Enable those that were not compromised since the backup.",
       { command: "signet operator snapshot enable" }));
   }
   for (const name of ["rekey", "generate-root"]) {

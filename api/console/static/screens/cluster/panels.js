@@ -7,10 +7,12 @@ import { Time, dateTime, duration, relative } from "../../parts/time.js";
 import { bytes, clockLimit, clockWarning, consoleOf, lowDisk } from "./needs.js";
 import { lagOf } from "./state.js";
 
-const Source = ({ source, serves, children }) => !serves ? html`<p class="pad muted">Unknown while this node is not ready.</p>`
+const Source = ({ source, serves, children }) => !serves ? html`
+  <p class="pad muted">Unknown while this node is not ready.</p>`
   : html`<${Loaded} from=${source}>${children}<//>`;
 
-const Name = ({ server }) => html`<${consoleOf(server) ? "a" : "span"} href=${consoleOf(server)} data-row><${Text} value=${server.node_id} /><//>`;
+const Name = ({ server }) => html`
+  <${consoleOf(server) ? "a" : "span"} href=${consoleOf(server)} data-row><${Text} value=${server.node_id} /><//>`;
 
 const Clock = ({ ms }) => html`
   <span class="nowrap ${Math.abs(ms) > clockWarning ? "warn" : ""}">
@@ -21,16 +23,27 @@ const Clock = ({ ms }) => html`
 const columns = ["Node", "State", "Lease left", "Lag (entries)", "Clock skew", "Audit disk", "Release"];
 
 function Row({ s, servers, here }) {
-  const cell = (label, value, show) => html`<td data-label=${label}>${s.reachable && value !== undefined ? show(value) : html`<span class="muted">unknown</span>`}</td>`;
+  const cell = (label, value, show) => html`
+    <td data-label=${label}>
+      ${s.reachable && value !== undefined ? show(value) : html`<span class="muted">unknown</span>`}
+    </td>`;
   const role = s.leader ? "leader" : s.voter ? "voter" : s.will_vote ? "waiting for its vote" : "replica";
   return html`
     <tr>
-      <th scope="row"><${Name} server=${s} /> <small class="muted">${role}${s.node_id === here && ", you are here"}</small></th>
-      <td><${Tag} tone=${s.serving ? "good" : "bad"}>${s.serving ? "Healthy" : !s.reachable ? "Unreachable" : s.sealed ? "Sealed" : "Not ready"}<//></td>
-      ${servers.length === 1 ? cell("Lease", "not needed", String) : cell("Lease", s.lease_left_ms, (ms) => ms ? `${(ms / 1000).toFixed(1)} s` : "none")}
+      <th scope="row">
+        <${Name} server=${s} /> <small class="muted">${role}${s.node_id === here && ", you are here"}</small>
+      </th>
+      <td>
+        <${Tag} tone=${s.serving ? "good" : "bad"}>
+          ${s.serving ? "Healthy" : !s.reachable ? "Unreachable" : s.sealed ? "Sealed" : "Not ready"}
+        <//>
+      </td>
+      ${servers.length === 1 ? cell("Lease", "not needed", String)
+        : cell("Lease", s.lease_left_ms, (ms) => ms ? `${(ms / 1000).toFixed(1)} s` : "none")}
       ${cell("Lag", lagOf(s, servers), number)}
       ${cell("Clock", s.clock_offset_ms, (ms) => html`<${Clock} ms=${ms} />`)}
-      ${cell("Audit disk", s.audit_free_bytes, (free) => html`<span class=${free < lowDisk ? "warn" : ""}>${bytes(free)} free</span>`)}
+      ${cell("Audit disk", s.audit_free_bytes, (free) => html`
+        <span class=${free < lowDisk ? "warn" : ""}>${bytes(free)} free</span>`)}
       ${cell("Release", s.version, (version) => html`<${Text} value=${version} />`)}
     </tr>`;
 }
@@ -42,7 +55,8 @@ export const Nodes = ({ source, serves, lastSeen, here }) => html`
         <thead><tr>${columns.map((name) => html`<th>${name}</th>`)}</tr></thead>
         <tbody>${servers.map((s) => html`<${Row} key=${s.node_id} s=${s} servers=${servers} here=${here} />`)}</tbody>
       </table>`}<//>
-    ${!serves && lastSeen && html`<p class="pad row">Nodes as last seen: ${lastSeen.map((s) => html`<${Name} server=${s} />`)}</p>`}
+    ${!serves && lastSeen && html`
+      <p class="pad row">Nodes as last seen: ${lastSeen.map((s) => html`<${Name} server=${s} />`)}</p>`}
   <//>`;
 
 // The bars only illustrate the sentences around them.
@@ -52,7 +66,9 @@ function History({ snapshots, failures }) {
   return events.length > 1 && html`
     <p class="small muted">Size of recent backups${snapshots.length > 0 && `, up to ${bytes(most)}`}</p>
     <div class="history" aria-hidden="true">
-      ${events.map((e) => html`<i class=${e.error && "bad"} title=${dateTime(e.time)} style=${{ height: (e.error ? 100 : 100 * e.bytes / most) + "%" }} />`)}
+      ${events.map((e) => html`
+        <i class=${e.error && "bad"} title=${dateTime(e.time)}
+          style=${{ height: (e.error ? 100 : 100 * e.bytes / most) + "%" }} />`)}
     </div>`;
 }
 
@@ -62,18 +78,27 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
   const plan = nodes.find((n) => n.node_id === leader);
   return html`
     <div class="pad stack">
-      <p><b>${latest ? `The last scheduled backup was written ${relative(latest.time)}.` : "No scheduled backup was found."}</b></p>
+      <p>
+        <b>
+          ${latest ? `The last scheduled backup was written ${relative(latest.time)}.` : "No scheduled backup was found."}
+        </b>
+      </p>
       <${History} snapshots=${snapshots} failures=${failures} />
       <dl class="facts">
         ${latest && html`
           <dt>File</dt><dd><code><${Text} value=${latest.path} /></code> on ${latest.node_id}, ${bytes(latest.bytes)}</dd>
           <dt>Current as of</dt><dd><${Time} value=${current_at} /></dd>
           <dt>Opens with</dt><dd>the shares of generation ${latest.share_generation}</dd>`}
-        ${next && html`<dt>Next</dt><dd><${Time} value=${next} /> on ${leader}; every ${duration(plan.every)}, keeps ${plan.keep}</dd>`}
+        ${next && html`
+          <dt>Next</dt><dd><${Time} value=${next} /> on ${leader}; every ${duration(plan.every)}, keeps ${plan.keep}</dd>`}
         ${failures[0] && html`
           <dt class="bad">${count(failures.length, "failure")}</dt>
-          <dd>the last ${relative(failures[0].time)} on ${failures[0].node_id}: <${Text} value=${failures[0].error} /></dd>`}
-        ${unscheduled[0] && html`<dt>Not scheduled</dt><dd>${listOf(unscheduled)}. Only the leader writes backups, so every voter needs a schedule.</dd>`}
+          <dd>
+            the last ${relative(failures[0].time)} on ${failures[0].node_id}: <${Text} value=${failures[0].error} />
+          </dd>`}
+        ${unscheduled[0] && html`
+          <dt>Not scheduled</dt>
+          <dd>${listOf(unscheduled)}. Only the leader writes backups, so every voter needs a schedule.</dd>`}
         ${silent[0] && html`<dt class="warn">Not included</dt><dd>${listOf(silent)}: no answer, or an older release</dd>`}
         ${nodes.filter((n) => n.directory_error).map((n) => html`
           <dt class="warn">Not included</dt><dd>${n.node_id}: <${Text} value=${n.directory_error} /></dd>`)}
@@ -84,7 +109,9 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
 export const Backups = ({ tools, ...rest }) => html`
   <${Section} title="Backups" tools=${tools}><${Source} ...${rest}>${(data) => html`<${Schedule} ...${data} />`}<//><//>`;
 
-const meanings = { 200: "Leader", 429: "Standby; 200 with ?standbyok=true", 503: "Sealed or not ready", none: "Unreachable" };
+const meanings = {
+  200: "Leader", 429: "Standby; 200 with ?standbyok=true", 503: "Sealed or not ready", none: "Unreachable",
+};
 const statusOf = (s) => !s.reachable ? "none" : !s.serving ? "503" : s.leader ? "200" : "429";
 
 export const Balancer = ({ servers, partial }) => html`
@@ -94,7 +121,10 @@ export const Balancer = ({ servers, partial }) => html`
       <tbody>
         ${Object.entries(meanings).map(([status, meaning]) => {
           const ids = servers.filter((s) => statusOf(s) === status).map((s) => s.node_id);
-          return ids[0] && html`<tr><th class="mono">${status}</th><td><${Text} value=${ids.join(", ")} /></td><td class="muted">${meaning}</td></tr>`;
+          return ids[0] && html`
+            <tr>
+              <th class="mono">${status}</th><td><${Text} value=${ids.join(", ")} /></td><td class="muted">${meaning}</td>
+            </tr>`;
         })}
       </tbody>
     </table>

@@ -35,10 +35,14 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
   const field = { type: "password", mono: true, value: text, onChange: setText };
   const { data: checked, error } = submit;
   return html`
-    ${waiting && html`<${Notice} tone="warn"><b>${recovery_seal ? "Auto-unseal is waiting" : "The node reports"}:</b> <${Text} value=${waiting} fold=${1000} /><//>`}
+    ${waiting && html`
+      <${Notice} tone="warn">
+        <b>${recovery_seal ? "Auto-unseal is waiting" : "The node reports"}:</b> <${Text} value=${waiting} fold=${1000} />
+      <//>`}
     <form class="box pad stack" onSubmit=${submit.run}>
       <p class="lead" role="status">
-        ${progress} of ${t} ${recovery_seal && "recovery "}shares entered. ${count(t - progress, progress ? "more share" : "share")} will unseal it.
+        ${progress} of ${t} ${recovery_seal && "recovery "}shares entered. ${count(t - progress,
+          progress ? "more share" : "share")} will unseal it.
       </p>
       ${given.map((number) => html`<p class="share good"><${Icon} name="good" /><b>Share ${number}</b> is counted</p>`)}
       ${error?.code?.startsWith("share_") ? html`
@@ -46,9 +50,11 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
         <${Problem} error=${error} />`}
       ${checked && html`
         <${Notice} tone=${checked.warnings?.length ? "warn" : ""}>
-          Share ${checked.data.index} of generation ${checked.data.generation} is valid. It was not counted. <${Text} value=${checked.warnings?.join(" ")} />
+          Share ${checked.data.index} of generation ${checked.data.generation} is valid. It was not counted. <${Text}
+            value=${checked.warnings?.join(" ")} />
         <//>`}
-      <${Field} label="Share" ...${field} hint="Any ${t} of the ${n}, in hex or base64. The page sends it to this node and does not keep it." />
+      <${Field} label="Share" ...${field}
+        hint="Any ${t} of the ${n}, in hex or base64. The page sends it to this node and does not keep it." />
       <div class="row">
         <${Button} type="submit" kind="primary" aria-disabled=${submit.busy}>Enter the share<//>
         <${Button} onClick=${(e) => submit.run(e, true)}>Only check it<//>
@@ -58,10 +64,12 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
     <${Command} text=${atThisNode("operator unseal")} />
     <p class="small muted">Each node counts its own shares, so use its address, not a load balancer's.</p>
     ${resetting && html`
-      <${ActionDialog} title="Start over" confirm="Discard the shares" danger command=${atThisNode("operator unseal --reset")}
+      <${ActionDialog} title="Start over" confirm="Discard the shares" danger
+        command=${atThisNode("operator unseal --reset")}
         act=${reset} onDone=${() => (close(), submit.reset(), reload())} onClose=${close}>
         <p>The node forgets the shares entered so far. Their holders must enter them again.</p>
-        <${Field} label="Your share" ...${field} hint="Needed only if the others came from other addresses in the last ten minutes. It then counts as the first." />
+        <${Field} label="Your share" ...${field}
+          hint="Needed only if the others came from other addresses in the last ten minutes. It then counts as the first." />
       <//>`}`;
 }
 
@@ -91,7 +99,10 @@ export default function Unseal({ node }) {
   return html`
     <${Heading} title="Node ${id} is ${initialized ? "sealed" : "not initialized"}" />
     <div class="column measure unseal">
-      ${!isSecureContext && html`<${Notice} tone="bad"><b>This connection is not encrypted.</b> Anyone on the network can read a share. Use HTTPS or an SSH tunnel.<//>`}
+      ${!isSecureContext && html`
+        <${Notice} tone="bad">
+          <b>This connection is not encrypted.</b> Anyone on the network can read a share. Use HTTPS or an SSH tunnel.
+        <//>`}
       ${!initialized ? html`<${Empty} why=${why} subcode=${subcode} />` : html`
         <${Loaded} from=${seal}>${(status) => !status.sealed ? html`<${Notice} tone="good">The node is unsealed.<//>`
           : status.t ? html`<${Shares} status=${status} reload=${seal.reload} />`

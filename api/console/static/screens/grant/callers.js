@@ -6,7 +6,8 @@ export const platforms = {
     label: "GitHub Actions", url: "https://token.actions.githubusercontent.com", project: "repository",
     findID: "Run: gh api repos/OWNER/NAME --jq .id",
     user_claim: "repository", claim_mappings: { repository: "repository", ref: "ref", run_id: "run" },
-    claims: ({ project, refType, ref }) => ({ repository_id: project, ref: `refs/${refType === "tag" ? "tags" : "heads"}/${ref}` }),
+    claims: ({ project, refType, ref }) =>
+      ({ repository_id: project, ref: `refs/${refType === "tag" ? "tags" : "heads"}/${ref}` }),
   },
   gitlab: {
     label: "GitLab CI", url: "https://gitlab.com", project: "project",
@@ -33,7 +34,9 @@ export const callers = {
     who: ({ platform, project, refType, ref }) =>
       phrase`Jobs in ${platforms[platform].project} ${shown(project)} that run for the ${refType} ${shown(ref)}`,
     fault({ platform, project, ref }) {
-      if (!/^\d+$/.test(project)) return `enter the ${platforms[platform].project}'s numeric ID, because a name can pass to another owner`;
+      if (!/^\d+$/.test(project)) {
+        return `enter the ${platforms[platform].project}'s numeric ID, because a name can pass to another owner`;
+      }
       if (!ref || /^refs\/|[\s,"'?[]/.test(ref)) return "enter one branch or tag without refs/, such as main or v*";
     },
   },
@@ -48,6 +51,7 @@ export const callers = {
   service: {
     label: "Service", about: "With an AppRole", type: "approle",
     role: ({ application }) => application ? { application } : {},
-    who: ({ application }) => application ? phrase`Instances of ${named(application)}` : "Services with this role's credentials",
+    who: ({ application }) =>
+      application ? phrase`Instances of ${named(application)}` : "Services with this role's credentials",
   },
 };

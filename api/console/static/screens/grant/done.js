@@ -22,7 +22,9 @@ function setupOf({ caller, platform, mount, name, audience }) {
       `        - serviceAccountToken: {path: token, audience: ${quoted(audience)}}`,
     ];
   }
-  if (platform === "gitlab") return ["id_tokens:", "  SIGNET_JWT:", `    aud: ${quoted(audience)}`, "variables:", ...variables];
+  if (platform === "gitlab") {
+    return ["id_tokens:", "  SIGNET_JWT:", `    aud: ${quoted(audience)}`, "variables:", ...variables];
+  }
   return [
     "permissions:", "  contents: read", "  id-token: write", "env:", ...variables, "steps:", "  - run: |",
     "      export SIGNET_JWT_FILE=$RUNNER_TEMP/id-token",
@@ -35,7 +37,8 @@ function setupOf({ caller, platform, mount, name, audience }) {
 
 function RoleCredentials({ at, form }) {
   const lacks = useRights([at + "/role-id", at + "/secret-id"]);
-  return html`<${Credentials} at=${at} mount=${form.mount} name=${form.name} role=${{ bind_secret_id: true }} lacks=${lacks} />`;
+  return html`<${Credentials} at=${at} mount=${form.mount} name=${form.name} role=${{ bind_secret_id: true }}
+    lacks=${lacks} />`;
 }
 
 export function Granted({ form, role, target, warnings }) {
@@ -44,7 +47,9 @@ export function Granted({ form, role, target, warnings }) {
   return html`
     <div class="stack">
       <${Notice} tone="good">
-        <b>Access granted.</b> Signet created the policy ${links([form.name], "policies")} and the role ${links([role.label], "roles")}.
+        <b>
+          Access granted.
+        </b> Signet created the policy ${links([form.name], "policies")} and the role ${links([role.label], "roles")}.
       <//>
       ${warnings.length > 0 && html`<${Notice} tone="warn"><${WarningLines} texts=${warnings} /><//>`}
       <h2>Set up the login</h2>
@@ -53,7 +58,9 @@ export function Granted({ form, role, target, warnings }) {
           The signet command finds these variables and logs in by itself.
         <//>`}
       <p>
-        <a class="button primary" href=${href(issuer ? "issuers" : "keys", { mount, key, issuer })}>View ${issuer ? "issuer" : "key"}</a>
+        <a class="button primary" href=${href(issuer ? "issuers" : "keys", { mount, key, issuer })}>
+          View ${issuer ? "issuer" : "key"}
+        </a>
       </p>
     </div>`;
 }

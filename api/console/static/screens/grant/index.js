@@ -22,7 +22,8 @@ const lifetimes = [["10m", "10 minutes"], ["30m", "30 minutes"], ["1h", "1 hour"
 function summaryOf(form, picks) {
   const deeds = picks.filter((pick) => pick.allowed.length).map((pick, i) =>
     phrase`${i ? ", and to " : ""}${listOf(grantedOf(pick).map(({ words }) => words))} ${named(targetName(pick))}`);
-  return deeds.length ? phrase`${callers[form.caller].who(form)} will be able to ${joined(deeds)}.` : "Choose a key or a profile.";
+  return deeds.length ? phrase`${callers[form.caller].who(form)} will be able to ${joined(deeds)}.`
+    : "Choose a key or a profile.";
 }
 
 function Flow({ targets, partial, initial, methods }) {
@@ -39,7 +40,8 @@ function Flow({ targets, partial, initial, methods }) {
   // A change returns the dependent fields to their defaults.
   const field = (name, ...dependents) => ({
     required: true, value: values[name],
-    onChange: (value) => setTyped((old) => ({ ...old, ...Object.fromEntries(dependents.map((one) => [one])), [name]: value })),
+    onChange: (value) =>
+      setTyped((old) => ({ ...old, ...Object.fromEntries(dependents.map((one) => [one])), [name]: value })),
   });
   const saved = [...written.values()], warnings = saved.flatMap((write) => write.warnings);
   const file = `${isPlainPath(form.name) ? form.name : "access"}.hcl`;
@@ -77,7 +79,8 @@ function Flow({ targets, partial, initial, methods }) {
 }
 
 async function loadChoices(params, signal) {
-  const [{ targets, partial }, linked] = await Promise.all([loadTargets(signal), linkedTarget(Object.fromEntries(params), signal)]);
+  const [{ targets, partial },
+    linked] = await Promise.all([loadTargets(signal), linkedTarget(Object.fromEntries(params), signal)]);
   if (!linked) return { targets, partial, initial: [] };
   const others = targets.filter((target) => targetID(target) !== targetID(linked));
   return { targets: [linked, ...others], partial, initial: [pickOf(linked, params.get("allow"))] };

@@ -29,7 +29,9 @@ export function permissionsOf({ mount, key, info, issuer, profile }) {
     one("encrypt", "encrypt with", update(at("encrypt"))),
     one("decrypt", "decrypt with", update(at("decrypt"))),
   ];
-  return [...uses.filter(({ id }) => !possible || possible[id]), one("read", "read the details of", [[at("keys"), ["read"]]])];
+  return [
+    ...uses.filter(({ id }) => !possible || possible[id]), one("read", "read the details of", [[at("keys"), ["read"]]]),
+  ];
 }
 
 /** Picks a target, with the permission `wanted` or else its first one. Signing tools also read the public key. */
@@ -38,7 +40,8 @@ export function pickOf(target, wanted) {
   return { ...target, allowed: first === "sign" ? [first, "read"] : [first] };
 }
 
-export const targetName = ({ mount, key, issuer, profile }) => issuer ? `${issuer}/${profile}` : kinds.key.label(mount, key);
+export const targetName = ({ mount, key, issuer, profile }) =>
+  issuer ? `${issuer}/${profile}` : kinds.key.label(mount, key);
 export const targetID = (target) => (target.issuer ? "profile " : "key ") + targetName(target);
 export const grantedOf = (pick) => permissionsOf(pick).filter(({ id }) => pick.allowed.includes(id));
 

@@ -8,7 +8,8 @@ import { permissionsOf, pickOf, targetID, targetName } from "./permissions.js";
 const mostShown = 5;
 
 function Target({ target, pick, onChange }) {
-  const toggle = (id, on) => onChange({ ...pick, allowed: on ? [...pick.allowed, id] : pick.allowed.filter((one) => one !== id) });
+  const toggle = (id, on) =>
+    onChange({ ...pick, allowed: on ? [...pick.allowed, id] : pick.allowed.filter((one) => one !== id) });
   const kind = target.issuer ? "Token profile" : target.info ? `${typeName(target.info)} key` : "Key";
   return html`
     <li class=${pick && "picked"}>
@@ -38,12 +39,15 @@ export function Picker({ targets, partial, picks, onChange }) {
       <ul>
         ${targets.filter((target) => first.includes(target) || picked.has(targetID(target))).map((target) => {
           const id = targetID(target);
-          return html`<${Target} key=${id} target=${target} pick=${picked.get(id)} onChange=${(pick) => change(id, pick)} />`;
+          return html`<${Target} key=${id} target=${target} pick=${picked.get(id)}
+            onChange=${(pick) => change(id, pick)} />`;
         })}
         ${found.length > mostShown && html`<li class="muted">Search to find the others.</li>`}
         ${!found.length && html`<li class="muted">No keys or profiles found.</li>`}
       </ul>
     </div>
     ${partial && html`
-      <p class="small warn">This list is incomplete. If a key or profile is missing, open it and choose Grant access there.</p>`}`;
+      <p class="small warn">
+        This list is incomplete. If a key or profile is missing, open it and choose Grant access there.
+      </p>`}`;
 }

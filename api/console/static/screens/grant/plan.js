@@ -10,7 +10,8 @@ import { policyOf } from "./permissions.js";
 export function planOf(form, picks) {
   const { mount, url, ca } = form, name = form.name || "NAME", segments = mount.split("/");
   const method = [
-    { type: "auth", label: mount, at: path`sys/auth/${segments}`, body: { type: "jwt", description: platforms[form.platform].label } },
+    { type: "auth", label: mount, at: path`sys/auth/${segments}`,
+      body: { type: "jwt", description: platforms[form.platform].label } },
     {
       type: "auth_config", label: mount, at: path`auth/${segments}/config`,
       body: { oidc_discovery_url: url, ...ca && { oidc_discovery_ca_pem: ca + "\n" } },

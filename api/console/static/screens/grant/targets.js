@@ -25,7 +25,8 @@ export async function loadTargets(signal) {
     (await read(path`jwt/issuers/${issuer}/profiles`, {}))?.keys.map((profile) => ({ issuer, profile })) ?? [];
 
   const [mounts, issuers] = await Promise.all([read("sys/mounts"), read("jwt/issuers", {})]);
-  const paths = mounts ? Object.keys(mounts).filter((at) => mounts[at].type === "transit").map((at) => at.slice(0, -1)) : ["transit"];
+  const paths = mounts ? Object.keys(mounts).filter((at) => mounts[at].type === "transit").map((at) => at.slice(0, -1))
+    : ["transit"];
   const lists = await Promise.all([...first(paths).map(keysOf), ...first(issuers?.keys ?? []).map(profilesOf)]);
   return { targets: lists.flat(), partial };
 }

@@ -56,7 +56,8 @@ function Job({ form, field, children }) {
       <${Field} label="Auth method path" ...${field("path")} />
       <${Field} label="OIDC discovery URL" ...${field("url")} />
       <div class="across">
-        <${Field} label="CA certificate" rows="1" ...${field("ca")} required=${false} placeholder="Only for a server with a private CA" />
+        <${Field} label="CA certificate" rows="1" ...${field("ca")} required=${false}
+          placeholder="Only for a server with a private CA" />
       </div>`}
     <${Field} label="${capital(project)} ID" inputmode="numeric" hint=${findID} ...${field("project")} />
     <${Field} label="Audience" hint="The job requests its JWT for this value." ...${field("audience")} />
@@ -90,4 +91,6 @@ export const CallerFields = (props) => html`
         <small>${about}</small>
       </label>`)}
   </div>
-  <div class="fields"><${{ ci: Job, pod: Pod, service: Service }[props.form.caller]} ...${props}><${Method} ...${props} /><//></div>`;
+  <div class="fields">
+    <${{ ci: Job, pod: Pod, service: Service }[props.form.caller]} ...${props}><${Method} ...${props} /><//>
+  </div>`;

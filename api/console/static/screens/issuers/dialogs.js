@@ -15,16 +15,25 @@ export function Rotate({ issuer, at, change }) {
   const { name, outbound } = issuer, signer = signerOf(issuer);
   const [alg, setAlg] = useState(issuer.alg);
   const other = alg !== issuer.alg;
-  const choices = [...algorithms.keys()].filter((one) => outbound || isSymmetric(issuer) || !one.startsWith("HS")); // verifiers could not follow to a shared secret
+  const choices = [...algorithms.keys()].filter((one) =>
+    outbound || isSymmetric(issuer) || !one.startsWith("HS")); // verifiers could not follow to a shared secret
   return html`
-    <${ActionDialog} title="Rotate the key of ${name}" confirm="Rotate" command=${command`signet issuer rotate ${name} ${other ? ["--alg", alg] : []}`}
-      ...${change.dialog(at, other ? { alg } : {}, outbound ? "The new version was created." : "The rotation was started.")}>
+    <${ActionDialog} title="Rotate the key of ${name}" confirm="Rotate"
+      command=${command`signet issuer rotate ${name} ${other ? ["--alg", alg] : []}`}
+      ...${change.dialog(at, other ? { alg } : {},
+        outbound ? "The new version was created." : "The rotation was started.")}>
       <p>${outbound ? `Version ${issuer.latest_version + 1} is created, and waits. Register its key with the partner, and then activate it.`
         : html`<${IfRotated} issuer=${issuer} alg=${alg} />`} You can cancel the rotation until the new version signs.</p>
-      <${Field} label="Algorithm of the new version" options=${choices.map((one) => [one, one === issuer.alg ? `${one}, as now` : one])} value=${alg} onChange=${setAlg}
+      <${Field} label="Algorithm of the new version"
+        options=${choices.map((one) => [one, one === issuer.alg ? `${one}, as now` : one])} value=${alg} onChange=${setAlg}
         hint=${!outbound && algHint} />
-      ${other && !outbound && html`<${Notice} tone="warn">A verifier with a list of algorithms needs both ${issuer.alg} and ${alg} on it before the new version signs.<//>`}
-      ${signer?.imported && !outbound && html`<${Notice} tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
+      ${other && !outbound && html`
+        <${Notice} tone="warn">
+          A verifier with a list of algorithms needs both ${issuer.alg} and ${alg} on it before the new version signs.
+        <//>`}
+      ${signer?.imported && !outbound &&
+        html`<${Notice}
+          tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
         ${" "}Whoever has it on record, and does not fetch the published keys, will reject the new tokens.<//>`}
     <//>`;
 }
@@ -35,16 +44,21 @@ export function Compromise({ issuer, at, change }) {
   const [kid, setKID] = useState(signerOf(issuer)?.kid);
   const [reason, setReason] = useState("");
   const [typed, setTyped] = useState("");
-  const { data, error } = useLoad((signal) => request("POST", at, { body: { kid, dry_run: true }, signal, ownWarnings: true }), [kid, issuer.revision], { once: true });
+  const { data, error } = useLoad((signal) =>
+    request("POST", at, { body: { kid, dry_run: true }, signal, ownWarnings: true }), [kid, issuer.revision],
+      { once: true });
   const choices = issuer.versions.filter((v) => v.kid === kid || !["compromised", "destroyed"].includes(v.state)).reverse();
   const version = choices.find((v) => v.kid === kid)?.version;
   return html`
     <${ActionDialog} title="A key of ${name} is compromised" confirm="Mark version ${version} compromised" danger
-      ready=${!!data && !!reason.trim() && typed === name} command=${command`signet issuer compromise ${name} ${kid} ${reasonFlag(reason)}`}
+      ready=${!!data && !!reason.trim() && typed === name}
+      command=${command`signet issuer compromise ${name} ${kid} ${reasonFlag(reason)}`}
       ...${change.dialog(at, { kid, reason }, `Version ${version} was marked compromised.`)}>
-      <${Field} label="Version" options=${choices.map((v) => [v.kid, `${v.version}, ${v.state}: ${v.kid}`])} value=${kid} onChange=${setKID} />
+      <${Field} label="Version" options=${choices.map((v) => [v.kid, `${v.version}, ${v.state}: ${v.kid}`])}
+        value=${kid} onChange=${setKID} />
       <div class="stack" aria-live="polite" aria-busy=${!data && !error}>
-        ${data ? html`<${Impact} issuer=${issuer} answer=${data} />` : error ? html`<${Problem} error=${error} />` : "Waiting for the dry run…"}
+        ${data ? html`<${Impact} issuer=${issuer} answer=${data} />` : error ? html`
+          <${Problem} error=${error} />` : "Waiting for the dry run…"}
       </div>
       <${Reason} required value=${reason} onChange=${setReason} />
       <${Field} label="Type ${name} to confirm" mono required value=${typed} onChange=${setTyped} />
@@ -58,13 +72,18 @@ function Impact({ issuer, answer: { data: impact, warnings } }) {
   return html`
     <p><${Tag}>Dry run<//> Nothing has changed yet. If you confirm now:</p>
     <ul class="impact">
-      <li>${outbound ? html`Version ${version} <b>never signs again</b>.` : html`Signet <b>rejects every token of version ${version}</b> immediately.`} ${signed_since
-        ? html`It signed from <${Time} value=${signed_since} /> to <${Time} value=${impact.signed_until} />.` : "It has signed nothing here."}</li>
-      <li>${version !== signerOf(issuer)?.version ? (next_version ? `Version ${next_version} goes on signing.` : "No version signs, as before.")
+      <li>${outbound ? html`Version ${version} <b>never signs again</b>.`
+        : html`Signet <b>rejects every token of version ${version}</b> immediately.`} ${signed_since
+        ? html`It signed from <${Time} value=${signed_since} /> to <${Time} value=${impact.signed_until} />.`
+        : "It has signed nothing here."}</li>
+      <li>${version !== signerOf(issuer)?.version
+        ? (next_version ? `Version ${next_version} goes on signing.` : "No version signs, as before.")
         : outbound ? html`The issuer <b>issues no tokens</b> until you activate another version.` : html`
         ${next_version ? `Version ${next_version}` : "A new version"} signs immediately.
-        ${cached && next_unknown && html` Verifiers with a cached JWKS may <b>reject its tokens</b> for up to ${duration(issuer.jwks_max_age)}.`}`}</li>
-      ${cached && html`<li>Verifiers that do not ask Signet may accept forged tokens ${until}, when their cached JWKS expires.</li>`}
+        ${cached && next_unknown &&
+          html` Verifiers with a cached JWKS may <b>reject its tokens</b> for up to ${duration(issuer.jwks_max_age)}.`}`}</li>
+      ${cached && html`
+        <li>Verifiers that do not ask Signet may accept forged tokens ${until}, when their cached JWKS expires.</li>`}
       ${profiles.length > 0 && html`<li>Affected profiles: <${Text} value=${listOf(profiles)} />.</li>`}
       ${warnings?.map((text) => html`<li>Warning: <${Text} value=${text} fold=${2000} /></li>`)}
       <li><b>This cannot be undone.</b></li>

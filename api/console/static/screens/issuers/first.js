@@ -23,7 +23,10 @@ export function FirstToken({ made, onMade, handedOver }) {
   return html`
     <${Section} class="box" title=${issuer ? "Your first token" : "No issuer yet"}>
       <div class="pad stack">
-        <p class="lead" role="status">${["Four steps lead to your first token.", "The issuer is ready. Now say what its tokens may contain.", "The profile is ready. Now issue a token."][step]}</p>
+        <p class="lead" role="status">
+          ${["Four steps lead to your first token.", "The issuer is ready. Now say what its tokens may contain.",
+            "The profile is ready. Now issue a token."][step]}
+        </p>
         <ol class="steps">${steps.map(([title, text], i) => html`
           <li class=${i < step ? "done" : ""} aria-current=${i === step ? "step" : undefined}>
             <b>${title}</b>
@@ -31,26 +34,33 @@ export function FirstToken({ made, onMade, handedOver }) {
           </li>`)}
         </ol>
         <p><${Button} kind="primary" onClick=${() => (setOpen(true), onMade(made ?? {}))}>${steps[step][2]}<//></p>
-        ${!issuer && html`<${Command} text=${command`signet issuer create acme --issuer ${kinds.issuerURL("acme")} --rotation-period 30d`} />`}
+        ${!issuer && html`
+          <${Command} text=${command`signet issuer create acme --issuer ${kinds.issuerURL("acme")} --rotation-period 30d`} />`}
       </div>
     <//>
     ${open && (step === 0 ? html`<${Form} kind=${kinds.issuer} onClose=${onClose} onDone=${next("issuer")} />`
-      : step === 1 ? html`<${Form} kind=${kinds.profile} parent=${issuer} initial=${{ name: "access" }} onClose=${onClose} onDone=${next("profile")} />`
+      : step === 1 ? html`
+        <${Form} kind=${kinds.profile} parent=${issuer} initial=${{ name: "access" }} onClose=${onClose}
+          onDone=${next("profile")} />`
       : html`<${Issue} ...${made} handedOver=${handedOver} onClose=${onClose} />`)}`;
 }
 
 function Issue({ issuer, profile, handedOver, onClose }) {
-  const { data, error } = useLoad((signal) => get(kinds.profile.at(issuer, profile), {}, signal), [], { once: true }), rules = data?.profile;
+  const { data, error } = useLoad((signal) => get(kinds.profile.at(issuer, profile), {}, signal), [], { once: true });
+  const rules = data?.profile;
   const [sub, setSub] = useState("user:1");
   const [typed, setTyped] = useState();
   const aud = typed ?? rules?.audience?.[0] ?? "api://example";
   const onDone = ({ token }) => (handedOver.text = token, go("tokens", { issuer, profile, audience: aud }));
   return html`
-    <${ActionDialog} title="Issue the token" confirm="Issue and verify" ready=${!!(data || error)} onDone=${onDone} onClose=${onClose}
-      act=${() => post(path`jwt/sign/${issuer}/${profile}`, { sub, aud })} command=${command`signet jwt sign ${issuer} ${profile} --sub ${sub} --aud ${aud}`}>
+    <${ActionDialog} title="Issue the token" confirm="Issue and verify" ready=${!!(data || error)} onDone=${onDone}
+      onClose=${onClose}
+      act=${() => post(path`jwt/sign/${issuer}/${profile}`, { sub, aud })}
+      command=${command`signet jwt sign ${issuer} ${profile} --sub ${sub} --aud ${aud}`}>
       <p>This is a real token. It opens in the JWT debugger, where the server verifies it.</p>
       <${Field} label="Subject" mono value=${sub} onChange=${setSub}
-        hint=${html`Whom it is about.${rules?.subject && html` It must match <code><${Text} value=${rules.subject} /></code>`}`} />
+        hint=${html`Whom it is about.${rules?.subject &&
+          html` It must match <code><${Text} value=${rules.subject} /></code>`}`} />
       <${Field} label="Audience" mono value=${aud} onChange=${setTyped} hint="The service that it is for." />
     <//>`;
 }

@@ -33,16 +33,25 @@ export function Foreign({ name }) {
 
 const Values = ({ of }) => [of].flat().map((value) => html`<p><code><${Text} value=${value} /></code></p>`);
 
-const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience_claim, subject, max_ttl, leeway, claims, update_time, keys_error, closed }) => html`
+const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience_claim, subject, max_ttl, leeway,
+  claims, update_time, keys_error, closed }) => html`
   <section>
     <div class="stack">
       <h2 class="lead">${closed ? `Signet accepts no token of ${name}: a restore brought its settings back.`
-        : keys_error ? `This node cannot fetch the keys of ${name}.` : `Signet accepts the access tokens that ${name} issues.`}</h2>
-      ${closed ? html`<p>They may have been changed or deleted after the backup. Check them, and write them again with <code>signet issuer foreign write</code>.</p>`
+        : keys_error ? `This node cannot fetch the keys of ${name}.`
+        : `Signet accepts the access tokens that ${name} issues.`}</h2>
+      ${closed ? html`
+        <p>
+          They may have been changed or deleted after the backup. Check them, and write them again with <code>signet issuer foreign write</code>.
+        </p>`
         : keys_error ? html`
         <${Notice} tone="bad"><${Text} value="${capital(keys_error)}." fold=${1000} /><//>
-        <p>Keys that the node fetched earlier go on working for a time, but a token of a new key is refused. Check the JWKS URL, and the way to it from this node.</p>` : html`
-        <p>Gateways ask at <code>jwt/authorize/${name}</code>, and services at <code>jwt/verify/${name}</code>. A revocation here does not reach the issuer.</p>`}
+        <p>
+          Keys that the node fetched earlier go on working for a time, but a token of a new key is refused. Check the JWKS URL, and the way to it from this node.
+        </p>` : html`
+        <p>
+          Gateways ask at <code>jwt/authorize/${name}</code>, and services at <code>jwt/verify/${name}</code>. A revocation here does not reach the issuer.
+        </p>`}
     </div>
   </section>
   <div class="halves">
@@ -54,7 +63,11 @@ const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience
         <dt>Lifetime</dt><dd>At most ${duration(max_ttl)}${leeway >= 0 && `, with a leeway of ${duration(leeway)}`}</dd>
         <dt>Other claims</dt>
         <dd>${Object.keys(claims ?? {}).length ? Object.entries(claims).map(([pointer, values]) => html`
-          <p><code><${Text} value=${pointer} /></code> is ${values.map((value, i) => html`${i > 0 && " or "}<code><${Text} value=${value} /></code>`)}</p>`)
+          <p>
+            <code>
+              <${Text} value=${pointer} />
+            </code> is ${values.map((value, i) => html`${i > 0 && " or "}<code><${Text} value=${value} /></code>`)}
+          </p>`)
           : "No rule, so only the audience tells its access tokens from its ID tokens"}</dd>
       </dl>
     <//>
@@ -62,8 +75,12 @@ const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience
       <dl class="facts pad">
         <dt>Subject here</dt><dd><${Values} of=${subject} /></dd>
         <dt>JWKS</dt><dd><${Values} of=${jwks_url} /><${CopyButton} kind="small" text=${jwks_url}>Copy URL<//></dd>
-        <dt>Trusted CAs</dt><dd>${jwks_ca_pem ? html`<p>Its own</p><${CopyButton} kind="small" text=${jwks_ca_pem}>Copy certificates<//>` : "The system's"}</dd>
-        <dt>Keys</dt><dd>${closed ? "Not fetched" : keys_error ? html`<span class="bad">This node's latest fetch failed</span>` : "This node reports no failed fetch"}</dd>
+        <dt>Trusted CAs</dt><dd>${jwks_ca_pem ? html`
+          <p>Its own</p><${CopyButton} kind="small" text=${jwks_ca_pem}>Copy certificates<//>` : "The system's"}</dd>
+        <dt>
+          Keys
+        </dt><dd>${closed ? "Not fetched" : keys_error ? html`
+          <span class="bad">This node's latest fetch failed</span>` : "This node reports no failed fetch"}</dd>
         <dt>Changed</dt><dd><${Time} value=${update_time} /></dd>
       </dl>
     <//>

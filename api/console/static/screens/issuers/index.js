@@ -21,7 +21,8 @@ export default function Issuers({ params, handedOver }) {
   const filters = Object.fromEntries(params), view = Object.hasOwn(views, filters.show) ? filters.show : "";
   if (filters.foreign) return html`<${Foreign} key=${filters.foreign} name=${filters.foreign} />`;
   if (filters.issuer) return html`<${Issuer} key=${filters.issuer} name=${filters.issuer} />`;
-  const tabs = Object.entries(views).map(([show, label]) => ({ label, link: href("issuers", { show }), current: show === view }));
+  const tabs = Object.entries(views)
+    .map(([show, label]) => ({ label, link: href("issuers", { show }), current: show === view }));
   return html`
     <${Heading} title="Issuers">
       <${Edit} look="primary" kind=${kinds.issuer} onDone=${(issuer) => go("issuers", { issuer })}>Create issuer<//>
@@ -37,7 +38,8 @@ function OwnList({ filters, handedOver }) {
   const onMade = (next) => (setMade(next), listing.reload());
   return html`
     ${(made || listing.empty) && html`<${FirstToken} made=${made} onMade=${onMade} handedOver=${handedOver} />`}
-    ${!listing.empty && html`<${List} label="Find an issuer" field="issuer" ...${{ filters, listing }} statusOf=${ownStatus} />`}`;
+    ${!listing.empty && html`
+      <${List} label="Find an issuer" field="issuer" ...${{ filters, listing }} statusOf=${ownStatus} />`}`;
 }
 
 function ForeignList({ filters }) {
@@ -53,7 +55,9 @@ const List = ({ label, field, filters, listing, statusOf }) => html`
       <${Table} class="members-list" columns=${["Name", "Issuer (iss)", "Algorithm", "Status"]}>
         ${rows.map(({ name, info }) => html`
           <tr key=${name}>
-            <th scope="row"><a class="name" data-row href=${href("issuers", { [field]: name })}><${Text} value=${name} /></a></th>
+            <th scope="row">
+              <a class="name" data-row href=${href("issuers", { [field]: name })}><${Text} value=${name} /></a>
+            </th>
             ${!info ? html`<td colspan="3" class="muted">Open it for details</td>` : html`
               <td class="full"><code><${Text} value=${[info.issuer].flat().join(", ")} /></code></td>
               <td>${info.alg ?? info.algs?.join(", ")}</td>

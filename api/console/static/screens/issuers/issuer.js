@@ -39,21 +39,30 @@ function Details({ issuer, stale, reload }) {
   // The schedule changes only with the revision, so it needs no refresh of its own.
   const scheduleAt = path`jwt/rotation/${name}`;
   const schedule = usePermitted([scheduleAt, "read"], (signal) => get(scheduleAt, {}, signal), [issuer.revision, stale]);
-  const at = { rotate: path`jwt/rotate/${name}`, cancel: path`jwt/rotation/${name}/cancel`, state: path`jwt/issuers/${name}/state`,
-    compromise: path`jwt/compromise/${name}`, grants: path`jwt/grants/${name}`, revoke: path`jwt/revoke/${name}`, activate: path`jwt/rotation/${name}/activate` };
+  const at = { rotate: path`jwt/rotate/${name}`, cancel: path`jwt/rotation/${name}/cancel`,
+    state: path`jwt/issuers/${name}/state`,
+    compromise: path`jwt/compromise/${name}`, grants: path`jwt/grants/${name}`, revoke: path`jwt/revoke/${name}`,
+    activate: path`jwt/rotation/${name}/activate` };
   const lacks = useRights([...Object.values(at), path`jwt/issuers/${name}`]);
   const change = useChange(reload);
   const { open, setOpen } = change;
   const pending = pendingOf(issuer), signer = signerOf(issuer);
-  const main = pending ? { label: "Cancel the rotation…", lacks: lacks(at.cancel, "update"), run: () => setOpen({ cancel: pending.version }) }
+  const main = pending ? {
+    label: "Cancel the rotation…", lacks: lacks(at.cancel, "update"), run: () => setOpen({ cancel: pending.version }),
+  }
     : { label: "Rotate now…", key: "r", lacks: lacks(at.rotate, "update"), run: () => setOpen({ rotate: true }) };
   const compromise = { label: "Mark as compromised…", danger: true,
     lacks: lacks(at.compromise, "update", "sudo"), run: () => setOpen({ compromise: true }) };
-  const activate = outbound && pending && { label: `Activate version ${pending.version}…`, lacks: lacks(at.activate, "update"), run: () => setOpen({ activate: pending }) };
-  const edit = { label: "Edit settings", lacks: lacks(path`jwt/issuers/${name}`, "update"), run: () => setOpen({ edit: true }) };
+  const activate = outbound && pending && { label: `Activate version ${pending.version}…`,
+    lacks: lacks(at.activate, "update"), run: () => setOpen({ activate: pending }) };
+  const edit = {
+    label: "Edit settings", lacks: lacks(path`jwt/issuers/${name}`, "update"), run: () => setOpen({ edit: true }),
+  };
   useCommands([activate && !activate.lacks && activate]);
-  const signing = (v) => v.version === issuer.active_version ? "now" : canActivate(issuer, v) && (lacks(at.activate, "update") ? "can be activated" : html`
-    <${Button} kind="small nowrap" aria-label="${v.activation_time ? "Go back to" : "Activate"} version ${v.version}" onClick=${() => setOpen({ activate: v })}>
+  const signing = (v) => v.version === issuer.active_version ? "now"
+    : canActivate(issuer, v) && (lacks(at.activate, "update") ? "can be activated" : html`
+    <${Button} kind="small nowrap" aria-label="${v.activation_time ? "Go back to" : "Activate"} version ${v.version}"
+      onClick=${() => setOpen({ activate: v })}>
       ${v.activation_time ? "Go back…" : "Activate…"}
     <//>`);
   const columns = {
@@ -104,13 +113,18 @@ function Details({ issuer, stale, reload }) {
     ${open?.rotate && html`<${Rotate} issuer=${issuer} at=${at.rotate} change=${change} />`}
     ${open?.activate && html`<${Activate} issuer=${issuer} version=${open.activate} at=${at.activate} change=${change} />`}
     ${open?.cancel && html`
-      <${ActionDialog} title="Cancel the rotation of ${name}" confirm="Erase version ${open.cancel}" command=${command`signet issuer cancel-rotation ${name}`}
+      <${ActionDialog} title="Cancel the rotation of ${name}" confirm="Erase version ${open.cancel}"
+        command=${command`signet issuer cancel-rotation ${name}`}
         ...${change.dialog(at.cancel, {}, "The rotation was canceled.")}>
-        <p>Version ${open.cancel} has signed nothing, so no token is affected.${issuer.rotation.period > 0 && " The rotation period starts again."}</p>
+        <p>
+          Version ${open.cancel} has signed nothing, so no token is affected.${issuer.rotation.period > 0 &&
+            " The rotation period starts again."}
+        </p>
       <//>`}
     ${open?.compromise && html`<${Compromise} issuer=${issuer} at=${at.compromise} change=${change} />`}
     ${open?.move && html`
-      <${StateDialog} change=${change} at=${at.state} version=${open.move} back=${[open.move.retirement_time ? "retired" : "active"]}
+      <${StateDialog} change=${change} at=${at.state} version=${open.move}
+        back=${[open.move.retirement_time ? "retired" : "active"]}
         commandFor=${(state, reason) => command`signet issuer state ${name} ${open.move.kid} ${state} ${reason}`}>
         ${outbound ? "This version cannot sign while it is suspended. The partner does not learn of it."
           : `Signet rejects the tokens of this version immediately${isPublished(issuer, open.move.version) ? ", and other verifiers when their cached JWKS expires" : ""}.`}

@@ -66,7 +66,9 @@ const aboutProfile = ({ profile, id_tokens, no_id_tokens }) => html`
   ${profile.format === "opaque" && html`Its tokens are <b>opaque</b>: only Signet can read their claims. `}
   ${id_tokens ? html`It <b>makes ID tokens</b> for logins with the scope openid.`
     : !no_id_tokens ? "It makes no ID tokens." : html`
-      <span class="warn">It has the scope openid, but <b>makes no ID tokens</b>: <${Text} value=${no_id_tokens} />.</span>`}`;
+      <span class="warn">
+        It has the scope openid, but <b>makes no ID tokens</b>: <${Text} value=${no_id_tokens} />.
+      </span>`}`;
 
 export function Profiles({ issuer }) {
   const counts = useCounts(lastDay, { outcome: "ok", key: issuer.name, by: "profile,operation" });
@@ -111,4 +113,5 @@ const clientDetails = (client) => html`
 
 export const Clients = ({ issuer }) => html`
   <${Members} issuer=${issuer} kind=${kinds.client} title="OAuth clients" cells=${clientCells} details=${clientDetails}
-    empty="None yet. A client gets its tokens at the token endpoint." columns=${["Client ID", "Grant types", "Profiles", ""]} />`;
+    empty="None yet. A client gets its tokens at the token endpoint."
+    columns=${["Client ID", "Grant types", "Profiles", ""]} />`;

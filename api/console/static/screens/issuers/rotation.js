@@ -9,7 +9,8 @@ export const pendingOf = (issuer) => issuer.versions.find((v) => v.state === "pe
 
 /** The version that signs, or would sign if it were not suspended. */
 export const signerOf = ({ versions, active_version }) => versions.find((v) => v.version === active_version)
-  ?? versions.filter((v) => v.activation_time).sort((a, b) => new Date(a.activation_time) - new Date(b.activation_time)).at(-1);
+  ?? versions.filter((v) => v.activation_time)
+    .sort((a, b) => new Date(a.activation_time) - new Date(b.activation_time)).at(-1);
 
 /** A version that does not exist yet has the issuer's algorithm, and so has each version of an older node. */
 export const algOf = (issuer, version) => issuer.versions.find((v) => v.version === version)?.alg ?? issuer.alg;
@@ -39,7 +40,8 @@ function Afterwards({ issuer }) {
 }
 
 export const IfRotated = ({ issuer, alg = issuer.alg }) => html`
-  Version ${issuer.latest_version + 1} is ${alg.startsWith("HS") ? "created" : "published"} first, and takes over signing after the lead time of ${leadTime(issuer)}.
+  Version ${issuer.latest_version + 1} is ${alg.startsWith("HS") ? "created"
+    : "published"} first, and takes over signing after the lead time of ${leadTime(issuer)}.
   ${" "}<${Afterwards} issuer=${issuer} />`;
 
 /** Returns the next steps as [title, when]. Without the schedule, which needs its own permission, it has fewer. */

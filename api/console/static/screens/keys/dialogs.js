@@ -17,12 +17,15 @@ export function DeleteKey({ info: key, mount, at, onClose }) {
     return request("DELETE", at);
   };
   return html`
-    <${ActionDialog} title="Delete ${key.name}" confirm="Delete" danger ready=${typed === key.name && (lift || key.deletion_allowed)}
-      command=${command`signet key delete ${key.name} ${mountFlag(mount)}`} act=${act} onDone=${() => go("keys", { mount })} onClose=${onClose}>
+    <${ActionDialog} title="Delete ${key.name}" confirm="Delete" danger
+      ready=${typed === key.name && (lift || key.deletion_allowed)}
+      command=${command`signet key delete ${key.name} ${mountFlag(mount)}`} act=${act}
+      onDone=${() => go("keys", { mount })} onClose=${onClose}>
       <p>The key stops working immediately. It can be undeleted during the mount's grace period, by default 7 days.
         ${" "}Then it is destroyed${key.supports_encryption && html`, and <b>what it encrypted is lost</b>`}.</p>
       ${key.owner && html`<p>Its owner is <b><${Text} value=${key.owner} /></b>.</p>`}
-      ${!key.deletion_allowed && html`<${Checkbox} label="Allow this key to be deleted" value=${lift} onChange=${setLift} />`}
+      ${!key.deletion_allowed && html`
+        <${Checkbox} label="Allow this key to be deleted" value=${lift} onChange=${setLift} />`}
       <${Field} label="Type ${key.name} to confirm" mono required value=${typed} onChange=${setTyped} />
     <//>`;
 }
@@ -38,7 +41,8 @@ export function CompromiseKey({ info: key, mount, at, change }) {
     <${ActionDialog} title="Mark a version of ${key.name} as compromised" confirm="Mark version ${version} compromised"
       danger ready=${typed === key.name && !!reason.trim()}
       command=${command`signet key state ${key.name} ${version} compromised ${reasonFlag(reason)} ${mountFlag(mount)}`}
-      ...${change.dialog(at + "/state", { version, state: "compromised", reason }, `Version ${version} was marked compromised.`)}>
+      ...${change.dialog(at + "/state", { version, state: "compromised", reason },
+        `Version ${version} was marked compromised.`)}>
       <p>
         Signet will never use this version again, not even to verify or decrypt.
         ${key.supports_encryption && html` <b>Rewrap its ciphertexts first, or you lose that data.</b>`}

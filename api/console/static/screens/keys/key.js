@@ -32,14 +32,17 @@ export function Key({ mount, name, filters }) {
     : html`<${Page} info=${key} mount=${mount} at=${at} crumb=${crumb} reload=${read.reload} />`;
   return html`
     ${(gone || !read.data || read.data.issuer) && html`<${Heading} title=${visible(name)} crumb=${crumb} />`}
-    ${gone ? html`<${Notice} tone="warn">There is no key <b><${Text} value="${mount}/${name}" /></b>. It may have been deleted.<//>`
+    ${gone ? html`
+      <${Notice} tone="warn">There is no key <b><${Text} value="${mount}/${name}" /></b>. It may have been deleted.<//>`
       : html`<${Loaded} from=${read}>${page}<//>`}`;
 }
 
 function nextRotation(key, latest) {
   if (latest.state === "pending") return `Version ${latest.version} takes over after its lead time`;
   if (!mayRotate(key)) return "To rotate, import the next version";
-  if (key.auto_rotate_period) return `Next rotation on ${dateOf(+new Date(latest.created) + key.auto_rotate_period * 1000)}`;
+  if (key.auto_rotate_period) {
+    return `Next rotation on ${dateOf(+new Date(latest.created) + key.auto_rotate_period * 1000)}`;
+  }
   return latest.encryption_limit ? "Rotates at half of its encryption limit" : "No rotation scheduled";
 }
 
@@ -49,7 +52,9 @@ const encryptions = ({ encryptions: used, encryption_limit: limit }) => !limit ?
   <${Meter} share=${used / limit} tone=${used >= limit / 2 ? "refused" : "ok"} />`;
 
 const columnsOf = (key) => ({
-  ...key.supports_signing && { "Key ID": (v) => html`<code class="kid"><${Text} value=${key.keys[v.version].kid} /></code>` },
+  ...key.supports_signing && {
+    "Key ID": (v) => html`<code class="kid"><${Text} value=${key.keys[v.version].kid} /></code>`,
+  },
   ...key.supports_encryption && { Encryptions: encryptions },
   Created: (v) => html`<time class="nowrap" title="${dateTime(v.created)} UTC">${dateOf(v.created)}</time>`,
 });
@@ -63,14 +68,16 @@ function Page({ info: key, mount, at, crumb, reload }) {
   const versions = versionsOf(key), latest = versions.at(-1), pending = latest.state === "pending", stop = stopOf(key);
   const [make, check] = verbsOf(key).map((verb) => verb === "hmac" ? "make HMACs" : verb);
 
-  const item = (label, dialog, missing, more) => ({ label, lacks: missing, run: () => setOpen({ [dialog]: true }), ...more });
+  const item = (label, dialog, missing, more) =>
+    ({ label, lacks: missing, run: () => setOpen({ [dialog]: true }), ...more });
   const edit = item("Edit settings", "edit", lacks(at + "/config", "update"));
   const menu = [
     edit,
     key.supports_signing && !key.derived && !key.approval_rule &&
       item("Require approval…", "rule", lacks(at + "/approval-rule", "update", "sudo")),
     mayRotate(key) && !pending && item("Rotate now…", "rotate", lacks(at + "/rotate", "update"), { key: "r" }),
-    versions.some(canCompromise) && item("Mark as compromised…", "compromise", lacks(at + "/state", "update"), { danger: true }),
+    versions.some(canCompromise) &&
+      item("Mark as compromised…", "compromise", lacks(at + "/state", "update"), { danger: true }),
     item("Delete key…", "delete", lacks(at, "delete"), { danger: true }),
   ];
   const shared = { info: key, mount, at, change, lacks, onClose: () => setOpen() };
@@ -83,7 +90,8 @@ function Page({ info: key, mount, at, crumb, reload }) {
       <${Menu} items=${menu} />
     <//>
     ${change.notice}
-    ${stop && html`<${Notice} tone="warn">The key cannot ${make} now: its current version, ${key.default_version}, is ${stop}.<//>`}
+    ${stop && html`
+      <${Notice} tone="warn">The key cannot ${make} now: its current version, ${key.default_version}, is ${stop}.<//>`}
     ${versions.some((v) => v.state === "suspended") && html`<${Restored} key=${stop} mount=${mount} name=${name} />`}
     <div class="columns">
       <div class="column">
@@ -98,7 +106,8 @@ function Page({ info: key, mount, at, crumb, reload }) {
         <${KeyUsage} counts=${counts} mount=${mount} name=${name} />
         <${KeyDetails} info=${key} mount=${mount} counts=${counts.data} onEdit=${!edit.lacks && edit.run} />
         ${key.approval_rule && html`
-          <${Section} title="Approval rule" tools=${html`<a href=${href("approvals", { mount, key: name })}>View requests</a>`}>
+          <${Section} title="Approval rule"
+            tools=${html`<a href=${href("approvals", { mount, key: name })}>View requests</a>`}>
             <${Rule} rule=${key.approval_rule} />
           <//>`}
       </div>
@@ -108,9 +117,11 @@ function Page({ info: key, mount, at, crumb, reload }) {
     ${open?.compromise && html`<${CompromiseKey} ...${shared} />`}
     ${open?.delete && html`<${DeleteKey} ...${shared} />`}
     ${open?.edit && html`
-      <${Form} kind=${kinds.key} parent=${mount} name=${name} onClose=${shared.onClose} onDone=${() => (setOpen(), reload())} />`}
+      <${Form} kind=${kinds.key} parent=${mount} name=${name} onClose=${shared.onClose}
+        onDone=${() => (setOpen(), reload())} />`}
     ${open?.rotate && html`
-      <${ActionDialog} title="Rotate ${name}" confirm="Rotate" command=${command`signet key rotate ${name} ${mountFlag(mount)}`}
+      <${ActionDialog} title="Rotate ${name}" confirm="Rotate"
+        command=${command`signet key rotate ${name} ${mountFlag(mount)}`}
         ...${change.dialog(at + "/rotate", {}, "The key has a new version.")}>
         <p>
           The new version will ${make} ${lead ? `after a lead time of ${duration(lead)}` : "immediately"}.
@@ -119,9 +130,11 @@ function Page({ info: key, mount, at, crumb, reload }) {
       <//>`}
     ${open?.move && html`
       <${StateDialog} change=${change} at=${at + "/state"} version=${open.move} back=${["active", "retired"]}
-        commandFor=${(state, reason) => command`signet key state ${name} ${open.move.version} ${state} ${reason} ${mountFlag(mount)}`}>
+        commandFor=${(state, reason) =>
+          command`signet key state ${name} ${open.move.version} ${state} ${reason} ${mountFlag(mount)}`}>
         Signet won't ${check} anything that this version made.
         ${open.move.version === key.default_version && html`
-          ${" "}<b>The key cannot ${make} until ${pending ? `version ${latest.version} becomes active` : "you rotate it"}.</b>`}
+          ${" "}<b>The key cannot ${make} until ${pending ? `version ${latest.version} becomes active`
+            : "you rotate it"}.</b>`}
       <//>`}`;
 }

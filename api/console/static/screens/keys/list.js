@@ -11,7 +11,7 @@ import { go, href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
 import { Bars, Incomplete } from "../../parts/usage.js";
 import { CreateKey, ImportKey } from "./create.js";
-import { KeyStatus, rotationOf, tagsOf, typeName, versionsOf } from "./describe.js";
+import { KeyStatus, creationOf, rotationOf, tagsOf, typeName, versionsOf } from "./describe.js";
 
 // Each view has a label, and says which rows it shows.
 const views = new Map([
@@ -61,10 +61,12 @@ const Row = ({ name, info, groups, counts, filters }) => html`
       <td class="optional muted"><${Text} value=${tagsOf(info).join(", ")} fold=${60} /></td>
       <td class="optional nowrap ${info.auto_rotate_period ? "" : "muted"}">${rotationOf(info)}</td>
       <td class="number optional">
-        ${counts && html`${counts.missing.length > 0 && "≥ "}${number(requestsIn(groups))}<${Bars} counts=${{ ...counts, groups }} />`}
+        ${counts && html`
+          ${counts.missing.length > 0 && "≥ "}${number(requestsIn(groups))}
+          <${Bars} counts=${{ ...counts, groups }} />`}
       </td>
       <td class="number ${groups.length ? "" : "muted"}" data-label="Last used">
-        ${lastUsed(counts, groups, versionsOf(info).find((v) => v.version === 1)?.created)}
+        ${lastUsed(counts, groups, creationOf(info))}
       </td>`}
   </tr>`;
 
@@ -86,8 +88,12 @@ export function KeyList({ mount, filters }) {
   }));
   const table = () => {
     const shown = matching.filter(views.get(view)[1]);
-    if (view === "unused" && !counted) return html`<${Nothing} title="Not checked">This list needs complete usage numbers.<//>`;
-    if (!shown.length) return html`<${Nothing} title=${filtered || filters.find || listing.partial ? "No matching keys" : "No keys yet"} />`;
+    if (view === "unused" && !counted) {
+      return html`<${Nothing} title="Not checked">This list needs complete usage numbers.<//>`;
+    }
+    if (!shown.length) {
+      return html`<${Nothing} title=${filtered || filters.find || listing.partial ? "No matching keys" : "No keys yet"} />`;
+    }
     return html`
       <${Table} class="key-list" columns=${columns}>
         ${shown.map((row) => html`<${Row} key=${row.name} ...${row} counts=${counts.data} filters=${filters} />`)}

@@ -8,7 +8,7 @@ import { href } from "../../parts/route.js";
 import { Text, number } from "../../parts/text.js";
 import { Incomplete, UsageChart, withOutcome } from "../../parts/usage.js";
 import { Facts } from "../access/shared.js";
-import { rotationOf, tagsOf, typeName, versionsOf } from "./describe.js";
+import { creationOf, rotationOf, tagsOf, typeName } from "./describe.js";
 
 // The API has an Ed25519 key as its 32 bytes. These 12 bytes before them make it what other programs read (RFC 8410).
 const asPEM = ({ name, public_key }) => name !== "ed25519" ? public_key
@@ -23,13 +23,15 @@ export function PublicKey({ info: key, versions }) {
   return html`
     <${Section} title="Public key" about=${versions.length === 1 && `Version ${version}`} tools=${versions.length > 1 &&
       html`<${Choice} label="Version" kind="small" options=${options} value=${version} onChange=${choose} />`}>
-      ${!text ? html`<p class="muted">${key.derived ? "Each context has its own public key." : "This version has none."}</p>` : html`
+      ${!text ? html`
+        <p class="muted">${key.derived ? "Each context has its own public key." : "This version has none."}</p>` : html`
         <pre class="pem">${text}</pre>
         <div class="row">
           <${CopyButton} kind="small" text=${text}>Copy ${pem ? "PEM" : "base64"}<//>
           <${Button} kind="small" onClick=${save}>Download<//>
           ${entry.kid && html`<${CopyButton} kind="small" text=${entry.kid}>Copy key ID<//>`}
-          ${entry.certificate_chain && html`<${CopyButton} kind="small" text=${entry.certificate_chain}>Copy certificate<//>`}
+          ${entry.certificate_chain && html`
+            <${CopyButton} kind="small" text=${entry.certificate_chain}>Copy certificate<//>`}
         </div>`}
     <//>`;
 }
@@ -47,15 +49,19 @@ export const KeyUsage = ({ counts, mount, name }) => html`
   <${Section} title="Usage" about=${lastMonth.words}
     tools=${html`<a href=${href("audit", { key: name, mount, time: lastMonth.time })}>View in audit log</a>`}>
     <${Incomplete} of=${[counts]} />
-    <${Loaded} from=${counts}>${(data) => html`<${UsageChart} counts=${data} low /><${TopCallers} groups=${data.groups} />`}<//>
+    <${Loaded} from=${counts}>
+      ${(data) => html`<${UsageChart} counts=${data} low /><${TopCallers} groups=${data.groups} />`}
+    <//>
   <//>`;
 
-export const KeyDetails = ({ info: key, mount, counts, onEdit }) => html`
-  <${Section} title="Details" tools=${onEdit && html`<${Button} kind="link" onClick=${onEdit}>Edit<//>`}>
-    <${Facts} rows=${[
-      ["Type", [typeName(key), key.derived && "derived", key.convergent_encryption && "convergent"].filter(Boolean).join(", ")],
-      ["Mount", mount],
-      ["Last used", lastUsed(counts, withOutcome(counts?.groups ?? [], "ok"), versionsOf(key).find((v) => v.version === 1)?.created)],
-      ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
-    ]} />
-  <//>`;
+export function KeyDetails({ info: key, mount, counts, onEdit }) {
+  const type = [typeName(key), key.derived && "derived", key.convergent_encryption && "convergent"];
+  const used = lastUsed(counts, withOutcome(counts?.groups ?? [], "ok"), creationOf(key));
+  return html`
+    <${Section} title="Details" tools=${onEdit && html`<${Button} kind="link" onClick=${onEdit}>Edit<//>`}>
+      <${Facts} rows=${[
+        ["Type", type.filter(Boolean).join(", ")], ["Mount", mount], ["Last used", used],
+        ["Owner", key.owner || "None"], ["Tags", tagsOf(key).join(", ")], ["Rotation", rotationOf(key)],
+      ]} />
+    <//>`;
+}

@@ -70,13 +70,16 @@ const pkcs11 = ({ address, name, flags, file, key, prehashed }) => prehashed && 
 ], `In other tools, use the URI pkcs11:token=${name}.`];
 
 function snippetsOf(key, mount) {
-  const address = serverAddress(), verb = key.keys[key.default_version]?.public_only && key.supports_signing ? "verify" : verbsOf(key)[0];
+  const address = serverAddress();
+  const verb = key.keys[key.default_version]?.public_only && key.supports_signing ? "verify" : verbsOf(key)[0];
   if (!isPlainPath(`${mount}/${key.name}`) || /[^\w.:/[\]~%-]/.test(address)) return []; // nothing below is escaped
   const facts = {
     key, address, mount, verb, name: key.name, flags: ["", ...mountFlag(mount)].join(" "),
     file: key.supports_signing ? "app.tar.gz" : "data.txt", prehashed: /^(ecdsa|rsa)/.test(key.type),
   };
-  const tools = { CLI: cli, ...!key.derived && verb !== "verify" && { curl, Python: python, cosign, git, "PKCS #11": pkcs11 } };
+  const tools = {
+    CLI: cli, ...!key.derived && verb !== "verify" && { curl, Python: python, cosign, git, "PKCS #11": pkcs11 },
+  };
   return Object.entries(tools).map(([label, write]) => [label, write(facts)]).filter(([, snippet]) => snippet);
 }
 

@@ -18,7 +18,8 @@ export function operationsOf(key) {
     ...key.type === "hmac" && { hmac: { label: "Make an HMAC", takes: ["message"], gives: proof } },
     ...(key.supports_signing || key.type === "hmac") && { verify: { label: "Verify", takes: ["message", proof] } },
     ...key.supports_encryption && {
-      encrypt: { label: "Encrypt", takes: ["message"], gives: "ciphertext" }, decrypt: { label: "Decrypt", takes: ["ciphertext"] },
+      encrypt: { label: "Encrypt", takes: ["message"], gives: "ciphertext" },
+      decrypt: { label: "Decrypt", takes: ["ciphertext"] },
     },
   };
 }
@@ -31,7 +32,8 @@ export function TestKey({ info: key, mount, lacks, onClose }) {
   const [form, setForm] = useState({ message: "", signature: "", hmac: "", ciphertext: "", context: "", encoded: false });
   const { label, takes, gives } = operations[verb], at = operationPath(mount, verb, key.name);
   const body = Object.fromEntries(takes.map((name) => name !== "message" ? [name, form[name].trim()]
-    : [verb === "encrypt" ? "plaintext" : "input", form.encoded ? form.message.replace(/\s/g, "") : base64(utf8(form.message))]));
+    : [verb === "encrypt" ? "plaintext" : "input",
+      form.encoded ? form.message.replace(/\s/g, "") : base64(utf8(form.message))]));
   if (key.derived) body.context = base64(utf8(form.context));
   const question = JSON.stringify([verb, body]);
   const action = useAction(async () => {
@@ -39,21 +41,29 @@ export function TestKey({ info: key, mount, lacks, onClose }) {
     if (gives && answer.data) setForm((old) => ({ ...old, [gives]: answer.data[gives] }));
     return { ...answer, question };
   });
-  const { data, warnings, error } = action.data?.question === question ? action.data : {}; // any change withdraws the result
+  // Any change withdraws the result.
+  const { data, warnings, error } = action.data?.question === question ? action.data : {};
   const field = (name) => ({ value: form[name], onChange: (value) => setForm((old) => ({ ...old, [name]: value })) });
-  const flags = [...verb === "verify" ? [`--${takes[1]}-file`, takes[1] + ".txt"] : [], ...key.derived ? ["--context", form.context] : [], ...mountFlag(mount)];
+  const flags = [...verb === "verify" ? [`--${takes[1]}-file`, takes[1] + ".txt"] : [],
+    ...key.derived ? ["--context", form.context] : [], ...mountFlag(mount)];
   const scheme = /sign|verify/.test(verb) && { ecd: "SHA-256, in ASN.1.", rsa: "SHA-256, with PSS." }[key.type.slice(0, 3)];
   return html`
     <${Dialog} title="Test ${key.name}" onClose=${onClose}>
-      <${Segments} label="Operation" options=${Object.fromEntries(Object.entries(operations).map(([id, one]) => [id, one.label]))} value=${verb} onChange=${setVerb} />
+      <${Segments} label="Operation"
+        options=${Object.fromEntries(Object.entries(operations).map(([id, one]) => [id, one.label]))} value=${verb}
+        onChange=${setVerb} />
       <form class="stack" onSubmit=${action.run}>
         ${takes.map((name) => name === "message" ? html`
-          <${Field} key=${name} label="Message" rows="3" mono ...${field(name)} hint=${!form.encoded && "Sent as UTF-8, exactly as typed. A file usually ends with a line break."} />
+          <${Field} key=${name} label="Message" rows="3" mono ...${field(name)}
+            hint=${!form.encoded && "Sent as UTF-8, exactly as typed. A file usually ends with a line break."} />
           <${Checkbox} label="The message is in base64" ...${field("encoded")} />`
           : html`<${Field} key=${name} label=${labels[name]} rows="3" mono placeholder="vault:v1:…" ...${field(name)} />`)}
-        ${key.derived && html`<${Field} label="Context" mono ...${field("context")} hint="The text from which the key is derived." />`}
+        ${key.derived && html`
+          <${Field} label="Context" mono ...${field("context")} hint="The text from which the key is derived." />`}
         <div class="row">
-          <${Action} type="submit" kind="primary" lacks=${lacks(at, "update")} aria-disabled=${!!action.busy}>${label} with this key<//>
+          <${Action} type="submit" kind="primary" lacks=${lacks(at, "update")} aria-disabled=${!!action.busy}>
+            ${label} with this key
+          <//>
           ${scheme && html`<span class="small muted">${scheme}</span>`}
         </div>
         <${Problem} error=${error} />
@@ -68,7 +78,8 @@ function Result({ verb, data, proof, gives }) {
   if (verb === "verify") {
     const what = proof === "hmac" ? "HMAC" : proof;
     return data.valid ? html`<${Notice} tone="good"><b>The ${what} is valid.</b> This key made it for this message.<//>`
-      : html`<${Notice} tone="bad"><b>The ${what} is not valid.</b> The message differs, or it was made with another key or other options.<//>`;
+      : html`<${Notice}
+        tone="bad"><b>The ${what} is not valid.</b> The message differs, or it was made with another key or other options.<//>`;
   }
   const text = gives ? data[gives] : fromUTF8(fromBase64(data.plaintext), true);
   const title = labels[gives] ?? (text === undefined ? "Plaintext, in base64 because it is no text" : "Plaintext");

@@ -33,7 +33,10 @@ function Change({ record }) {
   const r = fieldsOf(record), to = href("audit", { kind: "change", time: lastWeek.time, record: idOf(record) });
   return html`
     <tr>
-      <td><${Phrase} value=${sentenceOf(r).did} /> <span class="muted">by <${Text} value=${callerOf(r) ?? "Signet"} fold=${60} /></span></td>
+      <td>
+        <${Phrase} value=${sentenceOf(r).did} /> <span
+          class="muted">by <${Text} value=${callerOf(r) ?? "Signet"} fold=${60} /></span>
+      </td>
       <td class="number"><a class="muted" href=${to}>${relative(r.time)}</a></td>
     </tr>`;
 }
@@ -48,7 +51,8 @@ function RecentChanges() {
       tools=${html`<a href=${href("audit", { kind: "change", time: lastWeek.time })}>All changes</a>`}>
       <${Loaded} from=${changes}>${({ records, incomplete, next }) => html`
         <table class="changes ruled"><tbody>${records.map((record) => html`<${Change} record=${record} />`)}</tbody></table>
-        ${incomplete || next && records.length < 5 ? html`<p class="foot">This list is incomplete, because not all records were read.</p>`
+        ${incomplete || next && records.length < 5 ? html`
+          <p class="foot">This list is incomplete, because not all records were read.</p>`
           : !records.length && html`<p class="foot">No changes.</p>`}`}
       <//>
     <//>`;
@@ -74,7 +78,8 @@ export function Activity({ session }) {
     <${Incomplete} of=${[usage, keys]} />
     ${usage.lacks ? html`<${YourAccess} session=${session} lacks=${usage.lacks} />` : html`
       <div class="columns">
-        <${Section} title="Usage" about=${lastDay.words} tools=${html`<a href=${href("audit", { kind: "use" })}>View in audit log</a>`}>
+        <${Section} title="Usage" about=${lastDay.words}
+          tools=${html`<a href=${href("audit", { kind: "use" })}>View in audit log</a>`}>
           <${Loaded} from=${usage}>${(counts) => html`<${UsageChart} counts=${counts} />`}<//>
         <//>
         <${Section} title="Busiest keys" tools=${html`<a href=${href("keys")}>All keys</a>`}>

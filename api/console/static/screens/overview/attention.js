@@ -12,7 +12,8 @@ import { NOTE, NOW } from "../cluster/needs.js";
 const mostRequests = 3;
 
 const ofCluster = (needs) => needs.filter((need) => need.urgency < NOTE).map(({ urgency, title, text }) => ({
-  tone: urgency === NOW ? "bad" : "warn", title, text: String(text).split(/(?<=\.) /)[0], action: ["Investigate", href("cluster")],
+  tone: urgency === NOW ? "bad" : "warn", title, text: String(text).split(/(?<=\.) /)[0],
+  action: ["Investigate", href("cluster")],
 }));
 
 function* ofApprovals(requests = []) {
@@ -22,18 +23,22 @@ function* ofApprovals(requests = []) {
     yield { ...look, title: "Approval is needed.", text, action: ["Review", linkOf(one)] };
   }
   if (pending.length > mostRequests) {
-    yield { ...look, title: `${count(pending.length - mostRequests, "more request")}.`, action: ["View all", href("approvals")] };
+    yield {
+      ...look, title: `${count(pending.length - mostRequests, "more request")}.`, action: ["View all", href("approvals")],
+    };
   }
 }
 
 function* ofInventory({ late = [], root, empty } = {}) {
   if (late.length) {
     const text = `${late[0].name} was due ${relative(late[0].due)}.`;
-    yield { tone: "warn", title: `${count(late.length, "rotation is", "rotations are")} overdue.`, text, action: ["Investigate", href("cluster")] };
+    yield { tone: "warn", title: `${count(late.length, "rotation is", "rotations are")} overdue.`, text,
+      action: ["Investigate", href("cluster")] };
   }
   if (root && !empty) {
     const text = `Created ${relative(root.created)}. It ${root.expires ? `expires ${relative(root.expires)}` : "never expires"}.`;
-    yield { icon: "lock", title: "A root token is still active.", text, action: ["View token", href("access", { accessor: root.accessor })] };
+    yield { icon: "lock", title: "A root token is still active.", text,
+      action: ["View token", href("access", { accessor: root.accessor })] };
   }
 }
 

@@ -51,7 +51,8 @@ export function Checklist({ checkup, inventory }) {
   return operator && tasks.some((task) => task.done === false) && html`
     <${Section} title="Before production" about="${tasks.filter((task) => task.done).length} of ${tasks.length} done">
       <ul class="items roomy ruled">
-        ${tasks.map((task) => html`<${Item} ...${task} ...${task.done && { tone: "good", icon: "good" }}>${action(task)}<//>`)}
+        ${tasks.map((task) => html`
+          <${Item} ...${task} ...${task.done && { tone: "good", icon: "good" }}>${action(task)}<//>`)}
       </ul>
       ${guide && html`<${Guide} ...${guide} onClose=${() => setGuide()} />`}
     <//>`;

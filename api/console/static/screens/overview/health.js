@@ -11,7 +11,8 @@ function nodesState(servers) {
   const down = servers.filter((s) => !s.reachable).length, sealed = servers.filter((s) => s.reachable && s.sealed).length;
   const [n, word] = down ? [down, "unreachable"] : sealed ? [sealed, "sealed"] : [servers.length, "unsealed"];
   const leader = servers.find((s) => s.leader);
-  return [down || sealed ? "bad" : "good", `${n} of ${servers.length} ${word}`, leader ? `Leader: ${leader.node_id}` : "No leader"];
+  return [down || sealed ? "bad" : "good", `${n} of ${servers.length} ${word}`,
+    leader ? `Leader: ${leader.node_id}` : "No leader"];
 }
 
 function backupState({ status, latest, next }) {
@@ -19,7 +20,8 @@ function backupState({ status, latest, next }) {
   if (status === "unknown") return ["", "Not checked", "The leader didn't respond"];
   if (status === "ok" && latest) return ["good", capital(relative(latest.time)), next && `Next: ${minuteOf(next)}`];
   const tone = ["failing", "overdue"].includes(status) ? "bad" : "warn";
-  return [tone, status === "ok" ? "None yet" : capital(status), latest ? `Last written ${relative(latest.time)}` : "No backup found"];
+  return [tone, status === "ok" ? "None yet" : capital(status),
+    latest ? `Last written ${relative(latest.time)}` : "No backup found"];
 }
 
 function logState(data) {
