@@ -154,7 +154,7 @@ func TestSingleSignOn(t *testing.T) {
 		p.atProvider(oidcprovider.Ana)
 		p.Click("Allow")
 		p.Await("partners-ana@example.com")
-		p.Until(`/Session ends in (5\d|60) minutes/.test(document.body.innerText)`)
+		p.Until(`/Session ends in (5\d minutes|1 hour)/.test(document.body.innerText)`)
 		p.Until(`location.hash === "#/overview"`)
 		s.first.DoRetrying("POST", "auth/token/revoke-accessor", s.first.Root(), object{"accessor": p.Eval(`JSON.parse(localStorage["signet-session"]).accessor`)})
 		s.wantTokens(t, 0)

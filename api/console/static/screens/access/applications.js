@@ -67,8 +67,8 @@ export function Application({ params, onChange }) {
         ${offered.map((label) => html`
           <${Action} lacks=${lacks(`${at}/${label.toLowerCase()}`, "update")}
             onClick=${() => setVerb(label.toLowerCase())}>${label}…<//>`)}
-        ${link("View in audit log", { application: name }, "audit")}${link("Check its access",
-          { who: "application", name })}
+        ${link("View in audit log", { application: name }, "audit")}
+        ${link("Check its access", { who: "application", name })}
         <span role="status">${done && `It was ${done}ed.`}</span>
       </div>
       ${verb && html`

@@ -89,8 +89,8 @@ export default function Cluster({ node }) {
       <${ActionDialog} title="Seal ${id}" confirm="Seal" danger command=${atThisNode("operator seal")}
         act=${() => post("sys/seal")} onDone=${node.reload} onClose=${close}>
         <p>
-          It drops its keys and rejects requests until ${seal.data?.t ??
-            "enough"} shares are entered. Behind a load balancer, this request may reach another node.
+          It drops its keys and rejects requests until ${seal.data?.t ?? "enough"} shares are entered.
+          ${" "}Behind a load balancer, this request may reach another node.
         </p>
       <//>` : dialog && html`
       <${Guide} title=${dialog} steps=${guides[dialog]} onClose=${close} />`}`;

@@ -41,8 +41,8 @@ function Shares({ status: { t, n, progress, given = [], nonce, waiting, recovery
       <//>`}
     <form class="box pad stack" onSubmit=${submit.run}>
       <p class="lead" role="status">
-        ${progress} of ${t} ${recovery_seal && "recovery "}shares entered. ${count(t - progress,
-          progress ? "more share" : "share")} will unseal it.
+        ${progress} of ${t} ${recovery_seal && "recovery "}shares entered.${" "}
+        ${count(t - progress, progress ? "more share" : "share")} will unseal it.
       </p>
       ${given.map((number) => html`<p class="share good"><${Icon} name="good" /><b>Share ${number}</b> is counted</p>`)}
       ${error?.code?.startsWith("share_") ? html`

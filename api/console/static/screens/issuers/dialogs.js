@@ -31,10 +31,11 @@ export function Rotate({ issuer, at, change }) {
         <${Notice} tone="warn">
           A verifier with a list of algorithms needs both ${issuer.alg} and ${alg} on it before the new version signs.
         <//>`}
-      ${signer?.imported && !outbound &&
-        html`<${Notice}
-          tone="warn">Version ${signer.version} was imported, and can never sign again once the new, generated one does.
-        ${" "}Whoever has it on record, and does not fetch the published keys, will reject the new tokens.<//>`}
+      ${signer?.imported && !outbound && html`
+        <${Notice} tone="warn">
+          Version ${signer.version} was imported, and can never sign again once the new, generated one does.
+          ${" "}Verifiers that don't fetch the JWKS will reject the new tokens.
+        <//>`}
     <//>`;
 }
 

@@ -117,8 +117,8 @@ function Details({ issuer, stale, reload }) {
         command=${command`signet issuer cancel-rotation ${name}`}
         ...${change.dialog(at.cancel, {}, "The rotation was canceled.")}>
         <p>
-          Version ${open.cancel} has signed nothing, so no token is affected.${issuer.rotation.period > 0 &&
-            " The rotation period starts again."}
+          Version ${open.cancel} has signed nothing, so no token is affected.
+          ${issuer.rotation.period > 0 && " The rotation period starts again."}
         </p>
       <//>`}
     ${open?.compromise && html`<${Compromise} issuer=${issuer} at=${at.compromise} change=${change} />`}
