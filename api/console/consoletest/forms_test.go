@@ -233,6 +233,9 @@ func TestFormsAndTheirFiles(t *testing.T) {
 	p.Click("More settings")
 	p.fill("Rotation period", "", "Leeway", "", "JWKS max age", "1m30s")
 	save()
+	n.Must("jwt/sign/acme/access", object{"sub": "shop"}) // a key that only encrypts JWTs is in use too
+	p.visit("#/keys")
+	p.Await("jwe RSA 2048 Manual 1", "Unused 1")
 	p.visit("#/issuers?key=release")
 	p.Click("Edit")
 	p.Click("More settings")

@@ -35,7 +35,7 @@ func newShowcase(t *testing.T) *showcase {
 		s.Settle()
 	}
 	s.populate()
-	for ago := 24 * time.Hour; ago >= 0; ago -= time.Hour {
+	for ago := 36 * time.Hour; ago >= 0; ago -= time.Hour {
 		for _, n := range s.Nodes {
 			n.SetClock(-ago)
 		}
@@ -184,7 +184,7 @@ func TestPictures(t *testing.T) {
 	p.visit("#/issuers?issuer=web")
 	take("issuers", "light", "takes over signing")
 	denied := n.Post("transit/sign/release/sha2-384", s.apps["ci"], object{"input": "aGk="}).RequestID()
-	p.visit(fmt.Sprintf("#/audit?kind=use&record=n1:%d", seqOf(t, n, denied)))
+	p.visit(fmt.Sprintf("#/audit?kind=use&time=36h&record=n1:%d", seqOf(t, n, denied)))
 	take("audit", "dark", "storefront", "Based on current policies")
 	p.visit("#/access?request_id=" + denied)
 	take("access", "dark", "transit/sign/release/*")

@@ -141,7 +141,7 @@ export function ActionDialog({ title, confirm, danger, ready = true, command, ac
     <${Dialog} title=${title} onClose=${close}>
       <form class="stack" onSubmit=${action.run}>
         ${children}
-        ${command && html`<${Command} text=${command} />`}
+        <${Command} text=${command} />
         <${Problem} error=${action.error} />
         <div class="row">
           <${Button} type="submit" kind=${danger ? "primary danger" : "primary"} aria-disabled=${!ready || action.busy}>

@@ -1,8 +1,9 @@
 // Who has decided on a request, and the buttons to decide.
-import { ActionDialog, Needs, useRights } from "../../parts/actions.js";
+import { ActionDialog, Needs, command, useRights } from "../../parts/actions.js";
 import { Button, Field, Tag } from "../../parts/controls.js";
 import { Avatar } from "../../parts/frame.js";
 import { html, useState } from "../../parts/html.js";
+import { mountFlag } from "../../parts/listing.js";
 import { Text, capital, count } from "../../parts/text.js";
 import { duration, relative } from "../../parts/time.js";
 import { useChange } from "../../parts/versions.js";
@@ -37,8 +38,10 @@ const Vote = ({ name, time, comment, you, tone, label }) => html`
 function Confirm({ verb, approval, rule, at, change }) {
   const [comment, setComment] = useState("");
   const [label, done] = verbs[verb];
+  const flags = [...comment.trim() ? ["--comment", comment.trim()] : [], ...mountFlag(approval.mount)];
   return html`
     <${ActionDialog} title="${capital(verb)} this request?" confirm=${label} danger=${verb !== "approve"}
+      command=${command`signet approval ${verb} ${approval.key} ${approval.id} ${flags}`}
       ...${change.dialog(`${at}/${verb}`, { comment: comment.trim() }, done)}>
       <p><b><${Text} value=${approval.requester.name} /></b> asks to <${Text} value=${wishOf(approval)} />.</p>
       <p>

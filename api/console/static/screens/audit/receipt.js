@@ -73,7 +73,7 @@ export function Proof({ record, logs, health, lacks }) {
       <${Action} kind="small" lacks=${lacks(logPaths.receipt, "update", "sudo")} onClick=${() => setOpen(true)}>
         Download receipt
       <//>
-      <span class="small muted">A search does not check a record; a receipt proves it.</span>
+      <span class="small muted">A receipt proves that this record is unchanged.</span>
     </div>
     ${open && html`
       <div onKeyDown=${(e) => e.stopPropagation()}>

@@ -55,13 +55,18 @@ export function CompromiseKey({ info: key, mount, at, change }) {
     <//>`;
 }
 
-export function RequireApproval({ info: key, at, change }) {
+export function RequireApproval({ info: key, mount, at, change }) {
   const [form, setForm] = useState({ auth_mount: "oidc", role: "", approvers: "", required: "2" });
   const field = (name) => ({ required: true, value: form[name], onChange: (value) => setForm({ ...form, [name]: value }) });
   const approvers = form.approvers.split(/[\n,;]/).map((name) => name.trim()).filter(Boolean);
   const rule = { auth_mount: form.auth_mount.trim(), role: form.role.trim(), approvers, required: Number(form.required) };
+  const flags = [
+    "--auth-mount", rule.auth_mount, "--role", rule.role, "--required", form.required,
+    ...approvers.flatMap((name) => ["--approver", name]), ...mountFlag(mount),
+  ];
   return html`
     <${ActionDialog} title="Require approval for ${key.name}" confirm="Require approval"
+      command=${command`signet approval rule write ${key.name} ${flags}`}
       ...${change.dialog(at + "/approval-rule", rule, "The key now signs only with approval.")}>
       <p>
         The key will sign only what these people approve. <b>Check their names</b>, because you will also need

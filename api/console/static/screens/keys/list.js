@@ -70,12 +70,20 @@ const Row = ({ name, info, groups, counts, filters }) => html`
       </td>`}
   </tr>`;
 
+/** Counts the uses of each key. Requests to issuers also use keys of transit/, to encrypt their JWTs. */
+function useUses(mount) {
+  const counts = useCounts(lastWeek, {
+    outcome: "ok", mount: mount !== "transit" && mount, by: "mount,key,fields.encrypted_key,outcome", timed: true,
+  });
+  const nameOf = ({ values: [at, key, encrypting] }) => at === mount ? key : encrypting;
+  return { counts, uses: useMemo(() => Map.groupBy(counts.data?.groups ?? [], nameOf), [counts.data]) };
+}
+
 export function KeyList({ mount, filters }) {
   const at = path`${mount.split("/")}/keys`, view = views.has(filters.show) ? filters.show : "";
   const filtered = view || filters.owner || filters.tag;
   const listing = useListing(at, filters, filtered ? 1000 : 100);
-  const counts = useCounts(lastWeek, { outcome: "ok", mount, by: "key,outcome", timed: true });
-  const uses = useMemo(() => Map.groupBy(counts.data?.groups ?? [], (group) => group.values[0]), [counts.data]);
+  const { counts, uses } = useUses(mount);
   const counted = counts.data?.missing.length === 0;
   const rows = (listing.data ?? []).filter(({ info }) => !info?.issuer)
     .map((row) => ({ ...row, groups: uses.get(row.name) ?? [], unused: counted && !uses.has(row.name) }));
