@@ -17,7 +17,7 @@ func TestSession(t *testing.T) {
 	p := open(t, n, "#/login")
 	p.Fill("Your token", "sgt.wrong")
 	p.Press("Enter")
-	p.Await("The token is incomplete, expired")
+	p.Await("The token is incomplete, expired", "after 30 minutes without input")
 	p.check("login")
 	for _, c := range [][2]string{ // neighbours have different hints, so that none is left over
 		{n.Shares()[0], "unseal share, and it was not sent"}, {"eyJhbGciOiJub25lIn0.e30.", "This is a JWT"},
@@ -29,7 +29,7 @@ func TestSession(t *testing.T) {
 	}
 	p.Fill("Your token", "export SIGNET_TOKEN='"+token+"'\u200b")
 	p.Press("Enter")
-	p.Await("Log out", "or after 30 idle minutes")
+	p.Await("Log out", "Session ends in 8 hours")
 	p.Reload()
 	p.Await("Log out")
 	other := p.secondTab("#/cluster")

@@ -163,7 +163,7 @@ func TestPictures(t *testing.T) {
 		p.Until(`!document.querySelector("[aria-busy=true]")`)
 		p.Eval(`document.activeElement.blur(), scrollTo(0, 0)`)
 		p.SetTheme(theme)
-		p.Resize(1280, cmp.Or(map[string]int{"approval": 600, "keys": 600, "cluster": 600, "grant": 900}[name], 800))
+		p.Resize(1280, cmp.Or(map[string]int{"overview": 770, "approval": 630, "keys": 560, "cluster": 540, "grant": 1060}[name], 800))
 		must(t, os.WriteFile(filepath.Join(dir, name+".png"), p.Screenshot(), 0o644))
 		if os.Getenv("SIGNET_TEST_SCREENSHOTS") != "" {
 			p.check(name)
@@ -191,7 +191,7 @@ func TestPictures(t *testing.T) {
 	s.Nodes[2].Restart()
 	s.Nodes[2].Share(n.Shares()[0])
 	p.visit("#/cluster")
-	take("cluster", "light", "n3", "sealed")
+	take("cluster", "light", "n3", "sealed", "Degraded")
 	p.visit("tokens")
 	p.Await("Sample")
 	p.Paste("curl https://api.acme.example/orders -H 'Authorization: Bearer " + token + "'")

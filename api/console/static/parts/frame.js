@@ -50,7 +50,7 @@ function Account({ onLogOut }) {
     <${Avatar} name=${session.name} />
     <div>
       <b class="wide-only"><${Text} value=${session.name} fold=${60} /></b>
-      <p class="wide-only">Session ends ${relative(session.ends_at)}, or after 30 idle minutes</p>
+      <p class="wide-only">Session ends ${relative(session.ends_at)}</p>
       ${onLogOut ? html`<${Button} kind="link" onClick=${onLogOut}>Log out<//>`
         : html`<a href="./#/overview">Your session</a>`}
     </div>`;

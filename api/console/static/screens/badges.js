@@ -6,25 +6,30 @@ import { clusterState } from "./cluster/state.js";
 
 const slowly = { period: 60_000 };
 
-/** Makes the badge read again, after a decision. */
-export const announceDecision = () => dispatchEvent(new Event("signet-decision"));
+/** Makes the badge "approvals" or "cluster" read again, so that it doesn't contradict the screen. */
+export const refreshBadge = (name) => void dispatchEvent(new Event("signet-" + name));
 
-export const useOpenApprovals = (options = slowly) =>
-  usePermitted(["sys/approvals", "read"], (signal) => get("sys/approvals", {}, signal), [], options);
+function useRefresh(name, reload) {
+  useEffect(() => {
+    addEventListener("signet-" + name, reload);
+    return () => removeEventListener("signet-" + name, reload);
+  }, []);
+}
+
+export const useOpenApprovals = () =>
+  usePermitted(["sys/approvals", "read"], (signal) => get("sys/approvals", {}, signal), [], slowly);
 
 export function ApprovalsBadge() {
   const { data, error, reload } = useOpenApprovals();
-  useEffect(() => {
-    addEventListener("signet-decision", reload);
-    return () => removeEventListener("signet-decision", reload);
-  }, []);
+  useRefresh("approvals", reload);
   const pending = !error && data?.requests.filter((one) => one.state === "pending").length;
   return pending > 0 && html`<span class="count">${pending}<span class="unseen"> pending</span></span>`;
 }
 
 export function ClusterBadge() {
   const at = "sys/storage/raft/configuration";
-  const { data, error } = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], slowly);
+  const { data, error, reload } = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], slowly);
+  useRefresh("cluster", reload);
   const [tone, words] = data && !error ? clusterState(data.config.servers) : [];
   return words && html`<span class="state ${tone}">${words}</span>`;
 }

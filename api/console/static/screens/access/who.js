@@ -1,7 +1,7 @@
 // Who can use a key, an issuer, or a profile.
 import { Loaded, usePermitted } from "../../parts/actions.js";
 import { post } from "../../parts/api.js";
-import { Button, Notice, Section, Tag } from "../../parts/controls.js";
+import { Button, Section, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
 import { Table } from "../../parts/layout.js";
 import { Sentences } from "../../parts/pages.js";
@@ -33,11 +33,11 @@ function rowsOf({ roles, clients, policies }) {
 const Row = ({ name, to, application, blocked, method, mount, operations, policies }) => html`
   <tr>
     <th scope="row">
-      ${to ? html`<a class="name" href=${href("access", to)}><${Text} value=${name} /></a>` : "Tokens with this policy"}
+      ${to ? html`<a class="name" href=${href("access", to)}><${Text} value=${name} /></a>` : "No role"}
       ${blocked && html` <${Tag} tone="bad">Blocked<//>`}
       ${application && application !== name && html`<small><${Text} value=${application} /></small>`}
     </th>
-    <td class="muted" title=${mount}>${method}</td>
+    <td class="muted nowrap" title=${mount}>${method}</td>
     <td><div class="labels">${operations.map((id) => html`<${Tag}>${operationNames[id] ?? capital(id)}<//>`)}</div></td>
     <td data-label="Policy">${policies && links(policies, "policies")}</td>
   </tr>`;
@@ -46,8 +46,6 @@ function Holders({ access }) {
   const [all, setAll] = useState(false);
   const rows = rowsOf(access), { tokens, incomplete, caveats = [] } = access;
   return html`
-    ${incomplete && html`
-      <${Notice} tone="warn"><b>This list is incomplete.</b><${Sentences} list=${caveats.map(capital)} /><//>`}
     ${rows.length ? html`
       <${Table} class="members-list" columns=${["Role or client", "Login method", "Permissions", "Policy"]}>
         ${rows.slice(0, all ? undefined : firstRows).map((row) => html`<${Row} ...${row} />`)}
@@ -57,9 +55,12 @@ function Holders({ access }) {
         <${Button} kind="link" onClick=${() => setAll(!all)}>${all ? "Show fewer" : `Show all ${rows.length}`}<//>
       </p>`}
     <p class="foot">
-      Live tokens with access: ${number(tokens.total)}, including ${count(tokens.root, "root token")}.
-      ${" "}Batch tokens aren't counted.
-    </p>`;
+      Live service tokens with access: ${number(tokens.total)}, including ${count(tokens.root, "root token")}.
+    </p>
+    ${incomplete && html`
+      <div class="small warn">
+        <b>This result is incomplete.</b><${Sentences} list=${caveats.map((text) => capital(text) + ".")} />
+      </div>`}`;
 }
 
 /** `of` is the body of the request, and `check` is a path to check a single token against. */

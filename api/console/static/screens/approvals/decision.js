@@ -7,7 +7,7 @@ import { mountFlag } from "../../parts/listing.js";
 import { Text, capital, count } from "../../parts/text.js";
 import { duration, relative } from "../../parts/time.js";
 import { useChange } from "../../parts/versions.js";
-import { announceDecision } from "../badges.js";
+import { refreshBadge } from "../badges.js";
 import { isOpen, wishOf } from "./words.js";
 
 const verbs = {
@@ -57,7 +57,7 @@ function Confirm({ verb, approval, rule, at, change }) {
 export function Decision({ approval, rule, at, session, reload }) {
   const { state, approvals, required, ended_by, requester } = approval, pending = state === "pending";
   const lacks = useRights(Object.keys(verbs).map((verb) => `${at}/${verb}`));
-  const change = useChange(() => (reload(), announceDecision()));
+  const change = useChange(() => (reload(), refreshBadge("approvals")));
   const isYou = (name, mount = rule?.auth_mount) => session.name === `${mount?.replaceAll("/", "-")}-${name}`;
   const waiting = pending &&
     rule?.approvers.filter((name) => name !== requester.name && !approvals.some((one) => one.name === name));
@@ -83,6 +83,7 @@ export function Decision({ approval, rule, at, session, reload }) {
         </h2>
         <p class="small muted">
           ${state === "voided" ? "The key's rule changed while this request was open."
+            : pending && rule ? `This key requires ${required} of ${count(rule.approvers.length, "approver")}.`
             : `This request requires ${count(required, "approval")}.`}
         </p>
       </div>

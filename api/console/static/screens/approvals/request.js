@@ -18,7 +18,8 @@ import { RequestState, Requests, Rule, isOpen, requestsPath, wishOf } from "./wo
 const crumb = ["Approvals", href("approvals")];
 
 function Requester({ name, auth_mount, claims }) {
-  const entries = Object.entries(claims ?? {});
+  const entries = Object.entries(claims ?? {}).sort()
+    .filter(([claim, value]) => claim !== "role_name" || value !== claims.role);
   const oneRun = entries.some(([claim]) => /^(run|pipeline|job|build)(_id)?$/.test(claim));
   const facts = [["Name", name], ["Login method", `auth/${auth_mount}`], ...entries];
   return html`

@@ -73,7 +73,7 @@ export function Proof({ record, logs, health, lacks }) {
       <${Action} kind="small" lacks=${lacks(logPaths.receipt, "update", "sudo")} onClick=${() => setOpen(true)}>
         Download receipt
       <//>
-      <span class="small muted">A receipt proves that this record is unchanged.</span>
+      <span class="small muted">A search doesn't verify records. A receipt does.</span>
     </div>
     ${open && html`
       <div onKeyDown=${(e) => e.stopPropagation()}>

@@ -1,7 +1,10 @@
 // Checks the cluster, for Overview and Cluster.
+import { useEffect } from "../../parts/html.js";
 import { listOf } from "../../parts/text.js";
+import { refreshBadge } from "../badges.js";
 import { useCluster, useSealStatus } from "./load.js";
 import { needsOf } from "./needs.js";
+import { clusterState } from "./state.js";
 
 /** Returns the result of useCluster, with the `needs` that were found and the names of what is `unchecked`. */
 export function useCheckup(node) {
@@ -12,6 +15,8 @@ export function useCheckup(node) {
   // An answer whose refresh failed must not count as good news.
   const data = Object.fromEntries(Object.entries(sources).map(([name, s]) => [name, s.error ? undefined : s.data]));
   const servers = data.nodes?.config.servers;
+  const state = servers && clusterState(servers)[1];
+  useEffect(() => void (state && refreshBadge("cluster")), [state]);
   const needs = node.error ? [] : needsOf(health, seal.data, data);
   const busy = serves && Object.values(sources).some((s) => !s.data && !s.error && !s.lacks);
   const unchecked = Object.keys(data).filter((name) => !data[name] || data[name].status === "unknown");

@@ -84,7 +84,7 @@ export function Profiles({ issuer }) {
       ${scopes?.slice(0, 4).map((scope) => html`<${Tag} tone="plain"><${Text} value=${scope} /><//>`)}
       <span class="muted">${scopes?.length > 4 ? `and ${scopes.length - 4} more` : !scopes?.length && "None"}</span>
     </div></td>
-    <td data-label="Lifetime">${duration(ttl)}</td>
+    <td class="nowrap" data-label="Lifetime">${duration(ttl)}</td>
     <td class="number" data-label="Issued (24 hours)">${issued(name)}</td>`;
   const of = (profile) => ({ issuer: issuer.name, profile });
   const details = (data) => html`

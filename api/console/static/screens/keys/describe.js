@@ -36,7 +36,8 @@ export const typeName = (key) => kinds.keyTypeOf(key).toUpperCase()
 export const rotationOf = (key) => key.issuer ? "By its issuer" : !mayRotate(key) ? "By import"
   : key.auto_rotate_period ? `Every ${duration(key.auto_rotate_period)}` : "Manual";
 
-export const tagsOf = (key) => Object.entries(key?.tags ?? {}).map(([name, value]) => value ? `${name}=${value}` : name);
+export const tagsOf = (key) =>
+  Object.entries(key?.tags ?? {}).sort().map(([name, value]) => value ? `${name}=${value}` : name);
 
 /** Shows what is unusual about a key. */
 export function KeyStatus({ info: key }) {

@@ -97,7 +97,8 @@ function Page({ info: key, mount, at, crumb, reload }) {
       <div class="column">
         <${UseWith} info=${key} mount=${mount} />
         <${WhoHasAccess} of=${{ mount, key: name }} check=${uses[0]} />
-        <${Versions} versions=${versions} about=${nextRotation(key, latest)} columns=${columnsOf(key)}
+        <${Versions} versions=${versions} current=${key.default_version}
+          about=${nextRotation(key, latest)} columns=${columnsOf(key)}
           total=${key.latest_version - Math.max(key.min_available_version, 1) + 1}
           lacks=${lacks(at + "/state", "update")} onMove=${(move) => setOpen({ move })} />
       </div>
