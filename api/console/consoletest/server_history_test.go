@@ -74,6 +74,7 @@ func TestServerSaysThatAKeyHasLeaked(t *testing.T) {
 	p.lacks("the server accepts")
 	p.check("server-leak")
 	p.Click("Open the issuer")
+	p.Click(more)
 	p.Await("Mark as compromised…")
 	p.visit("#/audit?operation=jwt/status")
 	p.auditShows("looked up the history of a JWT of acme never issued here")
