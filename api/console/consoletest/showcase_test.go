@@ -163,7 +163,7 @@ func TestPictures(t *testing.T) {
 		p.Until(`!document.querySelector("[aria-busy=true]")`)
 		p.Eval(`document.activeElement.blur(), scrollTo(0, 0)`)
 		p.SetTheme(theme)
-		p.Resize(1280, cmp.Or(map[string]int{"overview": 770, "approval": 630, "keys": 560, "cluster": 540, "grant": 1060}[name], 800))
+		p.Resize(1280, cmp.Or(map[string]int{"overview": 770, "approval": 630, "keys": 560, "cluster": 520, "grant": 1060}[name], 800))
 		must(t, os.WriteFile(filepath.Join(dir, name+".png"), p.Screenshot(), 0o644))
 		if os.Getenv("SIGNET_TEST_SCREENSHOTS") != "" {
 			p.check(name)

@@ -53,7 +53,7 @@ const encryptions = ({ encryptions: used, encryption_limit: limit }) => !limit ?
 
 const columnsOf = (key) => ({
   ...key.supports_signing && {
-    "Key ID": (v) => html`<code class="kid"><${Text} value=${key.keys[v.version].kid} /></code>`,
+    "Key ID": (v) => html`<code class="kid clipped"><${Text} value=${key.keys[v.version].kid} /></code>`,
   },
   ...key.supports_encryption && { Encryptions: encryptions },
   Created: (v) => html`<time class="nowrap" title="${dateTime(v.created)} UTC">${dateOf(v.created)}</time>`,

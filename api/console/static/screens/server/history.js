@@ -61,7 +61,7 @@ function Status({ issuer, origin, state, reason, kid, key_version, doubts = [], 
       <ul>${doubts.map((doubt) => html`<li><${Text} value=${sentence(doubt.message)} fold=${1000} /></li>`)}</ul>
     <//>
     ${leaked && (reason === "key_compromised" ? html`<p>The key is marked as compromised already. Make sure that verifiers have fetched the published keys since.</p>` : html`
-      <p>Marking the key as compromised also ends the tokens that it signed here.</p>
+      <p>Choose “Mark as compromised” in the issuer's ⋯ menu. This also revokes the tokens that the key signed here.</p>
       <div><a class="button primary danger" href=${href("issuers", { issuer })}>Open the issuer</a></div>
       <${Command} text=${command`signet issuer compromise ${issuer} ${kid}`} />`)}
     ${events.length > 0 && html`<ol class="events" aria-label="Events, oldest first">${events.map((e) => html`<${Event} e=${e} />`)}</ol>`}
