@@ -17,7 +17,7 @@ func TestSession(t *testing.T) {
 	p := open(t, n, "#/login")
 	p.Fill("Your token", "sgt.wrong")
 	p.Press("Enter")
-	p.Await("The token is incomplete, expired")
+	p.Await("The token is incomplete, expired", "after 30 minutes without input")
 	p.check("login")
 	for _, c := range [][2]string{ // neighbours have different hints, so that none is left over
 		{n.Shares()[0], "unseal share, and it was not sent"}, {"eyJhbGciOiJub25lIn0.e30.", "This is a JWT"},
@@ -29,7 +29,7 @@ func TestSession(t *testing.T) {
 	}
 	p.Fill("Your token", "export SIGNET_TOKEN='"+token+"'\u200b")
 	p.Press("Enter")
-	p.Await("Log out", "or after 30 minutes without input")
+	p.Await("Log out", "Session ends in 8 hours")
 	p.Reload()
 	p.Await("Log out")
 	other := p.secondTab("#/cluster")
@@ -76,12 +76,13 @@ func TestLoginWithARole(t *testing.T) {
 	n.Must("identity/applications/oncall", object{})
 	n.Must("auth/team/ci/role/ops", object{"application": "oncall", "token_ttl": "20m"})
 	p := open(t, n, "#/login")
-	p.Click("Role id and secret id")
-	p.Fill("Role id", n.Get("auth/team/ci/role/ops/role-id", n.Root()).Text("data", "role_id"))
-	p.Fill("Secret id", `"`+n.Must("auth/team/ci/role/ops/secret-id", nil).Text("data", "secret_id")+`"`)
+	p.Click("Role ID and secret ID")
+	p.Fill("Role ID", n.Get("auth/team/ci/role/ops/role-id", n.Root()).Text("data", "role_id"))
+	p.Fill("Secret ID", `"`+n.Must("auth/team/ci/role/ops/secret-id", nil).Text("data", "secret_id")+`"`)
 	p.Fill("Auth method's path", "auth/team/ci/")
 	p.Press("Enter")
-	p.Await("oncall", "Ends in 1", "Log out")
+	p.Await("oncall", "Log out")
+	p.Until(`/Session ends in (1\d|20) minutes/.test(document.body.innerText)`)
 
 	n.Must("auth/token/revoke-accessor", object{"accessor": p.Eval(`JSON.parse(localStorage["signet-session"]).accessor`)})
 	p.Reload()

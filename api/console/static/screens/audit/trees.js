@@ -1,9 +1,10 @@
 // What GET sys/audit-log/trees says about each node's log, in words. Audit and Cluster share it.
 import { get, useLoad } from "../../parts/api.js";
-import { number } from "../../parts/text.js";
+import { count, number } from "../../parts/text.js";
 import { now } from "../../parts/time.js";
 
-export const logPaths = Object.fromEntries(["trees", "verify", "receipt", "acknowledge"].map((name) => [name, `sys/audit-log/${name}`]));
+export const logPaths = Object.fromEntries(["trees", "verify", "receipt", "acknowledge"].map((name) =>
+  [name, `sys/audit-log/${name}`]));
 
 /** Reports whether the cluster keeps no trees yet. A node that does not name its level may have them. */
 export const beforeTrees = (health) => health?.feature_level < 8;
@@ -62,11 +63,21 @@ export const isAdopting = (log) => log.state === "active" && log.adopted > lastS
 export function stateOf(log, at) {
   if (openFindings(log).length) return ["bad", "open finding"];
   if (log.state !== "active") return ["", log.state === "removed" ? "node removed" : log.state];
-  if (log.why) return ["warn", "no answer"];
+  if (log.why) return ["warn", "no response"];
   if (isCheckpointOld(log, at)) return ["warn", "checkpoint overdue"];
   if (silentWitnesses(log, at).length) return ["warn", "witness silent"];
   if (isAdopting(log)) return ["accent", "adopting"];
   return log.findings?.length ? ["", "acknowledged"] : ["good", "checkpointed"];
+}
+
+/** Returns [tone, words] for all logs together. `data` is that of useLogs, if there is any. */
+export function integrityOf(data) {
+  if (!data?.logs.length) return ["", "Not checked"];
+  const open = data.logs.flatMap(openFindings).length;
+  if (open) return ["bad", count(open, "open finding")];
+  const behind = data.logs.some((log) => ["warn", "accent"].includes(stateOf(log, data.at)[0]));
+  if (behind || data.without.length) return ["warn", "Partly checked"];
+  return data.logs.some((log) => log.findings?.length) ? ["", "No open findings"] : ["good", "No findings"];
 }
 
 /** Alarm → what it means, and what to do. */
@@ -79,4 +90,5 @@ export const alarmTexts = new Map(Object.entries({
 }));
 
 export const findingAlarms = ["audit_tampered", "audit_log_replaced", "audit_records_missing"];
-export const alarmOf = ({ kind }) => kind === "replaced" ? "audit_log_replaced" : kind === "missing" ? "audit_records_missing" : "audit_tampered";
+export const alarmOf = ({ kind }) =>
+  kind === "replaced" ? "audit_log_replaced" : kind === "missing" ? "audit_records_missing" : "audit_tampered";

@@ -2,6 +2,7 @@
 import { command, useRights } from "../../parts/actions.js";
 import { ApiError, get, request, useLoad } from "../../parts/api.js";
 import { useRef } from "../../parts/html.js";
+import { serverAddress } from "../../parts/route.js";
 import { stored } from "../../parts/storage.js";
 import { now } from "../../parts/time.js";
 import { beforeTrees, logPaths, useLogs } from "../audit/trees.js";
@@ -16,7 +17,8 @@ async function readAlarms(path, signal, { data: old, at }) {
 
 // Only the metrics show an alarm that was raised earlier and has not cleared. They are not JSON.
 async function readRaised(path, signal) {
-  const response = await fetch("../v1/" + path, { signal, redirect: "error", headers: { "X-Signet-Session": stored("session")?.session } }).catch(() => {});
+  const response = await fetch("../v1/" + path,
+    { signal, redirect: "error", headers: { "X-Signet-Session": stored("session")?.session } }).catch(() => {});
   if (!response?.ok) throw new ApiError("no metrics", { status: response?.status });
   return (await response.text()).match(/(?<=^signet_alarm_active\{alarm=")\w+(?="\} [1-9])/gm) ?? [];
 }
@@ -34,13 +36,13 @@ const sources = {
 const paths = [...Object.values(sources).map((source) => source.path), "sys/seal", ...Object.values(logPaths)];
 
 /** Returns a command for the node that serves this page. */
-export const atThisNode = (words) => `${command`SIGNET_ADDR=${new URL("..", location).href.slice(0, -1)}`} signet ${words}`;
+export const atThisNode = (words) => `${command`SIGNET_ADDR=${serverAddress()}`} signet ${words}`;
 
 export const useSealStatus = () => useLoad((signal) => request("GET", "sys/seal-status", { signal, token: "" }), []);
 
 /**
  * Returns lacks, as useRights does, and for each source the result of useLoad with its own `lacks`. Every
- * log-in lands here, so the reads wait for the capabilities: denied ones would count toward an alarm.
+ * login leads to these reads, so they wait for the capabilities: denied ones would count toward an alarm.
  */
 export function useCluster(node, serves) {
   const lacks = useRights(serves ? paths : []);
@@ -50,7 +52,9 @@ export function useCluster(node, serves) {
     const last = useRef({ at: 0 });
     const load = async (signal) => {
       const at = now();
-      if (!slow || at - last.current.at > 60_000) last.current = { at, data: await (read ? read(path, signal, last.current) : get(path, {}, signal)) };
+      if (!slow || at - last.current.at > 60_000) {
+        last.current = { at, data: await (read ? read(path, signal, last.current) : get(path, {}, signal)) };
+      }
       return last.current.data;
     };
     return [name, { ...useLoad(lacks.known && !missing && load, []), lacks: missing }];

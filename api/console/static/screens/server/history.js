@@ -1,7 +1,7 @@
 // A token's state and history by jwt/status, and whether it was issued here.
 import { Action, Command, Problem, command } from "../../parts/actions.js";
 import { path, postUntilDone, useLoad } from "../../parts/api.js";
-import { Box, Notice } from "../../parts/controls.js";
+import { Section, Notice } from "../../parts/controls.js";
 import { html, useLayoutEffect, useState } from "../../parts/html.js";
 import { href } from "../../parts/route.js";
 import { Text, capital, count, number } from "../../parts/text.js";
@@ -61,7 +61,7 @@ function Status({ issuer, origin, state, reason, kid, key_version, doubts = [], 
       <ul>${doubts.map((doubt) => html`<li><${Text} value=${sentence(doubt.message)} fold=${1000} /></li>`)}</ul>
     <//>
     ${leaked && (reason === "key_compromised" ? html`<p>The key is marked as compromised already. Make sure that verifiers have fetched the published keys since.</p>` : html`
-      <p>Marking the key as compromised also ends the tokens that it signed here.</p>
+      <p>Choose “Mark as compromised” in the issuer's ⋯ menu. This also revokes the tokens that the key signed here.</p>
       <div><a class="button primary danger" href=${href("issuers", { issuer })}>Open the issuer</a></div>
       <${Command} text=${command`signet issuer compromise ${issuer} ${kid}`} />`)}
     ${events.length > 0 && html`<ol class="events" aria-label="Events, oldest first">${events.map((e) => html`<${Event} e=${e} />`)}</ol>`}
@@ -72,7 +72,7 @@ function Status({ issuer, origin, state, reason, kid, key_version, doubts = [], 
 }
 
 export const History = ({ issuer, history: { data, error, progress, busy, ask }, lacks }) => html`
-  <${Box} title="Did we issue it?">
+  <${Section} title="Token history">
     <div class="pad stack">
       <div><${Action} lacks=${lacks} aria-disabled=${busy} onClick=${ask}>Look up its history<//></div>
       ${busy && html`
