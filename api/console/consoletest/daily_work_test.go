@@ -148,6 +148,7 @@ func TestApprovalRequests(t *testing.T) {
 	p.Await("This removes the approval rule")
 	p.visit(ask("rule", object{"auth_mount": "oidc", "role": "other", "approvers": "eve", "required": 1}))
 	p.Await("This changes how approvers log in", "Proposed rule Required 1 of 1 approver Approvers eve", "Current rule Required 2 of 2")
+	p.Await("Proposed login settings", "user_claim")
 	p.check("approval-rule")
 	p.visit("#/approvals")
 	p.Await("Open requests", "build Pending 1 of 2")

@@ -41,8 +41,12 @@ const RuleChange = ({ approval, current }) => html`
   ${approval.changes_login && html`
     <${Notice} tone="bad">
       <b>This changes how approvers log in.</b> Whoever controls the new auth method, role, or identity provider
-      ${" "}can approve in anyone's name. Check its configuration before you approve.
+      ${" "}can approve in anyone's name.
+      ${approval.login_settings ? " Check the login settings below before you approve."
+        : " Don't approve this request: the settings have changed since it was made, so Signet can't show them."}
     <//>`}
+  ${approval.login_settings && html`
+    <${Section} title="Proposed login settings"><${Facts} rows=${Object.entries(approval.login_settings).sort()} /><//>`}
   <div class="halves">
     ${approval.rule && html`<${Section} title="Proposed rule"><${Rule} rule=${approval.rule} /><//>`}
     ${current && html`<${Section} title="Current rule"><${Rule} rule=${current} /><//>`}
