@@ -17,6 +17,7 @@ func (t Transit) Signers(key wire.KeyData) (signers []*Signer) {
 		if err == nil && version > 0 && !entry.PublicOnly && !key.Derived {
 			signers = append(signers, &Signer{
 				transit: t, key: key.Name, version: version, kid: entry.KID, public: public, timeout: t.c.timeout,
+				needsApproval: key.ApprovalRule != nil,
 			})
 		}
 	}
