@@ -111,7 +111,8 @@ func newNode(t testing.TB, opts []Option) *Node {
 func (n *Node) Transport() *http.Transport {
 	tr := &http.Transport{
 		MaxIdleConnsPerHost: 32, DisableCompression: true, DialContext: n.dial,
-		ExpectContinueTimeout: time.Minute, // after "Expect: 100-continue", hold the body until the server asks for it
+		IdleConnTimeout:       30 * time.Second, // so that no request races with the server closing an idle connection
+		ExpectContinueTimeout: time.Minute,      // after "Expect: 100-continue", hold the body until the server asks for it
 	}
 	if n.o.cert == "" {
 		return tr
