@@ -88,7 +88,7 @@ func concrete(pattern string) string {
 	if !strings.HasPrefix(pattern, "/") {
 		pattern = "/v1/" + pattern
 	}
-	return strings.NewReplacer("{client}", "shop", "{tree}", "none", "{level}", "0", "{index}", "000", "{mount}", "transit", "{name}", "k", "{hash}", "sha2-256", "{policy}", "p", "{prefix}", "auth/gone", "{role}", "r", "{kind}", "signing-key", "{version}", "1", "{bytes}", "16", "{source}", "platform", "{issuer}", "acme", "{profile}", "access").Replace(pattern)
+	return strings.NewReplacer("{client}", "shop", "{tree}", "none", "{level}", "0", "{index}", "000", "{mount}", "transit", "{approval}", "0123456789abcdef", "{name}", "k", "{hash}", "sha2-256", "{policy}", "p", "{prefix}", "auth/gone", "{role}", "r", "{kind}", "signing-key", "{version}", "1", "{bytes}", "16", "{source}", "platform", "{issuer}", "acme", "{profile}", "access").Replace(pattern)
 }
 
 // Client addresses for requests that are passed straight to the handler.

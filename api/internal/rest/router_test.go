@@ -23,7 +23,7 @@ func TestRouterDetectsUnroutedPolicyRules(t *testing.T) {
 	for path, served := range map[string]bool{
 		"transit/sign/web": true, "transit/sing/web": false, "transit/sign": false, "transit/sign/*": true, "transit/sing/*": false,
 		"transit/si*": true, "transit/*": true, "transit*": true, "tran*": true, "*": true, "transit": false, "transit/": false,
-		"+/sign/web": true, "+/sing/web": true, "+/+/web": true, "transit/+/web": true, "transit/+/web/+": true, "transit/+/+/+/+/+": false,
+		"+/sign/web": true, "+/sing/web": true, "+/+/web": true, "transit/+/web": true, "transit/+/web/+": true, "transit/+/+/+/+/+/+": false,
 		"transit/keys": true, "transit/keys/": true, "transit/keys/*": true, "transit/keys*": true, "transit/random/*": true, "transit/wrapping_key/*": true,
 		"transit/keys/web/confg": false, "transit/keys/+/config": true, "transit/sign/web/sha2-256": true, "transit/sign/web/sha2-256/x": false,
 		"sys/policies/acl/web": true, "sys/policies/acl/Web": false, "sys/policies/acl/We*": false, "sys/policy/+": true, "sys/policy": true, "sys/sign/web": false,
