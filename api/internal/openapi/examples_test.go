@@ -179,6 +179,7 @@ var (
 	formSecret = regexp.MustCompile(`(client_secret=).*`)
 	timestamp  = regexp.MustCompile(`"\d{4}-\d\d-\d\dT[^"]*"`)
 	unixTime   = regexp.MustCompile(`\b[12]\d{9}\b`)
+	unordered  = regexp.MustCompile(`"by_operation":\{[^}]*\}`) // a map, which the server writes in random order
 	barrier    = regexp.MustCompile(`"barrier_ms":\d+`)
 )
 
@@ -190,6 +191,11 @@ func mask(text string) string {
 			return value
 		}
 		return `"` + m[1] + `…"`
+	})
+	text = unordered.ReplaceAllStringFunc(text, func(field string) string {
+		sorted := jsontext.Value("{" + field + "}")
+		_ = sorted.Canonicalize() // describeResponse reports invalid JSON
+		return string(sorted[1 : len(sorted)-1])
 	})
 	text = formSecret.ReplaceAllString(text, "${1}…")
 	text = timestamp.ReplaceAllString(text, `"2027-01-15T08:00:00Z"`)
