@@ -53,13 +53,13 @@ func serve(ctx context.Context, c *config, signet *client.Client, log hclog.Logg
 	m := newMonitor()
 
 	// open serves one socket, and keeps its key fresh.
-	open := func(socket string, service *grpc.ServiceDesc, handler any, watch func(context.Context, time.Duration)) error {
+	open := func(socket string, desc *grpc.ServiceDesc, handler any, watch func(context.Context, time.Duration)) error {
 		listener, err := service.Listen(c.socketDir, socket)
 		if err != nil {
 			return err
 		}
 		server := grpc.NewServer(grpc.MaxRecvMsgSize(maxRequest), grpc.UnaryInterceptor(intercept(m, log)))
-		server.RegisterService(service, handler)
+		server.RegisterService(desc, handler)
 		group.Go(func() error { watch(ctx, c.refresh); return nil })
 		group.Go(func() error { return unless(server.Serve(listener), grpc.ErrServerStopped) })
 		group.Go(func() error {
