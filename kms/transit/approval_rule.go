@@ -195,6 +195,10 @@ func checkApprovers(names []string) error {
 			strings.ContainsAny(name, ",*") || !access.ExactName(gate.Scrub(name)):
 			return errs.Invalid("approvers", "must be exact user claims of up to %d printable bytes, without commas, "+
 				"wildcards, surrounding spaces, or secrets; check entry %d", maxApproverName, i+1)
+		// A list that was pasted from a mail program would lock everyone out.
+		case strings.Contains(name, ";") || strings.Contains(name, "@") && strings.ContainsAny(name, " \u00a0<"):
+			return errs.Invalid("approvers", "must be separated by commas, and an email address must stand alone, "+
+				"as in ana@example.com,bob@example.com; check entry %d", i+1)
 		case slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }):
 			return errs.Invalid("approvers", "lists %s twice; list each person once", stateerr.Quote(name))
 		}

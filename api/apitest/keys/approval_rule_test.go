@@ -20,7 +20,10 @@ func TestApprovalRulesAreValidated(t *testing.T) {
 		"max_signatures": {-1, 1001},
 		"auth_mount":     {nil, "approle", "missing"},
 		"role":           {nil, "missing", "batch"},
-		"approvers":      {nil, "ann,Ann", "ann,*", "ann,b\u200bob", "ann," + k.job, "ann," + strings.Repeat("x", 129)},
+		"approvers": {
+			nil, "ann,Ann", "ann,*", "ann,b\u200bob", "ann," + k.job, "ann," + strings.Repeat("x", 129),
+			"ann,bob;cy", "ann,bob@example.com cy@example.com", "ann,Bob <bob@example.com>", "ann,<bob@example.com>",
+		},
 	} {
 		for _, value := range values {
 			if r := k.badRequest(k.setRule(object{field: value})); r.Text("field") != field {
@@ -40,6 +43,7 @@ func TestApprovalRulesAreValidated(t *testing.T) {
 	k.ok(k.setRule(object{"auth_mount": "auth/people/", "approvers": "cy, bob, ann", "ttl": "1h", "max_signatures": 10}))
 	n.Must(k.path+"/approval-rule", n.Get(k.path+"/approval-rule", k.root).At("data"))
 	k.wantState(id, "pending") // neither write changed the rule
+	k.ok(k.ask(k.job, object{"rule": k.Rule(object{"approvers": "Ann Smith,o'brien+ci@example.com,auth0|42"})}))
 }
 
 func TestApprovalIsNeededToWeakenTheRule(t *testing.T) {
