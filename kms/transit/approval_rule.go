@@ -124,7 +124,12 @@ func (s *Service) changeRule(
 
 func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
 	request := c.View.Approvals.ForChange(old, cmd.Rule, c.Now())
-	if request == nil {
+	switch r := cmd.Rule; {
+	case request == nil && r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role && r.Trust != old.Trust:
+		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
+			"approval rule of the key %s was written, and trusting the new ones needs approval; put the old settings "+
+			"back, or ask for exactly this change", authPath(c.View.State, r.AuthMount), r.Role, old.Key)
+	case request == nil:
 		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
 			"approval; ask for exactly this change, and repeat it once it is approved", old.Key)
 	}
