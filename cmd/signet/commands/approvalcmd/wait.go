@@ -128,6 +128,10 @@ func (w *waiter) wait(ctx context.Context) error {
 // refresh reads a request again, and prints its new approvals. It fails if the request is closed.
 func (w *waiter) refresh(ctx context.Context, r *wire.Approval) error {
 	now, err := w.transit.ReadApproval(ctx, r.Key, r.ID)
+	if r.RemoveRule && cli.CodeOf(err) == wire.NotFound { // removing a rule removes its requests
+		r.State = wire.ApprovalApplied
+		return nil
+	}
 	if err != nil {
 		return err
 	}
