@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"crypto/x509"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/signet-kms/signet/client/jose"
@@ -286,6 +287,14 @@ func TestApprovalIsNotRestored(t *testing.T) {
 	m.refused(useApproval("1"), stateerr.ErrApprovalRequired)
 	if s, _ := disasterRestore(t, unused, nil); s.Approvals.Request(requestRef("a")) != nil {
 		t.Error("disaster recovery kept a request")
+	}
+}
+
+// Every signature looks for a rule, so a key without one must not pay for that.
+func TestApprovalRuleLookupDoesNotAllocate(t *testing.T) {
+	s, name := withRequest(t).s, strings.Repeat("k", 128)
+	if n := testing.AllocsPerRun(100, func() { s.Approvals.Rule(testMount, name) }); n != 0 {
+		t.Errorf("a lookup makes %v allocations", n)
 	}
 }
 

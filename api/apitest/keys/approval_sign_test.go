@@ -50,6 +50,11 @@ func TestApprovalLeavesNoOtherUseOfAnRSAKey(t *testing.T) {
 	n.Must("jwt/issuers/acme", object{"issuer": "https://acme.example"})
 	profile := object{"audience": []string{"a"}, "encrypt": object{"transit_key": "rsa", "alg": "RSA-OAEP-256", "enc": "A256GCM"}}
 	n.Must("jwt/issuers/acme/profiles/p", profile)
+	jwe := object{"token": n.Must("jwt/sign/acme/p", object{"sub": "a"}).Text("data", "token")}
+	decrypts := func() bool { return n.Must("jwt/decrypt/acme", jwe).At("data", "active") == true }
+	if !decrypts() {
+		t.Fatal("the key doesn't decrypt a JWT without a rule")
+	}
 
 	k = k.another("rsa", "rsa-2048")
 	k.approved(object{"signatures": 1})
@@ -57,6 +62,10 @@ func TestApprovalLeavesNoOtherUseOfAnRSAKey(t *testing.T) {
 		k.badRequest(n.Post("transit/"+operation+"/rsa", k.root, object{"plaintext": "YQ==", "ciphertext": ciphertext}))
 	}
 	k.badRequest(n.Post("jwt/issuers/acme/profiles/q", k.root, profile))
+	k.badRequest(n.Post("jwt/sign/acme/p", k.root, object{"sub": "a"}))
+	if decrypts() {
+		t.Error("the key still decrypts a JWT")
+	}
 	k.badRequest(k.signWith(k.job, "a", object{"prehashed": true, "hash_algorithm": "none", "signature_algorithm": "pkcs1v15"}))
 	k.badRequest(k.signWith(k.job, "too short", object{"prehashed": true}))
 	// The rejected requests used nothing up, and the padding doesn't change what is signed.
