@@ -3,6 +3,7 @@ package transit
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/errs"
@@ -31,6 +32,7 @@ const (
 func (s *Service) Decide(
 	ctx context.Context, c *node.Call, ref KeyRef, id string, decision Decision, comment string,
 ) (*wire.Approval, error) {
+	comment = strings.TrimSpace(comment)
 	op := node.Operation{Name: "transit/approvals/" + string(decision), Need: policy.Update}
 	op.Then = func(a *gate.Admission, _ any) error {
 		if r, err := findRequest(c, ref, id); err == nil {

@@ -3,6 +3,7 @@ package transit
 import (
 	"context"
 	"encoding/hex"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,6 +33,7 @@ const (
 func (s *Service) RequestApproval(
 	ctx context.Context, c *node.Call, ref KeyRef, req wire.ApprovalRequest,
 ) (*wire.Approval, error) {
+	req.Reason.Value = strings.TrimSpace(req.Reason.Value)
 	ask := approval.Ask{Ref: approval.Ref{ID: hex.EncodeToString(random.Bytes(8))}, Reason: req.Reason.Value}
 	if c.Once != nil {
 		ask.Once = hex.EncodeToString(stored.BasedOn(c.Once).Sum)
@@ -108,7 +110,7 @@ func checkRequestFields(req *wire.ApprovalRequest) error {
 		return errs.Errorf(errs.BadRequest, "give exactly one of 'digests', 'signatures', 'rule', and 'remove_rule'")
 	case req.KeyVersion.Value != 0 && (req.Rule != nil || req.RemoveRule.Value):
 		return errs.Invalid("key_version", "applies only to signatures; leave it out")
-	case strings.TrimSpace(req.Reason.Value) == "":
+	case req.Reason.Value == "":
 		return errs.Invalid("reason", "is missing; tell the approvers why you are asking")
 	}
 	return checkRemark("reason", req.Reason.Value)
@@ -125,6 +127,9 @@ func checkRemark(field, text string) error {
 	return nil
 }
 
+// summedFile matches the file name that sha256sum prints after a digest.
+var summedFile = regexp.MustCompile(` [ *].*$`)
+
 // askToSign copies the key version and the digests, or their number, from req to ask.
 func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.ApprovalRequest, ask *approval.Ask) error {
 	v, err := ProducingVersion(c, k, req.KeyVersion.Value, "signing")
@@ -138,7 +143,7 @@ func askToSign(c *node.Call, k *keystate.Key, rule *approval.KeyRule, req *wire.
 	}
 	ask.Version, ask.Signatures = v.Number, int(req.Signatures.Value)
 	for i, text := range req.Digests {
-		digest, ok := keyring.ParseNamedDigest(k.Type, text)
+		digest, ok := keyring.ParseNamedDigest(k.Type, summedFile.ReplaceAllString(text, ""))
 		if !ok {
 			return errs.Invalid("digests", "must be SHA-256 digests in hex, or ALGORITHM:HEX for another hash that "+
 				"a key of type %s signs; check entry %d", k.Type, i+1)

@@ -2,6 +2,7 @@ package keys_test
 
 import (
 	"crypto"
+	"crypto/sha256"
 	"crypto/sha512"
 	"errors"
 	"fmt"
@@ -199,6 +200,7 @@ func TestApprovalRequestsAreValidated(t *testing.T) {
 		"digests": {
 			{"digests": "abcd"}, {"digests": strings.Repeat("ab", 64)}, {"digests": "sha1:" + strings.Repeat("ab", 20)},
 			{"digests": "none:"}, {"digests": strings.Fields(strings.Repeat(sha256Of("a")+" ", 11))},
+			{"digests": sha256Of("a") + " " + sha256Of("b")}, {"digests": []string{sha256Of("a") + "  a\n" + sha256Of("b")}},
 		},
 		"reason": {
 			{"signatures": 1, "reason": " "}, {"signatures": 1, "reason": "a\nb"}, {"signatures": 1, "reason": "a\u202eb"},
@@ -216,6 +218,18 @@ func TestApprovalRequestsAreValidated(t *testing.T) {
 	id := k.pending(object{"signatures": 1})
 	k.badRequest(k.Node.Post(k.path+"/approvals/"+id+"/deny", k.ann, object{"comment": "\x1b[2J"}))
 	apitest.WantError(t, k.another("other", "ed25519").decide(k.ann, "approve", id), 404, "not_found")
+}
+
+func TestApprovalAcceptsPastedText(t *testing.T) {
+	t.Parallel()
+	k := ruledKeyOnNewNode(t)
+	a, b := sha256.Sum256([]byte("a")), sha256.Sum256([]byte("b"))
+	sums := fmt.Sprintf("%x  C:/my files/a\r\n%x *b\n", a, b)
+	id := k.approved(object{"digests": sums, "reason": " release 1.2\n"})
+	k.ok(k.sign(k.job, "a"))
+	k.wantFields(k.sign(k.job, "b"), map[string]string{"approval.reason": "release 1.2"})
+	k.wantFields(k.Node.Post(k.path+"/approvals/"+id+"/deny", k.ann, object{"comment": "too late\r\n"}),
+		map[string]string{"approval.comment": "too late"})
 }
 
 func TestApprovalListsFollowPolicies(t *testing.T) {
