@@ -124,7 +124,12 @@ func (s *Service) changeRule(
 
 func allowByApprovers(c *node.Call, a *gate.Admission, old *approval.KeyRule, cmd *approval.SetRule) error {
 	request := c.View.Approvals.ForChange(old, cmd.Rule, c.Now())
-	if request == nil {
+	switch r := cmd.Rule; {
+	case request == nil && r != nil && r.AuthMount == old.AuthMount && r.Role == old.Role && r.Trust != old.Trust:
+		return errs.Errorf(errs.ApprovalRequired, "the settings of auth/%s or its role %s have changed since the "+
+			"approval rule of the key %s was written, and trusting the new ones needs approval; put the old settings "+
+			"back, or ask for exactly this change", authPath(c.View.State, r.AuthMount), r.Role, old.Key)
+	case request == nil:
 		return errs.Errorf(errs.ApprovalRequired, "weakening or removing the approval rule of the key %s needs "+
 			"approval; ask for exactly this change, and repeat it once it is approved", old.Key)
 	}
@@ -195,6 +200,10 @@ func checkApprovers(names []string) error {
 			strings.ContainsAny(name, ",*") || !access.ExactName(gate.Scrub(name)):
 			return errs.Invalid("approvers", "must be exact user claims of up to %d printable bytes, without commas, "+
 				"wildcards, surrounding spaces, or secrets; check entry %d", maxApproverName, i+1)
+		// A list that was pasted from a mail program would lock everyone out.
+		case strings.Contains(name, ";") || strings.Contains(name, "@") && strings.ContainsAny(name, " \u00a0<"):
+			return errs.Invalid("approvers", "must be separated by commas, and an email address must stand alone, "+
+				"as in ana@example.com,bob@example.com; check entry %d", i+1)
 		case slices.ContainsFunc(names[:i], func(earlier string) bool { return strings.EqualFold(earlier, name) }):
 			return errs.Invalid("approvers", "lists %s twice; list each person once", stateerr.Quote(name))
 		}
