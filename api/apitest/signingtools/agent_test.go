@@ -127,6 +127,9 @@ func TestOfferedVersions(t *testing.T) {
 	h.agent("--key k --key k:1")
 	h.run("signet key rotate k")
 	v2 := h.publicKey("k")
+	if !h.signs(v2, 0) { // as sshd does, without listing the keys first
+		t.Error("a new version doesn't sign")
+	}
 	h.wantOffered(v2, v1)
 
 	h.run("signet key self-sign k; signet key rotate k")

@@ -28,16 +28,14 @@ func (a *Agent) handleSSH(ctx context.Context, request []byte) []byte {
 	switch {
 	case len(request) == 0, request[0] == sshExtension: // ssh tries an extension at every login
 	case request[0] == sshRequestIdentities:
-		ctx, cancel := context.WithTimeout(ctx, refreshTimeout) // for all keys together
-		defer cancel()
 		response := binary.BigEndian.AppendUint32([]byte{sshIdentitiesAnswer}, uint32(len(a.keys)))
-		for _, k := range a.keys {
-			blob := sshSigner(a.offer(ctx, k)).PublicKey().Marshal()
-			response = append(response, ssh.Marshal(struct{ Key, Comment string }{string(blob), k.label})...)
+		for i, v := range a.offerAll(ctx) {
+			blob := sshSigner(v).PublicKey().Marshal()
+			response = append(response, ssh.Marshal(struct{ Key, Comment string }{string(blob), a.keys[i].label})...)
 		}
 		return response
 	case request[0] == sshSignRequest:
-		name, signature, err := a.signSSH(request[1:])
+		name, signature, err := a.signSSH(ctx, request[1:])
 		if err == nil {
 			return append([]byte{sshSignResponse}, ssh.Marshal(struct{ Blob []byte }{ssh.Marshal(signature)})...)
 		}
@@ -48,8 +46,18 @@ func (a *Agent) handleSSH(ctx context.Context, request []byte) []byte {
 	return []byte{sshFailure}
 }
 
+// offerAll is like offer for each key, with one timeout for all of them.
+func (a *Agent) offerAll(ctx context.Context) (offered []*version) {
+	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	for _, k := range a.keys {
+		offered = append(offered, a.offer(ctx, k))
+	}
+	return offered
+}
+
 // signSSH returns the name of the requested key, also if it fails.
-func (a *Agent) signSSH(body []byte) (string, *ssh.Signature, error) {
+func (a *Agent) signSSH(ctx context.Context, body []byte) (string, *ssh.Signature, error) {
 	var request struct {
 		Key, Data []byte
 		Flags     uint32
@@ -58,6 +66,10 @@ func (a *Agent) signSSH(body []byte) (string, *ssh.Signature, error) {
 		return "an SSH key", nil, errors.New("the request is malformed")
 	}
 	k, signer := a.findSSH(request.Key)
+	if k == nil { // sshd never lists the keys, so it can ask for a version that the agent hasn't read yet
+		a.offerAll(ctx)
+		k, signer = a.findSSH(request.Key)
+	}
 	if k == nil {
 		return "an SSH key", nil, errors.New("the agent doesn't serve this key; list its keys with: ssh-add -L")
 	}
