@@ -146,6 +146,26 @@ func TestOfferedVersions(t *testing.T) {
 	h.wantOffered(v3, v1)
 }
 
+func TestAnotherKeyWithTheSameNameDoesNotSign(t *testing.T) {
+	t.Parallel()
+	h := newHost(t, apitest.New(t))
+	const create = `signet mount enable team
+for type in ed25519 ecdsa-p256 rsa-2048; do signet key create $type --type $type --mount team; done`
+	h.run(create)
+	var keys []ssh.PublicKey
+	for _, name := range []string{"ed25519", "ecdsa-p256", "rsa-2048"} {
+		keys = append(keys, h.publicKey(name+" --mount team"))
+	}
+	p := h.agent("--mount team --key ed25519,ecdsa-p256,rsa-2048")
+	h.run("signet mount move team old; " + create)
+	for _, key := range slices.Concat(keys, keys) {
+		if h.signs(key, agent.SignatureFlagRsaSha256) {
+			t.Errorf("the agent signs for the old %s key", key.Type())
+		}
+	}
+	h.await(p, "replaced")
+}
+
 func TestLosingAccessStopsTheNextSignature(t *testing.T) {
 	t.Parallel()
 	h := newHost(t, apitest.New(t))

@@ -45,11 +45,6 @@ type view struct {
 	hasRule  bool     // whether the key signs only with approval
 }
 
-type version struct {
-	*client.Signer
-	objects []object // the private key comes first
-}
-
 // read replaces the key's view.
 func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 	var data wire.KeyData
@@ -78,7 +73,7 @@ func (k *key) read(ctx context.Context, transit client.Transit) (err error) {
 		if err != nil {
 			return fmt.Errorf("version %d of the key %s: %w", number, k.Name, err)
 		}
-		v := &version{signer, objects}
+		v := &version{Signer: signer, objects: objects}
 		next.versions = append(next.versions, v)
 		if number == cmp.Or(k.Version, data.DefaultVersion, data.LatestVersion) {
 			signing = v
