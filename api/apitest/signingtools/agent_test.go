@@ -229,7 +229,7 @@ func TestOtherUsersCannotConnect(t *testing.T) {
 	h := newHost(t, apitest.New(t))
 	h.run("signet key create k --type ed25519; mkdir -m 755 open; install " + apitest.Module(t) + " module.so")
 	for _, tool := range []string{"ssh-add -L", "pkcs11-tool --module ./module.so -O"} {
-		for _, dir := range []string{"", "--socket-dir open"} {
+		for _, dir := range []string{"", "--socket-dir open", "--socket-dir new$$/run"} {
 			run := func(flags string) string {
 				return "umask 0; signet agent --key k " + dir + flags + " -- setpriv --reuid 4711 --regid 4711 --clear-groups " + tool
 			}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -34,6 +35,9 @@ func run(ctx context.Context, c *cli.Env, a *agent.Agent, o options, command []s
 	gid, err := groupID(o.socketGroup)
 	if err != nil {
 		return err
+	}
+	if gid != noGroup { // the group has to pass through any parents that the agent creates
+		_ = os.MkdirAll(filepath.Dir(filepath.Clean(path)), 0o711) // OwnDirectory reports a failure
 	}
 	dir, err := service.OwnDirectory("signet agent", "--socket-dir", path)
 	if err != nil {
