@@ -186,7 +186,7 @@ func TestLosingAccessStopsTheNextSignature(t *testing.T) {
 		}
 		h.await(p, step.printed)
 	}
-	h.appRole("k", "")
+	h.fails("--role-id-file", "signet agent --key other "+h.appRole("k", "")+" -- true")
 	if !h.signs(key, 0) {
 		t.Error("the agent didn't log in again with the new IDs")
 	}

@@ -93,13 +93,10 @@ approved key versions, and cancels the requests when the command ends.`,
 		}
 		defer cl.Close()
 		a, err := agent.New(ctx, cl.Transit(*mount), refs, func(what string, err error) {
-			if o.roleIDFile != "" && cli.CodeOf(err) == wire.PermissionDenied { // the usual hints are about another token
-				err = cli.WithHints(err, "the agent logs in with the AppRole of --role-id-file; check that role's policies")
-			}
-			c.Report(cli.WithPrefix(what, err))
+			c.Report(cli.WithPrefix(what, o.explain(err)))
 		})
 		if err != nil {
-			return err
+			return o.explain(err)
 		}
 		asks := approvalsFor(c, a, o, command)
 		return run(ctx, c, a, o, command, func(start func() error) error {
@@ -109,6 +106,15 @@ approved key versions, and cancels the requests when the command ends.`,
 			return approvalcmd.Run(ctx, c, cl.Transit(*mount), asks, start)
 		})
 	})
+}
+
+// explain replaces the hints of a denial if the agent has its own login, because they are about another token.
+func (o options) explain(err error) error {
+	if o.roleIDFile != "" && cli.CodeOf(err) == wire.PermissionDenied {
+		return cli.WithHints(err, "the agent logs in with the AppRole of --role-id-file; its policies need "+
+			"read on each key's path, and update on its sign path")
+	}
+	return err
 }
 
 // A gate calls start once the command may run.
