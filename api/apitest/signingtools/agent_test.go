@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
@@ -189,6 +190,19 @@ func TestLosingAccessStopsTheNextSignature(t *testing.T) {
 	h.fails("--role-id-file", "signet agent --key other "+h.appRole("k", "")+" -- true")
 	if !h.signs(key, 0) {
 		t.Error("the agent didn't log in again with the new IDs")
+	}
+}
+
+func TestAgentLogsInAgainWhenItsTokenExpires(t *testing.T) {
+	apitest.SkipIfShort(t, "waits for a token to expire")
+	t.Parallel()
+	h := newHost(t, apitest.New(t))
+	h.run("signet key create k --type ed25519")
+	key := h.publicKey("k")
+	h.agent(h.appRole("k", "--ttl 5s --max-ttl 5s"))
+	time.Sleep(6 * time.Second)
+	if !h.signs(key, 0) {
+		t.Error("the agent doesn't sign after its first token has expired")
 	}
 }
 
