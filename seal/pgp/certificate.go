@@ -34,7 +34,7 @@ const (
 	tagTrust        = 12
 	TagUserID       = 13
 	tagPublicSubkey = 14
-	tagAttribute    = 17
+	TagAttribute    = 17
 )
 
 // Certificate is a version 4 OpenPGP certificate whose self-signatures are valid. It may have expired or been revoked.
@@ -93,7 +93,7 @@ func publicPackets(data []byte) ([]byte, error) {
 			}
 		case tagTrust: // gpg's local notes about a key
 			continue
-		case TagSignature, TagUserID, tagAttribute:
+		case TagSignature, TagUserID, TagAttribute:
 		default:
 			return nil, errNotKey
 		}

@@ -96,6 +96,10 @@ func (s *signer) renew(ctx context.Context, cert *pgp.Certificate, ttl wire.Dura
 	if err != nil {
 		return nil, err
 	}
+	if lifetime == nil && photoExpires(cert) {
+		return nil, cli.UsageError("gpg would go on using the expiration date of the certificate's photo ID",
+			"override that date with a distant one, such as --ttl 10000d")
+	}
 	for r := packet.NewOpaqueReader(bytes.NewReader(cert.Binary)); ; {
 		p, err := r.Next()
 		if err == io.EOF {
@@ -112,6 +116,21 @@ func (s *signer) renew(ctx context.Context, cert *pgp.Certificate, ttl wire.Dura
 			out = append(out, self...)
 		}
 	}
+}
+
+// photoExpires reports whether a signature on a photo ID makes the key expire. gpg takes the date from the newest
+// self-signature that has one, and renew doesn't sign photo IDs.
+func photoExpires(cert *pgp.Certificate) bool {
+	r, inPhoto := packet.NewOpaqueReader(bytes.NewReader(cert.Binary)), false
+	for p, err := r.Next(); err == nil; p, err = r.Next() {
+		parsed, _ := p.Parse()
+		if sig, ok := parsed.(*packet.Signature); p.Tag != pgp.TagSignature {
+			inPhoto = p.Tag == pgp.TagAttribute
+		} else if inPhoto && ok && sig.KeyLifetimeSecs != nil && *sig.KeyLifetimeSecs != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // recertify returns a self-signature that supersedes id's, with the same flags and preferences.
