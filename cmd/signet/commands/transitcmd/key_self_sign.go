@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,6 +48,9 @@ set-certificate paths.`,
 		if err != nil {
 			return cli.Usage(cmd, err.Error())
 		}
+		if !strings.Contains(*subject, "=") { // it has only separators, and Java rejects an empty issuer
+			return cli.Usage(cmd, "--subject is empty; write it as CN=web,O=Acme")
+		}
 		signer, err := t.Signer(ctx, name, client.SignerOptions{Version: version})
 		if err != nil {
 			return err
@@ -58,8 +62,9 @@ set-certificate paths.`,
 		case key.Type == wire.KeyMLDSA:
 			return fmt.Errorf("the key %s is an ML-DSA key, but self-sign needs an RSA, ECDSA, or Ed25519 key", name)
 		case key.Keys[strconv.Itoa(version)].CertificateChain != "" && !*force:
+			path := cli.KeyPath{Mount: cmd.Flag("mount").Value.String(), Name: name}
 			return cli.WithHints(fmt.Errorf("version %d of the key %s already has a certificate", version, name),
-				"to print it, run: signet key certificate "+name,
+				"to print it, run: signet key certificate "+path.Args("--key-version", strconv.Itoa(version)),
 				"to replace it, add --force; verifiers that trust only the old certificate will need the new one")
 		}
 		template := certificateTemplate(names, *ttl)
