@@ -21,7 +21,7 @@ it locally and sends only the hash.
 
 By default, the signature has a prefix that names the key version. For OpenSSL,
 use --encoding der, which writes the signature's bytes. For cosign, use
---encoding base64.
+--encoding base64. With an RSA key, both programs also need --padding pkcs1v15.
 
 If the key has an approval rule, add --ask. The command then asks for approval
 of the file's digest, prints a link for the approvers, waits, and signs. This
