@@ -34,6 +34,21 @@ func TestRawSignatureRestoresLeadingZeros(t *testing.T) {
 	}
 }
 
+func TestRawSignatureIgnoresACommitMessage(t *testing.T) {
+	t.Parallel()
+	armored := func(number []byte) string {
+		return pgp.Armor(openpgp.SignatureType, encodePacket(pgp.TagSignature, []byte{4, 0, byte(packet.PubKeyAlgoRSA), 10},
+			be16(6), subpacket(subCreated, be32(1)...), be16(0), be16(0), mpi(number)))
+	}
+	own := bytes.Repeat([]byte{1}, 256)
+	header := "tree 1234\ngpgsig " + strings.ReplaceAll(strings.TrimSpace(armored(own)), "\n", "\n ")
+	for _, message := range []string{armored(bytes.Repeat([]byte{2}, 256)), "Zo\xeb in Latin-1\n"} {
+		if got := RawSignature([]byte(header + "\n\n" + message)); !bytes.Equal(got, own) {
+			t.Errorf("%.20q: got %.8x", message, got)
+		}
+	}
+}
+
 func TestSignaturesAreNeverOlderThanTheKey(t *testing.T) {
 	t.Parallel()
 	created := time.Now().AddDate(1, 0, 0).Truncate(time.Second)

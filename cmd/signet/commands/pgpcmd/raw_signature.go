@@ -18,6 +18,9 @@ func RawSignature(file []byte) []byte {
 	if text, err := savedtext.Decode(file); err == nil {
 		file = text
 	}
+	if bytes.HasPrefix(file, []byte("tree ")) { // a commit's signature is in its header, and its message may quote another
+		file, _, _ = bytes.Cut(file, []byte("\n\n"))
+	}
 	if at := bytes.LastIndex(file, []byte("-----BEGIN PGP SIGNATURE-----")); at >= 0 {
 		file, _ = pgp.Decode(file[at:])
 	}
