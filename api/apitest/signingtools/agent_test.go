@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
@@ -127,6 +128,9 @@ func TestOfferedVersions(t *testing.T) {
 	h.agent("--key k --key k:1")
 	h.run("signet key rotate k")
 	v2 := h.publicKey("k")
+	if !h.signs(v2, 0) { // as sshd does, without listing the keys first
+		t.Error("a new version doesn't sign")
+	}
 	h.wantOffered(v2, v1)
 
 	h.run("signet key self-sign k; signet key rotate k")
@@ -141,6 +145,26 @@ func TestOfferedVersions(t *testing.T) {
 	}
 	h.run("signet key state k 3 suspended")
 	h.wantOffered(v3, v1)
+}
+
+func TestAnotherKeyWithTheSameNameDoesNotSign(t *testing.T) {
+	t.Parallel()
+	h := newHost(t, apitest.New(t))
+	const create = `signet mount enable team
+for type in ed25519 ecdsa-p256 rsa-2048; do signet key create $type --type $type --mount team; done`
+	h.run(create)
+	var keys []ssh.PublicKey
+	for _, name := range []string{"ed25519", "ecdsa-p256", "rsa-2048"} {
+		keys = append(keys, h.publicKey(name+" --mount team"))
+	}
+	p := h.agent("--mount team --key ed25519,ecdsa-p256,rsa-2048")
+	h.run("signet mount move team old; " + create)
+	for _, key := range slices.Concat(keys, keys) {
+		if h.signs(key, agent.SignatureFlagRsaSha256) {
+			t.Errorf("the agent signs for the old %s key", key.Type())
+		}
+	}
+	h.await(p, "replaced")
 }
 
 func TestLosingAccessStopsTheNextSignature(t *testing.T) {
@@ -163,9 +187,22 @@ func TestLosingAccessStopsTheNextSignature(t *testing.T) {
 		}
 		h.await(p, step.printed)
 	}
-	h.appRole("k", "")
+	h.fails("--role-id-file", "signet agent --key other "+h.appRole("k", "")+" -- true")
 	if !h.signs(key, 0) {
 		t.Error("the agent didn't log in again with the new IDs")
+	}
+}
+
+func TestAgentLogsInAgainWhenItsTokenExpires(t *testing.T) {
+	apitest.SkipIfShort(t, "waits for a token to expire")
+	t.Parallel()
+	h := newHost(t, apitest.New(t))
+	h.run("signet key create k --type ed25519")
+	key := h.publicKey("k")
+	h.agent(h.appRole("k", "--ttl 5s --max-ttl 5s"))
+	time.Sleep(6 * time.Second)
+	if !h.signs(key, 0) {
+		t.Error("the agent doesn't sign after its first token has expired")
 	}
 }
 
@@ -206,7 +243,7 @@ func TestOtherUsersCannotConnect(t *testing.T) {
 	h := newHost(t, apitest.New(t))
 	h.run("signet key create k --type ed25519; mkdir -m 755 open; install " + apitest.Module(t) + " module.so")
 	for _, tool := range []string{"ssh-add -L", "pkcs11-tool --module ./module.so -O"} {
-		for _, dir := range []string{"", "--socket-dir open"} {
+		for _, dir := range []string{"", "--socket-dir open", "--socket-dir new$$/run"} {
 			run := func(flags string) string {
 				return "umask 0; signet agent --key k " + dir + flags + " -- setpriv --reuid 4711 --regid 4711 --clear-groups " + tool
 			}
