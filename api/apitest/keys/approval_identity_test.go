@@ -131,6 +131,38 @@ func TestApprovalResistsAnAdministratorOfTheAuthMethod(t *testing.T) {
 	k.notAllowed(k.decide(other.Login("ann"), "approve", id))
 }
 
+func TestApprovalWarnsOfAWriteThatLocksApproversOut(t *testing.T) {
+	t.Parallel()
+	k := ruledKeyOnNewNode(t)
+	k.WriteRole("other", nil)
+	config := func(issuer string) object {
+		return object{"bound_issuer": issuer, "jwt_validation_pubkeys": k.Issuer.PublicKey()}
+	}
+	for _, step := range []struct {
+		method, path string
+		body         object
+		warns        bool
+	}{
+		{"POST", "role/r", object{"token_ttl": "2h"}, false},
+		{"POST", "role/other", object{"user_claim": "run"}, false},
+		{"POST", "role/r", object{"user_claim": "run"}, true},
+		{"POST", "role/r", object{"user_claim": "sub"}, false}, // they are already locked out
+		{"POST", "role/r", object{"user_claim": "email"}, false},
+		{"POST", "role/r", object{"token_type": "batch"}, true},
+		{"POST", "role/r", object{"token_type": "service"}, false},
+		{"POST", "config", config("https://other.example"), true},
+		{"POST", "config", config(k.Issuer.URL), false},
+		{"DELETE", "role/other", nil, false},
+		{"DELETE", "role/r", nil, true},
+	} {
+		r := k.Node.Do(step.method, "auth/people/"+step.path, k.root, step.body)
+		warnings := fmt.Sprint(r.At("warnings"), r.Header.Values(wire.HeaderWarning))
+		if r.Status >= 300 || strings.Contains(warnings, "approval rule") != step.warns {
+			t.Errorf("%+v: %s with the warnings %s", step, r, warnings)
+		}
+	}
+}
+
 func TestApprovalShowsWhichLoginItTrusts(t *testing.T) {
 	t.Parallel()
 	k := ruledKeyOnNewNode(t)
