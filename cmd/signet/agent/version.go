@@ -8,21 +8,14 @@ import (
 	"crypto/rsa"
 	"errors"
 	"io"
-	"sync/atomic"
-	"time"
 
 	"github.com/signet-kms/signet/client"
 )
 
-// verifyInterval is how long the agent trusts a version after verifying one of its signatures. Verifying them all would
-// slow down a busy web server.
-const verifyInterval = 100 * time.Millisecond
-
 // A version is a key version that tools can sign with.
 type version struct {
 	*client.Signer
-	objects  []object                  // the private key comes first
-	verified atomic.Pointer[time.Time] // when a signature last matched the public key
+	objects []object // the private key comes first
 }
 
 // Sign is like SignContext, for the ssh package.
@@ -34,14 +27,10 @@ func (v *version) Sign(_ io.Reader, input []byte, opts crypto.SignerOpts) ([]byt
 // its version, which can mean another key after a mount was moved or a cluster was replaced.
 func (v *version) SignContext(ctx context.Context, input []byte, opts crypto.SignerOpts) ([]byte, error) {
 	signature, err := v.Signer.SignContext(ctx, input, opts)
-	if at := v.verified.Load(); err != nil || at != nil && time.Since(*at) < verifyInterval {
-		return signature, err
-	}
-	if !verifies(v.Public(), input, signature, opts) {
+	if err == nil && !verifies(v.Public(), input, signature, opts) {
 		return nil, errors.New("the key was replaced by another one with the same name; give the tool the new public key")
 	}
-	v.verified.Store(new(time.Now()))
-	return signature, nil
+	return signature, err
 }
 
 func verifies(public crypto.PublicKey, input, signature []byte, opts crypto.SignerOpts) bool {
