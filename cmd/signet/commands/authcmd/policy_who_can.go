@@ -1,6 +1,7 @@
 package authcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -64,13 +65,21 @@ sys/policies/access.`,
 
 // withWhoCanHints replaces the usual hints, which take the object's name from the request's path.
 func withWhoCanHints(err error, req wire.AccessRequest) error {
+	var mountFlag string
+	if mount := cmp.Or(req.Mount, path.Dir(req.Key)); mount != "." {
+		mountFlag = " --mount " + cli.Printable(mount)
+	}
 	switch code := cli.CodeOf(err); {
 	case code == wire.KeyBound:
 		return cli.WithHints(err, "look up the issuer with: signet policy who-can --issuer "+cli.Printable(path.Base(req.Key)))
 	case code == wire.NotFound && req.Issuer != "":
 		return cli.WithHints(err, "see the issuers with: signet issuer list", "see the profiles with: signet profile list ISSUER")
-	case code == wire.NotFound, code == wire.KeyDeleted:
-		return cli.WithHints(err, "see the keys with: signet key list")
+	case code == wire.NotFound:
+		return cli.WithHints(err, "see the keys with: signet key list"+mountFlag)
+	case code == wire.KeyDeleted:
+		return cli.WithHints(err, "see the deleted keys with: signet key list --deleted"+mountFlag)
+	case code == wire.UnsupportedPath && req.Key != "": // an older server returns the same code
+		return cli.WithHints(err, append([]string{"see the mounts with: signet mount list"}, cli.Hints(err)...)...)
 	}
 	return err
 }
