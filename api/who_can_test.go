@@ -166,6 +166,26 @@ func TestWhoCanListsWritesBelowAnIssuer(t *testing.T) {
 	}
 }
 
+// Rules with the same path add up, so two policies can allow a request that neither allows on its own.
+func TestWhoCanAddsUpCapabilities(t *testing.T) {
+	t.Parallel()
+	w, objects := newAccessWorld(t)
+	r := accessRequest{method: "POST", path: "transit/keys/web/approval-rule"}
+	for _, capability := range []string{"update", "sudo"} {
+		text := fmt.Sprintf("path %q { capabilities = [%q] }", r.path, capability)
+		w.write("sys/policies/acl/"+capability, fmt.Sprintf(`{"policy":%q}`, text))
+	}
+	w.write("auth/token/roles/both", `{"allowed_policies":"update,sudo"}`)
+	token := authFrom(t, w.s, rootToken, "auth/token/create/both", `{}`).ClientToken.Reveal()
+	if !w.allows(r, token) {
+		t.Fatal("the request is denied")
+	}
+	found := w.whoCan(objects[0])
+	if len(found.Policies) != 0 || operationsOf(found.Roles, "both") == nil || found.Tokens.ByOperation["manage"] != 2 {
+		t.Errorf("want only the role, its token, and the root token: %+v", found)
+	}
+}
+
 // randomRules returns overlapping rules for the paths of the requests.
 func randomRules(d *rand.Rand, requests []accessRequest) (text string) {
 	capabilities := []string{`"deny"`, `"deny"`, `"update"`, `"update"`, `"read"`, `"create","sudo"`, `"read","update","delete","sudo"`}
