@@ -463,6 +463,29 @@ func TestWorkOnABlockThatDoesNotFitIsMeasured(t *testing.T) {
 	})
 }
 
+// An intent that stays open makes a count read the log for its outcome, and takes the room of another intent.
+func TestTotalsPairAWriteAcrossBlocks(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, c := newTotaledLog(t, 0), new(Counts)
+		for _, recordType := range []string{audit.TypeIntent, audit.TypeOutcome} {
+			must(t, l.Append(&audit.Record{Type: recordType, RequestID: "r", Proposal: "1"}))
+			l.archive()
+			l.clock.Add(int64(24 * time.Hour))
+		}
+		l.update()
+		l.expectComplete()
+		w, err := newWalk(l.Log, &c.Progress, 0, 0, false)
+		must(t, err)
+		g := newGrouper(c, nil, time.Hour, MaxGroups, maxGroupBytes)
+		n := &counting{walk: w, matcher: newMatcher(Filter{}), grouper: g, open: intents{}}
+		must(t, n.addAll(t.Context(), &CountQuery{Totals: l.totals}))
+		if len(n.open) != 0 || g.total.Requests != 1 {
+			t.Errorf("%d open intents and %d requests", len(n.open), g.total.Requests)
+		}
+	})
+}
+
 func TestTotalsStayBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
