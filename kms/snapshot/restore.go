@@ -89,12 +89,9 @@ func (s *Service) RestoreBackup(ctx context.Context, c *node.Call, r io.Reader, 
 	return job.run(ctx)
 }
 
-// describeChanges converts the result of a merge to its API form. A nil slice means that the
-// changes are unknown, and is returned as nil.
+// describeChanges converts the result of a merge to its API form. It never returns nil, which in a response means
+// that the changes are unknown.
 func describeChanges(changes []clusterstate.Change) []wire.SnapshotChange {
-	if changes == nil {
-		return nil
-	}
 	names := func(n clusterstate.Names) wire.SnapshotNames {
 		return wire.SnapshotNames{Count: n.Count, Names: n.First}
 	}

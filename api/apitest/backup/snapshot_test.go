@@ -218,6 +218,19 @@ func TestAForgedSnapshotIsRefused(t *testing.T) {
 	}
 }
 
+// A restore that changes nothing must not look like a retry, whose changes are null.
+func TestRestoreWithoutChanges(t *testing.T) {
+	t.Parallel()
+	n := apitest.New(t)
+	saved := apitest.WantStatus(t, n.Get("sys/storage/raft/snapshot", n.Root()), 200).Body
+	for _, path := range []string{fixture.RestorePath + "?dry_run=true", fixture.RestorePath} {
+		r := apitest.WantStatus(t, n.Post(path, n.Root(), saved), 200)
+		if changes, ok := r.At("data", "changes").([]any); !ok || len(changes) != 0 || r.At("warnings") != nil {
+			t.Errorf("%s: %s", path, r)
+		}
+	}
+}
+
 // If a backup is too large to restore into a running cluster, the save, verify and restore
 // responses all say so. The backup can still be restored into an empty data directory.
 func TestOversizedBackup(t *testing.T) {
