@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,16 +57,12 @@ func (b *bench) growth(ctx context.Context) error {
 	}
 
 	log.Print("idling and signing")
-	rest := func() error { return loadgen.Sleep(ctx, b.Rest) }
-	if err := rest(); err != nil {
-		return err
-	}
-	idle, err := cpuDuring(nodes, rest)
+	idle, err := b.idleCPU(ctx, nodes)
 	if err != nil {
 		return err
 	}
 	for i, s := range nodes {
-		b.Growth[i].Idle = idle[i] / 1000 / b.Rest.Seconds()
+		b.Growth[i].Idle = idle[i]
 		if b.Growth[i].Resident, err = memoryOf(s.Pid(), "VmRSS"); err != nil {
 			return err
 		}
@@ -78,6 +75,25 @@ func (b *bench) growth(ctx context.Context) error {
 		b.Growth[i].Sign = costs[s]
 	}
 	return err
+}
+
+// idleCPU returns the CPU time of each node in ms a second, once the background work that follows a restart has
+// ended. If a node stays busy, it returns the last measurement.
+func (b *bench) idleCPU(ctx context.Context, nodes []*server) (idle []float64, err error) {
+	const maxRests, busy = 45, 50 // the self-check of an audit log takes 100 ms a second
+	for rests := range maxRests {
+		if idle, err = cpuDuring(nodes, func() error { return loadgen.Sleep(ctx, b.Rest) }); err != nil {
+			return nil, err
+		}
+		for i := range idle {
+			idle[i] /= 1000 * b.Rest.Seconds()
+		}
+		log.Printf("CPU time without requests: %.0f ms/s", idle)
+		if rests > 0 && slices.Max(idle) < busy {
+			break
+		}
+	}
+	return idle, nil
 }
 
 // fill writes count items, and returns the peak of resident memory in MiB.

@@ -45,7 +45,7 @@ type scale struct {
 	AgentSignatures             int
 	Turn                        time.Duration // the load on one server in one round
 	Rejoin                      time.Duration // the time that a cluster rests before a kill
-	Rest                        time.Duration // the time to settle after a start, and then to measure idling
+	Rest                        time.Duration // the length of one measurement of an idle node
 }
 
 func main() {
