@@ -53,7 +53,7 @@ function Confirm({ verb, approval, rule, at, change }) {
     <//>`;
 }
 
-/** `rule` is absent if the caller may not read the key. The server decides who may approve. */
+/** `rule` is absent if the caller may not read it. The server decides who may approve. */
 export function Decision({ approval, rule, at, session, reload }) {
   const { state, approvals, required, ended_by, requester } = approval, pending = state === "pending";
   const lacks = useRights(Object.keys(verbs).map((verb) => `${at}/${verb}`));

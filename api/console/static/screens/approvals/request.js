@@ -62,7 +62,10 @@ const AnyInput = ({ signatures, signatures_used = 0 }) => html`
 
 function Page({ approval, at, session, reload }) {
   const { mount, key: name, state } = approval, keyAt = kinds.key.at(mount, name), listAt = requestsPath(approval);
-  const key = usePermitted([keyAt, "read"], (signal) => get(keyAt, { limit: 1 }, signal), [state === "applied"]).data;
+  const ruleAt = keyAt + "/approval-rule", applied = [state === "applied"];
+  const { data: key, lacks } = usePermitted([keyAt, "read"], (signal) => get(keyAt, { limit: 1 }, signal), applied);
+  const alone = usePermitted([ruleAt, "read"], lacks && ((signal) => get(ruleAt, {}, signal)), applied);
+  const rule = key?.approval_rule ?? alone.data;
   const others = usePermitted([listAt, "read"], (signal) => get(listAt, {}, signal)).data?.requests
     .filter((one) => one.id !== approval.id).slice(0, 5);
   const expiry = isOpen(approval) ? ` Expires ${relative(approval.expire_time)}.` : "";
@@ -77,12 +80,12 @@ function Page({ approval, at, session, reload }) {
         <//>
         ${approval.digests ? html`<${Digests} digests=${approval.digests} />`
           : approval.signatures ? html`<${AnyInput} ...${approval} />`
-          : html`<${RuleChange} approval=${approval} current=${key?.approval_rule} />`}
+          : html`<${RuleChange} approval=${approval} current=${rule} />`}
         ${others?.length > 0 && html`
           <${Section} class="wide-only" title="Other requests for this key"><${Requests} requests=${others} /><//>`}
       </div>
       <div class="column">
-        <${Decision} approval=${approval} rule=${key?.approval_rule} at=${at} session=${session} reload=${reload} />
+        <${Decision} approval=${approval} rule=${rule} at=${at} session=${session} reload=${reload} />
         <${Section} title="Key" tools=${html`<a href=${href("approvals", { mount, key: name })}>All requests</a>`}>
           <${Facts} rows=${[
             ["Name", link(kinds.key.label(mount, name), { mount, key: name }, "keys")], ["Version", approval.key_version],
