@@ -10,23 +10,30 @@ export const lastDay = { step: hour, length: 24, words: "Last 24 hours", time: "
 export const lastWeek = { step: day, length: 7, words: "Last 7 days", time: "7d" };
 export const lastMonth = { step: day, length: 30, words: "Last 30 days", time: "30d" };
 
-/**
- * Counts once. The data is { groups, from, period, missing }, where `missing` has a sentence for each reason why the
- * counts may be too low. With `timed`, the groups are split by the period's steps.
- */
-export function useCounts(period, { timed, ...filters }) {
-  return usePermitted(["sys/audit/count", "read", "sudo"], async (signal) => {
-    const from = (Math.floor(now() / period.step) - period.length + 1) * period.step, pages = [];
-    const query = { kind: "use", ...filters, from: new Date(from).toISOString(), every: timed && `${period.step / hour}h` };
-    do pages.push(await readPage("count", { ...query, after: pages.at(-1)?.next }, signal));
-    while (pages.at(-1).next && pages.length < mostPages);
+async function countSince(from, period, { timed, ...filters }, signal) {
+  const query = { kind: "use", ...filters, from: new Date(from).toISOString(), every: timed && `${period.step / hour}h` };
+  const pages = [];
+  do pages.push(await readPage("count", { ...query, after: pages.at(-1)?.next }, signal));
+  while (pages.at(-1).next && pages.length < mostPages);
 
-    const pruned = pages[0].nodes.filter((n) => n.first_seq > 1 && Date.parse(n.oldest) > from);
-    const missing = [...lacksOf(pages), ...pruned.map((n) => `Node ${n.node} has no records before ${minuteOf(n.oldest)}.`)];
-    if (pages.at(-1).next) missing.push("Counting took too long, so the newest records are left out.");
-    if (pages.at(-1).incomplete && !missing.length) missing.push("Some records couldn't be read.");
-    return { groups: pages.flatMap((page) => page.groups ?? []), from, period, missing };
-  }, [filters]);
+  const pruned = pages[0].nodes.filter((n) => n.first_seq > 1 && Date.parse(n.oldest) > from);
+  const missing = [...lacksOf(pages), ...pruned.map((n) => `Node ${n.node} has no records before ${minuteOf(n.oldest)}.`)];
+  if (pages.at(-1).next) missing.push("Counting took too long, so the newest records are left out.");
+  if (pages.at(-1).incomplete && !missing.length) missing.push("Some records couldn't be read.");
+  return { groups: pages.flatMap((page) => page.groups ?? []), missing };
+}
+
+/**
+ * Counts once, and combines the results of the queries. The data is { groups, from, period, missing }, where `missing` has
+ * a sentence for each reason why the counts may be too low. With `timed`, a query's groups are split by the period's steps.
+ */
+export function useCounts(period, ...queries) {
+  return usePermitted(["sys/audit/count", "read", "sudo"], async (signal) => {
+    const from = (Math.floor(now() / period.step) - period.length + 1) * period.step;
+    const results = await Promise.all(queries.map((query) => countSince(from, period, query, signal)));
+    const all = (name) => results.flatMap((result) => result[name]);
+    return { groups: all("groups"), from, period, missing: all("missing") };
+  }, queries);
 }
 
 export const requestsIn = (groups) => groups.reduce((sum, group) => sum + group.requests, 0);

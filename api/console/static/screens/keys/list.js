@@ -70,11 +70,13 @@ const Row = ({ name, info, groups, counts, filters }) => html`
       </td>`}
   </tr>`;
 
-/** Counts the uses of each key. Requests to issuers also use keys of transit/, to encrypt their JWTs. */
+/**
+ * Counts the uses of each key. Requests to issuers also use keys of transit/, to encrypt their JWTs. Each query names
+ * its mount, because only then does the server report that the mount has moved.
+ */
 function useUses(mount) {
-  const counts = useCounts(lastWeek, {
-    outcome: "ok", mount: mount !== "transit" && mount, by: "mount,key,fields.encrypted_key,outcome", timed: true,
-  });
+  const query = { outcome: "ok", mount, by: "mount,key,fields.encrypted_key,outcome", timed: true };
+  const counts = useCounts(lastWeek, query, ...mount === "transit" ? [{ ...query, mount: "jwt" }] : []);
   const nameOf = ({ values: [at, key, encrypting] }) => at === mount ? key : encrypting;
   return { counts, uses: useMemo(() => Map.groupBy(counts.data?.groups ?? [], nameOf), [counts.data]) };
 }
