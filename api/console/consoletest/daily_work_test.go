@@ -180,11 +180,14 @@ func appRoleToken(n *apitest.Node, name string, settings object) string {
 	}).Text("auth", "client_token")
 }
 
-// A caller with only the default policy sees no error, causes no denial, and isn't told that all is well.
+// A caller who can read only one key sees no error, causes no denial, and isn't told that all is well.
 func TestScreensWithFewPermissions(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
-	p := logIn(t, n, n.NewToken("default"), "#/login")
+	n.Must("transit/keys/paused", nil)
+	n.Must("transit/keys/paused/state", object{"version": 1, "state": "suspended"})
+	n.Policy("one-key", `path "transit/keys/paused" { capabilities = ["read"] }`)
+	p := logIn(t, n, n.NewToken("one-key"), "#/login")
 	p.Await("Cluster Not checked No permission", "Your access", "Not checked: nodes, backups")
 	p.check("overview-few-rights")
 	p.lacks("Healthy", "No findings", "Nothing needs attention", "first key")
@@ -192,6 +195,8 @@ func TestScreensWithFewPermissions(t *testing.T) {
 		"keys": "list on transit/keys/", "issuers": "list on jwt/issuers/", "approvals": "read on sys/approvals",
 		"audit": "read on sys/audit/search", "access": "list on auth/token/accessors/", "grant": "This list is incomplete",
 		"access?part=policies": "list on sys/policies/acl/", "access?part=roles": "read on sys/auth",
+		"keys?key=paused": "is suspended", "keys?key=other": "transit/keys/other", "grant?key=other": "transit/sign/other",
+		"issuers?issuer=acme": "jwt/issuers/acme", "issuers?foreign=corp": "jwt/foreign/corp",
 	} {
 		p.visit("#/" + screen)
 		p.auditShows(text)

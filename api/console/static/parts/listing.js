@@ -73,9 +73,9 @@ export function Deleted({ at, kind, mount }) {
     <//>`;
 }
 
-/** Says whether a restore suspended an issuer's key, a key, or keys of a mount. Asking needs sudo, so render it only beside a suspension. */
+/** Says whether a restore suspended an issuer's key, a key, or keys of a mount. Render it only beside a suspension. */
 export function Restored({ issuer, mount, name }) {
-  const { data } = useLoad((signal) => get("sys/storage/raft/restored", {}, signal), [], { once: true });
+  const at = "sys/storage/raft/restored", { data } = usePermitted([at, "read", "sudo"], (signal) => get(at, {}, signal));
   const keys = data?.keys.filter((key) =>
     issuer ? key.issuer === issuer : key.mount === mount && (!name || key.name === name));
   const one = keys?.length === 1 && keys[0];

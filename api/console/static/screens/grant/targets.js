@@ -36,5 +36,6 @@ export async function linkedTarget({ mount = "transit", key = "", issuer, profil
   const isName = (name) => isPlainPath(name) && !name.includes("/");
   if (issuer) return isName(issuer) && isName(profile) && { issuer, profile };
   if (!isName(key) || !isPlainPath(mount) || /^(sys|auth|jwt|identity)(\/|$)/.test(mount)) return;
-  return { mount, key, info: await get(kinds.key.at(mount, key), { limit: 1 }, signal).catch(() => {}) };
+  const at = kinds.key.at(mount, key), readable = !await lacking(at, "read");
+  return { mount, key, info: readable ? await get(at, { limit: 1 }, signal).catch(() => {}) : undefined };
 }

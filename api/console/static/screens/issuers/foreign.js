@@ -1,6 +1,6 @@
 // Issuers outside Signet whose tokens it accepts: their rules, and the state of their keys.
-import { Command, Loaded, command } from "../../parts/actions.js";
-import { get, path, useLoad } from "../../parts/api.js";
+import { Command, Loaded, command, usePermitted } from "../../parts/actions.js";
+import { get, path } from "../../parts/api.js";
 import { CopyButton, Notice, Section } from "../../parts/controls.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
@@ -19,7 +19,7 @@ export const NoForeignIssuer = () => html`
   <${Command} text=${example} />`;
 
 export function Foreign({ name }) {
-  const read = useLoad((signal) => get(path`jwt/foreign/${name}`, {}, signal), [name]);
+  const at = path`jwt/foreign/${name}`, read = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], {});
   useTop();
   return html`
     <${Heading} title=${visible(name)} crumb=${["Foreign issuers", href("issuers", { show: "foreign" })]}>

@@ -1,6 +1,6 @@
 // One issuer, and its actions.
 import { Action, ActionDialog, Loaded, command, usePermitted, useRights } from "../../parts/actions.js";
-import { get, path, useLoad } from "../../parts/api.js";
+import { get, path } from "../../parts/api.js";
 import { Button, Notice, Tag } from "../../parts/controls.js";
 import { Form } from "../../parts/form.js";
 import { Heading, useTop } from "../../parts/frame.js";
@@ -24,7 +24,8 @@ import { URLs } from "./urls.js";
 const crumb = ["Issuers", href("issuers")];
 
 export function Issuer({ name }) {
-  const read = useLoad((signal) => get(path`jwt/issuers/${name}`, {}, signal), [name]), gone = read.error?.status === 404;
+  const at = kinds.issuer.at("", name), read = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], {});
+  const gone = read.error?.status === 404;
   useTop();
   return html`
     ${(gone || !read.data) && html`<${Heading} title=${visible(name)} crumb=${crumb} />`}

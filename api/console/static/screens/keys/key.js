@@ -1,6 +1,6 @@
 // The page of a key, and its actions.
-import { ActionDialog, Loaded, command, useRights } from "../../parts/actions.js";
-import { get, useLoad } from "../../parts/api.js";
+import { ActionDialog, Loaded, command, usePermitted, useRights } from "../../parts/actions.js";
+import { get } from "../../parts/api.js";
 import { Button, Notice, Section, Tag } from "../../parts/controls.js";
 import { lastMonth, useCounts } from "../../parts/counts.js";
 import { Form } from "../../parts/form.js";
@@ -23,7 +23,8 @@ import { UseWith } from "./snippets.js";
 import { TestKey, operationPath, operationsOf } from "./test.js";
 
 export function Key({ mount, name, filters }) {
-  const at = kinds.key.at(mount, name), read = useLoad((signal) => get(at, { limit: 50 }, signal), [at]);
+  const at = kinds.key.at(mount, name);
+  const read = usePermitted([at, "read"], (signal) => get(at, { limit: 50 }, signal), [], {});
   const crumb = ["Keys", href("keys", { ...filters, key: "" })];
   const gone = read.error?.status === 404 || read.data && !read.data.version_info;
   useTop();
