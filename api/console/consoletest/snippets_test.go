@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/api/apitest"
+	"github.com/signet-kms/signet/api/apitest/mockissuer"
 )
 
 const snippetInput = "a release\n"
@@ -142,4 +143,31 @@ func TestSnippetsRunAsShown(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestSnippetsAskForApproval(t *testing.T) {
+	t.Parallel()
+	n, idp := apitest.New(t, apitest.Settings(withLoopback)), mockissuer.Start(t)
+	addApprovers(n, idp)
+	n.Must("transit/keys/release", object{"type": "ecdsa-p256"})
+	n.Must("transit/keys/release/approval-rule", object{"auth_mount": "oidc", "role": "staff", "approvers": "ana", "required": 1})
+	n.Policy("signer", `path "transit/sign/*" { capabilities = ["update"] }`)
+	job := appRoleToken(n, "build", object{"token_policies": "approver,signer"})
+	p := signOnAs(t, n, idp, "ana", "#/keys?key=release")
+	for _, tool := range []string{"git", "PKCS #11", "CLI"} {
+		p.Click(tool)
+		if !strings.Contains(p.code(), " --ask ") {
+			t.Fatalf("the snippet doesn't ask for approval:\n%s", p.code())
+		}
+	}
+
+	w := newWorkspace(t, job)
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", strings.Replace(p.code(), "\nsignet", "\nexec signet", 1))
+	cmd.Dir, cmd.Env = w.dir, w.env
+	must(t, cmd.Start())
+	p.visit("#/approvals")
+	p.Click("Sign 1 digest with release")
+	p.Click("Approve")
+	p.Click("Approve")
+	must(t, cmd.Wait())
 }

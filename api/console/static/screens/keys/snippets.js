@@ -9,9 +9,9 @@ import { verbsOf } from "./describe.js";
 
 const pkcs11Module = "/usr/lib/signet/libsignet-pkcs11.so";
 
-const cli = ({ address, name, flags, verb, file, key }) => [[
+const cli = ({ address, name, flags, ask, verb, file, key }) => [[
   `export SIGNET_ADDR="${address}"`,
-  `signet ${verb} ${name} ${file}${flags}${key.derived ? " --context tenant-1" : ""} ` +
+  `signet ${verb} ${name} ${file}${flags}${ask}${key.derived ? " --context tenant-1" : ""} ` +
     { sign: "> app.sig", verify: "--signature-file app.sig", encrypt: "> data.enc", hmac: "> data.hmac" }[verb],
 ], "Log in first with signet login, or set SIGNET_TOKEN."];
 
@@ -52,17 +52,17 @@ const cosign = ({ address, mount, name, file, key }) => key.type === "ecdsa-p256
   `  --bundle app.sigstore.json ${file}`,
 ], "Nothing goes to a public transparency log."];
 
-const git = ({ address, name, flags, key }) => /^(ecdsa-p|ed25519|rsa)/.test(key.type) && [[
+const git = ({ address, name, flags, ask, key }) => /^(ecdsa-p|ed25519|rsa)/.test(key.type) && [[
   `export SIGNET_ADDR="${address}"`,
   "git config gpg.format ssh",
   `git config user.signingKey "key::$(signet key read ${name}${flags} --ssh)"`,
-  `signet agent --key ${name}${flags} -- git tag -s v1.0.0 -m "Release 1.0.0"`,
+  `signet agent --key ${name}${flags}${ask} -- git tag -s v1.0.0 -m "Release 1.0.0"`,
 ], "The agent stands in for ssh-agent."];
 
-const pkcs11 = ({ address, name, flags, file, key, prehashed }) => prehashed && [[
+const pkcs11 = ({ address, name, flags, ask, file, key, prehashed }) => prehashed && [[
   `export SIGNET_ADDR="${address}"`,
   `openssl dgst -sha256 -binary ${file} > app.digest`,
-  `signet agent --key ${name}${flags} -- \\`,
+  `signet agent --key ${name}${flags}${ask} -- \\`,
   `  pkcs11-tool --module ${pkcs11Module} --sign \\`,
   key.type.startsWith("rsa") ? "    --mechanism RSA-PKCS-PSS --hash-algorithm SHA256 --mgf MGF1-SHA256 \\"
     : "    --mechanism ECDSA --signature-format openssl \\",
@@ -76,6 +76,7 @@ function snippetsOf(key, mount) {
   const facts = {
     key, address, mount, verb, name: key.name, flags: ["", ...mountFlag(mount)].join(" "),
     file: key.supports_signing ? "app.tar.gz" : "data.txt", prehashed: /^(ecdsa|rsa)/.test(key.type),
+    ask: key.approval_rule && verb === "sign" ? ' --ask "Release 1.0.0"' : "",
   };
   const tools = {
     CLI: cli, ...!key.derived && verb !== "verify" && { curl, Python: python, cosign, git, "PKCS #11": pkcs11 },
@@ -91,7 +92,9 @@ export function UseWith({ info: key, mount }) {
   return lines && html`
     <${Section} title="Use with">
       <${Code} head=${tabs} text=${lines.join("\n") + "\n"}>
-        ${note}${key.approval_rule && " This key signs only after the caller's request has been approved."}
+        ${note}${key.approval_rule && (lines.some((line) => line.includes(" --ask "))
+          ? " The command waits until its request is approved."
+          : " This key needs approval, so run this in a script under signet agent --ask.")}
       <//>
     <//>`;
 }
