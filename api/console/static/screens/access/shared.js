@@ -32,17 +32,6 @@ export function readRole(label, signal) {
   return read("role").catch((error) => error.code === "unsupported_path" ? read("certs") : Promise.reject(error));
 }
 
-/** A token may ask only one audit question at a time, so this waits for its turn. */
-export async function askAudit(name, query, signal, tries = 5) {
-  try {
-    return await get(`sys/audit/${name}`, query, signal);
-  } catch (error) {
-    if (error.status !== 429 || !tries) throw error;
-    await new Promise((resume) => setTimeout(resume, 1000));
-    return askAudit(name, query, signal, tries - 1);
-  }
-}
-
 /** The open object. It takes the focus, and Escape closes it. */
 export function Opened({ title, back, children }) {
   const ref = useRef(), close = () => go("access", back);

@@ -3,10 +3,11 @@ import { Action, ActionDialog, Loaded, Needs, command, usePermitted, useRights }
 import { post, useLoad } from "../../parts/api.js";
 import { Notice, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
+import { readPage } from "../../parts/pages.js";
 import { count } from "../../parts/text.js";
 import { relative } from "../../parts/time.js";
 import { PageLinks, note, pairs, time, usePage } from "./pages.js";
-import { Facts, Listing, Opened, askAudit, code, link, links } from "./shared.js";
+import { Facts, Listing, Opened, code, link, links } from "./shared.js";
 
 const lookUp = (accessor, signal) => post("auth/token/lookup-accessor", { accessor }, signal);
 const isSession = (token) => token?.path === "sys/console/session";
@@ -14,7 +15,7 @@ const isRoot = (token) => !!token?.policies?.includes("root");
 
 /** Root tokens of all pages. Only a lookup tells which of them are console sessions. */
 async function rootTokens(signal) {
-  const { root_tokens } = await askAudit("inventory", {}, signal);
+  const { root_tokens } = await readPage("inventory", {}, signal);
   return Promise.all((root_tokens ?? []).map(async ({ accessor, display_name, expires }, i) => {
     const token = i < 10 && await lookUp(accessor, signal).catch(() => {});
     return [accessor, token || { display_name, policies: ["root"], expire_time: expires }];

@@ -3,11 +3,12 @@ import { Command, Loaded, Problem, command } from "../../parts/actions.js";
 import { get, path, post, useLoad } from "../../parts/api.js";
 import { Section, Button, CopyButton, Field, Notice } from "../../parts/controls.js";
 import { html, useLayoutEffect, useState } from "../../parts/html.js";
+import { readPage } from "../../parts/pages.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 import { Time } from "../../parts/time.js";
 import { Policy, Verdict } from "./policy.js";
-import { Facts, askAudit, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
+import { Facts, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
 
 const capabilities = ["update", "read", "list", "create", "delete", "sudo"];
 const capabilityOf = (method) => ({ GET: "read", HEAD: "read", LIST: "list", DELETE: "delete" })[method] ?? "update";
@@ -44,7 +45,7 @@ const causes = new Map(Object.entries({
 
 async function findRecord(request_id, signal) {
   for (let after, pages = 1; ; pages++) {
-    const page = await askAudit("search", { request_id, after }, signal);
+    const page = await readPage("search", { request_id, after }, signal);
     const record = page.records.map(({ line }) => JSON.parse(line))
       .find(({ type }) => ["request", "outcome", "intent"].includes(type));
     after = page.next;

@@ -22,7 +22,7 @@ export function formerAlg(issuer, version) {
 }
 
 /** The node reports 0 for the default, which is also the minimum. */
-export const leadTime = (issuer) => duration(Math.max(issuer.rotation.lead_time ?? 0, 2 * issuer.jwks_max_age));
+const leadTime = (issuer) => duration(Math.max(issuer.rotation.lead_time ?? 0, 2 * issuer.jwks_max_age));
 
 /** Reports whether a version's public key is, or will be, in the key set. */
 export const isPublished = (issuer, version) => !issuer.outbound && !algOf(issuer, version).startsWith("HS");

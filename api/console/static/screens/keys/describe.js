@@ -17,7 +17,7 @@ export const versionsOf = (key) => Object.entries(key.version_info ?? {}).map(([
 /** Returns when the key was created, if its first version is listed. */
 export const creationOf = (key) => versionsOf(key).find((v) => v.version === 1)?.created;
 
-export const currentOf = (key) => versionsOf(key).find((v) => v.version === key.default_version);
+const currentOf = (key) => versionsOf(key).find((v) => v.version === key.default_version);
 
 /** Says why the current version can't sign or encrypt, if it can't. */
 export function stopOf(key) {

@@ -4,8 +4,8 @@ import { Section } from "../../parts/controls.js";
 import { Heading } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
 import { Nothing } from "../../parts/layout.js";
+import { readPage } from "../../parts/pages.js";
 import { href } from "../../parts/route.js";
-import { askAudit } from "../access/shared.js";
 import { useCheckup } from "../cluster/checkup.js";
 import { CreateKey } from "../keys/create.js";
 import { Activity } from "./activity.js";
@@ -16,7 +16,7 @@ import { Welcome } from "./welcome.js";
 
 // Root tokens of console sessions end with the token that opened them, which is the oldest.
 async function readInventory(signal) {
-  const { keys, root_tokens, late_rotations } = await askAudit("inventory", {}, signal);
+  const { keys, root_tokens, late_rotations } = await readPage("inventory", {}, signal);
   const [root] = (root_tokens ?? []).toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
   return { empty: !keys?.length, root, late: late_rotations ?? [] };
 }
