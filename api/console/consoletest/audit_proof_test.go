@@ -67,7 +67,7 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 
 	p := logIn(t, n1, n1.Root(), "#/cluster")
 	p.Click("Verify now")
-	p.auditShows("The records match the checkpoints.", "Node n3: the checkpoint holds for seqs 1 to", "No integrity findings.", "n2 checkpointed seqs 1 to")
+	p.auditShows("The records match the checkpoints.", "Node n3: the checkpoint matches seqs 1 to", "No integrity findings.", "n2 checkpointed seqs 1 to")
 	p.check("logs-calm")
 
 	overwrite(t, n2, "token-mallory", "token-someone")
@@ -124,7 +124,7 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 	p.Click("Verify now")
 	p.auditShows("Not everything could be verified.", "Node n3: not compared: the node is down", "Node n3: no response.")
 	n1.Must("sys/storage/raft/remove-peer", object{"server_id": "n3"})
-	p.reloadUntil("n3 node removed seqs 1 to", "This is the last checkpoint that the cluster holds.")
+	p.reloadUntil("n3 node removed seqs 1 to", "This is the last checkpoint that the cluster has.")
 }
 
 func TestASavedReceiptPassesItsCommand(t *testing.T) {

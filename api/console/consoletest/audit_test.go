@@ -160,7 +160,7 @@ func TestAuditExplorer(t *testing.T) {
 	denied := n.Do("POST", "transit/sign/web", intern, object{"input": "aGk="}).RequestID()
 
 	p := logIn(t, n, n.Root(), "#/audit")
-	p.auditShows("Older records are not read yet", "1 item refused")
+	p.auditShows("Older records are not read yet", "1 item rejected")
 	p.Click("Read older records")
 	p.auditShows("created key web", "asked to check a JWT of acme", "wrong_audience Rejected", "blocked application app0")
 	p.lacks("Older records", "this log", "its own rights", "intent")

@@ -105,7 +105,7 @@ func TestOutboundIssuer(t *testing.T) {
 	p.Press("Enter")
 	p.Await("Version 2 signs now. To go back, activate version 1", "entra signs for a partner, with version 2")
 	signsWith("2")
-	p.Fill("Of version", "1")
+	p.Fill("Version", "1")
 	p.Await("It expires in 10 days")
 	p.check("issuers-outbound-active")
 	p.Click("Go back to version 1")

@@ -79,7 +79,7 @@ func TestLoginWithARole(t *testing.T) {
 	p.Click("Role ID and secret ID")
 	p.Fill("Role ID", n.Get("auth/team/ci/role/ops/role-id", n.Root()).Text("data", "role_id"))
 	p.Fill("Secret ID", `"`+n.Must("auth/team/ci/role/ops/secret-id", nil).Text("data", "secret_id")+`"`)
-	p.Fill("Auth method's path", "auth/team/ci/")
+	p.Fill("Auth method path", "auth/team/ci/")
 	p.Press("Enter")
 	p.Await("oncall", "Log out")
 	p.Until(`/Session ends in (1\d|20) minutes/.test(document.body.innerText)`)

@@ -213,7 +213,7 @@ func TestSingleSignOn(t *testing.T) {
 		p.atProvider(oidcprovider.Ana)
 		p.Fill("Reason", markup)
 		p.Click("Deny")
-		p.Await("The provider refused: access_denied")
+		p.Await("The provider denied the login: access_denied")
 		p.Until(`document.querySelector("[role=alert]").innerText.includes("onerror")`)
 		p.showsMarkupAsText()
 		p.keepsNothingOfTheLogin()

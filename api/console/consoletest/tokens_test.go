@@ -128,7 +128,7 @@ func TestTokensInWrappings(t *testing.T) {
 	for _, damaged := range [][]string{
 		{token[:len(parts[0])+120], "probably cut off", "user:8041"},
 		{"x" + token[1:], "The header is not", "user:8041"},
-		{jwtSegment(`{"alg":"none"}`) + "." + parts[1] + ".", "has no signature", "a verifier must refuse"},
+		{jwtSegment(`{"alg":"none"}`) + "." + parts[1] + ".", "has no signature", "a verifier must reject"},
 		{jwtSegment(`{"alg":"dir","enc":"A256GCM"}`) + "..AAAAAAAAAAAAAAAA.AAAA." + jwtSegment(make([]byte, 16)), "This token is encrypted", "A256GCM"},
 		{jwtSegment(`{"alg":"ML-DSA-44"}`) + "." + parts[1] + "." + jwtSegment(make([]byte, 2420)), "cannot check ML-DSA signatures"},
 		{jwtSigned(t, jose.HS256, jwtSecret, `{"alg":"HS256","b64":false,"crit":["b64"]}`, jwtClaims), "unencoded payloads", "crit demands"},

@@ -86,7 +86,7 @@ async function readDER(bytes) {
     const spki = elements(parts[0].body).filter((field) => field.tag === SEQUENCE)[4];
     if (spki) return { ...await importDER("spki", spki.whole), label: "certificate" };
   }
-  refuse("This is not a complete PEM key, certificate, JWK or key set.");
+  refuse("This is not a complete PEM key, certificate, JWK, or JWKS.");
 }
 
 function readPEM(pasted) {
@@ -101,7 +101,7 @@ function readPEM(pasted) {
 function readJWKs(text) {
   const { value, error, duplicate } = read(text);
   if (error || duplicate !== undefined) refuse(`The key is not valid JSON: ${error ?? "a name occurs twice"}.`);
-  if (value.jwks_uri) refuse(`This is a discovery document. Paste the key set from ${quote(value.jwks_uri)}.`);
+  if (value.jwks_uri) refuse(`This is a discovery document. Paste the JWKS from ${quote(value.jwks_uri)}.`);
   const list = [Array.isArray(value) ? value : value.keys ?? value].flat();
   if (list.length > maxKeys) refuse(`There are more than ${maxKeys} keys.`);
   const keys = list.filter((key) => isObject(key) && ["oct", "RSA", "EC", "OKP", "AKP"].includes(key.kty) && typeof (key.crv ?? "") === "string");

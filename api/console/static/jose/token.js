@@ -28,13 +28,13 @@ const isName = (value) => typeof value === "string" && utf8(value).length <= 256
 /** Returns what is wrong with one member of a header, if anything. */
 export function headerFault(name, value, encrypted) {
   if (["kid", "typ", "cty"].includes(name) && !isName(value)) return `${name} must be a string of at most 256 bytes without control characters.`;
-  if (name === "crit") return "crit demands extensions that Signet does not support, so the token must be refused.";
+  if (name === "crit") return "crit demands extensions that Signet does not support, so the token must be rejected.";
   if (name === "b64") return "b64 is for unencoded payloads (RFC 7797), which Signet does not support.";
   if (name === "zip") return "zip means compression, which Signet does not support.";
   if (encrypted) return;
   if (name === "enc") return "enc belongs in an encrypted token, which has 5 parts.";
   if (name !== "alg" || algorithms.has(value)) return;
-  return isUnsigned(value) ? `alg is ${quote(value)}, which a verifier must refuse.` : `alg ${quote(value)} is not an algorithm that Signet supports.`;
+  return isUnsigned(value) ? `alg is ${quote(value)}, which a verifier must reject.` : `alg ${quote(value)} is not an algorithm that Signet supports.`;
 }
 
 export const isUnsigned = (alg) => typeof alg === "string" && alg.toLowerCase() === "none";

@@ -99,7 +99,7 @@ async function withKeys(check, keys) {
   }
   const other = await signer(keys.filter((jwk) => !named.includes(jwk)));
   if (other) return bad(`The signature matches ${name(other)}, whose kid is ${quote(other.kid)}. But the token names ${quote(kid)}, so a verifier will not try it.`);
-  if (!named.length) return bad(`No key has the token's kid ${quote(kid)}. The key set is out of date, or belongs to another issuer.`);
+  if (!named.length) return bad(`No key has the token's kid ${quote(kid)}. The JWKS is out of date, or belongs to another issuer.`);
   const fitting = named.filter((jwk) => fits(jwk, params));
   if (!fitting.length) return bad(`${alg} needs ${keyType(params)}, but ${name(named[0])} is ${keyType(named[0])}.`);
   const imports = await Promise.allSettled(fitting.map((jwk) => importKey(jwk, params, "verify")));
@@ -110,8 +110,8 @@ async function withKeys(check, keys) {
 
 function setFault(keys) {
   const kids = keys.flatMap((jwk) => jwk.kid ?? []);
-  if (new Set(kids).size < kids.length) return "Two keys of the set have the same kid, so Signet would refuse the set.";
-  if (new Set(keys.map((jwk) => jwk.kty === "oct")).size > 1) return "The set mixes secrets and public keys, so Signet would refuse it.";
+  if (new Set(kids).size < kids.length) return "Two keys of the set have the same kid, so Signet would reject the set.";
+  if (new Set(keys.map((jwk) => jwk.kty === "oct")).size > 1) return "The set mixes secrets and public keys, so Signet would reject it.";
 }
 
 // These keys can only lower a result: a token must not supply its own key (RFC 8725, section 3.10).

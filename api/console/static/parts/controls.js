@@ -77,7 +77,7 @@ export function CopyButton({ text, children = "Copy", ...rest }) {
     const timer = result && setTimeout(() => setResult(""), 2000);
     return () => clearTimeout(timer);
   }, [result]);
-  const run = async () => setResult(await copy(text) ? "Copied" : "The browser refused to copy");
+  const run = async () => setResult(await copy(text) ? "Copied" : "The browser blocked copying");
   return html`<${Button} aria-live="polite" onClick=${run} ...${rest}>${result || children}<//>`;
 }
 

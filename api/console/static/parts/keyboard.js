@@ -68,7 +68,7 @@ function Commands({ onClose }) {
         <ul class="commands">
           ${found.map((c) => html`<li><button type="button" onClick=${() => run(c)}>${c.label}${c.key && html`<kbd>${keyName(c.key)}</kbd>`}</button></li>`)}
         </ul>
-        ${!found.length && html`<p class="muted">No command of this screen has these words.</p>`}
+        ${!found.length && html`<p class="muted">No matching commands.</p>`}
       </div>
     <//>`;
 }

@@ -9,7 +9,7 @@ const advised = (error, advice, more) => Object.assign(error, { advice }, more);
 
 function refused(error) {
   error.message = error.message.replace(/^Vault login failed\. /, ""); // Vault's command looks for these words
-  throw advised(error, error.code === "invalid_credentials" && "Check the role, and try again. If it is still refused, give an operator the request ID: its audit record has the cause.");
+  throw advised(error, error.code === "invalid_credentials" && "Check the role, and try again. If it is still denied, give an operator the request ID: its audit record has the cause.");
 }
 
 /** Sends this tab to the provider of the auth method at `mount`. */
@@ -46,7 +46,7 @@ export async function finishSignOn({ params, begun }) {
   // Anybody can write such a link, so nothing of it is shown or sent.
   if (!begun) throw advised(new Error("this tab did not begin that login, or has finished it already"), "Nobody was logged in. Begin again here, and finish in the same tab.");
   if (params.has("error")) {
-    throw advised(new Error(`the provider refused: ${[params.get("error"), params.get("error_description")].filter(Boolean).join(": ")}`),
+    throw advised(new Error(`the provider denied the login: ${[params.get("error"), params.get("error_description")].filter(Boolean).join(": ")}`),
       "Try again, or ask the provider's administrator whether your account may use Signet.");
   }
   const body = { state: begun.state, code: params.get("code") ?? "", client_nonce: begun.nonce, iss: params.get("iss") ?? undefined };

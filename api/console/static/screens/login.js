@@ -11,7 +11,7 @@ import { Text } from "../parts/text.js";
 function credentialIn(text) {
   const clean = text.replace(/\p{Default_Ignorable_Code_Point}/gu, "").trim();
   const generated = new Set(clean.match(/\bsg[tsbw]\.[\w-]{43,}/g));
-  if (generated.size > 1) throw new Error("the text holds several credentials: paste only one");
+  if (generated.size > 1) throw new Error("the text contains several credentials: paste only one");
   return [...generated][0] ?? clean
     .replace(/^(export |set |\$env:)?["']?(\w+_TOKEN|(root |x-vault-)?token|(role|secret)[ _]id|(authorization: )?bearer)["']?(\s*[:=]\s*|\s+)/i, "")
     .replace(/^["'“‘`](.*)["'”’`][,;]?$/, "$1");
@@ -58,7 +58,7 @@ function Provider({ method: { mount, description, needs_role }, onBegin }) {
 const endings = {
   out: html`<${Notice} tone="good">You are logged out, in all tabs. The token that you logged in with is still valid: <code>signet token revoke</code> ends it.<//>`,
   "signed-off": html`<${Notice} tone="good">You are logged out, in all tabs, and your login's token is revoked. You are still signed in at your provider: on a shared computer, sign out there too.<//>`,
-  expired: html`<${Notice} tone="warn">Your session has ended. Log in again to go on where you were.<//>`,
+  expired: html`<${Notice} tone="warn">Your session has ended. Log in again to continue where you were.<//>`,
 };
 
 /** `ended` is a key of endings, if a session has ended. `signOn` is the action that finished a login at a provider. */
@@ -91,7 +91,7 @@ export function Login({ ended, signOn }) {
             hint="The page does not keep it. You get a session with the same policies, which ends after 30 minutes without input, or after 8 hours." />` : html`
           <${Field} label="Role ID" required ...${field("roleID")} />
           <${Field} label="Secret ID" type="password" ...${field("secretID")} />
-          <${Field} label="Auth method's path" required ...${field("mount")} hint="The session ends no later than the role's token." />`}
+          <${Field} label="Auth method path" required ...${field("mount")} hint="The session ends no later than the role's token." />`}
         <${Problem} error=${submit.error} />
         <p><${Button} type="submit" kind="primary" aria-disabled=${submit.busy}>Log in<//></p>
       </form>

@@ -40,7 +40,7 @@ export function Credentials({ at, mount, name, role, lacks, children }) {
         <${Notice} tone="warn"><b>Copy it now.</b> It is shown only this once, and Signet cannot show it again.<//>
         ${roleID}
         <${Copyable} title="Secret ID" text=${secret_id} />
-        <p class="small muted">To destroy it, you need its accessor, which is no secret: ${code(secret_id_accessor)}</p>
+        <p class="small muted">To destroy it, you need its accessor, which isn't secret: ${code(secret_id_accessor)}</p>
         <${WarningLines} texts=${state.warnings} />
         <p><${Button} kind="primary" onClick=${close}>Done<//></p>
       <//>`}`;

@@ -25,7 +25,7 @@ const labels = new Map([...kinds.role.fields.map(({ name, label }) => [name, lab
 // Settings that are unset, and Vault's old synonyms, are left out.
 function shown(name, value) {
   if (/^(policies|period|(explicit_max_|max_)?ttl|num_uses|bound_cidrs|name|type|inheritable|local_secret_ids|ocsp_.*|verbose_oidc_logging)$/.test(name) || value?.length === 0) return;
-  if (name === "closed") return "A restore brought this role back. It admits nobody until it is written again.";
+  if (name === "closed") return "A restore brought this role back. Nobody can log in with it until it is written again.";
   if (name === "certificate") return html`<code><${Text} value=${value} lines fold=${92} /></code>`;
   if (name === "application") return link(value, { application: value });
   if (/policies$/.test(name)) return value && links(value, "policies");

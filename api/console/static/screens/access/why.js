@@ -16,7 +16,7 @@ const names = new Map([["accessor", "Accessor"], ["application", "Application"],
 const callers = [["self", "My own token"], ["accessor", "A token, by its accessor"], ["application", "An application"],
   ["policies", "Policies"]];
 
-/** Finds a request ID or a path in a URL, an error or a cURL command. Nothing else of the text is used. */
+/** Finds a request ID or a path in a URL, an error, or a curl command. Nothing else of the text is used. */
 function questionIn(text) {
   const id = /(?:^|request[\w"': =-]{1,8}?)([0-9a-f]{8}-[0-9a-f-]{27})\b/i.exec(text);
   if (id) return { request_id: id[1].toLowerCase() };
@@ -55,12 +55,12 @@ async function findRecord(request_id, signal) {
 
 function Request({ record, nodes, incomplete, next }) {
   if (!record) {
-    const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not answer.`).join("");
+    const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not respond.`).join("");
     return html`
       <${Notice} tone="warn">
         ${incomplete || next ? "This request was not found, but only a part of the logs was read."
           : "No node's log has this request."}
-        <${Text} value=${silent} /> Floods of refusals are only counted. Ask by path instead.
+        <${Text} value=${silent} /> When many requests are denied, Signet only counts them. Check the path instead.
       <//>`;
   }
   const { outcome = "unknown", application, accessor, request_id } = record;
@@ -69,7 +69,7 @@ function Request({ record, nodes, incomplete, next }) {
       ${outcome === "refused" ? html`Denied with ${code(record.code)}.`
         : html`This request was not denied. Its outcome is ${code(outcome)}.`}
     </p>
-    <p>${record.code === "permission_denied" ? "The answer above uses today's rules, which may have changed since."
+    <p>${record.code === "permission_denied" ? "The result above uses today's rules, which may have changed since."
       : record.code &&
         html`No policy rule denied it. ${causes.get(record.code) ??
           "The response had the details, and docs/errors.md explains the code."}`}</p>
@@ -133,7 +133,7 @@ export function WhyDenied({ params, session, drafts }) {
   const request = request_id && !fault && html`<${Loaded} from=${found}>${(data) => html`<${Request} ...${data} />`}<//>`;
   return html`
     <${Section} title="Why was it denied?"
-      tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error or a cURL command</span>`}>
+      tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error, or a curl command</span>`}>
       <${Answer} question=${!fault && question} request=${request} round=${round} session=${session} drafts=${drafts}>
         ${head}
       <//>

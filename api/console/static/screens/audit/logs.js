@@ -64,7 +64,7 @@ function Log({ log, at }) {
             <li>Adopting the earlier records: ${number(log.size)} of ${number(log.adopted - log.first_seq + 1)}.</li>`}
           ${log.why && html`
             <li class=${log.state === "active" ? "warn" : ""}>
-              ${capital(silenceText(log))}. This is the last checkpoint that the cluster holds.
+              ${capital(silenceText(log))}. This is the last checkpoint that the cluster has.
             </li>`}
           ${log.witnesses?.map((w) => html`<${Witness} log=${log} w=${w} />`)}
         </ul>
@@ -144,7 +144,7 @@ function verdictOf(log, ended) {
     ];
   }
   const unproved = [...log.unhashed ?? [], ...log.uncovered ?? []].map(seqsText);
-  const compared = log.compared ? `the checkpoint holds for ${seqsText(log.compared)}` : "no record to compare";
+  const compared = log.compared ? `the checkpoint matches ${seqsText(log.compared)}` : "no record to compare";
   return unproved.length ? ["warn", `${compared}; nothing proves ${listOf(unproved)}`] : ["good", compared];
 }
 

@@ -30,7 +30,7 @@ export function sentenceOf(r) {
   const more = r.fields ?? {};
   if (r.type === "chunk") {
     const codes = (r.hashes ?? []).flatMap((item) => item.code ?? []);
-    const why = codes.length ? `${count(codes.length, "item")} refused: ${[...new Set(codes)].join(", ")}` : "";
+    const why = codes.length ? `${count(codes.length, "item")} rejected: ${[...new Set(codes)].join(", ")}` : "";
     return { did: phrase`${count(r.hashes?.length ?? 0, "item")} of a batch for ${keyOf(r)}`,
       outcome: why ? "refused" : "items", why };
   }

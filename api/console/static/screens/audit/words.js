@@ -47,9 +47,9 @@ function templateOf(r) {
     return `${r.method === "GET" ? "read" : "change"} the settings of rate limits`;
   }
   const known = operationOf(r).words;
-  if (!known) {
+  if (!known) { // such as a request that was denied before it had an operation
     return r.path && `${r.method === "GET" ? "read" : "call"} {path}`;
-  }// such as a request that was refused before it had an operation
+  }
   return r.method === "GET" ? known.replace(/^set /, "read ") : known;
 }
 

@@ -99,7 +99,7 @@ function Schedule({ latest, current_at, next, leader, snapshots, failures, nodes
         ${unscheduled[0] && html`
           <dt>Not scheduled</dt>
           <dd>${listOf(unscheduled)}. Only the leader writes backups, so every voter needs a schedule.</dd>`}
-        ${silent[0] && html`<dt class="warn">Not included</dt><dd>${listOf(silent)}: no answer, or an older release</dd>`}
+        ${silent[0] && html`<dt class="warn">Not included</dt><dd>${listOf(silent)}: unreachable, or on an older release</dd>`}
         ${nodes.filter((n) => n.directory_error).map((n) => html`
           <dt class="warn">Not included</dt><dd>${n.node_id}: <${Text} value=${n.directory_error} /></dd>`)}
       </dl>

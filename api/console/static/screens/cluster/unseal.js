@@ -14,7 +14,7 @@ const send = (path, body) => request("POST", path, { body, token: "" });
 function shareIn(pasted) {
   const text = pasted.replace(/\p{Default_Ignorable_Code_Point}/gu, "").trim();
   const whole = [...new Set(text.match(/(?<![\w+/])([\da-fA-F]{96}|A[\w+/]{63})(?![\w+/])/g))];
-  if (whole.length > 1) throw new Error("the text holds several shares, and was not sent: paste one at a time");
+  if (whole.length > 1) throw new Error("the text contains several shares, and was not sent: paste one at a time");
   if (!whole[0] && /\bsg[a-z]\./.test(text)) throw new Error("this is a token, not a share, and was not sent");
   if (!text) throw new Error("paste a share first");
   return whole[0] ?? text.replace(/^[\w "-]*[:=](?=.{8})/, "").replace(/[\s"'“”‘’`,]/g, "");

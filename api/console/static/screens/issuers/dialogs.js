@@ -51,7 +51,7 @@ export function Compromise({ issuer, at, change }) {
   const choices = issuer.versions.filter((v) => v.kid === kid || !["compromised", "destroyed"].includes(v.state)).reverse();
   const version = choices.find((v) => v.kid === kid)?.version;
   return html`
-    <${ActionDialog} title="A key of ${name} is compromised" confirm="Mark version ${version} compromised" danger
+    <${ActionDialog} title="Mark a version of ${name} as compromised" confirm="Mark version ${version} compromised" danger
       ready=${!!data && !!reason.trim() && typed === name}
       command=${command`signet issuer compromise ${name} ${kid} ${reasonFlag(reason)}`}
       ...${change.dialog(at, { kid, reason }, `Version ${version} was marked compromised.`)}>
@@ -78,7 +78,7 @@ function Impact({ issuer, answer: { data: impact, warnings } }) {
         ? html`It signed from <${Time} value=${signed_since} /> to <${Time} value=${impact.signed_until} />.`
         : "It has signed nothing here."}</li>
       <li>${version !== signerOf(issuer)?.version
-        ? (next_version ? `Version ${next_version} goes on signing.` : "No version signs, as before.")
+        ? (next_version ? `Version ${next_version} keeps signing.` : "No version signs, as before.")
         : outbound ? html`The issuer <b>issues no tokens</b> until you activate another version.` : html`
         ${next_version ? `Version ${next_version}` : "A new version"} signs immediately.
         ${cached && next_unknown &&

@@ -47,7 +47,8 @@ const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience
         : keys_error ? html`
         <${Notice} tone="bad"><${Text} value="${capital(keys_error)}." fold=${1000} /><//>
         <p>
-          Keys that the node fetched earlier go on working for a time, but a token of a new key is refused. Check the JWKS URL, and the way to it from this node.
+          Keys that the node fetched earlier keep working for a while, but it rejects tokens that are signed with a new key.
+          ${" "}Check the JWKS URL, and that this node can reach it.
         </p>` : html`
         <p>
           Gateways ask at <code>jwt/authorize/${name}</code>, and services at <code>jwt/verify/${name}</code>. A revocation here does not reach the issuer.

@@ -66,7 +66,7 @@ export function ForPartner({ issuer }) {
     <${Section} title="For the partner">
       ${choices.length > 1 && html`
         <div class="pad measure">
-          <${Field} label="Of version"
+          <${Field} label="Version"
             options=${choices.map((v) =>
               [v.version, `${v.version}, ${v.version === issuer.active_version ? "which signs" : v.state === "pending" ? "which waits" : v.state}`])} value=${version}
             onChange=${(to) => choose({ usual, version: +to })} />

@@ -82,6 +82,6 @@ function Result({ verb, data, proof, gives }) {
         tone="bad"><b>The ${what} is not valid.</b> The message differs, or it was made with another key or other options.<//>`;
   }
   const text = gives ? data[gives] : fromUTF8(fromBase64(data.plaintext), true);
-  const title = labels[gives] ?? (text === undefined ? "Plaintext, in base64 because it is no text" : "Plaintext");
+  const title = labels[gives] ?? (text === undefined ? "Plaintext, in base64 because it isn't text" : "Plaintext");
   return html`<${Notice}><${Copyable} title=${title} text=${text ?? data.plaintext} none="It is empty." /><//>`;
 }

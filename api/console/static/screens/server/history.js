@@ -57,17 +57,17 @@ function Status({ issuer, origin, state, reason, kid, key_version, doubts = [], 
         ${leaked ? html`Version ${key_version} of the issuer's key signed it elsewhere.`
           : html`<${Text} value=${(states.get(state) ?? sentence(state)) + (state === "invalid" ? `: ${reason}.` : "")} />`}
       </p>
-      ${doubts.length > 0 && html`<p>${leaked || issued ? "This answer has limits:" : "The reason:"}</p>`}
+      ${doubts.length > 0 && html`<p>${leaked || issued ? "This result has limits:" : "The reason:"}</p>`}
       <ul>${doubts.map((doubt) => html`<li><${Text} value=${sentence(doubt.message)} fold=${1000} /></li>`)}</ul>
     <//>
-    ${leaked && (reason === "key_compromised" ? html`<p>The key is marked as compromised already. Make sure that verifiers have fetched the published keys since.</p>` : html`
+    ${leaked && (reason === "key_compromised" ? html`<p>The key is marked as compromised already. Make sure that verifiers have fetched the JWKS since.</p>` : html`
       <p>Choose “Mark as compromised” in the issuer's ⋯ menu. This also revokes the tokens that the key signed here.</p>
       <div><a class="button primary danger" href=${href("issuers", { issuer })}>Open the issuer</a></div>
       <${Command} text=${command`signet issuer compromise ${issuer} ${kid}`} />`)}
     ${events.length > 0 && html`<ol class="events" aria-label="Events, oldest first">${events.map((e) => html`<${Event} e=${e} />`)}</ol>`}
     <p class="small muted">
       ${omitted > 0 && `${count(omitted, "earlier event is", "earlier events are")} left out. `}
-      Asked at ${timeOfDay(at)} UTC. Verifiers that use only the published keys leave no record.
+      Asked at ${timeOfDay(at)} UTC. Verifiers that use only the JWKS leave no record.
     </p>`;
 }
 

@@ -63,6 +63,6 @@ export function Revoke({ verified, lacks, onRevoked, ...about }) {
           : html`${foreign ? "For the foreign issuer" : "The issuer"} <b><${Text} value=${issuer} /></b>${foreign && ", Signet"} will reject ${target.what}.`} This cannot be undone.</p>
         ${!verified && !target.body.token && html`
           <${Notice} tone="warn">The server has not verified this token's signature, so anybody may have written that name into it.<//>`}
-        <p class="small muted">${foreign ? "The issuer goes on issuing tokens. " : ""}Verifiers that use only the published keys do not learn of it, and accept a token until it expires.</p>
+        <p class="small muted">${foreign ? "The issuer keeps issuing tokens. " : ""}Verifiers that use only the JWKS do not learn of it, and accept a token until it expires.</p>
       <//>`}`;
 }

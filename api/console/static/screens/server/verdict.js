@@ -22,7 +22,7 @@ export function verdictOf({ data, at }, issuer, { kind, foreign }) {
   if (kind === "id" && hasPassed(data, "signature") && first?.name === "type") {
     const rest = checks.filter((check) => ["Form", "Signature", "Issuer", "Audience", "Time", "Key"].includes(check.name)); // the others are for access tokens
     const note = `${kindNotes.id} Signet does so with the reason code ${first.reason}.`;
-    const [tone, title] = rest.some((check) => check.state === "bad") ? ["bad", "This is an ID token that its client must refuse."] : ["unknown", "This is an ID token, not an access token."];
+    const [tone, title] = rest.some((check) => check.state === "bad") ? ["bad", "This is an ID token that its client must reject."] : ["unknown", "This is an ID token, not an access token."];
     return { tone, title, text, note, checks: rest };
   }
   const bound = data.token_type === "DPoP", note = bound || data.reason === "bad_proof" ? kindNotes.bound : undefined;

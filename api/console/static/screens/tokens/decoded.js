@@ -17,7 +17,7 @@ const claimMeanings = {
   iss: "Issuer: who made the token",
   sub: "Subject: whom it is about",
   aud: "Audience: who may accept it",
-  jti: "The token's unique id",
+  jti: "The token's unique ID",
   scope: "What it allows",
   scp: "What it allows",
   client_id: "The client that asked for it",
@@ -50,7 +50,7 @@ const headerMeanings = {
   "x5t#S256": "SHA-256 thumbprint of the certificate",
   jwk: `A public key. ${untrusted}`,
   x5c: `Certificates. ${untrusted}`,
-  jku: `URL of a key set. ${untrusted}`,
+  jku: `URL of a JWKS. ${untrusted}`,
   x5u: `URL of a certificate. ${untrusted}`,
 };
 

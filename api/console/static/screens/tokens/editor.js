@@ -48,7 +48,7 @@ function Signer({ alg, onAlg, own, onOwn, verifier }) {
         ${shown && html`
           <div class="row">
             <${CopyButton} kind="small" text=${shown}>${symmetric ? "Copy secret" : "Copy public key"}<//>
-            ${verifier.jwks && html`<${CopyButton} kind="small" text=${verifier.jwks}>Copy as key set<//>`}
+            ${verifier.jwks && html`<${CopyButton} kind="small" text=${verifier.jwks}>Copy as JWKS<//>`}
           </div>`}
       </div>
     <//>`;
@@ -56,8 +56,8 @@ function Signer({ alg, onAlg, own, onOwn, verifier }) {
 
 function headline(result, own, fault) {
   if (result?.error) return ["Not signed.", result.error.message];
-  if (fault) return [`Broken on purpose: ${faults[fault].what}.`, "A verifier must refuse this token, even if it trusts the key."];
-  if (result && !result.verifier) return ["This token has no signature.", "Its alg is none, which a verifier must refuse."];
+  if (fault) return [`Broken on purpose: ${faults[fault].what}.`, "A verifier must reject this token, even if it trusts the key."];
+  if (result && !result.verifier) return ["This token has no signature.", "Its alg is none, which a verifier must reject."];
   if (own) return ["Signed with your own key.", "Every verifier that trusts this key may accept the token, so treat it as a credential."];
   return ["Signed with a throw-away key: no real verifier accepts it.", "The key is gone when you leave this page. Give it to a test server to verify the token."];
 }
@@ -111,7 +111,7 @@ export function Editor({ start, draft, onDraft, original, onBack, onInspect }) {
           own=${own} onOwn=${setOwn} verifier=${settled.current?.verifier} />
         <${Section} title="Break it on purpose">
           <div class="pad stack">
-            <p>See what your verifier says to a token that it must refuse.</p>
+            <p>See what your verifier says to a token that it must reject.</p>
             <div class="row">
               ${Object.entries(faults).map(([name, { label }]) => html`
                 <${Button} kind=${name === fault ? "small primary" : "small"} aria-pressed=${name === fault}

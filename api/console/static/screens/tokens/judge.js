@@ -56,7 +56,7 @@ export const cautionOf = ({ header }) => ownKeys(header).length > 0
 
 /** What a token of each kind is for, where a verdict alone would mislead. */
 export const kindNotes = {
-  id: "An ID token tells the client in its aud who logged in. It is no access token, so every API must refuse it.",
+  id: "An ID token tells the client in its aud who logged in. It isn't an access token, so every API must reject it.",
   bound: "This token is bound to its client's key (DPoP). A request with it also needs a fresh proof of that key, which a token alone cannot show.",
 };
 
@@ -66,7 +66,7 @@ function summary(token, checks, kind) {
   const unchecked = checks.filter((one) => one.state === "unknown").map((one) => one.name.toLowerCase().replace("revoked", "revocation"));
   const rest = `Not checked: ${listOf(unchecked)}.`;
   if (first("bad")) return ["bad", `Invalid: ${first("bad").reason}.`, signature.state === "unknown" ? signature.text : ""];
-  if (token.encrypted) return ["unknown", "This token is encrypted (a JWE).", "Only its header can be read here. If Signet holds its key, the server can decrypt it."];
+  if (token.encrypted) return ["unknown", "This token is encrypted (a JWE).", "Only its header can be read here. If Signet has its key, the server can decrypt it."];
   if (signature.state === "unknown") return ["unknown", "Decoded, but not verified: anyone could have written this token.", signature.text];
   if (first("warn")) return ["warn", `The signature matches, but ${first("warn").reason}.`, rest];
   if (kind === "id") return ["good", "This is an ID token with a valid signature, and it has not expired.", rest];
@@ -102,7 +102,7 @@ export const judgeOpaque = (token) => ({
 /** Returns the verdict on a text without a token. */
 export function noToken(text) {
   const verdict = (title, text) => ({ tone: "unknown", title, text, checks: [], token: "" });
-  if (!text.trim()) return verdict("Paste a token to see what it says and whether it is valid.", "It may be inside a header, a cURL command, JSON or a URL.");
+  if (!text.trim()) return verdict("Paste a token to see what it says and whether it is valid.", "It may be inside a header, a curl command, JSON, or a URL.");
   if (text.length > maxText) return verdict("This text is longer than 256 KiB.", "Paste only the part with the token.");
   if (opaqueKind(text)) return verdict(`This is a Signet ${opaqueKind(text)}, not a JWT.`, "It is opaque, so there is nothing to decode. Keep it secret.");
   if (looksLikeKey(text)) return verdict("This is a key, not a token.", "Paste the token here, and the key into the field for keys.");

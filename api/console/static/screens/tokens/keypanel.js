@@ -32,7 +32,7 @@ export function KeyPanel({ given, kind, onKind, onChange, warning, signature, cl
         <${Segments} label="Kind of key" options=${kinds} value=${kind} onChange=${onKind} />
         ${kind === "issuer" && html`<${IssuerKeys} iss=${given.issuer || claims?.iss} />`}
         ${kind === "secret" ? html`<${Field} key="secret" label="Secret" rows="3" hint="Text, base64, base64url and hex are all tried." ...${field("secret")} />`
-          : html`<${Field} key="key" label="Public key" rows="8" hint="A PEM key, a certificate, a JWK or a key set (JWKS)." ...${field("key")} />`}
+          : html`<${Field} key="key" label="Public key" rows="8" hint="A PEM key, a certificate, a JWK, or a JWKS." ...${field("key")} />`}
         ${warning && html`<${Notice} tone="warn"><${Text} value=${warning} /><//>`}
         ${signature && html`<p class=${signature.state === "unknown" ? "" : signature.state}><b><${Text} value=${signature.text} /></b></p>`}
         <${Field} label="Expected issuer" placeholder="Not checked if empty" ...${field("issuer")} />
