@@ -235,4 +235,9 @@ func TestVeryLongNames(t *testing.T) {
 		p.Await(screen[2])
 		p.check("long-" + screen[0])
 	}
+	p.visit("#/audit?key=" + long)
+	p.Await("Show all 120 characters")
+	if height := p.Eval(`document.querySelector(".chip").offsetHeight`); len(height) > 2 {
+		t.Errorf("the filter is %s pixels high", height)
+	}
 }

@@ -6,7 +6,7 @@ import { Edit } from "../../parts/form.js";
 import { html, useState } from "../../parts/html.js";
 import * as kinds from "../../parts/kinds.js";
 import { go } from "../../parts/route.js";
-import { count } from "../../parts/text.js";
+import { capital, count } from "../../parts/text.js";
 import { PageLinks, note, pairs, time, usePage } from "./pages.js";
 import { openRole } from "./roles.js";
 import { Facts, Listing, Opened, code, link, links } from "./shared.js";
@@ -16,7 +16,7 @@ export function Applications({ params, changes }) {
   const rows = data?.entries.map(([id, a]) => ({
     id, blocked: a?.state === "blocked", note: a && note(a.owner), words: a && [a.owner, a.state, a.policies],
     cells: !a ? ["not readable", "", ""] : [
-      html`<${Tag} tone=${{ active: "good", blocked: "bad" }[a.state]}>${a.state}<//>`, links(a.policies, "policies"),
+      html`<${Tag} tone=${{ active: "good", blocked: "bad" }[a.state]}>${capital(a.state)}<//>`, links(a.policies, "policies"),
       links(a.roles, "roles")],
   })).sort((a, b) => b.blocked - a.blocked);
   const blocked = rows?.filter((row) => row.blocked).length;

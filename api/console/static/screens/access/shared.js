@@ -78,7 +78,7 @@ export function Listing({ title, from, params, open, label, columns, lead, add, 
       <${Loaded} from=${from}>${() => html`
         <p class="pad muted">${lead}${text && ` ${number(rows.length)} shown for the filter.`}</p>
         ${rows.length > 0 && html`
-          <table class="cards">
+          <table class="cards members-list">
             <thead><tr>${columns.map((name) => html`<th>${name}</th>`)}</tr></thead>
             <tbody>${rows.slice(0, most).map(({ id, name = id, note, cells = [] }) => html`
               <tr key=${id} class=${params[open] === id ? "open" : ""}>
