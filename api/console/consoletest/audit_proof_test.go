@@ -96,7 +96,7 @@ func TestAChangedRecordNeedsAPerson(t *testing.T) {
 	p.Press("Escape")
 
 	reader := logIn(t, n1, n1.Allow("trees", "sys/audit-log/trees", "read"), "#/cluster")
-	reader.Await("n2 needs attention.", "Needs update on sys/audit-log/verify", "Needs update on sys/audit-log/acknowledge")
+	reader.Await("n2 needs attention.", "Needs update and sudo on sys/audit-log/verify", "Needs update and sudo on sys/audit-log/acknowledge")
 	monitor := logIn(t, n2, n2.Allow("metrics", "sys/metrics", "read"), "#/cluster")
 	monitor.reloadUntil("The cluster needs attention.", "Alarm audit_tampered is raised.", "Copy its audit directory first", "signet audit verify")
 
@@ -181,7 +181,7 @@ func TestLogsAreNotAskedForInVain(t *testing.T) {
 	p := logIn(t, n, n.Allow("auditor", "sys/audit/*", "read", "sudo"), "#/audit")
 	p.auditShows("Time (UTC)", "Integrity: not checked")
 	p.Press("j", "Enter")
-	p.Await("Needs update on sys/audit-log/receipt")
+	p.Await("Needs update and sudo on sys/audit-log/receipt")
 	p.lacks("Audit logs")
 	p.visit("#/cluster")
 	p.auditShows("Needs read on sys/audit-log/trees", "and audit logs.")

@@ -109,7 +109,7 @@ func TestClusterScreenShowsBackupsAlarmsAndCeremonies(t *testing.T) {
 	// A caller who may read little is told what was not checked, and causes no denied request.
 	p = logIn(t, n, n.Allow("monitoring", "sys/metrics", "read"), "#/cluster")
 	p.Click(more)
-	p.Await("Alarm disk_low is raised", "Not checked: nodes, backups, alarms, restored keys", "Needs read on sys/storage/raft/configuration", "Needs update on sys/seal", "Only this node is known")
+	p.Await("Alarm disk_low is raised", "Not checked: nodes, backups, alarms, restored keys", "Needs read on sys/storage/raft/configuration", "Needs update and sudo on sys/seal", "Only this node is known")
 	for _, request := range p.Requests() {
 		if strings.Contains(request, "/sys/storage/") || strings.Contains(request, "/sys/audit") {
 			t.Errorf("the page sent %s", request)

@@ -193,7 +193,7 @@ func TestScreensWithFewPermissions(t *testing.T) {
 	p.lacks("Healthy", "No findings", "Nothing needs attention", "first key")
 	for screen, text := range map[string]string{
 		"keys": "list on transit/keys/", "issuers": "list on jwt/issuers/", "approvals": "read on sys/approvals",
-		"audit": "read on sys/audit/search", "access": "list on auth/token/accessors/", "grant": "This list is incomplete",
+		"audit": "read and sudo on sys/audit/search", "access": "list on auth/token/accessors/", "grant": "This list is incomplete",
 		"access?part=policies": "list on sys/policies/acl/", "access?part=roles": "read on sys/auth",
 		"keys?key=paused": "is suspended", "keys?key=other": "transit/keys/other", "grant?key=other": "transit/sign/other",
 		"issuers?issuer=acme": "jwt/issuers/acme", "issuers?foreign=corp": "jwt/foreign/corp",

@@ -226,7 +226,7 @@ func TestIssuerFacts(t *testing.T) {
 	p.Press("Enter")
 	p.Click(more)
 	p.Await("Key rotation Every 30 days", "Needs read on jwt/rotation/constructor. Why was it denied?",
-		"Needs update on jwt/rotate/constructor", "Needs update on jwt/compromise/constructor", "Needs update on jwt/issuers/constructor/state")
+		"Needs update on jwt/rotate/constructor", "Needs update and sudo on jwt/compromise/constructor", "Needs update on jwt/issuers/constructor/state")
 	p.Press("Escape", "r")
 	p.lacks("Rotate the key of", "No issuer yet", "None yet")
 	p.Click("Keys")

@@ -52,19 +52,20 @@ function capabilitiesOf(paths) {
   return batch.response;
 }
 
+function lacksIn(response, path, needed) {
+  const held = response?.[path];
+  const missing = held && !held.includes("root") ? [...new Set(needed)].filter((need) => !held.includes(need)) : [];
+  return missing.length ? { path, capabilities: missing } : undefined;
+}
+
 /**
  * Asks once for the caller's capabilities on a screen's paths. Returns lacks(path, ...needed), which gives
- * { path, capability } for the first missing one. It gives nothing while the answer is unknown, because
+ * { path, capabilities } with the missing ones. It gives nothing while the answer is unknown, because
  * the node decides anyway. A read that must not be denied waits for lacks.known.
  */
 export function useRights(paths) {
   const { data, error } = useLoad(paths.length && (() => capabilitiesOf(paths)), paths, { once: true });
-  const lacks = (path, ...needed) => {
-    const held = data?.[path];
-    const capability = held && !held.includes("root") && needed.find((need) => !held.includes(need));
-    return capability ? { path, capability } : undefined;
-  };
-  return Object.assign(lacks, { known: !!(data || error) });
+  return Object.assign((path, ...needed) => lacksIn(data, path, needed), { known: !!(data || error) });
 }
 
 /**
@@ -78,15 +79,12 @@ export function usePermitted([path, ...needed], load, deps = [], options = { onc
 }
 
 /** Returns what useRights would, for one capability, to code outside a component. */
-export async function lacking(path, capability) {
-  const held = (await capabilitiesOf([path]).catch(() => {}))?.[path];
-  return held && !held.includes("root") && !held.includes(capability) && { path, capability };
-}
+export const lacking = async (path, capability) => lacksIn(await capabilitiesOf([path]).catch(() => {}), path, [capability]);
 
 export const Needs = ({ lacks }) => html`
   <span class="small muted">
-    Needs ${lacks.capability} on <code><${Text} value=${lacks.path} /></code>.${" "}
-    <${Why} params=${{ ...lacks, token: "self" }} />
+    Needs ${lacks.capabilities.join(" and ")} on <code><${Text} value=${lacks.path} /></code>.${" "}
+    <${Why} params=${{ path: lacks.path, capability: lacks.capabilities[0], token: "self" }} />
   </span>`;
 
 /** A button that stays visible, with the reason, if `lacks` (from useRights) is set. */

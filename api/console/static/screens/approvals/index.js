@@ -20,8 +20,9 @@ function List({ mount, name }) {
       ${truncated && html`<${Notice} tone="warn">Older requests are left out. To see them, open their key.<//>`}
       ${requests.length ? html`<${Requests} requests=${requests} />` : html`
         <${Nothing} title=${name ? "No requests" : "No open requests"}>
-          A key can require people's approval before it signs. To set that up, open
-          ${" "}<a href=${href("keys")}>a key</a> and choose Require approval from its menu.
+          ${!name && html`
+            A key can require people's approval before it signs. To set that up, open
+            ${" "}<a href=${href("keys")}>a key</a> and choose Require approval from its menu.`}
         <//>`}`}
     <//>`;
 }

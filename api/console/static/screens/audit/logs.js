@@ -1,5 +1,5 @@
 // The panel with the state of each node's audit log. It verifies the logs, and acknowledges findings.
-import { Action, ActionDialog, Command, Loaded, Problem, command } from "../../parts/actions.js";
+import { Action, ActionDialog, Command, Loaded, Needs, Problem, command } from "../../parts/actions.js";
 import { post, postUntilDone, useLoad } from "../../parts/api.js";
 import { Field, Notice, Section, Tag } from "../../parts/controls.js";
 import { html, useState } from "../../parts/html.js";
@@ -182,9 +182,7 @@ export function Logs({ source, node, lacks, folded }) {
   const instead = node.error || node.data.reason ? "Unknown while this node is not ready."
     : beforeTrees(node.data)
       ? "The logs get hash trees once every node runs this release. Until then nothing shows that a record is unchanged."
-    : source.lacks &&
-      html`Needs read on <code>${source.lacks.path}</code>. <a
-        href=${href("access", { ...source.lacks, token: "self" })}>Why was it denied?</a>`;
+    : source.lacks && html`<${Needs} lacks=${source.lacks} />`;
   if (instead) return !folded && html`<${Section} title="Audit logs"><p class="pad muted">${instead}</p><//>`;
 
   const verifyLacks = lacks(logPaths.verify, "update", "sudo");

@@ -4,7 +4,7 @@ import { named, phrase } from "../../parts/phrase.js";
 export const platforms = {
   github: {
     label: "GitHub Actions", url: "https://token.actions.githubusercontent.com", project: "repository",
-    findID: "gh api repos/OWNER/NAME --jq .id",
+    findID: "To find it, run gh api repos/OWNER/NAME --jq .id",
     user_claim: "repository", claim_mappings: { repository: "repository", ref: "ref", run_id: "run" },
     claims: ({ project, refType, ref }) =>
       ({ repository_id: project, ref: `refs/${refType === "tag" ? "tags" : "heads"}/${ref}` }),
