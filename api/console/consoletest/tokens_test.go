@@ -52,7 +52,7 @@ func TestTokensSendNothing(t *testing.T) {
 	key := jwtKey(t, jose.ES256)
 	token := jwtOf(t, jose.ES256, key, strings.Replace(jwtClaims, "4102444800", "1700000900", 1))
 	p.pasteOnPage("curl https://api.acme.example/orders \\\n  -H 'Authorization: Bearer " + token + "'")
-	p.Await("Invalid: this token expired", "15 minutes after it was issued", "Found in a cURL command")
+	p.Await("Invalid: this token expired", "15 minutes after it was issued", "Found in a curl command")
 	p.awaitTokenChecks("Form good", "Signature unknown", "Issuer unknown", "Time bad", "Revoked unknown")
 	p.Click("Issuer")
 	p.Await("curl -fsS https://login.acme.example/issuers/web/jwks.json", "signet jwt verify web token.jwt")
@@ -102,7 +102,7 @@ func TestTokensInWrappings(t *testing.T) {
 		{"Bearer " + token, "Left out: “Bearer”."},
 		{token[:60] + "\r\n" + token[60:len(token)-9] + "\n  " + token[len(token)-9:] + "\nThanks", "2 line breaks"},
 		{"Authorization: Bearer " + token + "\nAccept: */*", "Found in an HTTP header."},
-		{`curl -H "Authorization: Bearer ` + token + `" https://api.example`, "Found in a cURL command."},
+		{`curl -H "Authorization: Bearer ` + token + `" https://api.example`, "Found in a curl command."},
 		{`{"access_token":"` + token + `","expires_in":900}`, "Found in JSON."},
 		{"https://app.example/cb#id_token=" + token + "&state=1", "Found in a URL."},
 		{"\ufeff'" + token + "'", "quotes and a byte order mark"},

@@ -1,4 +1,4 @@
-// Finds tokens in pasted text, such as a header, a cURL command, a JSON response or a URL.
+// Finds tokens in pasted text, such as a header, a curl command, a JSON response or a URL.
 import { algorithms } from "./algorithms.js";
 import { fromBase64, fromUTF8 } from "./bytes.js";
 
@@ -57,7 +57,7 @@ function describe(text, found) {
   const before = text.slice(0, found.start), around = before + text.slice(found.end);
   const near = before.slice(-200), breaks = found.gaps.filter((skipped) => lineBreak.test(skipped)).length;
   const sources = [
-    [/\bcurl(\.exe)?\s/.test(before), "a cURL command", "the command"],
+    [/\bcurl(\.exe)?\s/.test(before), "a curl command", "the command"],
     [/^\s*[{[]/.test(before), "JSON", "the other JSON"],
     [/(:\/\/\S*|[?&#][\w-]+=)$/.test(near), "a URL", "the rest of the URL"],
     [/(^|\n)[\w-]+: .*$/.test(near), "an HTTP header", "the header's name"],
