@@ -130,6 +130,10 @@ func TestApprovalRequests(t *testing.T) {
 	}
 
 	link := ask("digests", []string{digestOf("app"), digestOf("lib")})
+	n.Policy("approver", `
+		path "sys/approvals" { capabilities = ["read"] }
+		path "transit/keys/release/approvals*" { capabilities = ["read", "update"] }
+		path "transit/keys/release/approval-rule" { capabilities = ["read"] }`) // as in docs/approvals.md
 	p := signOnAs(t, n, idp, "ana", link)
 	app, lib := filepath.Join(t.TempDir(), "app.bin"), filepath.Join(t.TempDir(), "lib.bin")
 	must(t, os.WriteFile(app, []byte("app"), 0o600), os.WriteFile(lib, []byte("changed"), 0o600))
@@ -176,18 +180,23 @@ func appRoleToken(n *apitest.Node, name string, settings object) string {
 	}).Text("auth", "client_token")
 }
 
-// A caller with only the default policy sees no error, causes no denial, and isn't told that all is well.
+// A caller who can read only one key sees no error, causes no denial, and isn't told that all is well.
 func TestScreensWithFewPermissions(t *testing.T) {
 	t.Parallel()
 	n := apitest.New(t)
-	p := logIn(t, n, n.NewToken("default"), "#/login")
+	n.Must("transit/keys/paused", nil)
+	n.Must("transit/keys/paused/state", object{"version": 1, "state": "suspended"})
+	n.Policy("one-key", `path "transit/keys/paused" { capabilities = ["read"] }`)
+	p := logIn(t, n, n.NewToken("one-key"), "#/login")
 	p.Await("Cluster Not checked No permission", "Your access", "Not checked: nodes, backups")
 	p.check("overview-few-rights")
 	p.lacks("Healthy", "No findings", "Nothing needs attention", "first key")
 	for screen, text := range map[string]string{
 		"keys": "list on transit/keys/", "issuers": "list on jwt/issuers/", "approvals": "read on sys/approvals",
-		"audit": "read on sys/audit/search", "access": "list on auth/token/accessors/", "grant": "This list is incomplete",
+		"audit": "read and sudo on sys/audit/search", "access": "list on auth/token/accessors/", "grant": "This list is incomplete",
 		"access?part=policies": "list on sys/policies/acl/", "access?part=roles": "read on sys/auth",
+		"keys?key=paused": "is suspended", "keys?key=other": "transit/keys/other", "grant?key=other": "transit/sign/other",
+		"issuers?issuer=acme": "jwt/issuers/acme", "issuers?foreign=corp": "jwt/foreign/corp",
 	} {
 		p.visit("#/" + screen)
 		p.auditShows(text)
@@ -225,5 +234,10 @@ func TestVeryLongNames(t *testing.T) {
 		p.visit(screen[1])
 		p.Await(screen[2])
 		p.check("long-" + screen[0])
+	}
+	p.visit("#/audit?key=" + long)
+	p.Await("Show all 120 characters")
+	if height := p.Eval(`document.querySelector(".chip").offsetHeight`); len(height) > 2 {
+		t.Errorf("the filter is %s pixels high", height)
 	}
 }

@@ -32,17 +32,6 @@ export function readRole(label, signal) {
   return read("role").catch((error) => error.code === "unsupported_path" ? read("certs") : Promise.reject(error));
 }
 
-/** A token may ask only one audit question at a time, so this waits for its turn. */
-export async function askAudit(name, query, signal, tries = 5) {
-  try {
-    return await get(`sys/audit/${name}`, query, signal);
-  } catch (error) {
-    if (error.status !== 429 || !tries) throw error;
-    await new Promise((resume) => setTimeout(resume, 1000));
-    return askAudit(name, query, signal, tries - 1);
-  }
-}
-
 /** The open object. It takes the focus, and Escape closes it. */
 export function Opened({ title, back, children }) {
   const ref = useRef(), close = () => go("access", back);
@@ -89,7 +78,7 @@ export function Listing({ title, from, params, open, label, columns, lead, add, 
       <${Loaded} from=${from}>${() => html`
         <p class="pad muted">${lead}${text && ` ${number(rows.length)} shown for the filter.`}</p>
         ${rows.length > 0 && html`
-          <table class="cards">
+          <table class="cards members-list">
             <thead><tr>${columns.map((name) => html`<th>${name}</th>`)}</tr></thead>
             <tbody>${rows.slice(0, most).map(({ id, name = id, note, cells = [] }) => html`
               <tr key=${id} class=${params[open] === id ? "open" : ""}>

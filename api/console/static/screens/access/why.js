@@ -3,11 +3,12 @@ import { Command, Loaded, Problem, command } from "../../parts/actions.js";
 import { get, path, post, useLoad } from "../../parts/api.js";
 import { Section, Button, CopyButton, Field, Notice } from "../../parts/controls.js";
 import { html, useLayoutEffect, useState } from "../../parts/html.js";
+import { readPage } from "../../parts/pages.js";
 import { go } from "../../parts/route.js";
 import { Text } from "../../parts/text.js";
 import { Time } from "../../parts/time.js";
 import { Policy, Verdict } from "./policy.js";
-import { Facts, askAudit, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
+import { Facts, code, link, links, looksSecret, readRole, secretRefused } from "./shared.js";
 
 const capabilities = ["update", "read", "list", "create", "delete", "sudo"];
 const capabilityOf = (method) => ({ GET: "read", HEAD: "read", LIST: "list", DELETE: "delete" })[method] ?? "update";
@@ -15,7 +16,7 @@ const names = new Map([["accessor", "Accessor"], ["application", "Application"],
 const callers = [["self", "My own token"], ["accessor", "A token, by its accessor"], ["application", "An application"],
   ["policies", "Policies"]];
 
-/** Finds a request ID or a path in a URL, an error or a cURL command. Nothing else of the text is used. */
+/** Finds a request ID or a path in a URL, an error, or a curl command. Nothing else of the text is used. */
 function questionIn(text) {
   const id = /(?:^|request[\w"': =-]{1,8}?)([0-9a-f]{8}-[0-9a-f-]{27})\b/i.exec(text);
   if (id) return { request_id: id[1].toLowerCase() };
@@ -44,7 +45,7 @@ const causes = new Map(Object.entries({
 
 async function findRecord(request_id, signal) {
   for (let after, pages = 1; ; pages++) {
-    const page = await askAudit("search", { request_id, after }, signal);
+    const page = await readPage("search", { request_id, after }, signal);
     const record = page.records.map(({ line }) => JSON.parse(line))
       .find(({ type }) => ["request", "outcome", "intent"].includes(type));
     after = page.next;
@@ -54,12 +55,12 @@ async function findRecord(request_id, signal) {
 
 function Request({ record, nodes, incomplete, next }) {
   if (!record) {
-    const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not answer.`).join("");
+    const silent = nodes.filter((node) => !node.answered).map((node) => ` Node ${node.node} did not respond.`).join("");
     return html`
       <${Notice} tone="warn">
         ${incomplete || next ? "This request was not found, but only a part of the logs was read."
           : "No node's log has this request."}
-        <${Text} value=${silent} /> Floods of refusals are only counted. Ask by path instead.
+        <${Text} value=${silent} /> When many requests are denied, Signet only counts them. Check the path instead.
       <//>`;
   }
   const { outcome = "unknown", application, accessor, request_id } = record;
@@ -68,7 +69,7 @@ function Request({ record, nodes, incomplete, next }) {
       ${outcome === "refused" ? html`Denied with ${code(record.code)}.`
         : html`This request was not denied. Its outcome is ${code(outcome)}.`}
     </p>
-    <p>${record.code === "permission_denied" ? "The answer above uses today's rules, which may have changed since."
+    <p>${record.code === "permission_denied" ? "The result above uses today's rules, which may have changed since."
       : record.code &&
         html`No policy rule denied it. ${causes.get(record.code) ??
           "The response had the details, and docs/errors.md explains the code."}`}</p>
@@ -132,7 +133,7 @@ export function WhyDenied({ params, session, drafts }) {
   const request = request_id && !fault && html`<${Loaded} from=${found}>${(data) => html`<${Request} ...${data} />`}<//>`;
   return html`
     <${Section} title="Why was it denied?"
-      tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error or a cURL command</span>`}>
+      tools=${html`<span class="small muted">Paste a request ID, a path, a URL, an error, or a curl command</span>`}>
       <${Answer} question=${!fault && question} request=${request} round=${round} session=${session} drafts=${drafts}>
         ${head}
       <//>

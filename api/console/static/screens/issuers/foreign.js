@@ -1,6 +1,6 @@
 // Issuers outside Signet whose tokens it accepts: their rules, and the state of their keys.
-import { Command, Loaded, command } from "../../parts/actions.js";
-import { get, path, useLoad } from "../../parts/api.js";
+import { Command, Loaded, command, usePermitted } from "../../parts/actions.js";
+import { get, path } from "../../parts/api.js";
 import { CopyButton, Notice, Section } from "../../parts/controls.js";
 import { Heading, useTop } from "../../parts/frame.js";
 import { html } from "../../parts/html.js";
@@ -19,7 +19,7 @@ export const NoForeignIssuer = () => html`
   <${Command} text=${example} />`;
 
 export function Foreign({ name }) {
-  const read = useLoad((signal) => get(path`jwt/foreign/${name}`, {}, signal), [name]);
+  const at = path`jwt/foreign/${name}`, read = usePermitted([at, "read"], (signal) => get(at, {}, signal), [], {});
   useTop();
   return html`
     <${Heading} title=${visible(name)} crumb=${["Foreign issuers", href("issuers", { show: "foreign" })]}>
@@ -47,7 +47,8 @@ const Details = ({ name, issuer, jwks_url, jwks_ca_pem, algs, audience, audience
         : keys_error ? html`
         <${Notice} tone="bad"><${Text} value="${capital(keys_error)}." fold=${1000} /><//>
         <p>
-          Keys that the node fetched earlier go on working for a time, but a token of a new key is refused. Check the JWKS URL, and the way to it from this node.
+          Keys that the node fetched earlier keep working for a while, but it rejects tokens that are signed with a new key.
+          ${" "}Check the JWKS URL, and that this node can reach it.
         </p>` : html`
         <p>
           Gateways ask at <code>jwt/authorize/${name}</code>, and services at <code>jwt/verify/${name}</code>. A revocation here does not reach the issuer.
