@@ -265,3 +265,12 @@ func TestKeyReadHasStatesAndEncryptions(t *testing.T) {
 		p.root("GET", at+"?version=2", nil).has("data.version_info.1", "", "data.version_info.2.state", "active")
 	}
 }
+
+func TestDetailsShowLaterRoles(t *testing.T) {
+	t.Parallel()
+	p := newDetailTester(t)
+	p.list(rootToken, "identity/applications?detail=true").ok()
+	p.must("auth/approle/role/later", fields{"application": "a"})
+	p.list(rootToken, "identity/applications?detail=true").
+		has("data.key_info.a.roles", p.root("GET", "identity/applications/a", nil).text("data.roles"))
+}

@@ -32,7 +32,7 @@ func TokenRoutes(k *kms.Service) []*rest.Route {
 		{Methods: "LIST", Path: "auth/token/accessors", Operation: "auth/token/accessors", Vault: true,
 			Summary: "List the accessors of all tokens. Needs sudo. With `?detail=true` it [describes " +
 				"them](access-reference.md#lists-with-details).",
-			Handler: rest.ListDetailed[wire.TokenData](k.Auth.ListAccessors, auth.AccessorListing(k.Auth))},
+			Handler: rest.ListDetailed[wire.TokenData](k.Auth.ListAccessors, func() kms.Listing { return auth.AccessorListing(k.Auth) })},
 		{Methods: "GET POST PUT", Path: "auth/token/lookup-self", Operation: "auth/token/lookup",
 			Vault: true, Timeout: rest.Quick,
 			Summary: "Describe the caller's token.", Handler: rest.Handle(lookupSelf)},

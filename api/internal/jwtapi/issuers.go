@@ -108,7 +108,7 @@ func ForeignRoutes(k *kms.Service) []*rest.Route {
 	return []*rest.Route{
 		{Methods: "LIST", Path: "jwt/foreign", Operation: "jwt/foreign/list",
 			Summary: "List the foreign issuers. With `?detail=true` it [describes them](access-reference.md#lists-with-details).",
-			Handler: rest.ListDetailed[wire.ForeignIssuerData](k.JWT.ListForeign, k.JWT.ForeignListing())},
+			Handler: rest.ListDetailed[wire.ForeignIssuerData](k.JWT.ListForeign, k.JWT.ForeignListing)},
 		{Methods: "GET", Path: "jwt/foreign/{issuer}", Operation: "jwt/foreign/read",
 			Summary: "Describe a foreign issuer, including any error in fetching its keys.",
 			Handler: rest.ReadNamed(k.JWT.ReadForeign)},

@@ -27,10 +27,11 @@ type DeletedQuery struct {
 	Deleted Param `json:"deleted" type:"boolean"` // List the deleted objects that await destruction instead.
 }
 
-// ListDetailed is like [List], but with ?detail=true it describes each object as a Data.
-func ListDetailed[Data any](names func(*kms.Call) ([]string, error), details kms.Listing) Handler {
+// ListDetailed is like [List], but with ?detail=true it describes each object as a Data. It calls details for each
+// request, because a Listing may cache what it reads for one page.
+func ListDetailed[Data any](names func(*kms.Call) ([]string, error), details func() kms.Listing) Handler {
 	return HandleQuery(func(rq *Request, q *DetailQuery, _ *Nothing) (any, error) {
-		return NamesOrDetails(rq, q, names, details)
+		return NamesOrDetails(rq, q, names, details())
 	}).Returning(ResponseOf[wire.Keys](), ResponseOf[wire.DetailedList[Data]]())
 }
 
