@@ -81,7 +81,8 @@ func (b *bench) growth(ctx context.Context) error {
 // ended. If a node stays busy, it returns the last measurement.
 func (b *bench) idleCPU(ctx context.Context, nodes []*server) (idle []float64, err error) {
 	const maxRests, busy = 45, 50 // the self-check of an audit log takes 100 ms a second
-	for rests := range maxRests {
+	wasQuiet := false             // the first quiet measurement can still include the end of that work
+	for range maxRests {
 		if idle, err = cpuDuring(nodes, func() error { return loadgen.Sleep(ctx, b.Rest) }); err != nil {
 			return nil, err
 		}
@@ -89,9 +90,11 @@ func (b *bench) idleCPU(ctx context.Context, nodes []*server) (idle []float64, e
 			idle[i] /= 1000 * b.Rest.Seconds()
 		}
 		log.Printf("CPU time without requests: %.0f ms/s", idle)
-		if rests > 0 && slices.Max(idle) < busy {
+		quiet := slices.Max(idle) < busy
+		if quiet && wasQuiet {
 			break
 		}
+		wasQuiet = quiet
 	}
 	return idle, nil
 }
