@@ -29,8 +29,19 @@ func (p *Tab) settle() {
 // Click waits for a button, link or checkbox with this name, and then focuses and clicks it.
 func (p *Tab) Click(name string) {
 	p.t.Helper()
+	p.click(buttons, name)
+}
+
+// Expand is like Click for a button that expands a row. It ignores links with the same name, which may still be loading.
+func (p *Tab) Expand(name string) {
+	p.t.Helper()
+	p.click("button[aria-expanded=false]", name)
+}
+
+func (p *Tab) click(selector, name string) {
+	p.t.Helper()
 	// The click happens after the script has returned, because a navigation could discard the reply.
-	p.until("the button "+name, fmt.Sprintf(`((e) => e && (e.focus(), setTimeout(() => e.click())))(%s)`, control(buttons, name)))
+	p.until("the button "+name, fmt.Sprintf(`((e) => e && (e.focus(), setTimeout(() => e.click())))(%s)`, control(selector, name)))
 	p.settle()
 }
 

@@ -197,7 +197,7 @@ func TestIssuerFacts(t *testing.T) {
 	p.Click("access")
 	p.Until(`document.querySelector("a[href='#/tokens?issuer=constructor&profile=access&issue=true']") && document.querySelector("a[href='#/audit?key=constructor']")`)
 	p.showsMarkupAsText()
-	p.Click("shop")
+	p.Expand("shop")
 	p.Await("https://shop.example/cb")
 	p.Fill("Subject", "user's")
 	p.Press("Enter")
