@@ -11,6 +11,10 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	jsonv2 "github.com/go-json-experiment/json"
+
+	"github.com/signet-kms/signet/scripts/secrettest"
 )
 
 // password keeps its value in an exported field, so any formatter or encoder that bypassed Secret
@@ -27,6 +31,7 @@ func TestSecretIsNotPrinted(t *testing.T) {
 		t.Errorf("String = %q, GoString = %q, want %q", p.String(), p.GoString(), Text)
 	}
 	for _, v := range []any{p, &p} {
+		secrettest.CheckHidden(t, v, p.Value)
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d", "%20.3s"} {
 			if got := fmt.Sprintf(verb, v); got != Text {
 				t.Errorf("%T with %s = %q, want %q", v, verb, got, Text)
@@ -47,9 +52,10 @@ func TestSecretIsNotEncoded(t *testing.T) {
 	p := password{Value: "hunter2"}
 	for _, v := range []any{p, &p, login{p}} {
 		for name, encode := range map[string]func(any) error{
-			"json": json.NewEncoder(io.Discard).Encode,
-			"xml":  xml.NewEncoder(io.Discard).Encode,
-			"gob":  gob.NewEncoder(io.Discard).Encode,
+			"json":    json.NewEncoder(io.Discard).Encode,
+			"json/v2": func(v any) error { return jsonv2.MarshalWrite(io.Discard, v) },
+			"xml":     xml.NewEncoder(io.Discard).Encode,
+			"gob":     gob.NewEncoder(io.Discard).Encode,
 		} {
 			if err := encode(v); !errors.Is(err, ErrEncode) {
 				t.Errorf("encoding %T as %s: got %v, want ErrEncode", v, name, err)

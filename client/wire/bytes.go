@@ -77,8 +77,12 @@ func (b *Bytes) UnmarshalJSON(raw []byte) error {
 }
 
 // MarshalJSONTo writes a base64 string, or "" for an absent value. It fails if b was decoded from
-// invalid base64.
+// invalid base64, and returns [ErrNotForLogs] if encoding/json calls it.
 func (b Bytes) MarshalJSONTo(enc *jsontext.Encoder) error {
+	if calledByEncodingJSON(enc) {
+		return ErrNotForLogs
+	}
+
 	raw, err := b.Value()
 	if err != nil {
 		return err

@@ -9,8 +9,9 @@
 //
 // Every decoded value survives a round trip through encoding. Secrets can be sent but not logged:
 // [Secret] and [Bytes] print a placeholder under fmt and slog, and fail under encoding/json, which
-// loggers use. Encode and decode messages with github.com/go-json-experiment/json, which matches
-// names case-sensitively.
+// loggers use. Encode and decode messages with github.com/go-json-experiment/json or
+// encoding/json/v2, which match names case-sensitively. Those two packages write the secrets, unless
+// you pass them the options of encoding/json, so don't use them for logging.
 //
 // Start reading at envelope.go (the response wrapper), then codes.go (errors and whether to retry
 // them), then transit.go.

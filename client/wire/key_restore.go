@@ -37,8 +37,12 @@ func (b *KeyBackup) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// MarshalJSONTo writes the unredacted text.
+// MarshalJSONTo writes the unredacted text. It returns [ErrNotForLogs] if encoding/json calls it.
 func (b KeyBackup) MarshalJSONTo(enc *jsontext.Encoder) error {
+	if calledByEncodingJSON(enc) {
+		return ErrNotForLogs
+	}
+
 	text, err := b.Value()
 	if err != nil {
 		return err

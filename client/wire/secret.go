@@ -6,7 +6,9 @@ import (
 	"io"
 	"log/slog"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
 // Redacted is printed in place of a [Secret].
@@ -59,9 +61,23 @@ func (s *Secret) UnmarshalJSON(raw []byte) error {
 	}
 }
 
-// MarshalJSONTo writes the unredacted secret. It is the method used to encode wire messages.
+// MarshalJSONTo writes the unredacted secret. It is the method used to encode wire messages. It returns
+// [ErrNotForLogs] if encoding/json calls it.
 func (s Secret) MarshalJSONTo(enc *jsontext.Encoder) error {
+	if calledByEncodingJSON(enc) {
+		return ErrNotForLogs
+	}
+
 	return enc.WriteToken(jsontext.String(s.Reveal()))
+}
+
+// calledByEncodingJSON reports whether enc belongs to encoding/json, which loggers use.
+//
+// Since Go 1.27, encoding/json is built on json/v2, and prefers MarshalJSONTo to MarshalJSON. It sets the options
+// for its legacy behavior, which a direct call of json/v2 leaves unset.
+func calledByEncodingJSON(enc *jsontext.Encoder) bool {
+	legacy, _ := json.GetOption(enc.Options(), jsonv1.CallMethodsWithLegacySemantics)
+	return legacy
 }
 
 // MarshalJSON returns [ErrNotForLogs].

@@ -4,19 +4,15 @@ import (
 	"bytes"
 	stdjson "encoding/json"
 	"errors"
-	"fmt"
-	"log/slog"
-	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"github.com/signet-kms/signet/scripts/secrettest"
 )
 
 const canary = "canary-7f3a9c"
-
-// leaks lists the forms in which canary could appear in output: plain, base64, hex and decimal
-// bytes.
-var leaks = []string{canary, "Y2FuYXJ5LTdmM2E5Yw", "63616e6172792d3766336139", "99 97 110 97 114 121"}
 
 type nested struct {
 	inner  Secret
@@ -31,6 +27,8 @@ func secretCarriers() map[string]any {
 		"Secret": s, "*Secret": &s, "Bytes": b, "*Bytes": &b, "[]Secret": []Secret{s},
 		"unexported":         nested{s, b},
 		"*unexported":        &nested{s, b},
+		"KeyBackup":          KeyBackupOf([]byte(canary)),
+		"KeyRestoreRequest":  KeyRestoreRequest{Backup: KeyBackupOf([]byte(canary))},
 		"InitResponse":       InitResponse{Keys: []Secret{s}, KeysBase64: []Secret{s}, RootToken: s},
 		"UnsealRequest":      UnsealRequest{Key: s},
 		"VerifyShareRequest": VerifyShareRequest{Key: s},
@@ -58,32 +56,17 @@ func secretCarriers() map[string]any {
 func TestSecretsAreNotPrinted(t *testing.T) {
 	t.Parallel()
 	for name, v := range secretCarriers() {
-		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
-			check(t, name+" "+verb, fmt.Sprintf(verb, v))
-		}
-		check(t, name+" Sprint", fmt.Sprint(v))
-		check(t, name+" error", fmt.Errorf("wrapped: %v", v).Error())
-		var log bytes.Buffer
-		slog.New(slog.NewTextHandler(&log, nil)).Info("x", "v", v)
-		slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "v", v)
-		check(t, name+" slog", log.String())
-		out, _ := stdjson.Marshal(v) // hclog encodes values this way for JSON logs
-		check(t, name+" encoding/json", string(out))
-	}
-}
-
-func check(t *testing.T, desc, printed string) {
-	t.Helper()
-	for _, leak := range leaks {
-		if strings.Contains(strings.ToLower(printed), strings.ToLower(leak)) {
-			t.Errorf("%s shows the secret: %s", desc, printed)
-		}
+		t.Run(name, func(t *testing.T) { secrettest.CheckHidden(t, v, canary) })
 	}
 }
 
 func TestSecretsRefuseOtherEncoders(t *testing.T) {
 	t.Parallel()
-	for _, v := range []any{SecretOf(canary), BytesOf([]byte(canary))} {
+	for _, v := range []any{SecretOf(canary), BytesOf([]byte(canary)), KeyBackupOf([]byte(canary))} {
+		// With any Go release, this package works like the encoding/json of Go 1.27.
+		if _, err := jsonv1.Marshal(v); !errors.Is(err, ErrNotForLogs) {
+			t.Errorf("%T: the new implementation of encoding/json gave %v", v, err)
+		}
 		if _, err := stdjson.Marshal(v); !errors.Is(err, ErrNotForLogs) {
 			t.Errorf("%T: encoding/json gave %v", v, err)
 		}

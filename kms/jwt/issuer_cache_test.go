@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/issuerstate"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // issuerState returns a view with one issuer, and a function that applies a command to the view.
@@ -33,7 +34,7 @@ func issuerState(t *testing.T, age int64) (*replica.View, func(state.Command)) {
 		st = next
 	}
 	do(&state.Genesis{
-		Cluster: clusterstate.Cluster{ID: "c", TokenKey: random.Bytes(32), AuditKey: random.Bytes(32)},
+		Cluster: clusterstate.Cluster{ID: "c", TokenKey: stored.SecretOf(random.Bytes(32)), AuditKey: stored.SecretOf(random.Bytes(32))},
 		Mount:   mounts.Mount{UUID: "m", Path: "transit/", Type: "transit"}, Default: authstate.Policy{Name: "default"},
 		Root: authstate.Token{Hash: random.Bytes(32), Accessor: "a", Policies: []string{"root"}},
 	})

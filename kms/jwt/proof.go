@@ -33,7 +33,7 @@ func (p *Proof) Check(c *node.Call) (thumbprint string, err error) {
 			return "", errs.Rephrase(errs.InvalidDPoPProof, err.Error())
 		}
 	}
-	key, err := hkdf.Key(sha256.New, c.View.Cluster.TokenKey, nil, "signet dpop nonce v1", sha256.Size)
+	key, err := hkdf.Key(sha256.New, c.View.Cluster.TokenKey.Reveal(), nil, "signet dpop nonce v1", sha256.Size)
 	if err != nil {
 		return "", err
 	}

@@ -109,7 +109,7 @@ func (w *verifier) examine(a *gate.Admission, text string, e *Examined) error {
 		forms = append(forms, twin)
 	}
 	for _, form := range forms {
-		e.Hashes = append(e.Hashes, w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(form)), audit.LegacyHash(w.c.View.Cluster.AuditKey, []byte(form)))
+		e.Hashes = append(e.Hashes, w.s.node.Hash(gate.HashToken, w.issuer.UUID, []byte(form)), audit.LegacyHash(w.c.View.Cluster.AuditKey.Reveal(), []byte(form)))
 	}
 	if slices.Contains(e.Hashes, "") {
 		return errs.Sealed

@@ -48,7 +48,7 @@ func TestSourcesAreAddressesAndSlash64(t *testing.T) {
 // stateWith builds a state with the given quotas by applying commands.
 func stateWith(tb testing.TB, quotas ...authstate.Quota) *state.State {
 	tb.Helper()
-	key := stored.Secret(make([]byte, 32))
+	key := make(stored.Secret, 32)
 	commands := []state.Command{&state.Genesis{
 		Cluster: clusterstate.Cluster{ID: random.UUID(), Name: "test", Created: 1, TokenKey: key, AuditKey: key},
 		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: "transit"},

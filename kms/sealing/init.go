@@ -26,6 +26,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 	"github.com/signet-kms/signet/seal/barrier"
@@ -142,7 +143,7 @@ func (s *Service) makeCluster(ctx context.Context, o node.Origin, req InitReques
 	now := clock.Now().UnixNano()
 	cluster := clusterstate.Cluster{
 		ID: random.UUID(), Name: s.cfg.ClusterName, Created: now,
-		TokenKey: random.Bytes(32), AuditKey: random.Bytes(32), Dev: s.cfg.Dev,
+		TokenKey: stored.SecretOf(random.Bytes(32)), AuditKey: stored.SecretOf(random.Bytes(32)), Dev: s.cfg.Dev,
 	}
 	if cluster.Name == "" {
 		cluster.Name = "signet"

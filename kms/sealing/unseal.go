@@ -145,7 +145,7 @@ func (s *Service) open(ctx context.Context, opened *seal.Opened, rec *audit.Reco
 	if err != nil {
 		return s.explainMissedRekey(err)
 	}
-	s.audit.SetHashKey(v.Cluster.AuditKey)
+	s.audit.SetHashKey(v.Cluster.AuditKey.Reveal())
 	s.auditDisasterRestore(v.State)
 	if !s.recordUnseal(rec, nil) {
 		return errs.First(s.encryptState(), errUnsealNotRecorded)

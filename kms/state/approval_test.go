@@ -307,6 +307,6 @@ func TestApprovalLoginTrustIsStable(t *testing.T) {
 		if got := authstate.LoginTrust(config, role); got != "rhlArZ-bWuipNOtrhUAGR4YbDWUfObTP1k_8UlxMhk0" {
 			t.Errorf("the hash is %s", got)
 		}
-		config.ClientSecret, config.DefaultRole, config.Algs = []byte("new"), "other", []string{}
+		config.ClientSecret, config.DefaultRole, config.Algs = stored.Secret("new"), "other", []string{}
 	}
 }

@@ -142,7 +142,7 @@ func TestDisasterRestoreDisablesKeysAndCredentials(t *testing.T) {
 		t.Error("a role takes logins without a secret id")
 	}
 	if s.Index <= m.s.Index || s.Epoch <= m.s.Epoch || s.Generation != 1 || s.Time < m.s.Time || s.Leapt != s.Time || s.DisasterRecovery.At != s.Index ||
-		!s.DisasterRecovery.Accepted || s.Term != 7 || s.SealRevision != 3 || s.Membership.Version != 9 || !bytes.Equal(s.Membership.CAKey, secret(9)) {
+		!s.DisasterRecovery.Accepted || s.Term != 7 || s.SealRevision != 3 || s.Membership.Version != 9 || !bytes.Equal(s.Membership.CAKey.Reveal(), secret(9).Reveal()) {
 		t.Errorf("%+v %+v", s, s.DisasterRecovery)
 	}
 	if s.Issuer("acme").Revision <= i.Revision {

@@ -70,7 +70,7 @@ const second = int64(1e9)
 
 const testMount = "0f4b8f3e-0000-4000-8000-000000000001"
 
-func secret(b byte) stored.Secret { return bytes.Repeat([]byte{b}, 32) }
+func secret(b byte) stored.Secret { return stored.SecretOf(bytes.Repeat([]byte{b}, 32)) }
 
 func hash(s string) []byte { return append(make([]byte, 32-len(s)), s...) }
 

@@ -76,7 +76,7 @@ func MayRestore(s, backup *State, force bool) error {
 // applied, so it must behave the same in every build.
 func mayMerge(s, backup *State, force bool) error {
 	switch c, o := &s.Cluster, &backup.Cluster; {
-	case c.ID != o.ID || !bytes.Equal(c.TokenKey, o.TokenKey) || !bytes.Equal(c.AuditKey, o.AuditKey):
+	case c.ID != o.ID || !bytes.Equal(c.TokenKey.Reveal(), o.TokenKey.Reveal()) || !bytes.Equal(c.AuditKey.Reveal(), o.AuditKey.Reveal()):
 		return stateerr.ErrForeignBackup
 	case formatLevel(formatAt(backup.Membership.Level)) > max(1, s.Membership.Level):
 		return stateerr.ErrNewerBackup

@@ -9,6 +9,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // tokenKind returns the command that creates token number i. The machine comes from withManyTokens.
@@ -45,7 +46,7 @@ func jwtToken(m *machine, i int) Command {
 	t.Meta = map[string]string{
 		authstate.LoginRole: "deploy", "role": "deploy", "repository": "acme/shop", "ref": "refs/heads/main", "run": fmt.Sprint(i),
 	}
-	c.Token, c.Proof = t, fmt.Appendf(nil, "%1000d", i)
+	c.Token, c.Proof = t, stored.Secret(fmt.Sprintf("%1000d", i))
 	return c
 }
 

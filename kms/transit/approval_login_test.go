@@ -18,7 +18,7 @@ func TestApprovalLoginSettingsMatchTheHash(t *testing.T) {
 		for i := range settings.NumField() {
 			name, hash, shown := settings.Type().Field(i).Name, l.trust(), l.describe()
 			for _, sample := range []any{
-				true, int64(1), []byte("x"), []string{"x"}, map[string]string{"x": "y"}, []authstate.JWKSSource{{URL: "x"}},
+				true, int64(1), "x", []string{"x"}, map[string]string{"x": "y"}, []authstate.JWKSSource{{URL: "x"}},
 			} {
 				if v, field := reflect.ValueOf(sample), settings.Field(i); v.CanConvert(field.Type()) {
 					field.Set(v.Convert(field.Type()))

@@ -15,6 +15,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/credential"
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/kms/wrapping"
 )
 
@@ -79,7 +80,7 @@ func TestRefusedWrappingTokens(t *testing.T) {
 		return c
 	}
 	for range 200 { // exhaust the allowance of throttled records
-		refuse(credential.NewWrappingToken(make([]byte, 32), time.Now().Add(time.Hour).UnixNano()))
+		refuse(credential.NewWrappingToken(make(stored.Secret, 32), time.Now().Add(time.Hour).UnixNano()))
 	}
 	if recs := n.RecordsOf(refuse(used)); len(recs) != 1 || recs[0].Fields["cause"] != "wrapping_used" || recs[0].Fields["wrapping_accessor"] != accessor {
 		t.Errorf("records of a second unwrap: %+v", recs)

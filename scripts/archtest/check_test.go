@@ -33,6 +33,9 @@ func TestViolationsAreReported(t *testing.T) {
 		{"kms/jwt/a.go", `import "` + module + `kms/internal/pass"; var f = pass.Mint`, "uses kms/internal/pass.Mint"},
 		{"kms/state/a.go", `import "time"; var f = time.Now`, "kms/state/a.go: uses time.Now"},
 		{"kms/policy/a.go", "func f() { go f() }", "kms/policy/a.go: uses go"},
+		{"seal/a.go", "type k struct{ redact.Secret }; func (*k) MarshalJSONTo() {}", "seal.k.MarshalJSONTo bypasses"},
+		{"seal/a.go", "type k struct{ wire.Bytes }; func (k) AppendText() {}", "seal.k.AppendText bypasses"},
+		{"seal/a.go", "type k []byte; func (k) LogValue() {}", "seal.k redacts itself"},
 		{"api/a.go", "", "client/retry.go: no longer needs its exception"},
 	} {
 		problems := check(load(t, fstest.MapFS{c.path: {Data: []byte("package p;" + c.source)}}))
@@ -50,6 +53,7 @@ func check(files []file) (problems []string) {
 	checkImports(files, report)
 	checkRestricted(files, report)
 	checkPure(files, report)
+	checkSecrets(files, report)
 	slices.Sort(problems)
 	return slices.Compact(problems)
 }

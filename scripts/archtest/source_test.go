@@ -18,6 +18,7 @@ type file struct {
 	path, pkg string
 	imports   []string // imported packages that belong to this module
 	uses      []string // "import/path.Name" for each imported identifier, "go" for a go statement
+	syntax    *ast.File
 }
 
 // load parses the module's Go files, skipping test files and nested modules.
@@ -55,7 +56,7 @@ func load(t *testing.T, root fs.FS) (files []file) {
 var packageName = regexp.MustCompile(`(\w+?)(/v\d+)?$`)
 
 func summarize(name string, syntax *ast.File) file {
-	f := file{path: name, pkg: path.Dir(name)}
+	f := file{path: name, pkg: path.Dir(name), syntax: syntax}
 	imported := map[string]string{} // name in this file → import path
 	for _, spec := range syntax.Imports {
 		target, own := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)

@@ -210,7 +210,7 @@ func TestValueIsFoundInRecordsOfRelease04(t *testing.T) {
 	for _, tc := range []struct{ key, claim, value, hashed string }{
 		{"web", "", "message", "message"}, {"web", "", "vault:v1:c2ln", "sig"}, {"acme", "sub", "user:1\n", `"user:1"`},
 	} {
-		mac := hmac.New(sha256.New, n.Core.Replica.View().Cluster.AuditKey)
+		mac := hmac.New(sha256.New, n.Core.Replica.View().Cluster.AuditKey.Reveal())
 		mac.Write([]byte(tc.hashed))
 		out, err := hash(n, tc.key, "", tc.claim, tc.value)
 		if err != nil || out.Incomplete || !slices.Contains(out.Hashes, audit.HashPrefix+hex.EncodeToString(mac.Sum(nil))) {

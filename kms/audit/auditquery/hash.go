@@ -72,7 +72,7 @@ func (s *Service) Hash(_ context.Context, c *node.Call, req wire.AuditHashReques
 		}
 		for _, kind := range slices.Sorted(maps.Keys(forms)) {
 			for _, form := range forms[kind] {
-				if h := audit.LegacyHash(c.View.Cluster.AuditKey, form); !slices.Contains(legacy, h) {
+				if h := audit.LegacyHash(c.View.Cluster.AuditKey.Reveal(), form); !slices.Contains(legacy, h) {
 					legacy = append(legacy, h)
 				}
 			}

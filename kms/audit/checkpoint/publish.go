@@ -18,7 +18,7 @@ import (
 // stated returns the signed statement on disk about t, or an empty one. After a disaster restore it is
 // newer than the state, and in a directory that was put back it is older.
 func (s *Service) stated(v *replica.View, t *auditstate.Tree) *wire.AuditTree {
-	key, err := keyring.NewLogKey(v.Cluster.AuditKey, origin(v.Cluster.ID, t.Node, t.ID))
+	key, err := keyring.NewLogKey(v.Cluster.AuditKey.Reveal(), origin(v.Cluster.ID, t.Node, t.ID))
 	if err != nil {
 		return new(wire.AuditTree)
 	}

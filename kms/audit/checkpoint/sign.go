@@ -68,7 +68,7 @@ type Signed struct {
 // change the statement first.
 func Sign(st *state.State, t *auditstate.Tree, edit func(*wire.AuditTree)) (*Signed, error) {
 	d := Describe(st, t)
-	key, err := keyring.NewLogKey(st.Cluster.AuditKey, d.Origin)
+	key, err := keyring.NewLogKey(st.Cluster.AuditKey.Reveal(), d.Origin)
 	if err != nil {
 		return nil, err
 	}

@@ -175,7 +175,7 @@ func metadata(role *authstate.ExternalRole, cert *x509.Certificate) map[string]s
 // mount has disable_binding. In both cases that certificate must still be able to log in to the role.
 func (s *Service) CheckRenewal(_ context.Context, c *node.Call, m *mounts.Mount, t *authstate.Token) error {
 	config, role := c.View.ExternalConfig(m), c.View.ExternalRole(m.RoleName(t.Meta[authstate.LoginRole]))
-	chain, err := x509.ParseCertificates(t.Proof)
+	chain, err := x509.ParseCertificates(t.Proof.Reveal())
 	if err != nil || len(chain) == 0 {
 		return errs.Errorf(errs.TokenNotRenewable, "the token has no certificate of its login; log in again")
 	}

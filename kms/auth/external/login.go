@@ -16,6 +16,7 @@ import (
 	"github.com/signet-kms/signet/kms/state"
 	"github.com/signet-kms/signet/kms/state/authstate"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Login exchanges the credential that verify accepts for a token. A refusal's audit record has the
@@ -71,7 +72,7 @@ func (a *Attempt) login(id *Identity) *auth.Login {
 		Command: func(t authstate.Token, batch bool) state.Command {
 			cmd := &authstate.LoginExternal{Role: role.Name, RoleIndex: role.Index, ConfigIndex: a.Config.Revision(), Token: t, Batch: batch}
 			if !batch {
-				cmd.Proof = id.Proof()
+				cmd.Proof = stored.SecretOf(id.Proof())
 			}
 			return cmd
 		},

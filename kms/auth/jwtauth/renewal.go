@@ -109,7 +109,7 @@ func (s *Service) CheckRenewal(ctx context.Context, c *node.Call, m *mounts.Moun
 		return nil
 	}
 	var p proof
-	unreadable := json.Unmarshal(t.Proof, &p)
+	unreadable := json.Unmarshal(t.Proof.Reveal(), &p)
 	kept, err := parseClaims([]byte(p.Claims))
 	if a.Config == nil || unreadable != nil || err != nil {
 		return errs.Errorf(errs.TokenNotRenewable, "the claims of the login cannot be checked; log in again")

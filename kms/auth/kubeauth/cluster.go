@@ -12,10 +12,10 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/signet-kms/signet/client/savedtext"
+	"github.com/signet-kms/signet/client/wire"
 	"github.com/signet-kms/signet/kms/internal/keysource"
 	"github.com/signet-kms/signet/kms/internal/outbound"
 	"github.com/signet-kms/signet/kms/state/authstate"
-	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // cluster is what a node keeps for a mount's settings. Each mount has its own connections and its own
@@ -58,7 +58,7 @@ func (cl *cluster) client(ca string) (*outbound.Client, error) {
 // bearer is the token with which the node asks the API server.
 type bearer struct {
 	kind  string
-	token stored.Secret
+	token wire.Secret
 }
 
 // Kinds of bearer, as messages name them.
@@ -75,7 +75,7 @@ const callerNeeds = "each caller's token reviews itself: it needs the API server
 // Whoever writes the settings chooses host and CA, and must not get the Pod's token by that. So it goes
 // only to the Pod's own API server, as verified by the Pod's own CA.
 func (s *Service) credentials(k *authstate.KubernetesConfig, now time.Time) (ca string, _ bearer) {
-	var podToken stored.Secret
+	var podToken wire.Secret
 	var podCA string
 	if !k.NoLocal {
 		podToken, podCA = s.pod.files(now)
@@ -85,8 +85,8 @@ func (s *Service) credentials(k *authstate.KubernetesConfig, now time.Time) (ca 
 	}
 	switch {
 	case len(k.Reviewer) != 0:
-		return ca, bearer{byReviewer, k.Reviewer}
-	case len(podToken) != 0 && podCA != "" && s.pod.isOwnServer(k.Host):
+		return ca, bearer{byReviewer, wire.SecretOf(string(k.Reviewer))}
+	case podToken.Reveal() != "" && podCA != "" && s.pod.isOwnServer(k.Host):
 		return podCA, bearer{byPod, podToken}
 	}
 	return ca, bearer{kind: byCaller}
@@ -97,12 +97,12 @@ type api struct {
 	cluster  *cluster
 	host, ca string
 	bearer   bearer
-	jwt      stored.Secret // the caller's token
+	jwt      wire.Secret // the caller's token
 	caller   outbound.Caller
 }
 
 func (s *Service) apiFor(k *authstate.KubernetesConfig, caller outbound.Caller, jwt string, now time.Time) *api {
-	a := &api{cluster: s.clusters.Get(k, s.newCluster), host: strings.TrimRight(k.Host, "/"), jwt: stored.Secret(jwt), caller: caller}
+	a := &api{cluster: s.clusters.Get(k, s.newCluster), host: strings.TrimRight(k.Host, "/"), jwt: wire.SecretOf(jwt), caller: caller}
 	if a.ca, a.bearer = s.credentials(k, now); a.bearer.kind == byCaller {
 		a.bearer.token = a.jwt
 	}
@@ -125,7 +125,7 @@ func (a *api) call(ctx context.Context, method, path string, in, out any) (statu
 	if err != nil {
 		return 0, err
 	}
-	req.Header = http.Header{"Authorization": {"Bearer " + string(a.bearer.token)}, "Content-Type": {"application/json"}, "Accept": {"application/json"}}
+	req.Header = http.Header{"Authorization": {"Bearer " + a.bearer.token.Reveal()}, "Content-Type": {"application/json"}, "Accept": {"application/json"}}
 	req.Header["Idempotency-Key"] = nil // net/http then repeats a request that met a connection which the server had closed
 	resp, err := client.Do(req, a.caller)
 	switch {
@@ -141,5 +141,5 @@ func (a *api) call(ctx context.Context, method, path string, in, out any) (statu
 
 // scrub removes the request's tokens from a text of the API server.
 func (a *api) scrub(text string) string {
-	return strings.NewReplacer(string(a.jwt), "[token]", string(a.bearer.token), "[token]").Replace(text)
+	return strings.NewReplacer(a.jwt.Reveal(), "[token]", a.bearer.token.Reveal(), "[token]").Replace(text)
 }

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/signet-kms/signet/kms/state/stored"
+	"github.com/signet-kms/signet/client/wire"
 )
 
 // rereadAfter is how long the files of the Pod are remembered. The kubelet replaces its token in place.
@@ -24,7 +24,7 @@ type pod struct {
 
 	mu    sync.Mutex
 	read  time.Time
-	token stored.Secret
+	token wire.Secret
 	ca    string
 }
 
@@ -40,9 +40,9 @@ func ownPod() *pod {
 }
 
 // files returns the Pod's token and the CA of its cluster. Each is empty if it cannot be read.
-func (p *pod) files(now time.Time) (token stored.Secret, ca string) {
+func (p *pod) files(now time.Time) (token wire.Secret, ca string) {
 	if p.servers == nil {
-		return nil, ""
+		return wire.Secret{}, ""
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -51,7 +51,7 @@ func (p *pod) files(now time.Time) (token stored.Secret, ca string) {
 			content, _ := os.ReadFile(filepath.Join(p.dir, name))
 			return strings.TrimSpace(string(content))
 		}
-		p.read, p.token, p.ca = now, stored.Secret(text("token")), text("ca.crt")
+		p.read, p.token, p.ca = now, wire.SecretOf(text("token")), text("ca.crt")
 	}
 	return p.token, p.ca
 }

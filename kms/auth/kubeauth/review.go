@@ -31,7 +31,7 @@ func (a *api) review(ctx context.Context, audience string) (user, error) {
 		} `json:"status"`
 	}
 	status, err := a.call(ctx, http.MethodPost, "/apis/authentication.k8s.io/v1/tokenreviews", map[string]any{
-		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": map[string]any{"token": string(a.jwt), "audiences": []string{audience}},
+		"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": map[string]any{"token": a.jwt.Reveal(), "audiences": []string{audience}},
 	}, &out)
 	switch {
 	case status == http.StatusUnauthorized && a.bearer.kind == byCaller:

@@ -41,7 +41,7 @@ func LoginIdentity(v *replica.View, t *authstate.Token) (approval.Identity, erro
 	}
 	id.Name = name
 	var proof TrustProof
-	if json.Unmarshal(t.Proof, &proof) == nil { // the proofs of other methods aren't JSON
+	if json.Unmarshal(t.Proof.Reveal(), &proof) == nil { // the proofs of other methods aren't JSON
 		id.Trust = proof.Trust
 	}
 	return id, nil

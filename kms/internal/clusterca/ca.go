@@ -37,8 +37,10 @@ func New(clusterID string) (cert []byte, key stored.Secret, err error) {
 	if cert, err = x509.CreateCertificate(rand.Reader, tmpl, tmpl, &private.PublicKey, private); err != nil {
 		return nil, nil, err
 	}
-	key, err = x509.MarshalPKCS8PrivateKey(private)
-	return cert, key, err
+
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	defer clear(der)
+	return cert, stored.SecretOf(der), err
 }
 
 // SignMember issues a member certificate for spki, a DER SubjectPublicKeyInfo.
@@ -47,7 +49,7 @@ func SignMember(caCert []byte, caKey stored.Secret, nodeID string, spki []byte) 
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := x509.ParsePKCS8PrivateKey(caKey)
+	parsed, err := x509.ParsePKCS8PrivateKey(caKey.Reveal())
 	if err != nil {
 		return nil, errors.New("the key of the cluster's CA does not parse")
 	}

@@ -89,7 +89,7 @@ func (t *GrantToken) prefix() string {
 
 // grantCipher derives an issuer's cipher from the cluster's token key and the issuer's UUID.
 func grantCipher(key stored.Secret, issuer string) (*subtle.AESSIV, error) {
-	derived, err := hkdf.Key(sha256.New, key, nil, "signet grant token v1\x00"+issuer, subtle.AESSIVKeySize)
+	derived, err := hkdf.Key(sha256.New, key.Reveal(), nil, "signet grant token v1\x00"+issuer, subtle.AESSIVKeySize)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Clients hold tokens for 90 days, so these texts must open in every later build. They were computed
@@ -33,7 +34,7 @@ func refreshToken() *credential.GrantToken {
 
 func sealed(t testing.TB, token *credential.GrantToken) string {
 	t.Helper()
-	text, err := token.Seal(goldenKey(), goldenIssuer)
+	text, err := token.Seal(stored.SecretOf(goldenKey()), goldenIssuer)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func sealed(t testing.TB, token *credential.GrantToken) string {
 }
 
 func opened(text string) *credential.GrantToken {
-	return credential.OpenGrantToken(goldenKey(), goldenIssuer, text)
+	return credential.OpenGrantToken(stored.SecretOf(goldenKey()), goldenIssuer, text)
 }
 
 func TestGoldenGrantTokens(t *testing.T) {
@@ -66,10 +67,10 @@ func TestGoldenGrantTokens(t *testing.T) {
 
 func TestGrantTokenOpensOnlyAsItWasSealed(t *testing.T) {
 	t.Parallel()
-	if credential.OpenGrantToken(goldenKey(), "u-other", goldenRefresh) != nil {
+	if credential.OpenGrantToken(stored.SecretOf(goldenKey()), "u-other", goldenRefresh) != nil {
 		t.Error("it opens for another issuer")
 	}
-	if credential.OpenGrantToken(bytes.Repeat([]byte{2}, 32), goldenIssuer, goldenRefresh) != nil {
+	if credential.OpenGrantToken(stored.SecretOf(bytes.Repeat([]byte{2}, 32)), goldenIssuer, goldenRefresh) != nil {
 		t.Error("it opens in another cluster")
 	}
 	long := refreshToken()

@@ -49,7 +49,7 @@ type OpaqueKey struct {
 
 // NewOpaqueKey derives an issuer's key from the cluster's token key and the issuer's UUID.
 func NewOpaqueKey(key stored.Secret, issuer string) (*OpaqueKey, error) {
-	derived, err := hkdf.Key(sha256.New, key, nil, "signet opaque token v1\x00"+issuer, subtle.AESSIVKeySize)
+	derived, err := hkdf.Key(sha256.New, key.Reveal(), nil, "signet opaque token v1\x00"+issuer, subtle.AESSIVKeySize)
 	if err != nil {
 		return nil, err
 	}

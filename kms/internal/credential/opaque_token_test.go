@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/signet-kms/signet/kms/internal/credential"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // Nodes of different builds open each other's tokens. This one was computed with the HKDF and AES-SIV of
@@ -16,7 +17,7 @@ const (
 
 func opaqueKey(t *testing.T, key []byte, issuer string) *credential.OpaqueKey {
 	t.Helper()
-	k, err := credential.NewOpaqueKey(key, issuer)
+	k, err := credential.NewOpaqueKey(stored.SecretOf(key), issuer)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func WellFormed(key stored.Secret, text string) bool {
 // Hash returns the stored form of a role's secret id. The hash is keyed to prevent offline
 // guessing: a custom secret id may be weak, and its accessor reveals half of the hash.
 func (t SecretIDText) Hash(key stored.Secret, role string) []byte {
-	m := hmac.New(sha256.New, key)
+	m := hmac.New(sha256.New, key.Reveal())
 	m.Write([]byte("signet secret id v1\x00" + role + "\x00"))
 	m.Write([]byte(t.Reveal()))
 	return m.Sum(nil)

@@ -53,7 +53,7 @@ func TokenFrom(text string) Token { return TokenOf(strings.TrimSpace(text)) }
 func TokenOf(text string) Token { return Token{text: &text} }
 
 func macOf(key stored.Secret, domain string, random []byte) []byte {
-	m := hmac.New(sha256.New, key)
+	m := hmac.New(sha256.New, key.Reveal())
 	m.Write([]byte(domain))
 	m.Write(random)
 	return m.Sum(nil)[:tokenMAC]

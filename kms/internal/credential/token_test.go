@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/internal/kmstest"
 	"github.com/signet-kms/signet/kms/internal/node"
 	"github.com/signet-kms/signet/kms/internal/random"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestForgedTokensAreRejected(t *testing.T) {
@@ -22,7 +23,7 @@ func TestForgedTokensAreRejected(t *testing.T) {
 		flipped = "B"
 	}
 	for name, token := range map[string]string{
-		"empty": "", "not issued": good, "other cluster": credential.NewToken(random.Bytes(32)).Reveal(),
+		"empty": "", "not issued": good, "other cluster": credential.NewToken(stored.SecretOf(random.Bytes(32))).Reveal(),
 		"cut": n.Root[:len(n.Root)-1], "longer": n.Root + "A", "changed": n.Root[:10] + flipped + n.Root[11:],
 		"case": strings.ToUpper(n.Root), "space": n.Root + " ", "hash": string(credential.TokenOf(n.Root).Hash()), "chosen": "root",
 	} {

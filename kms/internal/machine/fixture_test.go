@@ -10,6 +10,7 @@ import (
 	"github.com/signet-kms/signet/kms/state/clusterstate"
 	"github.com/signet-kms/signet/kms/state/logentry"
 	"github.com/signet-kms/signet/kms/state/mounts"
+	"github.com/signet-kms/signet/kms/state/stored"
 	"github.com/signet-kms/signet/raftstore"
 	"github.com/signet-kms/signet/seal"
 )
@@ -48,7 +49,7 @@ func newFixture(t *testing.T) *fixture {
 		parts = append(parts, logentry.Part{Kind: kind, Data: c.Encode()})
 	}
 	b.sealedBy(opened, &state.Genesis{
-		Cluster: clusterstate.Cluster{ID: "cluster", Created: 1, TokenKey: bytes.Repeat([]byte{1}, 32), AuditKey: bytes.Repeat([]byte{2}, 32)},
+		Cluster: clusterstate.Cluster{ID: "cluster", Created: 1, TokenKey: stored.SecretOf(bytes.Repeat([]byte{1}, 32)), AuditKey: stored.SecretOf(bytes.Repeat([]byte{2}, 32))},
 		Mount:   mounts.Mount{UUID: random.UUID(), Path: "transit/", Type: mounts.TransitMount},
 		Root:    authstate.Token{Hash: bytes.Repeat([]byte{3}, 32), Accessor: "a", Policies: []string{"root"}},
 	}, random.ProposalID(), parts...)

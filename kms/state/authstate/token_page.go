@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 // tokensPerPage is the number of tokens on every snapshot page except the last.
@@ -207,7 +208,7 @@ func (r *pageReader) token() *Token {
 		t.Application = r.text()
 	}
 	if flags&flagProof != 0 {
-		t.Proof = []byte(r.text())
+		t.Proof = stored.Secret(r.text())
 		r.bad = r.bad || len(t.Proof) == 0 || r.format < 9
 	}
 	if r.bad || len(t.Hash) != 32 {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/signet-kms/signet/kms/state/stateerr"
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 const snapshotFormat = 9
@@ -24,7 +25,7 @@ func someToken(rt *rapid.T) *Token {
 		Meta:     rapid.SampledFrom([]map[string]string{nil, {"k": "v"}, {"k": "", "l": "k"}}).Draw(rt, "meta"), DisplayName: word.Draw(rt, "name"),
 		Path: word.Draw(rt, "path"), Renewable: rapid.Bool().Draw(rt, "renewable"), Role: word.Draw(rt, "role"), Application: word.Draw(rt, "application"),
 		BoundCIDRs: rapid.SampledFrom([][]string{nil, {"::/0", "a"}}).Draw(rt, "cidrs"),
-		Proof:      rapid.SampledFrom([][]byte{nil, []byte("a"), hash("a")}).Draw(rt, "proof"),
+		Proof:      stored.SecretOf(rapid.SampledFrom([][]byte{nil, []byte("a"), hash("a")}).Draw(rt, "proof")),
 	}
 	for _, to := range []*int64{&t.Created, &t.TTL, &t.Renewed, &t.Expire, &t.Period, &t.ExplicitMax, &t.Uses} {
 		*to = rapid.Int64().Draw(rt, "number")

@@ -27,7 +27,7 @@ func (t *Token) share(like *Token) {
 	if len(t.Parent) != 0 && bytes.Equal(t.Parent, like.Parent) {
 		t.Parent = like.Parent
 	}
-	if len(t.Proof) != 0 && bytes.Equal(t.Proof, like.Proof) {
+	if len(t.Proof) != 0 && bytes.Equal(t.Proof.Reveal(), like.Proof.Reveal()) {
 		t.Proof = like.Proof
 	}
 	shareText(&t.DisplayName, like.DisplayName)

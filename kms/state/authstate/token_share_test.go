@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/signet-kms/signet/kms/state/stored"
 )
 
 func TestSharingChangesNoValue(t *testing.T) {
@@ -13,7 +15,7 @@ func TestSharingChangesNoValue(t *testing.T) {
 		token := someToken(rt)
 		if rapid.Bool().Draw(rt, "empty") {
 			token.Policies, token.BoundCIDRs, token.Meta = []string{}, []string{}, map[string]string{}
-			token.Parent, token.Proof = []byte{}, []byte{}
+			token.Parent, token.Proof = []byte{}, stored.Secret{}
 			token.Derive()
 		}
 		return token

@@ -69,7 +69,7 @@ func (s *Table) AtLevel(level uint64) bool { return s.Membership.Level >= level 
 
 // RevocationKey returns the key that derives the IDs of an owner's revocation entries; "" owns those for all issuers.
 func (s *Table) RevocationKey(owner string) revocation.Key {
-	return revocation.NewKey(s.Cluster.AuditKey, owner)
+	return revocation.NewKey(s.Cluster.AuditKey.Reveal(), owner)
 }
 
 // Epoch is a new leader's first command. It raises the epoch number and restarts the numbering of
