@@ -126,16 +126,17 @@ func loginPolicies(setting string, names []string) ([]string, error) {
 // updates the reason. The caller needs the update capability. Errors: errs.NotFound, and
 // errs.BadRequest if req.Reason is empty.
 func (s *Service) BlockApplication(ctx context.Context, c *node.Call, name string, req wire.BlockRequest) error {
-	return s.setBlocked(ctx, c, "identity/applications/block", &authstate.SetApplicationState{Name: name, Blocked: true, Reason: req.Reason})
+	return s.setBlocked(ctx, c, "identity/applications/block", name, true, req.Reason)
 }
 
 // UnblockApplication lifts a block, making unexpired tokens valid again. The caller needs the
 // update capability. Errors: errs.NotFound, errs.BadTransition if the application is not blocked.
 func (s *Service) UnblockApplication(ctx context.Context, c *node.Call, name string) error {
-	return s.setBlocked(ctx, c, "identity/applications/unblock", &authstate.SetApplicationState{Name: name})
+	return s.setBlocked(ctx, c, "identity/applications/unblock", name, false, "")
 }
 
-func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation string, cmd *authstate.SetApplicationState) error {
+func (s *Service) setBlocked(ctx context.Context, c *node.Call, operation, name string, blocked bool, reason string) error {
+	cmd := &authstate.SetApplicationState{Name: name, Blocked: blocked, Reason: reason}
 	_, err := s.node.Write(ctx, c, node.Operation{Name: operation, Need: policy.Update}, func(a *gate.Admission) (state.Command, error) {
 		a.Record.Fields = map[string]string{"application": cmd.Name}
 		if cmd.Blocked {

@@ -177,12 +177,15 @@ func newTxn(from *State) *txn {
 	tx := &txn{next: *from, revocations: revocation.NewTxn(from.revocations)}
 	s, b := &tx.next, &tx.batch
 	tx.Txn = &clusterstate.Txn{Table: &s.ClusterTable}
-	tx.mounts, tx.grants, tx.wrapped, tx.dedup = s.mounts.Edit(b), s.Grants.Edit(b), s.Wrapped.Edit(b), s.Dedup.Edit(b)
-	tx.keys = s.KeyTable.Edit(b, tx.Txn, &s.mounts, tx.revocations)
-	tx.issuers = s.IssuerTable.Edit(b, tx.keys, tx.grants)
-	tx.auth = s.AuthTable.Edit(b, tx.Txn, &s.mounts)
-	tx.trees = s.Trees.Edit(b, tx.Txn)
-	tx.approvals = s.Approvals.Edit(b, tx.keys)
+	tx.mounts = mounts.Edit(b, &s.mounts)
+	tx.grants = grant.Edit(b, &s.Grants)
+	tx.wrapped = wrapped.Edit(b, &s.Wrapped)
+	tx.dedup = dedup.Edit(b, &s.Dedup)
+	tx.keys = keystate.Edit(b, &s.KeyTable, tx.Txn, &s.mounts, tx.revocations)
+	tx.issuers = issuerstate.Edit(b, &s.IssuerTable, tx.keys, tx.grants)
+	tx.auth = authstate.Edit(b, &s.AuthTable, tx.Txn, &s.mounts)
+	tx.trees = auditstate.Edit(b, &s.Trees, tx.Txn)
+	tx.approvals = approval.Edit(b, &s.Approvals, tx.keys)
 	return tx
 }
 

@@ -80,7 +80,7 @@ func TestLimitsOfWrappedResponses(t *testing.T) {
 	t.Parallel()
 	m := raised(t)
 	entry := putWrapped(m, "", "", wrapped.MaxResponse).Entry // all entries share these bytes
-	x := new(m.s.Wrapped).Edit(new(btree.Batch))
+	x := wrapped.Edit(new(btree.Batch), new(m.s.Wrapped))
 	put := func(name, owner string, replaces []byte) error {
 		e := entry
 		e.Hash, e.Owner = wrappedHash(name), owner

@@ -13,7 +13,7 @@ import (
 // the second key lacks every third version.
 func versioned(versions uint32, names ...string) *State {
 	s := New()
-	tx := btree.New[*keystate.KeyVersion]().Txn()
+	tx := btree.Begin(btree.New[*keystate.KeyVersion]())
 	for i, name := range names {
 		for n := uint32(1); n <= versions; n++ {
 			if i != 1 || n%3 != 0 {

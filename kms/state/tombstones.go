@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 
+	"github.com/signet-kms/signet/kms/state/btree"
 	"github.com/signet-kms/signet/kms/state/keystate"
 	"github.com/signet-kms/signet/kms/state/mounts"
 	"github.com/signet-kms/signet/kms/state/tombstone"
@@ -12,7 +13,7 @@ import (
 // they were before their loss, because the backup that is restored may have them. The result shares memory with s.
 func (s *State) Tombstones() *tombstone.Set {
 	t := &tombstone.Set{Issued: s.revocations}
-	keys, versions := s.KeyTree.Txn(), s.VersionTree.Txn()
+	keys, versions := btree.Begin(s.KeyTree), btree.Begin(s.VersionTree)
 	s.TombstoneTree.Root().Walk(func(path []byte, d *keystate.Tombstone) bool {
 		m := s.Mounts().Find(d.Mount)
 		if lost := s.LostKey(d.Mount, d.Name); lost != nil && (m == nil || m.Deleted == 0) {

@@ -157,7 +157,7 @@ func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (
 		err = s.node.ConfirmWaiting(c)
 	}
 	if err == nil {
-		err = s.commit(ctx, c, cmd)
+		err = commit(ctx, s, c, cmd)
 	}
 	if err == nil {
 		return info, nil
@@ -176,7 +176,9 @@ func (s *Service) WrapResponse(ctx context.Context, c *node.Call, r *Response) (
 // commit stores an entry between an intent and an outcome record, and confirms the call once more.
 // node.Node.Write does not fit: the call's idempotency key and revocation barrier belong to its own
 // operation, and a login has no caller to admit.
-func (s *Service) commit(ctx context.Context, c *node.Call, cmd *state.PutWrapped) error {
+//
+// It isn't a method, for the reason under "Compile time" in kms/state/DESIGN.md.
+func commit(ctx context.Context, s *Service, c *node.Call, cmd *state.PutWrapped) error {
 	id, began := random.ProposalID(), time.Now()
 	rec := audit.Record{
 		Type: audit.TypeIntent, RequestID: c.RequestID, Operation: opWrap, Method: c.Method, Path: gate.ScrubPath(c.Path), Remote: c.Remote,

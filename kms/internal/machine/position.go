@@ -17,12 +17,24 @@ import (
 // Machine advances its position as entries arrive. A sealed Machine buffers the entries and applies
 // them at unseal, which leads to the same position.
 type position struct {
-	applier    *state.Applier
+	applier    applier
 	record     ClearRecord
 	parsed     *seal.Record // parsed form of the record field
 	membership ClearRecord
 
 	unreported *raftstore.MemberList // new membership that has not yet been passed to Machine.onMembership, or nil
+}
+
+// applier is always a [state.Applier]. The interface hides its transactions from the packages that import this one,
+// which would otherwise compile the generic code of every table again. See "Compile time" in kms/state/DESIGN.md.
+type applier interface {
+	Apply(index uint64, n *state.Numbered) (any, error)
+	Rekey(index uint64, now int64)
+	State() *state.State
+	Level() uint64
+	MembershipVersion() uint64
+	SealRevision() uint64
+	Term() uint64
 }
 
 // position returns the position of an unsealed machine.

@@ -78,7 +78,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes t as part of b.
-func (t *Table) Edit(b *btree.Batch, keys *keystate.Txn) *Txn {
+func Edit(b *btree.Batch, t *Table, keys *keystate.Txn) *Txn {
 	return &Txn{t, keys, btree.Edit(b, &t.rules), btree.Edit(b, &t.requests)}
 }
 

@@ -124,7 +124,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes t as part of b.
-func (t *Table) Edit(b *btree.Batch, cluster *clusterstate.Txn) *Txn {
+func Edit(b *btree.Batch, t *Table, cluster *clusterstate.Txn) *Txn {
 	return &Txn{cluster, t, btree.Edit(b, &t.trees)}
 }
 

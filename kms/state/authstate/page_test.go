@@ -13,7 +13,7 @@ import (
 func TestPagesOfAccessorsMatchTheWholeList(t *testing.T) {
 	t.Parallel()
 	s := NewTable()
-	tx := s.Edit(new(btree.Batch), nil, nil)
+	tx := Edit(new(btree.Batch), &s, nil, nil)
 	for i := range 60 {
 		hash := sha256.Sum256([]byte{byte(i)})
 		if i%4 == 0 { // only the random tails order these accessors

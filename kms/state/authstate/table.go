@@ -63,7 +63,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes s as part of b.
-func (s *Table) Edit(b *btree.Batch, cluster *clusterstate.Txn, m *mounts.Table) *Txn {
+func Edit(b *btree.Batch, s *Table, cluster *clusterstate.Txn, m *mounts.Table) *Txn {
 	return &Txn{
 		cluster, s, m,
 		btree.Edit(b, &s.PolicyTree), btree.Edit(b, &s.TokenRoleTree), btree.Edit(b, &s.QuotaTree),

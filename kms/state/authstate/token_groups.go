@@ -154,7 +154,7 @@ func groupIndex(all []*Token) *btree.Tree[[]uint32] {
 			*heads = append(*heads, t.head())
 		})
 	}
-	index := btree.New[[]uint32]().Txn()
+	index := btree.Begin(btree.New[[]uint32]())
 	for _, g := range slices.Sorted(maps.Keys(groups)) {
 		putChunk(index, group(g).key(math.MaxUint32), *groups[g])
 	}

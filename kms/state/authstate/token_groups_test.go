@@ -27,7 +27,7 @@ func groupedToken(i int) *Token {
 
 func withGroupedTokens(count int) (*Txn, *btree.Batch) {
 	table, batch := NewTable(), new(btree.Batch)
-	tx := table.Edit(batch, new(clusterstate.Txn), nil)
+	tx := Edit(batch, &table, new(clusterstate.Txn), nil)
 	for i := range count {
 		tx.indexToken(groupedToken(i))
 	}

@@ -87,7 +87,7 @@ func TestEveryCommittedTreeEqualsItsMap(t *testing.T) {
 		anyKey := func() string { return strings.TrimPrefix(strconv.Itoa(random.IntN(space)), "0") }
 		var trees []*Tree[int]
 		var models []map[string]int
-		tx, model := New[int]().Txn(), map[string]int{}
+		tx, model := Begin(New[int]()), map[string]int{}
 		for round := range 40 {
 			for range space / 2 {
 				key := anyKey()
@@ -107,7 +107,7 @@ func TestEveryCommittedTreeEqualsItsMap(t *testing.T) {
 			}
 			trees, models = append(trees, tx.Commit()), append(models, maps.Clone(model))
 			if round%7 == 6 {
-				tx, model = trees[round-1].Txn(), maps.Clone(models[round-1])
+				tx, model = Begin(trees[round-1]), maps.Clone(models[round-1])
 			}
 		}
 		for i, tree := range trees {
@@ -126,7 +126,7 @@ func TestFromSortedAndEmptiedFromEitherEnd(t *testing.T) {
 			return []byte(key), i
 		})
 		for _, end := range []func(*Node[int]) ([]byte, int, bool){(*Node[int]).Minimum, (*Node[int]).Maximum} {
-			tx := tree.Txn()
+			tx := Begin(tree)
 			for i := range count {
 				key, _, _ := end(tx.Root())
 				tx.Delete(key)
@@ -144,7 +144,7 @@ func TestFromSortedAndEmptiedFromEitherEnd(t *testing.T) {
 // pointers to decide whether cached data, such as compiled policies, is still valid.
 func TestTheRootChangesExactlyWithTheContent(t *testing.T) {
 	t.Parallel()
-	tx := New[int]().Txn()
+	tx := Begin(New[int]())
 	tx.Insert([]byte("a"), 1)
 	before := tx.Commit().Root()
 	if tx.Delete([]byte("b")); tx.Commit().Root() != before {

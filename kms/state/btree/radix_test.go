@@ -14,7 +14,7 @@ import (
 func TestSameResultsAsARadixTree(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	ours, theirs := New[int]().Txn(), iradix.New[int]().Txn()
+	ours, theirs := Begin(New[int]()), iradix.New[int]().Txn()
 	same := func(got, want string) {
 		t.Helper()
 		if got != want {

@@ -59,9 +59,6 @@ func (t *Tree[T]) At(key []byte) T {
 	return value
 }
 
-// Txn starts a transaction in a batch of its own. Changes made in the transaction do not affect t.
-func (t *Tree[T]) Txn() *Txn[T] { return Edit(new(Batch), &t) }
-
 // Values returns, in order, the values whose keys begin with prefix.
 func (t *Tree[T]) Values(prefix []byte) (all []T) {
 	t.root.WalkPrefix(prefix, func(_ []byte, v T) bool { all = append(all, v); return false })

@@ -29,6 +29,9 @@ type Txn[T any] struct {
 // The tree that is there now is never modified. Commit b before sharing a later one.
 func Edit[T any](b *Batch, tree **Tree[T]) *Txn[T] { return &Txn[T]{b, tree} }
 
+// Begin starts a transaction in a batch of its own. Changes made in the transaction do not affect tree.
+func Begin[T any](tree *Tree[T]) *Txn[T] { return Edit(new(Batch), &tree) }
+
 // Root returns the root with all changes so far. It is valid until the next change: do
 // not insert or delete during a walk over it.
 func (t *Txn[T]) Root() *Node[T] { return (*t.tree).root }

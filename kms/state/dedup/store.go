@@ -38,7 +38,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes s as part of b. Call Txn.Commit whenever b is committed.
-func (s *Store) Edit(b *btree.Batch) *Txn {
+func Edit(b *btree.Batch, s *Store) *Txn {
 	return &Txn{btree.Edit(b, &s.Proposals), btree.Edit(b, &s.Once), btree.Edit(b, &s.OnceTimes), btree.Edit(b, &s.OnceOrder), btree.Edit(b, &s.OnceCount), nil}
 }
 

@@ -94,7 +94,7 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		x, dec := new(NewTable()).Edit(new(btree.Batch)), msgpack.NewDecoder(&buf)
+		x, dec := Edit(new(btree.Batch), new(NewTable())), msgpack.NewDecoder(&buf)
 		err := errors.Join(x.ClientSection().Read(dec, c.clients), x.GrantSection().Read(dec, c.grants))
 		if name == "valid" && err != nil || name != "valid" && !errors.As(err, new(*stateerr.Corruption)) {
 			t.Errorf("%s: %v", name, err)
@@ -105,7 +105,7 @@ func TestMalformedSnapshotRecordsAreCorruption(t *testing.T) {
 func TestOneCommandRemovesABatchOfGrants(t *testing.T) {
 	t.Parallel()
 	table := NewTable()
-	x := table.Edit(new(btree.Batch))
+	x := Edit(new(btree.Batch), &table)
 	for n := range expireBatch + 1 {
 		key := Key{byte(n), byte(n >> 8)}
 		x.put(pathOf("acme", key[:]), sample().pack())

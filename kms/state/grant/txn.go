@@ -16,7 +16,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes t as part of b.
-func (t *Table) Edit(b *btree.Batch) Txn {
+func Edit(b *btree.Batch, t *Table) Txn {
 	return Txn{t, btree.Edit(b, &t.clients), btree.Edit(b, &t.grants), btree.Edit(b, &t.removals)}
 }
 

@@ -20,7 +20,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes s as part of b.
-func (s *Table) Edit(b *btree.Batch, keys *keystate.Txn, grants grant.Txn) *Txn {
+func Edit(b *btree.Batch, s *Table, keys *keystate.Txn, grants grant.Txn) *Txn {
 	return &Txn{keys, s, grants, btree.Edit(b, &s.IssuerTree), btree.Edit(b, &s.ProfileTree), btree.Edit(b, &s.ForeignTree)}
 }
 

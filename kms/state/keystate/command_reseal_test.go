@@ -11,7 +11,7 @@ func TestResealKeysReplacesOnlyTheSameCiphertext(t *testing.T) {
 	read := &KeyVersion{Sealed: []byte("old")}
 	for _, name := range []string{"web", WrappingName} {
 		for held, want := range map[string]string{"old": "new", "restored meanwhile": "restored meanwhile", "": ""} {
-			tx := new(NewTable()).Edit(new(btree.Batch), nil, nil, nil)
+			tx := Edit(new(btree.Batch), new(NewTable()), nil, nil, nil)
 			tree, path := tx.versions, AppendVersionPath(nil, "m", name, 1)
 			if name == WrappingName {
 				tree, path = tx.wrapping, []byte("m")

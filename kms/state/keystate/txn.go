@@ -26,7 +26,7 @@ type Txn struct {
 }
 
 // Edit returns a Txn that changes s as part of b.
-func (s *Table) Edit(b *btree.Batch, cluster *clusterstate.Txn, m *mounts.Table, revocations *revocation.Txn) *Txn {
+func Edit(b *btree.Batch, s *Table, cluster *clusterstate.Txn, m *mounts.Table, revocations *revocation.Txn) *Txn {
 	return &Txn{
 		cluster, s, m, revocations,
 		btree.Edit(b, &s.KeyTree), btree.Edit(b, &s.VersionTree), btree.Edit(b, &s.TombstoneTree), btree.Edit(b, &s.WrappingTree), btree.Edit(b, &s.DeletedIndex),

@@ -23,7 +23,7 @@ type filling struct {
 
 func newFilling(t *testing.T) *filling {
 	t.Parallel()
-	return &filling{T: t, x: new(NewTable()).Edit(new(btree.Batch)), sealed: make([]byte, MaxResponse)}
+	return &filling{T: t, x: Edit(new(btree.Batch), new(NewTable())), sealed: make([]byte, MaxResponse)}
 }
 
 // put adds an entry, and checks that CheckRoom foretells the outcome and that a refusal drops nothing.
