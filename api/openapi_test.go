@@ -72,12 +72,16 @@ type document struct {
 	compiler *jsonschema.Compiler // compiles each schema once, when it is first needed
 }
 
+// documentURL is never fetched. The compiler would resolve a relative name against the working directory, and fail if
+// that path has a space.
+const documentURL = "https://schema.invalid/openapi.json"
+
 var strictDocument = sync.OnceValue(func() *document {
 	root, err := jsonschema.UnmarshalJSON(bytes.NewReader(openAPIDocument))
 	d := &document{root: root, compiler: jsonschema.NewCompiler()}
 	forbidUnknownFields(root, false)
 	d.compiler.AssertFormat()
-	if err := cmp.Or(err, d.compiler.AddResource("openapi.json", root)); err != nil {
+	if err := cmp.Or(err, d.compiler.AddResource(documentURL, root)); err != nil {
 		panic(err)
 	}
 	return d
@@ -160,7 +164,7 @@ func (d *document) validate(pointer string, body []byte) error {
 		}
 	}
 	d.mu.Lock()
-	schema, err := d.compiler.Compile("openapi.json" + strings.NewReplacer("{", "%7B", "}", "%7D").Replace(pointer))
+	schema, err := d.compiler.Compile(documentURL + strings.NewReplacer("{", "%7B", "}", "%7D").Replace(pointer))
 	d.mu.Unlock()
 	if err != nil {
 		return err

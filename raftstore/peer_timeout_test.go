@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,6 +15,9 @@ import (
 // A request that timed out must not be delivered when the network recovers. Its caller was told
 // that the outcome is unknown and may have made later writes.
 func TestARequestThatTimedOutIsNotDelivered(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("depends on the socket buffer sizes of Linux")
+	}
 	t.Parallel()
 	c := newMesh(t, 2)
 	var received atomic.Int32

@@ -2,6 +2,7 @@ package ship
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -172,7 +173,7 @@ func TestConnectionErrorsNameTheSetting(t *testing.T) {
 	}{
 		{secure, nil, "begin the url with https://", "remove tls_disable"},
 		{plain, &tls.Config{}, "begin the url with http://", "set tls_disable = true"},
-		{secure, &tls.Config{}, "set tls_ca_cert", "set tls_ca_cert"},
+		{secure, &tls.Config{RootCAs: x509.NewCertPool()}, "set tls_ca_cert", "set tls_ca_cert"},
 		{secure, &tls.Config{RootCAs: roots, ServerName: "other.invalid"}, "tls_server_name", "tls_server_name"},
 		{mutual, &tls.Config{RootCAs: roots}, "tls_client_cert", "tls_client_cert"},
 	} {

@@ -2,19 +2,14 @@ package daemon
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
-	"time"
 )
 
 // BuildOptions selects the program to build. The zero value is the server in this checkout.
@@ -29,9 +24,8 @@ var defaultBinary = sync.OnceValues(func() (string, error) { return Build(BuildO
 // Binary returns the path of the server built from this checkout. Only the first call builds it.
 func Binary() (string, error) { return defaultBinary() }
 
-// Build compiles a program and returns the binary's path, which is valid until the calling process
-// exits. The binary is kept open but unlinked, and the path points into /proc. No cleanup is
-// needed, but this works only on Linux. SIGNET_TEST_RACE=1 builds with the race detector.
+// Build compiles a program and returns the binary's path. The file is in Go's build cache, so the caller
+// must not change or remove it. SIGNET_TEST_RACE=1 builds with the race detector.
 //
 // SIGNET_TEST_LIBCRYPTO=1 builds this checkout's server as in the Debian package, and fails unless
 // the result uses libcrypto.
@@ -46,16 +40,11 @@ func Build(o BuildOptions) (path string, err error) {
 			return "", err
 		}
 	}
-	dir, err := os.MkdirTemp("", "signet-build-")
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	binary := filepath.Join(dir, "program")
+
 	// The linker flags -s -w omit debug information, which halves the link time.
 	// Unlike go build, go run keeps the linked program in the build cache, so test packages share it.
-	// -exec copies the program instead of running it.
-	args := append([]string{"run", "-exec=cp", "-buildvcs=false", "-ldflags=-s -w"}, o.Flags...)
+	// -exec prints its path instead of running it.
+	args := append([]string{"run", "-exec=echo", "-buildvcs=false", "-ldflags=-s -w"}, o.Flags...)
 	cgo := "CGO_ENABLED=0"
 	if os.Getenv("SIGNET_TEST_RACE") == "1" {
 		args, cgo = append(args, "-race"), "CGO_ENABLED=1"
@@ -65,38 +54,41 @@ func Build(o BuildOptions) (path string, err error) {
 	}
 	args = append(args, pkg)
 	defer lockBuild(args)()
-	cmd := exec.Command("go", append(args, binary)...)
-	cmd.Dir, cmd.Env = o.Dir, append(os.Environ(), cgo, "GOWORK=off")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
+
+	binary, err := linkIntoCache(o.Dir, cgo, args)
+	if err != nil {
+		return "", err
 	}
+
 	if libcrypto {
 		if out, err := exec.Command(binary, "version", "-o", "json").CombinedOutput(); !strings.Contains(string(out), `"rsa": "libcrypto `) {
 			return "", errors.Join(fmt.Errorf("SIGNET_TEST_LIBCRYPTO is set, but the server does not use libcrypto: %s", out), err)
 		}
 	}
-	file, err := os.Open(binary)
-	if err != nil {
-		return "", err
-	}
-	keepOpen(file)
-	return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), file.Fd()), nil
+	return binary, nil
 }
 
-// lockBuild waits until no other process builds with the same arguments, so that test packages which start
-// together compile a program only once. The lock is an abstract Unix socket, which disappears with its process.
-// It only saves work, so the build goes ahead without it after an error or after ten minutes.
-func lockBuild(args []string) (unlock func()) {
-	name := fmt.Sprintf("@signet-build-%x", sha256.Sum256([]byte(strings.Join(args, " "))))
-	for deadline := time.Now().Add(10 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		lock, err := net.Listen("unix", name)
-		if err == nil {
-			return func() { _ = lock.Close() }
+// linkIntoCache runs the go command with args in dir, and returns the path that it prints. If the command has to link
+// the program, it prints the path of a temporary copy, so it takes a second call to learn the path in the cache.
+func linkIntoCache(dir, cgo string, args []string) (string, error) {
+	for range 2 {
+		var stderr strings.Builder
+		cmd := exec.Command("go", args...)
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), cgo, "GOWORK=off", "GOCACHEPROG=") // an external cache keeps no programs
+		cmd.Stderr = &stderr
+
+		out, err := cmd.Output()
+		if err != nil {
+			return "", fmt.Errorf("%s: %w\n%s", cmd, err, stderr.String())
 		}
-		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
-			return func() {}
+
+		path := strings.TrimSuffix(string(out), "\n")
+		if _, err := os.Stat(path); err == nil {
+			return path, nil
 		}
 	}
+	return "", errors.New("go run didn't keep the program in the build cache; check that GOCACHE is writable")
 }
 
 // HookTag is the build tag of the server with test hooks.
@@ -152,8 +144,3 @@ func TrackSources(packages ...string) error {
 	}
 	return nil
 }
-
-var keptOpen sync.Map // its keys are the io.Closers passed to keepOpen
-
-// keepOpen prevents the garbage collector from closing c.
-func keepOpen(c io.Closer) { keptOpen.Store(c, nil) }

@@ -4,10 +4,6 @@ import "fmt"
 
 // ReserveAddress returns a loopback address that belongs to the caller until its process exits.
 // Connections to it are refused, except while a server listens on it.
-//
-// A socket stays bound to the port without listening, so the kernel gives the port to no other
-// process. A server can still bind it by number if it sets SO_REUSEADDR, as servers do.
-// It needs Linux.
 func ReserveAddress() (string, error) {
 	port, err := reservePorts(1)
 	if err != nil {

@@ -7,6 +7,9 @@ import (
 )
 
 // reservePorts reserves n consecutive ports and returns the first.
+//
+// A socket stays bound to each port without listening, so the kernel gives the port to no other
+// process. A server can still bind it by number if it sets SO_REUSEADDR, as servers do.
 func reservePorts(n int) (first int, err error) {
 	for range 100 {
 		if first, err = reservePort(0); err != nil {

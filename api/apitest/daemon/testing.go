@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"testing"
@@ -43,9 +42,7 @@ func AddressForTest(t testing.TB) string {
 func PortsForTest(t testing.TB, n int) int {
 	t.Helper()
 	first, err := reservePorts(n)
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
-	} else if err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	return first

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -75,17 +76,17 @@ func TestSettingsWithoutEffectGetAWarning(t *testing.T) {
 	for text, want := range map[string]string{
 		"cluster_name = \"Zürich\" # it\u2019s ours": "",
 
-		`node_id = ""`:                             "@counts-as-left-out",
-		`data_dir = "DIR/$HOME"`:                   "@not-expanded",
-		`data_dir = "DIR/a "`:                      "@ends-with-a-space",
-		"data_dir = \"DIR/a\u200b\"":               "@invisible-character",
-		`snapshots { keep = 0 }`:                   "@0-means-the-default",
-		`snapshots { directory = "/dev/null" }`:    "@writes-no-backups",
-		`api_addr = "https://0.0.0.0:8200"`:        "wildcard",
-		`api_addr = "https://127.0.0.1:0"`:         "@does-not-serve-https",
-		`audit {;group = "0";mode = "0600";}`:      "@leave-the-mode-out",
-		seal + `token = "env://A";}`:               "@not-expanded",
-		seal + `token = "a";tls_server_name="a";}`: "@tls-fields-have-no-effect",
+		`node_id = ""`:                                                    "@counts-as-left-out",
+		`data_dir = "DIR/$HOME"`:                                          "@not-expanded",
+		`data_dir = "DIR/a "`:                                             "@ends-with-a-space",
+		"data_dir = \"DIR/a\u200b\"":                                      "@invisible-character",
+		`snapshots { keep = 0 }`:                                          "@0-means-the-default",
+		`snapshots { directory = "/dev/null" }`:                           "@writes-no-backups",
+		`api_addr = "https://0.0.0.0:8200"`:                               "wildcard",
+		`api_addr = "https://127.0.0.1:0"`:                                "@does-not-serve-https",
+		fmt.Sprintf(`audit {;group = "%d";mode = "0600";}`, os.Getegid()): "@leave-the-mode-out",
+		seal + `token = "env://A";}`:                                      "@not-expanded",
+		seal + `token = "a";tls_server_name="a";}`:                        "@tls-fields-have-no-effect",
 
 		`alarms {;learn_for = "1h";disable = ["new_network"];}`: "@new-network-is-in-disable",
 		listener + `tls_disable = true;tls_key_file = "x";}`:    "@have-no-effect",
@@ -144,12 +145,16 @@ func TestCheckRefusesWhatAStartWould(t *testing.T) {
 	}
 	inUse := fmt.Sprintf(`listener "tcp" { address = "%s" };`, busy.Addr())
 	_, port, _ := net.SplitHostPort(busy.Addr().String())
+	overlapping := "0.0.0.0:" + port
+	if runtime.GOOS == "darwin" { // there, a wildcard address may share its port with a specific one
+		overlapping = busy.Addr().String()
+	}
 	for _, c := range []struct {
 		text, file string // file is made in the data directory, and locked
 		want       string
 	}{
 		{listener("203.0.113.77:8200"), "", "@not-address-of-machine"},
-		{listener("0.0.0.0:" + port), "", "@is-in-use"},
+		{listener(overlapping), "", "@is-in-use"},
 		{listener("a..b:8200"), "", "@cannot-be-resolved"},
 		{inUse, "", "@is-in-use"},
 		{inUse, "raft/lock", ""},
